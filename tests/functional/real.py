@@ -426,13 +426,21 @@ class RealCluster:
 
     @property
     def primary(self) -> str:
-        """The host that all Sentinels name."""
-        (primary,) = self.named
-        return str(primary)
+        """The host that all Sentinels name. They learn of a failover one after the other."""
+        named: set[str | None] = set()
+
+        def agree() -> bool:
+            nonlocal named
+            named = self.named
+            return len(named) == 1
+
+        patiently(agree, "all Sentinels name the same primary")
+        return str(named.pop())
 
     @property
     def replicas(self) -> list[str]:
-        return [h for h in self.hosts if h != self.primary]
+        primary = self.primary
+        return [h for h in self.hosts if h != primary]
 
     def keys(self, host: str) -> set[str]:
         return {str(key) for key in self.nodes[host].client().keys()}

@@ -238,7 +238,8 @@ def test_a_primary_whose_successors_go_too_serves_until_one_is_back(real: RealCl
         writer.go_on()
         assert primary.redis.view().is_primary
         replicas[0].start_redis()
-        patiently(lambda: replicas[0].redis.view().link_up, "it has the data")
+        # That is later than its link is up: the copy goes to its append-only file first.
+        patiently(lambda: replicas[0].redis.view().priority == c.ELIGIBLE, "it may be promoted")
         # The time is over, and the other is not back.
         primary.set(stayAsPrimary=0)
         patiently(lambda: replicas[0].redis.view().is_primary, "the one that is back takes over")
