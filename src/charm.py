@@ -75,7 +75,6 @@ class RedisK8sCharm(ops.CharmBase):
             on.config_changed,
             on.upgrade_charm,
             on.secret_changed,
-            on[c.STORAGE].storage_attached,
             on[c.STORAGE].storage_detaching,
             on[c.REDIS].pebble_ready,
             on[c.SENTINEL].pebble_ready,

@@ -326,9 +326,8 @@ def _with_containers(hook: Hook, state: ClusterState, fingerprint: str | None) -
 
 
 def _with_volume(hook: Hook, state: ClusterState) -> ClusterState:
-    storages = hook.model.storages[c.STORAGE]
-    state = replace(state, storage_attached=bool(storages))
-    for storage in storages:
+    # Kubernetes mounts it before the pod starts; Juju may list it only later.
+    for storage in hook.model.storages[c.STORAGE]:
         try:
             hook.volume = str(storage.location)
             return replace(state, volume_free_bytes=shutil.disk_usage(hook.volume).free)
@@ -372,7 +371,7 @@ def _with_services(hook: Hook, state: ClusterState, owner_mark: str) -> ClusterS
 def _with_legacy_data(hook: Hook, state: ClusterState) -> ClusterState:
     """Add the data that revision 41 or older left on the volume."""
     container = state.redis_container
-    if not (container.ready and state.storage_attached and hook.volume):
+    if not (container.ready and hook.volume):
         return state
     if c.REDIS in container.running:
         return state

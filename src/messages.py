@@ -120,7 +120,6 @@ BY_HAND = "Changed at runtime, lost on restart: {settings}; changing the option 
 NO_UNITS = "No units: add some with juju scale-application"
 NO_PEERS = "Waiting for Juju to set up the peer relation"
 NO_PEBBLE = "Waiting for Kubernetes to start {containers}"
-NO_STORAGE = "Waiting for Juju to attach the volume of the storage database"
 NO_PASSWORDS = "Waiting for Juju to return the secret with the passwords"
 NO_PRIMARY = "Waiting for the leader to name a primary"
 NO_FIND = "Waiting for {units} to report the data of the previous charm"

@@ -295,7 +295,6 @@ class ClusterState:
     redis_container: ContainerView = ContainerView()
     sentinel_container: ContainerView = ContainerView()
     sentinel_conf_present: bool = False
-    storage_attached: bool = True
     volume_free_bytes: int | None = None
     unusable_path: str | None = None
     """A file on the volume that the user of Redis cannot read and write."""

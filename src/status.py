@@ -330,7 +330,6 @@ UNIT_RULES = Rules(
         *OF_UNIT,
         Rule(ops.WaitingStatus, _no_peers),
         Rule(ops.WaitingStatus, _no_pebble),
-        Rule(ops.WaitingStatus, recovery.absent),
         Rule(ops.WaitingStatus, password_rotation.not_given),
         Rule(ops.WaitingStatus, _no_primary),
         Rule(ops.WaitingStatus, tls_rollout.cannot_start),

@@ -57,9 +57,7 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     if has_shut_down(state) or (state.stopping and not is_needed(state)):
         return
-    # The volume of a unit that leaves is mounted as long as the pod is there.
-    volume = state.storage_attached or state.is_leaving
-    if not (state.record_kept and state.credentials_kept and volume):
+    if not (state.record_kept and state.credentials_kept):
         return
     if not (tls_rollout.redis_serves(state) and tls_rollout.sentinel_serves(state)):
         # TLS is on and there is no certificate: nothing starts that would speak plain text.

@@ -94,10 +94,6 @@ def damaged(state: ClusterState) -> str | None:
     )
 
 
-def absent(state: ClusterState) -> str | None:
-    return None if state.storage_attached else messages.NO_STORAGE
-
-
 def full(state: ClusterState) -> str | None:
     free = state.volume_free_bytes
     return messages.VOLUME_FULL if free is not None and free < c.MIN_FREE_BYTES else None

@@ -138,12 +138,12 @@ def test_without_pebble_the_unit_says_so_and_nothing_fails(deploy: Deploy):
     )
 
 
-def test_without_storage_nothing_starts(deploy: Deploy):
+def test_redis_starts_before_juju_lists_the_storage(deploy: Deploy):
+    """Kubernetes starts no container before its volume is mounted."""
     juju = deploy(1)
     juju.begin(0)
-    after = juju.run(0, lambda on, _: on.update_status(), storages=set())
-    assert after.unit_status == testing.WaitingStatus(messages.NO_STORAGE)
-    assert juju.services(0, c.REDIS) == set()
+    juju.run(0, lambda on, _: on.update_status(), storages=set())
+    assert c.REDIS in juju.services(0, c.REDIS)
 
 
 # At rest

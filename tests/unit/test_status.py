@@ -350,11 +350,6 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         "Waiting for Kubernetes to start container redis and container sentinel",
         replace(REPLICA, redis_container=ContainerView(), sentinel_container=ContainerView()),
     ),
-    (
-        "waiting",
-        "Waiting for Juju to attach the volume of the storage database",
-        replace(REPLICA, storage_attached=False),
-    ),
     ("waiting", "Waiting for Juju to return the secret with the passwords", REFUSED),
     (
         "waiting",
@@ -860,7 +855,7 @@ def test_a_change_that_goes_on_does_not_hide(
 
 def test_where_a_unit_leaves_only_that_is_told():
     leaving = frozenset({H1})
-    gone = replace(REPLICA, leaving=leaving, redis={}, sentinels={}, storage_attached=False)
+    gone = replace(REPLICA, leaving=leaving, redis={}, sentinels={})
     assert of_unit(gone) == ops.MaintenanceStatus("Leaving")
     full = replace(REPLICA, leaving=leaving, volume_free_bytes=0)
     assert of_unit(full).name == "blocked"

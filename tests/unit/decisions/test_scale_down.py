@@ -208,8 +208,7 @@ def test_it_waits_for_its_own_redis_as_long_as_nobody_else_is_primary(recorded: 
 
 def test_one_whose_pod_was_killed_starts_its_redis_again_to_hand_over():
     state = stays_behind(h0=None, h1=OUT_OF_SYNC, h2=OUT_OF_SYNC)
-    # Juju has detached the storage by then; it is mounted all the same.
-    state = replace(state, redis_container=READY, storage_attached=False)
+    state = replace(state, redis_container=READY)
     assert StartService("redis", "redis") in deeds(state)
     replaced = all_sentinels(with_redis(state, h1=primary()), primary_host=H1)
     assert StartService("redis", "redis") not in deeds(replaced)

@@ -143,7 +143,6 @@ def test_an_application_that_had_a_primary_gives_no_permit():
         {"trigger": Stop()},
         {"credentials": None, "is_leader": False},
         {"recorded_primary": None, "is_leader": False},
-        {"storage_attached": False},
         {"redis_container": ContainerView(), "sentinel_container": ContainerView()},
     ],
     ids=lambda changes: next(iter(changes)),
