@@ -141,6 +141,8 @@ def patience_steps(state: ClusterState) -> Iterator[s.Step]:
     redis, sentinel = state.own_redis, state.own_sentinel
     # Juju has an event for each unit that is still to join.
     joins = bool(state.unmet)
+    if sentinel is not None and not sentinel.has_majority and _too_few_joined(state):
+        return
     if redis is None or sentinel is None:
         yield s.Requeue(why_silent(state))
     elif (
@@ -155,6 +157,11 @@ def patience_steps(state: ClusterState) -> Iterator[s.Step]:
         yield s.Requeue(messages.WHY_NOT_COMPLETE)
     elif redis.is_primary and redis.write_guard < min_replicas(state):
         yield s.Requeue(messages.WHY_FEW_REPLICAS)
+
+
+def _too_few_joined(state: ClusterState) -> bool:
+    """Whether a majority needs a unit that has not joined yet, which causes an event."""
+    return not state.is_leaving and len(state.planned) - len(state.unmet) < state.quorum
 
 
 def leader_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -175,7 +182,8 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
     yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q > state.quorum)
     primary = state.agreed_primary
     if primary is None or not any(view.has_majority for view in watching.values()):
-        yield s.Requeue(messages.WHY_NO_MAJORITY)
+        if state.ordered or not _too_few_joined(state):
+            yield s.Requeue(messages.WHY_NO_MAJORITY)
         if primary is not None and is_primary(state, primary) and not state.failing_over:
             # The Sentinels that are missing may be those of units that left.
             yield from reset_steps(state, primary)
