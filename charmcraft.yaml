@@ -51,6 +51,10 @@ parts:
     # needs. What only tracing needs is in a folder of its own (see dispatch).
     override-build: |
       craftctl default
+      # Units compare it during a refresh, and a backup names it.
+      cd "$CRAFT_PART_SRC"
+      find agent src templates dispatch requirements.txt -type f ! -name "*.pyc" | LC_ALL=C sort | xargs sha256sum |
+        sha256sum | cut -c 1-12 >"$CRAFT_PART_INSTALL/version"
       cd "$CRAFT_PART_INSTALL"
       find src venv -depth -name __pycache__ -exec rm -r {} ";"
       cd venv
@@ -73,3 +77,4 @@ parts:
       - templates
       - tracing
       - venv
+      - version

@@ -206,7 +206,7 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
     for name, module in go_parts(source).items():
         (target / "bin").mkdir(exist_ok=True)
         shutil.copy2(program(module, name), target / "bin" / name)
-    _override_build(script, target, cache, base)
+    _override_build(script, source, target, cache, base)
 
 
 def _charm_part(source: Path) -> dict[str, Any]:
@@ -228,7 +228,7 @@ def go_parts(source: Path) -> dict[str, Path]:
     }
 
 
-def _override_build(script: str, built: Path, cache: Path, base: str) -> None:
+def _override_build(script: str, source: Path, built: Path, cache: Path, base: str) -> None:
     """Run the script by which a part builds more than its plugin does.
 
     It may add, move and remove files of ``venv``, but not write into one: they are the cache's.
@@ -241,7 +241,8 @@ def _override_build(script: str, built: Path, cache: Path, base: str) -> None:
         craftctl.write_text("#!/bin/sh\n", encoding="utf-8")
         craftctl.chmod(0o755)
         path = f"{tools}:{python_home(base, cache) / 'bin'}:{os.environ['PATH']}"
-        _run(["bash", "-ec", script], {"PATH": path, "CRAFT_PART_INSTALL": str(built)})
+        folders = {"CRAFT_PART_SRC": source.resolve(), "CRAFT_PART_INSTALL": built.resolve()}
+        _run(["bash", "-ec", script], {"PATH": path, **{k: str(v) for k, v in folders.items()}})
 
 
 def _give_new_times(charm_dir: Path) -> None:

@@ -48,6 +48,8 @@ class RedisK8sCharm(ops.CharmBase):
             config=self.config,
             memory=cast(Memory, self._memory),
             hosts=Hosts(self.app.name, self.model.name),
+            meta=self.meta,
+            charm_dir=self.charm_dir,
         )
         if self._has_certificates():
             self._request_certificate()

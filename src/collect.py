@@ -10,14 +10,10 @@ import logging
 import os
 import re
 import shutil
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection
 from dataclasses import replace
-from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
-
-import ops
-from ops import hookcmds
+from typing import TYPE_CHECKING, TypeVar
 
 import constants as c
 import migration
@@ -44,7 +40,7 @@ from decisions.health import (
 )
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from options import Config
-from peers import Peers, UnitPlan, planned_units
+from peers import Peers, UnitPlan
 from relations import backup_storage, logs_and_dashboards, metrics
 from state import (
     AofDamage,
@@ -84,12 +80,6 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     except WorkloadError as e:
         logger.warning("%s", e)
         return replace(state, redis_container=ContainerView(), sentinel_container=ContainerView())
-    if state.recorded_primary != state.host:
-        # A new primary shows on its own nodes. Asking others that are down would take seconds,
-        # in which clients are led to the old one.
-        own = primary_service.collect(hook, _ask(hook, state, Circle.OWN))
-        if primary_service.is_urgent(own):
-            return own
     state = _ask(hook, state, Circle.ALL if needs_full_look(state) else Circle.NEAR)
     if roles_disagree(state):
         state = _ask(hook, state, Circle.ALL)
@@ -184,29 +174,18 @@ def _juju_state(hook: Hook, peers: Peers, trigger: Trigger) -> ClusterState:
 def _units(hook: Hook, peers: Peers, trigger: Trigger) -> UnitPlan:
     if hook.units is not None:
         return hook.units
-    try:
-        hook.units = planned_units()
-    except hookcmds.Error as e:
-        logger.warning("Juju does not list the units: %s", e)
-        own = hook.model.unit.name
-        recorded = [hook.hosts.unit(host) for host in peers.units]
-        # The leader drops a unit from the record when Juju removes it.
-        is_out = isinstance(trigger, Stop) and bool(recorded) and own not in recorded
-        leaving = [own] if hook.is_removed or is_out else []
-        staying = [unit for unit in recorded if unit not in leaving]
-        hook.units = UnitPlan(staying, leaving, known=False)
-    return hook.units
+    own = hook.model.unit.name
+    recorded = [hook.hosts.unit(host) for host in peers.units]
+    # The leader drops a unit from the record when Juju removes it.
+    is_out = isinstance(trigger, Stop) and bool(recorded) and own not in recorded
+    leaving = [own] if hook.is_removed or is_out else []
+    return UnitPlan([unit for unit in recorded if unit not in leaving], leaving, known=False)
 
 
 def options_of(hook: Hook, peers: Peers) -> tuple[dict[str, str], str | None]:
     """Return the values in use, and what is wrong with a value of the operator."""
-    return options.accept(hook.config, peers.options, _defaults())
-
-
-@cache
-def _defaults() -> Mapping[str, Any]:
-    charm = ops.CharmMeta.from_charm_root(Path(__file__).parents[1])
-    return {name: option.default for name, option in charm.config.items()}
+    defaults = {name: option.default for name, option in hook.meta.config.items()}
+    return options.accept(hook.config, peers.options, defaults)
 
 
 def _named(config: Config, hook: Hook, peers: Peers) -> Config:
@@ -233,8 +212,7 @@ def _config(hook: Hook, peers: Peers) -> Config:
 class Circle(enum.Enum):
     """Which nodes to ask."""
 
-    OWN = "those of this unit"
-    NEAR = "and those of the recorded primary"
+    NEAR = "those of this unit and of the recorded primary"
     ALL = "those of all units that stay or leave"
 
 
@@ -264,9 +242,7 @@ def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
 def _with_nodes(
     hook: Hook, state: ClusterState, settings: Collection[str], circle: Circle
 ) -> ClusterState:
-    if circle is Circle.OWN:
-        hosts = {state.host}
-    elif circle is Circle.NEAR:
+    if circle is Circle.NEAR:
         hosts = {state.host, state.recorded_primary} - {None}
     else:
         hosts = {*state.planned, *state.leaving}

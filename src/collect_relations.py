@@ -5,9 +5,7 @@
 
 from __future__ import annotations
 
-import hashlib
 import logging
-import pathlib
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
@@ -182,20 +180,6 @@ def add_served_certificates(hook: Hook, state: ClusterState) -> ClusterState:
     return replace(state, transport=tls_rollout.transport(state))
 
 
-ROOT = pathlib.Path(__file__).parents[1]
-
-
 def add_rollout(hook: Hook, peers: Peers, state: ClusterState) -> ClusterState:
     recorded, published = peers.app_data(c.CHARM_KEY), peers.unit_data(c.CHARM_KEY)
-    own = hook.begun.part(RolloutView).own if hook.begun else digest(ROOT)
-    return state.having(RolloutView(own, recorded, published))
-
-
-def digest(folder: pathlib.Path) -> str:
-    """Return a digest of the files of a charm: Juju keeps no version in its directory."""
-    found = hashlib.sha256()
-    parts = ("bin", "src", "templates", "lib")
-    paths = (path for part in parts for path in (folder / part).rglob("*") if path.is_file())
-    for path in sorted(path for path in paths if path.suffix != ".pyc"):
-        found.update(f"{path.relative_to(folder)}\0".encode() + path.read_bytes())
-    return found.hexdigest()[:12]
+    return state.having(RolloutView(hook.version, recorded, published))

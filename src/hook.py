@@ -5,20 +5,25 @@
 
 from __future__ import annotations
 
+import logging
 import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
 from typing import TYPE_CHECKING, Protocol, TypeVar, cast
 
 import ops
+from ops import hookcmds
 
 import constants as c
-from peers import Hosts, Peers, UnitPlan
+from peers import Hosts, Peers, UnitPlan, planned_units
 from workload import Workload
 
 if TYPE_CHECKING:
     from state import ClusterState, Image
 
+logger = logging.getLogger(__name__)
 N = TypeVar("N")
 
 
@@ -43,11 +48,12 @@ class Hook:
     config: Mapping[str, bool | int | float | str]
     memory: Memory
     hosts: Hosts
+    meta: ops.CharmMeta
+    charm_dir: Path
     is_removed: bool = False
     """Its event says that Juju removes this unit."""
     begun: ClusterState | None = None
     """Its first state. Juju drops what the hook records since then if it fails."""
-    units: UnitPlan | None = None
     volume: str = ""
     """Where the storage is mounted."""
     images: dict[str, Image] = field(default_factory=dict)
@@ -65,6 +71,21 @@ class Hook:
         self.host = self.hosts.of(unit.name)
         self.redis = Workload(unit.get_container(c.REDIS))
         self.sentinel = Workload(unit.get_container(c.SENTINEL))
+
+    @property
+    def version(self) -> str:
+        """The digest of the charm's source, as charmcraft.yaml writes it; empty: not packed."""
+        file = self.charm_dir / "version"
+        return file.read_text().strip() if file.exists() else ""
+
+    @cached_property
+    def units(self) -> UnitPlan | None:
+        """None: goal-state fails."""
+        try:
+            return planned_units()
+        except hookcmds.Error as e:
+            logger.warning("Juju does not list the units: %s", e)
+            return None
 
     def container(self, name: str) -> Workload:
         return self.redis if name == self.redis.name else self.sentinel

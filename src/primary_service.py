@@ -82,11 +82,6 @@ def steps(state: ClusterState) -> Iterator[Step]:
         yield SelectPrimary()
 
 
-def is_urgent(state: ClusterState) -> bool:
-    """Whether the Service leads to another pod than the primary's, or to none."""
-    return any(isinstance(step, Label) for step in steps(state))
-
-
 def _changes(roles: Mapping[str, str], primary: str, own: str) -> Iterator[tuple[str, str]]:
     """Yield the labels to write. Other replicas label their own pods."""
     wanted = {primary: PRIMARY}

@@ -66,7 +66,7 @@ class BackupsView:
 
 def observe(charm: ops.CharmBase, hook: Hook) -> None:
     """Have the libraries ask the related integrators, and observe their events."""
-    related = [name for name in KINDS if charm.model.relations[name]]
+    related = [name for name in KINDS if hook.relations(name)]
     if not related:
         return
     # Most applications have none.

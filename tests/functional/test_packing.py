@@ -23,6 +23,8 @@ from packaging.requirements import Requirement
 
 from lab import bases
 from lab.bases import BaseError
+from lab.client import cache
+from lab.packing import pack
 
 ROOT = Path(__file__).parents[2]
 ADDED = ("metadata.yaml", "config.yaml", "actions.yaml")
@@ -144,6 +146,19 @@ def test_all_that_the_charm_has_is_primed(packed: Packed, checkout: Path):
     # lib has the library for the charms of applications; this charm imports nothing of it.
     left_out = {"lab", "lib", "trials", "tests", "docs", "scripts", ".git"}
     assert left_out.isdisjoint(path.name for path in packed.charm.iterdir())
+
+
+def test_the_version_follows_the_source(packed: Packed, checkout: Path, tmp_path: Path):
+    def version(name: str) -> str:
+        pack(tmp_path / "source", tmp_path / name, cache())
+        return (tmp_path / name / "version").read_text()
+
+    shutil.copytree(checkout, tmp_path / "source", symlinks=True)
+    (tmp_path / "source/src/charm.pyc").write_text("compiled")
+    first = version("first")
+    assert first == (packed.charm / "version").read_text() and len(first.strip()) == 12
+    (tmp_path / "source/templates/redis.conf.j2").write_text("changed")
+    assert version("second") != first
 
 
 def test_the_pod_agent_is_one_static_program(packed: Packed):

@@ -20,7 +20,6 @@ import pytest
 from ops import hookcmds, testing
 
 import charm
-import collect_relations
 import constants as c
 import peers
 import reconciler
@@ -127,9 +126,6 @@ class Juju:
         monkeypatch.setattr(reconciler, "time", self.cluster)
         monkeypatch.setattr(peers, "_RESOLV_CONF", tmp_path / "resolv.conf")
         (tmp_path / "resolv.conf").write_text(f"search {MODEL}.svc.cluster.local cluster.local\n")
-        monkeypatch.setattr(
-            collect_relations, "digest", lambda _: self.charms.get(self._number, CHARM)
-        )
         (tmp_path / "pod-agent").touch()
         monkeypatch.setattr(workload, "_AGENT", tmp_path / "pod-agent")
         monkeypatch.setattr(workload.Workload, "notify_later", self._notify_later)
@@ -224,6 +220,7 @@ class Juju:
     ) -> testing.State:
         """Run one hook and keep what it leaves behind."""
         context, state = self.context(number), self.state(number, **changes)
+        (self._charm_dir(number) / "version").write_text(self.charms.get(number, CHARM))
         self._number = number
         self.asked_again = False
         self._related = {each.endpoint for each in state.relations}

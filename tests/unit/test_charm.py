@@ -161,26 +161,23 @@ def test_at_rest_all_units_are_active_and_a_hook_changes_nothing(juju: Juju):
 
 
 @pytest.mark.parametrize("is_labelled", [False, True])
-def test_a_new_primary_asks_its_own_nodes_first(juju: Juju, monkeypatch, is_labelled: bool):
+def test_a_hook_moves_a_label_that_the_pod_agent_has_left(
+    juju: Juju, monkeypatch, is_labelled: bool
+):
     roles = {f"{APP}-{n}": "primary" if n == 0 else "replica" for n in range(3)}
     wrong = {} if is_labelled else {f"{APP}-0": "replica", f"{APP}-1": "primary"}
     taken: list[Step] = []
-    asked: list[set[str]] = []
 
     def view(*_: Any) -> ServiceView:
-        asked.append({host for host, _, _ in juju.cluster.asked})
         return ServiceView({**roles, **({} if taken else wrong)})
 
     service = primary_service.PrimaryService
     monkeypatch.setattr(service, "view", view)
     monkeypatch.setattr(service, "execute", lambda _, step, state: taken.append(step))
     juju.app_data["leader-host"] = host(1)
-    juju.cluster.asked.clear()
     juju.update_status(0)
     moved = primary_service.Label(((f"{APP}-0", "primary"), (f"{APP}-1", "replica")))
     assert taken == ([] if is_labelled else [moved])
-    assert asked[0] == {host(0)}
-    assert asked[-1] == {host(n) for n in range(3)}
 
 
 def test_juju_shows_the_version_of_redis(juju: Juju):

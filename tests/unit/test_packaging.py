@@ -86,7 +86,7 @@ def test_only_the_charm_is_packed(charm_part: dict):
     assert packed.isdisjoint({"lab", "trials", "tests", "docs", ".venv", "scripts"})
     assert all("*" not in entry and not entry.startswith("-") for entry in packed)
     # craft-parts fails where one is missing.
-    made = {const.VENV_DIRNAME, "tracing"}
+    made = {const.VENV_DIRNAME, "tracing", "version"}
     assert [e for e in packed - made if not (ROOT / e).exists()] == []
 
 

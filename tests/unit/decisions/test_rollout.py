@@ -11,7 +11,6 @@ from pathlib import Path
 import pytest
 from ops import testing
 
-import collect_relations
 import constants as c
 import messages
 from decisions import upgrade
@@ -81,22 +80,6 @@ def test_a_unit_that_is_added_meanwhile_counts_when_it_has_begun():
 
 def test_a_unit_that_leaves_is_no_part_of_it():
     assert steps(replace(seen(NEW), leaving=frozenset({H0}))) == []
-
-
-def test_the_digest_follows_the_files_and_not_what_python_makes_of_them(tmp_path: Path):
-    for name in ("src/charm.py", "bin/pod-agent", "lib/redis.py"):
-        (tmp_path / name).parent.mkdir()
-        (tmp_path / name).write_text("one")
-    first = collect_relations.digest(tmp_path)
-    (tmp_path / "src/charm.pyc").write_text("compiled")
-    (tmp_path / ".said").write_text("a note")
-    assert collect_relations.digest(tmp_path) == first
-    (tmp_path / "bin/pod-agent").write_text("two")
-    assert collect_relations.digest(tmp_path) not in ("", first)
-
-
-def test_the_charm_that_is_tested_has_one():
-    assert len(collect_relations.digest(collect_relations.ROOT)) == 12
 
 
 @pytest.fixture
