@@ -21,6 +21,7 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import TYPE_CHECKING
 
 import ops
+from ops import hookcmds
 
 from errors import GrantError, SecretRefusedError
 
@@ -61,13 +62,21 @@ def kept() -> Iterator[None]:
         yield
     except ops.SecretNotFoundError:
         raise
-    except ops.ModelError as e:
-        raise SecretRefusedError(str(e).strip().removeprefix("ERROR ")) from e
+    except (ops.ModelError, hookcmds.Error) as e:
+        reason = e.stderr if isinstance(e, hookcmds.Error) else str(e)
+        raise SecretRefusedError(reason.strip().removeprefix("ERROR ")) from e
 
 
-def _owned(model: ops.Model, label: str) -> ops.Secret:
-    # ``model.get_secret`` reads the content.
-    return ops.Secret(model._backend, label=label)
+def _find(model: ops.Model, label: str) -> str | None:
+    """Return the ID of a secret. ``model.get_secret`` would read its content."""
+    try:
+        found = hookcmds.secret_info_get(label=label).id
+    except hookcmds.Error as e:
+        if "not found" in e.stderr.lower():
+            return None
+        raise
+    # An application in another model needs the long form.
+    return found if found.startswith("secret:") else f"secret://{model.uuid}/{found}"
 
 
 def give(hook: Hook, relation: ops.Relation, label: str, content: Mapping[str, str]) -> str:
@@ -78,20 +87,19 @@ def give(hook: Hook, relation: ops.Relation, label: str, content: Mapping[str, s
         SecretRefusedError: Juju does not accept the content.
     """
     _claim(hook, relation.id)
-    secret = _owned(hook.model, label)
     with kept():
-        try:
-            secret.set_content(dict(content))
-        except ops.SecretNotFoundError:
-            secret = hook.model.app.add_secret(dict(content), label=label)
-    secret.grant(relation)
-    assert secret.id
-    return secret.id
+        if secret_id := _find(hook.model, label):
+            hookcmds.secret_set(secret_id, content=dict(content))
+        else:
+            secret_id = hook.model.app.add_secret(dict(content), label=label).id
+    assert secret_id
+    hookcmds.secret_grant(secret_id, relation.id)
+    return secret_id
 
 
 def take_back(model: ops.Model, label: str) -> None:
-    with contextlib.suppress(ops.SecretNotFoundError):
-        _owned(model, label).remove_all_revisions()
+    if secret_id := _find(model, label):
+        hookcmds.secret_remove(secret_id)
 
 
 def _claim(hook: Hook, relation_id: int) -> None:

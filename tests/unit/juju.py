@@ -19,6 +19,7 @@ from typing import Any
 import pytest
 from ops import hookcmds, testing
 
+import app_secrets
 import charm
 import constants as c
 import peers
@@ -27,6 +28,7 @@ import workload
 from errors import WorkloadError
 from options import Config
 from tests.fakes import Cluster
+from tests.unit.secret_tools import SecretTools
 from workload import File
 
 APP = "redis-k8s"
@@ -134,6 +136,8 @@ class Juju:
         )
         monkeypatch.setattr(workload.Workload, "_write_as_user", lambda _, file: self._write(file))
         monkeypatch.setattr(workload.Workload, "sentinel_conf", lambda _: self._sentinel_conf())
+        self._secret_tools = SecretTools()
+        monkeypatch.setattr(app_secrets, "hookcmds", self._secret_tools)
         # ops.testing knows no goal-state.
         monkeypatch.setattr(hookcmds, "goal_state", self._goal_state)
         monkeypatch.setattr(workload.Workload, "start", self._on_start(workload.Workload.start))
@@ -225,7 +229,9 @@ class Juju:
         self.asked_again = False
         self._related = {each.endpoint for each in state.relations}
         self.cluster.asker = host(number)
-        after = context.run(event(context.on, state), state)
+        with context(event(context.on, state), state) as manager:
+            self._secret_tools.model = manager.charm.model
+            after = manager.run()
         self.cluster.asker = None
         self._keep(number, after)
         return after

@@ -1,0 +1,34 @@
+# Copyright 2026 Canonical Ltd.
+# See LICENSE file for licensing details.
+
+"""The hook tools for secrets on the model of ``ops.testing``, which does not mock ``hookcmds``."""
+
+import ops
+from ops import hookcmds
+
+_get_secret = ops.Model.get_secret
+"""A test may replace it, to see what the charm itself reads."""
+
+
+class SecretTools:
+    Error = hookcmds.Error
+    model: ops.Model
+    """That of the running hook."""
+
+    def secret_info_get(self, label):
+        try:
+            return _get_secret(self.model, label=label).get_info()
+        except ops.SecretNotFoundError:
+            text = f'ERROR secret "{label}" not found'
+            raise self.Error(returncode=1, cmd=["secret-info-get"], stderr=text) from None
+
+    def secret_set(self, secret_id, content):
+        _get_secret(self.model, id=secret_id).set_content(content)
+
+    def secret_grant(self, secret_id, relation_id):
+        relations = (each for found in self.model.relations.values() for each in found)
+        relation = next(each for each in relations if each.id == relation_id)
+        _get_secret(self.model, id=secret_id).grant(relation)
+
+    def secret_remove(self, secret_id):
+        _get_secret(self.model, id=secret_id).remove_all_revisions()
