@@ -44,6 +44,7 @@ parts:
       - pydantic-core
       - pyyaml
       - redis
+      - tenacity
       - typing-extensions
       - typing-inspection
       - websocket-client

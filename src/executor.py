@@ -238,9 +238,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.SetSentinel: lambda step, _, state: _sentinel(step.host, state).set_option(
         step.name, step.value
     ),
-    s.SetQuorum: lambda step, _, state: _sentinel(step.host, state).set_option(
-        "quorum", str(step.quorum)
-    ),
+    s.SetQuorum: lambda step, _, state: _sentinel(step.host, state).set_quorum(step.quorum),
     s.ResetSentinel: lambda step, _, state: _sentinel(step.host, state).reset(
         step.replicas, step.others, c.FORGET_BUDGET_S
     ),

@@ -17,8 +17,9 @@ import pathlib
 import signal
 import subprocess
 import sys
-import time
 from dataclasses import dataclass, field
+
+import tenacity
 
 import messages
 from errors import AdapterError
@@ -138,9 +139,13 @@ def view() -> JobView | None:
 
 def wait(limit_s: float) -> JobView | None:
     """Return how the latest work has ended, or how it goes when the time is over."""
-    deadline = time.monotonic() + limit_s
-    while _runs() and time.monotonic() < deadline:
-        time.sleep(_POLL_S)
+    poll = tenacity.Retrying(
+        retry=tenacity.retry_if_result(bool),
+        wait=tenacity.wait_fixed(_POLL_S),
+        stop=tenacity.stop_after_delay(limit_s),
+        retry_error_callback=lambda _: None,
+    )
+    poll(_runs)
     return view()
 
 

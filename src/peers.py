@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 import ops
+import tenacity
 from ops import hookcmds
 
 import constants as c
@@ -70,9 +71,14 @@ class UnitPlan:
     """The endpoints with a relation; None: unknown."""
 
 
+# It fails when a unit goes meanwhile, and for good when a relation to another model is broken.
+@tenacity.retry(
+    retry=tenacity.retry_if_exception_type(hookcmds.Error),
+    stop=tenacity.stop_after_attempt(2),
+    reraise=True,
+)
 def planned_units() -> UnitPlan:
     """Return the units by goal-state, which has them before their pods and without an event."""
-    # It fails when a unit goes meanwhile, or a relation to another model is broken.
     found = hookcmds.goal_state()
     names = sorted(found.units, key=ordinal)
     leaving = [name for name in names if found.units[name].status == "dying"]

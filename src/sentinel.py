@@ -10,22 +10,16 @@ https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/.
 from __future__ import annotations
 
 import contextlib
-import logging
-import time
-from collections.abc import Callable, Mapping
-from typing import TypeVar
+from collections.abc import Mapping
 
 import redis
+import tenacity
 
 import constants as c
 from access import Access
 from errors import UnreachableError
 from redis_node import ask, connect, flat, pipelined
 from state import KnownReplica, SentinelView
-
-T = TypeVar("T")
-
-logger = logging.getLogger(__name__)
 
 _UNKNOWN = "No such master with that name"
 _POLL_S = 0.02
@@ -43,6 +37,7 @@ class Sentinel:
         return connect(self.host, c.SENTINEL_PORT, self._access)
 
     def view(self) -> SentinelView:
+        """The master check: which primary it names, and whether it can reach its quorum."""
         with self._connect() as client:
             primary, replicas, others, majority, debug, info = pipelined(
                 client,
@@ -89,6 +84,9 @@ class Sentinel:
             else:
                 ask(client, "SENTINEL", "SET", self._name, name, value)
 
+    def set_quorum(self, quorum: int) -> None:
+        self.set_option("quorum", str(quorum))
+
     def unwatch(self) -> None:
         """Stop watching the application and sending messages to the other Sentinels."""
         with self._connect() as client, contextlib.suppress(redis.ResponseError):
@@ -111,7 +109,13 @@ class Sentinel:
                     and int(state["num-other-sentinels"]) == others
                 )
 
-            if not _within(budget_s, known_again):
+            poll = tenacity.Retrying(
+                retry=tenacity.retry_if_not_result(bool),
+                wait=tenacity.wait_fixed(_POLL_S),
+                stop=tenacity.stop_after_delay(budget_s),
+                retry_error_callback=lambda _: False,
+            )
+            if not poll(known_again):
                 raise UnreachableError(f"{self.host}: not all nodes are known again after a reset")
 
 
@@ -123,13 +127,3 @@ def _known_replica(state: Mapping[str, str]) -> KnownReplica:
         link_up=state["master-link-status"] == "ok",
         down="s_down" in flags or "disconnected" in flags,
     )
-
-
-def _within(budget_s: float, condition: Callable[[], bool]) -> bool:
-    """Poll until a condition holds; return False if it does not in time."""
-    deadline = time.monotonic() + budget_s
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(_POLL_S)
-    return True

@@ -34,7 +34,8 @@ class Cluster(Answers):
     def install(self, monkeypatch: pytest.MonkeyPatch) -> Cluster:
         """Stand behind redis-py, with the cluster's clock in the place of the adapters'."""
         monkeypatch.setattr(redis, "Redis", self._client)
-        monkeypatch.setattr("sentinel.time", self)
+        monkeypatch.setattr("tenacity.time", self)
+        monkeypatch.setattr("tenacity.nap.time", self)
         return self
 
     def add(self, host: str) -> None:

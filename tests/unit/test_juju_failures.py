@@ -51,6 +51,12 @@ def test_a_leader_that_does_not_know_the_units_takes_what_is_recorded(deploy: De
     assert after.unit_status != testing.UnknownStatus()
 
 
+def test_goal_state_is_asked_again_when_a_unit_went_meanwhile(juju: Juju, monkeypatch):
+    answers = [fails("goal-state"), hookcmds.goal_state]
+    monkeypatch.setattr(hookcmds, "goal_state", lambda: answers.pop(0)())
+    assert len(peers.planned_units().staying) == 3
+
+
 def test_a_unit_that_leaves_knows_that_without_goal_state(deploy: Deploy, monkeypatch):
     juju = deploy(3).form()
     monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
