@@ -138,9 +138,7 @@ func onSwitch(c *Cluster, words []string) error {
 // followService closes the connections of clients once the primary Service leads to the new primary. Until then it leads
 // them back to this pod; for a second it may lead to both.
 func (c *Cluster) followService() {
-	_, domain, _ := strings.Cut(c.Host, ".")
-	_, domain, _ = strings.Cut(domain, ".")
-	service, times := c.redis(c.MasterName+"."+domain), 0
+	service, times := c.redis(c.serviceHost()), 0
 	leads := until(30*time.Second, 300*time.Millisecond, func() bool {
 		times++
 		if !service.isPrimary() {

@@ -29,6 +29,12 @@ type pod struct {
 	} `json:"metadata"`
 }
 
+// serviceHost returns the name of the primary Service.
+func (c *Cluster) serviceHost() string {
+	_, domain, _ := strings.Cut(c.Host, "-endpoints.")
+	return c.App + "." + domain
+}
+
 // moveLabel gives the label to the pod of the primary, if a majority of the Sentinels names that one.
 func moveLabel() {
 	cluster, err := load()
