@@ -30,9 +30,6 @@ from state import Departure, Routine, Stop
 
 logger = logging.getLogger(__name__)
 
-# Each line would be a call of juju-log: two of ops' own in each hook.
-logging.getLogger("ops").setLevel(logging.INFO)
-
 
 class RedisK8sCharm(ops.CharmBase):
     """Observes Juju's events."""
@@ -58,11 +55,11 @@ class RedisK8sCharm(ops.CharmBase):
             self._tracing = ops.tracing.Tracing(
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
             )
-        if os.environ.get("JUJU_ACTION_NAME"):
-            # ops keeps no observer.
-            self._actions = Actions(self, self._hook)
+        self._actions = Actions(self, self._hook)
 
         on = self.on
+        framework.observe(on[c.PEER_RELATION].relation_changed, self._on_peers_changed)
+        framework.observe(on[c.PEER_RELATION].relation_departed, self._on_peers_departed)
         relations = (
             c.CERTIFICATES_RELATION,
             c.CLIENT_RELATION,
@@ -82,7 +79,6 @@ class RedisK8sCharm(ops.CharmBase):
             on[c.SENTINEL].pebble_ready,
             on[c.REDIS].pebble_custom_notice,
             on[c.SENTINEL].pebble_custom_notice,
-            on[c.PEER_RELATION].relation_changed,
             *(on[name].relation_created for name in relations),
             *(on[name].relation_changed for name in relations),
             *(on[name].relation_departed for name in relations),
@@ -90,11 +86,28 @@ class RedisK8sCharm(ops.CharmBase):
         ):
             framework.observe(event, self._on_event)
         framework.observe(on.update_status, self._on_update_status)
-        framework.observe(on[c.PEER_RELATION].relation_departed, self._on_peers_departed)
         framework.observe(on.secret_remove, self._on_secret_remove)
         framework.observe(on.stop, self._on_stop)
         framework.observe(on.collect_unit_status, self._on_collect_unit_status)
         framework.observe(on.collect_app_status, self._on_collect_app_status)
+
+    def _on_peers_changed(self, event: ops.RelationChangedEvent) -> None:
+        """The leader records the primary that most Sentinels name, and sets their quorum."""
+        self._on_event(event)
+
+    def _on_peers_departed(self, event: ops.RelationDepartedEvent) -> None:
+        """The leader lowers the quorum, replaces a primary that left, and resets the Sentinels.
+
+        The unit that departs hands the primary over. See ``formation.leader_steps`` and
+        ``failover.leaving_steps``.
+        """
+        unit = event.departing_unit
+        host = self._hook.hosts.of(unit.name) if unit else None
+        self._hook.is_removed = unit == self.unit
+        # Where its own agent was restarted, Juju ends the relation before `stop`, which could then
+        # hand nothing over.
+        is_last = self._hook.is_removed and not event.relation.units
+        reconciler.reconcile(self._hook, Stop() if is_last else Departure(host))
 
     def _has_certificates(self) -> bool:
         # The library removes its keys when the relation ends; in that hook ops leaves it out.
@@ -117,6 +130,7 @@ class RedisK8sCharm(ops.CharmBase):
         )
 
     def _on_event(self, _: ops.EventBase) -> None:
+        """Do whatever the state calls for; the event adds nothing to it."""
         state = reconciler.reconcile(self._hook, Routine())
         if state.own_redis:
             self.unit.set_workload_version(state.own_redis.version)
@@ -151,15 +165,6 @@ class RedisK8sCharm(ops.CharmBase):
             # It is gone, or this unit is no longer the leader.
             return False
         return released(self._hook, label, event.revision, latest)
-
-    def _on_peers_departed(self, event: ops.RelationDepartedEvent) -> None:
-        unit = event.departing_unit
-        host = self._hook.hosts.of(unit.name) if unit else None
-        self._hook.is_removed = unit == self.unit
-        # Where its own agent was restarted, Juju ends the relation before `stop`, which could then
-        # hand nothing over.
-        is_last = self._hook.is_removed and not event.relation.units
-        reconciler.reconcile(self._hook, Stop() if is_last else Departure(host))
 
     def _on_stop(self, _: ops.StopEvent) -> None:
         if self.model.get_relation(c.PEER_RELATION):

@@ -74,7 +74,8 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
         state = _with_last_primary(hook, _with_legacy_data(hook, state))
     if state.credentials is None:
         return state
-    state = _with_images(hook, state)
+    if state.credentials_kept:
+        state = _with_images(hook, state)
     try:
         state = _with_services(hook, state, pod_files.owner_mark(state))
     except WorkloadError as e:

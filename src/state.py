@@ -138,6 +138,8 @@ class ContainerView:
     """Last output of the main service, where it ends at each start."""
     memory_bytes: int | None = None
     """Memory limit; None: no limit."""
+    log_targets: Mapping[str, str] = field(default_factory=dict)
+    """The URLs to which Pebble sends logs, by the name of the target."""
 
 
 @dataclass(frozen=True)

@@ -119,12 +119,12 @@ class Workload:
         client = self._container.pebble
         try:
             services = client.get_services()
-            planned = client.get_plan().services
+            plan = client.get_plan()
         except (pebble.Error, OSError) as e:
             logger.debug("Pebble of %s gives no answer: %s", self.name, e)
             return ContainerView()
         # By their directory, since an image may have services with the same names.
-        own = {n: s for n, s in planned.items() if s.command.startswith(f"{c.AGENT} ")}
+        own = {n: s for n, s in plan.services.items() if s.command.startswith(f"{c.AGENT} ")}
         running = frozenset(s.name for s in services if s.is_running())
         wake = own.get(c.WAKE_SERVICE)
         memory = wake.environment.get(c.MEMORY_MARK) if wake else None
@@ -135,6 +135,9 @@ class Workload:
             running=running & own.keys(),
             services=frozenset(own),
             foreign=running - own.keys(),
+            log_targets={
+                n: t.location for n, t in plan.log_targets.items() if "all" in t.services
+            },
         )
 
     def image(self) -> Image:
@@ -174,11 +177,6 @@ class Workload:
     def add_layer(self, layer: pebble.LayerDict) -> None:
         """Add the charm's layer. Running services do not restart."""
         self._call(lambda: self._container.add_layer("redis-k8s", layer, combine=True))
-
-    def log_targets(self) -> dict[str, str]:
-        """Return the URLs to which Pebble sends logs, by the name of the target."""
-        planned = self._call(self._container.pebble.get_plan).log_targets
-        return {name: each.location for name, each in planned.items() if "all" in each.services}
 
     def add_log_targets(self, layer: pebble.LayerDict) -> None:
         self._call(lambda: self._container.add_layer("redis-k8s-logs", layer, combine=True))

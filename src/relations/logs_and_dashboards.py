@@ -21,7 +21,6 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 import constants as c
-from errors import WorkloadError
 from relations import RelationView, read_published
 from state import ClusterState
 from steps import Step, publish_app_data
@@ -43,8 +42,6 @@ class LogsView:
     related: tuple[RelationView, ...] = ()
     urls: Mapping[str, str] = field(default_factory=dict)
     """By unit of Loki."""
-    targets: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
-    """By container whose Pebble answers: the URL by the name of each target."""
 
 
 @dataclass(frozen=True)
@@ -68,14 +65,8 @@ def collect(hook: Hook, _: Peers, state: ClusterState) -> ClusterState:
         for unit in relation.units
     }
     urls = {unit: url for unit, url in urls.items() if url}
-    targets = {}
-    for container in (hook.redis, hook.sentinel):
-        try:
-            targets[container.name] = container.log_targets()
-        except WorkloadError as e:
-            logger.debug("%s", e)
     related = read_published(hook, c.LOGS_RELATION, state.is_leader)
-    state = state.having(LogsView(related, urls, targets))
+    state = state.having(LogsView(related, urls))
     related = read_published(hook, c.DASHBOARDS_RELATION, state.is_leader)
     return state.having(DashboardsView(related))
 
@@ -98,9 +89,9 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         f"{unit}-{hashlib.sha256(url.encode()).hexdigest()[:8]}": url
         for unit, url in view.urls.items()
     }
-    for container, targets in view.targets.items():
-        if targets != wanted:
-            yield SendLogs(container, tuple(sorted(wanted.items())))
+    for name, container in state.containers.items():
+        if container.ready and container.log_targets != wanted:
+            yield SendLogs(name, tuple(sorted(wanted.items())))
 
 
 def log_layer(state: ClusterState, step: SendLogs) -> dict[str, Any]:
@@ -115,7 +106,7 @@ def log_layer(state: ClusterState, step: SendLogs) -> dict[str, Any]:
     # A layer cannot remove a target, only leave it without services.
     targets = {
         name: {**common, "location": url, "services": ["-all"]}
-        for name, url in state.part(LogsView).targets[step.container].items()
+        for name, url in state.containers[step.container].log_targets.items()
     }
     for name, url in step.targets:
         targets[name] = {**common, "location": url, "services": ["all"], "labels": labels}

@@ -34,7 +34,6 @@ CALLS: dict[str, Callable[[Workload], Any]] = {
     "image": lambda w: w.image(),
     "write": lambda w: w.write([File("/etc/x", "text")], "redis", "redis"),
     "add_layer": lambda w: w.add_layer({}),
-    "log_targets": lambda w: w.log_targets(),
     "add_log_targets": lambda w: w.add_log_targets({}),
     "start": lambda w: w.start("redis"),
     "stop": lambda w: w.stop("redis"),

@@ -15,10 +15,9 @@ import yaml
 from ops import pebble, testing
 
 import constants as c
-from errors import WorkloadError
 from relations import RelationView, logs_and_dashboards
 from relations.logs_and_dashboards import LOKI_ENDPOINT, LogsView, SendLogs
-from state import ClusterState
+from state import ClusterState, ContainerView
 from steps import PublishAppData
 from tests.unit.juju import APP, MODEL, Juju
 from tests.unit.states import H0, at_rest
@@ -32,8 +31,15 @@ NOTHING: dict[str, dict[str, str]] = {c.REDIS: {}, c.SENTINEL: {}}
 
 
 def seen(urls: Mapping[str, str], targets: Any = NOTHING) -> ClusterState:
-    view = LogsView((RelationView(NUMBER),), urls, targets)
-    return replace(at_rest(host=H0, is_leader=True), model="demo", model_uuid=UUID).having(view)
+    view = LogsView((RelationView(NUMBER),), urls)
+    state = at_rest(host=H0, is_leader=True)
+    containers = {
+        f"{name}_container": replace(
+            each, ready=name in targets, log_targets=targets.get(name, {})
+        )
+        for name, each in state.containers.items()
+    }
+    return replace(state, model="demo", model_uuid=UUID, **containers).having(view)
 
 
 def wanted(state: ClusterState) -> dict[str, dict[str, str]]:
@@ -177,20 +183,18 @@ def test_a_pebble_that_gave_no_answer_is_told_by_the_next_hook(
     kept: Juju, monkeypatch: pytest.MonkeyPatch
 ):
     place = relation(json.dumps({"url": URL}))
-    ask = Workload.log_targets
+    ask = Workload.view
 
-    def fail(container: Workload) -> dict[str, str]:
-        if container.name == c.SENTINEL:
-            raise WorkloadError("no answer")
-        return ask(container)
+    def fail(container: Workload, fingerprint: str) -> ContainerView:
+        return ContainerView() if container.name == c.SENTINEL else ask(container, fingerprint)
 
     with monkeypatch.context() as patch:
-        patch.setattr(Workload, "log_targets", fail)
+        patch.setattr(Workload, "view", fail)
         assert targets(run(kept, changed, place)) == {c.REDIS: {URL: ["all"]}, c.SENTINEL: {}}
     after = run(kept, lambda on, _: on.update_status(), place)
     assert targets(after) == {c.REDIS: {URL: ["all"]}, c.SENTINEL: {URL: ["all"]}}
     with monkeypatch.context() as patch:
-        patch.setattr(Workload, "log_targets", fail)
+        patch.setattr(Workload, "view", fail)
         run(kept, broken, place)
     ended = kept.update_status(0)
     assert targets(ended) == {c.REDIS: {URL: ["-all"]}, c.SENTINEL: {URL: ["-all"]}}
