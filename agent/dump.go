@@ -81,6 +81,19 @@ func dump(cluster *Cluster, words []string) error {
 	return json.NewEncoder(os.Stderr).Encode(found)
 }
 
+// measure prints what the charm sizes the parts of an upload by, and shows as progress.
+func measure(cluster *Cluster, _ []string) error {
+	// The end of a copy is still on its way when Redis has sent all.
+	size, percent := 0, 100
+	for _, info := range askAll(cluster.Peers, func(host string) Info { return cluster.redis(host).info("default") }) {
+		size = max(size, info.number("used_memory"))
+		if info.isCopied() {
+			percent = info.number("current_fork_perc")
+		}
+	}
+	return json.NewEncoder(os.Stdout).Encode(map[string]int{"bytes": size, "percent": percent})
+}
+
 // backupKeys returns the keys that the charm has passed on, the one for new backups first. Others could see an argument.
 func backupKeys() ([]age.Identity, error) {
 	text := os.Getenv("BACKUP_KEYS")

@@ -4,12 +4,12 @@
 """The process that moves backups between Redis and an object store; what to do it reads as JSON.
 
 The store has two objects for each backup: an RDB file, named as the backup, and a manifest, which
-is written last. Only what has a manifest is listed.
+is written last. Only what has a manifest is listed. A third one marks a backup that is not
+finished, and so tells what a killed process has left from a file that somebody put there.
 """
 
 from __future__ import annotations
 
-import base64
 import contextlib
 import hashlib
 import json
@@ -19,27 +19,24 @@ import signal
 import socket
 import sys
 import time
-import urllib.parse
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from datetime import timedelta
-from typing import Any, TypeVar
+from typing import Any
 
-import obstore
-from obstore.exceptions import BaseError
-from obstore.store import AzureStore, GCSStore, S3Store
 from ops import pebble
 
 import constants as c
 import job
 import messages
+from backup_store import MissingError, Store, StoreError
 from errors import AdapterError
 from job import JobError, JobState
 
 logger = logging.getLogger(__name__)
-T = TypeVar("T")
 
 MANIFEST = ".json"
 """Ends the name of a manifest."""
+UNFINISHED = ".unfinished"
+"""Ends the name of the mark."""
 _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
 """The name of a backup that the charm makes."""
 _BLOCK_BYTES = 1 << 20
@@ -47,147 +44,6 @@ _START_LIMIT_S = 30.0
 """For the pod agent to begin."""
 _FIRST_S, _AGAIN_S = 10.0, 30.0
 """When the status of the unit shows how far the work is: each time costs a hook."""
-
-
-# The store
-
-PART_BYTES = 16 << 20
-"""Of an upload. S3 takes 10,000 of them, so 156 GiB."""
-_PARTS_AT_ONCE = 3
-_CODE = re.compile(r"<Code>(\w+)</Code>")
-_ADDRESS = re.compile(r"https?://[^/\s]+")
-
-
-class StoreError(AdapterError):
-    """The store refused, or gives no answer; the text has its address."""
-
-
-class MissingError(StoreError):
-    """The store has no such object."""
-
-
-class Store:
-    """The objects below the path that the operator has chosen.
-
-    Args:
-        kind: ``s3``, ``azure`` or ``gcs``.
-        info: what the relation with the integrator says, by its keys.
-        proxies: for ``http`` and ``https``; and ``no``, hosts without one.
-    """
-
-    def __init__(self, kind: str, info: Mapping[str, Any], proxies: Mapping[str, str]):
-        make = {"s3": _s3, "azure": _azure, "gcs": _gcs}[kind]
-        self.path = str(info.get("path") or "").strip("/")
-
-        def open_store() -> Any:
-            options: dict[str, Any] = {
-                "prefix": self.path or None,
-                "client_options": _client_options(info, proxies),
-                "retry_config": {"max_retries": 8, "retry_timeout": timedelta(seconds=60)},
-            }
-            if endpoint := info.get("endpoint"):
-                options["endpoint"] = endpoint
-            return make(info, options)
-
-        self._store = _called(open_store)
-
-    def names(self) -> list[str]:
-        return _called(
-            lambda: [each["path"] for found in obstore.list(self._store) for each in found]
-        )
-
-    def read(self, name: str) -> bytes:
-        return _called(lambda: bytes(obstore.get(self._store, name).bytes()))
-
-    def size(self, name: str) -> int:
-        return _called(lambda: obstore.head(self._store, name)["size"])
-
-    def stream(self, name: str) -> Iterator[bytes]:
-        blocks = iter(_called(lambda: obstore.get(self._store, name).stream(_BLOCK_BYTES)))
-        while block := _called(lambda: next(blocks, None)):
-            yield bytes(block)
-
-    def write(self, name: str, content: bytes | Iterable[bytes]) -> None:
-        """Write an object. It appears when all of it is there, or not at all.
-
-        An error that the content raises is passed on.
-        """
-        _called(
-            lambda: obstore.put(
-                self._store,
-                name,
-                content,
-                chunk_size=PART_BYTES,
-                max_concurrency=_PARTS_AT_ONCE,
-            )
-        )
-
-    def delete(self, name: str) -> None:
-        _called(lambda: obstore.delete(self._store, name))
-
-
-def _called(call: Callable[[], T]) -> T:
-    try:
-        return call()
-    except FileNotFoundError as e:
-        raise MissingError(_reason(e)) from None
-    except (BaseError, ValueError) as e:
-        raise StoreError(_reason(e)) from None
-
-
-def _reason(error: Exception) -> str:
-    """Return what the store said in a few words, with its address."""
-    text = str(error).partition("\n\nDebug source")[0]
-    code, address = _CODE.search(text), _ADDRESS.search(text)
-    reason = code[1] if code else " ".join(text.rpartition(" - ")[2].split())
-    return f"{address[0]}: {reason}" if address else reason
-
-
-def _client_options(info: Mapping[str, Any], proxies: Mapping[str, str]) -> dict[str, Any]:
-    options: dict[str, Any] = {"allow_http": True, "timeout": "5 minutes"}
-    if chain := info.get("tls-ca-chain"):
-        parts = [chain] if isinstance(chain, str) else chain
-        options["root_certificate"] = "\n".join(_pem(part) for part in parts)
-    scheme = urllib.parse.urlsplit(str(info.get("endpoint") or "https:")).scheme
-    if proxy := proxies.get(scheme):
-        options |= {"proxy_url": proxy, "proxy_excludes": proxies.get("no", "")}
-    return options
-
-
-def _pem(text: str) -> str:
-    return text if "-----BEGIN" in text else base64.b64decode(text).decode()
-
-
-def _s3(info: Mapping[str, Any], options: dict[str, Any]) -> Any:
-    bucket = info["bucket"]
-    by_host = info.get("s3-uri-style") in ("host", "virtual")
-    if by_host and "endpoint" in options:
-        scheme, _, host = options["endpoint"].partition("://")
-        options["endpoint"] = f"{scheme}://{bucket}.{host}"
-    return S3Store(
-        bucket,
-        region=info.get("region") or "us-east-1",
-        access_key_id=info["access-key"],
-        secret_access_key=info["secret-key"],
-        virtual_hosted_style_request=by_host,
-        **options,
-    )
-
-
-def _azure(info: Mapping[str, Any], options: dict[str, Any]) -> Any:
-    return AzureStore(
-        info["container"],
-        account_name=info["storage-account"],
-        account_key=info["secret-key"],
-        **options,
-    )
-
-
-def _gcs(info: Mapping[str, Any], options: dict[str, Any]) -> Any:
-    key = info["secret-key"]
-    # The library of the relation may have read the JSON of the key.
-    text = key if isinstance(key, str) else json.dumps(key)
-    return GCSStore(info["bucket"], service_account_key=text, **options)
 
 
 # The pod agent
@@ -203,6 +59,13 @@ class Agent:
     def notify(self) -> None:
         with contextlib.suppress(pebble.Error, OSError):
             self._client.notify(pebble.NoticeType.CUSTOM, c.NOTICE_KEY)
+
+    def measure(self) -> dict[str, int]:
+        """Return the ``bytes`` of memory that the data take, and the ``percent`` of a copy."""
+        try:
+            return json.loads(self._start("measure").wait_output()[0])
+        except (pebble.Error, OSError, KeyError) as e:
+            raise JobError(messages.JOB_NO_PEBBLE.format(error=e)) from e
 
     def run(
         self, *words: str, stdin: Iterable[bytes] = (), end: Callable[[str], None]
@@ -262,12 +125,19 @@ def _exchange(connection: socket.socket, blocks: Iterable[bytes]) -> Iterator[by
 
 
 class Counted:
-    """Passes blocks on, with their size and digest, and reports how many of ``total`` bytes."""
+    """Passes blocks on, with their size and digest, and reports the progress.
+
+    ``percent`` returns how far the work is after so many bytes.
+    """
 
     def __init__(
-        self, blocks: Iterable[bytes], text: str, notify: Callable[[], None], total: int = 1
+        self,
+        blocks: Iterable[bytes],
+        text: str,
+        notify: Callable[[], None],
+        percent: Callable[[int], int],
     ):
-        self._blocks, self._text, self._notify, self._total = blocks, text, notify, total
+        self._blocks, self._text, self._notify, self._percent = blocks, text, notify, percent
         self._digest = hashlib.sha256()
         self.bytes = 0
 
@@ -283,13 +153,8 @@ class Counted:
             self.bytes += len(block)
             now_s = time.monotonic()
             if now_s >= due_s:
-                size, total = self.bytes // 10**6, self._total // 10**6
-                text = self._text.format(
-                    size=size,
-                    total=total,
-                    percent=100 * self.bytes // self._total,
-                    rate=round(size / (now_s - begun_s)),
-                )
+                rate = round(self.bytes / 10**6 / (now_s - begun_s))
+                text = self._text.format(percent=self._percent(self.bytes), rate=rate)
                 job.report(JobState.RUNS, text)
                 self._notify()
                 due_s = now_s + _AGAIN_S
@@ -309,9 +174,21 @@ def made(store: Store, about: Mapping[str, str], since: str = "") -> Iterator[di
     """Yield the manifests of the backups of this application since a time, the newest first."""
     for name in listed(store):
         if _TIME.fullmatch(name) and name >= since:
-            manifest = read_manifest(store, name)
-            if all(manifest.get(key) == about[key] for key in ("application", "model")):
-                yield manifest
+            manifest = _parsed(store.read(f"{name}{MANIFEST}"))
+            if _is_own(manifest, about):
+                yield {**manifest, "backup-id": name}
+
+
+def _parsed(content: bytes) -> dict[str, Any]:
+    """Return what a manifest or a mark has; empty: it is damaged, or of another program."""
+    try:
+        return dict(json.loads(content))
+    except (ValueError, TypeError):
+        return {}
+
+
+def _is_own(found: Mapping[str, Any], about: Mapping[str, str]) -> bool:
+    return all(found.get(key) == about[key] for key in ("application", "model"))
 
 
 def outdated(names: Sequence[str], keep: Mapping[str, Any]) -> list[str]:
@@ -333,13 +210,22 @@ def delete_outdated(store: Store, about: Mapping[str, str], keep: Mapping[str, A
 
 def create(store: Store, agent: Agent, name: str, about: Mapping[str, str]) -> None:
     # A store that refuses does so before Redis is copied.
-    last = next(made(store, about), None)
-    text = messages.BACKUP_RUNS if last is None else messages.BACKUP_RUNS_AGAIN
+    before = set(store.names())
+    if name in before:
+        raise JobError(messages.BACKUP_EXISTS)
+    expected_bytes = agent.measure()["bytes"]
+    store.write(f"{name}{UNFINISHED}", json.dumps(dict(about)).encode())
     found: dict[str, Any] = {}
     dump = agent.run("dump", end=lambda said: found.update(json.loads(said)))
-    # The store gets the end of the file only when the pod agent has checked it all.
-    counted = Counted(dump, text, agent.notify, total=last["bytes"] if last else 1)
-    store.write(name, counted)
+    counted = Counted(
+        dump, messages.BACKUP_RUNS, agent.notify, lambda _: agent.measure()["percent"]
+    )
+    try:
+        # The store gets the end of the file only when the pod agent has checked it all.
+        store.write(name, counted, expected_bytes)
+    except JobError:
+        _remove_unfinished(store, about, name)
+        raise
     manifest = {
         "backup-id": name,
         "bytes": counted.bytes,
@@ -348,16 +234,34 @@ def create(store: Store, agent: Agent, name: str, about: Mapping[str, str]) -> N
         **about,
     }
     store.write(f"{name}{MANIFEST}", json.dumps(manifest, indent=2).encode())
+    _remove_unfinished(store, about, name, *(each.removesuffix(UNFINISHED) for each in before))
+
+
+def _remove_unfinished(store: Store, about: Mapping[str, str], *backups: str) -> None:
+    """Remove the marks of backups of this application, and the files that have no manifest."""
+    try:
+        names = set(store.names())
+        for name in set(backups):
+            mark = f"{name}{UNFINISHED}"
+            if mark in names and _is_own(_parsed(store.read(mark)), about):
+                if f"{name}{MANIFEST}" not in names:
+                    store.delete(name)
+                store.delete(mark)
+    except StoreError as e:
+        logger.warning("The next backup removes what is left: %s", e)
 
 
 def restore(
     store: Store, agent: Agent, name: str, saved_as: str, about: Mapping[str, str]
 ) -> None:
     """Save what is there, then have the Redis of this pod serve a backup."""
-    create(store, agent, saved_as, about)
     found = read_manifest(store, name)
+    create(store, agent, saved_as, about)
     counted = Counted(
-        store.stream(name), messages.RESTORE_RUNS, agent.notify, total=found["bytes"]
+        store.stream(name),
+        messages.RESTORE_RUNS,
+        agent.notify,
+        lambda done: 100 * done // found["bytes"],
     )
 
     def blocks() -> Iterator[bytes]:
@@ -374,9 +278,12 @@ def restore(
 def read_manifest(store: Store, name: str) -> dict[str, Any]:
     """Return the size and the digest of a backup; of a file that somebody put there its size."""
     try:
-        return json.loads(store.read(f"{name}{MANIFEST}"))
+        found = _parsed(store.read(f"{name}{MANIFEST}"))
     except MissingError:
         return {"bytes": store.size(name), "sha256": "-"}
+    if not (isinstance(found.get("bytes"), int) and isinstance(found.get("sha256"), str)):
+        raise JobError(messages.BAD_MANIFEST.format(file=f"{name}{MANIFEST}"))
+    return found
 
 
 def is_there(store: Store, agent: Agent, name: str) -> bool:
@@ -386,6 +293,7 @@ def is_there(store: Store, agent: Agent, name: str) -> bool:
         JobError: it cannot be restored, by what it begins with.
     """
     try:
+        read_manifest(store, name)
         begin = next(store.stream(name), b"")
     except MissingError:
         return False

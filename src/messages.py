@@ -171,8 +171,7 @@ ROTATING_WAITS = "Changing passwords: waiting for {units}"
 ROTATING_CLIENT = "Changing passwords: waiting for {apps} to use the new one"
 DATABASES_COME = "Adding databases: waiting for {units}"
 BACKUP_BEGINS = "Creating database backup..."
-BACKUP_RUNS = "Creating database backup: {size} MB, {rate} MB/s"
-BACKUP_RUNS_AGAIN = "Creating database backup: {size} MB, {rate} MB/s; the last one had {total} MB"
+BACKUP_RUNS = "Creating database backup: {percent}%, {rate} MB/s"
 RESTORE_RUNS = "Restoring a backup: {percent}%, {rate} MB/s"
 RESTORE_LOADS = "Restoring a backup: Redis checks and loads it"
 TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
@@ -266,6 +265,8 @@ WHY_STUCK = "the last change has not taken effect yet"
 
 JOB_SLOW = "no answer within {seconds:.0f} s"
 JOB_CANCELLED = "it was cancelled"
+BACKUP_EXISTS = "another backup began in the same second"
+BAD_MANIFEST = "{file} is damaged; without that file the backup is restored with no digest"
 JOB_NO_PEBBLE = "Pebble of redis: {error}"
 
 # Reasons: what follows BAD_REQUEST.

@@ -114,7 +114,12 @@ def request(hook: Hook, **work: Any) -> dict[str, Any]:
         raise NoStoreError(messages.BAD_STORE)
     store = {"kind": kind, "info": dict(info), "proxies": _proxies(os.environ)}
     model = hook.model
-    about = {"application": model.app.name, "model": model.name, "unit": model.unit.name}
+    about = {
+        "application": model.app.name,
+        "model": model.name,
+        "unit": model.unit.name,
+        "revision": hook.version,
+    }
     socket = f"/charm/containers/{c.REDIS}/pebble.socket"
     return {"store": store, "keys": _keys(hook), "about": about, "socket": socket, **work}
 

@@ -69,6 +69,21 @@ def test_one_alone_is_copied_and_its_sentinel_finds_no_replica(apart: Apart):
     assert node.sentinel.view().replicas == ()
 
 
+def test_the_size_of_the_data_and_the_progress_of_a_copy_are_measured(apart: Apart):
+    def measured() -> dict[str, int]:
+        assert node.run(c.AGENT, "measure") == 0
+        return json.loads(node.log("run").splitlines()[-1])
+
+    node = start_alone(apart(1))
+    fill(node)
+    assert measured()["bytes"] > 100 * KEYS
+    node.client().config_set("rdb-key-save-delay", 2000)
+    process = node.spawn("sh", "-c", f"exec {c.AGENT} dump >/dev/null", log="dump")
+    patiently(lambda: 0 < measured()["percent"] < 100, "a part is copied")
+    process.kill()
+    process.wait()
+
+
 def test_there_is_one_copy_at_a_time(real: RealCluster):
     node = left_alone(real)
     fill(node)

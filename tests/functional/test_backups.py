@@ -24,7 +24,7 @@ import pytest
 
 import backups
 import job
-from backups import PART_BYTES, MissingError, Store, StoreError
+from backup_store import PART_BYTES, MissingError, Store, StoreError
 from job import JobError
 from tests.functional.conftest import BLOCK
 from trials import object_store
@@ -33,6 +33,7 @@ from trials.authority import Authority
 Open = Callable[..., Store]
 NAME = "2026-07-20T12:30:00Z"
 OLDER = "2026-07-19T12:30:00Z"
+LATER = "2026-07-21T12:30:00Z"
 DATA = [bytes([number]) * 300_000 for number in range(256)]
 ABOUT = {"application": "redis-k8s", "model": "prod"}
 
@@ -66,6 +67,9 @@ class Agent:
             raise JobError(self._reason)
         end('{"keys": 5}')
 
+    def measure(self) -> dict[str, int]:
+        return {"bytes": 0, "percent": 0}
+
     def notify(self) -> None: ...
 
 
@@ -96,6 +100,41 @@ def test_of_a_copy_that_fails_at_its_end_nothing_stays(store: Store):
 def test_what_has_no_manifest_is_not_listed(store: Store):
     store.write(NAME, b"a backup whose process was killed")
     assert backups.listed(store) == []
+
+
+def test_the_next_backup_removes_what_a_killed_one_has_left_and_nothing_else(store, monkeypatch):
+    write = store.write
+
+    def dies(name, *more):
+        if name.endswith(backups.MANIFEST):
+            raise SystemExit
+        write(name, *more)
+
+    with monkeypatch.context() as patch, pytest.raises(SystemExit):
+        patch.setattr(store, "write", dies)
+        backups.create(store, Agent([b"x"]), NAME, ABOUT)
+    assert NAME in store.names()
+    store.write(OLDER, b"of charmed Valkey, which writes no manifest")
+    backups.create(store, Agent([b"x"]), LATER, ABOUT)
+    assert set(store.names()) == {OLDER, LATER, f"{LATER}.json"}
+
+
+def test_a_backup_never_replaces_another(store):
+    backups.create(store, Agent([b"first"]), NAME, ABOUT)
+    with pytest.raises(JobError, match="in the same second"):
+        backups.create(store, Agent([b"second"]), NAME, ABOUT)
+    assert store.read(NAME) == b"first"
+
+
+@pytest.mark.parametrize("content", [b"", b'{"bytes": 1', b"7", b"{}", b"\xff"], ids=range(5))
+def test_a_damaged_manifest_is_named_and_stops_no_other_backup(store, content):
+    store.write(OLDER, b"x")
+    store.write(f"{OLDER}.json", content)
+    request = {"work": "schedule", "name": NAME, "about": ABOUT, "due": "", "keep": {"number": 1}}
+    assert backups.moved(store, Agent([b"x"]), request) == ""
+    assert backups.listed(store) == [NAME, OLDER]
+    with pytest.raises(JobError, match=f"^{OLDER}.json is damaged"):
+        backups.is_there(store, Agent([]), OLDER)
 
 
 def test_the_backups_of_this_application_are_known_by_their_manifests(store: Store):
@@ -222,12 +261,12 @@ def test_a_restore_saves_what_is_there_and_passes_the_backup_on(
     try:
         backups.restore(store, agent, OLDER, NAME, ABOUT)  # type: ignore[arg-type]
         assert agent.restored == (str(len(whole)), hashlib.sha256(whole).hexdigest(), whole)
-        backups.restore(store, agent, "dump.rdb", NAME, ABOUT)  # type: ignore[arg-type]
+        backups.restore(store, agent, "dump.rdb", LATER, ABOUT)  # type: ignore[arg-type]
         assert agent.restored == ("17", "-", b"put there by hand")
     finally:
         signal.signal(signal.SIGTERM, before)
     assert store.read(NAME) == b"what is there"
-    assert backups.listed(store) == [NAME, OLDER]
+    assert backups.listed(store) == [LATER, NAME, OLDER]
 
 
 class Unreliable(BaseHTTPRequestHandler):
@@ -241,22 +280,24 @@ class Unreliable(BaseHTTPRequestHandler):
         length = int(self.headers.get("Content-Length") or 0)
         body = self.rfile.read(length)
         if next(self.count) % 10 == 0:
-            self._answer(503, b"")
+            self._answer(503, b"", [("Content-Length", "0")])
             return
         passed = HTTPConnection(self.store)
         # With the host that was signed.
         passed.request(self.command, self.path, body, dict(self.headers))
         answer = passed.getresponse()
-        self._answer(answer.status, answer.read(), answer.getheader("ETag"))
+        content = answer.read()
+        headers = {"Content-Length": str(len(content)), **dict(answer.getheaders())}
+        headers.pop("Transfer-Encoding", None)
+        self._answer(answer.status, content, headers.items())
         passed.close()
 
-    do_GET = do_POST = do_DELETE = do_PUT
+    do_GET = do_HEAD = do_POST = do_DELETE = do_PUT
 
-    def _answer(self, status: int, body: bytes, tag: str | None = None) -> None:
+    def _answer(self, status: int, body: bytes, headers: Iterable[tuple[str, str]]) -> None:
         self.send_response(status)
-        self.send_header("Content-Length", str(len(body)))
-        if tag:
-            self.send_header("ETag", tag)
+        for header in headers:
+            self.send_header(*header)
         self.end_headers()
         self.wfile.write(body)
 
@@ -267,13 +308,13 @@ def test_a_store_that_fails_each_tenth_request_has_all_in_the_end(
     info: dict[str, Any], store: Store, monkeypatch: pytest.MonkeyPatch
 ):
     monkeypatch.setattr(Unreliable, "store", info["endpoint"].partition("//")[2])
-    monkeypatch.setattr("backups.PART_BYTES", 5 << 20)
     with ThreadingHTTPServer((HOST, 0), Unreliable) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         address = f"http://{HOST}:{server.server_port}"
         through = Store("s3", {**info, "path": store.path, "endpoint": address}, {})
         backups.create(through, Agent(DATA), NAME, ABOUT)  # type: ignore[arg-type]
         assert next(Unreliable.count) > 15
+        assert b"".join(through.stream(NAME)) == b"".join(DATA)
+        assert next(Unreliable.count) > 35
         server.shutdown()
-    assert b"".join(store.stream(NAME)) == b"".join(DATA)
     assert backups.listed(store) == [NAME]

@@ -19,7 +19,7 @@ import messages
 from job import JobError, JobState, JobView
 from relations import backup_storage
 from tests.unit.charmed import Deploy
-from tests.unit.juju import Juju, Related, host
+from tests.unit.juju import CHARM, Juju, Related, host
 
 S3 = {"bucket": "backups", "endpoint": "http://store:9000", "path": "redis"}
 KEYS = {"access-key": "who", "secret-key": "the key"}
@@ -111,6 +111,7 @@ def test_a_backup_is_made_beside_the_hooks(stored: Juju, jobs: Jobs, monkeypatch
         "proxies": {"http": "http://proxy:3128"},
     }
     assert request["about"]["unit"] == "redis-k8s/1"
+    assert request["about"]["revision"] == CHARM
     jobs.goes = JobView(JobState.RUNS, "")
     assert stored.action(1, "create-backup")["backup-status"] == "running"
 

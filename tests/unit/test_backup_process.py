@@ -15,19 +15,23 @@ import messages
 DAYS = [f"2026-07-{day:02}T02:00:00Z" for day in range(9, 0, -1)]
 
 
-def test_a_restore_shows_per_cent_and_a_backup_what_is_stored(monkeypatch: pytest.MonkeyPatch):
+def test_progress_is_shown_in_per_cent(monkeypatch: pytest.MonkeyPatch):
     shown: list[str] = []
     times = itertools.count(step=40.0)
     monkeypatch.setattr(backups.time, "monotonic", lambda: next(times))
     monkeypatch.setattr(backups.job, "report", lambda _, text: shown.append(text))
     blocks = [b"x" * 80_000_000] * 2
-    list(backups.Counted(blocks, messages.RESTORE_RUNS, lambda: None, total=320_000_000))
-    list(backups.Counted(blocks, messages.BACKUP_RUNS_AGAIN, lambda: None, total=90_000_000))
+    list(
+        backups.Counted(
+            blocks, messages.RESTORE_RUNS, lambda: None, lambda done: done // 3_200_000
+        )
+    )
+    list(backups.Counted(blocks, messages.BACKUP_RUNS, lambda: None, lambda _: 7))
     assert shown == [
         "Restoring a backup: 25%, 2 MB/s",
         "Restoring a backup: 50%, 2 MB/s",
-        "Creating database backup: 80 MB, 2 MB/s; the last one had 90 MB",
-        "Creating database backup: 160 MB, 2 MB/s; the last one had 90 MB",
+        "Creating database backup: 7%, 2 MB/s",
+        "Creating database backup: 7%, 2 MB/s",
     ]
 
 

@@ -1,0 +1,191 @@
+# Copyright 2026 Canonical Ltd.
+# See LICENSE file for licensing details.
+
+"""An object store, by obstore: S3, Azure Blob Storage or Google Cloud Storage."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import json
+import re
+import urllib.parse
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from datetime import timedelta
+from functools import partial
+from typing import Any, TypeVar
+
+import obstore
+from obstore.exceptions import BaseError
+from obstore.store import AzureStore, GCSStore, S3Store
+
+from errors import AdapterError
+
+T = TypeVar("T")
+
+PART_BYTES = 5 << 20
+"""The smallest part that S3 takes. Redis ends a copy that stands still while parts are sent."""
+_MOST_PARTS = 10_000
+_PARTS_AT_ONCE = 3
+_CODE = re.compile(r"<Code>(\w+)</Code>")
+_ADDRESS = re.compile(r"https?://[^/\s]+")
+
+
+class StoreError(AdapterError):
+    """The store refused, or gives no answer; the text has its address."""
+
+
+class MissingError(StoreError):
+    """The store has no such object."""
+
+
+class Store:
+    """The objects below the path that the operator has chosen.
+
+    Args:
+        kind: ``s3``, ``azure`` or ``gcs``.
+        info: what the relation with the integrator says, by its keys.
+        proxies: for ``http`` and ``https``; and ``no``, hosts without one.
+    """
+
+    def __init__(self, kind: str, info: Mapping[str, Any], proxies: Mapping[str, str]):
+        make = {"s3": _s3, "azure": _azure, "gcs": _gcs}[kind]
+        self.path = str(info.get("path") or "").strip("/")
+
+        def open_store() -> Any:
+            address = endpoint(kind, info)
+            options: dict[str, Any] = {
+                "prefix": self.path or None,
+                "client_options": _client_options(address, info, proxies),
+                "retry_config": {"max_retries": 8, "retry_timeout": timedelta(seconds=60)},
+            }
+            if address:
+                options["endpoint"] = address
+            return make(info, options)
+
+        self._store = _called(open_store)
+
+    def names(self) -> list[str]:
+        return _called(
+            lambda: [each["path"] for found in obstore.list(self._store) for each in found]
+        )
+
+    def read(self, name: str) -> bytes:
+        return _called(lambda: bytes(obstore.get(self._store, name).bytes()))
+
+    def size(self, name: str) -> int:
+        return _called(lambda: obstore.head(self._store, name)["size"])
+
+    def stream(self, name: str) -> Iterator[bytes]:
+        """Read an object in parts: the time limit and the retries are those of one request."""
+        size = self.size(name)
+        for start in range(0, size, PART_BYTES):
+            end = min(start + PART_BYTES, size)
+            read = partial(obstore.get_range, self._store, name, start=start, end=end)
+            yield bytes(_called(read))
+
+    def write(self, name: str, content: bytes | Iterable[bytes], expected_bytes: int = 0) -> None:
+        """Write an object. It appears when all of it is there, or not at all.
+
+        An error that the content raises is passed on.
+        """
+        _called(
+            lambda: obstore.put(
+                self._store,
+                name,
+                content,
+                chunk_size=part_bytes(expected_bytes),
+                max_concurrency=_PARTS_AT_ONCE,
+            )
+        )
+
+    def delete(self, name: str) -> None:
+        # Azure and Google call it an error if there is none.
+        with contextlib.suppress(MissingError):
+            _called(lambda: obstore.delete(self._store, name))
+
+
+def _called(call: Callable[[], T]) -> T:
+    try:
+        return call()
+    except FileNotFoundError as e:
+        raise MissingError(_reason(e)) from None
+    except (BaseError, ValueError) as e:
+        raise StoreError(_reason(e)) from None
+
+
+def _reason(error: Exception) -> str:
+    """Return what the store said in a few words, with its address."""
+    text = str(error).partition("\n\nDebug source")[0]
+    code, address = _CODE.search(text), _ADDRESS.search(text)
+    reason = code[1] if code else " ".join(text.rpartition(" - ")[2].split())
+    return f"{address[0]}: {reason}" if address else reason
+
+
+def endpoint(kind: str, info: Mapping[str, Any]) -> str:
+    """Return the URL of a store as obstore takes it; empty: that of its provider."""
+    text = str(info.get("endpoint") or "").strip()
+    url = urllib.parse.urlsplit(text if "://" in text else f"https://{text}")
+    host, path = url.netloc.rpartition("@")[2].lower(), url.path.rstrip("/")
+    # The default of s3-integrator serves one region only.
+    if host in ("", "s3.amazonaws.com") or kind == "gcs":
+        return ""
+    if kind == "azure":
+        # The integrator names the container too, by default in the form that Hadoop reads:
+        # abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/
+        host, path = host.replace(".dfs.", ".blob."), path.removesuffix(f"/{info['container']}")
+    scheme = "http" if url.scheme in ("http", "abfs", "wasb") else "https"
+    return f"{scheme}://{host}{path}"
+
+
+def part_bytes(expected_bytes: int) -> int:
+    """Return a size of parts with which an object may be twice as large as expected."""
+    return max(PART_BYTES, 2 * expected_bytes // _MOST_PARTS + 1)
+
+
+def _client_options(
+    address: str, info: Mapping[str, Any], proxies: Mapping[str, str]
+) -> dict[str, Any]:
+    options: dict[str, Any] = {"allow_http": True, "timeout": "5 minutes"}
+    if chain := info.get("tls-ca-chain"):
+        parts = [chain] if isinstance(chain, str) else chain
+        options["root_certificate"] = "\n".join(_pem(part) for part in parts)
+    if proxy := proxies.get("http" if address.startswith("http:") else "https"):
+        options |= {"proxy_url": proxy, "proxy_excludes": proxies.get("no", "")}
+    return options
+
+
+def _pem(text: str) -> str:
+    return text if "-----BEGIN" in text else base64.b64decode(text).decode()
+
+
+def _s3(info: Mapping[str, Any], options: dict[str, Any]) -> Any:
+    bucket = info["bucket"]
+    by_host = info.get("s3-uri-style") in ("host", "virtual")
+    if by_host and "endpoint" in options:
+        scheme, _, host = options["endpoint"].partition("://")
+        options["endpoint"] = f"{scheme}://{bucket}.{host}"
+    return S3Store(
+        bucket,
+        region=info.get("region") or "us-east-1",
+        access_key_id=info["access-key"],
+        secret_access_key=info["secret-key"],
+        virtual_hosted_style_request=by_host,
+        **options,
+    )
+
+
+def _azure(info: Mapping[str, Any], options: dict[str, Any]) -> Any:
+    return AzureStore(
+        info["container"],
+        account_name=info["storage-account"],
+        account_key=info["secret-key"],
+        **options,
+    )
+
+
+def _gcs(info: Mapping[str, Any], options: dict[str, Any]) -> Any:
+    key = info["secret-key"]
+    # The library of the relation may have read the JSON of the key.
+    text = key if isinstance(key, str) else json.dumps(key)
+    return GCSStore(info["bucket"], service_account_key=text, **options)
