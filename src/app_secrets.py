@@ -56,7 +56,7 @@ class Memory:
 
 
 @contextlib.contextmanager
-def kept() -> Iterator[None]:
+def translate_errors() -> Iterator[None]:
     """Raise SecretRefusedError when Juju does not accept a secret, such as one too large."""
     try:
         yield
@@ -87,7 +87,7 @@ def give(hook: Hook, relation: ops.Relation, label: str, content: Mapping[str, s
         SecretRefusedError: Juju does not accept the content.
     """
     _claim(hook, relation.id)
-    with kept():
+    with translate_errors():
         if secret_id := _find(hook.model, label):
             hookcmds.secret_set(secret_id, content=dict(content))
         else:

@@ -70,11 +70,11 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     state = _with_relations(hook, trigger, peers)
     state = _with_containers(hook, state, _fingerprint(state))
     state = _with_volume(hook, state)
-    if state.undecided:
+    if state.migration_pending:
         state = _with_last_primary(hook, _with_legacy_data(hook, state))
     if state.credentials is None:
         return state
-    if state.credentials_kept:
+    if state.credentials_committed:
         state = _with_images(hook, state)
     try:
         state = _with_services(hook, state, pod_files.owner_mark(state))
@@ -111,9 +111,9 @@ def _with_relations(hook: Hook, trigger: Trigger, peers: Peers) -> ClusterState:
     return replace(
         state,
         # The primary that revision 41 recorded does not count.
-        record_kept=begun.recorded_primary is not None and not begun.undecided,
-        credentials_kept=begun.credentials is not None,
-        restart_kept=begun.restarting == state.restarting,
+        record_committed=begun.recorded_primary is not None and not begun.migration_pending,
+        credentials_committed=begun.credentials is not None,
+        restart_committed=begun.restarting == state.restarting,
         tls=replace(state.tls, waits=own.restart),
     )
 
@@ -155,7 +155,7 @@ def _juju_state(hook: Hook, peers: Peers, trigger: Trigger) -> ClusterState:
         model_uuid=hook.model.uuid,
         is_leader=hook.model.unit.is_leader(),
         planned=planned,
-        unmet=frozenset(planned) - peers.joined,
+        not_joined=frozenset(planned) - peers.joined,
         units_known=units.known,
         leaving=frozenset(host(unit) for unit in units.leaving),
         trigger=trigger,
@@ -348,15 +348,15 @@ def _with_services(hook: Hook, state: ClusterState, owner_mark: str) -> ClusterS
 def _with_legacy_data(hook: Hook, state: ClusterState) -> ClusterState:
     """Add the data that revision 41 or older left on the volume."""
     container = state.redis_container
-    if not (container.ready and hook.volume):
-        return state
-    if c.REDIS in container.running:
+    if not container.ready or c.REDIS in container.running:
         return state
     try:
         time_s = hook.redis.data_time()
     except WorkloadError as e:
         # Not the same as a volume without data.
         logger.warning("%s", e)
+        return state
+    if time_s and not hook.volume:
         return state
     position = snapshot_position(Path(hook.volume), time_s) if time_s else None
     history, offset = position or ("", 0)

@@ -102,7 +102,7 @@ def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
 def _create(_: rotation.CreateCredentials, hook: Hook, __: ClusterState) -> None:
     peers = hook.peers()
     made = passwords.generate(peers.plain_passwords)
-    with app_secrets.kept():
+    with app_secrets.translate_errors():
         peers.add_secret(passwords.content(made))
     hook.note(PasswordNote).credentials = made
 
@@ -124,7 +124,7 @@ def _write_credentials(hook: Hook, credentials: Credentials) -> None:
     peers = hook.peers()
     # No two states have one serial, else a unit that has read the other would stay with that.
     credentials = replace(credentials, serial=max(credentials.serial, peers.latest_serial() + 1))
-    with app_secrets.kept():
+    with app_secrets.translate_errors():
         peers.change_secret(passwords.content(credentials))
     hook.note(PasswordNote).written = credentials
 

@@ -63,7 +63,7 @@ def newest_data(legacy_data: Mapping[str, LegacyData], hosts: Sequence[str]) -> 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     """Publish what is on this unit's volume, until a primary is chosen."""
     said = state.legacy_data.get(state.host)
-    if state.undecided:
+    if state.migration_pending:
         if state.own_legacy_data is not None and state.own_legacy_data != said:
             found = json.dumps(asdict(state.own_legacy_data), sort_keys=True)
             yield SetUnitData(c.LEGACY_DATA_KEY, found)
@@ -73,7 +73,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
     """Choose the primary, once all units have published."""
-    if not state.undecided or _unpublished(state) or not state.units_known:
+    if not state.migration_pending or _unpublished(state) or not state.units_known:
         return
     host = newest_data(state.legacy_data, state.planned)
     if host is not None:
@@ -89,5 +89,5 @@ def _unpublished(state: ClusterState) -> list[str]:
 
 def awaited(state: ClusterState) -> str | None:
     """Return which units have yet to publish; None: none."""
-    silent = _unpublished(state) if state.undecided else []
+    silent = _unpublished(state) if state.migration_pending else []
     return messages.NO_FIND.format(units=state.units(silent)) if silent else None

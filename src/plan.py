@@ -24,8 +24,8 @@ from state import ClusterState
 from steps import Requeue, Step
 
 DECISIONS = (
-    # The passwords and the first primary.
-    formation.first_start_steps,
+    # What the leader records: passwords, options, units, the first primary.
+    formation.record_steps,
     # Who may log in to the nodes of this unit.
     password_rotation.unit_steps,
     # Files, services and logins of this unit.

@@ -168,7 +168,7 @@ def _likely_replicas(state: ClusterState, primary: str) -> list[str]:
     """
     if not state.initialised:
         return []
-    return [h for h in state.planned if h != primary and h not in state.unmet]
+    return [h for h in state.planned if h != primary and h not in state.not_joined]
 
 
 def redis_layer(state: ClusterState, image: Image) -> LayerDict:

@@ -180,13 +180,13 @@ def execute_all(
     execute: Callable[[Step], None],
     failed: Callable[[Step, AdapterError], None],
 ) -> None:
-    """Execute steps in order. Where one fails the next still runs, but for ``Step.binds``."""
+    """Execute steps in order. After a failed one the next runs, but for ``Step.aborts_plan``."""
     for step in steps:
         try:
             execute(step)
         except AdapterError as e:
             failed(step, e)
-            if step.binds:
+            if step.aborts_plan:
                 return
 
 

@@ -258,21 +258,21 @@ class ClusterState:
     # Units
     planned: tuple[str, ...] = ()
     """Hosts of the units that stay, sorted by number."""
-    unmet: frozenset[str] = frozenset()
+    not_joined: frozenset[str] = frozenset()
     """Planned units that have not joined the peer relation yet."""
     units_known: bool = True
     """False: Juju gave no answer, and ``planned`` is what the leader recorded last."""
     leaving: frozenset[str] = frozenset()
 
-    # What the leader recorded. Juju drops what a hook wrote if the hook fails: ``…_kept`` says
-    # whether the record existed when this hook began.
+    # What the leader recorded. Juju drops what a hook wrote if the hook fails: ``…_committed``
+    # says whether the record existed when this hook began.
     has_peer_relation: bool = True
     recorded_primary: str | None = None
     recorded_units: tuple[str, ...] = ()
-    record_kept: bool = True
+    record_committed: bool = True
     restarting: str = ""
     """The host whose Redis may restart now."""
-    restart_kept: bool = True
+    restart_committed: bool = True
     initialised: bool = False
     """There has been a primary, so there may be data to lose."""
     config: Config = Config()
@@ -280,7 +280,7 @@ class ClusterState:
     # Credentials
     credentials: Credentials | None = None
     credentials_refused: bool = False
-    credentials_kept: bool = True
+    credentials_committed: bool = True
     credentials_written: Credentials | None = field(default=None, repr=False)
     """What this hook has written into the secret."""
     serials: Mapping[str, int] = field(default_factory=dict)
@@ -423,7 +423,7 @@ class ClusterState:
         return None
 
     @property
-    def undecided(self) -> bool:
+    def migration_pending(self) -> bool:
         """Whether units may have data of revision 41, and the leader has not chosen the newest."""
         if not self.plain_passwords or self.initialised:
             return False
@@ -435,7 +435,7 @@ class ClusterState:
 
     @property
     def handing_over(self) -> bool:
-        """Whether a hook or a script is moving the role of the primary."""
+        """Whether a pod agent holds the handover lock."""
         return any(view.handover_claims for view in self.redis.values())
 
     @property

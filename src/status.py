@@ -1,13 +1,13 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""Which of the ``texts`` holds for a ``ClusterState``, and how severe it is.
+"""Which of the ``messages`` holds for a ``ClusterState``, and how severe it is.
 
 Blocked: the operator acts, and the message says how. Waiting: another unit, Juju or time acts.
 Maintenance: this unit is at work. ops takes maintenance for more severe than waiting, so work that
 goes on is shown only where nothing is wrong: it must not hide what is.
 
-There is one more road: a hook that does not end shows its status at once (``owing``).
+A hook that does not end shows its status at once (``owing``).
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ class Rule:
 
     severity: type[ops.StatusBase]
     text: Callable[[ClusterState], str | None]
-    """Returns it, with the names and numbers of this world; None: the rule does not hold."""
+    """Returns it, with the names and numbers of this state; None: the rule does not hold."""
 
 
 @dataclass(frozen=True)
@@ -124,7 +124,7 @@ def _no_pebble(state: ClusterState) -> str | None:
 
 
 def _no_primary(state: ClusterState) -> str | None:
-    waits = state.credentials is None or state.recorded_primary is None or state.undecided
+    waits = state.credentials is None or state.recorded_primary is None or state.migration_pending
     return migration.awaited(state) or (messages.NO_PRIMARY if waits else None)
 
 

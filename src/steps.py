@@ -14,7 +14,7 @@ from relations import RelationView
 
 class Step:
     leader_only = False
-    binds = False
+    aborts_plan = False
     """If it fails, the rest of the plan is skipped."""
     is_awaited = False
     """Another application waits for it, and gets it when the hook has ended."""

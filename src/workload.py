@@ -192,7 +192,7 @@ class Workload:
             if planned.environment == wanted.get("environment", {}):
                 return
             if self._container.get_service(service).is_running():
-                # The layer is not added yet; the restarted script reads its file again.
+                # The layer is not added yet; the restarted service reads its file again.
                 self._container.pebble.restart_services([service], timeout=0)
 
         self._call(restart)

@@ -26,7 +26,7 @@ from decisions.redis_config import due, is_patient, max_lag_s, min_replicas, sen
 from state import ClusterState, ContainerView, SentinelView
 
 
-def first_start_steps(state: ClusterState) -> Iterator[s.Step]:
+def record_steps(state: ClusterState) -> Iterator[s.Step]:
     """Nothing starts yet: Juju drops the record and the secret if this hook fails."""
     yield from migration.unit_steps(state)
     if not state.is_leader or state.is_leaving:
@@ -44,7 +44,10 @@ def first_start_steps(state: ClusterState) -> Iterator[s.Step]:
     if state.units_known and state.recorded_units != state.planned:
         yield s.SetAppData(c.UNITS_KEY, " ".join(state.planned))
     yield from migration.leader_steps(state)
-    if not (state.record_kept and state.credentials_kept) and not state.undecided:
+    if (
+        not (state.record_committed and state.credentials_committed)
+        and not state.migration_pending
+    ):
         yield s.Requeue(messages.WHY_FIRST_RECORD)
     yield from recovery.leader_steps(state)
 
@@ -57,7 +60,7 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     if has_shut_down(state) or (state.stopping and not is_needed(state)):
         return
-    if not (state.record_kept and state.credentials_kept):
+    if not (state.record_committed and state.credentials_committed):
         return
     if not (tls_rollout.redis_serves(state) and tls_rollout.sentinel_serves(state)):
         # TLS is on and there is no certificate: nothing starts that would speak plain text.
@@ -140,7 +143,7 @@ def patience_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     redis, sentinel = state.own_redis, state.own_sentinel
     # Juju has an event for each unit that is still to join.
-    joins = bool(state.unmet)
+    joins = bool(state.not_joined)
     if sentinel is not None and not sentinel.has_majority and _too_few_joined(state):
         return
     if redis is None or sentinel is None:
@@ -161,7 +164,7 @@ def patience_steps(state: ClusterState) -> Iterator[s.Step]:
 
 def _too_few_joined(state: ClusterState) -> bool:
     """Whether a majority needs a unit that has not joined yet, which causes an event."""
-    return not state.is_leaving and len(state.planned) - len(state.unmet) < state.quorum
+    return not state.is_leaving and len(state.planned) - len(state.not_joined) < state.quorum
 
 
 def leader_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -169,7 +172,7 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     if state.recorded_primary is None or not state.planned:
         return
-    yield from _record_steps(state)
+    yield from _record_primary_steps(state)
     if not state.units_known:
         # The recorded units count until Juju answers again.
         yield s.Requeue(messages.WHY_UNITS_UNKNOWN)
@@ -207,7 +210,7 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
     yield from reset_steps(state, primary)
 
 
-def _record_steps(state: ClusterState) -> Iterator[s.Step]:
+def _record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
     agreed = state.agreed_primary
     if agreed is not None and agreed != state.recorded_primary:
         # While both say that they are primary, the one that the majority names is.

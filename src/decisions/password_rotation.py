@@ -67,7 +67,7 @@ class CreateUsersOnPeers(Step):
     """Create users on nodes of other units before the hooks there do."""
 
     leader_only = True
-    binds = True
+    aborts_plan = True
 
     users: tuple[str, ...]
     """By their names in the ACL of Redis; those of relations have the same on Sentinel."""
@@ -117,7 +117,7 @@ def _published(state: ClusterState, host: str) -> int:
 def is_behind(state: ClusterState) -> bool:
     """Whether this unit has yet to reach the state in the secret, or to publish that."""
     credentials = state.credentials
-    if credentials is None or not state.credentials_kept:
+    if credentials is None or not state.credentials_committed:
         return False
     # The earlier charm's passwords are dropped when all units have published a serial.
     is_unknown = state.plain_passwords and state.host not in state.serials
@@ -244,9 +244,13 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     Units that leave are waited for as well: until they are gone they may log in anywhere.
     """
     credentials = state.credentials
-    if not state.is_leader or credentials is None or not state.credentials_kept:
+    if not state.is_leader or credentials is None or not state.credentials_committed:
         return
-    if state.plain_passwords and not state.undecided and state.serials.keys() >= {*state.planned}:
+    if (
+        state.plain_passwords
+        and not state.migration_pending
+        and state.serials.keys() >= {*state.planned}
+    ):
         yield from (SetAppData(key, "") for key in c.PLAIN_PASSWORD_KEYS)
     if awaited(state) or state.credentials_written:
         return

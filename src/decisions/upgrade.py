@@ -160,7 +160,7 @@ def databases_unit_steps(state: ClusterState) -> Iterator[Step]:
 
 def _may_end(state: ClusterState, redis: RedisView) -> bool:
     """Whether the Redis of this unit can end now without loss."""
-    if not (state.restart_kept and state.redis_container.current):
+    if not (state.restart_committed and state.redis_container.current):
         return False
     if state.failing_over or state.handing_over:
         return False
@@ -267,7 +267,7 @@ def awaited(state: ClusterState) -> tuple[str, ...]:
 
 def _there(state: ClusterState) -> tuple[str, ...]:
     """Return the hosts whose units have started; another starts with the latest charm."""
-    return tuple(host for host in state.planned if host not in state.unmet)
+    return tuple(host for host in state.planned if host not in state.not_joined)
 
 
 def status(state: ClusterState) -> str | None:

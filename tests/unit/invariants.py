@@ -106,7 +106,7 @@ def nothing_starts_on_what_may_be_taken_back(
 ) -> Iterator[str]:
     """A record and a secret that were made in this hook are void if it fails."""
     starts = [step for step in steps if isinstance(step, StartService)]
-    if starts and not (state.record_kept and state.credentials_kept):
+    if starts and not (state.record_committed and state.credentials_committed):
         yield "a service starts on a record or a secret that a failing hook takes back"
 
 

@@ -34,7 +34,7 @@ def left(**legacy_data: LegacyData) -> ClusterState:
         planned=(H0, H1, H2),
         recorded_primary=H2,
         recorded_units=(H0, H1, H2),
-        record_kept=False,
+        record_committed=False,
         credentials=CREDENTIALS,
         plain_passwords=True,
         redis_container=ready,
@@ -124,7 +124,7 @@ def test_the_leader_records_who_has_the_newest_and_that_there_are_data():
 
 def test_an_application_that_never_had_data_begins_as_a_new_one():
     state = left(h0=NOTHING, h1=NOTHING, h2=NOTHING)
-    assert not state.undecided
+    assert not state.migration_pending
     steps = next_steps(replace(state, serials={H0: 1, H1: 1, H2: 1}))
     assert not written(steps, c.INITIALISED_KEY)
 
@@ -141,6 +141,8 @@ def test_each_unit_says_what_it_has_without_passwords_and_takes_it_back():
 
 def test_the_passwords_of_the_earlier_charm_stay_until_somebody_is_chosen():
     serials = {H0: 1, H1: 1, H2: 1}
-    state = replace(left(h0=LegacyData(2000), h1=LegacyData(1)), serials=serials, record_kept=True)
+    state = replace(
+        left(h0=LegacyData(2000), h1=LegacyData(1)), serials=serials, record_committed=True
+    )
     assert not written(next_steps(state), c.PLAIN_PASSWORD_KEYS[0])
     assert written(next_steps(replace(state, initialised=True)), c.PLAIN_PASSWORD_KEYS[0]) == [""]

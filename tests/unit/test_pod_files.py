@@ -226,6 +226,6 @@ def test_a_new_sentinel_of_an_old_application_knows_the_replicas():
 
 
 def test_a_new_sentinel_waits_for_no_unit_that_is_not_there_yet():
-    state = replace(WORLD, initialised=True, unmet=frozenset({H2}))
+    state = replace(WORLD, initialised=True, not_joined=frozenset({H2}))
     conf = lines(pod_files.sentinel_conf(state, H0))
     assert [line.split()[3] for line in conf if "known-replica" in line] == [H1]

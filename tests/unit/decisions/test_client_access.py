@@ -217,7 +217,7 @@ def test_relation_1_and_relation_10_are_not_mixed():
     "changes",
     [
         {"credentials_written": CREDENTIALS},
-        {"credentials_kept": False},
+        {"credentials_committed": False},
         {"units_known": False},
         {"is_leader": False},
         # A unit that is removed is in no relation any more, though the application is.
@@ -254,7 +254,7 @@ def test_a_client_is_told_once_all_nodes_know_it():
     ]
     reached = related(new)
     assert list(client_access.leader_steps(reached)) == steps[1:]
-    assert steps[0].binds
+    assert steps[0].aborts_plan
 
 
 def test_a_unit_that_is_down_is_not_waited_for():

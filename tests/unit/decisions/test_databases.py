@@ -102,7 +102,7 @@ def test_whoever_has_an_order_looks_whether_it_may_end_by_now():
     own = state(16, 32, 32, restarting=H0, ready=True)
     alone = replace(own.redis[H0], connected_replicas=0)
     for other in (
-        replace(own, restart_kept=False),
+        replace(own, restart_committed=False),
         replace(own, redis_container=replace(own.redis_container, current=False)),
         replace(own, redis={**own.redis, H0: alone}),
         replace(own, redis={**own.redis, H0: replace(alone, handover_claims=1)}),

@@ -137,11 +137,13 @@ def test_a_unit_does_not_look_again_for_what_the_leader_has_to_record():
 
 
 @pytest.mark.parametrize(
-    ("unmet", "has_majority", "waits"),
+    ("not_joined", "has_majority", "waits"),
     [((), True, True), ((H2,), True, False), ((H2,), False, True), ((H0, H2), False, False)],
 )
-def test_the_hook_is_not_repeated_for_a_unit_that_juju_will_announce(unmet, has_majority, waits):
-    state = replace(at_rest(host=H1, is_leader=False), unmet=frozenset(unmet))
+def test_the_hook_is_not_repeated_for_a_unit_that_juju_will_announce(
+    not_joined, has_majority, waits
+):
+    state = replace(at_rest(host=H1, is_leader=False), not_joined=frozenset(not_joined))
     own = replace(state.sentinels[H1], others=frozenset({H0}), has_majority=has_majority)
     steps = next_steps(with_sentinels(state, h1=own))
     assert steps == ((Requeue(messages.WHY_NOT_COMPLETE),) if waits else ())

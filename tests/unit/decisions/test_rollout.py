@@ -74,7 +74,7 @@ def test_one_of_a_release_before_this_record_is_told_apart_as_well():
 
 
 def test_a_unit_that_is_added_meanwhile_counts_when_it_has_begun():
-    state = replace(seen(OLD, h2=NEW, h1=NEW), unmet=frozenset({H2}))
+    state = replace(seen(OLD, h2=NEW, h1=NEW), not_joined=frozenset({H2}))
     assert upgrade.awaited(state) == (H0,)
 
 

@@ -69,8 +69,10 @@ def test_who_decides_on_others_asks_them_all(changes, asks_all):
 
 
 def test_the_leader_makes_the_passwords_and_names_itself_and_starts_nothing_yet():
-    state = ClusterState(app=APP, host=H0, is_leader=True, planned=(H0,), record_kept=False)
-    state = replace(state, credentials_kept=False, redis_container=READY, sentinel_container=READY)
+    state = ClusterState(app=APP, host=H0, is_leader=True, planned=(H0,), record_committed=False)
+    state = replace(
+        state, credentials_committed=False, redis_container=READY, sentinel_container=READY
+    )
     assert deeds(state) == (
         CreateCredentials(),
         SetAppData(c.PRIMARY_KEY, H0),
@@ -101,11 +103,11 @@ def test_a_leader_that_leaves_names_nobody():
 
 
 def test_a_lost_record_is_made_again_from_what_the_sentinels_say():
-    state = replace(at_rest(of=H2), recorded_primary=None, record_kept=False)
+    state = replace(at_rest(of=H2), recorded_primary=None, record_committed=False)
     assert written(deeds(state), c.PRIMARY_KEY) == [H2]
 
 
-@pytest.mark.parametrize("kept", [{"record_kept": False}, {"credentials_kept": False}])
+@pytest.mark.parametrize("kept", [{"record_committed": False}, {"credentials_committed": False}])
 def test_nothing_starts_on_what_a_failing_hook_could_take_back(kept):
     state = replace(newborn(), **kept)
     assert deeds(state) == ()

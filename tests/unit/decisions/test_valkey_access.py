@@ -97,7 +97,7 @@ def test_a_request_is_answered_once_all_nodes_know_its_user():
     behind = related_to(NEW, serials={H0: WITH_RELATION_USER.serial})
     steps = list(client_access.leader_steps(behind))
     assert steps == [CreateUsersOnPeers((USER,), (H1, H2), (H1, H2)), reply]
-    assert steps[0].binds
+    assert steps[0].aborts_plan
     assert list(client_access.leader_steps(related_to(NEW))) == [reply]
     # A unit that is down reads them when it starts.
     down = with_sentinels(with_redis(behind, h2=None), h2=None)
@@ -131,7 +131,7 @@ def with_answer(state: ClusterState, answer: Answer) -> ClusterState:
     "changes",
     [
         {"credentials_written": CREDENTIALS},
-        {"credentials_kept": False},
+        {"credentials_committed": False},
         {"units_known": False},
         {"is_leader": False},
         {"leaving": frozenset({H0}), "planned": (H1, H2)},
