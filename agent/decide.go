@@ -43,6 +43,7 @@ func decide(f Facts) Decision {
 	isLeaving := func(s Sentinel) bool { return !slices.Contains(c.Peers, s.Host) }
 	planned := slices.DeleteFunc(slices.Clone(f.Sentinels), isLeaving)
 	primary := c.named(planned)
+	majority := slices.DeleteFunc(slices.Clone(planned), func(s Sentinel) bool { return s.Advertised != primary })
 	isMissed := isMissed(f.Sentinels, c.Host)
 	isReplaceable := slices.ContainsFunc(f.Sentinels, func(s Sentinel) bool {
 		return slices.ContainsFunc(s.Replicas, func(r KnownReplica) bool { return r.Priority > 0 && r.isUp() })
@@ -52,9 +53,9 @@ func decide(f Facts) Decision {
 	hasData := f.Data == log || f.Data == snapshot
 
 	switch {
-	case primary != "" && latestEpoch(f.Sentinels) > latestEpoch(planned):
-		// Those that stay have been down, and hear of it in a moment.
-		return Decision{toWait, nil, "a unit that leaves knows of a later failover"}
+	case primary != "" && latestEpoch(f.Sentinels) > latestEpoch(majority):
+		// The majority hears of it in a moment. It may have promoted this node.
+		return Decision{toWait, nil, "a Sentinel knows of a later failover"}
 	case primary != "" && primary != c.Host:
 		return Decision{toFollow, []string{primary}, ""}
 	case primary == "" && f.MayBegin && f.Data == noData:

@@ -41,7 +41,7 @@ func TestWhatAStartDoes(t *testing.T) {
 		noticed   = "wait: the Sentinels have noticed the absence of this node"
 		switching = "wait: a failover from this node is under way"
 		yielded   = "wait: a replica is about to take the place of this node"
-		later     = "wait: a unit that leaves knows of a later failover"
+		later     = "wait: a Sentinel knows of a later failover"
 		asks      = "ask [host-1 host-2]"
 		follows   = "follow [host-1]"
 	)
@@ -64,6 +64,8 @@ func TestWhatAStartDoes(t *testing.T) {
 			[]Sentinel{says(b, b), says(c, b)}, Facts{Data: noData}, nil, follows},
 		"what they give out counts, not what they record": {
 			[]Sentinel{says(b, a, moves, gives(b)), says(c, a, gives(b))}, Facts{}, nil, follows},
+		"one has just promoted it": {
+			[]Sentinel{says(a, b, moves, gives(a), epoch(1)), says(b, b), says(c, b)}, Facts{}, nil, later},
 		// With its data.
 		"alone, it has nobody to wait for": {all[:1], Facts{}, alone, back},
 		"alone, with a snapshot":           {all[:1], Facts{Data: snapshot}, alone, guarded},

@@ -125,7 +125,7 @@ def test_one_that_stays_believes_a_unit_that_leaves_and_knows_more(
     leaves.start_sentinel()
     patiently(lambda: leaves.sentinel.view().config_epoch == 1, "it knows of a later failover")
     stays.start_redis()
-    says(stays, "waiting: a unit that leaves knows of a later failover")
+    says(stays, "waiting: a Sentinel knows of a later failover")
     assert not answers(stays)
     leaves.kill("sentinel")
     says(stays, becomes)
