@@ -14,6 +14,8 @@ endif
 
 # A Go that scripts/setup brought is in the environment, like every other tool.
 export PATH := $(abspath $(BIN)):$(PATH)
+# As the pod agent is built, so that `go vet` and `go test` do not compile its libraries again.
+GO := CGO_ENABLED=0 GOFLAGS=-trimpath go
 
 PYTEST := $(BIN)/python -m pytest
 UNIT := tests/unit
@@ -27,7 +29,7 @@ CHARMLINT := .cache/charmlint/bin/python
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
 
-.PHONY: all setup demo bench faults stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
+.PHONY: all setup demo bench throughput faults stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
 
 all: setup
 
@@ -40,6 +42,9 @@ demo: $(setup_done)
 bench: $(setup_done)
 	@$(BIN)/python -m trials.bench $(if $(CHARM),--charm $(CHARM)) $(if $(IMAGE),--image $(IMAGE)) \
 		$(if $(BESIDE),--beside $(BESIDE)) $(ARGS)
+
+throughput: $(setup_done)
+	@$(BIN)/python -m trials.throughput
 
 # ARGS takes options, see docs/contribute/run-the-faults.md.
 faults: $(setup_done)
@@ -60,7 +65,7 @@ lint: $(setup_done)
 	$(BIN)/codespell
 	$(BIN)/shellcheck -x -P . $(SCRIPTS)
 	$(SHFMT) -d $(SCRIPTS)
-	cd agent && go vet . && gofmt -d . && test -z "$$(gofmt -l .)"
+	cd agent && $(GO) vet . && gofmt -d . && test -z "$$(gofmt -l .)"
 	@if [ -x $(CHARMLINT) ]; then $(CHARMLINT) -m charmlint --strict; \
 		else echo "charmlint is left out: it needs Python 3.12"; fi
 
@@ -97,7 +102,7 @@ format: $(setup_done)
 	gofmt -w agent
 
 agent: $(setup_done)
-	cd agent && go test .
+	cd agent && $(GO) test .
 
 static: $(setup_done)
 	$(BIN)/pyright
