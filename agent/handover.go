@@ -20,8 +20,8 @@ type Handover struct {
 	silent  int // how often in a row the Sentinel that fails over gave no answer
 	guard   int // of the source before
 	guarded bool
-	// A target that brings other data, and so has none to catch up.
-	restores string
+	// The Redis of this pod, where it takes over with a backup, and so has nothing to catch up.
+	restored *Process
 }
 
 const (
@@ -245,8 +245,8 @@ func (h *Handover) offset() int {
 }
 
 func (h *Handover) hasReached(host string, offset int) bool {
-	if host == h.restores {
-		return offset > 0
+	if h.restored != nil && host == h.cluster.Host {
+		return offset > 0 && h.restored.runs()
 	}
 	info := h.cluster.redis(host).info("replication")
 	return offset > 0 && h.follows(info) && info.number("slave_repl_offset") == offset
@@ -276,7 +276,9 @@ func (h *Handover) chosen(executor string) string {
 		chosen = found.Recorded
 	}
 	for _, each := range found.Replicas {
-		if chosen == "" && slices.Contains(each.Flags, "promoted") {
+		// Until Sentinel gives it out, the failover may come to nothing: the old data must not go for a backup before that.
+		isCertain := h.restored == nil || found.Advertised == each.Host
+		if chosen == "" && slices.Contains(each.Flags, "promoted") && isCertain {
 			chosen = each.Host
 		}
 	}

@@ -33,6 +33,8 @@ const (
 	// Asks the agent beside Redis to load it, and says how that went.
 	restoreOrder  = liveDir + "restore"
 	restoreResult = liveDir + "restore-result"
+	// While it is there, a Sentinel may promote this node with the backup at any moment.
+	takingOver = liveDir + "restore-takeover"
 
 	// With this name a replica cannot log in to its primary, which Sentinel does not mind.
 	nobody = "restores-a-backup"
@@ -268,6 +270,15 @@ func reportRestore(reason string) {
 	}
 }
 
+// reportCutRestore says what has become of a restore whose Redis or agent has ended, once this node has its role again.
+func reportCutRestore(role Role) {
+	if wasTakingOver := os.Remove(takingOver) == nil; wasTakingOver && role.guarded {
+		reportRestore("")
+	} else if wasTakingOver {
+		reportRestore("its takeover was cut off")
+	}
+}
+
 // serveBackup has a Redis that has loaded a backup serve it.
 func (w *Watch) serveBackup(info Info) (pause time.Duration, serves bool) {
 	const soon = 100 * time.Millisecond
@@ -277,7 +288,14 @@ func (w *Watch) serveBackup(info Info) (pause time.Duration, serves bool) {
 	}
 	if info.isReplica() {
 		say("restore", "the backup is loaded; this node takes over from %s", info["master_host"])
-		if err := w.takeOver(info["master_host"]); err != nil {
+		w.hasLoaded.Store(true)
+		write(takingOver, "")
+		err := w.takeOver(info["master_host"])
+		if !w.redis.runs() {
+			return soon, false
+		}
+		defer os.Remove(takingOver)
+		if err != nil {
 			reportRestore(err.Error())
 			w.restart("this node cannot take over with the backup: " + err.Error())
 			return soon, false
@@ -301,6 +319,10 @@ func (w *Watch) serveBackup(info Info) (pause time.Duration, serves bool) {
 func (w *Watch) takeOver(primary string) error {
 	c, err := w.cluster, errors.New("no Sentinel was ready")
 	until(takeoverLimit, time.Second, func() bool {
+		if !w.redis.runs() {
+			// The next Redis of this pod copies the old data, and must not be promoted for the backup.
+			return true
+		}
 		h := newHandover(c, primary)
 		release, claimed := h.node.claim(stayChannel)
 		if claimed != nil {
@@ -308,7 +330,7 @@ func (w *Watch) takeOver(primary string) error {
 			return false
 		}
 		defer release()
-		h.restores = c.Host
+		h.restored = w.redis
 		h.epoch = latestEpoch(c.askSentinels(c.Peers))
 		// The old primary lacks what this one is about to take. Its own agent makes it eligible again.
 		if !h.node.setPriority(notEligible) || !c.own().setPriority(eligible) {

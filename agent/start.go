@@ -41,7 +41,9 @@ func runRedis(cluster *Cluster, _ []string) error {
 	removeAll(liveDir+"damaged", liveDir+"may-repair", liveDir+"unread", liveDir+"ended")
 	bringBack()
 	os.Remove(restoreOrder)
-	reportRestore("Redis was started anew meanwhile")
+	if !exists(takingOver) {
+		reportRestore("Redis was restarted meanwhile")
+	}
 	clean()
 	start := Start{cluster: cluster}
 	// The first start in a pod is part of a hook, which sees for itself how it goes.
@@ -53,6 +55,7 @@ func runRedis(cluster *Cluster, _ []string) error {
 		if !ready {
 			return nil
 		}
+		reportCutRestore(role)
 		redis, err := launch(start.cluster, liveDir+"redis.conf")
 		if err != nil {
 			return err

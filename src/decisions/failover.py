@@ -96,7 +96,7 @@ def _why_unfit(state: ClusterState, source: str, host: str) -> str:
 def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     """Replace a primary that is not to stay."""
     if is_primary(state, primary):
-        # A primary that leaves hands over in its own hooks, the leader only when it departs.
+        # A primary that leaves hands over itself; the leader steps in at its relation-departed.
         if state.departing == primary or primary not in state.leaving:
             yield from handover_steps(state, source=primary)
         elif primary != state.host:
