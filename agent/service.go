@@ -18,7 +18,7 @@ import (
 )
 
 // The primary Service leads clients to the pod with the label role=primary. Whoever sees another primary moves the label
-// at once: a hook would do so seconds later. Pods that have no label yet get theirs from the charm.
+// at once: a hook would do so seconds later. Replicas that have no label yet get theirs from the charm.
 
 const account = "/var/run/secrets/kubernetes.io/serviceaccount/"
 
@@ -58,22 +58,29 @@ func label(app, primary string) error {
 		return err
 	}
 	// The Service follows one change at once, and a second one a second later: so both are made in one moment.
-	roles := map[string]string{}
+	before := map[string]string{}
 	for _, each := range pods.Items {
-		name, role := each.Metadata.Name, each.Metadata.Labels["role"]
-		if name == primary && role == "replica" {
-			roles[name] = "primary"
-		} else if name != primary && role == "primary" {
-			roles[name] = "replica"
-		}
+		before[each.Metadata.Name] = each.Metadata.Labels["role"]
 	}
-	if roles[primary] == "" {
-		return nil
-	}
+	roles := newRoles(before, primary)
 	return errors.Join(askAll(slices.Collect(maps.Keys(roles)), func(name string) error {
 		labels := map[string]any{"labels": map[string]string{"role": roles[name]}}
 		return kubernetes("PATCH", "/"+name, map[string]any{"metadata": labels}, nil)
 	})...)
+}
+
+// newRoles returns the labels to change, by pod. A new pod may be primary before it has a label.
+func newRoles(before map[string]string, primary string) map[string]string {
+	if role, exists := before[primary]; !exists || role == "primary" {
+		return nil
+	}
+	roles := map[string]string{primary: "primary"}
+	for name, role := range before {
+		if role == "primary" {
+			roles[name] = "replica"
+		}
+	}
+	return roles
 }
 
 // kubernetes asks its API about the pods of this namespace, with the account of the pod.

@@ -1,6 +1,25 @@
 package main
 
-import "testing"
+import (
+	"maps"
+	"testing"
+)
+
+func TestTheLabelGoesToThePrimary(t *testing.T) {
+	type roles = map[string]string
+	moved := roles{a: "replica", b: "primary"}
+	for name, test := range map[string]struct{ before, wanted roles }{
+		"from another pod":         {roles{a: "primary", b: "replica", c: ""}, moved},
+		"to a pod without a label": {roles{a: "primary", b: ""}, moved},
+		"from a pod that is gone":  {roles{b: "replica"}, roles{b: "primary"}},
+		"it is there already":      {moved, nil},
+		"its pod is gone":          {roles{a: "primary"}, nil},
+	} {
+		if found := newRoles(test.before, b); !maps.Equal(found, test.wanted) {
+			t.Errorf("%s: %v", name, found)
+		}
+	}
+}
 
 func TestTheServiceIsNamedByTheApplicationWhateverSentinelCallsThePrimary(t *testing.T) {
 	cluster := Cluster{App: "cache", MasterName: "primary", Host: "cache-1.cache-endpoints.shop.svc.cluster.local"}
