@@ -178,8 +178,9 @@ def comes_back(cluster: Cluster, kind: str, grace_s: float) -> None:
         begun = time.monotonic()
         cluster.model.kill_pod(unit, graceful=True, grace_s=grace_s)
         cluster.until(lambda unit=unit, since=since: not_started(cluster, unit, since))
-        cluster.settle()
+        cluster.until(lambda: cluster.wrong(len(cluster.units())))
         took_s = time.monotonic() - begun
+        cluster.settle()
         hooks = [record for record in cluster.model.hooks(since) if record.unit == unit]
         stops = [record.rc for record in hooks if record.name == "stop"]
         print(f"{kind} {unit} of {APP}: {took_s:.1f} s, stop ended with {stops}")
