@@ -90,6 +90,8 @@ func (w *Watch) look() (pause time.Duration, serves bool) {
 		if w.role.guarded {
 			if w.isHeard() {
 				w.letWrite()
+			} else {
+				w.followSuccessor()
 			}
 			return 50 * time.Millisecond, false
 		}
@@ -125,6 +127,12 @@ func (w *Watch) tend(info Info) {
 	case guard > online:
 		c.relaxOwnGuard()
 	}
+	w.followSuccessor()
+}
+
+// followSuccessor has a primary follow the one that has replaced it, as when it stood still. Sentinel would wait for 8 s.
+func (w *Watch) followSuccessor() {
+	c, own := w.cluster, w.cluster.own()
 	if c.askSentinel(c.Local).Advertised == c.Host {
 		return
 	}

@@ -150,3 +150,16 @@ def test_a_second_primary_follows_the_one_that_is_named(real: RealCluster):
     node.client().replicaof("NO", "ONE")
     says(node, f"{real.primary} is the primary; this Redis follows it")
     patiently(lambda: node.redis.view().primary_host == real.primary, "it follows")
+
+
+def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(real: RealCluster):
+    """As after a standstill; Sentinel itself would demote it 8 s later."""
+    node = left_alone(real)
+    second = real.nodes[real.replicas[0]]
+    forget_log(second)
+    with second.client().pipeline() as both:
+        both.config_set("min-replicas-to-write", c.FAILOVER_GUARD)
+        both.replicaof("NO", "ONE")
+        both.execute()
+    says(second, f"{node.host} is the primary; this Redis follows it")
+    patiently(lambda: asks_for(second) == 1, "it would take writes if it were promoted")
