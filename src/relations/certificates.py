@@ -171,7 +171,7 @@ def _blocks(data: bytes, name: str, label: bytes) -> str:
 
 def keep(model: ops.Model, material: Material) -> None:
     """Keep a certificate for a pod that finds no usable one."""
-    with app_secrets.kept():
+    with app_secrets.translate_errors():
         if _secret_content(model) is None:
             model.unit.add_secret(_content(material), label=_SECRET)
         else:
