@@ -244,7 +244,7 @@ def _remove_unfinished(store: Store, about: Mapping[str, str], *backups: str) ->
         for name in set(backups):
             mark = f"{name}{UNFINISHED}"
             if mark in names and _is_own(_parsed(store.read(mark)), about):
-                if f"{name}{MANIFEST}" not in names:
+                if name in names and f"{name}{MANIFEST}" not in names:
                     store.delete(name)
                 store.delete(mark)
     except StoreError as e:
