@@ -71,7 +71,6 @@ class RedisK8sCharm(ops.CharmBase):
         )
         for event in (
             on.leader_elected,
-            on.config_changed,
             on.upgrade_charm,
             on.secret_changed,
             on[c.STORAGE].storage_detaching,
@@ -85,6 +84,7 @@ class RedisK8sCharm(ops.CharmBase):
             *(on[name].relation_broken for name in relations),
         ):
             framework.observe(event, self._on_event)
+        framework.observe(on.config_changed, self._on_config_changed)
         framework.observe(on.update_status, self._on_update_status)
         framework.observe(on.secret_remove, self._on_secret_remove)
         framework.observe(on.stop, self._on_stop)
@@ -134,8 +134,11 @@ class RedisK8sCharm(ops.CharmBase):
         state = reconciler.reconcile(self._hook, Routine())
         if state.own_redis:
             self.unit.set_workload_version(state.own_redis.version)
-        if state.redis_container.current:
-            self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
+
+    def _on_config_changed(self, event: ops.ConfigChangedEvent) -> None:
+        """Juju sends it also to each new unit, and after each refresh."""
+        self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
+        self._on_event(event)
 
     def _on_update_status(self, event: ops.UpdateStatusEvent) -> None:
         self._on_event(event)

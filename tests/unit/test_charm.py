@@ -48,8 +48,8 @@ def test_before_the_peer_relation_there_is_nothing_to_do(deploy: Deploy):
 
 def test_the_service_gets_its_ports(deploy: Deploy):
     juju = deploy(1)
-    assert juju.begin(0).opened_ports == set()
-    after = juju.begin(0)
+    juju.begin(0)
+    after = juju.run(0, lambda on, _: on.config_changed())
     wanted = {c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT}
     assert after.opened_ports == {testing.TCPPort(port) for port in wanted}
 
