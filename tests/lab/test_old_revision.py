@@ -24,7 +24,7 @@ GAP_S = 3.0
 @pytest.mark.long
 def test_an_additional_unit_keeps_writes_going(tmp_path: Path):
     with tarfile.open(CHARM) as archive:
-        archive.extractall(tmp_path / "charm", filter="data")
+        archive.extractall(tmp_path / "charm")
     cluster = Cluster("old-revision", tmp_path, profile="field")
     cluster.charm = tmp_path / "charm"
     try:
