@@ -17,7 +17,7 @@ from lab import sandbox
 from lab.memory import MemoryLimit, MemoryLimitError
 from lab.network import Network
 from lab.pods.container import Container, launch, pebble, pebble_answers
-from lab.pods.processes import ends_within, identity, signal_all, state
+from lab.pods.processes import ends_within, identity, parent, signal_all, state
 from lab.pods.root import Names, make_root, overlay
 from lab.pods.spec import CHARM, PATH, Finished, PodError, PodSpec
 from lab.programs import tools_dir
@@ -308,7 +308,8 @@ class Pod:
         deadline = time.monotonic() + _STOP_S
         while awake := [p for p in self._targets(container, pid) if state(p) not in "TXZ"]:
             # One that was about to start another has got that far, so we look until all stand.
-            signal_all(awake, signal.SIGSTOP)
+            # Parents first: after vfork one cannot stop before its child has run.
+            signal_all([p for p in awake if parent(p) not in awake], signal.SIGSTOP)
             if time.monotonic() > deadline:
                 raise PodError(f"processes {awake} of {self.spec.name} do not stop")
             time.sleep(0.001)

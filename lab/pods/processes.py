@@ -37,6 +37,14 @@ def state(pid: int) -> str:
         return "Z"
 
 
+def parent(pid: int) -> int | None:
+    """Return the parent of a process; None: it is gone."""
+    try:
+        return int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
+    except (FileNotFoundError, ProcessLookupError):
+        return None
+
+
 def signal_all(pids: Sequence[int], number: signal.Signals) -> None:
     """Send a signal to all that are still there."""
     for pid in pids:

@@ -18,6 +18,7 @@ import pytest
 from lab import sandbox
 from lab.network import Network
 from lab.pods import PATH, Mount, Pod, PodError, Volume
+from lab.pods.processes import state
 from lab.tests.podded import (
     ENV,
     SERVICE,
@@ -181,6 +182,19 @@ def test_a_process_that_takes_too_long_dies_with_its_children() -> None:
 
 
 @sandboxed
+def test_a_service_that_starts_programs_without_pause_can_be_frozen() -> None:
+    pod = make_pod(Network("m"))
+    pod.start()
+    pebble(pod, "one").add_layer("base", SERVICE.replace("sleep 0.05", "sleep 0"))
+    pebble(pod, "one").replan_services()
+    for _ in range(300):
+        time.sleep(0.003)
+        pod.freeze("one")
+        assert {state(pid) for pid, _ in pod.processes("one")[1:]} - {"Z"} == {"T"}
+        pod.thaw("one")
+
+
+@sandboxed
 def test_a_frozen_service_is_silent_while_its_pebble_answers() -> None:
     pod = make_pod(Network("m"))
     pod.start()
@@ -197,7 +211,8 @@ def test_a_frozen_service_is_silent_while_its_pebble_answers() -> None:
         return found
 
     pod.freeze("one")
-    assert states() == {"T"}
+    # A child may have ended, which its stopped parent does not collect.
+    assert states() - {"Z"} == {"T"}
     assert pebble(pod, "one").get_services()[0].is_running()
     pod.thaw("one")
     assert eventually(lambda: "T" not in states())
