@@ -106,7 +106,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     leads, name = state.service.leads, service_host(state)
     if leads is not None and state.clients.name != (name if leads else ""):
         yield SetAppData(c.NAME_KEY, name if leads else "")
-    yield from _record_primary_steps(state)
+    yield from _record_steps(state)
     yield from _user_steps(state)
     if primary_of(state) is None:
         return
@@ -128,7 +128,7 @@ def may_be_open(state: ClusterState, client: Client) -> bool:
     return view.was_open or client.id in view.kept_open
 
 
-def _record_primary_steps(state: ClusterState) -> Iterator[Step]:
+def _record_steps(state: ClusterState) -> Iterator[Step]:
     view = state.clients
     if view.was_open and state.plain_passwords:
         # A unit of revision 41 may still read it.
