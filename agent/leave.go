@@ -2,7 +2,6 @@ package main
 
 import (
 	"slices"
-	"syscall"
 	"time"
 )
 
@@ -18,7 +17,7 @@ type Leaver struct {
 func leave(cluster *Cluster, server *Process) {
 	l := Leaver{cluster.reload(), server, time.Now()}
 	// Redis is to end in good order before Pebble ends all of this by force.
-	end := time.AfterFunc(l.Limits.Stay+time.Second, func() { server.command.Process.Signal(syscall.SIGTERM) })
+	end := time.AfterFunc(l.Limits.Stay+time.Second, server.end)
 	defer end.Stop()
 	defer l.own().subscribe(stayChannel, stayChannel)()
 	l.stay()

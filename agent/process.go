@@ -50,10 +50,18 @@ func (p *Process) runs() bool {
 	}
 }
 
-// end tells a server to end, and waits until it has.
+// end has a server end, and waits until it has. Redis refuses while it writes its first append-only file, so it is asked
+// again. On a full volume it would refuse for ever.
 func (p *Process) end() {
-	p.command.Process.Signal(syscall.SIGTERM)
-	<-p.gone
+	force := time.AfterFunc(usualLimits.Patient, func() { p.command.Process.Kill() })
+	defer force.Stop()
+	for p.runs() {
+		p.command.Process.Signal(syscall.SIGTERM)
+		select {
+		case <-p.gone:
+		case <-time.After(500 * time.Millisecond):
+		}
+	}
 }
 
 func (p *Process) lines() []string {

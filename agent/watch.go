@@ -4,7 +4,6 @@ import (
 	"os"
 	"slices"
 	"sync/atomic"
-	"syscall"
 	"time"
 )
 
@@ -75,7 +74,8 @@ func (w *Watch) look() (pause time.Duration, serves bool) {
 	switch {
 	case info == nil:
 	case info["loading"] == "1":
-		if w.role.guarded && w.takesLong(info) {
+		// One that has been replaced already loads its copy.
+		if w.role.guarded && info.isPrimary() && w.takesLong(info) {
 			w.replace()
 		}
 	case info.isPrimary():
@@ -240,8 +240,7 @@ func (w *Watch) keepSource(info Info, primary string) {
 func (w *Watch) restart(why string) {
 	say(startTopic, "%s; starting anew", why)
 	w.hasLoaded.Store(true)
-	w.redis.command.Process.Signal(syscall.SIGTERM)
-	<-w.redis.gone
+	w.redis.end()
 }
 
 // logsAll has Redis keep an append-only file, if it is to; it returns whether all that it has is in there.

@@ -9,6 +9,7 @@ import constants as c
 from tests.functional.agent import (
     KEYS,
     NOTICE,
+    Apart,
     asks_for,
     fill,
     forget_log,
@@ -17,8 +18,9 @@ from tests.functional.agent import (
     says,
     slow_to_load,
     soon_loaded,
+    start_alone,
 )
-from tests.functional.real import RealCluster, patiently
+from tests.functional.real import PATIENCE_S, RealCluster, patiently
 
 
 def test_a_replica_is_eligible_only_after_it_was_in_sync(real: RealCluster):
@@ -163,3 +165,37 @@ def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(real: R
         both.execute()
     says(second, f"{node.host} is the primary; this Redis follows it")
     patiently(lambda: asks_for(second) == 1, "it would take writes if it were promoted")
+
+
+def test_a_replaced_primary_that_loads_its_copy_slowly_is_not_restarted(real: RealCluster):
+    primary = left_alone(real)
+    fill(primary)
+    second = real.nodes[real.replicas[0]]
+    before = second.pid("redis")
+    forget_log(second)
+    with second.client().pipeline(transaction=False) as at_once:
+        at_once.config_set("key-load-delay", 500)
+        at_once.config_set("loading-process-events-interval-bytes", 1024)
+        at_once.config_set("min-replicas-to-write", 0)
+        at_once.replicaof("NO", "ONE")
+        # With a write of its own it has to copy all.
+        at_once.set("astray", 1)
+        at_once.config_set("min-replicas-to-write", c.FAILOVER_GUARD)
+        at_once.execute()
+    says(second, "MASTER <-> REPLICA sync: Finished with success")
+    soon_loaded(second)
+    assert "would load for long" not in second.log("redis")
+    assert second.pid("redis") == before
+
+
+def test_a_redis_that_refuses_to_end_over_its_first_log_ends_afterwards(apart: Apart):
+    node = start_alone(apart(1))
+    fill(node)
+    with node.client().pipeline(transaction=False) as at_once:
+        at_once.config_set("rdb-key-save-delay", 1000)
+        at_once.config_set("appendonly", "no")
+        at_once.config_set("appendonly", "yes")
+        at_once.execute()
+    assert node.stop().wait(timeout=PATIENCE_S) == 0
+    assert "Writing initial AOF, can't exit" in node.log("redis")
+    assert "ready to exit" in node.log("redis")
