@@ -25,6 +25,8 @@ primary over to one of them.`, with(runRedis)},
 to end, it keeps Sentinel until the Redis of the pod has ended.`, with(runSentinel)},
 	{"hand-over", "SOURCE [TARGET]", `Makes another node primary in place of the one on host SOURCE, without losing a write.`, with(handOver)},
 	{"allow-promotion", "HOST", `Lets Sentinel promote the Redis of a host that has not been in sync: the last resort.`, with(allowPromotion)},
+	{"follow-primary", "HOST [leader]", `Labels the pod of a host as primary, and any other that was so, or this one, as replica. For the leader it also has the
+Service of the application select the primary, and creates APP-primary and APP-replicas where it may. Prints the outcome in JSON.`, with(followPrimary)},
 	{"dump", "[PORT]", `Prints all data as an RDB file, from a replica if there is one, and checks it. At the end it prints on the
 standard error what is in there, in JSON. With a port of this pod, the file goes there. It is encrypted by the first of
 BACKUP_KEYS, if there is one.`, with(dump)},

@@ -174,7 +174,7 @@ func (c *Cluster) failOver(host string) string {
 }
 
 func hostNumber(host string) int {
-	name, _, _ := strings.Cut(host, ".")
+	name := podOf(host)
 	number, _ := strconv.Atoi(name[strings.LastIndex(name, "-")+1:])
 	return number
 }

@@ -1,32 +1,24 @@
 package main
 
 import (
-	"bytes"
-	"crypto/tls"
-	"crypto/x509"
+	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
-	"net"
-	"net/http"
-	"net/url"
 	"os"
 	"slices"
 	"strings"
-	"time"
 )
 
 // The primary Service leads clients to the pod with the label role=primary. Whoever sees another primary moves the label
-// at once: a hook would do so seconds later. Replicas that have no label yet get theirs from the charm.
+// at once: a hook would do so seconds later.
 
-const account = "/var/run/secrets/kubernetes.io/serviceaccount/"
-
-type pod struct {
-	Metadata struct {
-		Name   string            `json:"name"`
-		Labels map[string]string `json:"labels"`
-	} `json:"metadata"`
+// Service is what the charm learns of the primary Service.
+type Service struct {
+	Selects   bool   `json:"selects"` // it selects the label
+	Leads     bool   `json:"leads"`   // and the pod of the primary has that
+	Error     string `json:"error"`
+	Forbidden bool   `json:"forbidden"`
 }
 
 // serviceHost returns the name of the primary Service.
@@ -35,96 +27,100 @@ func (c *Cluster) serviceHost() string {
 	return c.App + "." + domain
 }
 
+func podOf(host string) string {
+	name, _, _ := strings.Cut(host, ".")
+	return name
+}
+
 // moveLabel gives the label to the pod of the primary, if a majority of the Sentinels names that one.
 func moveLabel() {
 	cluster, err := load()
-	if err != nil || !exists(account+"token") {
+	if err != nil {
 		return
 	}
-	primary := cluster.soonNamed()
-	if primary == "" || !cluster.redis(primary).isPrimary() {
+	api, err := openKubernetes(cluster.App)
+	if err != nil {
 		return
 	}
-	name, _, _ := strings.Cut(primary, ".")
-	if err := label(cluster.App, name); err != nil {
-		say("primary Service", "%v", err)
+	defer api.client.CloseIdleConnections()
+	if primary := cluster.soonNamed(); primary != "" && cluster.redis(primary).isPrimary() {
+		if _, err := api.label(podOf(primary), ""); err != nil {
+			say("primary Service", "%v", err)
+		}
 	}
 }
 
-func label(app, primary string) error {
-	var pods struct{ Items []pod }
-	selector := url.QueryEscape("app.kubernetes.io/name=" + app)
-	if err := kubernetes("GET", "?labelSelector="+selector, nil, &pods); err != nil {
-		return err
+// followPrimary is the command by which each hook mends the labels, and one of the leader the Services too.
+func followPrimary(cluster *Cluster, words []string) error {
+	service, err := cluster.mendServices(podOf(words[0]), len(words) > 1)
+	if err != nil {
+		service = Service{Error: err.Error(), Forbidden: errors.Is(err, errForbidden)}
 	}
-	// The Service follows one change at once, and a second one a second later: so both are made in one moment.
+	return json.NewEncoder(os.Stdout).Encode(service)
+}
+
+func (c *Cluster) mendServices(primary string, isLeader bool) (Service, error) {
+	api, err := openKubernetes(c.App)
+	if err != nil {
+		return Service{}, err
+	}
+	pods, err := api.label(primary, podOf(c.Host))
+	if err != nil || !isLeader {
+		return Service{}, err
+	}
+	services, err := api.list("services")
+	if err != nil {
+		return Service{}, err
+	}
+	selects := services[c.App].Spec.Selector["role"] == "primary"
+	pod, exists := pods[primary]
+	if !exists {
+		// A Service without a matching pod leads nowhere.
+		return Service{Selects: selects}, nil
+	}
+	for name, role := range map[string]string{c.App + "-primary": "primary", c.App + "-replicas": "replica"} {
+		if _, exists := services[name]; !exists {
+			// Kubernetes refuses this unless the application is trusted. The next hook tries again.
+			api.ask("POST", "services", fields{
+				"apiVersion": "v1",
+				"kind":       "Service",
+				"metadata":   fields{"name": name, "labels": fields{nameLabel: c.App}, "ownerReferences": pod.Metadata.OwnerReferences},
+				"spec":       fields{"selector": fields{nameLabel: c.App, "role": role}, "ports": []fields{{"name": "redis", "port": c.RedisPort}}},
+			}, nil)
+		}
+	}
+	if !selects {
+		err = api.ask("PATCH", "services/"+c.App, fields{"spec": fields{"selector": fields{"role": "primary"}}}, nil)
+	}
+	return Service{Selects: true, Leads: true}, err
+}
+
+// label gives the pods their roles, and returns the pods.
+func (k *Kubernetes) label(primary, own string) (map[string]Object, error) {
+	pods, err := k.list("pods")
+	if err != nil {
+		return nil, err
+	}
 	before := map[string]string{}
-	for _, each := range pods.Items {
-		before[each.Metadata.Name] = each.Metadata.Labels["role"]
+	for name, pod := range pods {
+		before[name] = pod.Metadata.Labels["role"]
 	}
-	roles := newRoles(before, primary)
-	return errors.Join(askAll(slices.Collect(maps.Keys(roles)), func(name string) error {
-		labels := map[string]any{"labels": map[string]string{"role": roles[name]}}
-		return kubernetes("PATCH", "/"+name, map[string]any{"metadata": labels}, nil)
+	// The Service follows one change at once, and a second one a second later: so all are made in one moment.
+	roles := newRoles(before, primary, own)
+	return pods, cmp.Or(askAll(slices.Collect(maps.Keys(roles)), func(name string) error {
+		return k.ask("PATCH", "pods/"+name, fields{"metadata": fields{"labels": fields{"role": roles[name]}}}, nil)
 	})...)
 }
 
-// newRoles returns the labels to change, by pod. A new pod may be primary before it has a label.
-func newRoles(before map[string]string, primary string) map[string]string {
-	if role, exists := before[primary]; !exists || role == "primary" {
-		return nil
-	}
-	roles := map[string]string{primary: "primary"}
+// newRoles returns the labels to change, by pod. Other replicas label their own pods, once they run.
+func newRoles(before map[string]string, primary, own string) map[string]string {
+	roles := map[string]string{}
 	for name, role := range before {
-		if role == "primary" {
+		if name == primary && role != "primary" {
+			roles[name] = "primary"
+		} else if name != primary && (role == "primary" || name == own && role != "replica") {
 			roles[name] = "replica"
 		}
 	}
 	return roles
-}
-
-// kubernetes asks its API about the pods of this namespace, with the account of the pod.
-func kubernetes(method, path string, body, answer any) error {
-	token, err := os.ReadFile(account + "token")
-	if err != nil {
-		return err
-	}
-	namespace, err := os.ReadFile(account + "namespace")
-	if err != nil {
-		return err
-	}
-	authority, err := os.ReadFile(account + "ca.crt")
-	if err != nil {
-		return err
-	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(authority)
-	client := http.Client{
-		Timeout:   2 * time.Second,
-		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true},
-	}
-	text, err := json.Marshal(body)
-	if err != nil {
-		return err
-	}
-	host := net.JoinHostPort(os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT"))
-	target := fmt.Sprintf("https://%s/api/v1/namespaces/%s/pods%s", host, strings.TrimSpace(string(namespace)), path)
-	request, err := http.NewRequest(method, target, bytes.NewReader(text))
-	if err != nil {
-		return err
-	}
-	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
-	request.Header.Set("Content-Type", "application/merge-patch+json")
-	response, err := client.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	if response.StatusCode >= 300 {
-		return fmt.Errorf("Kubernetes refuses %s %s: %s", method, path, response.Status)
-	}
-	if answer == nil {
-		return nil
-	}
-	return json.NewDecoder(response.Body).Decode(answer)
 }

@@ -13,9 +13,11 @@ func TestTheLabelGoesToThePrimary(t *testing.T) {
 		"to a pod without a label": {roles{a: "primary", b: ""}, moved},
 		"from a pod that is gone":  {roles{b: "replica"}, roles{b: "primary"}},
 		"it is there already":      {moved, nil},
-		"its pod is gone":          {roles{a: "primary"}, nil},
+		"its pod is gone":          {roles{a: "primary"}, roles{a: "replica"}},
+		"others have it too":       {roles{a: "primary", b: "primary", c: "primary"}, roles{a: "replica", c: "replica"}},
+		"this pod has no label":    {roles{a: "", b: "primary", c: ""}, roles{a: "replica"}},
 	} {
-		if found := newRoles(test.before, b); !maps.Equal(found, test.wanted) {
+		if found := newRoles(test.before, b, a); !maps.Equal(found, test.wanted) {
 			t.Errorf("%s: %v", name, found)
 		}
 	}

@@ -19,7 +19,6 @@ import constants as c
 import migration
 import options
 import pod_files
-import primary_service
 import redis_node
 import sentinel
 from access import Access, Mode, TlsRecord, Transport, operator
@@ -91,7 +90,7 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
         state = replace(state, own_empty=not _read(hook.redis.data_time, 1.0))
     if is_held_up(state) and state.own_redis is None:
         state = _with_reasons(hook, state)
-    return metrics.collect_failover(hook, primary_service.collect(hook, state))
+    return metrics.collect_failover(hook, state)
 
 
 def _with_relations(hook: Hook, trigger: Trigger, peers: Peers) -> ClusterState:

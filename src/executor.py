@@ -15,7 +15,6 @@ import app_secrets
 import constants as c
 import passwords
 import pod_files
-import primary_service
 import redis_node
 import steps as s
 from access import Access, operator
@@ -36,7 +35,6 @@ if TYPE_CHECKING:
 
     from acl import Credentials
     from hook import Hook
-    from workload import Workload
 
 logger = logging.getLogger(__name__)
 
@@ -47,11 +45,6 @@ def _redis(host: str, state: ClusterState) -> RedisNode:
 
 def _sentinel(host: str, state: ClusterState) -> Sentinel:
     return Sentinel(host, operator(state))
-
-
-def _agent(hook: Hook, state: ClusterState) -> Workload:
-    """Return a container for what the pod agent does in either."""
-    return hook.sentinel if state.sentinel_container.current else hook.redis
 
 
 def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
@@ -242,8 +235,8 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.ResetSentinel: lambda step, _, state: _sentinel(step.host, state).reset(
         step.replicas, step.others, c.FORGET_BUDGET_S
     ),
-    s.Handover: lambda step, hook, state: _agent(hook, state).hand_over(step.source, step.target),
-    s.AllowPromotion: lambda step, hook, state: _agent(hook, state).allow_promotion(step.host),
+    s.Handover: lambda step, hook, state: hook.agent(state).hand_over(step.source, step.target),
+    s.AllowPromotion: lambda step, hook, state: hook.agent(state).allow_promotion(step.host),
     s.ForceFailover: lambda step, _, state: _sentinel(step.host, state).force_failover(),
     rotation.CreateCredentials: _create,
     rotation.ChangeSecret: lambda step, hook, _: _write_credentials(hook, step.credentials),
@@ -271,5 +264,4 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
         state.host, operator(state)
     ),
     SendLogs: _send_logs,
-    **primary_service.EXECUTORS,
 }

@@ -21,7 +21,7 @@ from peers import Hosts, Peers, UnitPlan, planned_units
 from workload import Workload
 
 if TYPE_CHECKING:
-    from state import ClusterState, Image
+    from state import ClusterState, Image, ServiceView
 
 logger = logging.getLogger(__name__)
 N = TypeVar("N")
@@ -32,8 +32,8 @@ class Memory(Protocol):
 
     removed: str
     """The secret revision that was removed last."""
-    service: dict[str, object]
-    """See ``PrimaryService``."""
+    service: dict[str, int]
+    """Whether the primary Service ``selects`` the label; ``failures`` to mend it, in a row."""
     given: dict[str, str]
     """``ClusterState.given``."""
     grants: str
@@ -58,6 +58,8 @@ class Hook:
     """Where the storage is mounted."""
     images: dict[str, Image] = field(default_factory=dict)
     """By container."""
+    service: dict[str, ServiceView] = field(default_factory=dict)
+    """By the primary for which it was mended last."""
     handover_problem: str | None = None
     refused: str | None = None
     retired: bool = False
@@ -89,6 +91,10 @@ class Hook:
 
     def container(self, name: str) -> Workload:
         return self.redis if name == self.redis.name else self.sentinel
+
+    def agent(self, state: ClusterState) -> Workload:
+        """Return a container for what the pod agent does in either."""
+        return self.sentinel if state.sentinel_container.current else self.redis
 
     def peers(self) -> Peers:
         return Peers(self.model, self.hosts)

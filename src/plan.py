@@ -10,7 +10,6 @@ follows from the state that is there then, so it does the rest.
 from __future__ import annotations
 
 import messages
-import primary_service
 from decisions import (
     client_access,
     failover,
@@ -54,7 +53,6 @@ DECISIONS = (
     upgrade.leader_steps,
     # What causes no event when it changes, so the unit looks again.
     formation.patience_steps,
-    primary_service.waiting_steps,
 )
 """The functions that decide, in the order of safety."""
 
@@ -67,8 +65,5 @@ def next_steps(state: ClusterState) -> tuple[Step, ...]:
         return (Requeue(messages.WHY_NO_PASSWORDS),)
     if not (state.units_known or state.planned):
         return (Requeue(messages.WHY_UNITS_UNKNOWN),)
-    # Clients find a new primary before anything else is done; the next plan has the rest.
-    urgent = tuple(primary_service.steps(state))
-    steps = urgent or (step for decide in DECISIONS for step in decide(state))
     # The leader may plan a step for its own unit and once more for all.
-    return tuple(dict.fromkeys(steps))
+    return tuple(dict.fromkeys(step for decide in DECISIONS for step in decide(state)))

@@ -208,7 +208,8 @@ class HookDriver:
 
     def look(self, trigger: Trigger) -> ClusterState:
         with tracer.start_as_current_span("look"):
-            return collect(self._hook, trigger)
+            # Clients find a new primary before anything else is done.
+            return primary_service.follow(self._hook, collect(self._hook, trigger))
 
     def apply(self, steps: tuple[Step, ...], state: ClusterState) -> bool:
         """Execute the steps; return False once this unit has shut down."""
@@ -258,7 +259,6 @@ def execute(hook: Hook, step: Step, state: ClusterState) -> None:
 def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
     """Run the loop for one event and return the last state."""
     decision = run(HookDriver(hook), trigger)
-    primary_service.end(hook)
     app_secrets.end(hook)
     if decision.reasons:
         ask_again(hook, decision.reasons, decision.state)

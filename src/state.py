@@ -77,17 +77,8 @@ class UnsupportedData:
     own: str
 
 
-PRIMARY, REPLICA = "primary", "replica"
-
-
 @dataclass(frozen=True)
 class ServiceView:
-    """The Services of Kubernetes and the labels of the pods that they select by."""
-
-    roles: Mapping[str, str] | None = None
-    """By pod: its label, empty without one. None: no primary, or no answer."""
-    to_select: bool = False
-    """The Service of the application does not select the label yet. Leader only."""
     waits: bool = False
     """Kubernetes gave no answer, and is to be asked again soon."""
     leads: bool | None = None

@@ -297,6 +297,11 @@ class Workload:
 
         self._call(run)
 
+    def follow_primary(self, host: str, is_leader: bool) -> dict[str, Any]:
+        """Mend the labels of pods and the Services; return ``Service`` of agent/service.go."""
+        words = (host, "leader") if is_leader else (host,)
+        return json.loads(self._call(lambda: self._run_agent("follow-primary", *words)))
+
     def allow_promotion(self, host: str) -> None:
         self._call(lambda: self._run_agent("allow-promotion", host))
 

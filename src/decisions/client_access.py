@@ -19,8 +19,8 @@ import constants as c
 import messages
 from acl import ADMIN_APART, AnonymousAccess, User, digest, is_valkey_user
 from decisions import password_rotation, tls_rollout
+from decisions.health import primary_of
 from decisions.password_rotation import ChangeRelationUsers, RenewPasswords
-from primary_service import primary_of
 from relations import redis_relation, valkey_client
 from relations.redis_relation import Client
 from relations.valkey_client import Answer, Request, ValkeyClient

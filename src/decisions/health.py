@@ -18,6 +18,14 @@ def is_primary(state: ClusterState, host: str | None) -> bool:
     return view is not None and view.is_primary
 
 
+def primary_of(state: ClusterState) -> str | None:
+    """Return the host that a majority names as primary and that confirms it; None: unknown."""
+    own = state.own_sentinel
+    named_here = own.primary_host if own is not None and own.has_majority else None
+    host = state.agreed_primary if state.asked_all else named_here
+    return host if is_primary(state, host) else None
+
+
 def is_serving(redis: RedisView | None) -> bool:
     """Whether a Redis is primary, or a replica in sync."""
     return redis is not None and (redis.is_primary or redis.link_up)

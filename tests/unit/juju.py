@@ -123,8 +123,10 @@ class Juju:
         self._related: set[str] = set()
         for number in range(size):
             self.cluster.add(host(number))
-        # Where the tests themselves run in a pod.
-        monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
+        self.service: dict[str, Any] = {"error": "no service account", "forbidden": True}
+        """What the pod agent reports of the primary Service."""
+        self.followed: list[tuple[str, bool]] = []
+        monkeypatch.setattr(workload.Workload, "follow_primary", self._follow_primary)
         monkeypatch.setattr(reconciler, "time", self.cluster)
         monkeypatch.setattr(peers, "_RESOLV_CONF", tmp_path / "resolv.conf")
         (tmp_path / "resolv.conf").write_text(f"search {MODEL}.svc.cluster.local cluster.local\n")
@@ -355,6 +357,10 @@ class Juju:
         if c.WAKE_SERVICE not in active:
             raise WorkloadError("nobody listens")
         self.asked_again = True
+
+    def _follow_primary(self, primary: str, is_leader: bool) -> dict[str, Any]:
+        self.followed.append((primary, is_leader))
+        return self.service
 
     def _sentinel_conf(self) -> str:
         return self.file(self._number, c.SENTINEL, c.SENTINEL_CONF)

@@ -6,16 +6,12 @@
 from __future__ import annotations
 
 import logging
-from typing import Any
 
 import pytest
 from ops import testing
 
 import constants as c
 import messages
-import primary_service
-from state import ServiceView
-from steps import Step
 from tests.unit.charmed import (
     ACTIVE,
     READS,
@@ -25,7 +21,6 @@ from tests.unit.charmed import (
     settle,
 )
 from tests.unit.juju import (
-    APP,
     PASSWORDS,
     Juju,
     host,
@@ -158,26 +153,6 @@ def test_at_rest_all_units_are_active_and_a_hook_changes_nothing(juju: Juju):
         juju.update_status(number)
     assert commands(juju) <= READS
     assert juju.app_data == before
-
-
-@pytest.mark.parametrize("is_labelled", [False, True])
-def test_a_hook_moves_a_label_that_the_pod_agent_has_left(
-    juju: Juju, monkeypatch, is_labelled: bool
-):
-    roles = {f"{APP}-{n}": "primary" if n == 0 else "replica" for n in range(3)}
-    wrong = {} if is_labelled else {f"{APP}-0": "replica", f"{APP}-1": "primary"}
-    taken: list[Step] = []
-
-    def view(*_: Any) -> ServiceView:
-        return ServiceView({**roles, **({} if taken else wrong)})
-
-    service = primary_service.PrimaryService
-    monkeypatch.setattr(service, "view", view)
-    monkeypatch.setattr(service, "execute", lambda _, step, state: taken.append(step))
-    juju.app_data["leader-host"] = host(1)
-    juju.update_status(0)
-    moved = primary_service.Label(((f"{APP}-0", "primary"), (f"{APP}-1", "replica")))
-    assert taken == ([] if is_labelled else [moved])
 
 
 def test_juju_shows_the_version_of_redis(juju: Juju):
