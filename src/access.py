@@ -3,20 +3,14 @@
 
 """How to connect to the nodes of an application: login, TLS, and the certificates they serve."""
 
-from __future__ import annotations
-
 import enum
 import hashlib
 import json
 import re
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
-from typing import TYPE_CHECKING
 
 import constants as c
-
-if TYPE_CHECKING:
-    from state import ClusterState
 
 
 class Mode(enum.Enum):
@@ -41,11 +35,6 @@ class Access:
     password: str = field(repr=False)
     user: str = c.OPERATOR_USER
     transport: Transport = Transport()
-
-
-def operator(state: ClusterState) -> Access:
-    assert state.credentials, "no node runs before there are passwords"
-    return Access(state.master_name, state.credentials[c.OPERATOR_USER], transport=state.transport)
 
 
 @dataclass(frozen=True)
@@ -123,7 +112,7 @@ class TlsRecord:
         return json.dumps(fields, sort_keys=True)
 
     @classmethod
-    def decode(cls, text: str) -> TlsRecord:
+    def decode(cls, text: str) -> "TlsRecord":
         fields = json.loads(text)
         for name in ("authorities", "trusts"):
             fields[name] = tuple(fields[name])

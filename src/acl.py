@@ -7,8 +7,6 @@
 rotation, actions and docs/explanation/users.md follow from both.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping

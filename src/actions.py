@@ -3,8 +3,6 @@
 
 """The actions, and the table that the action ``status`` returns."""
 
-from __future__ import annotations
-
 import datetime
 import functools
 import json
@@ -19,7 +17,6 @@ import job
 import messages
 import passwords
 import plan
-from access import operator
 from collect import collect
 from decisions import health, password_rotation, upgrade
 from decisions.health import is_serving, sentinel_is_right
@@ -39,14 +36,14 @@ WAIT_S = 10.0
 ASK_LIMIT_S = 60.0
 FINISHED = "finished"
 
-Act = Callable[["Actions", ops.ActionEvent], "dict[str, str]"]
+Act = Callable[["Actions", ops.ActionEvent], dict[str, str]]
 
 
-def _action(act: Act) -> Callable[[Actions, ops.ActionEvent], None]:
+def _action(act: Act) -> Callable[["Actions", ops.ActionEvent], None]:
     """Have an action return its results, or fail with the text of an ``AdapterError``."""
 
     @functools.wraps(act)
-    def handle(self: Actions, event: ops.ActionEvent) -> None:
+    def handle(self: "Actions", event: ops.ActionEvent) -> None:
         try:
             event.set_results(act(self, event))
         except AdapterError as e:
@@ -105,7 +102,7 @@ class Actions(ops.Object):
 
     def _credentials(self) -> acl.Credentials:
         try:
-            content = self._hook.peers().secret()
+            content = self._hook.peers.secret()
         except CredentialsRefusedError as e:
             raise ActionError(messages.PASSWORDS_REFUSED) from e
         if content is None:
@@ -267,14 +264,14 @@ def _memory(state: ClusterState) -> dict[str, int]:
     """Return how much memory each Redis has taken that says it, by host."""
     if state.credentials is None:
         return {}
-    access = operator(state)
+    access = state.access
     answers = ask_all(state.redis, lambda host: RedisNode(host, access).memory_bytes())
     return {host: found for host, found in answers.items() if isinstance(found, int)}
 
 
 def _format(state: ClusterState, host: str) -> int | None:
     """Return the format that a Redis writes; None: it did not say it."""
-    access = operator(state)
+    access = state.access
     found = ask_all([host], lambda host: RedisNode(host, access).format())[host]
     return found if isinstance(found, int) else None
 

@@ -10,39 +10,20 @@ until it succeeds. The event for the end of the relation comes only then. So whe
 twice in a row, the relations to which it granted a secret get none for a while.
 """
 
-from __future__ import annotations
-
-import contextlib
 import json
-import os
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
-from typing import TYPE_CHECKING
 
 import ops
 from ops import hookcmds
 
-from errors import GrantError, SecretRefusedError
+from errors import GrantError
+from hook import Hook
+from peers import translate_secret_errors
 
-if TYPE_CHECKING:
-    from hook import Hook
-
-_TELL_APART = (
-    "JUJU_DISPATCH_PATH",
-    "JUJU_RELATION_ID",
-    "JUJU_REMOTE_UNIT",
-    "JUJU_NOTICE_ID",
-    "JUJU_SECRET_ID",
-    "JUJU_ACTION_UUID",
-)
 HOLD_S = 60.0
 """How long such a relation gets no secret. By then it has ended, or the hook failed otherwise."""
-
-
-@dataclass
-class HookGrants:
-    has_begun: bool = False
 
 
 @dataclass(frozen=True)
@@ -53,18 +34,6 @@ class Memory:
     held: list[int] = field(default_factory=list)
     """Relations that get nothing since ``since_s``, in monotonic time."""
     since_s: float = 0.0
-
-
-@contextlib.contextmanager
-def translate_errors() -> Iterator[None]:
-    """Raise SecretRefusedError when Juju does not accept a secret, such as one too large."""
-    try:
-        yield
-    except ops.SecretNotFoundError:
-        raise
-    except (ops.ModelError, hookcmds.Error) as e:
-        reason = e.stderr if isinstance(e, hookcmds.Error) else str(e)
-        raise SecretRefusedError(reason.strip().removeprefix("ERROR ")) from e
 
 
 def _find(model: ops.Model, label: str) -> str | None:
@@ -87,7 +56,7 @@ def give(hook: Hook, relation: ops.Relation, label: str, content: Mapping[str, s
         SecretRefusedError: Juju does not accept the content.
     """
     _claim(hook, relation.id)
-    with translate_errors():
+    with translate_secret_errors():
         if secret_id := _find(hook.model, label):
             hookcmds.secret_set(secret_id, content=dict(content))
         else:
@@ -104,11 +73,12 @@ def take_back(model: ops.Model, label: str) -> None:
 
 def _claim(hook: Hook, relation_id: int) -> None:
     """Record to which relation this hook is about to grant a secret."""
-    grants, memory = hook.note(HookGrants), _read(hook)
-    now_s = time.monotonic()
-    if not grants.has_begun:
-        grants.has_begun = True
-        this = " ".join(os.environ.get(name, "") for name in _TELL_APART)
+    memory, now_s = _read(hook), time.monotonic()
+    if not hook.has_granted:
+        hook.has_granted = True
+        at = hook.context
+        about = (at.relation_id, at.remote_unit_name, at.notice_id, at.secret_id, at.action_uuid)
+        this = f"{at.dispatch_path} {about}"
         if memory.hook == this:
             memory = replace(memory, held=memory.to, since_s=now_s)
         memory = replace(memory, hook=this, to=[])
@@ -126,7 +96,5 @@ def _read(hook: Hook) -> Memory:
 
 def end(hook: Hook) -> None:
     """If this hook granted nothing, record that the last one that did is not being repeated."""
-    if hook.memory.grants and not hook.note(HookGrants).has_begun:
-        memory = _read(hook)
-        if memory.hook:
-            hook.memory.grants = json.dumps(asdict(replace(memory, hook="")))
+    if _read(hook).hook and not hook.has_granted:
+        hook.memory.grants = json.dumps(asdict(replace(_read(hook), hook="")))

@@ -3,8 +3,6 @@
 
 """An object store, by obstore: S3, Azure Blob Storage or Google Cloud Storage."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import json

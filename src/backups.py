@@ -8,8 +8,6 @@ is written last. Only what has a manifest is listed. A third one marks a backup 
 finished, and so tells what a killed process has left from a file that somebody put there.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import json

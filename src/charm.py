@@ -9,10 +9,8 @@ executes them, and looks again until nothing is left to do or the time of the ho
 functions that decide are listed in ``plan``; the loop is in ``reconciler``.
 """
 
-from __future__ import annotations
-
+import contextlib
 import logging
-import os
 from typing import cast
 
 import ops
@@ -22,10 +20,9 @@ import reconciler
 import status
 from actions import Actions
 from collect import options_of
-from collect_relations import CertificateNote, released
+from errors import WorkloadError
 from hook import Hook, Memory
-from peers import Hosts
-from relations import backup_storage
+from relations import backup_storage, valkey_client
 from state import Departure, Routine, Stop
 
 logger = logging.getLogger(__name__)
@@ -40,17 +37,11 @@ class RedisK8sCharm(ops.CharmBase):
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
         self._memory.set_default(removed="", service={}, given={}, grants="")
-        self._hook = Hook(
-            model=self.model,
-            config=self.config,
-            memory=cast(Memory, self._memory),
-            hosts=Hosts(self.app.name, self.model.name),
-            meta=self.meta,
-            charm_dir=self.charm_dir,
-        )
-        if self._has_certificates():
-            self._request_certificate()
-        backup_storage.observe(self, self._hook)
+        self._hook = Hook(self, cast(Memory, self._memory))
+        if self._needs_certificate_library():
+            extra = options_of(self._hook)[0]["certificate-extra-sans"]
+            self._hook.certificate.request(self, self._hook.host, extra)
+        backup_storage.observe(self._hook)
         if ops.tracing:
             self._tracing = ops.tracing.Tracing(
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
@@ -109,25 +100,14 @@ class RedisK8sCharm(ops.CharmBase):
         is_last = self._hook.is_removed and not event.relation.units
         reconciler.reconcile(self._hook, Stop() if is_last else Departure(host))
 
-    def _has_certificates(self) -> bool:
-        # The library removes its keys when the relation ends; in that hook ops leaves it out.
-        ends = f"hooks/{c.CERTIFICATES_RELATION}-relation-broken"
-        is_last = os.environ.get("JUJU_DISPATCH_PATH") == ends
+    def _needs_certificate_library(self) -> bool:
+        name = self._hook.context.dispatch_path.removeprefix("hooks/")
+        if name == "secret-remove":
+            # The library would remove a revision that is gone, and the hook would fail for ever.
+            return False
+        # It removes its keys when the relation ends; in that hook ops leaves the relation out.
+        is_last = name == f"{c.CERTIFICATES_RELATION}-relation-broken"
         return is_last or self.model.get_relation(c.CERTIFICATES_RELATION) is not None
-
-    def _request_certificate(self) -> None:
-        """Have the library of the relation observe its events, and ask for a certificate."""
-        # It brings packages for cryptography, which a hook without TLS does not need.
-        from relations import certificates
-
-        host, on = self._hook.host, self.on
-        extra = options_of(self._hook, self._hook.peers())[0]["certificate-extra-sans"]
-        namespace = host.split(".", 1)[1]
-        service = f"{self.app.name}.{namespace.split('.', 1)[1]}"
-        names = (host, namespace, service, *filter(None, extra.split(",")))
-        self._hook.note(CertificateNote).library = certificates.requirer(
-            self, names, [on.config_changed, on.upgrade_charm, on.update_status]
-        )
 
     def _on_event(self, _: ops.EventBase) -> None:
         """Do whatever the state calls for; the event adds nothing to it."""
@@ -146,10 +126,11 @@ class RedisK8sCharm(ops.CharmBase):
 
     def _on_secret_remove(self, event: ops.SecretRemoveEvent) -> None:
         # Nobody reads this revision any more, so its passwords and keys leave Juju too.
-        label = event.secret.label or ""
         which = f"{event.secret.id} {event.revision}"
-        if label.startswith(f"{c.VALKEY_RELATION}.") and self._is_released(event, label):
-            self._on_event(event)
+        if valkey_client.confirm_password(self.model, event):
+            # Another hook drops the old password: this one lacks the library of certificates.
+            with contextlib.suppress(WorkloadError):
+                self._hook.redis.notify()
         if self._memory.removed == which:
             # Juju repeats the hook where the revision is gone at its end.
             return
@@ -159,15 +140,6 @@ class RedisK8sCharm(ops.CharmBase):
         except ops.ModelError as e:
             # It is gone, or this unit is no longer the leader.
             logger.warning("Revision %s of a secret stays: %s", event.revision, e)
-
-    def _is_released(self, event: ops.SecretRemoveEvent, label: str) -> bool:
-        """Whether the old password that this revision has is no longer in use."""
-        try:
-            latest = event.secret.get_info().revision
-        except ops.SecretNotFoundError:
-            # It is gone, or this unit is no longer the leader.
-            return False
-        return released(self._hook, label, event.revision, latest)
 
     def _on_stop(self, _: ops.StopEvent) -> None:
         if self.model.get_relation(c.PEER_RELATION):

@@ -3,43 +3,29 @@
 
 """Collects the ``ClusterState``: what this unit can see now. It changes nothing."""
 
-from __future__ import annotations
-
-import enum
 import logging
 import os
 import re
 import shutil
-from collections.abc import Callable, Collection
+from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeVar
+from typing import TypeVar
 
+import collect_relations
 import constants as c
 import migration
 import options
 import pod_files
 import redis_node
 import sentinel
-from access import Access, Mode, TlsRecord, Transport, operator
-from collect_relations import (
-    add_certificates,
-    add_clients,
-    add_logins,
-    add_passwords,
-    add_rollout,
-    add_served_certificates,
-)
+from access import Access, Mode, TlsRecord, Transport
 from decisions import redis_config, upgrade
-from decisions.health import (
-    is_held_up,
-    may_be_empty,
-    needs_full_look,
-    roles_disagree,
-)
+from decisions.health import is_held_up, may_be_empty, needs_full_look, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
+from hook import Hook
 from options import Config
-from peers import Peers, UnitPlan
+from peers import UnitPlan
 from relations import backup_storage, logs_and_dashboards, metrics
 from state import (
     AofDamage,
@@ -54,20 +40,16 @@ from state import (
     UnsupportedData,
 )
 
-if TYPE_CHECKING:
-    from hook import Hook
-
 logger = logging.getLogger(__name__)
 T = TypeVar("T")
 
 
 def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
     """Return what this unit can see now."""
-    peers = hook.peers()
-    if not peers.exists:
+    if not hook.peers.exists:
         return ClusterState(app=hook.model.app.name, host=hook.host, has_peer_relation=False)
-    state = _with_relations(hook, trigger, peers)
-    state = _with_containers(hook, state, _fingerprint(state))
+    state = _with_relations(hook, trigger)
+    state = _with_containers(hook, state)
     state = _with_volume(hook, state)
     if state.migration_pending:
         state = _with_last_primary(hook, _with_legacy_data(hook, state))
@@ -80,9 +62,9 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     except WorkloadError as e:
         logger.warning("%s", e)
         return replace(state, redis_container=ContainerView(), sentinel_container=ContainerView())
-    state = _ask(hook, state, Circle.ALL if needs_full_look(state) else Circle.NEAR)
+    state = _ask(hook, state, ask_all=needs_full_look(state))
     if roles_disagree(state):
-        state = _ask(hook, state, Circle.ALL)
+        state = _ask(hook, state, ask_all=True)
     redis_answers = state.own_redis is not None or state.is_loading(state.host)
     if state.redis_container.current and not (state.own_sentinel and redis_answers):
         state = replace(state, unusable_path=_read(hook.redis.unusable, None))
@@ -93,18 +75,18 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     return metrics.collect_failover(hook, state)
 
 
-def _with_relations(hook: Hook, trigger: Trigger, peers: Peers) -> ClusterState:
-    state = _juju_state(hook, peers, trigger)
+def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
+    state = _juju_state(hook, trigger)
     for add in (
-        add_passwords,
-        add_certificates,
-        add_clients,
+        collect_relations.add_passwords,
+        collect_relations.add_certificates,
+        collect_relations.add_clients,
         metrics.collect,
         logs_and_dashboards.collect,
         backup_storage.collect,
-        add_rollout,
+        collect_relations.add_rollout,
     ):
-        state = add(hook, peers, state)
+        state = add(hook, state)
     begun = hook.begun = hook.begun or state
     own = begun.tls.records.get(state.host, TlsRecord())
     return replace(
@@ -117,35 +99,21 @@ def _with_relations(hook: Hook, trigger: Trigger, peers: Peers) -> ClusterState:
     )
 
 
-def _ask(hook: Hook, state: ClusterState, circle: Circle) -> ClusterState:
+def _ask(hook: Hook, state: ClusterState, ask_all: bool) -> ClusterState:
     """Add what the nodes answer; this unit's own also name their passwords and certificates."""
-    names = {
-        c.MAX_LAG_SETTING,
-        "min-replicas-to-write",
-        *redis_config.wanted(state),
-        "replica-priority",
-        *upgrade.NAMES,
-    }
-    seen = _with_nodes(hook, state, names, circle)
+    seen = _with_nodes(state, ask_all)
     if seen is state:
         return state
-    asked = add_served_certificates(hook, add_logins(hook, seen))
-    if asked is not seen and _fingerprint(asked) != _fingerprint(state):
+    asked = collect_relations.add_logins(hook, seen)
+    asked = collect_relations.add_served_certificates(hook, asked)
+    if asked is not seen and pod_files.fingerprint(asked) != pod_files.fingerprint(state):
         # The files depend on what the nodes serve, so they are compared again.
-        asked = _with_images(hook, _with_containers(hook, asked, _fingerprint(asked)))
+        asked = _with_images(hook, _with_containers(hook, asked))
     return asked
 
 
-def _fingerprint(state: ClusterState) -> str | None:
-    """Return the mark of the files that this state asks for; None: not known yet."""
-    if state.credentials is None:
-        return None
-    return pod_files.fingerprint(state)
-
-
-def _juju_state(hook: Hook, peers: Peers, trigger: Trigger) -> ClusterState:
-    units = _units(hook, peers, trigger)
-    host = hook.hosts.of
+def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
+    units, peers, host = _units(hook, trigger), hook.peers, hook.hosts.of
     planned = tuple(host(unit) for unit in units.staying)
     return ClusterState(
         app=hook.model.app.name,
@@ -165,55 +133,44 @@ def _juju_state(hook: Hook, peers: Peers, trigger: Trigger) -> ClusterState:
         data_times={h: float(text) for h, text in peers.unit_data(c.DATA_TIME_KEY).items()},
         empty=frozenset(peers.unit_data(c.EMPTY_KEY)),
         legacy_data=peers.legacy_data(),
-        config=_named(_config(hook, peers), hook, peers),
+        config=_config(hook),
         given=dict(hook.memory.given),
         handover_problem=hook.handover_problem,
     )
 
 
-def _units(hook: Hook, peers: Peers, trigger: Trigger) -> UnitPlan:
+def _units(hook: Hook, trigger: Trigger) -> UnitPlan:
     if hook.units is not None:
         return hook.units
     own = hook.model.unit.name
-    recorded = [hook.hosts.unit(host) for host in peers.units]
+    recorded = [hook.hosts.unit(host) for host in hook.peers.units]
     # The leader drops a unit from the record when Juju removes it.
     is_out = isinstance(trigger, Stop) and bool(recorded) and own not in recorded
     leaving = [own] if hook.is_removed or is_out else []
     return UnitPlan([unit for unit in recorded if unit not in leaving], leaving, known=False)
 
 
-def options_of(hook: Hook, peers: Peers) -> tuple[dict[str, str], str | None]:
+def options_of(hook: Hook) -> tuple[dict[str, str], str | None]:
     """Return the values in use, and what is wrong with a value of the operator."""
-    defaults = {name: option.default for name, option in hook.meta.config.items()}
-    return options.accept(hook.config, peers.options, defaults)
+    defaults = {name: option.default for name, option in hook.charm.meta.config.items()}
+    return options.accept(hook.config, hook.peers.options, defaults)
 
 
-def _named(config: Config, hook: Hook, peers: Peers) -> Config:
-    """Add the name of the primary in Sentinel. It never changes."""
-    app, kept = hook.model.app.name, peers.primary_name
-    name, problem = options.primary_name(hook.config, app, kept)
-    return replace(config, primary_name=name, problem=config.problem or problem)
-
-
-def _config(hook: Hook, peers: Peers) -> Config:
+def _config(hook: Hook) -> Config:
+    peers = hook.peers
     databases = hook.begun.config.databases if hook.begun else peers.databases
-    accepted, problem = options_of(hook, peers)
+    accepted, problem = options_of(hook)
     config = options.config(accepted, databases)
+    name, renamed = options.primary_name(hook.config, hook.model.app.name, peers.primary_name)
     return replace(
         config,
-        problem=problem or config.problem,
+        primary_name=name,
+        problem=problem or config.problem or renamed,
         recorded=peers.options,
         is_recorded=databases != peers.databases,
         tls=bool(hook.config["enable-tls"]),
         start_empty=bool(hook.config["start-empty"]) or not config.persists,
     )
-
-
-class Circle(enum.Enum):
-    """Which nodes to ask."""
-
-    NEAR = "those of this unit and of the recorded primary"
-    ALL = "those of all units that stay or leave"
 
 
 def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
@@ -228,7 +185,7 @@ def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
     first, before = state.planned[0], state.planned.index(state.host)
     seen = state.legacy_data.get(state.host, find).primary
     if 0 < before <= state.quorum and first not in state.legacy_data:
-        password = hook.peers().plain_passwords.get("redis-password", "")
+        password = hook.peers.plain_passwords.get("redis-password", "")
         access = Access(state.app, password, "default", Transport(Mode.EITHER))
         answers = redis_node.ask_all([first], lambda h: redis_node.RedisNode(h, access).view())
         view = answers[first]
@@ -239,17 +196,15 @@ def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
     return replace(state, own_legacy_data=replace(find, primary=seen))
 
 
-def _with_nodes(
-    hook: Hook, state: ClusterState, settings: Collection[str], circle: Circle
-) -> ClusterState:
-    if circle is Circle.NEAR:
-        hosts = {state.host, state.recorded_primary} - {None}
-    else:
-        hosts = {*state.planned, *state.leaving}
+def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
+    near = {state.host, state.recorded_primary or state.host}
+    hosts = {*state.planned, *state.leaving} if ask_all else near
+    guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority")
+    settings = {*guards, *redis_config.wanted(state), *upgrade.NAMES}
     if not (state.redis_container.running or state.sentinel_container.running or state.is_leaving):
         # Nothing runs here yet, so no answer would change a decision.
         return state
-    access = operator(state)
+    access = state.access
 
     def ask(node: tuple[str, str]) -> RedisView | SentinelView:
         kind, host = node
@@ -257,7 +212,7 @@ def _with_nodes(
             return sentinel.Sentinel(host, access).view()
         return redis_node.RedisNode(host, access).view(settings)
 
-    nodes = [(kind, str(host)) for kind in (c.REDIS, c.SENTINEL) for host in hosts]
+    nodes = [(kind, host) for kind in (c.REDIS, c.SENTINEL) for host in hosts]
     answers = redis_node.ask_all(nodes, ask)
     errors = [f"{k}: {a}" for (k, _), a in answers.items() if isinstance(a, RedisClientError)]
     if errors:
@@ -278,7 +233,7 @@ def _with_nodes(
         redis_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.REDIS},
         sentinel_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.SENTINEL},
         replies={n: e.reply for n, e in refused.items() if e.refusal is not ErrorKind.LOADING},
-        asked_all=circle is Circle.ALL,
+        asked_all=ask_all,
     )
 
 
@@ -293,7 +248,8 @@ _OLDER_S = 2.0
 """A snapshot that is older than the append-only file by more than this is not of its end."""
 
 
-def _with_containers(hook: Hook, state: ClusterState, fingerprint: str | None) -> ClusterState:
+def _with_containers(hook: Hook, state: ClusterState) -> ClusterState:
+    fingerprint = pod_files.fingerprint(state) if state.credentials else None
     return replace(
         state,
         redis_container=hook.redis.view(fingerprint),

@@ -3,8 +3,6 @@
 
 """Names, ports, paths and time budgets: each appears here once."""
 
-from __future__ import annotations
-
 PEER_RELATION = "redis-peers"
 
 # Keys of the peer relation, in the databag of the application. An absent key is an empty text.

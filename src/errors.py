@@ -3,8 +3,6 @@
 
 """What adapters raise for what the world does; anything else that is raised is a bug."""
 
-from __future__ import annotations
-
 import enum
 
 

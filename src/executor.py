@@ -3,12 +3,12 @@
 
 """What carries out each step: which adapter is called, and with what."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any, cast
+from typing import Any, cast
+
+from ops import pebble
 
 import acl
 import app_secrets
@@ -17,12 +17,13 @@ import passwords
 import pod_files
 import redis_node
 import steps as s
-from access import Access, operator
-from collect_relations import CertificateNote, PasswordNote
+from access import Access
+from acl import Credentials
 from decisions import password_rotation as rotation
 from decisions import tls_rollout
 from decisions.client_access import Reply, RevokeSecret, ShareCredentials
 from errors import RedisClientError
+from hook import Hook
 from redis_node import RedisNode, ask_all
 from relations import logs_and_dashboards, redis_relation, valkey_client
 from relations.logs_and_dashboards import SendLogs
@@ -30,21 +31,15 @@ from sentinel import Sentinel
 from state import ClusterState
 from steps import Step
 
-if TYPE_CHECKING:
-    from ops import pebble
-
-    from acl import Credentials
-    from hook import Hook
-
 logger = logging.getLogger(__name__)
 
 
 def _redis(host: str, state: ClusterState) -> RedisNode:
-    return RedisNode(host, operator(state))
+    return RedisNode(host, state.access)
 
 
 def _sentinel(host: str, state: ClusterState) -> Sentinel:
-    return Sentinel(host, operator(state))
+    return Sentinel(host, state.access)
 
 
 def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
@@ -93,11 +88,9 @@ def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
 
 
 def _create(_: rotation.CreateCredentials, hook: Hook, __: ClusterState) -> None:
-    peers = hook.peers()
-    made = passwords.generate(peers.plain_passwords)
-    with app_secrets.translate_errors():
-        peers.add_secret(passwords.content(made))
-    hook.note(PasswordNote).credentials = made
+    made = passwords.generate(hook.peers.plain_passwords)
+    hook.peers.add_secret(passwords.content(made))
+    hook.credentials = made
 
 
 def _change_users(step: rotation.ChangeRelationUsers, hook: Hook, state: ClusterState) -> None:
@@ -114,16 +107,15 @@ def _renew(step: rotation.RenewPasswords, hook: Hook, state: ClusterState) -> No
 
 
 def _write_credentials(hook: Hook, credentials: Credentials) -> None:
-    peers = hook.peers()
     # No two states have one serial, else a unit that has read the other would stay with that.
-    credentials = replace(credentials, serial=max(credentials.serial, peers.latest_serial() + 1))
-    with app_secrets.translate_errors():
-        peers.change_secret(passwords.content(credentials))
-    hook.note(PasswordNote).written = credentials
+    serial = max(credentials.serial, hook.peers.latest_serial() + 1)
+    credentials = replace(credentials, serial=serial)
+    hook.peers.change_secret(passwords.content(credentials))
+    hook.credentials_written = credentials
 
 
 def _create_users(step: rotation.CreateUsersOnPeers, _: Hook, state: ClusterState) -> None:
-    credentials, access = rotation.for_clients(state), operator(state)
+    credentials, access = rotation.for_clients(state), state.access
     assert credentials
 
     def create(node: tuple[str, str]) -> None:
@@ -144,7 +136,7 @@ def _restore(step: rotation.RestoreUsers, _: Hook, state: ClusterState) -> None:
     assert state.credentials
     name = state.credentials.administrator(step.service)
     password = state.credentials[acl.ADMINS[step.service]]
-    access = replace(operator(state), user=name, password=password)
+    access = replace(state.access, user=name, password=password)
     _set(rotation.SetUser(step.service, c.OPERATOR_USER), state, access)
 
 
@@ -157,7 +149,7 @@ def _set(step: rotation.SetUser, state: ClusterState, access: Access) -> None:
 def _use(step: rotation.UsePassword, _: Hook, state: ClusterState) -> None:
     assert state.credentials
     value = state.credentials[acl.logins(step.kind)[step.setting]]
-    passwords.use(state.host, step.kind, step.setting, value, operator(state))
+    passwords.use(state.host, step.kind, step.setting, value, state.access)
 
 
 def _publish(step: s.PublishUnitData, hook: Hook, _: ClusterState) -> None:
@@ -197,27 +189,14 @@ def _reply(step: Reply, hook: Hook, state: ClusterState) -> None:
     valkey_client.reply(relation, hook.model.app, step.answers, ids)
 
 
-def _keep_material(step: tls_rollout.KeepMaterial, hook: Hook, _: ClusterState) -> None:
-    from relations import certificates
-
-    certificates.keep(hook.model, step.material)
-    hook.note(CertificateNote).found = certificates.Found(step.material)
-
-
-def _forget_material(_: tls_rollout.ForgetMaterial, hook: Hook, __: ClusterState) -> None:
-    from relations import certificates
-
-    certificates.forget(hook.model)
-
-
 def _send_logs(step: SendLogs, hook: Hook, state: ClusterState) -> None:
     layer = cast("pebble.LayerDict", logs_and_dashboards.log_layer(state, step))
     hook.container(step.container).add_log_targets(layer)
 
 
 EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
-    s.SetAppData: lambda step, hook, _: hook.peers().set_app_data(step.key, step.text),
-    s.SetUnitData: lambda step, hook, _: hook.peers().set_unit_data(step.key, step.text),
+    s.SetAppData: lambda step, hook, _: hook.peers.set_app_data(step.key, step.text),
+    s.SetUnitData: lambda step, hook, _: hook.peers.set_unit_data(step.key, step.text),
     s.WriteFiles: _write_files,
     s.WriteSentinelConf: _write_conf,
     s.RenewSentinel: _renew_sentinel,
@@ -244,9 +223,9 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     rotation.RenewPasswords: _renew,
     rotation.CreateUsersOnPeers: _create_users,
     rotation.RestoreUsers: _restore,
-    rotation.SetUser: lambda step, _, state: _set(step, state, operator(state)),
+    rotation.SetUser: lambda step, _, state: _set(step, state, state.access),
     rotation.RemoveUser: lambda step, _, state: passwords.remove_user(
-        state.host, step.kind, step.user, operator(state)
+        state.host, step.kind, step.user, state.access
     ),
     rotation.UsePassword: _use,
     s.PublishUnitData: _publish,
@@ -254,14 +233,14 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     ShareCredentials: _share_credentials,
     RevokeSecret: lambda step, hook, _: app_secrets.take_back(hook.model, step.label),
     Reply: _reply,
-    tls_rollout.KeepMaterial: _keep_material,
-    tls_rollout.ForgetMaterial: _forget_material,
+    tls_rollout.KeepMaterial: lambda step, hook, _: hook.certificate.keep(step.material),
+    tls_rollout.ForgetMaterial: lambda _, hook, __: hook.certificate.forget(),
     tls_rollout.SwitchRedis: lambda step, _, state: redis_node.switch(
-        state.host, step.serve, operator(state)
+        state.host, step.serve, state.access
     ),
     tls_rollout.RestartSentinel: lambda _, hook, __: hook.sentinel.restart(c.SENTINEL),
     tls_rollout.KillClients: lambda _, __, state: redis_node.cut_connections(
-        state.host, operator(state)
+        state.host, state.access
     ),
     SendLogs: _send_logs,
 }

@@ -3,28 +3,22 @@
 
 """What one hook works with."""
 
-from __future__ import annotations
-
 import logging
-import os
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Sequence
 from functools import cached_property
-from pathlib import Path
-from typing import TYPE_CHECKING, Protocol, TypeVar, cast
+from typing import Any, Protocol
 
 import ops
 from ops import hookcmds
 
 import constants as c
+from acl import Credentials
 from peers import Hosts, Peers, UnitPlan, planned_units
+from relations import RelationView
+from state import ClusterState, Image, ServiceView
 from workload import Workload
 
-if TYPE_CHECKING:
-    from state import ClusterState, Image, ServiceView
-
 logger = logging.getLogger(__name__)
-N = TypeVar("N")
 
 
 class Memory(Protocol):
@@ -40,44 +34,46 @@ class Memory(Protocol):
     """See ``app_secrets``."""
 
 
-@dataclass
 class Hook:
     """Nothing of it outlives the hook but ``memory``."""
 
-    model: ops.Model
-    config: Mapping[str, bool | int | float | str]
-    memory: Memory
-    hosts: Hosts
-    meta: ops.CharmMeta
-    charm_dir: Path
-    is_removed: bool = False
+    is_removed = False
     """Its event says that Juju removes this unit."""
+    retired = False
+    """This unit has shut down."""
+    has_granted = False
+    """It has tried to grant a secret."""
     begun: ClusterState | None = None
     """Its first state. Juju drops what the hook records since then if it fails."""
-    volume: str = ""
-    """Where the storage is mounted."""
-    images: dict[str, Image] = field(default_factory=dict)
-    """By container."""
-    service: dict[str, ServiceView] = field(default_factory=dict)
-    """By the primary for which it was mended last."""
-    handover_problem: str | None = None
-    refused: str | None = None
-    retired: bool = False
-    """This unit has shut down."""
     state: ClusterState | None = None
     """The last state, from which the statuses follow; None: the event did not need one."""
-    _notes: dict[type, object] = field(default_factory=dict)
+    credentials: Credentials | None = None
+    """As they were when the hook began: what it writes counts only if it succeeds."""
+    credentials_written: Credentials | None = None
+    handover_problem: str | None = None
+    refused: str | None = None
+    volume = ""
+    """Where the storage is mounted."""
 
-    def __post_init__(self) -> None:
-        unit = self.model.unit
-        self.host = self.hosts.of(unit.name)
-        self.redis = Workload(unit.get_container(c.REDIS))
-        self.sentinel = Workload(unit.get_container(c.SENTINEL))
+    def __init__(self, charm: ops.CharmBase, memory: Memory):
+        self.charm, self.model, self.config = charm, charm.model, charm.config
+        self.memory = memory
+        self.context = ops.JujuContext.from_environ()
+        self.hosts = Hosts(charm.app.name, charm.model.name)
+        self.host = self.hosts.of(charm.unit.name)
+        self.redis = Workload(charm.unit.get_container(c.REDIS))
+        self.sentinel = Workload(charm.unit.get_container(c.SENTINEL))
+        self.images: dict[str, Image] = {}
+        """By container."""
+        self.service: dict[str, ServiceView] = {}
+        """By the primary for which it was mended last."""
+        self.stores: dict[str, Any] = {}
+        """By kind: the libraries of the relations with object stores."""
 
     @property
     def version(self) -> str:
         """The digest of the charm's source, as charmcraft.yaml writes it; empty: not packed."""
-        file = self.charm_dir / "version"
+        file = self.charm.charm_dir / "version"
         return file.read_text().strip() if file.exists() else ""
 
     @cached_property
@@ -96,6 +92,14 @@ class Hook:
         """Return a container for what the pod agent does in either."""
         return self.sentinel if state.sentinel_container.current else self.redis
 
+    @cached_property
+    def certificate(self):
+        # It brings packages for cryptography, which an application without TLS does not need.
+        from relations.certificates import UnitCertificate
+
+        return UnitCertificate(self.model)
+
+    @cached_property
     def peers(self) -> Peers:
         return Peers(self.model, self.hosts)
 
@@ -103,12 +107,18 @@ class Hook:
         """Return the relations of an endpoint. goal-state says whether there are any."""
         related = self.units.related if self.units else None
         # goal-state need not list a relation in the first and the last hook of it.
-        is_own = os.environ.get("JUJU_RELATION") == endpoint
+        is_own = self.context.relation_name == endpoint
         known = related is None or is_own or endpoint in related
         return self.model.relations[endpoint] if known else ()
 
-    def note(self, kind: type[N], make: Callable[[], N] | None = None) -> N:
-        """Return the value of a type that lasts as long as this hook."""
-        if kind not in self._notes:
-            self._notes[kind] = (make or kind)()
-        return cast("N", self._notes[kind])
+    def published(self, endpoint: str) -> tuple[RelationView, ...]:
+        """Return the same with our side of their databags."""
+        unit, app = self.model.unit, self.model.app
+        return tuple(
+            RelationView(
+                relation.id,
+                unit_data=dict(relation.data[unit]),
+                app_data=dict(relation.data[app]) if unit.is_leader() else {},
+            )
+            for relation in self.relations(endpoint)
+        )

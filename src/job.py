@@ -7,8 +7,6 @@ It holds a lock as long as it lives. So one that has died, by itself or with its
 nothing, whatever files it has left.
 """
 
-from __future__ import annotations
-
 import enum
 import fcntl
 import json

@@ -8,8 +8,6 @@ with its meaning and what to do, ``...`` in place of braces; a test compares the
 users of the charm rely on are marked: their beginning stays.
 """
 
-from __future__ import annotations
-
 # Blocked: the operator acts.
 
 IMAGE_LACKS = (

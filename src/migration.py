@@ -8,8 +8,6 @@ do while its pods are replaced. So nothing starts before each unit has published
 volume, and the leader has chosen the primary by that.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator, Mapping, Sequence

@@ -3,8 +3,6 @@
 
 """Checks the options of the charm; for a wrong one the last recorded value stays in use."""
 
-from __future__ import annotations
-
 import ipaddress
 import json
 import re

@@ -6,8 +6,6 @@
 What asks a node raises UnreachableError without an answer, RefusedError if that is an error.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import hashlib
 import hmac

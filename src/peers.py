@@ -3,13 +3,12 @@
 
 """The units of the application, their DNS names, and what they share: a databag and a secret."""
 
-from __future__ import annotations
-
+import contextlib
 import json
 import logging
 import pathlib
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 import ops
@@ -19,7 +18,7 @@ from ops import hookcmds
 import constants as c
 import messages
 from access import TlsRecord
-from errors import CredentialsRefusedError, SecretError
+from errors import CredentialsRefusedError, SecretError, SecretRefusedError
 from state import LegacyData
 
 logger = logging.getLogger(__name__)
@@ -84,6 +83,18 @@ def planned_units() -> UnitPlan:
     leaving = [name for name in names if found.units[name].status == "dying"]
     staying = [name for name in names if name not in leaving]
     return UnitPlan(staying, leaving, related=frozenset(found.relations))
+
+
+@contextlib.contextmanager
+def translate_secret_errors() -> Iterator[None]:
+    """Raise SecretRefusedError when Juju does not accept a secret, such as one too large."""
+    try:
+        yield
+    except ops.SecretNotFoundError:
+        raise
+    except (ops.ModelError, hookcmds.Error) as e:
+        reason = e.stderr if isinstance(e, hookcmds.Error) else str(e)
+        raise SecretRefusedError(reason.strip().removeprefix("ERROR ")) from e
 
 
 class Peers:
@@ -181,9 +192,11 @@ class Peers:
         """Juju keeps the secrets that a failed hook has written, and not its databags."""
         return int(self._model.get_secret(label=c.SECRET_LABEL).peek_content().get("serial", "1"))
 
+    @translate_secret_errors()
     def add_secret(self, content: dict[str, str]) -> None:
         self._model.app.add_secret(content, label=c.SECRET_LABEL)
 
+    @translate_secret_errors()
     def change_secret(self, content: dict[str, str]) -> None:
         self._model.get_secret(label=c.SECRET_LABEL).set_content(content)
         # It causes an event on all units.

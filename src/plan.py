@@ -7,8 +7,6 @@ Any plan may be cut after any step, by a crash or by the end of the hook's time.
 follows from the state that is there then, so it does the rest.
 """
 
-from __future__ import annotations
-
 import messages
 from decisions import (
     client_access,

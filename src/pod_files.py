@@ -3,18 +3,18 @@
 
 """Text: a ``ClusterState`` in; configuration files and Pebble layers out."""
 
-from __future__ import annotations
-
-import functools
 import hashlib
 import hmac
 import json
 import pathlib
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+from ops.pebble import CheckDict, LayerDict, ServiceDict
 
 import constants as c
 from access import PLAIN, Mode, ServedCertificate, digest, tls_settings
+from acl import Credentials
 from decisions import redis_config, tls_rollout
 from decisions.redis_config import (
     max_lag_s,
@@ -25,12 +25,6 @@ from decisions.redis_config import (
 )
 from state import ClusterState, Image
 from workload import File
-
-if TYPE_CHECKING:
-    import jinja2
-    from ops.pebble import CheckDict, LayerDict, ServiceDict
-
-    from acl import Credentials
 
 _TEMPLATES = pathlib.Path(__file__).parents[1] / "templates"
 
@@ -342,22 +336,14 @@ def _tls_files(state: ClusterState) -> tuple[File, ...]:
     return tuple(files)
 
 
-@functools.cache
-def _environment() -> jinja2.Environment:
+def _render(template: str, **values: Any) -> str:
     # Most hooks write no file, and this import is a tenth of their time.
     import jinja2
 
-    return jinja2.Environment(
-        loader=jinja2.FileSystemLoader(_TEMPLATES),
-        undefined=jinja2.StrictUndefined,
-        trim_blocks=True,
-        keep_trailing_newline=True,
-        autoescape=False,  # noqa: S701  configuration files, not HTML
-    )
-
-
-def _render(template: str, **values: Any) -> str:
-    return _environment().get_template(template).render(**values)
+    text = (_TEMPLATES / template).read_text()
+    return jinja2.Template(
+        text, undefined=jinja2.StrictUndefined, trim_blocks=True, keep_trailing_newline=True
+    ).render(c=c, **values)
 
 
 def _credentials(state: ClusterState) -> Credentials:

@@ -7,11 +7,8 @@
 of the unit tests.
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
-import os
 import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
@@ -281,7 +278,7 @@ def ask_again(hook: Hook, reasons: tuple[str, ...], state: ClusterState) -> None
     logger.info("Looking again: %s", reasons[0])
     container = hook.sentinel if state.sentinel_container.ready else hook.redis
     here = SEEN_HERE.issuperset(reasons)
-    by_notice = os.environ.get("JUJU_DISPATCH_PATH", "").endswith("-pebble-custom-notice")
+    by_notice = hook.context.notice_id is not None
     try:
         container.notify_later(len(state.planned) if here else None, again=by_notice)
     except WorkloadError as e:

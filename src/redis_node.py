@@ -7,8 +7,6 @@ Functions raise UnreachableError where a node does not answer, and RefusedError 
 with an error.
 """
 
-from __future__ import annotations
-
 import contextlib
 import queue
 import re

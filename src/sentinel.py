@@ -7,8 +7,6 @@ docs/reference/sentinel.md has what Sentinel does, as measured; its own document
 https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/.
 """
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Mapping
 

@@ -6,15 +6,13 @@
 A node is known by its host, the DNS name of its unit: addresses change, names stay.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar, cast
 
 import constants as c
-from access import TlsView, Transport
+from access import Access, TlsView, Transport
 from acl import Credentials
 from errors import ErrorKind
 from options import Config
@@ -338,6 +336,13 @@ class ClusterState:
         return self.config.primary_name or self.app
 
     @property
+    def access(self) -> Access:
+        """How the charm logs in to the nodes."""
+        assert self.credentials, "no node runs before there are passwords"
+        password = self.credentials[c.OPERATOR_USER]
+        return Access(self.master_name, password, transport=self.transport)
+
+    @property
     def stopping(self) -> bool:
         return isinstance(self.trigger, Stop)
 
@@ -356,7 +361,7 @@ class ClusterState:
     def part(self, kind: type[P]) -> P:
         return cast("P", self.parts[kind]) if kind in self.parts else kind()
 
-    def having(self, part: object) -> ClusterState:
+    def having(self, part: object) -> "ClusterState":
         return replace(self, parts={**self.parts, type(part): part})
 
     @property

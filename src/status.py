@@ -10,8 +10,6 @@ goes on is shown only where nothing is wrong: it must not hide what is.
 A hook that does not end shows its status at once (``owing``).
 """
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Callable, Iterator, Sequence

@@ -3,8 +3,6 @@
 
 """The steps of a plan, as values. They are logged, so a password in one is ``repr=False``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 

@@ -7,8 +7,6 @@ Pebble acts as root. The user who runs Redis could place a link on the volume or
 root would follow it. So processes of that user read and write there for the charm.
 """
 
-from __future__ import annotations
-
 import json
 import logging
 import pathlib

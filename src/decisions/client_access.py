@@ -9,8 +9,6 @@ seconds, the leader creates a new user on the other nodes and publishes it in th
 that fails, Juju keeps neither, and the next hook makes another password.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -6,8 +6,6 @@
 A unit that leaves hands over, and stays as long as it may have data that no other has.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import constants as c

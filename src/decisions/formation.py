@@ -3,8 +3,6 @@
 
 """How units become one application: passwords, first primary, services, roles, Sentinels."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 

@@ -3,8 +3,6 @@
 
 """What several decisions ask of a state, and how it shows errors of Redis and Sentinel."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 import constants as c

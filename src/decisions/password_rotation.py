@@ -17,8 +17,6 @@ it, and a password is dropped only after all nodes have stopped using it. The pr
 a relation's user stays until the client has taken the new one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 

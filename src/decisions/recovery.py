@@ -3,8 +3,6 @@
 
 """Lost and damaged data, and what is wrong with the volume of this unit."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import constants as c

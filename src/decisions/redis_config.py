@@ -7,8 +7,6 @@ Those that follow from options are set once on a running Redis. What an operator
 runtime stays until the option changes or Redis restarts, and the status shows it.
 """
 
-from __future__ import annotations
-
 import constants as c
 import messages
 from decisions.health import has_start_guard, is_serving

@@ -12,8 +12,6 @@ connection:
 - When every Sentinel has followed, each Redis closes the connections from before the change.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 

@@ -3,8 +3,6 @@
 
 """Refreshes of the image and of the charm, and restarts for more databases."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 

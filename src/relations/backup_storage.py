@@ -6,16 +6,14 @@
 Source: https://github.com/canonical/object-storage-integrator
 """
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import os
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import ops
 
@@ -24,12 +22,9 @@ import job
 import messages
 import options
 from errors import AdapterError
+from hook import Hook
 from job import JobState, JobView
 from state import ClusterState
-
-if TYPE_CHECKING:
-    from hook import Hook
-    from peers import Peers
 
 logger = logging.getLogger(__name__)
 
@@ -50,13 +45,6 @@ class NoStoreError(AdapterError):
     """Nothing can be stored; the text says what to do."""
 
 
-@dataclass
-class StorageNote:
-    """The libraries of the relations that are there, by relation."""
-
-    libraries: dict[str, Any] = field(default_factory=dict)
-
-
 @dataclass(frozen=True)
 class BackupsView:
     problem: str | None = None
@@ -64,7 +52,7 @@ class BackupsView:
     job: JobView | None = None
 
 
-def observe(charm: ops.CharmBase, hook: Hook) -> None:
+def observe(hook: Hook) -> None:
     """Have the libraries ask the related integrators, and observe their events."""
     related = [name for name in KINDS if hook.relations(name)]
     if not related:
@@ -77,14 +65,12 @@ def observe(charm: ops.CharmBase, hook: Hook) -> None:
         "azure": object_storage.AzureStorageRequirer,
         "gcs": object_storage.GCSRequirer,
     }
-    libraries = hook.note(StorageNote).libraries
-    libraries.update({name: make[KINDS[name]](charm, name) for name in related})
+    hook.stores = {KINDS[name]: make[KINDS[name]](hook.charm, name) for name in related}
 
 
-def collect(hook: Hook, _: Peers, state: ClusterState) -> ClusterState:
-    is_used = hook.note(StorageNote).libraries or state.config.accepted["backup-schedule"]
+def collect(hook: Hook, state: ClusterState) -> ClusterState:
     problem = None
-    if is_used:
+    if hook.stores or state.config.accepted["backup-schedule"]:
         try:
             request(hook)
         except AdapterError as e:
@@ -98,18 +84,16 @@ def request(hook: Hook, **work: Any) -> dict[str, Any]:
     Raises:
         AdapterError: nothing can be stored; the text says what to do.
     """
-    libraries = hook.note(StorageNote).libraries
-    if not libraries:
+    if not hook.stores:
         raise NoStoreError(messages.NO_STORE)
-    if len(libraries) > 1:
+    if len(hook.stores) > 1:
         raise NoStoreError(messages.MANY_STORES)
-    ((name, library),) = libraries.items()
+    ((kind, library),) = hook.stores.items()
     try:
         info = library.get_storage_connection_info()
     except ops.ModelError as e:
         logger.info("Juju does not return the keys of the store: %s", e)
         info = {}
-    kind = KINDS[name]
     if not all(info.get(key) for key in NEEDED[kind]):
         raise NoStoreError(messages.BAD_STORE)
     store = {"kind": kind, "info": dict(info), "proxies": _proxies(os.environ)}
@@ -129,7 +113,7 @@ def _keys(hook: Hook) -> str:
     secret_id = str(hook.config.get("backup-key", ""))
     if not secret_id:
         return ""
-    content = hook.peers().operators_secret("backup-key", secret_id)
+    content = hook.peers.operators_secret("backup-key", secret_id)
     keys = _KEY.findall(" ".join(content.values()))
     if not keys:
         raise NoStoreError(messages.NO_KEY)

@@ -3,13 +3,10 @@
 
 """This unit's certificate: from the relation ``certificates`` or the three files, checked."""
 
-from __future__ import annotations
-
 import datetime
 import ipaddress
 import logging
 import re
-from collections.abc import Iterable
 from dataclasses import dataclass
 
 import ops
@@ -22,11 +19,11 @@ from cryptography import x509
 from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
 from cryptography.hazmat.primitives import serialization
 
-import app_secrets
 import messages
 from access import Material, TlsRecord, digest
 from constants import CERTIFICATES_RELATION
 from errors import SecretError
+from peers import translate_secret_errors
 
 logger = logging.getLogger(__name__)
 
@@ -58,42 +55,57 @@ class Found:
     awaited: bool = False
 
 
-def requirer(
-    charm: ops.CharmBase, names: Iterable[str], refresh: list[ops.BoundEvent]
-) -> TLSCertificatesRequiresV4:
-    """Return the library's side of the relation, which requests the certificate by itself.
+class UnitCertificate:
+    library: TLSCertificatesRequiresV4 | None = None
+    _found: Found | None = None
 
-    ``names`` has the hosts and IP addresses to certify, the unit's host first. On ``refresh``
-    events the library compares its request with them.
-    """
+    def __init__(self, model: ops.Model):
+        self._model = model
 
-    class Requirer(TLSCertificatesRequiresV4):
-        """Leaves old revisions of secrets to the charm.
+    def request(self, charm: ops.CharmBase, host: str, extra: str) -> None:
+        """Have the library observe its events and ask; ``extra`` has more names, with commas."""
+        pod, endpoints, domain = host.split(".", 2)
+        names = {host, f"{endpoints}.{domain}", f"{charm.app.name}.{domain}", *extra.split(",")}
+        addresses = frozenset(filter(_is_address, names))
+        attributes = CertificateRequestAttributes(
+            # A common name has 64 characters at most; clients compare the other names.
+            common_name=pod,
+            sans_dns=frozenset(names - addresses - {""}),
+            sans_ip=addresses,
+            add_unique_id_to_subject_name=True,
+        )
+        on = charm.on
+        self.library = TLSCertificatesRequiresV4(
+            charm,
+            CERTIFICATES_RELATION,
+            certificate_requests=[attributes],
+            refresh_events=[on.config_changed, on.upgrade_charm, on.update_status],
+            renewal_relative_time=0.8,
+            key_algorithm=KeyAlgorithm.ECDSA,
+        )
 
-        Juju repeats ``secret-remove`` if the revision was gone already. The library would remove
-        it again each time, and the hook would fail for ever.
-        """
+    def find(self, known: TlsRecord) -> Found:
+        # In the hook that ends the relation the library is there, to clean up.
+        library = self.library if self._model.get_relation(CERTIFICATES_RELATION) else None
+        self._found = self._found or find(self._model, library, known)
+        return self._found
 
-        def _on_secret_remove(self, event: ops.SecretRemoveEvent) -> None:
-            pass
+    def keep(self, material: Material) -> None:
+        """Keep a certificate in a secret, for a pod that finds no usable one."""
+        with translate_secret_errors():
+            if _secret_content(self._model) is None:
+                self._model.unit.add_secret(_content(material), label=_SECRET)
+            else:
+                self._model.get_secret(label=_SECRET).set_content(_content(material))
+        self._found = Found(material)
 
-    hosts = list(names)
-    addresses = frozenset(filter(_is_address, hosts))
-    attributes = CertificateRequestAttributes(
-        # A common name has 64 characters at most; clients compare the other names.
-        common_name=hosts[0].split(".")[0],
-        sans_dns=frozenset(hosts) - addresses,
-        sans_ip=addresses,
-        add_unique_id_to_subject_name=True,
-    )
-    return Requirer(
-        charm,
-        CERTIFICATES_RELATION,
-        certificate_requests=[attributes],
-        refresh_events=refresh,
-        renewal_relative_time=0.8,
-        key_algorithm=KeyAlgorithm.ECDSA,
-    )
+    def forget(self) -> None:
+        try:
+            self._model.get_secret(label=_SECRET).remove_all_revisions()
+        except ops.SecretNotFoundError:
+            logger.info("no certificate was kept")
+        except ops.ModelError as e:
+            raise SecretError(f"the certificate stays in Juju: {e}") from e
 
 
 def _is_address(name: str) -> bool:
@@ -169,24 +181,6 @@ def _blocks(data: bytes, name: str, label: bytes) -> str:
 # The unit's secret with the last usable certificate
 
 
-def keep(model: ops.Model, material: Material) -> None:
-    """Keep a certificate for a pod that finds no usable one."""
-    with app_secrets.translate_errors():
-        if _secret_content(model) is None:
-            model.unit.add_secret(_content(material), label=_SECRET)
-        else:
-            model.get_secret(label=_SECRET).set_content(_content(material))
-
-
-def forget(model: ops.Model) -> None:
-    try:
-        model.get_secret(label=_SECRET).remove_all_revisions()
-    except ops.SecretNotFoundError:
-        logger.info("no certificate was kept")
-    except ops.ModelError as e:
-        raise SecretError(f"the certificate stays in Juju: {e}") from e
-
-
 def _content(material: Material) -> dict[str, str]:
     three = (material.cert, material.key, material.ca)
     content: dict[str, str] = dict(zip(FILES, three, strict=True))
@@ -229,8 +223,8 @@ def check(
         private = serialization.load_pem_private_key(key.encode(), password=None)
     except (ValueError, TypeError, UnsupportedAlgorithm) as e:
         raise MaterialError(messages.NOT_A_KEY.format(name=key_name)) from e
-    own, *others = (_public(each.public_key()) for each in (*chain, *authorities))
-    if (public := _public(private.public_key())) != own:
+    own, *others = (each.public_key() for each in (*chain, *authorities))
+    if (public := private.public_key()) != own:
         text = messages.NOT_FIRST if public in others else messages.OTHER_KEY
         raise MaterialError(text.format(key=key_name, certificate=cert_name))
     path = _path(chain, authorities)
@@ -256,12 +250,6 @@ def _certificates(text: str, name: str) -> list[x509.Certificate]:
         return x509.load_pem_x509_certificates(text.encode())
     except ValueError as e:
         raise MaterialError(messages.NOT_A_CERTIFICATE.format(name=name)) from e
-
-
-def _public(key: object) -> bytes:
-    return key.public_bytes(  # type: ignore[attr-defined]
-        serialization.Encoding.DER, serialization.PublicFormat.SubjectPublicKeyInfo
-    )
 
 
 def _check_time(certificate: x509.Certificate, name: str) -> None:

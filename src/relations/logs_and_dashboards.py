@@ -7,8 +7,6 @@ Sources: https://charmhub.io/loki-k8s/libraries/loki_push_api,
 https://charmhub.io/grafana-k8s/libraries/grafana_dashboard, and Pebble's log forwarding.
 """
 
-from __future__ import annotations
-
 import base64
 import functools
 import hashlib
@@ -18,16 +16,13 @@ import lzma
 import pathlib
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import constants as c
-from relations import RelationView, read_published
+from hook import Hook
+from relations import RelationView
 from state import ClusterState
 from steps import Step, publish_app_data
-
-if TYPE_CHECKING:
-    from hook import Hook
-    from peers import Peers
 
 logger = logging.getLogger(__name__)
 
@@ -58,16 +53,16 @@ class SendLogs(Step):
     """Name and URL of each."""
 
 
-def collect(hook: Hook, _: Peers, state: ClusterState) -> ClusterState:
+def collect(hook: Hook, state: ClusterState) -> ClusterState:
     urls = {
         unit.name: _url(relation.data[unit].get(LOKI_ENDPOINT, ""))
         for relation in hook.relations(c.LOGS_RELATION)
         for unit in relation.units
     }
     urls = {unit: url for unit, url in urls.items() if url}
-    related = read_published(hook, c.LOGS_RELATION, state.is_leader)
+    related = hook.published(c.LOGS_RELATION)
     state = state.having(LogsView(related, urls))
-    related = read_published(hook, c.DASHBOARDS_RELATION, state.is_leader)
+    related = hook.published(c.DASHBOARDS_RELATION)
     return state.having(DashboardsView(related))
 
 

@@ -8,8 +8,6 @@ are the same for all units, so with TLS the leader's unit decides when ``https``
 Source: https://charmhub.io/prometheus-k8s/libraries/prometheus_scrape
 """
 
-from __future__ import annotations
-
 import functools
 import json
 import logging
@@ -17,7 +15,7 @@ import pathlib
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import yaml
 
@@ -25,13 +23,10 @@ import constants as c
 from access import PLAIN, Mode, ServedCertificate
 from decisions import tls_rollout
 from errors import WorkloadError
-from relations import RelationView, read_published
+from hook import Hook
+from relations import RelationView
 from state import ClusterState
 from steps import SetAppData, SetUnitData, Step, publish_app_data, publish_unit_data
-
-if TYPE_CHECKING:
-    from hook import Hook
-    from peers import Peers
 
 logger = logging.getLogger(__name__)
 
@@ -55,12 +50,14 @@ class MetricsView:
     """The latest that is recorded."""
 
 
-def collect(hook: Hook, peers: Peers, state: ClusterState) -> ClusterState:
-    collectors = read_published(hook, c.METRICS_RELATION, state.is_leader)
+def collect(hook: Hook, state: ClusterState) -> ClusterState:
+    collectors = hook.published(c.METRICS_RELATION)
     if not collectors:
         return state
-    failovers = tuple(peers.unit_data(c.FAILOVER_KEY).values())
-    return state.having(MetricsView(collectors, "", failovers, peers.app_data(c.FAILOVER_KEY)))
+    failovers = tuple(hook.peers.unit_data(c.FAILOVER_KEY).values())
+    return state.having(
+        MetricsView(collectors, "", failovers, hook.peers.app_data(c.FAILOVER_KEY))
+    )
 
 
 def collect_failover(hook: Hook, state: ClusterState) -> ClusterState:

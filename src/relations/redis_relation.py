@@ -6,19 +6,14 @@
 docs/reference/client-relation.md describes them, and lib/charms/redis_k8s/v0/redis.py reads them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+
+import ops
 
 from acl import RELATION_USER_PREFIX
 from relations import RelationView
-
-if TYPE_CHECKING:
-    import ops
-
-    from relations.valkey_client import ValkeyClient
+from relations.valkey_client import ValkeyClient
 
 CAN = "user-secrets"
 """Of a unit of the client: it reads its user from a secret. The charm publishes the key too."""

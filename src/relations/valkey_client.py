@@ -6,21 +6,18 @@
 No hook may fail over what the other side writes.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+import ops
 
 import constants as c
 import messages
 from acl import RELATION_USER_PREFIX
-
-if TYPE_CHECKING:
-    import ops
 
 VERSION = "version"
 """Of the interface: ``v0`` (one request, flat) or ``v1`` (a list). In an answer: of the server."""
@@ -200,19 +197,20 @@ def labels_of(user: str) -> list[str]:
     return [label(int(relation_id), request_id, key) for key in SECRETS]
 
 
-def request_of(label: str) -> tuple[int, str] | None:
-    """Return the relation and the request of a secret with a user; None: it has no user."""
-    words = label.split(".")
-    if words[0] != c.VALKEY_RELATION or words[-2:] != [SECRETS[USER], "secret"]:
-        return None
-    return int(words[1]), words[2] if len(words) == 5 else ""
-
-
-def confirm_password(relation: ops.Relation, app: ops.Application, request_id: str) -> bool:
-    """Record that only the latest password is in use; return False if that is recorded."""
-    data = relation.data[app]
+def confirm_password(model: ops.Model, event: ops.SecretRemoveEvent) -> bool:
+    """Record if a client has only its latest password now; return whether that is new."""
+    form = rf"{c.VALKEY_RELATION}\.(\d+)\.(?:(.+)\.)?{SECRETS[USER]}\.secret"
+    found = re.fullmatch(form, event.secret.label or "")
+    try:
+        if not found or event.revision != event.secret.get_info().revision - 1:
+            return False
+    except ops.SecretNotFoundError:
+        # It is gone, or this unit is no longer the leader.
+        return False
+    bags = {each.id: each.data[model.app] for each in model.relations[c.VALKEY_RELATION]}
+    data = bags.get(int(found[1]), {})
     served = json.loads(data.get(SERVED, "{}"))
-    entry = served.get(request_id)
+    entry = served.get(found[2] or "")
     if not entry or entry["taken"] == entry["user"]:
         return False
     entry["taken"] = entry["user"]

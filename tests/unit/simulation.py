@@ -22,7 +22,7 @@ import pod_files
 import reconciler
 from access import Material, TlsRecord
 from acl import Credentials
-from collect_relations import CertificateNote, add_certificates
+from collect_relations import add_certificates
 from decisions import password_rotation, tls_rollout
 from decisions.failover import LEAVE_PATIENCE_S
 from decisions.health import needs_full_look, roles_disagree, sentinel_is_right
@@ -318,7 +318,6 @@ class Application:
         begun_with: Kept | None = None,
         is_leader: bool | None = None,
         trigger: Trigger = Routine(),  # noqa: B008
-        note: CertificateNote | None = None,
     ) -> ClusterState:
         """Return what a unit sees.
 
@@ -327,7 +326,6 @@ class Application:
             begun_with: what Juju had when its hook began; None: what it has now.
             is_leader: whether it leads; None: as it is.
             trigger: of the hook.
-            note: what the hook remembers of TLS; None: nothing yet.
         """
         kept, unit = self.kept, self.units[host]
         begun_with = begun_with or kept
@@ -357,7 +355,7 @@ class Application:
             trigger=trigger,
         )
         if self.wants_tls or kept.tls:
-            state = self._add_certificates(state, note or CertificateNote())
+            state = self._add_certificates(state)
             restarts = (record := begun_with.tls.get(host)) is not None and record.restart
             state = replace(state, tls=replace(state.tls, waits=restarts))
         state = self._look_at_containers(state, runs)
@@ -376,21 +374,20 @@ class Application:
             replace(state, transport=tls_rollout.transport(state)), runs
         )
 
-    def _add_certificates(self, state: ClusterState, note: CertificateNote) -> ClusterState:
+    def _add_certificates(self, state: ClusterState) -> ClusterState:
         """Look as the charm does, at what Juju keeps here."""
         material = self.units[state.host].certificate
         kept = self.kept.certificates.get(state.host) == material
-        note.found = Found(material, kept=kept)
-        hook = SimpleNamespace(
-            hosts=SimpleNamespace(of=str),
-            config={"enable-tls": self.wants_tls},
-            note=lambda _: note,
-        )
         peers = SimpleNamespace(
             tls_records=lambda: self.kept.tls,
             app_data={c.SENTINEL_RESTART_KEY: self.kept.turn}.get,
         )
-        return add_certificates(cast("Any", hook), cast("Any", peers), state)
+        hook = SimpleNamespace(
+            config={"enable-tls": self.wants_tls},
+            peers=peers,
+            certificate=SimpleNamespace(find=lambda _: Found(material, kept=kept)),
+        )
+        return add_certificates(cast("Any", hook), state)
 
     def _look_at_containers(self, state: ClusterState, runs: dict[str, bool]) -> ClusterState:
         made_of = pod_files.fingerprint(state) if state.credentials else None
@@ -564,14 +561,13 @@ class Hook:
         self._host = host
         self._begun_with = begun_with
         self._began_s = app.cluster.now
-        self._note = CertificateNote()
 
     def now_s(self) -> float:
         return self._app.cluster.now
 
     def look(self, trigger: Trigger) -> ClusterState:
         self._app.cluster.advance(LOOK_S)
-        return self._app.look(self._host, self._begun_with, trigger=trigger, note=self._note)
+        return self._app.look(self._host, self._begun_with, trigger=trigger)
 
     def apply(self, steps: tuple[Step, ...], state: ClusterState) -> bool:
         def failed(step: Step, error: AdapterError) -> None:

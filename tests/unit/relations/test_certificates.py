@@ -49,9 +49,9 @@ class Holder(ops.CharmBase):
     def _on_update_status(self, _: ops.EventBase) -> None:
         Holder.found = certificates.find(self.model, Holder.library, Holder.known)
         if Holder.keeps and Holder.found.material and not Holder.found.kept:
-            certificates.keep(self.model, Holder.found.material)
+            certificates.UnitCertificate(self.model).keep(Holder.found.material)
         if Holder.forgets:
-            certificates.forget(self.model)
+            certificates.UnitCertificate(self.model).forget()
 
 
 class Library:

@@ -350,7 +350,9 @@ def test_another_leader_goes_on_with_a_rotation(juju: Juju, nodes: Nodes):
     (secret,) = [s for s in juju.client_secrets if s.label == label("user")]
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(ops.SecretRemoveEvent, "remove_revision", lambda _: None)
-        juju.run(1, lambda on, _: on.secret_remove(secret, revision=1))
+        after = juju.run(1, lambda on, _: on.secret_remove(secret, revision=1))
+    container = after.get_container(c.REDIS)
+    juju.run(1, lambda on, _: on.pebble_custom_notice(container, container.notices[-1]))
     for unit in (0, 2, 1):
         juju.run(unit, lambda on, state: on.relation_changed(juju.peers(state)))
     assert all(nodes.known[p][USER] == {acl.digest(password)} for p in EVERYWHERE)
