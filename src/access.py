@@ -26,6 +26,7 @@ class Transport:
     authorities: str = ""
     names_hosts: bool = False
     """The certificates have the names of the units, so compare them."""
+    own_host: str = ""
 
 
 @dataclass(frozen=True)

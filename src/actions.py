@@ -3,9 +3,9 @@
 
 """The actions, and the table that the action ``status`` returns."""
 
-import datetime
 import functools
 import json
+import time
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
@@ -26,20 +26,18 @@ from hook import Hook
 from job import JobError, JobState
 from options import plain
 from reconciler import ask_again, execute, reconcile
-from redis_node import RedisNode, ask_all
+from redis_node import RedisNode, numbers
 from relations import backup_storage
 from state import ClusterState, Overview, RedisView, Routine, Switchover
-from steps import PermitRepair, Requeue
+from steps import PermitRepair
 
 WAIT_S = 10.0
 """How long an action waits for a backup: nothing else happens on the unit meanwhile."""
 ASK_LIMIT_S = 60.0
 FINISHED = "finished"
 
-Act = Callable[["Actions", ops.ActionEvent], dict[str, str]]
 
-
-def _action(act: Act) -> Callable[["Actions", ops.ActionEvent], None]:
+def _action(act: Callable[..., dict[str, str]]) -> Callable[..., None]:
     """Have an action return its results, or fail with the text of an ``AdapterError``."""
 
     @functools.wraps(act)
@@ -84,7 +82,7 @@ class Actions(ops.Object):
     @_action
     def _on_status(self, _: ops.ActionEvent) -> dict[str, str]:
         state = collect(self._hook, Overview())
-        rows = status_rows(state, _memory(state))
+        rows = status_rows(state, numbers(state.redis, state, RedisNode.memory_bytes))
         primary = state.unit(state.agreed_primary)
         return {"primary": primary, "table": status_table(rows), "json": json.dumps(rows)}
 
@@ -157,7 +155,7 @@ class Actions(ops.Object):
         after = reconcile(self._hook, Switchover(target))
         primary = after.agreed_primary
         if primary is None or (primary != target if target else primary == state.agreed_primary):
-            reason = after.handover_problem or _pending(after) or messages.WHY_OUT_OF_TIME
+            reason = after.handover_problem or plan.awaited(after) or messages.WHY_OUT_OF_TIME
             raise ActionError(messages.NOT_SWITCHED.format(reason=after.in_units(reason)))
         return after
 
@@ -172,7 +170,7 @@ class Actions(ops.Object):
         last = state.planned[0]
         if state.agreed_primary != last:
             state = self._switch(state, last)
-        return upgrade.outlook(state, _format(state, last))
+        return upgrade.outlook(state, numbers([last], state, RedisNode.format).get(last))
 
     @_action
     def _on_start_empty(self, event: ops.ActionEvent) -> dict[str, str]:
@@ -260,27 +258,6 @@ class Actions(ops.Object):
             raise ActionError(failed.format(reason=e, **work)) from e
 
 
-def _memory(state: ClusterState) -> dict[str, int]:
-    """Return how much memory each Redis has taken that says it, by host."""
-    if state.credentials is None:
-        return {}
-    access = state.access
-    answers = ask_all(state.redis, lambda host: RedisNode(host, access).memory_bytes())
-    return {host: found for host, found in answers.items() if isinstance(found, int)}
-
-
-def _format(state: ClusterState, host: str) -> int | None:
-    """Return the format that a Redis writes; None: it did not say it."""
-    access = state.access
-    found = ask_all([host], lambda host: RedisNode(host, access).format())[host]
-    return found if isinstance(found, int) else None
-
-
-def _pending(state: ClusterState) -> str | None:
-    steps = plan.next_steps(state)
-    return next((s.reason for s in steps if isinstance(s, Requeue)), None)
-
-
 def _results(state: ClusterState) -> dict[str, str]:
     """Return what check-service says of this unit."""
     redis, sentinel = state.own_redis, state.own_sentinel
@@ -312,28 +289,20 @@ def _results(state: ClusterState) -> dict[str, str]:
     return results
 
 
-COLUMNS = (
-    "unit",
-    "role",
-    "link",
-    "behind",
-    "offset",
-    "memory",
-    "version",
-    "up",
-    "sentinel",
-    "sentinel-primary",
-    "certificate-end",
-)
-"""The keys of a row. ``certificate-end`` is the last day of the certificate that Redis serves."""
-
-_HEADS = {
+COLUMNS = {
+    "unit": "unit",
+    "role": "role",
+    "link": "link",
     "behind": "behind-bytes",
     "offset": "offset-bytes",
     "memory": "memory-bytes",
+    "version": "version",
     "up": "up-seconds",
+    "sentinel": "sentinel",
+    "sentinel-primary": "sentinel-primary",
+    "certificate-end": "certificate-end",
 }
-"""The heads of the columns with a unit of measure, by key."""
+"""By key of a row: its head in the table."""
 
 Row = Mapping[str, str | int | None]
 """By column; None: not known."""
@@ -351,7 +320,8 @@ def _row(state: ClusterState, host: str, reached: int | None, memory: int | None
     redis, sentinel = state.redis.get(host), state.sentinels.get(host)
     row: dict[str, str | int | None] = dict.fromkeys(COLUMNS)
     row["unit"] = state.unit(host)
-    row["certificate-end"] = _certificate_end(state, host)
+    if (record := state.tls.records.get(host)) and record.redis_expires:
+        row["certificate-end"] = time.strftime("%Y-%m-%d", time.gmtime(record.redis_expires))
     if redis is None:
         row["role"] = "loading" if state.is_loading(host) else _missed(state, c.REDIS, host)
     else:
@@ -376,15 +346,6 @@ def _missed(state: ClusterState, kind: str, host: str) -> str:
     return "refuses" if (kind, host) in state.replies else "no answer"
 
 
-def _certificate_end(state: ClusterState, host: str) -> str | None:
-    """Return the day, such as 2027-03-01; None: there is none, as without TLS."""
-    record = state.tls.records.get(host)
-    if record is None or not record.redis_expires:
-        return None
-    end = datetime.datetime.fromtimestamp(record.redis_expires, datetime.timezone.utc)
-    return f"{end:%Y-%m-%d}"
-
-
 def _link(redis: RedisView) -> str:
     if redis.is_primary:
         return "refuses writes" if redis.refuses_writes else "-"
@@ -393,14 +354,10 @@ def _link(redis: RedisView) -> str:
 
 def status_table(found: Sequence[Row]) -> str:
     """Return rows as text, a line each below the names of the columns; ``-`` is not known."""
-    heads = tuple(_HEADS.get(name, name) for name in COLUMNS)
-    lines = [heads, *(tuple(_text(row[name]) for name in COLUMNS) for row in found)]
+    texts = (["-" if row[key] is None else str(row[key]) for key in COLUMNS] for row in found)
+    lines = [list(COLUMNS.values()), *texts]
     widths = [max(len(line[number]) for line in lines) for number in range(len(COLUMNS))]
     return "\n".join(
         "  ".join(text.ljust(width) for text, width in zip(line, widths, strict=True)).rstrip()
         for line in lines
     )
-
-
-def _text(value: str | int | None) -> str:
-    return "-" if value is None else str(value)

@@ -18,7 +18,7 @@ from dataclasses import asdict, dataclass, field, replace
 import ops
 from ops import hookcmds
 
-from errors import GrantError
+from errors import SecretError
 from hook import Hook
 from peers import translate_secret_errors
 
@@ -52,7 +52,7 @@ def give(hook: Hook, relation: ops.Relation, label: str, content: Mapping[str, s
     """Write a secret, grant it to a relation and return its ID. Leader only.
 
     Raises:
-        GrantError: not now, since Juju may refuse the grant.
+        SecretError: not now, since Juju may refuse the grant.
         SecretRefusedError: Juju does not accept the content.
     """
     _claim(hook, relation.id)
@@ -87,7 +87,7 @@ def _claim(hook: Hook, relation_id: int) -> None:
         memory = replace(memory, to=[*memory.to, relation_id])
     hook.memory.grants = json.dumps(asdict(memory))
     if is_held:
-        raise GrantError("Juju may have refused it: the relation may be about to end")
+        raise SecretError("Juju may have refused it: the relation may be about to end")
 
 
 def _read(hook: Hook) -> Memory:

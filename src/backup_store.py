@@ -8,18 +8,14 @@ import contextlib
 import json
 import re
 import urllib.parse
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
-from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
-import obstore
 from obstore.exceptions import BaseError
 from obstore.store import AzureStore, GCSStore, S3Store
 
 from errors import AdapterError
-
-T = TypeVar("T")
 
 PART_BYTES = 5 << 20
 """The smallest part that S3 takes. Redis ends a copy that stands still while parts are sent."""
@@ -49,63 +45,50 @@ class Store:
     def __init__(self, kind: str, info: Mapping[str, Any], proxies: Mapping[str, str]):
         make = {"s3": _s3, "azure": _azure, "gcs": _gcs}[kind]
         self.path = str(info.get("path") or "").strip("/")
-
-        def open_store() -> Any:
+        with _store_errors():
             address = endpoint(kind, info)
             options: dict[str, Any] = {
                 "prefix": self.path or None,
                 "client_options": _client_options(address, info, proxies),
                 "retry_config": {"max_retries": 8, "retry_timeout": timedelta(seconds=60)},
             }
-            if address:
-                options["endpoint"] = address
-            return make(info, options)
-
-        self._store = _called(open_store)
+            self._store = make(info, {**options, "endpoint": address} if address else options)
 
     def names(self) -> list[str]:
-        return _called(
-            lambda: [each["path"] for found in obstore.list(self._store) for each in found]
-        )
+        with _store_errors():
+            return [each["path"] for found in self._store.list() for each in found]
 
     def read(self, name: str) -> bytes:
-        return _called(lambda: bytes(obstore.get(self._store, name).bytes()))
+        with _store_errors():
+            return bytes(self._store.get(name).bytes())
 
     def size(self, name: str) -> int:
-        return _called(lambda: obstore.head(self._store, name)["size"])
+        with _store_errors():
+            return self._store.head(name)["size"]
 
     def stream(self, name: str) -> Iterator[bytes]:
         """Read an object in parts: the time limit and the retries are those of one request."""
         size = self.size(name)
-        for start in range(0, size, PART_BYTES):
-            end = min(start + PART_BYTES, size)
-            read = partial(obstore.get_range, self._store, name, start=start, end=end)
-            yield bytes(_called(read))
+        with _store_errors():
+            for at in range(0, size, PART_BYTES):
+                yield bytes(self._store.get_range(name, start=at, end=min(at + PART_BYTES, size)))
 
     def write(self, name: str, content: bytes | Iterable[bytes], expected_bytes: int = 0) -> None:
-        """Write an object. It appears when all of it is there, or not at all.
-
-        An error that the content raises is passed on.
-        """
-        _called(
-            lambda: obstore.put(
-                self._store,
-                name,
-                content,
-                chunk_size=part_bytes(expected_bytes),
-                max_concurrency=_PARTS_AT_ONCE,
-            )
-        )
+        """Write an object, whole or not at all. An error that the content raises is passed on."""
+        size = part_bytes(expected_bytes)
+        with _store_errors():
+            self._store.put(name, content, chunk_size=size, max_concurrency=_PARTS_AT_ONCE)
 
     def delete(self, name: str) -> None:
         # Azure and Google call it an error if there is none.
-        with contextlib.suppress(MissingError):
-            _called(lambda: obstore.delete(self._store, name))
+        with contextlib.suppress(MissingError), _store_errors():
+            self._store.delete(name)
 
 
-def _called(call: Callable[[], T]) -> T:
+@contextlib.contextmanager
+def _store_errors() -> Iterator[None]:
     try:
-        return call()
+        yield
     except FileNotFoundError as e:
         raise MissingError(_reason(e)) from None
     except (BaseError, ValueError) as e:

@@ -18,6 +18,7 @@ import socket
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Any
 
 from ops import pebble
@@ -122,39 +123,30 @@ def _exchange(connection: socket.socket, blocks: Iterable[bytes]) -> Iterator[by
             yield block
 
 
+@dataclass
 class Counted:
-    """Passes blocks on, with their size and digest, and reports the progress.
+    """Passes blocks on, with their size and digest, and reports the progress."""
 
-    ``percent`` returns how far the work is after so many bytes.
-    """
-
-    def __init__(
-        self,
-        blocks: Iterable[bytes],
-        text: str,
-        notify: Callable[[], None],
-        percent: Callable[[int], int],
-    ):
-        self._blocks, self._text, self._notify, self._percent = blocks, text, notify, percent
-        self._digest = hashlib.sha256()
-        self.bytes = 0
-
-    @property
-    def sha256(self) -> str:
-        return self._digest.hexdigest()
+    blocks: Iterable[bytes]
+    text: str
+    notify: Callable[[], None]
+    percent: Callable[[int], int]
+    """How far the work is after so many bytes."""
+    size: int = 0
+    digest: Any = field(default_factory=hashlib.sha256)
 
     def __iter__(self) -> Iterator[bytes]:
         begun_s = time.monotonic()
         due_s = begun_s + _FIRST_S
-        for block in self._blocks:
-            self._digest.update(block)
-            self.bytes += len(block)
+        for block in self.blocks:
+            self.digest.update(block)
+            self.size += len(block)
             now_s = time.monotonic()
             if now_s >= due_s:
-                rate = round(self.bytes / 10**6 / (now_s - begun_s))
-                text = self._text.format(percent=self._percent(self.bytes), rate=rate)
+                rate = round(self.size / 10**6 / (now_s - begun_s))
+                text = self.text.format(percent=self.percent(self.size), rate=rate)
                 job.report(JobState.RUNS, text)
-                self._notify()
+                self.notify()
                 due_s = now_s + _AGAIN_S
             yield block
 
@@ -224,13 +216,8 @@ def create(store: Store, agent: Agent, name: str, about: Mapping[str, str]) -> N
     except JobError:
         _remove_unfinished(store, about, name)
         raise
-    manifest = {
-        "backup-id": name,
-        "bytes": counted.bytes,
-        "sha256": counted.sha256,
-        **found,
-        **about,
-    }
+    stored = {"bytes": counted.size, "sha256": counted.digest.hexdigest()}
+    manifest = {"backup-id": name, **stored, **found, **about}
     store.write(f"{name}{MANIFEST}", json.dumps(manifest, indent=2).encode())
     _remove_unfinished(store, about, name, *(each.removesuffix(UNFINISHED) for each in before))
 
@@ -255,12 +242,8 @@ def restore(
     """Save what is there, then have the Redis of this pod serve a backup."""
     found = read_manifest(store, name)
     create(store, agent, saved_as, about)
-    counted = Counted(
-        store.stream(name),
-        messages.RESTORE_RUNS,
-        agent.notify,
-        lambda done: 100 * done // found["bytes"],
-    )
+    size, content = found["bytes"], store.stream(name)
+    counted = Counted(content, messages.RESTORE_RUNS, agent.notify, lambda n: 100 * n // size)
 
     def blocks() -> Iterator[bytes]:
         yield from counted
@@ -268,9 +251,7 @@ def restore(
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
         job.report(JobState.RUNS, messages.RESTORE_LOADS)
 
-    words = ("restore", str(found["bytes"]), found["sha256"])
-    for _ in agent.run(*words, stdin=blocks(), end=lambda _: None):
-        pass
+    list(agent.run("restore", str(size), found["sha256"], stdin=blocks(), end=logger.info))
 
 
 def read_manifest(store: Store, name: str) -> dict[str, Any]:
@@ -295,8 +276,7 @@ def is_there(store: Store, agent: Agent, name: str) -> bool:
         begin = next(store.stream(name), b"")
     except MissingError:
         return False
-    for _ in agent.run("can-restore", stdin=[begin], end=lambda _: None):
-        pass
+    list(agent.run("can-restore", stdin=[begin], end=logger.info))
     return True
 
 
@@ -334,22 +314,19 @@ def moved(store: Store, agent: Agent, request: Mapping[str, Any]) -> str:
     return ""
 
 
-def _answer(ask: Callable[[], object]) -> None:
-    """Print an answer to an action that waits for it."""
+def main(request: Mapping[str, Any]) -> None:
+    if request["work"] not in ("list", "find"):
+        return _move(request)
+    # An action waits for the answer.
     try:
-        print(json.dumps(ask()))
+        store = Store(**request["store"])
+        if request["work"] == "list":
+            print(json.dumps(listed(store)))
+        else:
+            agent = Agent(request["socket"], request["keys"])
+            print(json.dumps(is_there(store, agent, request["name"])))
     except AdapterError as e:
         sys.exit(str(e))
-
-
-def main(request: Mapping[str, Any]) -> None:
-    if request["work"] == "list":
-        _answer(lambda: listed(Store(**request["store"])))
-    elif request["work"] == "find":
-        agent = Agent(request["socket"], request["keys"])
-        _answer(lambda: is_there(Store(**request["store"]), agent, request["name"]))
-    else:
-        _move(request)
 
 
 if __name__ == "__main__":

@@ -221,14 +221,11 @@ def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
         node: answer for node, answer in answers.items() if isinstance(answer, RefusedError)
     }
     views = {h: a for (_, h), a in answers.items() if isinstance(a, RedisView)}
-    formats: dict[str, int] = {}
-    if len({view.version for view in views.values()}) > 1:
-        found = redis_node.ask_all(views, lambda h: redis_node.RedisNode(h, access).format())
-        formats = {host: number for host, number in found.items() if isinstance(number, int)}
+    is_mixed = len({view.version for view in views.values()}) > 1
     return replace(
         state,
         redis=views,
-        formats=formats,
+        formats=redis_node.numbers(views, state, redis_node.RedisNode.format) if is_mixed else {},
         sentinels={h: a for (_, h), a in answers.items() if isinstance(a, SentinelView)},
         redis_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.REDIS},
         sentinel_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.SENTINEL},

@@ -46,15 +46,11 @@ class ActionError(AdapterError):
 
 
 class SecretError(AdapterError):
-    """A secret of the operator cannot be read."""
+    """A secret cannot be read, granted or removed now."""
 
 
 class SecretRefusedError(AdapterError):
     """Juju does not keep a secret of the charm."""
-
-
-class GrantError(AdapterError):
-    """A secret is not given to an application now, since Juju might refuse that for ever."""
 
 
 class CredentialsRefusedError(AdapterError):

@@ -68,11 +68,6 @@ def _renew_sentinel(step: s.RenewSentinel, hook: Hook, state: ClusterState) -> N
     hook.sentinel.start(c.SENTINEL)
 
 
-def _restart_redis(_: s.RestartRedis, hook: Hook, __: ClusterState) -> None:
-    # The pod agent hands over first.
-    hook.redis.restart(c.REDIS, wait_s=c.RESTART_LIMIT_S)
-
-
 def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
     if not step.keeps_state:
         try:
@@ -190,8 +185,8 @@ def _reply(step: Reply, hook: Hook, state: ClusterState) -> None:
 
 
 def _send_logs(step: SendLogs, hook: Hook, state: ClusterState) -> None:
-    layer = cast("pebble.LayerDict", logs_and_dashboards.log_layer(state, step))
-    hook.container(step.container).add_log_targets(layer)
+    layer = cast(pebble.LayerDict, logs_and_dashboards.log_layer(state, step))
+    hook.container(step.container).add_layer(layer, "redis-k8s-logs")
 
 
 EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
@@ -204,7 +199,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.PermitRepair: lambda step, hook, _: hook.redis.permit_repair(step.bytes),
     s.StartService: lambda step, hook, _: hook.container(step.container).start(step.service),
     s.StopService: lambda step, hook, _: hook.container(step.container).stop(step.service),
-    s.RestartRedis: _restart_redis,
+    s.RestartRedis: lambda _, hook, __: hook.redis.restart(c.REDIS, wait_s=c.RESTART_LIMIT_S),
     s.ShutDown: _shut_down,
     s.SetRedis: lambda step, _, state: _redis(step.host, state).set({step.name: step.value}),
     s.SetSentinel: lambda step, _, state: _sentinel(step.host, state).set_option(

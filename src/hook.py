@@ -14,8 +14,8 @@ from ops import hookcmds
 import constants as c
 from acl import Credentials
 from peers import Hosts, Peers, UnitPlan, planned_units
-from relations import RelationView
 from state import ClusterState, Image, ServiceView
+from steps import RelationView
 from workload import Workload
 
 logger = logging.getLogger(__name__)

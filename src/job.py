@@ -7,6 +7,7 @@ It holds a lock as long as it lives. So one that has died, by itself or with its
 nothing, whatever files it has left.
 """
 
+import contextlib
 import enum
 import fcntl
 import json
@@ -17,14 +18,15 @@ import subprocess
 import sys
 from dataclasses import dataclass, field
 
-import tenacity
+from tenacity import RetryError, Retrying, retry_if_result, stop_after_delay, wait_fixed
 
 import messages
 from errors import AdapterError
 
 FOLDER = pathlib.Path(__file__).parents[1] / "job"
 """In the charm's directory, which goes with the pod."""
-_POLL_S = 0.1
+_PAUSE = wait_fixed(0.1)
+_LOCK, _REPORT = "lock", "report.json"
 
 
 class JobState(enum.Enum):
@@ -48,10 +50,6 @@ class JobError(AdapterError):
     """It failed, or another one runs; the text says why."""
 
 
-def _command(module: str) -> list[str]:
-    return [sys.executable, "-m", module]
-
-
 def _environment() -> dict[str, str]:
     # Nothing of the hook: its tools end with it.
     path = os.pathsep.join(os.path.abspath(each) for each in sys.path)
@@ -64,16 +62,14 @@ def ask(module: str, request: object, limit_s: float) -> str:
     Raises:
         JobError: it has failed, with the last line that it printed, or it takes too long.
     """
-    text = json.dumps(request)
     try:
         done = subprocess.run(
-            _command(module),
-            input=text,
+            [sys.executable, "-m", module],
+            input=json.dumps(request),
             capture_output=True,
             text=True,
             timeout=limit_s,
             env=_environment(),
-            check=False,
         )
     except subprocess.TimeoutExpired:
         raise JobError(messages.JOB_SLOW.format(seconds=limit_s)) from None
@@ -89,7 +85,7 @@ def start(module: str, request: object) -> None:
         JobError: the one before still runs.
     """
     FOLDER.mkdir(mode=0o700, exist_ok=True)
-    with _lock().open("a") as lock:
+    with (FOLDER / _LOCK).open("a") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
@@ -97,7 +93,7 @@ def start(module: str, request: object) -> None:
         report(JobState.RUNS)
         with (FOLDER / "log").open("wb") as log:
             process = subprocess.Popen(
-                _command(module),
+                [sys.executable, "-m", module],
                 stdin=subprocess.PIPE,
                 stdout=log,
                 stderr=log,
@@ -119,31 +115,26 @@ def report(state: JobState, text: str = "") -> None:
     """Note how the work of this process goes."""
     fresh = FOLDER / "report.new"
     fresh.write_text(json.dumps({"state": state.value, "text": text}))
-    fresh.replace(_report())
+    fresh.replace(FOLDER / _REPORT)
 
 
 def view() -> JobView | None:
     """Return how the latest work goes; None: there was none in this pod."""
     runs = _runs()
-    if not _report().exists():
+    if not (FOLDER / _REPORT).exists():
         return None
-    found = json.loads(_report().read_text())
+    found = json.loads((FOLDER / _REPORT).read_text())
     state, text = JobState(found["state"]), found["text"]
     if state is JobState.RUNS and not runs:
         state, text = JobState.FAILED, messages.JOB_DIED
-    changed = _report() if state is JobState.FAILED else _lock()
+    changed = (FOLDER / _REPORT) if state is JobState.FAILED else (FOLDER / _LOCK)
     return JobView(state, text, changed.stat().st_mtime)
 
 
 def wait(limit_s: float) -> JobView | None:
     """Return how the latest work has ended, or how it goes when the time is over."""
-    poll = tenacity.Retrying(
-        retry=tenacity.retry_if_result(bool),
-        wait=tenacity.wait_fixed(_POLL_S),
-        stop=tenacity.stop_after_delay(limit_s),
-        retry_error_callback=lambda _: None,
-    )
-    poll(_runs)
+    with contextlib.suppress(RetryError):
+        Retrying(retry=retry_if_result(bool), wait=_PAUSE, stop=stop_after_delay(limit_s))(_runs)
     return view()
 
 
@@ -151,29 +142,15 @@ def cancel() -> bool:
     """Tell the process to end; False: there is none."""
     if not _runs():
         return False
-    process = os.pidfd_open(int(_lock().read_text()))
-    try:
-        # Still: so it is that process, and not a later one with its number.
-        runs = _runs()
-        if runs:
-            signal.pidfd_send_signal(process, signal.SIGTERM)
-        return runs
-    finally:
-        os.close(process)
-
-
-def _lock() -> pathlib.Path:
-    return FOLDER / "lock"
-
-
-def _report() -> pathlib.Path:
-    return FOLDER / "report.json"
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(int((FOLDER / _LOCK).read_text()), signal.SIGTERM)
+    return True
 
 
 def _runs() -> bool:
-    if not _lock().exists():
+    if not (FOLDER / _LOCK).exists():
         return False
-    with _lock().open() as lock:
+    with (FOLDER / _LOCK).open() as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
         except BlockingIOError:

@@ -103,7 +103,7 @@ BAD_REQUEST = "{app} sent an invalid valkey-client request: {why}"
 BAD_STORE = "Missing or invalid backup storage credentials"
 MANY_STORES = "More than one backup storage integrator related; relate exactly one"
 OTHER_PYTHON = "Packed for Python {packed}, this pod has {running}: {do}"
-"""``foreign`` shows it; it imports nothing, so it has the words too."""
+"""The script ``wrong-python`` shows it, and has the words too."""
 
 # Active: what to know.
 

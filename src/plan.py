@@ -65,3 +65,8 @@ def next_steps(state: ClusterState) -> tuple[Step, ...]:
         return (Requeue(messages.WHY_UNITS_UNKNOWN),)
     # The leader may plan a step for its own unit and once more for all.
     return tuple(dict.fromkeys(step for decide in DECISIONS for step in decide(state)))
+
+
+def awaited(state: ClusterState) -> str | None:
+    """Return the first thing that this unit waits for."""
+    return next((step.reason for step in next_steps(state) if isinstance(step, Requeue)), None)

@@ -16,13 +16,7 @@ import constants as c
 from access import PLAIN, Mode, ServedCertificate, digest, tls_settings
 from acl import Credentials
 from decisions import redis_config, tls_rollout
-from decisions.redis_config import (
-    max_lag_s,
-    min_replicas,
-    pause_ms,
-    sentinel_options,
-    start_down_after_ms,
-)
+from decisions.redis_config import min_replicas, pause_ms, start_down_after_ms
 from state import ClusterState, Image
 from workload import File
 
@@ -38,12 +32,7 @@ def fingerprint(state: ClusterState) -> str:
     credentials = _credentials(state)
     # What is only to come is in no file, nor is how the options came about.
     config = replace(
-        state.config,
-        more_databases=0,
-        is_recorded=False,
-        accepted={},
-        recorded={},
-        problem=None,
+        state.config, more_databases=0, is_recorded=False, accepted={}, recorded={}, problem=None
     )
     parts = (state.master_name, state.host, state.planned, config, min_replicas(state))
     passwords = [
@@ -86,30 +75,12 @@ def _seal(state: ClusterState, text: str) -> str:
 
 def redis_files(state: ClusterState, image: Image) -> tuple[File, ...]:
     """Return the files of container redis."""
-    credentials = _credentials(state)
-    redis_conf = _render(
-        "redis.conf.j2",
-        port=c.REDIS_PORT,
-        serves=_redis_serves(state),
-        dir=c.STORAGE_DIR,
-        users_acl=c.USERS_ACL,
-        replication_user=c.REPLICATION_USER,
-        replication_password=credentials[c.REPLICATION_USER],
-        host=state.host,
-        min_replicas=min_replicas(state),
-        max_lag_s=max_lag_s(state),
-        settings=redis_config.wanted(state),
-        databases=state.config.databases,
-        persists=state.config.persists,
-        repl_timeout_s=c.REPL_TIMEOUT_S,
-        ping_setting=c.PING_SETTING,
-        ping_s=c.PING_S,
-    )
-    users = _render("users.acl.j2", users=credentials.acl(c.REDIS))
+    served = _served(state)
+    serves = {"port": c.REDIS_PORT} if served.mode is Mode.PLAIN else tls_settings(served)
     return (
         File(c.CLUSTER_JSON, _cluster_json(state, image)),
-        File(c.REDIS_CONF, redis_conf),
-        File(c.USERS_ACL, users),
+        File(c.REDIS_CONF, _render("redis.conf.j2", state, serves=serves)),
+        File(c.USERS_ACL, _render("users.acl.j2", state)),
         File(c.EXPORTER_PASSWORD, _exporter_passwords(state)),
         *_tls_files(state),
     )
@@ -131,26 +102,8 @@ def sentinel_files(state: ClusterState, image: Image) -> tuple[File, ...]:
 
 def sentinel_conf(state: ClusterState, primary: str) -> File:
     """Return the first ``sentinel.conf`` of this unit."""
-    credentials = _credentials(state)
-    options = sentinel_options(state)
-    text = _render(
-        "sentinel.conf.j2",
-        port=c.SENTINEL_PORT,
-        dir=c.SENTINEL_DIR,
-        users=credentials.acl(c.SENTINEL),
-        peers_user=c.PEERS_USER,
-        peers_password=credentials[c.PEERS_USER],
-        host=state.host,
-        master_name=state.master_name,
-        primary=primary,
-        replicas=_likely_replicas(state, primary),
-        redis_port=c.REDIS_PORT,
-        quorum=state.quorum,
-        options=[(n, v) for n, v in options.items() if n not in c.SENTINEL_PERIODS_MS],
-        sentinel_user=c.SENTINEL_USER,
-        sentinel_password=credentials[c.SENTINEL_USER],
-        agent=c.AGENT,
-    )
+    replicas = _likely_replicas(state, primary)
+    text = _render("sentinel.conf.j2", state, primary=primary, replicas=replicas)
     return File(c.SENTINEL_CONF, text, mode=0o600)
 
 
@@ -183,11 +136,7 @@ def redis_layer(state: ClusterState, image: Image) -> LayerDict:
             "timeout": "3s",
             # A quick start is no reason to be away from Services until the kubelet asks again.
             "threshold": 2,
-            "exec": {
-                "command": f"{c.AGENT} is-ready",
-                "user": image.user,
-                "group": image.group,
-            },
+            "exec": {"command": f"{c.AGENT} is-ready", "user": image.user, "group": image.group},
         }
     }
     return {**_layer(state, image, services), "checks": checks}
@@ -286,13 +235,6 @@ def _served(state: ClusterState) -> ServedCertificate:
     return tls_rollout.redis_serves(state) or PLAIN
 
 
-def _redis_serves(state: ClusterState) -> list[tuple[str, str]]:
-    served = _served(state)
-    if served.mode is Mode.PLAIN:
-        return [("port", str(c.REDIS_PORT))]
-    return list(tls_settings(served).items())
-
-
 def _exporter_address(state: ClusterState) -> str:
     if _served(state).mode is Mode.PLAIN:
         return f"redis://127.0.0.1:{c.REDIS_PORT}"
@@ -336,14 +278,14 @@ def _tls_files(state: ClusterState) -> tuple[File, ...]:
     return tuple(files)
 
 
-def _render(template: str, **values: Any) -> str:
+def _render(template: str, state: ClusterState, **values: Any) -> str:
     # Most hooks write no file, and this import is a tenth of their time.
     import jinja2
 
     text = (_TEMPLATES / template).read_text()
     return jinja2.Template(
         text, undefined=jinja2.StrictUndefined, trim_blocks=True, keep_trailing_newline=True
-    ).render(c=c, **values)
+    ).render(c=c, redis_config=redis_config, state=state, credentials=state.credentials, **values)
 
 
 def _credentials(state: ClusterState) -> Credentials:

@@ -247,9 +247,7 @@ def execute(hook: Hook, step: Step, state: ClusterState) -> None:
     Raises:
         AdapterError: Redis, Sentinel, Pebble or Juju did not do it.
     """
-    with tracer.start_as_current_span(type(step).__name__) as span:
-        if span.is_recording():
-            span.set_attribute("step", str(step))
+    with tracer.start_as_current_span(type(step).__name__, attributes={"step": str(step)}):
         EXECUTORS[type(step)](step, hook, state)
 
 
@@ -259,14 +257,8 @@ def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
     app_secrets.end(hook)
     if decision.reasons:
         ask_again(hook, decision.reasons, decision.state)
-    given = redis_config.given(decision.state)
-    if given != dict(hook.memory.given):
-        hook.memory.given = given
-    state = replace(
-        decision.state,
-        handover_problem=hook.handover_problem,
-        refused=hook.refused,
-    )
+    hook.memory.given = redis_config.given(decision.state)
+    state = replace(decision.state, handover_problem=hook.handover_problem, refused=hook.refused)
     if state.units_known or state.planned:
         # Otherwise no status would be true.
         hook.state = state

@@ -8,13 +8,12 @@ with an error.
 """
 
 import contextlib
-import queue
 import re
 import socket
 import ssl
 import threading
-import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from concurrent import futures
 from typing import Any, TypeVar
 
 import redis
@@ -26,7 +25,7 @@ import constants as c
 import messages
 from access import Access, Mode, ServedCertificate, Transport, served_by, tls_settings
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
-from state import RedisView
+from state import ClusterState, RedisView
 
 K = TypeVar("K")
 T = TypeVar("T")
@@ -43,23 +42,6 @@ def speaks_tls(host: str, port: int) -> bool:
             return True
 
 
-class _TlsConnection(redis.SSLConnection):
-    """Trusts only the authorities of the application; redis-py adds those of the system.
-
-    It accepts any certificate of its own pod, since the charm has to replace an expired one.
-    """
-
-    def _wrap_socket_with_ssl(self, sock: socket.socket) -> ssl.SSLSocket:
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.check_hostname = bool(self.check_hostname)
-        context.load_verify_locations(cadata=self.ca_data)
-        if sock.getpeername()[0] == sock.getsockname()[0]:
-            # Both ends are in one pod.
-            context.check_hostname = False
-            context.verify_mode = ssl.CERT_NONE
-        return context.wrap_socket(sock, server_hostname=self.host)
-
-
 def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
     mode = transport.mode
     if mode is Mode.PLAIN or (mode is Mode.EITHER and not speaks_tls(host, port)):
@@ -68,8 +50,13 @@ def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
         raise OSError("it speaks TLS, and no authority is known yet")
     return {
         "ssl": True,
+        # redis-py adds those of the system, which `dispatch` hides.
         "ssl_ca_data": transport.authorities,
+        # The charm has to replace a certificate of its own pod that has expired.
+        "ssl_cert_reqs": "none" if host == transport.own_host else "required",
         "ssl_check_hostname": transport.names_hosts,
+        # As Redis does. Python 3.13 would refuse many authorities that operators have made.
+        "ssl_exclude_verify_flags": [ssl.VERIFY_X509_STRICT],
     }
 
 
@@ -93,10 +80,7 @@ def connect(host: str, port: int, access: Access) -> Iterator[redis.Redis]:
         retry=Retry(NoBackoff(), 0),
         # No CLIENT SETINFO: Redis 7.0 does not know it.
         driver_info=None,
-        single_connection_client=False,
     )
-    if options:
-        client.connection_pool.connection_class = _TlsConnection
     try:
         yield client
     except (redis.RedisError, OSError) as e:
@@ -112,31 +96,21 @@ def ask_all(
 
     Name look-ups have no time limit, so each node has a daemon thread, abandoned after the budget.
     """
-    answers: queue.SimpleQueue[tuple[K, T | BaseException]] = queue.SimpleQueue()
+    answers: dict[K, futures.Future[T | RedisClientError]] = {n: futures.Future() for n in nodes}
 
     def run(node: K) -> None:
         try:
-            answers.put((node, ask(node)))
+            answers[node].set_result(ask(node))
+        except RedisClientError as e:
+            answers[node].set_result(e)
         except BaseException as e:
-            answers.put((node, e))
+            answers[node].set_exception(e)
 
-    pending = set(nodes)
-    results: dict[K, T | RedisClientError] = {}
-    for node in pending:
+    for node in answers:
         threading.Thread(target=run, args=(node,), daemon=True).start()
-    deadline = time.monotonic() + budget_s
-    while pending:
-        try:
-            node, answer = answers.get(timeout=max(0.0, deadline - time.monotonic()))
-        except queue.Empty:
-            break
-        if isinstance(answer, BaseException) and not isinstance(answer, RedisClientError):
-            raise answer
-        pending.discard(node)
-        results[node] = answer
-    for node in pending:
-        results[node] = UnreachableError(f"{node} gives no answer within {budget_s} s")
-    return results
+    futures.wait(answers.values(), budget_s)
+    late = {n: UnreachableError(f"{n} gives no answer within {budget_s} s") for n in answers}
+    return {n: answer.result() if answer.done() else late[n] for n, answer in answers.items()}
 
 
 def pipelined(client: redis.Redis, *commands: tuple[Any, ...]) -> list[Any]:
@@ -314,6 +288,14 @@ class RedisNode:
             for name, value in settings.items():
                 setting, _, kind = name.partition(" ")
                 ask(client, "CONFIG SET", setting, f"{kind} {value}" if kind else value)
+
+
+def numbers(
+    hosts: Iterable[str], state: ClusterState, question: Callable[[RedisNode], int]
+) -> dict[str, int]:
+    """Ask the Redis of all hosts at once; one that gives no answer is absent."""
+    answers = ask_all(hosts, lambda host: question(RedisNode(host, state.access)))
+    return {host: found for host, found in answers.items() if isinstance(found, int)}
 
 
 def read(host: str, access: Access) -> ServedCertificate:

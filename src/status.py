@@ -36,7 +36,6 @@ from decisions.recovery import all_lost, damaged
 from decisions.upgrade import unread, way_back
 from relations import backup_storage
 from state import ClusterState, Departure
-from steps import Requeue
 
 _WORDS_LIMIT = 120
 """Of what a service printed, so much is shown."""
@@ -257,10 +256,8 @@ def _agreed_down(state: ClusterState) -> str | None:
 
 def _leaving_waits(state: ClusterState) -> str | None:
     """Why a unit may not leave yet."""
-    if not is_needed(state):
-        return None
-    reasons = [step.reason for step in plan.next_steps(state) if isinstance(step, Requeue)]
-    return messages.LEAVING_WAITS.format(reason=reasons[0]) if reasons else None
+    reason = plan.awaited(state) if is_needed(state) else None
+    return messages.LEAVING_WAITS.format(reason=reason) if reason else None
 
 
 def owing(reasons: Sequence[str]) -> ops.StatusBase:
@@ -293,9 +290,10 @@ def _service_stale(state: ClusterState) -> str | None:
 
 def _expires_soon(state: ClusterState) -> str | None:
     """Return on which day the certificate of this unit expires, if that is soon."""
-    if not tls_rollout.expiring(state, time.time()):
+    expiry_s = tls_rollout.expiry(state)
+    if not 0 < expiry_s < time.time() + tls_rollout.WARN_BEFORE_S:
         return None
-    date = time.strftime("%Y-%m-%d", time.gmtime(tls_rollout.expires(state)))
+    date = time.strftime("%Y-%m-%d", time.gmtime(expiry_s))
     return messages.EXPIRES_SOON.format(unit=state.unit(state.host), date=date)
 
 

@@ -4,10 +4,9 @@
 """The steps of a plan, as values. They are logged, so a password in one is ``repr=False``."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import messages
-from relations import RelationView
 
 
 class Step:
@@ -173,6 +172,16 @@ class PublishAppData(PublishUnitData):
     """Write into the databag of this application in a relation."""
 
     leader_only = True
+
+
+@dataclass(frozen=True)
+class RelationView:
+    """A relation with another application, and what has been published there."""
+
+    id: int
+    unit_data: Mapping[str, str] = field(default_factory=dict, kw_only=True)
+    app_data: Mapping[str, str] = field(default_factory=dict, kw_only=True)
+    """Leader only."""
 
 
 def publish_unit_data(

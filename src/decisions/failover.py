@@ -11,15 +11,8 @@ from collections.abc import Iterator
 import constants as c
 import messages
 import steps as s
-from decisions.health import (
-    down_ms,
-    error_reply,
-    is_persisted,
-    is_primary,
-    is_promotable,
-    is_unread,
-    knows_latest_epoch,
-)
+from decisions import health
+from decisions.health import down_ms, error_reply, is_primary, knows_latest_epoch
 from state import ClusterState
 
 REVIVE_AFTER_MS = 60_000
@@ -52,7 +45,7 @@ def _fit(state: ClusterState, source: str) -> list[str]:
         if h != source
         and (redis := state.redis.get(h))
         and not redis.is_primary
-        and is_promotable(state, redis)
+        and health.is_promotable(state, redis)
         and redis.primary_host == source
         and (sentinel := state.sentinels.get(h))
         and sentinel.primary_host == source
@@ -82,7 +75,7 @@ def _why_unfit(state: ClusterState, source: str, host: str) -> str:
         text, other = messages.UNFIT_FOLLOWS, redis.primary_host
     elif not redis.link_up:
         text = messages.UNFIT_NOT_IN_SYNC
-    elif not is_persisted(state, redis):
+    elif not health.is_persisted(state, redis):
         text = messages.UNFIT_NOT_LOGGED
     elif sentinel is None:
         if reply := error_reply(state, c.SENTINEL, host):
@@ -163,7 +156,7 @@ def _name_handover_target(state: ClusterState, primary: str) -> Iterator[s.Step]
 
 def _promote_newest_data(state: ClusterState) -> Iterator[s.Step]:
     """Make only the unit with the newest data eligible."""
-    unread = any(is_unread(state, view) for view in state.redis.values())
+    unread = any(health.is_unread(state, view) for view in state.redis.values())
     if unread or any(map(state.is_loading, state.planned)):
         yield s.Requeue(messages.WHY_NEWEST)
         return

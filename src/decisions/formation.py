@@ -10,14 +10,7 @@ import constants as c
 import messages
 import migration
 import steps as s
-from decisions import recovery, tls_rollout
-from decisions.failover import (
-    handover_steps,
-    has_shut_down,
-    is_needed,
-    replace_steps,
-    revive_steps,
-)
+from decisions import failover, recovery, tls_rollout
 from decisions.health import is_primary, is_serving, knows_all_units, why_silent
 from decisions.password_rotation import CreateCredentials
 from decisions.redis_config import due, is_patient, max_lag_s, min_replicas, sentinel_options
@@ -56,7 +49,7 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
         yield from (s.StopService(name, service) for service in sorted(container.foreign))
     if state.credentials is None or state.recorded_primary is None:
         return
-    if has_shut_down(state) or (state.stopping and not is_needed(state)):
+    if failover.has_shut_down(state) or (state.stopping and not failover.is_needed(state)):
         return
     if not (state.record_committed and state.credentials_committed):
         return
@@ -198,14 +191,14 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     if primary not in state.planned:
         if state.units_known:
-            yield from replace_steps(state, primary)
+            yield from failover.replace_steps(state, primary)
         return
     if not is_primary(state, primary):
         # Sentinel fails over and its script wakes the charm then; but in one case it cannot.
-        yield from revive_steps(state, primary)
+        yield from failover.revive_steps(state, primary)
         return
     if state.ordered is not None and primary != state.ordered.target:
-        yield from handover_steps(state, source=primary)
+        yield from failover.handover_steps(state, source=primary)
         return
     yield from reset_steps(state, primary)
 

@@ -98,7 +98,7 @@ def _is_same(name: str, value: str, found: str | None) -> bool:
     if found is not None and name == "notify-keyspace-events":
         return set(value.replace("A", _ALL_EVENTS)) == set(found.replace("A", _ALL_EVENTS))
     if (name, value, found) == ("appendfsync", "no", "everysec"):
-        # The service "sync" has set it, since the disk refused to keep the file.
+        # The pod agent has set it, since the disk refused to keep the file.
         return True
     return value == found
 

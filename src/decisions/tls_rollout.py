@@ -18,6 +18,7 @@ from dataclasses import dataclass
 import constants as c
 import messages
 from access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, Transport, digest
+from decisions.health import is_primary
 from state import ClusterState
 from steps import Requeue, SetAppData, SetUnitData, Step
 
@@ -69,7 +70,7 @@ def bundle(state: ClusterState) -> str:
 
 def authorities_of(state: ClusterState, host: str | None) -> str:
     """Return the authorities for clients of the Redis of a host; empty: it has no TLS."""
-    record = _record(state, host or "")
+    record = state.tls.records.get(host or "")
     return bundle(state) if record and _mode(record.redis) is Mode.TLS else ""
 
 
@@ -87,7 +88,7 @@ def sentinel_serves(state: ClusterState) -> ServedCertificate | None:
     """Return what the Sentinel of this unit is to serve once it may restart; None as above."""
     now, wanted = state.tls.sentinel, wants(state)
     may_change = _all_want(state) and all(
-        (record := _record(state, host)) and _mode(record.redis) is wanted
+        (record := state.tls.records.get(host)) and _mode(record.redis) is wanted
         for host in state.planned
     )
     if now is None or c.SENTINEL not in state.sentinel_container.running:
@@ -109,14 +110,8 @@ def changing(state: ClusterState) -> frozenset[str]:
     def is_done(record: TlsRecord) -> bool:
         return _mode(record.redis) is _mode(record.sentinel) is record.wants is wanted
 
-    records = {host: _record(state, host) for host in (*state.planned, *state.leaving)}
+    records = {host: state.tls.records.get(host) for host in (*state.planned, *state.leaving)}
     return frozenset(h for h, record in records.items() if record is None or not is_done(record))
-
-
-def expires(state: ClusterState) -> float:
-    """Return when this unit's certificate expires, in seconds since 1970; 0: it has none."""
-    record = _record(state, state.host)
-    return record.expires if record else 0.0
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
@@ -143,7 +138,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
             # The leader sees this unit's record when the hook is over, and keeps others from
             # restarting. Juju sends a unit no event for its own record.
             yield Requeue(messages.WHY_TURN)
-    old = _record(state, state.host) or TlsRecord()
+    old = state.tls.records.get(state.host) or TlsRecord()
     wanted = wants(state)
     is_over = changing(state).isdisjoint(state.planned)
     connections = old.connections or Mode.PLAIN
@@ -195,16 +190,15 @@ def _misleads(state: ClusterState) -> bool:
 def _cannot_reach_primary(state: ClusterState, host: str) -> bool:
     sentinel = state.sentinels[host]
     named = sentinel.primary_host or ""
-    primary, own, other = state.redis.get(named), _record(state, host), _record(state, named)
-    serves = primary is not None and primary.is_primary
+    own, other = state.tls.records.get(host), state.tls.records.get(named)
     alike = own is None or other is None or _mode(own.sentinel) is _mode(other.redis)
-    return serves and not sentinel.hears_primary and not alike
+    return is_primary(state, named) and not sentinel.hears_primary and not alike
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
     if not state.is_leader or not state.tls.active:
         return
-    records = {host: _record(state, host) for host in state.planned}
+    records = {host: state.tls.records.get(host) for host in state.planned}
     waiting = [host for host, record in records.items() if record and record.restart]
     turn = state.tls.turn
     if turn in waiting or (turn is None and not waiting):
@@ -215,18 +209,11 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     yield SetAppData(c.SENTINEL_RESTART_KEY, waiting[0] if waiting else "")
 
 
-def expiring(state: ClusterState, now_s: float) -> bool:
-    record = _record(state, state.host)
-    return (
-        state.tls.active
-        and record is not None
-        and Mode.TLS in (_mode(record.redis), _mode(record.sentinel))
-        and 0 < record.expires < now_s + WARN_BEFORE_S
-    )
-
-
-def _record(state: ClusterState, host: str) -> TlsRecord | None:
-    return state.tls.records.get(host)
+def expiry(state: ClusterState) -> float:
+    """Return when this unit's certificate expires, in seconds since 1970; 0: it serves none."""
+    record = state.tls.records.get(state.host, TlsRecord())
+    serves = state.tls.active and Mode.TLS in (_mode(record.redis), _mode(record.sentinel))
+    return record.expires if serves else 0.0
 
 
 def _mode(serves: ServedCertificate | None) -> Mode | None:
@@ -235,7 +222,7 @@ def _mode(serves: ServedCertificate | None) -> Mode | None:
 
 def _own_authorities(state: ClusterState) -> tuple[str, ...]:
     """Return those of the certificates that this unit serves and is to serve."""
-    old = _record(state, state.host) or TlsRecord()
+    old = state.tls.records.get(state.host) or TlsRecord()
     material = state.tls.material
     served = {_mode(each) for each in (state.tls.redis, state.tls.sentinel)}
     # Before its nodes are asked, the last record counts.
@@ -253,7 +240,7 @@ def _own_authorities(state: ClusterState) -> tuple[str, ...]:
 
 
 def _all_want(state: ClusterState) -> bool:
-    return all((r := _record(state, h)) and r.wants is wants(state) for h in state.planned)
+    return all((r := state.tls.records.get(h)) and r.wants is wants(state) for h in state.planned)
 
 
 def _trusted(state: ClusterState) -> bool:
@@ -262,7 +249,7 @@ def _trusted(state: ClusterState) -> bool:
         return True
     material = state.tls.material
     return material is not None and all(
-        (r := _record(state, h)) and digest(material.ca) in r.trusts for h in state.planned
+        (r := state.tls.records.get(h)) and digest(material.ca) in r.trusts for h in state.planned
     )
 
 
@@ -292,8 +279,8 @@ def needs_certificate(state: ClusterState) -> bool:
 
 def _mode_at_start(state: ClusterState, node: str) -> Mode:
     """Return the last mode of this node or of the primary's; else what is wanted."""
-    own = _record(state, state.host)
-    primary = _record(state, state.recorded_primary or "")
+    own = state.tls.records.get(state.host)
+    primary = state.tls.records.get(state.recorded_primary or "")
     modes = [_mode(getattr(record, node)) for record in (own, primary) if record]
     return next((each for each in modes if each), wants(state))
 
@@ -313,12 +300,8 @@ def transport_mode(state: ClusterState) -> Mode:
 
 
 def transport(state: ClusterState) -> Transport:
-    material = state.tls.material
-    return Transport(
-        mode=transport_mode(state),
-        authorities=bundle(state),
-        names_hosts=material is not None and material.names_hosts,
-    )
+    names_hosts = state.tls.material is not None and state.tls.material.names_hosts
+    return Transport(transport_mode(state), bundle(state), names_hosts, state.host)
 
 
 # What the statuses show

@@ -10,7 +10,6 @@ import contextlib
 import logging
 import os
 import re
-from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from typing import Any
@@ -96,7 +95,9 @@ def request(hook: Hook, **work: Any) -> dict[str, Any]:
         info = {}
     if not all(info.get(key) for key in NEEDED[kind]):
         raise NoStoreError(messages.BAD_STORE)
-    store = {"kind": kind, "info": dict(info), "proxies": _proxies(os.environ)}
+    names = {each: f"JUJU_CHARM_{each.upper()}_PROXY" for each in ("http", "https", "no")}
+    proxies = {each: url for each, name in names.items() if (url := os.environ.get(name))}
+    store = {"kind": kind, "info": dict(info), "proxies": proxies}
     model = hook.model
     about = {
         "application": model.app.name,
@@ -118,12 +119,6 @@ def _keys(hook: Hook) -> str:
     if not keys:
         raise NoStoreError(messages.NO_KEY)
     return "\n".join(keys)
-
-
-def _proxies(environment: Mapping[str, str]) -> dict[str, str]:
-    """Return the proxies of the model, as ``Store`` takes them."""
-    names = {kind: f"JUJU_CHARM_{kind.upper()}_PROXY" for kind in ("http", "https", "no")}
-    return {kind: environment[name] for kind, name in names.items() if environment.get(name)}
 
 
 def now() -> datetime:

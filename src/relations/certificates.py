@@ -38,11 +38,7 @@ _NAMES_HOSTS = "names-hosts"
 
 
 class MaterialError(Exception):
-    """There is no usable certificate; the text says why, for the status."""
-
-
-class WaitingForIssueError(MaterialError):
-    """The authority has not issued the requested certificate yet."""
+    """There is no usable certificate. The text says why; empty: it is not issued yet."""
 
 
 @dataclass(frozen=True)
@@ -126,7 +122,7 @@ def find(model: ops.Model, library: TLSCertificatesRequiresV4 | None, known: Tls
         material = _from_relation(library) if library else _from_files(model)
     except MaterialError as e:
         last = _last_usable(model) if served else None
-        return Found(last, str(e), awaited=isinstance(e, WaitingForIssueError))
+        return Found(last, str(e), awaited=not str(e))
     kept = material.name == served or _secret_content(model) == _content(material)
     return Found(material, kept=kept)
 
@@ -134,7 +130,7 @@ def find(model: ops.Model, library: TLSCertificatesRequiresV4 | None, known: Tls
 def _from_relation(library: TLSCertificatesRequiresV4) -> Material:
     found, key = library.get_assigned_certificates()
     if not found or key is None:
-        raise WaitingForIssueError
+        raise MaterialError
     cert = str(found[0].certificate).strip()
     # Redis needs all authorities up to a self-signed one; clients need those in between.
     chain = [str(each).strip() for each in (*found[0].chain, found[0].ca)]

@@ -20,9 +20,8 @@ from typing import Any
 
 import constants as c
 from hook import Hook
-from relations import RelationView
 from state import ClusterState
-from steps import Step, publish_app_data
+from steps import RelationView, Step, publish_app_data
 
 logger = logging.getLogger(__name__)
 

@@ -24,9 +24,8 @@ from access import PLAIN, Mode, ServedCertificate
 from decisions import tls_rollout
 from errors import WorkloadError
 from hook import Hook
-from relations import RelationView
 from state import ClusterState
-from steps import SetAppData, SetUnitData, Step, publish_app_data, publish_unit_data
+from steps import RelationView, SetAppData, SetUnitData, Step, publish_app_data, publish_unit_data
 
 logger = logging.getLogger(__name__)
 
@@ -179,10 +178,7 @@ def jobs(state: ClusterState) -> list[dict[str, Any]]:
             **target,
             **scheme,
         }
-        for kind, path, target in (
-            (c.REDIS, "/metrics", {}),
-            (c.SENTINEL, "/scrape", sentinel),
-        )
+        for kind, path, target in ((c.REDIS, "/metrics", {}), (c.SENTINEL, "/scrape", sentinel))
     ]
 
 

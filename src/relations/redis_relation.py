@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 import ops
 
 from acl import RELATION_USER_PREFIX
-from relations import RelationView
 from relations.valkey_client import ValkeyClient
+from steps import RelationView
 
 CAN = "user-secrets"
 """Of a unit of the client: it reads its user from a secret. The charm publishes the key too."""

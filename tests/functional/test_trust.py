@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import socket
 import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -17,7 +19,7 @@ import constants as c
 from access import Access, Mode, Transport
 from errors import UnreachableError
 from redis_node import RedisNode, connect
-from tests.functional.real import patiently
+from tests.functional.real import ROOT, patiently
 from trials.authority import Authority, Issued
 
 HOST = "127.0.0.14"
@@ -70,15 +72,22 @@ def test_only_the_authorities_of_the_application_are_trusted(
     tls_redis: None,
     authority: Authority,
     tmp_path: Path,
-    monkeypatch: pytest.MonkeyPatch,
 ):
     patiently(lambda: node(authority.pem).view().is_primary, "it answers")
     # The authorities of the system are not those of the application.
     system = tmp_path / "system.pem"
     system.write_text(authority.pem)
-    monkeypatch.setenv("SSL_CERT_FILE", str(system))
-    with pytest.raises(UnreachableError, match="CERTIFICATE_VERIFY_FAILED"):
-        node(Authority("another").pem).view()
+    charm = tmp_path / "src/charm.py"
+    charm.parent.mkdir()
+    charm.write_text(
+        f"#!{sys.executable}\nimport sys\nsys.path += {sys.path}\n"
+        "from tests.functional.test_trust import Authority, node\n"
+        "node(Authority('another').pem).view()\n"
+    )
+    charm.chmod(0o755)
+    env = {**os.environ, "SSL_CERT_FILE": str(system)}
+    done = subprocess.run([ROOT / "dispatch"], cwd=tmp_path, env=env, capture_output=True)
+    assert b"CERTIFICATE_VERIFY_FAILED" in done.stderr.splitlines()[-1]
 
 
 def test_the_name_in_the_certificate_counts_where_it_was_issued_for_the_host(
@@ -96,7 +105,7 @@ def test_a_node_of_the_own_pod_answers_after_its_certificate_has_expired(
     with socket.socket() as free:
         free.bind((own, 0))
         port = free.getsockname()[1]
-    access = Access("redis-k8s", "pw", transport=Transport(Mode.TLS, authority.pem, True))
+    access = Access("redis-k8s", "pw", transport=Transport(Mode.TLS, authority.pem, True, own))
 
     def answers(host: str) -> bool:
         with connect(host, port, access) as client:

@@ -34,7 +34,7 @@ CALLS: dict[str, Callable[[Workload], Any]] = {
     "image": lambda w: w.image(),
     "write": lambda w: w.write([File("/etc/x", "text")], "redis", "redis"),
     "add_layer": lambda w: w.add_layer({}),
-    "add_log_targets": lambda w: w.add_log_targets({}),
+    "follow_primary": lambda w: w.follow_primary("host", True),
     "start": lambda w: w.start("redis"),
     "stop": lambda w: w.stop("redis"),
     "notify": lambda w: w.notify(),
@@ -50,7 +50,7 @@ CALLS: dict[str, Callable[[Workload], Any]] = {
     "sentinel_conf": lambda w: w.sentinel_conf(),
     "sentinel_serves": lambda w: w.sentinel_serves(),
     "restart": lambda w: w.restart("sentinel"),
-    "restart_if_changed": lambda w: w.restart_if_changed("redis_exporter", {"services": {}}),
+    "restart_if_changed": lambda w: w.restart_if_changed("a", {"services": {"a": {}}}),
     "drop_sentinel_state": lambda w: w.drop_sentinel_state(),
     "notify_later": lambda w: w.notify_later(),
 }

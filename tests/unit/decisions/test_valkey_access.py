@@ -316,10 +316,13 @@ class Application(related.Application):
         event = next(iter(self._free()), None) if host == self.leader else None
         if event:
             label, revision = event
-            number, identity = valkey_client.request_of(label) or (0, "")
-            if revision == len(self.kept.given[label]) - 1 and number in self.kept.valkey:
-                relation = self.relation(number, self.kept)
-                valkey_client.confirm_password(relation, APP, identity)  # type: ignore[arg-type]
+            info = SimpleNamespace(revision=len(self.kept.given[label]))
+            secret = SimpleNamespace(label=label, get_info=lambda: info)
+            relations = [self.relation(number, self.kept) for number in self.kept.valkey]
+            model = SimpleNamespace(app=APP, relations={c.VALKEY_RELATION: relations})
+            valkey_client.confirm_password(
+                model, SimpleNamespace(secret=secret, revision=revision)
+            )
         noted = self.kept
         taken = super().hook(host, cut_after)
         if self.kept is noted:

@@ -16,10 +16,10 @@ from cosl import LZMABase64
 from ops import testing
 
 import constants as c
-from relations import RelationView, logs_and_dashboards
+from relations import logs_and_dashboards
 from relations.logs_and_dashboards import DASHBOARDS, DASHBOARDS_FOLDER, DashboardsView
 from state import ClusterState
-from steps import PublishAppData
+from steps import PublishAppData, RelationView
 from tests.unit.juju import APP, Juju
 from tests.unit.states import H0, at_rest
 

@@ -15,10 +15,10 @@ import yaml
 from ops import pebble, testing
 
 import constants as c
-from relations import RelationView, logs_and_dashboards
+from relations import logs_and_dashboards
 from relations.logs_and_dashboards import LOKI_ENDPOINT, LogsView, SendLogs
 from state import ClusterState, ContainerView
-from steps import PublishAppData
+from steps import PublishAppData, RelationView
 from tests.unit.juju import APP, MODEL, Juju
 from tests.unit.states import H0, at_rest
 from workload import Workload

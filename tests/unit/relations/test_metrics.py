@@ -22,10 +22,10 @@ import constants as c
 import pod_files
 from access import Material, ServedCertificate, TlsRecord
 from decisions import tls_rollout
-from relations import RelationView, metrics
+from relations import metrics
 from relations.metrics import MetricsView
 from state import ClusterState
-from steps import PublishAppData, PublishUnitData, SetAppData, SetUnitData
+from steps import PublishAppData, PublishUnitData, RelationView, SetAppData, SetUnitData
 from tests import prometheus
 from tests.unit.juju import APP, MODEL, Juju, host
 from tests.unit.plans import written

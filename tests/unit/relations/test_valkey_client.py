@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 import warnings
 from typing import Any
+from unittest import mock
 
 import ops
 import pytest
@@ -19,6 +20,7 @@ import messages
 from relations import valkey_client
 from tests.unit.accounts import EVERYWHERE, Nodes, content, juju_password, settle
 from tests.unit.juju import APP, Juju, Related, host
+from workload import Workload
 
 with warnings.catch_warnings():
     # pydantic finds fault with the library's fields.
@@ -350,9 +352,10 @@ def test_another_leader_goes_on_with_a_rotation(juju: Juju, nodes: Nodes):
     (secret,) = [s for s in juju.client_secrets if s.label == label("user")]
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(ops.SecretRemoveEvent, "remove_revision", lambda _: None)
-        after = juju.run(1, lambda on, _: on.secret_remove(secret, revision=1))
-    container = after.get_container(c.REDIS)
-    juju.run(1, lambda on, _: on.pebble_custom_notice(container, container.notices[-1]))
+        patch.setattr(Workload, "notify", notify := mock.Mock())
+        juju.run(1, lambda on, _: on.secret_remove(secret, revision=1))
+    notify.assert_called_once()
+    juju.update_status(1)
     for unit in (0, 2, 1):
         juju.run(unit, lambda on, state: on.relation_changed(juju.peers(state)))
     assert all(nodes.known[p][USER] == {acl.digest(password)} for p in EVERYWHERE)
