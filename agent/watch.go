@@ -48,6 +48,9 @@ func (w *Watch) run() {
 			os.Remove(liveDir + "ended")
 			if w.tells {
 				tell("now")
+			} else if w.cluster.own().isPrimary() {
+				// A new pod has no label, and its first hook may be over.
+				go moveLabel()
 			}
 		}
 		w.serves = w.serves || serves
