@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -33,8 +35,11 @@ const (
 	// Asks the agent beside Redis to load it, and says how that went.
 	restoreOrder  = liveDir + "restore"
 	restoreResult = liveDir + "restore-result"
+	// For the charm, also in a later pod: a line that the charm has written, then "loads",
+	// "serves", or why it does not.
+	restoreState = dataDir + "restore-state"
 	// While it is there, a Sentinel may promote this node with the backup at any moment.
-	takingOver = liveDir + "restore-takeover"
+	takingOver = dataDir + "restore-takeover"
 
 	// With this name a replica cannot log in to its primary, which Sentinel does not mind.
 	nobody = "restores-a-backup"
@@ -87,6 +92,7 @@ func restore(cluster *Cluster, words []string) error {
 		return err
 	}
 	os.Remove(restoreResult)
+	noteRestore("", "loads")
 	if err := write(restoreOrder, ""); err != nil {
 		return err
 	}
@@ -248,6 +254,7 @@ func exchange() error {
 func bringBack() {
 	kept, _ := os.ReadDir(replaced)
 	for _, each := range kept {
+		noteRestore("serves", "Redis was restarted meanwhile")
 		place := dataDir + each.Name()
 		removeAll(place)
 		os.Rename(filepath.Join(replaced, each.Name()), place)
@@ -265,8 +272,16 @@ func forgetReplaced() {
 
 // reportRestore says once how it went; empty: the backup serves.
 func reportRestore(reason string) {
+	noteRestore("loads", cmp.Or(reason, "serves"))
 	if !exists(restoreResult) {
 		write(restoreResult, reason)
+	}
+}
+
+func noteRestore(before, now string) {
+	text, _ := os.ReadFile(restoreState)
+	if name, state, _ := strings.Cut(string(text), "\n"); name != "" && state == before {
+		write(restoreState, name+"\n"+now)
 	}
 }
 
@@ -305,6 +320,7 @@ func (w *Watch) serveBackup(info Info) (pause time.Duration, serves bool) {
 		}
 	} else {
 		// It has taken no write yet.
+		noteRestore("loads", "serves")
 		forgetReplaced()
 		w.role.guarded = !own.setGuard(w.cluster.MinReplicas)
 	}

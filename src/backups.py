@@ -48,6 +48,14 @@ _FIRST_S, _AGAIN_S = 10.0, 30.0
 # The pod agent
 
 
+@contextlib.contextmanager
+def _pebble_errors() -> Iterator[None]:
+    try:
+        yield
+    except (pebble.Error, OSError, KeyError) as e:
+        raise JobError(messages.JOB_NO_PEBBLE.format(error=e)) from e
+
+
 class Agent:
     """The pod agent, in the container with Redis; it encrypts and decrypts by ``keys``."""
 
@@ -61,10 +69,17 @@ class Agent:
 
     def measure(self) -> dict[str, int]:
         """Return the ``bytes`` of memory that the data take, and the ``percent`` of a copy."""
-        try:
+        with _pebble_errors():
             return json.loads(self._start("measure").wait_output()[0])
-        except (pebble.Error, OSError, KeyError) as e:
-            raise JobError(messages.JOB_NO_PEBBLE.format(error=e)) from e
+
+    def note_restore(self, request: Mapping[str, Any]) -> None:
+        """Note on the volume which backup is being restored since when, or that none is."""
+        with _pebble_errors():
+            if request["work"] == "restore":
+                line = f"{request['saved_as']} {request['name']}"
+                self._start("write", c.RESTORE_STATE, stdin=line.encode()).wait_output()
+            else:
+                self._client.remove_path(c.RESTORE_STATE, recursive=True)
 
     def run(
         self, *words: str, stdin: Iterable[bytes] = (), end: Callable[[str], None]
@@ -79,7 +94,7 @@ class Agent:
         Raises:
             JobError: it has failed, with its reason.
         """
-        try:
+        with _pebble_errors():
             # The containers of a pod share their network.
             with socket.create_server(("127.0.0.1", 0)) as server:
                 server.settimeout(_START_LIMIT_S)
@@ -94,13 +109,12 @@ class Agent:
             except pebble.ExecError:
                 raise JobError(said.strip()) from None
             end(said)
-        except (pebble.Error, OSError, KeyError) as e:
-            raise JobError(messages.JOB_NO_PEBBLE.format(error=e)) from e
 
-    def _start(self, *words: str) -> Any:
+    def _start(self, *words: str, stdin: bytes | None = None) -> Any:
         redis = self._client.get_plan().services[c.REDIS]
         return self._client.exec(
             [c.AGENT, *words],
+            stdin=stdin,
             encoding=None,
             environment={"BACKUP_KEYS": self._keys},
             user=redis.user,
@@ -289,6 +303,7 @@ def _move(request: Mapping[str, Any]) -> None:
     agent = Agent(request["socket"], request["keys"])
     failed = messages.RESTORE_FAILED if request["work"] == "restore" else messages.BACKUP_FAILED
     try:
+        agent.note_restore(request)
         job.report(JobState.DONE, moved(Store(**request["store"]), agent, request))
     except AdapterError as e:
         job.report(JobState.FAILED, failed.format(name=request["name"], reason=e))

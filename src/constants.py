@@ -143,6 +143,8 @@ DATABASES = 16
 """The default of Redis."""
 OUTDATED = f"{STORAGE_DIR}/outdated"
 """While it exists, the files of the volume are older than what Redis has copied."""
+RESTORE_STATE = f"{STORAGE_DIR}/restore-state"
+"""When which backup began to be restored, and how far that has come: see agent/restore.go."""
 MIN_FREE_BYTES = 1 << 20
 """With less the volume counts as full."""
 

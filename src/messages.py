@@ -196,7 +196,7 @@ RESTORE_FAILED = "Backup {name} was not restored: {reason}"
 """Also of an action."""
 RESTORED = "Backup {name} was restored"
 NOT_DELETED = "Old backups were not deleted: {reason}"
-JOB_DIED = "The last backup or restore was cut off: run the action again"
+JOB_DIED = "The last backup was cut off: run the action again"
 SLOW_VOLUME = "The volume is slow: Redis waited {seconds:.1f} s for a write"
 
 # An action failed.
@@ -262,6 +262,7 @@ WHY_STUCK = "the last change has not taken effect yet"
 # Reasons: what follows BACKUP_FAILED, RESTORE_FAILED and NOT_LISTED.
 
 JOB_SLOW = "no answer within {seconds:.0f} s"
+JOB_UNFINISHED = "it did not finish"
 JOB_CANCELLED = "it was cancelled"
 BACKUP_EXISTS = "another backup began in the same second"
 BAD_MANIFEST = "{file} is damaged; without that file the backup is restored with no digest"

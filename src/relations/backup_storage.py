@@ -74,7 +74,28 @@ def collect(hook: Hook, state: ClusterState) -> ClusterState:
             request(hook)
         except AdapterError as e:
             problem = str(e)
-    return state.having(BackupsView(problem, job.view()))
+    return state.having(BackupsView(problem, _latest_work(hook)))
+
+
+def _latest_work(hook: Hook) -> JobView | None:
+    """The pod agent ends a restore also without our process or its pod, and notes how."""
+    view, noted = job.view(), ""
+    if hook.stores and (view is None or view.state is JobState.FAILED):
+        with contextlib.suppress(AdapterError):
+            noted = hook.redis.report(c.RESTORE_STATE)
+    line, _, end = noted[:500].partition("\n")
+    begun, _, name = line.partition(" ")
+    is_old = begun < name_at(now() - timedelta(days=1))
+    if is_old or (view and view.text != messages.JOB_DIED and name not in view.text):
+        return view
+    if end == "loads":
+        return JobView(JobState.RUNS, messages.RESTORE_LOADS)
+    if end == "serves":
+        return JobView(JobState.DONE, messages.RESTORED.format(name=name))
+    if view is None or view.text == messages.JOB_DIED:
+        reason = end or messages.JOB_UNFINISHED
+        return JobView(JobState.FAILED, messages.RESTORE_FAILED.format(name=name, reason=reason))
+    return view
 
 
 def request(hook: Hook, **work: Any) -> dict[str, Any]:

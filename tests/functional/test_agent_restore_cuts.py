@@ -39,6 +39,7 @@ def test_all_nodes_end_with_the_old_data_or_with_the_backup(apart, to, words, se
     patiently(lambda: cluster.keys(own) == {"backup"}, "it is replicated")
     keep(node)
     cluster.nodes[primary].client().rename("backup", "old")
+    node.inside(c.RESTORE_STATE).write_text("name")
     is_cut = threading.Event()
 
     def cuts(command):
@@ -61,4 +62,6 @@ def test_all_nodes_end_with_the_old_data_or_with_the_backup(apart, to, words, se
     assert found & {"old", "backup"} == {serves}
     assert serves == "backup" or writer.lost() == set()
     assert (process.returncode == 0) == (serves == "backup"), node.log("restore")
+    noted = node.inside(c.RESTORE_STATE).read_text().splitlines()[1]
+    assert noted != "loads" and (noted == "serves") == (serves == "backup")
     assert left(node) == set()

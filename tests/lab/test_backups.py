@@ -8,10 +8,12 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 
 import pytest
 
+import constants as c
 from tests.functional.test_agent_restore import KEY, OTHER_KEY
 from tests.lab.cluster import APP, Cluster
 from trials import object_store
@@ -129,7 +131,7 @@ def lost_of_backup(cluster: Cluster, backup_s: float) -> dict[str, set[int]]:
 
 
 def test_what_somebody_deletes_comes_back(cluster: Cluster):
-    """The story of docs/how-to/back-up.md; the last test, since clients lose what they wrote.
+    """The story of docs/how-to/back-up.md; late, since clients lose what they wrote.
 
     Two clients write all the while. They get back what they wrote before the backup.
     """
@@ -163,3 +165,23 @@ def test_what_somebody_deletes_comes_back(cluster: Cluster):
     cluster.until(
         lambda: [unit for unit in cluster.units() if keys(cluster, unit) != {"order:new"}]
     )
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("noted", [".", "loads", "serves"])
+def test_after_a_lost_pod_the_status_says_which_data_serve(cluster: Cluster, noted: str):
+    cluster.model.wait_idle(90, hold_s=3.0)
+    unit = cluster.leader()
+    assert cluster.ask(cluster.primary(), "redis", "FLUSHALL", "SET order:backup 1") == ["OK"] * 2
+    backup = done(cluster, unit, "create-backup")["backup-id"]
+    assert cluster.ask(cluster.primary(), "redis", "RENAME order:backup order:old") == ["OK"]
+    with ThreadPoolExecutor() as pool:
+        pool.submit(cluster.model.run, unit, "restore", {"backup-id": backup})
+        waits = f"until grep -qs {noted} {c.RESTORE_STATE}; do sleep 0.02; done"
+        cluster.model.exec(unit, "redis", ["sh", "-c", waits], timeout_s=120)
+        cluster.model.kill_pod(unit)
+    cluster.until(lambda: cluster.shows(unit, "active", f"Backup {backup} was"))
+    is_restored = not cluster.shows(unit, "active", "was restored")
+    assert is_restored or noted != "serves"
+    wanted = {"order:backup" if is_restored else "order:old"}
+    cluster.until(lambda: [u for u in cluster.units() if keys(cluster, u) != wanted], hold_s=1.0)

@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 from ops import testing
 
+import constants as c
 import job
 import messages
 from job import JobError, JobState, JobView
@@ -83,6 +84,34 @@ def test_the_unit_shows_a_backup_and_why_one_has_failed(stored: Juju, monkeypatc
     assert shows(JobState.RUNS, "5 MB") == testing.MaintenanceStatus("5 MB")
     assert shows(JobState.FAILED, "no rights") == testing.ActiveStatus("no rights")
     assert shows(JobState.DONE, "") == testing.ActiveStatus()
+
+
+DIED = JobView(JobState.FAILED, messages.JOB_DIED)
+NO_PEBBLE = JobView(JobState.FAILED, "Backup a.rdb was not restored: no Pebble")
+
+
+@pytest.mark.parametrize(
+    ("process", "noted", "shown"),
+    [
+        (None, "a.rdb", "Backup a.rdb was not restored: it did not finish"),
+        (None, "a.rdb\nserves", "Backup a.rdb was restored"),
+        (DIED, "a.rdb\nloads", messages.RESTORE_LOADS),
+        (DIED, "a.rdb\nno memory", "Backup a.rdb was not restored: no memory"),
+        (DIED, "", messages.JOB_DIED),
+        (NO_PEBBLE, "a.rdb", NO_PEBBLE.text),
+        (NO_PEBBLE, "a.rdb\nserves", "Backup a.rdb was restored"),
+        (NO_PEBBLE, "earlier\nserves", NO_PEBBLE.text),
+    ],
+)
+def test_a_restore_that_lost_its_process_shows_which_data_serve(
+    stored: Juju, monkeypatch, process, noted, shown
+):
+    monkeypatch.setattr(job, "view", lambda: process)
+    stored.path(1, c.REDIS, c.RESTORE_STATE).write_text(noted and f"{NAMES[1]} {noted}")
+    monkeypatch.setattr(backup_storage, "now", lambda: NOW)
+    assert stored.update_status(1).unit_status.message == shown
+    monkeypatch.setattr(backup_storage, "now", lambda: NOW.replace(day=21))
+    assert stored.update_status(1).unit_status.message == (process.text if process else "")
 
 
 class Jobs:
