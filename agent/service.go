@@ -78,8 +78,11 @@ func (c *Cluster) mendServices(primary string, isLeader bool) (Service, error) {
 		// A Service without a matching pod leads nowhere.
 		return Service{Selects: selects}, nil
 	}
+	if !selects {
+		err = api.ask("PATCH", "services/"+c.App, fields{"spec": fields{"selector": fields{"role": "primary"}}}, nil)
+	}
 	for name, role := range map[string]string{c.App + "-primary": "primary", c.App + "-replicas": "replica"} {
-		if _, exists := services[name]; !exists {
+		if _, exists := services[name]; !exists && err == nil {
 			// Kubernetes refuses this unless the application is trusted. The next hook tries again.
 			api.ask("POST", "services", fields{
 				"apiVersion": "v1",
@@ -88,9 +91,6 @@ func (c *Cluster) mendServices(primary string, isLeader bool) (Service, error) {
 				"spec":       fields{"selector": fields{nameLabel: c.App, "role": role}, "ports": []fields{{"name": "redis", "port": c.RedisPort}}},
 			}, nil)
 		}
-	}
-	if !selects {
-		err = api.ask("PATCH", "services/"+c.App, fields{"spec": fields{"selector": fields{"role": "primary"}}}, nil)
 	}
 	return Service{Selects: true, Leads: true}, err
 }

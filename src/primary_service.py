@@ -28,20 +28,24 @@ def follow(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _mend(hook: Hook, state: ClusterState, primary: str) -> ServiceView:
+    selects = bool(hook.memory.service.get("selects"))
+    failures = hook.memory.service.get("failures", 0) + 1
+    hook.memory.service = {"selects": selects, "failures": failures}
     try:
         found = hook.agent(state).follow_primary(primary, state.is_leader)
     except WorkloadError as e:
+        # As when the container restarts: clients keep the name of the Service.
         logger.info("%s", e)
-        return ServiceView(waits=not state.stopping)
-    selects = bool(hook.memory.service.get("selects"))
+        gives_up = failures > MAX_WAKES
+        return ServiceView(waits=not (gives_up or state.stopping), stale=selects and gives_up)
     if not found["error"]:
         hook.memory.service = {"selects": found["selects"] if state.is_leader else selects}
         return ServiceView(leads=found["leads"] or None)
-    failures = hook.memory.service.get("failures", 0) + 1
-    hook.memory.service = {"selects": selects, "failures": failures}
     if failures == 1:
         level = logging.INFO if found["forbidden"] and not selects else logging.WARNING
-        logger.log(level, "The Service does not follow the primary: %s", found["error"])
+        logger.log(
+            level, "The Service %s does not follow the primary: %s", state.app, found["error"]
+        )
     return ServiceView(
         waits=not found["forbidden"] and failures <= MAX_WAKES,
         leads=False if selects or found["forbidden"] else None,

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest import mock
 
 import pytest
 from ops import testing
@@ -14,6 +15,7 @@ import constants as c
 import messages
 import primary_service
 from decisions.health import primary_of
+from errors import WorkloadError
 from state import ClusterState
 from tests.unit.juju import Juju, host
 from tests.unit.states import (
@@ -26,6 +28,7 @@ from tests.unit.states import (
     with_redis,
     with_sentinels,
 )
+from workload import Workload
 
 LEADS = {"selects": True, "leads": True, "error": ""}
 FORBIDDEN = {"error": "403", "forbidden": True}
@@ -107,6 +110,16 @@ def test_without_an_answer_the_charm_is_woken_a_few_times(served: Juju, caplog):
     assert woken == [True] * primary_service.MAX_WAKES + [False]
     assert levels(caplog) == ["WARNING"]
     assert [is_woken(LEADS), is_woken(SILENT)] == [False, True]
+
+
+def test_without_the_pod_agent_the_name_stays_and_the_waking_ends(served: Juju, monkeypatch):
+    served.update_status(0)
+    monkeypatch.setattr(Workload, "follow_primary", mock.Mock(side_effect=WorkloadError()))
+    for _ in range(primary_service.MAX_WAKES):
+        served.update_status(0)
+        assert served.asked_again
+    assert served.update_status(0).unit_status == STALE
+    assert not served.asked_again and c.NAME_KEY in served.app_data
 
 
 @pytest.mark.parametrize("answer", [FORBIDDEN, SILENT])
