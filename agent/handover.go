@@ -179,6 +179,10 @@ func (h *Handover) to(target, executor string) error {
 	if chosen == h.source {
 		return h.giveUp("the Sentinel of %s gave up the failover", executor)
 	}
+	if h.restored != nil && chosen == c.Host {
+		// From now on the others copy the backup, whatever becomes of this pod.
+		noteRestore("loads", "serves")
+	}
 	if h.node.isPrimary() {
 		h.node.demote(chosen)
 	}

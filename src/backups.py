@@ -303,7 +303,6 @@ def _move(request: Mapping[str, Any]) -> None:
     agent = Agent(request["socket"], request["keys"])
     failed = messages.RESTORE_FAILED if request["work"] == "restore" else messages.BACKUP_FAILED
     try:
-        agent.note_restore(request)
         job.report(JobState.DONE, moved(Store(**request["store"]), agent, request))
     except AdapterError as e:
         job.report(JobState.FAILED, failed.format(name=request["name"], reason=e))
@@ -315,11 +314,12 @@ def moved(store: Store, agent: Agent, request: Mapping[str, Any]) -> str:
     """Make or restore a backup; return what to know afterwards."""
     name, work = request["name"], request["work"]
     about = {**request["about"], "made-by": work}
+    if work == "schedule" and any(made(store, about, request["due"])):
+        return ""
+    agent.note_restore(request)
     if work == "restore":
         restore(store, agent, name, request["saved_as"], about)
         return messages.RESTORED.format(name=name)
-    if work == "schedule" and any(made(store, about, request["due"])):
-        return ""
     create(store, agent, name, about)
     if work == "schedule":
         try:

@@ -196,7 +196,7 @@ RESTORE_FAILED = "Backup {name} was not restored: {reason}"
 """Also of an action."""
 RESTORED = "Backup {name} was restored"
 NOT_DELETED = "Old backups were not deleted: {reason}"
-JOB_DIED = "The last backup was cut off: run the action again"
+JOB_DIED = "The last backup or restore was cut off: run the action again"
 SLOW_VOLUME = "The volume is slow: Redis waited {seconds:.1f} s for a write"
 
 # An action failed.

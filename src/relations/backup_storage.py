@@ -80,19 +80,20 @@ def collect(hook: Hook, state: ClusterState) -> ClusterState:
 def _latest_work(hook: Hook) -> JobView | None:
     """The pod agent ends a restore also without our process or its pod, and notes how."""
     view, noted = job.view(), ""
-    if hook.stores and (view is None or view.state is JobState.FAILED):
+    if hook.stores and (view is None or view.state is not JobState.RUNS):
         with contextlib.suppress(AdapterError):
             noted = hook.redis.report(c.RESTORE_STATE)
     line, _, end = noted[:500].partition("\n")
     begun, _, name = line.partition(" ")
     is_old = begun < name_at(now() - timedelta(days=1))
-    if is_old or (view and view.text != messages.JOB_DIED and name not in view.text):
+    reported = view.text if view and view.text != messages.JOB_DIED else ""
+    if is_old or (reported and name not in reported):
         return view
     if end == "loads":
         return JobView(JobState.RUNS, messages.RESTORE_LOADS)
     if end == "serves":
         return JobView(JobState.DONE, messages.RESTORED.format(name=name))
-    if view is None or view.text == messages.JOB_DIED:
+    if not reported:
         reason = end or messages.JOB_UNFINISHED
         return JobView(JobState.FAILED, messages.RESTORE_FAILED.format(name=name, reason=reason))
     return view
@@ -161,6 +162,8 @@ def start_due(hook: Hook) -> None:
         return
     due = options.last_due(state.config.accepted["backup-schedule"], time)
     latest = job.view()
+    if running(state):
+        return
     if latest is not None:
         failed = latest.state is JobState.FAILED
         if latest.since_s >= (time.timestamp() - RETRY_S if failed else due.timestamp()):

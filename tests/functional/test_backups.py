@@ -72,6 +72,8 @@ class Agent:
 
     def notify(self) -> None: ...
 
+    def note_restore(self, request) -> None: ...
+
 
 def test_a_backup_is_listed_with_all_that_it_has(store: Store):
     assert backups.listed(store) == []

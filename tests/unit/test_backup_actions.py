@@ -97,6 +97,8 @@ NO_PEBBLE = JobView(JobState.FAILED, "Backup a.rdb was not restored: no Pebble")
         (None, "a.rdb\nserves", "Backup a.rdb was restored"),
         (DIED, "a.rdb\nloads", messages.RESTORE_LOADS),
         (DIED, "a.rdb\nno memory", "Backup a.rdb was not restored: no memory"),
+        # The schedule has found that no backup is due.
+        (JobView(JobState.DONE, ""), "a.rdb\nserves", "Backup a.rdb was restored"),
         (DIED, "", messages.JOB_DIED),
         (NO_PEBBLE, "a.rdb", NO_PEBBLE.text),
         (NO_PEBBLE, "a.rdb\nserves", "Backup a.rdb was restored"),
