@@ -14,6 +14,8 @@ endif
 
 # A Go that scripts/setup brought is in the environment, like every other tool.
 export PATH := $(abspath $(BIN)):$(PATH)
+# Else each process of the lab compiles its modules again.
+unexport PYTHONDONTWRITEBYTECODE
 # As the pod agent is built, so that `go vet` and `go test` do not compile its libraries again.
 GO := CGO_ENABLED=0 GOFLAGS=-trimpath go
 

@@ -3,6 +3,7 @@
 
 """Text: a ``ClusterState`` in; configuration files and Pebble layers out."""
 
+import functools
 import hashlib
 import hmac
 import json
@@ -278,14 +279,18 @@ def _tls_files(state: ClusterState) -> tuple[File, ...]:
     return tuple(files)
 
 
-def _render(template: str, state: ClusterState, **values: Any) -> str:
+@functools.cache
+def _template(name: str):
     # Most hooks write no file, and this import is a tenth of their time.
-    import jinja2
+    from jinja2 import StrictUndefined, Template
 
-    text = (_TEMPLATES / template).read_text()
-    return jinja2.Template(
-        text, undefined=jinja2.StrictUndefined, trim_blocks=True, keep_trailing_newline=True
-    ).render(c=c, redis_config=redis_config, state=state, credentials=state.credentials, **values)
+    text = (_TEMPLATES / name).read_text()
+    return Template(text, undefined=StrictUndefined, trim_blocks=True, keep_trailing_newline=True)
+
+
+def _render(name: str, state: ClusterState, **values: Any) -> str:
+    values |= {"state": state, "credentials": _credentials(state)}
+    return _template(name).render(c=c, redis_config=redis_config, **values)
 
 
 def _credentials(state: ClusterState) -> Credentials:

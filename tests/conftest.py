@@ -3,6 +3,7 @@
 
 """What holds for every run of tests."""
 
+import gc
 import subprocess
 import sys
 import time
@@ -23,9 +24,9 @@ SLOW_S = 0.3
 def pytest_xdist_auto_num_workers() -> int:
     """Return how many files to run at a time on two processors.
 
-    Often they wait, so three; a slow machine would only keep all of them waiting for longer.
+    Often they wait, so four; a slow machine would only keep all of them waiting for longer.
     """
-    return 3 if min(_start_s() for _ in range(3)) < SLOW_S else 2
+    return 4 if min(_start_s() for _ in range(3)) < SLOW_S else 2
 
 
 def _start_s() -> float:
@@ -52,6 +53,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         before[in_lab] += _weight(name)
     # In each file those that want a third unit come last, so that it is added once.
     items.sort(key=lambda item: (place[_file(item)], "trio" in _fixtures(item)))
+
+
+def pytest_collection_finish() -> None:
+    """Keep the garbage collector from going through all that was imported, again and again."""
+    gc.freeze()
+    gc.set_threshold(20_000)
 
 
 def _file(item: pytest.Item) -> str:

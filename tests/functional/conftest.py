@@ -62,9 +62,9 @@ def _pod_agent() -> Iterator[None]:
         yield
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RealCluster]:
-    """Three real nodes; forming them takes seconds, so tests share them and settle them."""
+    """Three real nodes; forming them takes seconds, so the tests of a file share them."""
     cluster = RealCluster(tmp_path_factory.mktemp("real"), HOSTS)
     try:
         cluster.form()

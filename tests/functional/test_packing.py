@@ -35,12 +35,11 @@ MOST_FILES = 1000
 MODULES = sorted(
     ".".join(path.relative_to(ROOT / "src").with_suffix("").parts)
     for path in (ROOT / "src").rglob("*.py")
-    if path.name != "__init__.py"
 )
 _EACH = """
 import os, sys
-# Most of them need it, and it needs none of them.
-import ops
+# Most of them need these, which need none of them.
+import ops, redis, tenacity
 for name in sys.argv[1:]:
     child = os.fork()
     if not child:

@@ -113,6 +113,7 @@ def test_switchover_moves_the_primary_to_a_unit(pair: Cluster):
     pair.until(lambda: [] if pair.recorded_primary() == target else ["the record is old"])
 
 
+@pytest.mark.long
 def test_switchover_chooses_a_replica_by_itself(pair: Cluster):
     before = pair.primary()
     result = pair.model.run(pair.leader(), "switchover")
@@ -120,6 +121,7 @@ def test_switchover_chooses_a_replica_by_itself(pair: Cluster):
     assert pair.primary() == result.results["primary"] != before
 
 
+@pytest.mark.long
 def test_switchover_to_the_primary_changes_nothing(pair: Cluster):
     primary = pair.primary()
     epochs = [v.sentinel and v.sentinel.epoch for v in pair.views().values()]
@@ -128,6 +130,7 @@ def test_switchover_to_the_primary_changes_nothing(pair: Cluster):
     assert [v.sentinel and v.sentinel.epoch for v in pair.views().values()] == epochs
 
 
+@pytest.mark.long
 def test_switchover_is_the_leaders(pair: Cluster):
     primary, leader = pair.primary(), pair.leader()
     other = next(unit for unit in pair.units() if unit != leader)
@@ -206,6 +209,7 @@ def test_down_after_reaches_every_sentinel_without_a_restart(trio: Cluster):
     assert runs(trio) == before
 
 
+@pytest.mark.long
 def test_a_bad_down_after_is_refused_and_what_runs_stays(pair: Cluster):
     low, high = DOWN_AFTER_LIMITS_MS
     before = (runs(pair), down_after(pair), pair.recorded_primary())

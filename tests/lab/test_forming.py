@@ -9,6 +9,7 @@ import json
 import os
 import re
 import threading
+from collections import Counter
 from collections.abc import Iterator
 
 import pytest
@@ -36,8 +37,12 @@ class Arguments:
         self._thread.join()
 
     def _watch(self) -> None:
+        looks = Counter[str]()
         while not self._stop.wait(0.01):
-            for name in filter(str.isdigit, os.listdir("/proc")):
+            names = filter(str.isdigit, os.listdir("/proc"))
+            looks = Counter({name: looks[name] + 1 for name in names})
+            # Each time while it is young, when it starts its program.
+            for name in (n for n, count in looks.items() if count < 50 or count % 50 == 0):
                 try:
                     with open(f"/proc/{name}/cmdline", "rb", 0) as file:
                         self.seen.add(file.read())
