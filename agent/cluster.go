@@ -79,6 +79,7 @@ type Limits struct {
 
 	Tend    time.Duration // between two looks at a Redis that serves; 0: it is left as it is
 	Noticed time.Duration // how long Sentinels that have missed a primary may take to fail over
+	Ready   time.Duration // from the start of a Redis until Kubernetes has found its pod ready
 	Source  time.Duration // after which a replica without a primary loads its own data
 
 	// A killed primary with more data is replaced: a replica takes over sooner than it loads them.
@@ -95,6 +96,7 @@ var usualLimits = Limits{
 	StayAsPrimary: 15 * time.Second,
 	Tend:          time.Second,
 	Noticed:       4 * time.Second,
+	Ready:         8 * time.Second,
 	Source:        10 * time.Second,
 	LargeBytes:    32 << 20,
 }

@@ -106,7 +106,11 @@ func (h *Handover) follows(info Info) bool {
 // the pod of either as well.
 func (h *Handover) toFirst() error {
 	var err error
-	left := h.heirs
+	// The primary Service leads to a new pod only once Kubernetes has found it ready.
+	left := without(h.heirs, askAll(h.heirs, h.ifNew)...)
+	if len(left) == 0 {
+		left = h.heirs
+	}
 	for len(left) > 0 && h.node.isPrimary() {
 		target, executor := left[0], left[len(left)-1]
 		if err = h.to(target, executor); err == nil {
@@ -125,6 +129,14 @@ func (h *Handover) toFirst() error {
 		}
 	}
 	return err
+}
+
+// ifNew returns a host whose Redis has just started.
+func (h *Handover) ifNew(host string) string {
+	if time.Duration(h.cluster.redis(host).info("server").number("uptime_in_seconds"))*time.Second < h.cluster.Limits.Ready {
+		return host
+	}
+	return ""
 }
 
 // to hands over to one. An error means that it is certain that the source stays the primary.

@@ -143,7 +143,7 @@ class Node:
             path = self.inside(file.path)
             text = self._bound(file.text)
             if file.path == c.CLUSTER_JSON:
-                limits = {"tend": 2 * 10**8}
+                limits = {"tend": 2 * 10**8, "ready": 0}
                 text = json.dumps({**json.loads(text), "local": self.host, "limits": limits})
             # As Pebble does, in one moment.
             fresh = path.with_name(f".{path.name}")
@@ -300,7 +300,7 @@ class Node:
     def sentinel(self) -> Sentinel:
         return Sentinel(self.host, ACCESS)
 
-    def client(self, port: int = c.REDIS_PORT) -> redis.Redis:
+    def client(self, port: int = c.REDIS_PORT, timeout_s: float = 5.0) -> redis.Redis:
         """Return a client as an application has one, without the charm's adapters."""
         password = (
             CREDENTIALS["default"] if port == c.REDIS_PORT else CREDENTIALS["sentinel-default"]
@@ -310,7 +310,7 @@ class Node:
             port,
             password=password,
             decode_responses=True,
-            socket_timeout=0.5,
+            socket_timeout=timeout_s,
             retry=ONCE,
         )
 
@@ -448,7 +448,7 @@ class RealCluster:
 
     def write(self, host: str, key: str) -> None:
         """Write a key; raises redis.RedisError when the node does not take it."""
-        self.nodes[host].client().set(key, "1")
+        self.nodes[host].client(timeout_s=0.5).set(key, "1")
 
     def eventually(self, condition: Callable[[], bool], what: str) -> None:
         patiently(condition, what)
@@ -582,9 +582,9 @@ class Writer:
 
     def _find(self) -> redis.Redis:
         for node in list(self._cluster.nodes.values()):
-            with contextlib.suppress(redis.RedisError), node.client(c.SENTINEL_PORT) as asked:
+            with contextlib.suppress(redis.RedisError), node.client(c.SENTINEL_PORT, 0.5) as asked:
                 answer: Any = asked.execute_command(
                     "SENTINEL", "GET-MASTER-ADDR-BY-NAME", self._cluster.app
                 )
-                return self._cluster.nodes[answer[0]].client()
+                return self._cluster.nodes[answer[0]].client(timeout_s=0.5)
         raise redis.ConnectionError("no Sentinel answers")

@@ -512,3 +512,14 @@ def test_a_new_primary_that_dies_at_once_is_replaced(real: RealCluster):
     patiently(lambda: target not in real.named_by_others(target), "another is primary")
     for host, length in before.items():
         assert "-failover-abort-no-good-slave" not in real.nodes[host].log("sentinel")[length:]
+
+
+def test_a_replica_that_has_just_started_is_passed_over(real: RealCluster):
+    primary = real.nodes[real.primary]
+    new, older = (real.nodes[host] for host in real.replicas)
+    patiently(lambda: older.redis.view().uptime_s >= 20, "one has run for a while")
+    new.kill("redis")
+    real.settle()
+    primary.set(ready=older.redis.view().uptime_s)
+    assert hand_over(primary) == 0
+    patiently(lambda: real.primary == older.host, "the older one is primary")
