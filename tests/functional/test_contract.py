@@ -236,7 +236,7 @@ def test_what_a_node_replies_in_the_place_of_an_answer_is_kept(real: RealCluster
 
 def test_a_redis_that_runs_a_script_says_so(real: RealCluster):
     host = real.replicas[0]
-    node = real.nodes[host].client()
+    node = real.nodes[host].client(timeout_s=0.5)
     node.config_set("busy-reply-threshold", 50)
     try:
         with pytest.raises(redis.TimeoutError):
