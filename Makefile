@@ -58,7 +58,8 @@ stalls: $(setup_done)
 
 # The tests run in one pytest, so that the last line counts them all; tests/conftest.py says how many files
 # at a time, and in which order. `make lab` runs the long ones too. LAB_COMPILED: see lab/README.md.
-test: lint static collect agent
+test: $(setup_done)
+	@$(MAKE) --no-print-directory --output-sync --jobs 2 lint static collect agent
 	LAB_COMPILED=1 $(PYTEST) -m "not long" -n auto --dist loadfile --no-loadscope-reorder $(LAB) $(FUNCTIONAL) $(UNIT)
 
 lint: $(setup_done)

@@ -266,9 +266,8 @@ def add_compiled(charm_dir: Path, cache: Path) -> None:
         content = sys.version.encode() + module.read_bytes()
         compiled = kept / hashlib.sha256(content).hexdigest()
         if not compiled.exists():
-            # Its name says what it was compiled of, so Python need not read the source.
-            mode = py_compile.PycInvalidationMode.UNCHECKED_HASH
-            py_compile.compile(str(module), str(compiled), invalidation_mode=mode)
+            by_content = py_compile.PycInvalidationMode.CHECKED_HASH
+            py_compile.compile(str(module), str(compiled), invalidation_mode=by_content)
         target = Path(cache_from_source(str(module)))
         target.parent.mkdir(exist_ok=True)
         # It may be a link to a file of the packages.

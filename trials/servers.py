@@ -71,7 +71,7 @@ def running(
             while not _answers(look):
                 if process.poll() is not None or time.monotonic() - since_s > START_LIMIT_S:
                     raise ServerError(f"{command[0]} does not answer: {log.read_text()[-2000:]}")
-                time.sleep(0.1)
+                time.sleep(0.5)
             yield process
         finally:
             process.terminate()

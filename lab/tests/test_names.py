@@ -15,7 +15,9 @@ from lab.tests.sandboxed import sandboxed
 def _addresses(host: str) -> list[str]:
     """Return what a client of the model is told; nothing if there is no such name."""
     try:
-        return socket.gethostbyname_ex(f"{host}.")[2]
+        # gethostbyname_ex would ask twice, and the answer may change in between.
+        found = socket.getaddrinfo(f"{host}.", None, socket.AF_INET, socket.SOCK_STREAM)
+        return [each[4][0] for each in found]
     except socket.gaierror:
         return []
 

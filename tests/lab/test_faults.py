@@ -62,7 +62,7 @@ def run(cluster: Cluster, name: str, units: int, folder: Path) -> Trial:
         pytest.param("all-pods", 2, marks=pytest.mark.long),
         pytest.param("slow-load", 3, marks=pytest.mark.long),
         pytest.param("slow-refresh", 3, marks=pytest.mark.long),
-        ("bad-revision", 3),
+        pytest.param("bad-revision", 3, marks=pytest.mark.long),
         pytest.param("damaged-log", 3, marks=pytest.mark.long),
         pytest.param("still-pod", 3, marks=pytest.mark.long),
     ],

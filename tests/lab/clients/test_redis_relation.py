@@ -110,6 +110,7 @@ def is_open(cluster: Cluster) -> list[str]:
         return [str(e)]
 
 
+@pytest.mark.long
 def test_the_example_charm_counts_before_and_after_a_switchover(pair: Cluster):
     name = "counter"
     pair.model.deploy(ROOT / "trials/counter-charm", app=name)
