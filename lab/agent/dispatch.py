@@ -182,6 +182,9 @@ class Dispatch:
                 else:
                     reply = self._run_tool(context, request["argv"], request["stdin"])
                 connection.sendall(dumps(vars(reply)).encode() + b"\n")
+            except (BrokenPipeError, ConnectionResetError):
+                # Or before it had its answer.
+                return
             except (OSError, ValueError, KeyError) as e:
                 self._state.log("ERROR", "juju.worker.uniter", f"bad call of a hook tool: {e!r}")
 
