@@ -3,7 +3,6 @@
 
 """Text: a ``ClusterState`` in; configuration files and Pebble layers out."""
 
-import functools
 import hashlib
 import hmac
 import json
@@ -11,6 +10,7 @@ import pathlib
 from dataclasses import replace
 from typing import Any
 
+import jinja2
 from ops.pebble import CheckDict, LayerDict, ServiceDict
 
 import constants as c
@@ -21,7 +21,12 @@ from decisions.redis_config import min_replicas, pause_ms, start_down_after_ms
 from state import ClusterState, Image
 from workload import File
 
-_TEMPLATES = pathlib.Path(__file__).parents[1] / "templates"
+_TEMPLATES = jinja2.Environment(
+    loader=jinja2.FileSystemLoader(pathlib.Path(__file__).parents[1] / "templates"),
+    undefined=jinja2.StrictUndefined,
+    trim_blocks=True,
+    keep_trailing_newline=True,
+)
 
 
 def fingerprint(state: ClusterState) -> str:
@@ -279,18 +284,9 @@ def _tls_files(state: ClusterState) -> tuple[File, ...]:
     return tuple(files)
 
 
-@functools.cache
-def _template(name: str):
-    # Most hooks write no file, and this import is a tenth of their time.
-    from jinja2 import StrictUndefined, Template
-
-    text = (_TEMPLATES / name).read_text()
-    return Template(text, undefined=StrictUndefined, trim_blocks=True, keep_trailing_newline=True)
-
-
 def _render(name: str, state: ClusterState, **values: Any) -> str:
     values |= {"state": state, "credentials": _credentials(state)}
-    return _template(name).render(c=c, redis_config=redis_config, **values)
+    return _TEMPLATES.get_template(name).render(c=c, redis_config=redis_config, **values)
 
 
 def _credentials(state: ClusterState) -> Credentials:
