@@ -149,12 +149,13 @@ def test_who_claims_the_handover_in_the_same_moment_is_waited_for(real: RealClus
             assert may_claim.wait(PATIENCE_S)
         return None
 
-    with between(node, real.hosts, waits):
+    with between(node, real.hosts, waits) as proxy:
         process = node.stop()
         assert is_about.wait(PATIENCE_S)
         with claim(node):
             may_claim.set()
-            patiently(lambda: node.redis.view().handover_claims == 2, "both claim")
+            # It gives its own claim up as soon as it has counted two.
+            patiently(lambda: "CLIENT LIST TYPE pubsub" in proxy.words(), "it counts the claims")
             # It would have handed over by then.
             time.sleep(2.0)
             assert ASKED not in node.log("redis")
