@@ -88,7 +88,7 @@ restore:
   description: |
     Replace all data by a backup. Run it on the leader. What is there now is saved as a backup first,
     whose name the action returns. It returns after ten seconds at most; the restore goes on, and the
-    status of the leader shows it. Until the backup is loaded, the old data serve.
+    status of the leader shows it. Clients stay connected, and cannot write while the primary loads it.
   params:
     backup-id:
       type: string

@@ -20,8 +20,6 @@ type Handover struct {
 	silent  int // how often in a row the Sentinel that fails over gave no answer
 	guard   int // of the source before
 	guarded bool
-	// The Redis of this pod, where it takes over with a backup, and so has nothing to catch up.
-	restored *Process
 }
 
 const (
@@ -191,10 +189,6 @@ func (h *Handover) to(target, executor string) error {
 	if chosen == h.source {
 		return h.giveUp("the Sentinel of %s gave up the failover", executor)
 	}
-	if h.restored != nil && chosen == c.Host {
-		// From now on the others copy the backup, whatever becomes of this pod.
-		noteRestore("loads", "serves")
-	}
 	if h.node.isPrimary() {
 		h.node.demote(chosen)
 	}
@@ -261,9 +255,6 @@ func (h *Handover) offset() int {
 }
 
 func (h *Handover) hasReached(host string, offset int) bool {
-	if h.restored != nil && host == h.cluster.Host {
-		return offset > 0 && h.restored.runs()
-	}
 	info := h.cluster.redis(host).info("replication")
 	return offset > 0 && h.follows(info) && info.number("slave_repl_offset") == offset
 }
@@ -292,9 +283,7 @@ func (h *Handover) chosen(executor string) string {
 		chosen = found.Recorded
 	}
 	for _, each := range found.Replicas {
-		// Until Sentinel gives it out, the failover may come to nothing: the old data must not go for a backup before that.
-		isCertain := h.restored == nil || found.Advertised == each.Host
-		if chosen == "" && slices.Contains(each.Flags, "promoted") && isCertain {
+		if chosen == "" && slices.Contains(each.Flags, "promoted") {
 			chosen = each.Host
 		}
 	}

@@ -31,7 +31,7 @@ Service of the application select the primary, and creates APP-primary and APP-r
 standard error what is in there, in JSON. With a port of this pod, the file goes there. It is encrypted by the first of
 BACKUP_KEYS, if there is one.`, with(dump)},
 	{"measure", "", `Prints in JSON how many bytes of memory the data take, and how many per cent a "dump" has copied.`, with(measure)},
-	{"restore", "BYTES DIGEST [PORT]", `Reads an RDB file of so many bytes from the standard input, or from a port of this pod, and has the Redis of this pod serve it in
+	{"restore", "BYTES DIGEST [PORT]", `Reads an RDB file of so many bytes from the standard input, or from a port of this pod, and has the primary serve it in
 place of all data. DIGEST is its SHA-256, or "-". It may be encrypted by one of BACKUP_KEYS.`, with(restore)},
 	{"can-restore", "[PORT]", `Reads the first megabyte of a backup in the same way, and fails if "restore" would refuse it by that.`, with(canRestore)},
 	{"is-ready", "", `Ends with 0 if the Redis of this pod has the data.`, with(isReady)},

@@ -20,7 +20,6 @@ type Start struct {
 	volume  Volume
 	before  *Process // the last Redis of this pod, if it ended before it served
 	isSlow  bool     // its data take long to load, however few they are
-	backup  bool     // it has a backup in the place of its data
 	unfit   string   // why another is to be primary in place of this node, if one can; empty: it is fit
 }
 
@@ -29,7 +28,6 @@ type Role struct {
 	settings []string
 	guarded  bool // a primary that takes no write before most Sentinels have heard it
 	copies   bool // a replica that has not loaded its own data
-	restores bool // it has a backup to load, and to serve then
 }
 
 func runRedis(cluster *Cluster, _ []string) error {
@@ -39,23 +37,17 @@ func runRedis(cluster *Cluster, _ []string) error {
 	stopped := make(chan os.Signal, 1)
 	signal.Notify(stopped, syscall.SIGTERM, syscall.SIGINT)
 	removeAll(liveDir+"damaged", liveDir+"may-repair", liveDir+"unread", liveDir+"ended")
-	bringBack()
-	os.Remove(restoreOrder)
-	if !exists(takingOver) {
-		reportRestore("Redis was restarted meanwhile")
-	}
+	go concludeCutRestores(cluster)
 	clean()
 	start := Start{cluster: cluster}
 	// The first start in a pod is part of a hook, which sees for itself how it goes.
 	tells := exists(liveDir + "redis.conf")
 	pause := time.Duration(0)
 	for {
-		start.takeBackup()
 		role, ready := start.wait(stopped)
 		if !ready {
 			return nil
 		}
-		reportCutRestore(role)
 		redis, err := launch(start.cluster, liveDir+"redis.conf")
 		if err != nil {
 			return err
@@ -70,9 +62,6 @@ func runRedis(cluster *Cluster, _ []string) error {
 			leave(start.cluster, redis)
 			return nil
 		case <-redis.gone:
-			if role.restores && !watch.hasLoaded.Load() {
-				reportRestore("Redis has ended with it: " + redis.lastWords())
-			}
 		}
 		start = Start{cluster: start.cluster, isSlow: watch.isSlow.Load()}
 		if watch.hasLoaded.Load() && time.Since(redis.started) > time.Second {
@@ -200,13 +189,7 @@ func (s *Start) follow(primary string) (role Role, ready bool) {
 		fmt.Sprintf("replicaof %s %d", primary, s.cluster.RedisPort),
 		fmt.Sprintf("replica-priority %d", notEligible),
 	}
-	if s.backup {
-		say(startTopic, "replica of %s in name, with a backup", primary)
-		// The primary has what it replaces.
-		forgetReplaced()
-		role.restores = true
-		role.settings = append(role.settings, "masteruser "+nobody)
-	} else if (s.isLarge() || s.before != nil) && node.isPrimary() && node.hasData() {
+	if (s.isLarge() || s.before != nil) && node.isPrimary() && node.hasData() {
 		say(startTopic, "replica of %s, by its copy alone", primary)
 		os.Remove(dumpFile)
 		role.copies = true
@@ -218,16 +201,9 @@ func (s *Start) follow(primary string) (role Role, ready bool) {
 }
 
 func (s *Start) lead(decision Decision) (role Role, ready bool) {
-	if s.backup && !s.cluster.isAlone() {
-		// The others made it primary a moment ago, for its data.
-		bringBack()
-		s.backup = false
-		reportRestore("another unit has become primary")
-	}
 	say(startTopic, "primary, %s", decision.Reason)
 	role.settings = []string{fmt.Sprintf("replica-priority %d", eligible)}
-	if role.restores = s.backup; role.restores || decision.Action == toLeadGuarded {
-		role.guarded = !role.restores
+	if role.guarded = decision.Action == toLeadGuarded; role.guarded {
 		role.settings = append(role.settings, fmt.Sprintf("%s %d", guardSetting, startGuard))
 	}
 	if ready = s.write(role); ready {

@@ -27,6 +27,8 @@ type Watch struct {
 	relaxed bool
 	alone   time.Time // since when there is no primary to copy
 	behind  time.Time // since when it is not in sync with a primary that serves
+
+	transfer Transfer
 }
 
 const (
@@ -65,12 +67,11 @@ func (w *Watch) look() (pause time.Duration, serves bool) {
 		return usual, true
 	}
 	info := w.cluster.own().info("default")
-	if w.role.restores {
-		return w.serveBackup(info)
-	} else if exists(restoreOrder) {
-		w.restart("a backup is to be loaded")
+	if info.followsBackup() {
+		w.takeBackup(info)
 		return soon, false
 	}
+	w.transfer = Transfer{}
 	if !w.noteCopy(info) {
 		return soon, false
 	}
@@ -98,6 +99,10 @@ func (w *Watch) look() (pause time.Duration, serves bool) {
 			}
 			return 50 * time.Millisecond, false
 		}
+		if w.cluster.own().isClaimed() {
+			// Its role is about to change.
+			return soon, true
+		}
 		w.tend(info)
 		return w.cluster.Limits.Tend, true
 	case info.isReplica():
@@ -109,12 +114,9 @@ func (w *Watch) look() (pause time.Duration, serves bool) {
 	return usual, false
 }
 
-// tend keeps the settings of a primary, except during a handover.
+// tend keeps the settings of a primary.
 func (w *Watch) tend(info Info) {
 	c, own := w.cluster, w.cluster.own()
-	if own.isClaimed() {
-		return
-	}
 	own.setPriority(eligible)
 	own.set(pingSetting, usualPing)
 	switch guard, online := own.guard(), len(info.online()); {
@@ -211,8 +213,9 @@ func (w *Watch) fallBack(primary string, isEligible bool) {
 // isCounted returns whether the primary takes no write without as many replicas as it has, this one among them. It
 // may have gone on with fewer.
 func (w *Watch) isCounted(primary string) bool {
-	online := w.cluster.redis(primary).info("replication").online()
-	return slices.Contains(online, w.cluster.Host) &&
+	info := w.cluster.redis(primary).info("replication")
+	online := info.online()
+	return info.isPrimary() && slices.Contains(online, w.cluster.Host) &&
 		w.cluster.redis(primary).raiseGuard(min(len(online), w.cluster.MinReplicas))
 }
 

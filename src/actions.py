@@ -231,12 +231,6 @@ class Actions(ops.Object):
         saved_as = backup_storage.name_at(backup_storage.now())
         if not self._ask(messages.RESTORE_FAILED, work="find", name=name):
             raise ActionError(messages.NO_SUCH_BACKUP.format(name=name))
-        state = collect(self._hook)
-        if len(state.planned) > 1 and state.agreed_primary is None:
-            raise ActionError(messages.NOT_SWITCHED.format(reason=messages.WHY_NO_MAJORITY))
-        if len(state.planned) > 1 and state.agreed_primary == state.host:
-            # Others serve until the backup does.
-            self._switch(state)
         self._start(work="restore", name=name, saved_as=saved_as)
         return {"restore": f"initiated for {name}", "saved-as": saved_as}
 

@@ -244,8 +244,8 @@ class RedisNode:
                     raise reply
             role, info, claims, latest = replies[:4]
             handover_claims = _count_claims(client) if claims[0][1] else 0
-        if info["loading"]:
-            # Until then it answers as if it had no data.
+        if info["loading"] or info.get("master_port") == c.BACKUP_PORT:
+            # Until then it answers as if it had no data, or were a replica.
             text = messages.NODE_LOADS.format(host=self.host, port=c.REDIS_PORT)
             raise RefusedError(text, ErrorKind.LOADING)
         is_primary = role[0] == "master"

@@ -69,7 +69,7 @@ class Step:
         settled_s: seconds until every Sentinel was right and the clients wrote; ``None`` if that
             never came.
         gap_s: the longest time without an acknowledged write.
-        deletes: of the records of a client, the numbers that the step itself deletes.
+        deletes: by the records of a client and what is stored, the numbers that the step deletes.
         lost: acknowledged writes that are gone, of the client that follows Sentinel.
         lost_holding: the same, of the client that holds on.
         deleted: those that the step itself has deleted, which are not lost.
@@ -82,7 +82,7 @@ class Step:
     end_s: float = 0.0
     settled_s: float | None = None
     gap_s: float = 0.0
-    deletes: Callable[[Sequence[Write]], Collection[int]] = lambda _: ()
+    deletes: Callable[[Sequence[Write], Sequence[int]], Collection[int]] = lambda *_: ()
     lost: int = 0
     lost_holding: int = 0
     deleted: int = 0
@@ -180,11 +180,11 @@ class Demo:
             backup = self._act(step, f"{APP}/0", "create-backup").get("backup-id", "")
             self._until_right(step, units=3)
         with self._step("FLUSHALL deletes all data") as step:
-            step.deletes = lambda writes: {write.number for write in writes}
+            step.deletes = lambda writes, _: {write.number for write in writes}
             self._cluster.ask(self._primary(), "redis", "FLUSHALL")
             self._until_right(step, units=3)
         with self._step("restore the backup") as step:
-            step.deletes = lambda writes: checker.newer_than(writes, asked_s)
+            step.deletes = lambda writes, stored: checker.newer_than(writes, stored, asked_s)
             leader = self._cluster.leader()
             self._act(step, leader, "restore", {"backup-id": backup})
 
@@ -268,7 +268,7 @@ class Demo:
         lost, deleted = {}, {}
         for mode, key in self._writers.keys.items():
             missing = set(checker.lost(written[mode], stored[key])) - self._lost[mode]
-            own = missing.intersection(step.deletes(written[mode]))
+            own = missing.intersection(step.deletes(written[mode], stored[key]))
             missing -= own
             self._lost[mode] |= missing
             lost[mode], deleted[mode] = len(missing), len(own)

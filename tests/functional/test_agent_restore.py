@@ -8,14 +8,19 @@ from __future__ import annotations
 import hashlib
 import os
 import signal
+import socket
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+import redis
 
 import constants as c
+from errors import ErrorKind, RefusedError
 from lab.client import cache
 from lab.images import image
-from tests.functional.agent import KEYS, Apart, fill, says, start_alone
+from tests.functional.agent import KEYS, Apart, fill, start_alone
+from tests.functional.between import between
 from tests.functional.real import Node, RealCluster, patiently
 
 BACKUP = "backup.rdb"
@@ -52,7 +57,7 @@ def restored(node: Node) -> tuple[int, str]:
 def left(node: Node) -> set[str]:
     """Return what is on the volume that is only there during a restore."""
     names = {path.name for path in node.inside(c.STORAGE_DIR).iterdir()}
-    return {name for name in names if name == "replaced" or name[:5] == "temp-"}
+    return {name for name in names if name in ("restore-mark", "temp-restored.rdb")}
 
 
 @pytest.fixture
@@ -67,31 +72,71 @@ def alone(apart: Apart) -> Node:
     return node
 
 
-def test_a_replica_takes_over_with_the_backup_and_all_copy_it(real: RealCluster):
-    before = real.primary
-    fill(real.nodes[before])
-    node = real.nodes[real.replicas[0]]
-    patiently(lambda: real.keys(node.host) == real.keys(before), "it is replicated")
-    wanted = real.keys(before)
+def write_until_restored(client: redis.Redis) -> list[str]:
+    """Return the first writes that the primary has acknowledged with the backup."""
+    acknowledged: list[str] = []
+    script = "if redis.call('EXISTS', 'filler:0') == 1 then return redis.call('INCR', 'count') end"
+
+    def writes() -> bool:
+        if count := client.eval(script, 0):
+            acknowledged.append(str(count))
+        return len(acknowledged) >= 20
+
+    patiently(writes, "it takes writes again")
+    return acknowledged
+
+
+@pytest.mark.parametrize("beside_primary", [True, False])
+def test_the_primary_serves_the_backup_to_the_clients_that_it_had(real, beside_primary):
+    primary = real.nodes[real.primary]
+    node = primary if beside_primary else real.nodes[real.replicas[0]]
+    client = primary.client()
+    client.flushall()
+    fill(primary)
+    wanted = real.keys(primary.host)
+    patiently(lambda: all(real.keys(h) == wanted for h in real.hosts), "it is replicated")
     keep(node)
-    with real.writer() as writer:
-        real.nodes[before].client().flushall()
-        writer.go_on()
+    client.flushall()
+    client.set("later", 1)
+    clients = [each.client() for each in real.nodes.values()]
+    before = [(each.client_id(), each.acl_list()) for each in clients]
+    with client.pubsub() as subscriber, ThreadPoolExecutor() as pool:
+        subscriber.subscribe("news")
+        written = pool.submit(write_until_restored, primary.client())
         assert restored(node) == (0, "")
-        writer.go_on()
-    assert real.primary == node.host
-    assert wanted <= real.keys(node.host)
-    patiently(lambda: all(real.keys(h) == real.keys(node.host) for h in real.hosts), "all copy it")
+        assert client.publish("news", "restored") == 1
     patiently(real.is_at_rest, "all are as before")
-    assert left(node) == set()
-    with node.client() as client:
-        assert client.config_get("masteruser")["masteruser"] == c.REPLICATION_USER
-    # It is in its file too.
-    real.hand_over(node.host, before)
-    patiently(lambda: real.keys(node.host) == real.keys(before), "it follows")
+    assert real.primary == primary.host
+    assert [(each.client_id(), each.acl_list()) for each in clients] == before
+    assert written.result() == [str(number) for number in range(1, 21)]
+    patiently(lambda: all(each.get("count") == "20" for each in clients), "all have each write")
+    assert all(real.keys(host) == {*wanted, "count"} for host in real.hosts)
+    assert (left(node), client.function_list()) == (set(), [])
 
 
-def test_one_that_is_alone_starts_again_with_the_backup(alone: Node):
+def test_only_the_primary_gets_the_backup(alone: Node):
+    answers = []
+
+    def comes_first(command):
+        if command.words.startswith("REPLICAOF") and not answers:
+            stranger = socket.create_connection((alone.host, c.BACKUP_PORT))
+            stranger.sendall(b"*2\r\n$4\r\nAUTH\r\n$2\r\nno\r\n*1\r\n$5\r\nPSYNC\r\n")
+            answers.append(stranger.makefile("rb"))
+
+    with between(alone, [alone.host], comes_first):
+        assert restored(alone) == (0, "")
+    assert answers[0].read() == b"+OK\r\n"
+
+
+def test_a_redis_whose_memory_is_full_is_restored(alone: Node):
+    client = alone.client()
+    client.set("large", "x" * 20_000_000)
+    client.config_set("maxmemory", 10_000_000, "maxmemory-policy", "noeviction")
+    assert restored(alone) == (0, "")
+    assert (client.dbsize(), client.info("memory")["maxmemory"]) == (KEYS, 10_000_000)
+
+
+def test_one_that_is_alone_has_the_backup_in_its_file(alone: Node):
     assert restored(alone) == (0, "")
     assert alone.client().dbsize() == KEYS
     assert left(alone) == set()
@@ -123,72 +168,61 @@ def test_so_do_other_servers(apart: Apart, name: str):
 
 
 def slow(node: Node) -> None:
-    """Have its Redis need long for what it loads next."""
-    conf = node.inside(c.REDIS_CONF)
-    conf.write_text(
-        conf.read_text() + "key-load-delay 5000\nloading-process-events-interval-bytes 1024\n"
-    )
+    """Have its Redis need 20 s for the backup."""
+    node.client().config_set("key-load-delay", 5000, "loading-process-events-interval-bytes", 1024)
 
 
-@pytest.mark.parametrize("victims", [("redis",), ("server",)])
-def test_alone_and_killed_while_it_loads_it_has_its_data_again(alone: Node, victims: tuple[str]):
-    """As when the pod goes with it, or Redis alone."""
+def loads(node: Node) -> None:
+    patiently(lambda: node.client().info("persistence")["loading"], "it loads the backup")
+
+
+@pytest.mark.parametrize("with_agent", [True, False])
+def test_alone_and_killed_while_it_loads_it_has_its_data_again(alone: Node, with_agent: bool):
     slow(alone)
     process = restoring(alone)
-    patiently((alone.inside(c.STORAGE_DIR) / "replaced").exists, "its data are set aside")
-    patiently(lambda: alone.log("redis").count("Loading RDB") > 0, "it loads the backup")
-    alone.write_files()
-    if victims == ("server",):
-        os.kill(alone.pid("redis"), signal.SIGKILL)
-    else:
+    loads(alone)
+    if with_agent:
         alone.kill("redis")
         alone.start_redis()
+    else:
+        os.kill(alone.pid("redis"), signal.SIGKILL)
     assert process.wait(timeout=60) == 1
-    patiently(lambda: alone.client().keys() == ["later"], "the data are back")
-    patiently(lambda: left(alone) == set(), "nothing is left")
+    assert alone.client().keys() == ["later"]
+    assert (left(alone), alone.client().function_list()) == (set(), [])
     assert not alone.inside(c.DAMAGED).exists()
 
 
-STEPS = (
-    "mkdir temp-restored && cp ../etc/backup.rdb temp-restored/appendonly.aof.1.base.rdb",
-    "echo file appendonly.aof.1.base.rdb seq 1 type b >temp-restored/appendonly.aof.manifest",
-    "mkdir replaced",
-    "mv appendonlydir replaced",
-    "mv temp-restored appendonlydir",
-    # Its Redis ends over it, and what was there comes back.
-    "rm -r appendonlydir",
-    "mv replaced/appendonlydir .",
-    "rmdir replaced",
-)
-"""What the agent does on the volume of one that is alone, when the backup cannot serve."""
+def test_a_primary_that_gets_half_a_backup_goes_on_with_its_data(alone: Node):
+    client = alone.client()
+    connection = client.client_id()
+    client.function_load(
+        "#!lua name=redis_k8s_restore\nredis.register_function('f', function() end)"
+    )
+    with socket.create_server((alone.host, c.BACKUP_PORT)) as port:
+        client.replicaof(alone.host, c.BACKUP_PORT)
+        with port.accept()[0] as source:
+            while b"PSYNC" not in (asked := source.recv(4096)):
+                source.sendall(b"+OK\r\n" * asked.count(b"*"))
+            source.sendall(b"+FULLRESYNC " + b"a" * 40 + b" 1\r\n$100\r\nREDIS")
+            patiently(lambda: client.info()["master_sync_in_progress"], "it copies")
+            with pytest.raises(RefusedError) as refused:
+                alone.redis.view()
+            assert refused.value.refusal is ErrorKind.LOADING, "the charm leaves it alone"
+            patiently(lambda: client.set("after", 1), "it takes writes again")
+    assert (client.client_id(), sorted(client.keys())) == (connection, ["after", "later"])
 
 
-@pytest.mark.parametrize("done", range(1, len(STEPS) + 1))
-def test_cut_off_after_any_step_it_starts_with_its_data(alone: Node, done: int):
-    alone.kill("redis")
-    volume = alone.inside(c.STORAGE_DIR)
-    subprocess.run(["sh", "-ec", "\n".join(STEPS[:done])], cwd=volume, check=True)
-    alone.start_redis()
-    patiently(lambda: alone.client().keys() == ["later"], "the data are there")
-    assert left(alone) == set()
-
-
-def test_a_replica_that_is_killed_while_it_loads_copies_the_primary_again(real: RealCluster):
-    before = real.primary
-    node = real.nodes[real.replicas[0]]
-    fill(real.nodes[before])
+def test_nothing_is_restored_while_a_silent_replica_could_be_promoted(real: RealCluster):
+    node, silent = real.nodes[real.primary], real.replicas[0]
     keep(node)
-    real.nodes[before].client().flushall()
-    real.write(before, "later")
-    slow(node)
-    process = restoring(node)
-    says(node, f"replica of {before} in name, with a backup")
-    node.write_files()
-    os.kill(node.pid("redis"), signal.SIGKILL)
-    assert process.wait(timeout=60) == 1
+    real.write(node.host, "later")
+    real.freeze(silent)
+    code, said = restored(node)
+    assert code == 1
+    assert "does not answer as a replica" in said
+    assert "later" in real.keys(node.host)
+    real.thaw(silent)
     patiently(real.is_at_rest, "all are as before")
-    assert real.primary == before
-    assert all(real.keys(host) == {"later"} for host in real.hosts)
 
 
 def test_what_is_no_whole_backup_is_refused_and_nothing_touched(alone: Node):
@@ -209,6 +243,9 @@ def test_what_is_no_whole_backup_is_refused_and_nothing_touched(alone: Node):
     assert "it is damaged" in reason(whole[:5000] + b"?" + whole[5001:])
     assert "does not read the data of" in reason(whole.replace(b"REDIS00", b"REDIS09", 1))
     assert "are needed" in reason(whole, size=10**15)
+    head, key, end = b"REDIS0009\xfe", b"\x00\x01k\x01v", b"\xff" + bytes(8)
+    assert "raise the option databases to 32" in reason(head + b"\x1f" + key + end)
+    assert "cannot load it: RDB has duplicated key" in reason(head + b"\x00" + 2 * key + end)
     alone.client().config_set("maxmemory", "1mb")
     assert "of memory, and Redis may take 1" in reason(whole)
     assert left(alone) == set()
@@ -259,9 +296,3 @@ def test_an_encrypted_backup_is_restored_by_its_key_alone(alone: Node):
     # One that is not encrypted needs no key, and minds none.
     backup.write_bytes(plain)
     assert restoring(alone, keys=KEY).wait(timeout=60) == 0
-
-
-def test_a_primary_with_replicas_restores_nothing(real: RealCluster):
-    node = real.nodes[real.primary]
-    keep(node)
-    assert restored(node) == (1, "the Redis of this unit is no replica in sync\n")

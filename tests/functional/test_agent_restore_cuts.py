@@ -1,67 +1,160 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""A restore on three nodes, under a writer, whose pod agent and Redis are killed at each step."""
+"""A restore on three nodes, under a writer, with a pod that is killed at each step."""
 
+import os
+import signal
 import threading
 
 import pytest
 
 import constants as c
+from tests.functional.agent import fill, soon_loaded
 from tests.functional.between import between
 from tests.functional.real import PATIENCE_S, patiently
-from tests.functional.test_agent_restore import keep, left, restoring
+from tests.functional.test_agent_persistence import persist
+from tests.functional.test_agent_restore import keep, left, loads, restoring, slow
 
-CUTS = [
-    ("primary", f"subscribe {c.HANDOVER_CHANNEL}", "old"),
-    ("primary", "CONFIG SET replica-priority 0", "old"),
-    ("own", "CONFIG SET replica-priority 100", "old"),
-    ("other", "CONFIG SET replica-priority 0", "old"),
-    ("primary", f"CONFIG SET {c.PING_SETTING}", "old"),
-    ("primary", "CLIENT PAUSE", "old"),
-    ("primary", f"CONFIG SET min-replicas-to-write {c.START_GUARD}", "old"),
-    ("own", "SENTINEL FAILOVER", "old"),
-    ("primary", "CLIENT UNPAUSE", "backup"),
-    ("own", "CONFIG SET masteruser", "backup"),
-]
-"""To which node the agent is about to send what, and which data serve if it dies then."""
+pytestmark = pytest.mark.long
 
 
-@pytest.mark.long
-@pytest.mark.parametrize(("to", "words", "serves"), CUTS)
-def test_all_nodes_end_with_the_old_data_or_with_the_backup(apart, to, words, serves):
-    cluster = apart(3)
-    cluster.form()
-    primary, (own, other) = cluster.primary, cluster.replicas
-    host = {"primary": primary, "own": own, "other": other}[to]
-    node = cluster.nodes[own]
-    cluster.write(primary, "backup")
-    patiently(lambda: cluster.keys(own) == {"backup"}, "it is replicated")
-    keep(node)
-    cluster.nodes[primary].client().rename("backup", "old")
-    node.inside(c.RESTORE_STATE).write_text("name")
-    is_cut = threading.Event()
+class Restore:
+    """A replica's pod is about to restore the key ``backup`` in place of the key ``old``."""
+
+    def __init__(self, cluster):
+        cluster.form()
+        self.cluster = cluster
+        self.primary, self.own, self.other = cluster.nodes.values()
+        fill(self.primary)
+        cluster.write(self.primary.host, "backup")
+        patiently(lambda: "backup" in cluster.keys(self.own.host), "it is replicated")
+        keep(self.own)
+        self.primary.client().rename("backup", "old")
+        self.own.inside(c.RESTORE_STATE).write_text("name")
+
+    def begin(self):
+        self.process = restoring(self.own)
+
+    def kill(self, victims):
+        if "own" in victims:
+            self.process.kill()
+        for name in victims:
+            getattr(self, name).kill("redis")
+
+    def ends_with(self, serves, writer):
+        cluster = self.cluster
+        for node in cluster.nodes.values():
+            node.start_redis()
+        code = self.process.wait(timeout=PATIENCE_S)
+        assert code in (-signal.SIGKILL, int(serves == "old")), self.own.log("restore")
+        patiently(lambda: not left(self.own), "the outcome is known")
+        patiently(cluster.is_at_rest, "all are at rest")
+        writer.go_on()
+        writer.stop()
+        found = cluster.keys(cluster.primary)
+        patiently(lambda: all(cluster.keys(h) == found for h in cluster.hosts), "all have it")
+        assert found & {"old", "backup"} == {serves}
+        assert serves == "backup" or writer.lost() == set()
+        noted = self.own.inside(c.RESTORE_STATE).read_text().partition("\n")[2]
+        assert noted != "loads" and (noted == "serves") == (serves == "backup")
+        patiently(lambda: not self.primary.client().function_list(), "the mark is gone")
+
+
+@pytest.fixture
+def restore(apart):
+    made = Restore(apart(3))
+    with made.cluster.writer() as writer:
+        yield made, writer
+
+
+@pytest.mark.parametrize("victim", ["own", "primary"])
+@pytest.mark.parametrize(
+    "words",
+    [
+        f"subscribe {c.HANDOVER_CHANNEL}",
+        "CONFIG SET replica-priority 0",
+        "function load",
+        "function list",
+        "CLIENT PAUSE",
+        f"CONFIG SET min-replicas-to-write {c.START_GUARD}",
+        "REPLICAOF",
+    ],
+)
+def test_cut_off_before_a_command_all_keep_the_old_data(restore, words, victim):
+    restore, writer = restore
+    first, is_cut = threading.Lock(), threading.Event()
 
     def cuts(command):
-        if command.host != host or not command.words.startswith(words) or is_cut.is_set():
+        if not (command.words.startswith(words) and first.acquire(blocking=False)):
             return None
-        node.kill("redis")
+        restore.kill([victim])
         is_cut.set()
         return ""
 
+    with between(restore.own, restore.cluster.hosts, cuts):
+        restore.begin()
+        assert is_cut.wait(PATIENCE_S), restore.own.log("restore")
+    restore.ends_with("old", writer)
+
+
+@pytest.mark.parametrize(
+    ("victims", "serves"),
+    [("own", "backup"), ("other", "backup"), ("primary", "old"), ("own primary other", "old")],
+)
+def test_killed_while_the_primary_loads_and_counts_as_down(restore, victims, serves):
+    restore, writer = restore
+    slow(restore.primary)
+    restore.begin()
+    loads(restore.primary)
+    patiently(lambda: restore.other.sentinel.view().primary_down_ms > 2000, "it counts as down")
+    restore.kill(victims.split())
+    if serves == "backup":
+        soon_loaded(restore.primary)
+    restore.ends_with(serves, writer)
+    assert restore.cluster.primary == restore.primary.host
+
+
+def test_killed_before_the_backup_is_in_its_file_the_primary_has_the_old_data(restore):
+    restore, writer = restore
+    client = restore.primary.client()
+    client.config_set("rdb-key-save-delay", 10000)
+    restore.begin()
+    patiently(lambda: client.exists("backup") and client.role()[0] == "master", "it is loaded")
+    # With the process that writes the file.
+    os.killpg(restore.primary.pid("redis"), signal.SIGKILL)
+    restore.ends_with("old", writer)
+
+
+@pytest.mark.parametrize("victims", ["primary", "own primary other"])
+def test_killed_after_the_first_write_all_have_the_backup(restore, victims):
+    restore, writer = restore
+    client = restore.primary.client()
+    for replica in (restore.own, restore.other):
+        slow(replica)
+    restore.begin()
+    patiently(lambda: client.exists("backup") and client.set("after", 1), "it takes a write")
+    restore.kill(victims.split())
+    if victims == "primary":
+        for replica in (restore.own, restore.other):
+            soon_loaded(replica)
+    restore.ends_with("backup", writer)
+    assert "after" in restore.cluster.keys(restore.cluster.primary)
+
+
+@pytest.mark.parametrize(("victim", "serves"), [("own", "backup"), ("primary", "old")])
+def test_so_it_is_without_persistence(apart, victim, serves):
+    cluster = apart(3)
+    persist(cluster, "none")
+    restore = Restore(cluster)
+    slow(restore.primary)
     with cluster.writer() as writer:
-        with between(node, cluster.hosts, cuts):
-            process = restoring(node)
-            assert is_cut.wait(PATIENCE_S), node.log("redis")
-        node.start_redis()
-        process.wait(timeout=PATIENCE_S)
-        patiently(cluster.is_at_rest, "all are at rest")
-        writer.go_on()
-    found = cluster.keys(cluster.primary)
-    patiently(lambda: all(cluster.keys(h) == found for h in cluster.hosts), "all have the same")
-    assert found & {"old", "backup"} == {serves}
-    assert serves == "backup" or writer.lost() == set()
-    assert (process.returncode == 0) == (serves == "backup"), node.log("restore")
-    noted = node.inside(c.RESTORE_STATE).read_text().splitlines()[1]
-    assert noted != "loads" and (noted == "serves") == (serves == "backup")
-    assert left(node) == set()
+        restore.begin()
+        loads(restore.primary)
+        restore.kill([victim])
+        if victim == "own":
+            soon_loaded(restore.primary)
+        else:
+            # The last resort of the charm.
+            assert restore.own.run(c.AGENT, "allow-promotion", restore.other.host) == 0
+        restore.ends_with(serves, writer)

@@ -124,7 +124,7 @@ def lost_of_backup(cluster: Cluster, backup_s: float) -> dict[str, set[int]]:
     written, stored = cluster.writers.written(), cluster.writers.stored(cluster.access)
     found = {
         mode: set(checker.lost(writes, stored[cluster.writers.keys[mode]]))
-        - checker.newer_than(writes, backup_s)
+        - checker.newer_than(writes, stored[cluster.writers.keys[mode]], backup_s)
         for mode, writes in written.items()
     }
     return {mode: numbers for mode, numbers in found.items() if numbers}
@@ -157,7 +157,7 @@ def test_what_somebody_deletes_comes_back(cluster: Cluster):
     cluster.until(
         lambda: [unit for unit in cluster.units() if keys(cluster, unit) != orders], hold_s=1.0
     )
-    assert cluster.primary() == cluster.leader()
+    assert cluster.primary() == primary
     assert lost_of_backup(cluster, asked_s) == {}
 
     # And back again.

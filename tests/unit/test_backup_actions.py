@@ -275,7 +275,7 @@ def test_a_list_that_cannot_be_had_fails(stored: Juju, monkeypatch: Any):
         stored.action(0, "list-backups")
 
 
-def test_a_restore_runs_on_the_leader_as_a_replica(
+def test_a_restore_runs_on_the_leader_and_leaves_the_primary_where_it_is(
     stored: Juju, jobs: Jobs, monkeypatch: pytest.MonkeyPatch
 ):
     monkeypatch.setattr(job, "ask", lambda *_: "true")
@@ -285,8 +285,7 @@ def test_a_restore_runs_on_the_leader_as_a_replica(
     (request,) = jobs.started
     assert results == {"restore": f"initiated for {NAMES[0]}", "saved-as": request["saved_as"]}
     assert (request["work"], request["name"]) == ("restore", NAMES[0])
-    # The leader was the primary, and others serve until the backup does.
-    assert stored.cluster.primary != host(0)
+    assert stored.cluster.primary == host(0)
 
 
 def test_one_alone_restores_as_the_primary(
@@ -306,15 +305,4 @@ def test_a_backup_that_is_not_there_moves_nothing(
     with pytest.raises(testing.ActionFailed, match=f"No backup {NAMES[0]}"):
         stored.action(0, "restore", **{"backup-id": NAMES[0]})
     assert stored.cluster.primary == host(0)
-    assert jobs.started == []
-
-
-def test_a_restore_waits_for_a_replica_that_can_take_over(
-    stored: Juju, jobs: Jobs, monkeypatch: pytest.MonkeyPatch
-):
-    monkeypatch.setattr(job, "ask", lambda *_: "true")
-    for number in (1, 2):
-        stored.cluster.kill(host(number))
-    with pytest.raises(testing.ActionFailed, match="The primary has not changed"):
-        stored.action(0, "restore", **{"backup-id": NAMES[0]})
     assert jobs.started == []

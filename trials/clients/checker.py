@@ -22,6 +22,9 @@ from trials.clients.writer import Write
 CHUNK = 10_000
 T = TypeVar("T")
 
+_HELD_S = 0.1
+"""A restore holds writes for longer than this."""
+
 
 @dataclass(frozen=True)
 class Gap:
@@ -106,21 +109,25 @@ def unreplicated(writes: Iterable[Write], lost: Iterable[int]) -> list[int]:
     ]
 
 
-def newer_than(writes: Iterable[Write], backup_s: float) -> set[int]:
+def newer_than(writes: Iterable[Write], stored: Iterable[int], backup_s: float) -> set[int]:
     """Return the numbers that a restore of a backup takes away.
 
     Args:
         writes: the records of one writer, until after the restore.
+        stored: the numbers that are there then.
         backup_s: when the backup was asked for.
 
     Returns:
-        What was acknowledged since then, and before the last change of the primary: it took over
-        with the backup, and has to have all that it acknowledged itself.
+        The first unbroken run of missing writes since then, as far as its last pause: the primary
+        holds writes while it loads, and has to have all that it acknowledges afterwards.
     """
-    acked = acknowledged(writes)
-    own = itertools.takewhile(lambda write: write.host == acked[-1].host, reversed(acked))
-    older = acked[: len(acked) - len(list(own))]
-    return {write.number for write in older if write.end_s >= backup_s}
+    there = set(stored)
+    since = [write for write in acknowledged(writes) if write.end_s >= backup_s]
+    since = list(itertools.dropwhile(lambda write: write.number in there, since))
+    run = len(list(itertools.takewhile(lambda write: write.number not in there, since)))
+    while 0 < run < len(since) and since[run].end_s - since[run - 1].end_s < _HELD_S:
+        run -= 1
+    return {write.number for write in since[:run]}
 
 
 def never_written(writes: Iterable[Write], stored: Iterable[int]) -> list[int]:

@@ -370,12 +370,10 @@ def test_a_number_that_was_never_tried_or_came_twice_is_found():
     assert checker.never_written(writes, [1, 2]) == []
 
 
-def test_a_restore_takes_away_what_came_between_backup_and_takeover():
-    before = Write(1, 0.1, 0.2, "h0")
-    between = [Write(2, 1.1, 1.2, "h0"), Write(3, 1.3, 1.4, "h1")]
-    unanswered = Write(4, 1.5, 1.6, "h1", "ConnectionError: closed")
-    after = [Write(5, 1.7, 1.8, "h0"), Write(6, 1.9, 2.0, "h0")]
-    assert checker.newer_than([before, *between, unanswered, *after], 1.0) == {2, 3}
+@pytest.mark.parametrize("stored", [[1, 2, 5, 6, 7], [2, 6, 7], [1, 2, 5, 7]])
+def test_a_restore_takes_away_only_what_came_between_the_backup_and_its_pause(stored):
+    writes = acknowledgements(0.9, 1.01, 1.02, 1.03, 2.0, 2.01, 2.02)
+    assert checker.newer_than(writes, stored, 1.0) == {3, 4}
 
 
 def test_the_rate_is_counted_in_buckets():

@@ -1,0 +1,110 @@
+package main
+
+import (
+	"bufio"
+	"crypto/rand"
+	"crypto/subtle"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"strings"
+	"time"
+)
+
+// A backup begins so far beyond the replication offset of the old data, so a node that has it counts as newer.
+const offsetStep = 1 << 30
+
+// BackupSource sends a file to a Redis as a primary sends its data. A second Redis in its place would need the memory twice.
+type BackupSource struct {
+	port     *net.TCPListener
+	file     *os.File
+	size     int64
+	offset   int64
+	password string      // with which the primary logs in as a replica
+	secure   *tls.Config // nil: plain text
+	patience time.Duration
+}
+
+func newBackupSource(primary Node, port *net.TCPListener) (*BackupSource, error) {
+	c := primary.cluster
+	theirs, err := primary.ask("CONFIG GET masterauth tls-replication")
+	if err != nil {
+		return nil, err
+	}
+	s := &BackupSource{port: port, size: size(incoming), password: parsePairs(theirs[0])["masterauth"], patience: c.Limits.Patient}
+	s.offset = int64(primary.info("replication").number("master_repl_offset")) + offsetStep
+	if parsePairs(theirs[0])["tls-replication"] == "yes" {
+		certificate, err := tls.LoadX509KeyPair(confValue("tls-cert-file"), confValue("tls-key-file"))
+		if err != nil {
+			return nil, err
+		}
+		s.secure = &tls.Config{Certificates: []tls.Certificate{certificate}}
+	}
+	// Without a name, its space is free as soon as it is closed or this process is killed.
+	defer os.Remove(incoming)
+	s.file, err = os.Open(incoming)
+	return s, err
+}
+
+// serve sends the file once, to the first who knows the password.
+func (s *BackupSource) serve() error {
+	s.port.SetDeadline(time.Now().Add(stallLimit))
+	for {
+		connection, err := s.port.Accept()
+		if err != nil {
+			return err
+		}
+		if s.secure != nil {
+			connection = tls.Server(connection, s.secure)
+		}
+		if s.greet(connection) {
+			defer connection.Close()
+			return s.send(connection)
+		}
+		connection.Close()
+	}
+}
+
+// greet answers what a replica sends first: PING, AUTH, REPLCONF, PSYNC. It returns whether that one has logged in.
+func (s *BackupSource) greet(connection net.Conn) (isKnown bool) {
+	connection.SetDeadline(time.Now().Add(stallLimit / 2))
+	lines := bufio.NewScanner(io.LimitReader(connection, 4096))
+	for lines.Scan() {
+		var count int
+		var words []string
+		fmt.Sscanf(lines.Text(), "*%d", &count)
+		// Each word comes after a line with its length.
+		for len(words) < count && lines.Scan() && lines.Scan() {
+			words = append(words, lines.Text())
+		}
+		switch {
+		case len(words) == 0:
+			return false
+		case strings.EqualFold(words[0], "AUTH"):
+			isKnown = subtle.ConstantTimeCompare([]byte(words[len(words)-1]), []byte(s.password)) == 1
+		case strings.EqualFold(words[0], "PSYNC"):
+			return isKnown
+		}
+		io.WriteString(connection, "+OK\r\n")
+	}
+	return false
+}
+
+func (s *BackupSource) send(connection net.Conn) error {
+	history := make([]byte, 20)
+	rand.Read(history)
+	_, err := fmt.Fprintf(connection, "+FULLRESYNC %x %d\r\n$%d\r\n", history, s.offset, s.size)
+	for err == nil {
+		connection.SetDeadline(time.Now().Add(s.patience))
+		_, err = io.CopyN(connection, s.file, 1<<20)
+	}
+	s.file.Close()
+	if err != io.EOF {
+		return err
+	}
+	// Redis hangs up when it is a primary again. Closing first could drop what is still on its way.
+	io.Copy(io.Discard, patientReader{connection, connection, s.patience})
+	return nil
+}
