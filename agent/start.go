@@ -38,12 +38,12 @@ func runRedis(cluster *Cluster, _ []string) error {
 	signal.Notify(stopped, syscall.SIGTERM, syscall.SIGINT)
 	removeAll(liveDir+"damaged", liveDir+"may-repair", liveDir+"unread", liveDir+"ended")
 	go concludeCutRestores(cluster)
-	clean()
 	start := Start{cluster: cluster}
 	// The first start in a pod is part of a hook, which sees for itself how it goes.
 	tells := exists(liveDir + "redis.conf")
 	pause := time.Duration(0)
 	for {
+		clean()
 		role, ready := start.wait(stopped)
 		if !ready {
 			return nil

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import os
+import signal
 from dataclasses import replace
 
 import constants as c
@@ -39,6 +41,22 @@ def test_a_primary_that_comes_back_empty_does_not_wipe_its_replicas(apart: Apart
     assert old.host != cluster.primary
     for host in cluster.nodes:
         assert "kept" in cluster.keys(host)
+
+
+def test_a_former_replica_whose_redis_dies_does_not_come_back_with_its_first_copy(apart: Apart):
+    cluster = apart(3)
+    persist(cluster, "none")
+    cluster.form()
+    node = cluster.nodes[cluster.replicas[0]]
+    cluster.hand_over(cluster.primary, node.host)
+    patiently(cluster.is_at_rest, "it has taken over")
+    cluster.write(node.host, "kept")
+    patiently(lambda: all("kept" in cluster.keys(h) for h in cluster.hosts), "all have it")
+    forget_log(node)
+    os.kill(node.pid("redis"), signal.SIGKILL)
+    says(node, "Ready to accept connections")
+    patiently(cluster.is_at_rest, "all are at rest")
+    assert all("kept" in cluster.keys(host) for host in cluster.hosts)
 
 
 def test_what_redis_went_on_without_does_not_come_back(apart: Apart):
