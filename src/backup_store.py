@@ -10,11 +10,14 @@ import re
 import urllib.parse
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
+from http.client import HTTPException
 from typing import Any
+from xml.etree.ElementTree import ParseError
 
 from obstore.exceptions import BaseError
 from obstore.store import AzureStore, GCSStore, S3Store
 
+import backup_uploads
 from errors import AdapterError
 
 PART_BYTES = 5 << 20
@@ -47,9 +50,10 @@ class Store:
         self.path = str(info.get("path") or "").strip("/")
         with _store_errors():
             address = endpoint(kind, info)
+            self._client = _client_options(address, info, proxies)
             options: dict[str, Any] = {
                 "prefix": self.path or None,
-                "client_options": _client_options(address, info, proxies),
+                "client_options": self._client,
                 "retry_config": {"max_retries": 8, "retry_timeout": timedelta(seconds=60)},
             }
             self._store = make(info, {**options, "endpoint": address} if address else options)
@@ -84,6 +88,16 @@ class Store:
         with contextlib.suppress(MissingError), _store_errors():
             self._store.delete(name)
 
+    def abort(self, name: str) -> None:
+        """Remove the parts of an object that was never finished; only on S3."""
+        if isinstance(self._store, S3Store):
+            config: Any = self._store.config
+            url = config.get("endpoint", f"https://s3.{config['region']}.amazonaws.com")
+            if "endpoint" not in config or config["virtual_hosted_style_request"] == "false":
+                url += f"/{config['bucket']}"
+            with _store_errors():
+                backup_uploads.abort(url, f"{self.path}/{name}".lstrip("/"), config, self._client)
+
 
 @contextlib.contextmanager
 def _store_errors() -> Iterator[None]:
@@ -91,7 +105,7 @@ def _store_errors() -> Iterator[None]:
         yield
     except FileNotFoundError as e:
         raise MissingError(_reason(e)) from None
-    except (BaseError, ValueError) as e:
+    except (BaseError, ValueError, OSError, HTTPException, ParseError) as e:
         raise StoreError(_reason(e)) from None
 
 

@@ -237,17 +237,19 @@ def create(store: Store, agent: Agent, name: str, about: Mapping[str, str]) -> N
 
 
 def _remove_unfinished(store: Store, about: Mapping[str, str], *backups: str) -> None:
-    """Remove the marks of backups of this application, and the files that have no manifest."""
+    """Remove the marks of backups of this application, and files and parts without manifest."""
     try:
         names = set(store.names())
-        for name in set(backups):
+        for name in dict.fromkeys(backups):
             mark = f"{name}{UNFINISHED}"
             if mark in names and _is_own(_parsed(store.read(mark)), about):
                 if name in names and f"{name}{MANIFEST}" not in names:
                     store.delete(name)
                 store.delete(mark)
+                if name not in names:
+                    store.abort(name)
     except StoreError as e:
-        logger.warning("The next backup removes what is left: %s", e)
+        logger.warning("Not all of an unfinished backup was removed: %s", e)
 
 
 def restore(

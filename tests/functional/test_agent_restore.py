@@ -253,6 +253,17 @@ def test_what_is_no_whole_backup_is_refused_and_nothing_touched(alone: Node):
     assert alone.client().keys() == ["later"]
 
 
+def test_without_memory_for_a_helper_a_file_that_ends_redis_leaves_the_old_data(alone: Node):
+    twice = b"REDIS0009\xfe\x00" + 2 * b"\x00\x01k\x01v" + b"\xff" + bytes(8)
+    (alone.directory / "etc" / BACKUP).write_bytes(twice)
+    # The root of a node is its own.
+    limit = "mkdir -p /sys/fs/cgroup && echo 1000000 >/sys/fs/cgroup/memory.max"
+    restore = f"{c.AGENT} restore {len(twice)} - <{c.CONFIG_DIR}/{BACKUP}"
+    assert alone.run("sh", "-c", f"{limit} && {restore}") == 1
+    assert "RDB has duplicated key" in alone.log("redis")
+    assert alone.client().keys() == ["later"]
+
+
 def can_restore(node: Node, keys: str = "") -> tuple[int, str]:
     """Have the pod agent look at the beginning of what ``keep`` has left."""
     (node.directory / "can.log").unlink(missing_ok=True)

@@ -10,8 +10,10 @@ import hashlib
 import itertools
 import json
 import os
+import re
 import signal
 import subprocess
+import sys
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
@@ -19,9 +21,11 @@ from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
+from urllib.request import ProxyHandler, build_opener
 
 import pytest
 
+import backup_uploads
 import backups
 import job
 from backup_store import PART_BYTES, MissingError, Store, StoreError
@@ -119,6 +123,38 @@ def test_the_next_backup_removes_what_a_killed_one_has_left_and_nothing_else(sto
     store.write(OLDER, b"of charmed Valkey, which writes no manifest")
     backups.create(store, Agent([b"x"]), LATER, ABOUT)
     assert set(store.names()) == {OLDER, LATER, f"{LATER}.json"}
+
+
+KILLED = """
+import json, os, sys
+from backup_store import PART_BYTES, Store
+def blocks():
+    yield from [bytes(PART_BYTES)] * 5
+    os._exit(0)
+Store("s3", json.loads(sys.argv[1]), {}).write(sys.argv[2], blocks())
+"""
+
+
+def test_the_next_backup_aborts_the_upload_of_a_killed_one_and_no_other(info):
+    secure = {"endpoint": f"https://{HOST}:{object_store.TLS_PORT}", "tls-ca-chain": AUTHORITY.pem}
+    where = {**info, **secure, "path": "killed/on the way"}
+    store = Store("s3", where, {"https": "http://127.0.0.1:1", "no": f"localhost, {HOST}"})
+
+    def uploads() -> list[str]:
+        keys = {"access_key_id": info["access-key"], "secret_access_key": info["secret-key"]}
+        address = f"{info['endpoint']}/{info['bucket']}?prefix=killed&uploads="
+        request = backup_uploads._signed("GET", address, {**keys, "region": "us-east-1"})
+        with build_opener(ProxyHandler({})).open(request) as answer:
+            return sorted(re.findall("way/(.*?)</Key>", answer.read().decode()))
+
+    store.write(f"{NAME}{backups.UNFINISHED}", json.dumps(ABOUT).encode())
+    for name in (NAME, f"{NAME}.other"):
+        command = [sys.executable, "-c", KILLED, json.dumps(where), name]
+        subprocess.run(command, cwd=Path(backups.__file__).parent, check=True)
+    assert uploads() == [NAME, f"{NAME}.other"]
+    backups.create(store, Agent([b"x"]), LATER, ABOUT)
+    assert uploads() == [f"{NAME}.other"]
+    assert set(store.names()) == {LATER, f"{LATER}.json"}
 
 
 def test_a_backup_never_replaces_another(store):

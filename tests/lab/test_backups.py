@@ -16,9 +16,12 @@ import pytest
 import constants as c
 from tests.functional.test_agent_restore import KEY, OTHER_KEY
 from tests.lab.cluster import APP, Cluster
+from tests.lab.security.secured import Secured
+from tests.lab.security.test_tls import switch
 from trials import object_store
 from trials.authority import Authority
 from trials.clients import checker
+from trials.filling import fill_mb
 
 
 @pytest.fixture(scope="module")
@@ -185,3 +188,31 @@ def test_after_a_lost_pod_the_status_says_which_data_serve(cluster: Cluster, not
     assert is_restored or noted != "serves"
     wanted = {"order:backup" if is_restored else "order:old"}
     cluster.until(lambda: [u for u in cluster.units() if keys(cluster, u) != wanted], hold_s=1.0)
+
+
+@pytest.mark.long
+def test_with_tls_it_is_restored_too_and_no_redis_is_restarted(tmp_path):
+    authority = Authority("of the units")
+    cluster = Secured("restore-tls", tmp_path)
+    try:
+        cluster.form(3, authority.issue("whatever").write(tmp_path))
+        with object_store.related(cluster.model, APP, tmp_path):
+            fill_mb(cluster, 20)
+            switch(cluster, True, authority, 0)
+            leader, primary = cluster.leader(), cluster.primary()
+
+            def runs() -> list[str]:
+                infos = (cluster.ask(unit, "redis", "INFO server") for unit in cluster.units())
+                return [line for info in infos for line in info if line.startswith("run_id")]
+
+            before = runs()
+            backup = done(cluster, leader, "create-backup")["backup-id"]
+            cluster.until(lambda: [] if backup in listed(cluster) else ["it is not listed"])
+            assert cluster.ask(primary, "redis", "SET order:later 1") == ["OK"]
+            done(cluster, leader, "restore", **{"backup-id": backup})
+            cluster.until(lambda: cluster.shows(leader, "active", f"{backup} was restored"))
+            cluster.until(lambda: cluster.wrong(3))
+            assert [unit for unit in cluster.units() if keys(cluster, unit)] == []
+            assert (runs(), len(before)) == (before, 3)
+    finally:
+        cluster.destroy()
