@@ -17,8 +17,7 @@ import (
 
 const (
 	backupPort = "6380"
-	// What has such a name is removed with the next start of Redis.
-	incoming = dataDir + "temp-restored.rdb"
+	incoming   = dataDir + "restore-incoming"
 	// A primary that gets no byte of the backup for so long goes on with its data.
 	stallLimit = 5 * time.Second
 )
@@ -48,11 +47,13 @@ func restore(cluster *Cluster, words []string) error {
 	if err := receive(from, incoming, size, words[1]); err != nil {
 		return err
 	}
-	if err := cluster.check(incoming); err != nil {
+	// From here on it does not depend on the process of the charm.
+	if err := write(markFile, ""); err != nil {
 		return err
 	}
-	if err = cluster.reload().replaceData(port); !exists(markFile) {
-		return err
+	noteRestore("", "loads")
+	if err = cluster.check(incoming); err == nil {
+		err = cluster.reload().replaceData(port)
 	}
 	return cluster.conclude(err)
 }
@@ -131,7 +132,7 @@ type Transfer struct {
 // takeBackup makes a Redis that follows a backup the primary again, once it has loaded all or gets no more.
 func (w *Watch) takeBackup(info Info) {
 	own := w.cluster.own()
-	w.role.guarded, w.logged, w.heard = true, false, time.Time{}
+	w.role.guarded, w.restores, w.logged, w.heard = true, true, false, time.Time{}
 	if bytes := info.number("master_sync_read_bytes"); bytes > w.transfer.bytes || w.transfer.since.IsZero() {
 		w.transfer = Transfer{bytes, time.Now()}
 	}
@@ -146,6 +147,17 @@ func (w *Watch) takeBackup(info Info) {
 		// The append-only file still has the old data.
 		w.restart("Redis has dropped its data, and has not loaded the backup")
 	} else if own.does("REPLICAOF NO ONE") {
+		// Redis has stored the copy there, and the append-only file needs the space.
+		os.Remove(dumpFile)
 		say("restore", "this Redis is the primary again; with the backup: %t", hasBackup)
+	}
+}
+
+// dropUnwrittenBackup ends a Redis that cannot write the append-only file of a backup, and so would never take a write. The file
+// still has the old data.
+func (w *Watch) dropUnwrittenBackup(info Info) {
+	if w.restores && info["aof_last_bgrewrite_status"] == "err" && info["aof_rewrite_in_progress"] == "0" {
+		say("restore", "the backup cannot be written to the volume; starting again with the old data")
+		w.redis.command.Process.Kill()
 	}
 }

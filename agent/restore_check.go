@@ -97,6 +97,9 @@ func canRestore(cluster *Cluster, words []string) error {
 		return err
 	}
 	defer from.Close()
+	if exists(markFile) {
+		return errors.New("another restore is in progress")
+	}
 	content, err := decrypted(from)
 	if err != nil {
 		return err
@@ -174,6 +177,8 @@ func (c *Cluster) loadInHelper(path string, databases int) error {
 		switch line := lines.Text(); {
 		case strings.Contains(line, "DB loaded from disk"):
 			return nil
+		case strings.Contains(strings.ToLower(line), "ready to accept"):
+			return errors.New("a helper Redis does not find it")
 		case strings.Contains(line, "Server initialized"), strings.Contains(line, "WARNING"):
 			cause = ""
 		case cause == "" && strings.Contains(line, " # "):

@@ -26,10 +26,6 @@ const (
 
 func markOldData(primary Node) error {
 	c, ctx := primary.cluster, context.Background()
-	if err := write(markFile, ""); err != nil {
-		return err
-	}
-	noteRestore("", "loads")
 	// A backup may have the mark of an earlier restore.
 	name := fmt.Sprintf("%s_%d", markLibrary, time.Now().UnixNano())
 	code := fmt.Sprintf("#!lua name=%s\nredis.register_function('%s', function() end)", markLibrary, name)
@@ -52,7 +48,7 @@ func markOldData(primary Node) error {
 	if !until(shown, poll, func() bool { return !slices.ContainsFunc(replicas, lacksMark) }) {
 		return errors.New("a replica lags behind")
 	}
-	return write(markFile, name)
+	return errors.Join(write(markFile, name), flush(markFile), flush(restoreState), flush(dataDir))
 }
 
 // mark returns the name of the function; empty: there is none.
@@ -79,32 +75,38 @@ func (c *Cluster) conclude(cause error) error {
 		noteRestore("loads", failure.Error())
 	}
 	os.Remove(markFile)
+	tell("now")
 	until(c.Limits.Patient, 200*time.Millisecond, func() bool {
 		primary, _ := c.reload().servingPrimary()
 		mark, err := primary.mark()
-		return err == nil && (mark == "" || primary.does("FUNCTION DELETE "+markLibrary))
+		// Whoever claims the primary may have marked it.
+		return err == nil && (mark == "" || !primary.isClaimed() && primary.does("FUNCTION DELETE "+markLibrary))
 	})
 	return failure
 }
 
 func (c *Cluster) outcome(cause error) (isCertain bool, failure error) {
+	cause = cmp.Or(cause, errors.New("it was cut off; see the log of the primary"))
+	name, _ := os.ReadFile(markFile)
+	if len(name) == 0 {
+		return true, cause
+	}
 	primary, serves := c.servingPrimary()
 	if !serves {
 		return false, nil
 	}
 	mark, err := primary.mark()
 	info := primary.info("default")
-	name, _ := os.ReadFile(markFile)
 	switch {
 	case err != nil || !info.isPrimary():
 		return false, nil
-	case len(name) == 0 || mark == string(name):
-		return true, cmp.Or(cause, errors.New("it was cut off"))
+	case mark == string(name):
+		return true, cause
 	case c.Persistence == "none" && info.number("master_repl_offset") < offsetStep:
 		return true, errors.New("Redis was restarted, and keeps no data")
 	}
 	// Until a replica has the backup, the loss of one volume would bring the old data back.
-	return len(info.online()) > 0 || c.isAlone(), nil
+	return slices.Contains(c.fitnessOf(info.online(), primary.host), fit) || c.isAlone(), nil
 }
 
 // concludeCutRestores does so for each "restore" of this pod that is killed.
@@ -117,7 +119,6 @@ func concludeCutRestores(cluster *Cluster) {
 			os.Remove(incoming)
 			if exists(markFile) {
 				cluster.reload().conclude(nil)
-				tell("now")
 			}
 			port.Close()
 		}

@@ -108,20 +108,19 @@ func keepLog(server *Process) {
 }
 
 func syncLog() bool {
-	for _, path := range matching("*.incr.aof") {
-		file, err := os.Open(path)
-		if errors.Is(err, os.ErrNotExist) {
-			continue // A rewrite has removed it.
-		}
-		if err == nil {
-			err = syscall.Fdatasync(int(file.Fd()))
-			file.Close()
-		}
-		if err != nil {
-			return false
-		}
+	return !slices.ContainsFunc(matching("*.incr.aof"), func(path string) bool { return flush(path) != nil })
+}
+
+// flush has the disk keep a file, unless that is gone.
+func flush(path string) error {
+	file, err := os.Open(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
 	}
-	return true
+	defer file.Close()
+	return syscall.Fdatasync(int(file.Fd()))
 }
 
 // giveUpFile has Redis go on without a file. What there is on the volume falls behind from then on, so that is marked

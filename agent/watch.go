@@ -28,6 +28,7 @@ type Watch struct {
 	alone   time.Time // since when there is no primary to copy
 	behind  time.Time // since when it is not in sync with a primary that serves
 
+	restores bool // it has followed a backup, and taken no write since
 	transfer Transfer
 }
 
@@ -55,7 +56,11 @@ func (w *Watch) run() {
 				go moveLabel()
 			}
 		}
-		w.serves = w.serves || serves
+		if serves {
+			w.serves, w.restores = true, false
+			// A hook may have written it just after the start. It is not for the next one.
+			os.Remove(liveDir + "may-start-empty")
+		}
 		time.Sleep(pause)
 	}
 }
@@ -89,10 +94,12 @@ func (w *Watch) look() (pause time.Duration, serves bool) {
 		}
 		w.hasLoaded.Store(true)
 		if !w.logsAll(info) {
+			w.dropUnwrittenBackup(info)
 			return soon, false
 		}
 		if w.role.guarded {
-			if w.isHeard() {
+			// Of two units the other may be lost, and cannot have failed over by itself.
+			if w.restores && len(w.cluster.Peers) == 2 || w.isHeard() {
 				w.letWrite()
 			} else {
 				w.followSuccessor()

@@ -34,6 +34,9 @@ def test_a_primary_that_comes_back_empty_does_not_wipe_its_replicas(apart: Apart
     old = cluster.nodes[cluster.primary]
     cluster.write(old.host, "kept")
     patiently(lambda: all("kept" in cluster.keys(h) for h in cluster.replicas), "all have it")
+    # As by a hook that looked just before the first start.
+    old.inside(c.EMPTY_PRIMARY_PERMIT).touch()
+    patiently(lambda: not old.inside(c.EMPTY_PRIMARY_PERMIT).exists(), "the permit is withdrawn")
     assert not list(old.inside(c.STORAGE_DIR).glob("appendonlydir/*"))
     begin_again(old)
     says(old, "replica of ")

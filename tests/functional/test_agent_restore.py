@@ -5,12 +5,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import os
 import signal
 import socket
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 import redis
@@ -57,7 +59,7 @@ def restored(node: Node) -> tuple[int, str]:
 def left(node: Node) -> set[str]:
     """Return what is on the volume that is only there during a restore."""
     names = {path.name for path in node.inside(c.STORAGE_DIR).iterdir()}
-    return {name for name in names if name in ("restore-mark", "temp-restored.rdb")}
+    return {name for name in names if name in ("restore-mark", "restore-incoming")}
 
 
 @pytest.fixture
@@ -181,6 +183,7 @@ def test_alone_and_killed_while_it_loads_it_has_its_data_again(alone: Node, with
     slow(alone)
     process = restoring(alone)
     loads(alone)
+    assert can_restore(alone) == (1, "another restore is in progress\n")
     if with_agent:
         alone.kill("redis")
         alone.start_redis()
@@ -190,6 +193,22 @@ def test_alone_and_killed_while_it_loads_it_has_its_data_again(alone: Node, with
     assert alone.client().keys() == ["later"]
     assert (left(alone), alone.client().function_list()) == (set(), [])
     assert not alone.inside(c.DAMAGED).exists()
+
+
+def test_a_primary_that_cannot_write_the_backup_to_its_file_has_its_data_again(alone: Node):
+    client, server = alone.client(), alone.pid("redis")
+    client.config_set("rdb-key-save-delay", 10000)
+    process = restoring(alone)
+    patiently(lambda: client.info()["aof_rewrite_in_progress"], "it writes the file")
+
+    def fails() -> bool:
+        with contextlib.suppress(OSError):
+            for child in Path(f"/proc/{server}/task/{server}/children").read_text().split():
+                os.kill(int(child), signal.SIGKILL)
+        return process.poll() == 1
+
+    patiently(fails, "the restore fails, as each attempt at the file does")
+    assert alone.client().keys() == ["later"]
 
 
 def test_a_primary_that_gets_half_a_backup_goes_on_with_its_data(alone: Node):

@@ -158,3 +158,19 @@ def test_so_it_is_without_persistence(apart, victim, serves):
             # The last resort of the charm.
             assert restore.own.run(c.AGENT, "allow-promotion", restore.other.host) == 0
         restore.ends_with(serves, writer)
+
+
+def test_of_two_nodes_the_primary_goes_on_without_the_one_that_restores(apart):
+    cluster = apart(2)
+    cluster.form()
+    primary, own = cluster.nodes.values()
+    fill(primary)
+    patiently(lambda: cluster.keys(own.host) == cluster.keys(primary.host), "it is replicated")
+    keep(own)
+    slow(primary)
+    process = restoring(own)
+    loads(primary)
+    process.kill()
+    own.kill()
+    soon_loaded(primary)
+    patiently(lambda: primary.client().set("after", 1), "it takes writes")
