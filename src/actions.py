@@ -26,7 +26,7 @@ from hook import Hook
 from job import JobError, JobState
 from options import plain
 from reconciler import ask_again, execute, reconcile
-from redis_node import RedisNode, numbers
+from redis_node import formats
 from relations import backup_storage
 from state import ClusterState, Overview, RedisView, Routine, Switchover
 from steps import PermitRepair
@@ -82,7 +82,7 @@ class Actions(ops.Object):
     @_action
     def _on_status(self, _: ops.ActionEvent) -> dict[str, str]:
         state = collect(self._hook, Overview())
-        rows = status_rows(state, numbers(state.redis, state, RedisNode.memory_bytes))
+        rows = status_rows(state)
         primary = state.unit(state.agreed_primary)
         return {"primary": primary, "table": status_table(rows), "json": json.dumps(rows)}
 
@@ -170,7 +170,7 @@ class Actions(ops.Object):
         last = state.planned[0]
         if state.agreed_primary != last:
             state = self._switch(state, last)
-        return upgrade.outlook(state, numbers([last], state, RedisNode.format).get(last))
+        return upgrade.outlook(state, formats([last], state).get(last))
 
     @_action
     def _on_start_empty(self, event: ops.ActionEvent) -> dict[str, str]:
@@ -302,15 +302,15 @@ Row = Mapping[str, str | int | None]
 """By column; None: not known."""
 
 
-def status_rows(state: ClusterState, memory: Mapping[str, int]) -> list[Row]:
+def status_rows(state: ClusterState) -> list[Row]:
     """Return one row for each unit, those that leave last."""
     primaries = [view for view in state.redis.values() if view.is_primary]
     reached = max((view.offset_bytes for view in primaries), default=None)
     hosts = [*state.planned, *sorted(state.leaving)]
-    return [_row(state, host, reached, memory.get(host)) for host in hosts]
+    return [_row(state, host, reached) for host in hosts]
 
 
-def _row(state: ClusterState, host: str, reached: int | None, memory: int | None) -> Row:
+def _row(state: ClusterState, host: str, reached: int | None) -> Row:
     redis, sentinel = state.redis.get(host), state.sentinels.get(host)
     row: dict[str, str | int | None] = dict.fromkeys(COLUMNS)
     row["unit"] = state.unit(host)
@@ -321,7 +321,7 @@ def _row(state: ClusterState, host: str, reached: int | None, memory: int | None
     else:
         row["role"] = redis.role
         row["link"] = _link(redis)
-        row["offset"], row["memory"] = redis.offset_bytes, memory
+        row["offset"], row["memory"] = redis.offset_bytes, redis.memory_bytes
         row["version"], row["up"] = redis.version, redis.uptime_s
         if not redis.is_primary and reached is not None:
             row["behind"] = max(0, reached - redis.offset_bytes)
@@ -331,8 +331,7 @@ def _row(state: ClusterState, host: str, reached: int | None, memory: int | None
         row["sentinel"] = "no majority"
     else:
         row["sentinel"] = "ok" if sentinel_is_right(state, sentinel, host) else "settling"
-    if sentinel is not None:
-        row["sentinel-primary"] = state.unit(sentinel.primary_host)
+    row["sentinel-primary"] = sentinel and state.unit(sentinel.primary_host)
     return row
 
 

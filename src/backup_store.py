@@ -5,19 +5,22 @@
 
 import base64
 import contextlib
+import hashlib
+import hmac
 import json
 import re
-import urllib.parse
+import ssl
+import time
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
 from http.client import HTTPException
 from typing import Any
-from xml.etree.ElementTree import ParseError
+from urllib import parse, request
+from xml.etree.ElementTree import ParseError, fromstring
 
 from obstore.exceptions import BaseError
 from obstore.store import AzureStore, GCSStore, S3Store
 
-import backup_uploads
 from errors import AdapterError
 
 PART_BYTES = 5 << 20
@@ -89,14 +92,45 @@ class Store:
             self._store.delete(name)
 
     def abort(self, name: str) -> None:
-        """Remove the parts of an object that was never finished; only on S3."""
-        if isinstance(self._store, S3Store):
-            config: Any = self._store.config
-            url = config.get("endpoint", f"https://s3.{config['region']}.amazonaws.com")
-            if "endpoint" not in config or config["virtual_hosted_style_request"] == "false":
-                url += f"/{config['bucket']}"
-            with _store_errors():
-                backup_uploads.abort(url, f"{self.path}/{name}".lstrip("/"), config, self._client)
+        """Remove the parts of an unfinished upload to S3. obstore cannot; boto3 has 34 MB."""
+        if not isinstance(self._store, S3Store):
+            return
+        key, config = f"{self.path}/{name}".lstrip("/"), self._store.config
+        with _store_errors():
+            for each in fromstring(self._ask(config, "GET", "", prefix=key, uploads="")):
+                if each.findtext("{*}Key") == key:
+                    self._ask(config, "DELETE", key, uploadId=each.findtext("{*}UploadId", ""))
+
+    def _ask(self, config: Mapping[str, Any], method: str, key: str, **query: str) -> bytes:
+        url = config.get("endpoint", f"https://s3.{config['region']}.amazonaws.com")
+        if "endpoint" not in config or config["virtual_hosted_style_request"] == "false":
+            url += f"/{config['bucket']}"
+        url += f"/{parse.quote(key)}?{parse.urlencode(query, quote_via=parse.quote)}"
+        client, context, to = self._client, ssl.create_default_context(), parse.urlsplit(url)
+        if "root_certificate" in client:
+            context.load_verify_locations(cadata=client["root_certificate"])
+        direct = [f".{each.strip(' .*')}" for each in client.get("proxy_excludes", "").split(",")]
+        by_proxy = "proxy_url" in client and not f".{to.hostname}".endswith(tuple(direct))
+        proxy = request.ProxyHandler({to.scheme: client["proxy_url"]} if by_proxy else {})
+        opener = request.build_opener(proxy, request.HTTPSHandler(context=context))
+        with opener.open(signed(method, url, config), timeout=30) as answer:
+            return answer.read()
+
+
+def signed(method: str, address: str, config: Mapping[str, Any]) -> request.Request:
+    """Return a request without a body, by AWS Signature Version 4. Its query has to be sorted."""
+    url, now = parse.urlsplit(address), time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    body = hashlib.sha256().hexdigest()
+    headers = {"host": url.netloc, "x-amz-content-sha256": body, "x-amz-date": now}
+    names, lines = ";".join(headers), "".join(f"{k}:{v}\n" for k, v in headers.items())
+    digest = hashlib.sha256("\n".join([method, url.path, url.query, lines, names, body]).encode())
+    scope = f"{now[:8]}/{config['region']}/s3/aws4_request"
+    key = f"AWS4{config['secret_access_key']}".encode()
+    for text in (*scope.split("/"), f"AWS4-HMAC-SHA256\n{now}\n{scope}\n{digest.hexdigest()}"):
+        key = hmac.digest(key, text.encode(), "sha256")
+    who = f"AWS4-HMAC-SHA256 Credential={config['access_key_id']}/{scope}"
+    headers["authorization"] = f"{who}, SignedHeaders={names}, Signature={key.hex()}"
+    return request.Request(address, headers=headers, method=method)
 
 
 @contextlib.contextmanager
@@ -120,7 +154,7 @@ def _reason(error: Exception) -> str:
 def endpoint(kind: str, info: Mapping[str, Any]) -> str:
     """Return the URL of a store as obstore takes it; empty: that of its provider."""
     text = str(info.get("endpoint") or "").strip()
-    url = urllib.parse.urlsplit(text if "://" in text else f"https://{text}")
+    url = parse.urlsplit(text if "://" in text else f"https://{text}")
     host, path = url.netloc.rpartition("@")[2].lower(), url.path.rstrip("/")
     # The default of s3-integrator serves one region only.
     if host in ("", "s3.amazonaws.com") or kind == "gcs":

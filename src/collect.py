@@ -217,15 +217,13 @@ def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
     errors = [f"{k}: {a}" for (k, _), a in answers.items() if isinstance(a, RedisClientError)]
     if errors:
         logger.debug("%s", "; ".join(errors))
-    refused = {
-        node: answer for node, answer in answers.items() if isinstance(answer, RefusedError)
-    }
+    refused = {node: a for node, a in answers.items() if isinstance(a, RefusedError)}
     views = {h: a for (_, h), a in answers.items() if isinstance(a, RedisView)}
     is_mixed = len({view.version for view in views.values()}) > 1
     return replace(
         state,
         redis=views,
-        formats=redis_node.numbers(views, state, redis_node.RedisNode.format) if is_mixed else {},
+        formats=redis_node.formats(views, state) if is_mixed else {},
         sentinels={h: a for (_, h), a in answers.items() if isinstance(a, SentinelView)},
         redis_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.REDIS},
         sentinel_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.SENTINEL},
@@ -239,8 +237,6 @@ _UNREAD = re.compile(rf"([\w.-]+) \w+ {_SERVER} {_SERVER}")
 """The host that has the data, their format, the server that wrote them, that of the image."""
 _DAMAGE = re.compile(r"(\d+) (\d+) ([\w.-]+) ([ -~]{,200}).*")
 """Damaged bytes, all bytes, the file, and the error of Redis."""
-
-
 _OLDER_S = 2.0
 """A snapshot that is older than the append-only file by more than this is not of its end."""
 

@@ -34,10 +34,6 @@ from steps import Step
 logger = logging.getLogger(__name__)
 
 
-def _redis(host: str, state: ClusterState) -> RedisNode:
-    return RedisNode(host, state.access)
-
-
 def _sentinel(host: str, state: ClusterState) -> Sentinel:
     return Sentinel(host, state.access)
 
@@ -201,7 +197,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.StopService: lambda step, hook, _: hook.container(step.container).stop(step.service),
     s.RestartRedis: lambda _, hook, __: hook.redis.restart(c.REDIS, wait_s=c.RESTART_LIMIT_S),
     s.ShutDown: _shut_down,
-    s.SetRedis: lambda step, _, state: _redis(step.host, state).set({step.name: step.value}),
+    s.SetRedis: lambda step, _, w: RedisNode(step.host, w.access).set({step.name: step.value}),
     s.SetSentinel: lambda step, _, state: _sentinel(step.host, state).set_option(
         step.name, step.value
     ),

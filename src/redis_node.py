@@ -193,14 +193,8 @@ def replicas_in_sync(info: Mapping[str, Any]) -> int:
 
 def _slow_write_ms(latest: Iterable[Any], now_s: int) -> int:
     """Return how long the last slow write to the append-only file took; 0: none recently."""
-    return max(
-        (
-            int(took_ms)
-            for name, time_s, took_ms, *_ in latest
-            if str(name).startswith("aof-write") and now_s - int(time_s) < c.RECENT_S
-        ),
-        default=0,
-    )
+    recent = (each for each in latest if now_s - int(each[1]) < c.RECENT_S)
+    return max((int(ms) for name, _, ms, *_ in recent if name.startswith("aof-write")), default=0)
 
 
 def _by_class(found: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:
@@ -266,6 +260,7 @@ class RedisNode:
             rewrite_failed=info.get("aof_last_bgrewrite_status", "ok") != "ok",
             slow_write_ms=_slow_write_ms(latest, int(info["server_time_usec"]) // 1_000_000),
             has_keys=any(re.fullmatch(r"db\d+", str(name)) for name in info),
+            memory_bytes=int(info.get("used_memory", 0)),
             is_full=_is_full(info),
             clients=int(info.get("connected_clients", 0)),
             version=_version(info),
@@ -279,10 +274,6 @@ class RedisNode:
             # A dump ends with two bytes for the format and a checksum of eight bytes.
             return int.from_bytes(client.function_dump()[-10:-8], "little")  # type: ignore
 
-    def memory_bytes(self) -> int:
-        with self._connect() as client:
-            return int(ask(client, "INFO", "memory")["used_memory"])
-
     def set(self, settings: Mapping[str, str]) -> None:
         with self._connect() as client:
             for name, value in settings.items():
@@ -290,11 +281,9 @@ class RedisNode:
                 ask(client, "CONFIG SET", setting, f"{kind} {value}" if kind else value)
 
 
-def numbers(
-    hosts: Iterable[str], state: ClusterState, question: Callable[[RedisNode], int]
-) -> dict[str, int]:
+def formats(hosts: Iterable[str], state: ClusterState) -> dict[str, int]:
     """Ask the Redis of all hosts at once; one that gives no answer is absent."""
-    answers = ask_all(hosts, lambda host: question(RedisNode(host, state.access)))
+    answers = ask_all(hosts, lambda host: RedisNode(host, state.access).format())
     return {host: found for host, found in answers.items() if isinstance(found, int)}
 
 

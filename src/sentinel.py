@@ -102,10 +102,8 @@ class Sentinel:
 
             def known_again() -> bool:
                 state = flat(ask(client, "SENTINEL", "MASTER", self._name))
-                return (
-                    int(state["num-slaves"]) == replicas
-                    and int(state["num-other-sentinels"]) == others
-                )
+                known = int(state["num-slaves"]), int(state["num-other-sentinels"])
+                return known == (replicas, others)
 
             poll = tenacity.Retrying(
                 retry=tenacity.retry_if_not_result(bool),

@@ -56,9 +56,9 @@ class Rules:
 
     problems: tuple[Rule, ...]
     """What is wrong, causes before effects."""
-    progress: tuple[Rule, ...]
+    progress: tuple[Rule, ...] = ()
     """What goes on, and what is wrong elsewhere; shown if nothing is wrong here."""
-    notes: tuple[Callable[[ClusterState], str | None], ...]
+    notes: tuple[Callable[[ClusterState], str | None], ...] = ()
     """What to know while it is active."""
 
     def statuses(self, state: ClusterState) -> Iterator[ops.StatusBase]:
@@ -272,20 +272,12 @@ def owing(reasons: Sequence[str]) -> ops.StatusBase:
 def _rotating(state: ClusterState) -> str | None:
     if not password_rotation.under_way(state):
         return None
-    awaited = password_rotation.awaited(state)
-    text = (
-        messages.ROTATING_WAITS.format(units=state.units(awaited))
-        if awaited
-        else messages.ROTATING
-    )
+    units = state.units(password_rotation.awaited(state))
+    text = messages.ROTATING_WAITS.format(units=units) if units else messages.ROTATING
     return client_access.rotating(state) or text
 
 
 # Notes
-
-
-def _service_stale(state: ClusterState) -> str | None:
-    return messages.SERVICE_STALE.format(app=state.app) if state.service.stale else None
 
 
 def _expires_soon(state: ClusterState) -> str | None:
@@ -352,7 +344,7 @@ UNIT_RULES = Rules(
         backup_storage.ended,
         redis_config.crowded,
         recovery.slow,
-        _service_stale,
+        lambda w: messages.SERVICE_STALE.format(app=w.app) if w.service.stale else None,
         redis_config.by_hand,
     ),
 )
@@ -364,12 +356,9 @@ LEAVING_UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, _leaving_waits),
     ),
     progress=(Rule(ops.MaintenanceStatus, lambda _: messages.LEAVING),),
-    notes=(),
 )
 """Of what goes: whatever else is missing there is no trouble any more."""
-NO_UNITS_RULES = Rules(
-    (Rule(ops.WaitingStatus, lambda _: messages.NO_UNITS),), progress=(), notes=()
-)
+NO_UNITS_RULES = Rules((Rule(ops.WaitingStatus, lambda _: messages.NO_UNITS),))
 """Of an application whose last units leave: what they say of it stays when they are gone."""
 APP_RULES = Rules(
     problems=(

@@ -35,10 +35,8 @@ def record_steps(state: ClusterState) -> Iterator[s.Step]:
     if state.units_known and state.recorded_units != state.planned:
         yield s.SetAppData(c.UNITS_KEY, " ".join(state.planned))
     yield from migration.leader_steps(state)
-    if (
-        not (state.record_committed and state.credentials_committed)
-        and not state.migration_pending
-    ):
+    is_committed = state.record_committed and state.credentials_committed
+    if not is_committed and not state.migration_pending:
         yield s.Requeue(messages.WHY_FIRST_RECORD)
     yield from recovery.leader_steps(state)
 

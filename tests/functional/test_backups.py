@@ -25,10 +25,9 @@ from urllib.request import ProxyHandler, build_opener
 
 import pytest
 
-import backup_uploads
 import backups
 import job
-from backup_store import PART_BYTES, MissingError, Store, StoreError
+from backup_store import PART_BYTES, MissingError, Store, StoreError, signed
 from job import JobError
 from tests.functional.conftest import BLOCK
 from trials import object_store
@@ -143,7 +142,7 @@ def test_the_next_backup_aborts_the_upload_of_a_killed_one_and_no_other(info):
     def uploads() -> list[str]:
         keys = {"access_key_id": info["access-key"], "secret_access_key": info["secret-key"]}
         address = f"{info['endpoint']}/{info['bucket']}?prefix=killed&uploads="
-        request = backup_uploads._signed("GET", address, {**keys, "region": "us-east-1"})
+        request = signed("GET", address, {**keys, "region": "us-east-1"})
         with build_opener(ProxyHandler({})).open(request) as answer:
             return sorted(re.findall("way/(.*?)</Key>", answer.read().decode()))
 

@@ -25,7 +25,7 @@ from tests.unit.states import (
 
 
 def column(state: ClusterState, name: str) -> list[object]:
-    return [row[name] for row in actions.status_rows(state, {})]
+    return [row[name] for row in actions.status_rows(state)]
 
 
 def test_at_rest_all_is_right():
@@ -83,7 +83,8 @@ def test_a_unit_that_leaves_is_shown_last():
 
 
 def test_the_table_has_a_line_for_each_and_names_above():
-    rows = actions.status_rows(at_rest(), {H0: 1000, H1: 2000})
+    views = {"h0": primary(memory_bytes=1000), "h1": replica(H0, memory_bytes=2000), "h2": None}
+    rows = actions.status_rows(with_redis(at_rest(), **views))
     lines = actions.status_table(rows).splitlines()
     assert len(lines) == 4
     assert lines[0].split()[:4] == ["unit", "role", "link", "behind-bytes"]
