@@ -258,8 +258,12 @@ def _give_new_times(charm_dir: Path) -> None:
 def add_compiled(charm_dir: Path, cache: Path) -> None:
     """Add what this Python compiles of a packed charm's modules, each content compiled once.
 
-    Juju's pods compile them after each start.
+    Juju's pods compile them after each start. Hooks also collect garbage less often, which takes
+    more than a quarter of their start and end.
     """
+    if (charm_dir / "venv").is_dir():
+        text = "import atexit, gc\ngc.set_threshold(200_000)\natexit.register(gc.freeze)\n"
+        (charm_dir / "venv/sitecustomize.py").write_text(text)
     kept = cache / "compiled"
     kept.mkdir(parents=True, exist_ok=True)
     for module in charm_dir.rglob("*.py"):

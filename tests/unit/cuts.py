@@ -31,9 +31,14 @@ def settled(monkeypatch: pytest.MonkeyPatch, size: int) -> Application:
     return again(monkeypatch, _at_rest[size])
 
 
+def _copy(app: Application) -> Application:
+    # The record of commands is long, and its entries never change.
+    return copy.deepcopy(app, {id(app.cluster.asked): list(app.cluster.asked)})
+
+
 def again(monkeypatch: pytest.MonkeyPatch, app: Application) -> Application:
     """Return a copy of an application, which goes on from where that one was."""
-    app = copy.deepcopy(app)
+    app = _copy(app)
     app.cluster.install(monkeypatch)
     return app
 
@@ -73,7 +78,7 @@ def cut_everywhere(
     whole = prepare()
     play(whole)
     rounds: list[Application] = []
-    whole.settle(lambda: rounds.append(copy.deepcopy(whole)))
+    whole.settle(lambda: rounds.append(_copy(whole)))
     check(whole)
     check_end(whole)
     steps = list(whole.taken)
