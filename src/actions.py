@@ -231,6 +231,11 @@ class Actions(ops.Object):
         saved_as = backup_storage.name_at(backup_storage.now())
         if not self._ask(messages.RESTORE_FAILED, work="find", name=name):
             raise ActionError(messages.NO_SUCH_BACKUP.format(name=name))
+        state = collect(self._hook)
+        if units := state.units(upgrade.awaited(state)):
+            # The agent of each pod takes part.
+            reason = messages.WHY_REFRESHING.format(units=units)
+            raise ActionError(messages.RESTORE_FAILED.format(name=name, reason=reason))
         self._start(work="restore", name=name, saved_as=saved_as)
         return {"restore": f"initiated for {name}", "saved-as": saved_as}
 

@@ -191,6 +191,27 @@ def test_after_a_lost_pod_the_status_says_which_data_serve(cluster: Cluster, not
 
 
 @pytest.mark.long
+def test_a_new_application_with_a_newer_server_restores_it(cluster: Cluster):
+    model, unit = cluster.model, "copy/0"
+    model.config(APP, {"backup-key": None})
+    assert cluster.ask(cluster.primary(), "redis", "SET order:moved paid") == ["OK"]
+    backup = done(cluster, cluster.leader(), "create-backup")["backup-id"]
+    model.deploy(cluster.charm, app="copy", resources={"redis-image": "valkey-9"})
+    model.integrate("copy:s3-credentials", f"{object_store.APP}:s3-credentials")
+
+    def shown(status) -> dict[str, str]:
+        return status["applications"]["copy"]["units"][unit]["workload"]
+
+    model.wait(lambda status: shown(status)["current"] == "active", 120, "the new application")
+    model.wait_idle(60, hold_s=1.0)
+    password = done(cluster, unit, "get-initial-admin-password")["redis-password"]
+    done(cluster, unit, "restore", **{"backup-id": backup})
+    model.wait(lambda status: "was restored" in shown(status)["message"], 120, "the restore")
+    found = model.exec(unit, "redis", ["valkey-cli", "-a", password, "GET", "order:moved"])
+    assert found.stdout.strip() == "paid"
+
+
+@pytest.mark.long
 def test_with_tls_it_is_restored_too_and_no_redis_is_restarted(tmp_path):
     authority = Authority("of the units")
     cluster = Secured("restore-tls", tmp_path)

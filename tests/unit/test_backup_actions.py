@@ -306,3 +306,12 @@ def test_a_backup_that_is_not_there_moves_nothing(
         stored.action(0, "restore", **{"backup-id": NAMES[0]})
     assert stored.cluster.primary == host(0)
     assert jobs.started == []
+
+
+def test_nothing_is_restored_during_a_refresh(stored: Juju, jobs: Jobs, monkeypatch):
+    monkeypatch.setattr(job, "ask", lambda *_: "true")
+    stored.charms[0] = "newer"
+    stored.update_status(0)
+    with pytest.raises(testing.ActionFailed, match="not restored: a refresh is in progress"):
+        stored.action(0, "restore", **{"backup-id": NAMES[0]})
+    assert jobs.started == []
