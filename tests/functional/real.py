@@ -233,11 +233,12 @@ class Node:
     def pid(self, name: str) -> int:
         """Return the process of the server that runs under that name."""
         pid = self._processes[name].pid
-        # The pod agent is the parent of the server that it starts; Sentinel has other children.
-        for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+        # Any thread of the pod agent may have started the server; Sentinel has other children.
+        for children in Path(f"/proc/{pid}/task").glob("*/children"):
             with contextlib.suppress(OSError):
-                if "-server" in Path(f"/proc/{child}/comm").read_text():
-                    return int(child)
+                for child in children.read_text().split():
+                    if "-server" in Path(f"/proc/{child}/comm").read_text():
+                        return int(child)
         return pid
 
     @property
