@@ -129,8 +129,8 @@ type Transfer struct {
 	since time.Time
 }
 
-// takeBackup makes a Redis that follows a backup the primary again, once it has loaded all or gets no more.
-func (w *Watch) takeBackup(info Info) {
+// endTransfer makes a Redis that follows a backup the primary again, once it has loaded all or gets no more.
+func (w *Watch) endTransfer(info Info) {
 	own := w.cluster.own()
 	w.role.guarded, w.restores, w.logged, w.heard = true, true, false, time.Time{}
 	if bytes := info.number("master_sync_read_bytes"); bytes > w.transfer.bytes || w.transfer.since.IsZero() {

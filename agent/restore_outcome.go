@@ -102,14 +102,14 @@ func (c *Cluster) outcome(cause error) (isCertain bool, failure error) {
 		return false, nil
 	case mark == string(name):
 		return true, cause
-	case c.Persistence == "none" && info.number("master_repl_offset") < offsetStep:
+	case c.Persistence == "none" && info.number("master_repl_offset") < offsetLead:
 		return true, errors.New("Redis was restarted, and keeps no data")
 	}
 	// Until a replica has the backup, the loss of one volume would bring the old data back.
 	return slices.Contains(c.fitnessOf(info.online(), primary.host), fit) || c.isAlone(), nil
 }
 
-// concludeCutRestores does so for each "restore" of this pod that is killed.
+// concludeCutRestores notes the outcome of each "restore" of this pod that was killed, and removes its file.
 func concludeCutRestores(cluster *Cluster) {
 	for range time.Tick(time.Second) {
 		if !exists(markFile) && !exists(incoming) {

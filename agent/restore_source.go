@@ -14,7 +14,7 @@ import (
 )
 
 // A backup begins so far beyond the replication offset of the old data, so a node that has it counts as newer.
-const offsetStep = 1 << 30
+const offsetLead = 1 << 30
 
 // BackupSource sends a file to a Redis as a primary sends its data. A second Redis in its place would need the memory twice.
 type BackupSource struct {
@@ -34,7 +34,7 @@ func newBackupSource(primary Node, port *net.TCPListener) (*BackupSource, error)
 		return nil, err
 	}
 	s := &BackupSource{port: port, size: size(incoming), password: parsePairs(theirs[0])["masterauth"], patience: c.Limits.Patient}
-	s.offset = int64(primary.info("replication").number("master_repl_offset")) + offsetStep
+	s.offset = int64(primary.info("replication").number("master_repl_offset")) + offsetLead
 	if parsePairs(theirs[0])["tls-replication"] == "yes" {
 		certificate, err := tls.LoadX509KeyPair(confValue("tls-cert-file"), confValue("tls-key-file"))
 		if err != nil {
@@ -42,13 +42,13 @@ func newBackupSource(primary Node, port *net.TCPListener) (*BackupSource, error)
 		}
 		s.secure = &tls.Config{Certificates: []tls.Certificate{certificate}}
 	}
-	// Without a name, its space is free as soon as it is closed or this process is killed.
+	// Unlinked, the file frees its space as soon as it is closed or this process is killed.
 	defer os.Remove(incoming)
 	s.file, err = os.Open(incoming)
 	return s, err
 }
 
-// serve sends the file once, to the first who knows the password.
+// serve sends the file once, to the first client with the replication password.
 func (s *BackupSource) serve() error {
 	s.port.SetDeadline(time.Now().Add(stallLimit))
 	for {

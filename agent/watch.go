@@ -73,7 +73,7 @@ func (w *Watch) look() (pause time.Duration, serves bool) {
 	}
 	info := w.cluster.own().info("default")
 	if info.followsBackup() {
-		w.takeBackup(info)
+		w.endTransfer(info)
 		return soon, false
 	}
 	w.transfer = Transfer{}
