@@ -26,8 +26,8 @@ func tell(when string) {
 }
 
 func request(words string) error {
-	// Open for reading too, so that this never waits for "wake-charm".
-	pipe, err := os.OpenFile(requests, os.O_RDWR, 0)
+	// This fails at once while "wake-charm" does not listen.
+	pipe, err := os.OpenFile(requests, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return err
 	}

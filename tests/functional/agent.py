@@ -9,6 +9,7 @@ import contextlib
 import os
 import secrets
 import signal
+import subprocess
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -74,16 +75,23 @@ def claim(node: Node) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def waking(node: Node) -> Iterator[None]:
+def waking(node: Node) -> Iterator[subprocess.Popen[bytes]]:
     """Run the service that sends the charm notices."""
+
+    def listens() -> bool:
+        try:
+            os.close(os.open(node.inside(f"{c.CONFIG_DIR}/requests"), os.O_WRONLY | os.O_NONBLOCK))
+        except OSError:
+            return False
+        return True
+
     process = node.spawn(c.AGENT, "wake-charm", log="wake")
     try:
-        patiently(node.inside(f"{c.CONFIG_DIR}/requests").exists, "it listens")
-        yield
+        patiently(listens, "it listens")
+        yield process
     finally:
         os.killpg(process.pid, signal.SIGKILL)
         process.wait()
-        node.inside(f"{c.CONFIG_DIR}/requests").unlink()
 
 
 def is_up(node: Node) -> bool:

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import constants as c
-from tests.functional.agent import Apart, waking
+from tests.functional.agent import NOTICE, Apart, waking
 from tests.functional.real import RealCluster, patiently
 
 
@@ -32,6 +32,15 @@ def test_a_notice_for_this_pod_comes_when_it_is_right(real: RealCluster):
         assert took_s(len(real.nodes) + 1) > 6
         assert took_s(len(real.nodes)) < 6
         assert len(node.notices) == notices + 2
+
+
+def test_no_request_is_dropped_while_the_service_is_restarted(apart: Apart):
+    (node,) = apart(1).nodes.values()
+    with waking(node):
+        pass
+    assert node.run(c.AGENT, "+failover-end", f"master redis-k8s {node.host} 6379") == 0
+    assert node.notices == [NOTICE]
+    assert node.run(c.AGENT, "wake-later", "later") == 1
 
 
 def test_a_sentinel_that_started_again_wakes_the_charm(real: RealCluster):
