@@ -241,6 +241,15 @@ class Node:
                         return int(child)
         return pid
 
+    def handles(self, event: str) -> bool:
+        """Whether the pod agent runs for an event of Sentinel."""
+        pid = self.pid("sentinel")
+        for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+            with contextlib.suppress(OSError):
+                if event in Path(f"/proc/{child}/cmdline").read_text().split("\0"):
+                    return True
+        return False
+
     @property
     def agent_pid(self) -> int:
         """The pod agent that has started Redis."""

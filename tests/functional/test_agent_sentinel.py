@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import signal
 import time
 
 import pytest
@@ -116,10 +117,12 @@ def test_a_primary_that_only_stood_still_takes_no_write_while_it_is_replaced(rea
     old = real.nodes[real.primary]
     with real.writer() as writer:
         old.freeze("redis")
+        # An election may end without a winner, and then nothing is replaced.
         patiently(
-            lambda: any(real.sentinel(h).view().failing_over for h in real.hosts), "it is missed"
+            lambda: any(node.handles("+elected-leader") for node in real.nodes.values()),
+            "a Sentinel is elected",
         )
-        # Whoever fails over waits for its answer by then.
+        # Its pod agent waits for the answer of the primary by then.
         time.sleep(0.2)
         old.thaw()
         patiently(lambda: real.named.isdisjoint({old.host}), "all name another")
@@ -174,9 +177,12 @@ def test_the_charm_hears_of_events_that_may_give_it_work(apart: Apart, event, is
 
 def test_what_happens_in_a_burst_is_told_once(apart: Apart):
     (node,) = apart(1).nodes.values()
-    with waking(node):
+    with waking(node) as waker:
+        # It gets them in one moment, however long each takes to start.
+        waker.send_signal(signal.SIGSTOP)
         for event in ("+sdown", "+sdown", "-sdown", "-odown"):
             assert node.run(c.AGENT, event, f"slave {NOBODY}:6379") == 0
+        waker.send_signal(signal.SIGCONT)
         patiently(lambda: node.notices == [NOTICE], "the charm is told")
         time.sleep(1.5)
         assert node.notices == [NOTICE]
