@@ -58,6 +58,12 @@ def store(info: dict[str, Any], request: pytest.FixtureRequest) -> Store:
     return Store("s3", {**info, "path": f"/{request.node.name}/"}, {})
 
 
+@pytest.fixture(autouse=True)
+def _job_folder(tmp_path, monkeypatch):
+    """Any backup that takes long reports its progress there."""
+    monkeypatch.setattr(job, "FOLDER", tmp_path)
+
+
 class Agent:
     """In place of the pod agent: prints some blocks, and fails for a reason, if there is one."""
 
@@ -286,10 +292,7 @@ class Restoring(Agent):
             self.restored = (*words[1:], b"".join(stdin))
 
 
-def test_a_restore_saves_what_is_there_and_passes_the_backup_on(
-    store: Store, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-):
-    monkeypatch.setattr(job, "FOLDER", tmp_path)
+def test_a_restore_saves_what_is_there_and_passes_the_backup_on(store: Store):
     before = signal.getsignal(signal.SIGTERM)
     backups.create(store, Agent(DATA), OLDER, ABOUT)  # type: ignore[arg-type]
     store.write("dump.rdb", b"put there by hand")
