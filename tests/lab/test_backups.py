@@ -85,7 +85,8 @@ def listed(cluster: Cluster) -> list[str]:
 def test_of_a_month_of_nights_the_last_seven_are_kept(cluster: Cluster):
     by_hand = done(cluster, cluster.leader(), "create-backup")["backup-id"]
     cluster.model.config(APP, {"backup-schedule": "0 2 * * *", "backup-retention": "7, 30d"})
-    today = datetime.now(timezone.utc)
+    cluster.model.wait_idle(60, hold_s=1.0)
+    today, began_s = datetime.now(timezone.utc), time.monotonic()
 
     def nights(until: int) -> list[str]:
         """Return what is not as it should be after so many nights."""
@@ -95,20 +96,34 @@ def test_of_a_month_of_nights_the_last_seven_are_kept(cluster: Cluster):
         return [] if made == days[:7] else [f"there are backups of {made}"]
 
     for night in range(1, 31):
+        pass_night(cluster, night)
+        # Each listing shows all nights since the one before.
+        if night % 6 == 0:
+            assert nights(night) == []
+    print(f"a month took {time.monotonic() - began_s:.0f} s")
+    for night in (31, 32, 33):
+        # What was lost with the pod is made up for by the next leader.
+        lost = cluster.leader()
         cluster.model.settings({"days_ahead": night})
-        cluster.tick(cluster.leader())
-        loses = night % 10 == 0
-        if loses:
-            # What was lost with the pod is made up for by the next leader.
-            lost = cluster.leader()
-            cluster.model.kill_pod(lost)
-            cluster.model.elect(next(unit for unit in cluster.units() if unit != lost))
-        cluster.until(lambda until=night: nights(until), tick=loses)
+        cluster.tick(lost)
+        cluster.model.kill_pod(lost)
+        cluster.model.elect(next(unit for unit in cluster.units() if unit != lost))
+        cluster.until(lambda until=night: nights(until), tick=True)
+        cluster.settle()
     cluster.tick(cluster.leader())
-    cluster.until(lambda: nights(30), hold_s=3.0)
+    cluster.until(lambda: nights(33), hold_s=3.0)
     cluster.model.config(APP, {"backup-schedule": "", "backup-retention": ""})
     cluster.model.settings({"days_ahead": 0})
     cluster.settle()
+
+
+def pass_night(cluster: Cluster, night: int) -> None:
+    """Move the clock on, and wait until the work that the leader starts then has ended."""
+    leader = cluster.leader()
+    cluster.model.settings({"days_ahead": night})
+    cluster.tick(leader)
+    lock = f"/var/lib/juju/agents/unit-{leader.replace('/', '-')}/charm/job/lock"
+    assert cluster.model.exec(leader, "charm", ["flock", "--shared", lock, "true"]).returncode == 0
 
 
 def encrypt(cluster: Cluster, name: str, key: str) -> None:
