@@ -510,6 +510,8 @@ class RealCluster:
                 if state.is_primary or state.link_up:
                     # A charm would take back what a handover that was cut short has left.
                     node.set({"replica-priority": str(ELIGIBLE), "min-replicas-to-write": "1"})
+                else:
+                    node.set({"masterauth": CREDENTIALS["replication"]})
                 if view.quorum != 2:
                     sentinel.set_option("quorum", "2")
                 if view.options["failover-timeout"] != FAILOVER_TIMEOUT_MS:

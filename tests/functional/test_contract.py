@@ -100,12 +100,10 @@ def test_only_who_has_copied_the_primary_counts_what_the_others_count(real: Real
         client.config_set("masterauth", "wrong")
     node.client().replicaof(real.primary, REDIS_PORT)
     assert node.redis.view().history in histories, "it has what it had"
-    with node.client() as client:
-        client.replicaof("NO", "ONE")
-    node.client().replicaof(real.primary, REDIS_PORT)
+    # In one step: the pod agent would demote a second primary, and close this connection.
+    with node.client().pipeline() as both:
+        both.replicaof("NO", "ONE").replicaof(real.primary, REDIS_PORT).execute()
     assert node.redis.view().history not in histories, "it may have taken writes of its own"
-    with node.client() as client:
-        client.config_set("masterauth", CREDENTIALS["replication"])
     assert real.redis(other).view().history in histories
 
 
