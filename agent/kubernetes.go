@@ -38,7 +38,10 @@ type Object struct {
 		Labels          map[string]string
 		OwnerReferences []any
 	}
-	Spec struct{ Selector map[string]string }
+	Spec struct {
+		Selector                 map[string]string
+		PublishNotReadyAddresses bool
+	}
 }
 
 type fields = map[string]any

@@ -78,21 +78,35 @@ func (c *Cluster) mendServices(primary string, isLeader bool) (Service, error) {
 		// A Service without a matching pod leads nowhere.
 		return Service{Selects: selects}, nil
 	}
-	if !selects {
-		err = api.ask("PATCH", "services/"+c.App, fields{"spec": fields{"selector": fields{"role": "primary"}}}, nil)
+	for _, name := range []string{c.App, c.App + "-primary"} {
+		if found, exists := services[name]; (exists || name == c.App) && !found.leadsAtOnce() && err == nil {
+			err = api.ask("PATCH", "services/"+name, fields{"spec": c.selecting("primary")}, nil)
+		}
 	}
 	for name, role := range map[string]string{c.App + "-primary": "primary", c.App + "-replicas": "replica"} {
 		if _, exists := services[name]; !exists && err == nil {
+			spec := c.selecting(role)
+			spec["ports"] = []fields{{"name": "redis", "port": c.RedisPort}}
 			// Kubernetes refuses this unless the application is trusted. The next hook tries again.
 			api.ask("POST", "services", fields{
 				"apiVersion": "v1",
 				"kind":       "Service",
 				"metadata":   fields{"name": name, "labels": fields{nameLabel: c.App}, "ownerReferences": pod.Metadata.OwnerReferences},
-				"spec":       fields{"selector": fields{nameLabel: c.App, "role": role}, "ports": []fields{{"name": "redis", "port": c.RedisPort}}},
+				"spec":       spec,
 			}, nil)
 		}
 	}
 	return Service{Selects: true, Leads: true}, err
+}
+
+// selecting returns what makes a Service lead to the pods of a role. No other pod can stand in for the primary, so its clients do
+// not wait for the next readiness probe.
+func (c *Cluster) selecting(role string) fields {
+	return fields{"selector": fields{nameLabel: c.App, "role": role}, "publishNotReadyAddresses": role == "primary"}
+}
+
+func (service Object) leadsAtOnce() bool {
+	return service.Spec.Selector["role"] == "primary" && service.Spec.PublishNotReadyAddresses
 }
 
 // label gives the pods their roles, and returns the pods.

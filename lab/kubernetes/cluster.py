@@ -233,7 +233,8 @@ class Cluster:
                 found = [
                     addresses[pod]
                     for pod in self.objects.selected(spec.get("selector", {}))
-                    if ready.get(pod)
+                    if addresses.get(pod)
+                    and (ready.get(pod) or spec.get("publishNotReadyAddresses"))
                 ]
                 for port in spec.get("ports", []):
                     if spec["clusterIP"] != "None" and port.get("protocol", "TCP") == "TCP":

@@ -245,6 +245,32 @@ def test_a_pod_that_is_ending_or_has_not_started_gets_no_connections(kube: Model
 
 
 @pytest.mark.long
+def test_a_service_can_be_told_to_lead_to_pods_that_are_not_ready(kube: Model):
+    def publish(value: bool) -> None:
+        patch = {"spec": {"publishNotReadyAddresses": value}}
+        assert api(kube, "PATCH", "/services/probe", patch)[0] == 200
+
+    kube.config(
+        "probe", {"hooks": json.dumps({"start": "until [ -e /tmp/go ]; do sleep 0.1; done"})}
+    )
+    kube.wait_idle(IDLE_S)
+    seen = Recorder(kube)
+    kube.kill_pod("probe/2")
+    seen.wait("probe/2", "config-changed")
+    serve(kube, "probe/2")
+    label(kube, 2, role="starting")
+    select(kube, role="starting")
+    eventually(kube, SERVICE, {""})
+    publish(True)
+    eventually(kube, SERVICE, {"probe-2"})
+    publish(False)
+    select(kube, role=None)
+    kube.exec("probe/2", "charm", ["touch", "/tmp/go"])
+    kube.config("probe", {"hooks": "{}"})
+    kube.wait_idle(IDLE_S, hold_s=0.5)
+
+
+@pytest.mark.long
 def test_trust_allows_services_that_go_with_the_application(kube: Model):
     owner = kube.objects("pods")["probe-0"]["metadata"]["ownerReferences"]
     wanted = {

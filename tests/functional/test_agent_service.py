@@ -124,6 +124,19 @@ def test_services_are_made_with_trust_and_nothing_is_changed_twice(server: Serve
     assert ["GET" in str(each) for each in server.api.requests] == [True, True]
 
 
+def test_only_the_service_of_the_replicas_waits_for_ready_pods(server: Server):
+    server.trusted = True
+    # The second time they are there, as an earlier revision has left them.
+    for _ in range(2):
+        assert server.follow(0, "leader") == LEADS
+        services = server.objects.of_kind("services")
+        flags = {
+            n: each["spec"].pop("publishNotReadyAddresses", False) for n, each in services.items()
+        }
+        assert flags == {APP: True, f"{APP}-primary": True, f"{APP}-replicas": False}
+        assert "publishNotReadyAddresses" not in server.objects.get("services", APP)["spec"]
+
+
 def test_a_refusal_is_reported_as_such_without_the_token(server: Server):
     server.trusted = None
     found = server.follow(0)
