@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -122,29 +123,33 @@ func latestEpoch(sentinels []Sentinel) (latest int) {
 
 // named returns the primary that a majority of the planned Sentinels gives out; empty: none. One that fails over gives out
 // the new one before it records it.
-func (c *Cluster) named(sentinels []Sentinel) string {
+func (c *Cluster) named(sentinels []Sentinel) string { return namedByMost(c.Peers, sentinels) }
+
+func namedByMost(hosts []string, sentinels []Sentinel) string {
 	votes := map[string]int{}
 	for _, each := range sentinels {
-		if slices.Contains(c.Peers, each.Host) {
+		if slices.Contains(hosts, each.Host) {
 			votes[each.Advertised]++
 		}
-		if 2*votes[each.Advertised] > len(c.Peers) {
+		if 2*votes[each.Advertised] > len(hosts) {
 			return each.Advertised
 		}
 	}
 	return ""
 }
 
-// soonNamed returns the same as soon as enough Sentinels have said so: one that is gone is not waited for.
+// soonNamed returns the primary as soon as most Sentinels have named it, with or without those of leaving units: one that is gone is
+// not waited for.
 func (c *Cluster) soonNamed() string {
-	answers := make(chan Sentinel, len(c.Peers))
-	for _, host := range c.Peers {
+	hosts := append(c.others(c.Leaving...), c.Leaving...)
+	answers := make(chan Sentinel, len(hosts))
+	for _, host := range hosts {
 		go func() { answers <- c.askSentinel(host) }()
 	}
 	var heard []Sentinel
-	for range c.Peers {
+	for range hosts {
 		heard = append(heard, <-answers)
-		if named := c.named(heard); named != "" {
+		if named := cmp.Or(c.named(heard), namedByMost(hosts, heard)); named != "" {
 			return named
 		}
 	}

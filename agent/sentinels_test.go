@@ -71,6 +71,10 @@ func TestASentinelThatIsSilentIsNotWaitedFor(t *testing.T) {
 	if named := cluster.soonNamed(); named != hosts[2] {
 		t.Errorf("%q is named", named)
 	}
+	cluster.Peers, cluster.Leaving = hosts[:2], hosts[2:]
+	if named := cluster.soonNamed(); named != hosts[2] {
+		t.Errorf("while a unit leaves, %q is named", named)
+	}
 	if took := time.Since(begun); took > 15*time.Second {
 		t.Errorf("it took %v", took)
 	}
