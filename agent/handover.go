@@ -104,7 +104,7 @@ func (h *Handover) follows(info Info) bool {
 // the pod of either as well.
 func (h *Handover) toFirst() error {
 	var err error
-	// The primary Service leads to a new pod only once Kubernetes has found it ready.
+	// A Service of the operator may lead to a new pod only once Kubernetes has found it ready.
 	left := without(h.heirs, askAll(h.heirs, h.ifNew)...)
 	if len(left) == 0 {
 		left = h.heirs
@@ -142,7 +142,8 @@ func (h *Handover) to(target, executor string) error {
 	c := h.cluster
 	h.tried = append(h.tried, target)
 	h.guard, h.guarded = h.node.guard(), false
-	askAll(c.others(target, h.source), func(host string) bool { return c.redis(host).setPriority(notEligible) })
+	others := c.others(target, h.source)
+	present := without(others, askAll(others, h.withdraw)...)
 	if c.redis(target).guard() > c.MinReplicas {
 		// It was to see more replicas than there are to be now.
 		c.redis(target).setGuard(c.MinReplicas)
@@ -168,7 +169,7 @@ func (h *Handover) to(target, executor string) error {
 	if !h.guarded || !h.node.setGuard(startGuard) {
 		return h.giveUp("the write guard cannot be set")
 	}
-	if !until(c.Limits.Offsets, poll, func() bool { return h.haveCaughtUp(target) }) && !h.hasReached(target, h.offset()) {
+	if !until(c.Limits.Offsets, poll, func() bool { return h.haveCaughtUp(target, present) }) && !h.hasReached(target, h.offset()) {
 		return h.giveUp("%s did not catch up in time", target)
 	}
 	// Asked again: one that has just started may have become eligible meanwhile, and may lack what the target has.
@@ -203,6 +204,14 @@ func (h *Handover) to(target, executor string) error {
 		return named != "" && named != h.source
 	})
 	return nil
+}
+
+// withdraw keeps a replica from being promoted. It returns the host of one that is silent: clients are not to wait for that one.
+func (h *Handover) withdraw(host string) string {
+	if h.cluster.redis(host).setPriority(notEligible) {
+		return ""
+	}
+	return host
 }
 
 func (h *Handover) isCalm(s Sentinel) bool { return s.isCalm(h.source) && s.Epoch == h.epoch }
@@ -259,15 +268,15 @@ func (h *Handover) hasReached(host string, offset int) bool {
 	return offset > 0 && h.follows(info) && info.number("slave_repl_offset") == offset
 }
 
-// haveCaughtUp returns whether the target has all, and so has every other replica: one may become eligible in the last
+// haveCaughtUp returns whether the target has all, and so have the other replicas: one may become eligible in the last
 // moment, when it has just come into sync. A target of before may be gone: the pause would end over its silence.
-func (h *Handover) haveCaughtUp(target string) bool {
+func (h *Handover) haveCaughtUp(target string, others []string) bool {
 	h.hold()
 	offset := h.offset()
 	if !h.hasReached(target, offset) {
 		return false
 	}
-	return !slices.Contains(askAll(h.cluster.others(append(h.tried, h.source)...), func(host string) bool {
+	return !slices.Contains(askAll(without(others, h.tried...), func(host string) bool {
 		return !h.follows(h.cluster.redis(host).info("replication")) || h.hasReached(host, offset)
 	}), false)
 }

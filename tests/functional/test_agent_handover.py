@@ -316,6 +316,21 @@ def test_a_claim_of_one_who_died_over_it_is_not_waited_for(real: RealCluster):
         assert hand_over(node) == 0
 
 
+def test_clients_are_not_held_for_a_replica_that_is_gone(real: RealCluster):
+    node, (target, gone) = real.nodes[real.primary], real.replicas
+    real.kill(gone, "redis")
+    real.leave_settings()
+    with between(node, real.hosts) as proxy, real.writer() as writer:
+        assert hand_over(node, target) == 0
+        writer.go_on()
+    words = [each.words for each in proxy.commands]
+    held = words.index(next(each for each in words if "CLIENT PAUSE" in each))
+    asked = proxy.commands[held : words.index(f"SENTINEL FAILOVER {real.app}")]
+    assert [each for each in asked if (each.host, each.port) == (gone, c.REDIS_PORT)] == []
+    assert settled_on(real, node.host) == target
+    assert writer.lost() == set()
+
+
 def test_one_that_becomes_eligible_in_the_pause_is_not_promoted_without_the_data(
     real: RealCluster,
 ):
