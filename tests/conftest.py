@@ -24,9 +24,9 @@ SLOW_S = 0.3
 def pytest_xdist_auto_num_workers() -> int:
     """Return how many files to run at a time on two processors.
 
-    Often they wait, so four; a slow machine would only keep all of them waiting for longer.
+    Often they wait, so five; a slow machine would only keep all of them waiting for longer.
     """
-    return 4 if min(_start_s() for _ in range(3)) < SLOW_S else 2
+    return 5 if min(_start_s() for _ in range(3)) < SLOW_S else 2
 
 
 def _start_s() -> float:

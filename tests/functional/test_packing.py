@@ -103,7 +103,11 @@ class Packed:
             argv,
             cwd=self.charm,
             # What is packed stays as it is.
-            env={"PATH": path, "PYTHONDONTWRITEBYTECODE": "1", **env},
+            env={
+                "PATH": path,
+                "PYTHONPYCACHEPREFIX": str(self.charm.with_name("compiled")),
+                **env,
+            },
             capture_output=True,
             text=True,
             check=False,
