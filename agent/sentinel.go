@@ -42,7 +42,8 @@ func runSentinel(cluster *Cluster, _ []string) error {
 	}
 	select {
 	case <-sentinel.gone:
-		return errors.New("Sentinel has ended")
+		// Pebble starts it again.
+		return errors.Join(errors.New("Sentinel has ended"), dropRefusedLine(sentinel.lines()))
 	case <-stopped:
 	}
 	// Clients find the primary by it while the Redis of this pod stays, and it knows which replicas have withdrawn.
@@ -50,6 +51,17 @@ func runSentinel(cluster *Cluster, _ []string) error {
 		time.Sleep(300 * time.Millisecond)
 	}
 	sentinel.end()
+	return nil
+}
+
+// dropRefusedLine removes the line of its file over which Sentinel has exited, if there is one.
+func dropRefusedLine(output []string) error {
+	text, _ := os.ReadFile(sentinelConf)
+	for _, line := range output {
+		if quoted, is := strings.CutPrefix(line, ">>> '"); is {
+			return write(sentinelConf, strings.Replace(string(text), strings.TrimSuffix(quoted, "'")+"\n", "", 1))
+		}
+	}
 	return nil
 }
 
@@ -86,7 +98,7 @@ func (c *Cluster) writeSentinelConf() (string, error) {
 		return "", err
 	}
 	before, _ := os.ReadFile(sentinelConf)
-	text := mergeSentinelConf(string(base), string(before), c.MasterName, c.Host)
+	text := c.mergeSentinelConf(string(base), string(before))
 	if write(sentinelConf, text) == nil {
 		return sentinelConf, nil
 	}
@@ -102,7 +114,7 @@ var (
 
 // mergeSentinelConf returns the charm's file with what Sentinel knew: its ID, the epochs, the primary, and the others. Only whole
 // lines about hosts of this application count.
-func mergeSentinelConf(base, before, name, own string) string {
+func (c *Cluster) mergeSentinelConf(base, before string) string {
 	// The same name but for the number of the unit; or any address.
 	kind := func(host string) string {
 		if net.ParseIP(host) != nil {
@@ -123,17 +135,19 @@ func mergeSentinelConf(base, before, name, own string) string {
 			continue
 		}
 		line := strings.Join(words, " ")
-		isOwn := words[2] == name && len(words) >= 5 && kind(words[3]) == kind(own) && number.MatchString(words[4])
+		isOwn := func(port int) bool {
+			return words[2] == c.MasterName && kind(words[3]) == kind(c.Host) && words[4] == strconv.Itoa(port)
+		}
 		switch key := words[1]; {
 		case key == "myid" && len(words) == 3 && identity.MatchString(words[2]),
 			key == "current-epoch" && len(words) == 3 && number.MatchString(words[2]):
 			keep(key, line)
-		case (key == "leader-epoch" || key == "config-epoch") && words[2] == name && len(words) == 4 && number.MatchString(words[3]):
+		case (key == "leader-epoch" || key == "config-epoch") && words[2] == c.MasterName && len(words) == 4 && number.MatchString(words[3]):
 			keep(key, line)
-		case key == "monitor" && isOwn && len(words) == 6:
+		case key == "monitor" && len(words) == 6 && isOwn(c.RedisPort):
 			primary = words[3]
-		case key == "known-replica" && isOwn && len(words) == 5,
-			key == "known-sentinel" && isOwn && len(words) == 6 && identity.MatchString(words[5]):
+		case key == "known-replica" && len(words) == 5 && isOwn(c.RedisPort),
+			key == "known-sentinel" && len(words) == 6 && isOwn(c.SentinelPort) && identity.MatchString(words[5]):
 			keep(key+words[3], line)
 		}
 	}

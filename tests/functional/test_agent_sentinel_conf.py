@@ -15,6 +15,7 @@ from tests.functional.real import ACCESS, APP, CREDENTIALS, ONCE, Node, RealClus
 
 ID = "0123456789abcdef0123456789abcdef01234567"
 OTHER_ID = ID[::-1]
+OTHER = OTHER_ID.encode()
 PRIMARY, REPLICA = "127.0.0.251", "127.0.0.252"
 OWN = f"""sentinel myid {ID}
 sentinel config-epoch {APP} 7
@@ -35,6 +36,7 @@ DAMAGES: dict[str, Callable[[bytes], bytes]] = {
     "cut in a number": lambda text: text[: text.index(b"-epoch redis-k8s 7") + 14],
     "of another application": lambda text: text.replace(APP.encode(), b"another"),
     "twice": lambda text: text + text,
+    "a port that cannot be": lambda text: text.replace(b" 26379 " + OTHER, b" 86379 " + OTHER),
 }
 
 
@@ -77,3 +79,14 @@ def test_a_sentinel_starts_with_a_password_whatever_became_of_its_file(node: Nod
     start(node)
     assert node.sentinel.view().primary_host in (node.host, PRIMARY)
     assert ACCESS.password not in node.log("sentinel")
+
+
+def test_a_line_that_sentinel_refuses_is_dropped_and_the_rest_stays(node: Node):
+    conf = node.inside(c.SENTINEL_CONF)
+    same_id = f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n"
+    conf.write_text(conf.read_text() + same_id)
+    assert node.run(c.AGENT, "run-sentinel") == 1
+    assert "Duplicate runid" in node.log("run")
+    start(node)
+    view = node.sentinel.view()
+    assert (view.primary_host, view.config_epoch, view.others) == (PRIMARY, 7, {REPLICA})
