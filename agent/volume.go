@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -132,40 +134,37 @@ var (
 // assess notes which file a Redis has ended over, and how much of it is damaged. What Redis refuses is damaged, whatever
 // its checker says. The charm reads the same: "BYTES TOTAL FILE WHY".
 func (v *Volume) assess(lines []string) {
-	why := ""
-	for _, line := range lines {
-		if why == "" && refusal.MatchString(line) {
-			why = stamp.ReplaceAllString(line, "")
-		}
-	}
-	if why == "" {
+	first := slices.IndexFunc(lines, refusal.MatchString)
+	if first < 0 {
 		return
 	}
-	last, total := logPart("i"), logSize()
-	bytes := total
-	if last != "" && exists(last) {
-		bytes = v.checked(last, total)
+	why, path := stamp.ReplaceAllString(lines[first], ""), refusedFile(strings.Join(lines[first:], "\n"))
+	total, bytes := cmp.Or(logSize(), size(path)), int64(0)
+	// Only the end of the last part can be cut off.
+	if path == logPart("i") {
+		bytes = v.checked(path, total)
 		if found := unknownCommand.FindStringSubmatch(why); found != nil {
-			bytes = max(bytes, fromCommand(found[1], last))
+			bytes = max(bytes, fromCommand(found[1], path))
 		}
-		if bytes == 0 {
-			bytes = total
-		}
-	} else {
-		last = dumpFile
-		if manifests := matching("*.manifest"); len(manifests) > 0 {
-			last = manifests[len(manifests)-1]
-		}
-		if total == 0 {
-			total = size(last)
-		}
-		bytes = total
 	}
-	file := filepath.Base(last)
+	file, bytes := filepath.Base(path), cmp.Or(bytes, total)
 	v.damage = &Damage{bytes, total, why}
 	write(liveDir+"damaged", fmt.Sprintf("%d %d %s %s\n", bytes, total, file, why))
 	say(startTopic, "%s is damaged: %d of %d bytes", file, bytes, total)
 	tell("now")
+}
+
+// refusedFile returns the part of the append-only file that the output of Redis names, else the file that it reads last.
+func refusedFile(output string) string {
+	for _, path := range append(matching("*.rdb"), matching("*.aof")...) {
+		if strings.Contains(output, filepath.Base(path)) {
+			return path
+		}
+	}
+	if last := logPart("i"); exists(last) {
+		return last
+	}
+	return append(matching("*.manifest"), dumpFile)[0]
 }
 
 // checked returns how many bytes there are from the first that is damaged to the end, as the checker of Redis

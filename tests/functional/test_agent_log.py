@@ -11,8 +11,10 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
 import redis
 
+import constants as c
 from tests.functional.agent import Apart, start_alone
 from tests.functional.real import Node, patiently
 
@@ -83,3 +85,25 @@ def test_the_log_is_kept_through_a_rewrite(apart: Apart):
         time.sleep(1)
     assert client.config_get("appendfsync") == {"appendfsync": "no"}
     assert "could not be kept" not in node.log("redis")
+
+
+@pytest.mark.parametrize(
+    ("part", "damage"),
+    [
+        ("*.base.rdb", lambda content: content[:40]),
+        ("*.base.rdb", lambda content: content[:-3] + b"???"),
+        ("*.incr.aof", lambda content: content + bytes(512)),
+    ],
+    ids=["short base", "checksum of the base", "end"],
+)
+def test_the_file_that_redis_refuses_is_named(apart: Apart, part, damage):
+    node = start_alone(apart(1))
+    node.client().set("key", "value")
+    node.kill("redis")
+    (path,) = node.inside(f"{c.STORAGE_DIR}/appendonlydir").glob(part)
+    path.write_bytes(damage(path.read_bytes()))
+    node.start_redis()
+    patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
+    damaged, total, name = node.inside(c.DAMAGED).read_text().split()[:3]
+    assert name == path.name
+    assert damaged == ("512" if part == "*.incr.aof" else total)
