@@ -51,7 +51,7 @@ type Cluster struct {
 	MinReplicas  int    // that must be in sync for a primary to take a write
 	PauseMS      int    // for which a handover may hold writes
 	Persistence  string
-	OwnUsers     []string // whose connections to Redis are not clients'
+	OwnUsers     []string // whose connections are not clients'
 	ClientsRoom  int      // connections above what clients may have
 	Sentinel     ServedCertificate
 	Metrics      Metrics

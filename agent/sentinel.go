@@ -36,6 +36,7 @@ func runSentinel(cluster *Cluster, _ []string) error {
 	if err != nil {
 		return err
 	}
+	go limitClients(sentinel, cluster.SentinelPort)
 	if tells {
 		// Sentinel has forgotten the settings of SENTINEL DEBUG, and the charm sets them again.
 		tell("soon")

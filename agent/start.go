@@ -55,7 +55,7 @@ func runRedis(cluster *Cluster, _ []string) error {
 		watch := &Watch{cluster: start.cluster, redis: redis, role: role, tells: tells}
 		tells = true
 		go watch.run()
-		go limitClients(redis)
+		go limitClients(redis, cluster.RedisPort)
 		go keepLog(redis)
 		select {
 		case <-stopped:

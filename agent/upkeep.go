@@ -12,16 +12,16 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// limitClients keeps room in a Redis for replicas, Sentinels, the charm and probes, for which it reserves no
-// connections: if clients take all while a primary starts again, it takes no write. So Redis accepts more connections
+// limitClients keeps room in a Redis or a Sentinel for other nodes, the charm and probes, for which neither reserves
+// connections: if clients take all while a primary starts again, it takes no write. So a server accepts more connections
 // than clients may have, and this closes the newest of those that are too many. It has one connection, opened as soon
-// as Redis listens, since there may be none left later.
-func limitClients(server *Process) {
+// as the server listens, since there may be none left later.
+func limitClients(server *Process, port int) {
 	var client *redis.Client
 	for server.runs() {
 		cluster, err := load()
 		if client == nil && err == nil {
-			client = cluster.own().connect(cluster.Limits.Patient, "")
+			client = Node{cluster, cluster.Local, port}.connect(cluster.Limits.Patient, "")
 		}
 		pause := 100 * time.Millisecond
 		if err == nil {

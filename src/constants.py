@@ -210,7 +210,7 @@ CLAIM_LIMIT_S = 30
 
 CLIENTS_ROOM = 1000
 """Connections above the option ``maxclients``, for replicas, Sentinels, the charm and probes."""
-OWN_USERS = (OPERATOR_USER, REPLICATION_USER, SENTINEL_USER, EXPORTER_USER)
+OWN_USERS = (OPERATOR_USER, REPLICATION_USER, SENTINEL_USER, PEERS_USER, EXPORTER_USER)
 
 RECENT_S = 400
 """How long a slow write counts: more than the period of update-status."""

@@ -1,7 +1,7 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""What keeps clients from taking all connections of Redis."""
+"""What keeps clients from taking all connections of Redis or Sentinel."""
 
 from __future__ import annotations
 
@@ -38,12 +38,13 @@ def few(real: RealCluster) -> Iterator[RealCluster]:
         node.redis.set({"maxclients": "10000"})
 
 
-async def _hold_on(host: str) -> None:
+async def _hold_on(host: str, port: int) -> None:
     """Be a client that wants a connection, and keeps it whatever Redis says."""
-    login = f"AUTH default {CREDENTIALS['default']}\r\n".encode()
+    user = "default" if port == c.REDIS_PORT else "sentinel-default"
+    login = f"AUTH default {CREDENTIALS[user]}\r\n".encode()
     while True:
         with contextlib.suppress(OSError):
-            reader, writer = await asyncio.open_connection(host, c.REDIS_PORT)
+            reader, writer = await asyncio.open_connection(host, port)
             try:
                 writer.write(login)
                 while await reader.read(100):
@@ -54,11 +55,11 @@ async def _hold_on(host: str) -> None:
 
 
 @contextlib.contextmanager
-def crowd(host: str) -> Iterator[None]:
+def crowd(host: str, port: int = c.REDIS_PORT) -> Iterator[None]:
     loop = asyncio.new_event_loop()
 
     async def come() -> None:
-        await asyncio.gather(*(_hold_on(host) for _ in range(CROWD)))
+        await asyncio.gather(*(_hold_on(host, port) for _ in range(CROWD)))
 
     def run() -> None:
         with contextlib.suppress(asyncio.CancelledError):
@@ -91,3 +92,19 @@ def test_a_primary_that_starts_again_in_a_crowd_takes_writes(few: RealCluster):
         node.start_redis()
         with few.writer() as writer:
             writer.go_on()
+
+
+def test_clients_leave_room_in_a_sentinel_too(apart):
+    (node,) = apart(1).nodes.values()
+    base = node.inside(c.SENTINEL_BASE)
+    usual = f"maxclients {10000 + c.CLIENTS_ROOM}"
+    base.write_text(base.read_text().replace(usual, f"maxclients {MOST + c.CLIENTS_ROOM}"))
+    node.start_sentinel(c.AGENT, "run-sentinel")
+    patiently(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
+    with node.client(c.SENTINEL_PORT) as first:
+        number = first.client_id()
+        with crowd(node.host, c.SENTINEL_PORT):
+            patiently(lambda: first.info()["total_connections_received"] > CROWD, "all have come")
+            patiently(lambda: first.info()["connected_clients"] < 2 * MOST, "the newest go")
+            patiently(lambda: node.sentinel.view() is not None, "the charm gets in")
+            assert first.client_id() == number
