@@ -110,14 +110,15 @@ def _events(text: str) -> str | None:
 
 
 def _buffer(text: str) -> str | None:
-    if text == "0":
+    if re.fullmatch("0 ?[KMGT]?I?B?", text.upper()):
         return "0 0 0"
     form = rf"(?:PUBSUB )?{_SIZE}[ ,;]+{_SIZE}[ ,;]+(\d{{1,6}}) ?(?:S|SECONDS)?"
     found = re.fullmatch(form, text.upper(), re.ASCII)
     if found is None:
         return None
     hard, soft = _bytes(found[1], found[2]), _bytes(found[3], found[4])
-    if max(hard, soft) > _MOST_BYTES or (hard and soft > hard):
+    # A few bytes are a size whose unit was left out.
+    if any(0 < size < 1024 or size > _MOST_BYTES for size in (hard, soft)) or 0 < hard < soft:
         return None
     return f"{hard} {soft} {int(found[5])}"
 
@@ -200,7 +201,7 @@ _SETTINGS: Mapping[str, tuple[_Check, str]] = {
     ),
     "client-output-buffer-limit-pubsub": (
         _buffer,
-        "0 for no limit, or two sizes, the larger first, and seconds, such as 32M 8M 60",
+        "0 for no limit, or two sizes of 1K or more, larger first, and seconds, such as 32M 8M 60",
     ),
     "timeout": (_number_from(0), "0 or a number of seconds"),
     "tcp-keepalive": (_number_from(0), "0 or a number of seconds"),
