@@ -88,6 +88,7 @@ NO_FILES = "Not enough certificates found: attach {files} or relate certificates
 NOT_PEM = "{name} is not in PEM format: convert it with openssl"
 NOT_A_CERTIFICATE = "{name} is not a certificate in PEM format"
 NOT_A_KEY = "{name} is not an unencrypted private key in PEM format"
+WEAK_KEY = "{name} is too short: use an RSA key of {bits} bits or more"
 NOT_FIRST = "{certificate} must begin with the certificate of Redis, which {key} belongs to"
 OTHER_KEY = "{key} does not belong to {certificate}"
 NOT_SIGNED = "{certificate} is not signed by {authority}"

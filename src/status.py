@@ -316,6 +316,7 @@ UNIT_RULES = Rules(
     problems=(
         *COMMON,
         *OF_UNIT,
+        Rule(ops.BlockedStatus, password_rotation.by_hand),
         Rule(ops.WaitingStatus, _no_peers),
         Rule(ops.WaitingStatus, _no_pebble),
         Rule(ops.WaitingStatus, password_rotation.not_given),
@@ -336,7 +337,6 @@ UNIT_RULES = Rules(
     ),
     progress=(
         Rule(ops.MaintenanceStatus, lambda w: messages.LOADING if w.is_loading(w.host) else None),
-        Rule(ops.BlockedStatus, password_rotation.by_hand),
         Rule(ops.MaintenanceStatus, backup_storage.running),
     ),
     notes=(

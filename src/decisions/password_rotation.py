@@ -362,8 +362,10 @@ def by_hand(state: ClusterState) -> str | None:
     found = []
     for kind, now in ((c.REDIS, state.redis_logins), (c.SENTINEL, state.sentinel_logins)):
         names = {user.listed: user.name for user in acl.TABLE if kind in user.rights}
-        wanted = expected(state.credentials, kind).accepted if now else {}
-        for user, digests in wanted.items():
-            if now and now.accepted.get(user) != digests and not acl.is_relation_user(user):
-                found.append(names.get(user, user))
-    return messages.PASSWORD_BY_HAND.format(users=", ".join(found)) if found else None
+        for step in _node_steps(state.credentials, kind, now):
+            if isinstance(step, SetUser):
+                found.append(names.get(step.user, step.user))
+            elif isinstance(step, UsePassword) and now and step.setting in now.used:
+                found.append(acl.logins(kind)[step.setting])
+    users = ", ".join(dict.fromkeys(found))
+    return messages.PASSWORD_BY_HAND.format(users=users) if users else None

@@ -18,6 +18,7 @@ from charmlibs.interfaces.tls_certificates import (
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
 from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import rsa
 
 import messages
 from access import Material, TlsRecord, digest
@@ -28,9 +29,11 @@ from peers import translate_secret_errors
 logger = logging.getLogger(__name__)
 
 FILES = ("cert-file", "key-file", "ca-cert-file")
-_PEM = re.compile(rb"-----BEGIN ([A-Z0-9 ]+)-----.*?-----END \1-----", re.DOTALL)
+_PEM = re.compile(rb"-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----", re.DOTALL)
 _LABELS = (b"CERTIFICATE", b"PRIVATE KEY", b"CERTIFICATE")
 """How the PEM labels end that each of the files must have."""
+_LEAST_RSA_BITS = 2048
+"""OpenSSL refuses shorter keys."""
 _SECRET = "certificate-files"
 """Label of this unit's own secret with the last usable certificate."""
 _NAMES_HOSTS = "names-hosts"
@@ -167,11 +170,16 @@ def _blocks(data: bytes, name: str, label: bytes) -> str:
     """
     # UTF-16 has a zero beside each letter, JSON has its own line ends.
     plain = data.replace(b"\0", b"").replace(b"\\r", b"").replace(b"\\n", b"\n")
-    found = list(_PEM.finditer(plain))
+    found = _PEM.findall(plain)
     if not found:
         raise MaterialError(messages.NOT_PEM.format(name=name))
-    blocks = [each[0].decode(errors="replace") for each in found if each[1].endswith(label)]
-    return "\n".join(line.strip() for block in blocks for line in block.splitlines())
+    # OpenSSL needs the line ends, which a form or a shell may have turned into spaces.
+    blocks = [
+        (b"-----BEGIN %b-----" % kind, *content.split(), b"-----END %b-----" % kind)
+        for kind, content in found
+        if kind.endswith(label)
+    ]
+    return b"\n".join(line for block in blocks for line in block).decode(errors="replace")
 
 
 # The unit's secret with the last usable certificate
@@ -223,6 +231,8 @@ def check(
     if (public := private.public_key()) != own:
         text = messages.NOT_FIRST if public in others else messages.OTHER_KEY
         raise MaterialError(text.format(key=key_name, certificate=cert_name))
+    if isinstance(public, rsa.RSAPublicKey) and public.key_size < _LEAST_RSA_BITS:
+        raise MaterialError(messages.WEAK_KEY.format(name=key_name, bits=_LEAST_RSA_BITS))
     path = _path(chain, authorities)
     if not any(each in authorities for each in path):
         raise MaterialError(messages.NOT_SIGNED.format(certificate=cert_name, authority=ca_name))
@@ -277,7 +287,10 @@ def _path(
 
 
 def _is_root(certificate: x509.Certificate) -> bool:
-    return _signed_by(certificate, certificate)
+    # OpenSSL does not check the signature of a root. Old ones have SHA-1, which the library lacks.
+    is_old = certificate.signature_algorithm_oid == x509.SignatureAlgorithmOID.RSA_WITH_SHA1
+    is_own = certificate.issuer == certificate.subject
+    return is_own and (is_old or _signed_by(certificate, certificate))
 
 
 def _signed_by(certificate: x509.Certificate, signer: x509.Certificate) -> bool:

@@ -343,9 +343,8 @@ def test_wrong_passwords_that_the_charm_cannot_mend(trio: Cluster, kind: str):
 def test_a_replica_that_the_primary_refuses(trio: Cluster):
     unit = trio.replicas()[0]
     trio.ask(unit, "redis", "CONFIG SET masterauth another-password", "CLIENT KILL TYPE master")
-    trio.until(
-        lambda: trio.shows(unit, "waiting", "Waiting for the replica to be in sync"), tick=True
-    )
+    words = "The password of replication was changed on this unit only"
+    trio.until(lambda: trio.shows(unit, "blocked", words), tick=True)
     assert trio.not_served() == []
     # A restart reads the file of the charm again.
     trio.model.kill_process(unit, "redis", wire.SERVER)

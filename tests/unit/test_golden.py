@@ -116,6 +116,8 @@ class Refreshed:
         for number in range(self.size):
             known = {user: {password.lstrip("#")} for user, password, _ in acl}
             nodes.known[host(number), "redis"] = known
+            of_relations = {user: known[user] for user in known if user.startswith("relation-")}
+            nodes.known[host(number), "sentinel"] |= of_relations
             # The lab gave them no memory limit.
             execs = image_of(memory_bytes=None)
             juju.set_container(number, "redis", execs=execs)

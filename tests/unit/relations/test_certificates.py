@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ssl
+import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -265,9 +266,10 @@ def test_an_authority_below_another_one_is_trusted_together_with_that(unit: Unit
         lambda text: text.replace("\n", "\r\n").encode(),
         lambda text: text.replace("\n", "\n  ").encode(),
         lambda text: text.replace("\n", "\\n").encode(),
+        lambda text: text.replace("\n", " ").encode(),
         lambda text: f"{text}\n\n{OTHER.key}".encode() if "CERT" in text else text.encode(),
     ],
-    ids=["mark", "utf-8", "latin-1", "utf-16", "crlf", "indented", "json", "key-beside-it"],
+    ids=["mark", "utf-8", "latin-1", "utf-16", "crlf", "indented", "json", "spaces", "with-key"],
 )
 def test_only_the_blocks_of_a_file_count(unit: Unit, change: Callable[[str], bytes]):
     found, problem = unit.looks(Files(GOOD.cert, GOOD.key, GOOD.ca, change))
@@ -288,3 +290,24 @@ def test_what_is_wrong_with_a_file_is_named(unit: Unit):
         (Issued(GOOD.ca, GOOD.key, GOOD.cert), not_first),
     ):
         assert unit.looks(files) == (None, words)
+
+
+def by_openssl(folder: Path, bits: int, root_digest: str) -> Issued:
+    """Return what the library of certificates refuses to make."""
+    for command in (
+        f"req -x509 -newkey rsa:2048 -{root_digest} -nodes -subj /CN=root -keyout r.key -out r",
+        f"req -newkey rsa:{bits} -nodes -subj /CN=redis -keyout key -out request",
+        "x509 -req -in request -CA r -CAkey r.key -sha256 -out cert",
+    ):
+        subprocess.run(["openssl", *command.split()], cwd=folder, check=True, capture_output=True)
+    return Issued(*((folder / name).read_text() for name in ("cert", "key", "r")))
+
+
+def test_a_root_that_has_signed_itself_with_sha_1_is_a_root(unit: Unit, tmp_path: Path):
+    found, problem = unit.looks(by_openssl(tmp_path, 2048, "sha1"))
+    assert found and not problem
+
+
+def test_a_key_that_openssl_refuses_is_named(unit: Unit, tmp_path: Path):
+    words = "key-file is too short: use an RSA key of 2048 bits or more"
+    assert unit.looks(by_openssl(tmp_path, 1024, "sha256")) == (None, words)
