@@ -48,6 +48,7 @@ type Cluster struct {
 	Authorities  string // a file
 	ReplTimeout  int    // in seconds
 	SentinelUser string // at Redis
+	PeersUser    string // of one Sentinel at another
 	MinReplicas  int    // that must be in sync for a primary to take a write
 	PauseMS      int    // for which a handover may hold writes
 	Persistence  string

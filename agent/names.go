@@ -265,27 +265,32 @@ func (c *Cluster) bePatient() {
 	until(50*time.Second, 500*time.Millisecond, func() bool { return c.own().set("repl-timeout", c.ReplTimeout) })
 }
 
-// leaveStrangers has Sentinel connect anew, by the names, where one of some hosts still answers though it is not where it was.
-// Sentinel stays connected as long as somebody answers there, and that may be a Redis of somebody else that lets everybody ask.
+// leaveStrangers has Sentinel reconnect by name if it still gets replies from the former address of one of some hosts. It keeps
+// a connection as long as anything replies there, also a node of another application that refuses its login.
 func (c *Cluster) leaveStrangers(hosts []string) {
 	if len(hosts) == 0 {
 		return
 	}
-	found := c.askSentinel(c.Local)
-	var heard []string
-	if found.PongAgeMS < 1000 {
-		heard = append(heard, found.Recorded)
+	own := c.sentinel(c.Local)
+	replies := func(node Info) bool { return slices.Contains(hosts, node["ip"]) && node.number("last-ping-reply") < 1500 }
+	// Sentinel closes its connections when the user for them is set.
+	if slices.ContainsFunc(append(own.list("SENTINEL MASTERS"), own.list("SENTINEL REPLICAS "+c.MasterName)...), replies) {
+		say("names", "another Redis answers at the former address of a peer")
+		own.ask(fmt.Sprintf("SENTINEL SET %s auth-user %s", c.MasterName, c.SentinelUser))
 	}
-	for _, each := range found.Replicas {
-		if each.InfoAgeMS < 2000 {
-			heard = append(heard, each.Host)
+	if slices.ContainsFunc(own.list("SENTINEL SENTINELS "+c.MasterName), replies) {
+		say("names", "another Sentinel answers at the former address of a peer")
+		own.ask("SENTINEL CONFIG SET sentinel-user " + c.PeersUser)
+	}
+}
+
+// list returns the nodes in a reply of Sentinel; none without a reply.
+func (n Node) list(command string) (nodes []Info) {
+	if answers, err := n.ask(command); err == nil {
+		found, _ := answers[0].([]any)
+		for _, each := range found {
+			nodes = append(nodes, parsePairs(each))
 		}
 	}
-	for _, host := range hosts {
-		if slices.Contains(heard, host) {
-			say("names", "another Redis answers at the former address of %s", host)
-			c.sentinel(c.Local).ask(fmt.Sprintf("SENTINEL SET %s auth-user %s", c.MasterName, c.SentinelUser))
-			return
-		}
-	}
+	return nodes
 }

@@ -203,6 +203,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         "user": c.OPERATOR_USER,
         "password": _credentials(state)[c.OPERATOR_USER],
         "sentinelUser": c.SENTINEL_USER,
+        "peersUser": c.PEERS_USER,
         "ownUsers": c.OWN_USERS,
         "clientsRoom": c.CLIENTS_ROOM,
         "tls": tls_rollout.transport_mode(state).value if state.tls.active else "never",

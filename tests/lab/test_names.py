@@ -13,13 +13,15 @@ import contextlib
 import subprocess
 import sys
 import time
+from collections import Counter
 from collections.abc import Iterator
 
 import pytest
 
+import acl
 from lab import LabError
 from tests.lab import listener
-from tests.lab.cluster import APP, ROOT, Cluster
+from tests.lab.cluster import APP, ROOT, Cluster, cli
 from trials.cluster import ClusterError
 
 CACHE_S = 5.0
@@ -153,7 +155,9 @@ def test_an_open_redis_at_the_address_of_the_primary_is_not_taken_for_it(trio: C
             return [] if found == address else [f"the stranger is at {found}"]
 
         trio.until(not_there, limit_s=10)
-        words = ["redis-server", "--protected-mode", "no", "--save", ""]
+        # Clients reach it too while the name server repeats the address; it takes no write.
+        words = ["redis-server", "--protected-mode", "no", "--min-replicas-to-write", "1"]
+        words += ["--save", ""]
         stranger = trio.model.spawn(words, beside="stranger/0", stdout=subprocess.DEVNULL)
         try:
             trio.until(
@@ -220,3 +224,44 @@ def test_a_wildcard_in_the_nodes_domain_leads_nobody_there(trio: Cluster):
         assert not any(CLIENTS in addresses.values() for addresses in kept)
     finally:
         trio.model.settings({"upstream": "silent"})
+
+
+@pytest.mark.long
+def test_an_application_with_the_same_passwords_is_not_taken_for_the_primary(make_cluster):
+    """Its only unit gets the address of the primary before the Sentinels have given that up."""
+    east = make_cluster(3, config={"down-after": 15000}, **SETTINGS)
+    model = east.model
+    model.deploy(ROOT, app="west")
+    secret = model.add_secret({user: f"the-same-for-{user}" for user in acl.BETWEEN_UNITS})
+    for app in (APP, "west"):
+        model.grant_secret(secret, app)
+        model.config(app, {"system-users": secret})
+    model.wait_idle(240, hold_s=5.0)
+    east.settle()
+    password = model.run("west/0", "get-initial-admin-password").results["redis-password"]
+    said = model.exec("west/0", "redis", cli("redis"), stdin=f"AUTH {password}\nSET west 1\n")
+    assert said.stdout.split() == ["OK", "OK"]
+    unit, others = east.primary(), east.replicas()
+    address = east.units()[unit]["address"]
+    model.elect(others[0])
+    with gone(east, unit, hold_s=240):
+        model.kill_pod("west/0")
+        model.wait(
+            lambda s: s["applications"]["west"]["units"]["west/0"]["address"] == address, 30
+        )
+        east.until(lambda: [] if east.recorded_primary() in others else ["nobody takes over"])
+    east.settle()
+    assert [east.ask(each, "redis", "EXISTS west") for each in east.units()] == [["0"]] * 3
+
+
+@pytest.mark.long
+def test_few_hooks_run_while_a_pod_is_away(trio: Cluster):
+    away = trio.replicas()[0]
+    trio.model.elect(trio.primary())
+    trio.model.wait_idle(60)
+    since = len(trio.model.hooks())
+    with gone(trio, away, hold_s=60):
+        time.sleep(30)
+        hooks = Counter(record.unit for record in trio.model.hooks(since))
+    print(hooks)
+    assert max(hooks.values(), default=0) <= 4
