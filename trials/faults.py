@@ -175,6 +175,12 @@ def _all_pods(scene: Scene) -> None:
         scene.model.kill_pod(unit)
 
 
+def _drain(scene: Scene) -> None:
+    for unit in scene.cluster.alive():
+        scene.say(f"delete the pod of {unit}")
+        scene.model.kill_pod(unit, graceful=True)
+
+
 def _switchover(scene: Scene) -> None:
     leader = scene.cluster.leader()
     scene.say(f"switchover on {leader}")
@@ -290,6 +296,7 @@ FAULTS = {
         Fault("kill-pod", _kill_pod, target_s=POD_S, noticed=True, silent=True),
         Fault("lose-pod", _lose_pod, target_s=POD_S, noticed=True, silent=True),
         Fault("all-pods", _all_pods, SOME, silent=True),
+        Fault("drain", _drain, SOME),
         Fault("freeze", _freeze),
         Fault("slow-disk", _slow_disk),
         Fault("busy-disk", _busy_disk),

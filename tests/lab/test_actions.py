@@ -280,7 +280,13 @@ def test_a_cache_keeps_its_data_when_its_primary_comes_back_without_any(trio: Cl
 
     trio.model.config(APP, {"persistence": "none"})
     trio.until(lambda: logged(0))
+    trio.model.config(APP, {"persistence": "nothing"})
+    trio.until(lambda: trio.shows(APP, "blocked", 'persistence cannot be "nothing"'))
+    trio.model.wait_idle(60)
+    assert logged(0) == []
+    trio.model.config(APP, {"persistence": "None"})
     trio.settle()
+    assert logged(0) == []
     old = trio.primary()
     assert trio.ask(old, "redis", "SET kept yes", "WAIT 2 5000") == ["OK", "2"]
     trio.model.kill_process(old, "redis", wire.SERVER)

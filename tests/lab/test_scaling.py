@@ -30,6 +30,7 @@ def to_zero_and_back(cluster: Cluster, units: int) -> None:
     """Remove every unit, add some again: the data are those of the volumes."""
     cluster.model.remove_unit(APP, len(cluster.units()))
     cluster.until(lambda: list(cluster.units()))
+    assert cluster.shows(APP, "waiting", "No units: add some") == []
     cluster.model.add_unit(APP, units)
     cluster.settle(units)
 

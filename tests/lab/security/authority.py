@@ -23,7 +23,8 @@ def go_to_tls(cluster: Secured, days: int = 90) -> None:
     cluster.model.integrate(f"{APP}:certificates", "ca:certificates")
     cluster.model.wait_idle(120)
     cluster.use_tls("not known yet", either=True)
-    cluster.model.config(APP, {"enable-tls": True, "certificate-extra-sans": "redis.example.com"})
+    more = "redis.example.com, 10.0.0.1"
+    cluster.model.config(APP, {"enable-tls": True, "certificate-extra-sans": more})
     cluster.until(lambda: tls_not(cluster, "tls"), limit_s=LIMIT_S)
     cluster.use_tls(authorities(cluster))
 

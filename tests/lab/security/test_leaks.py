@@ -182,6 +182,7 @@ def test_each_unit_has_a_certificate_with_its_names(related: Secured):
         assert {related.host(unit), "redis.example.com"} <= set(
             names.value.get_values_for_type(x509.DNSName)
         )
+        assert [*map(str, names.value.get_values_for_type(x509.IPAddress))] == ["10.0.0.1"]
         assert ends[unit] == f"{certificate.not_valid_after_utc:%Y-%m-%d}"
         for kind in ("redis", "sentinel"):
             assert speaks(related, unit, kind) == "tls"
