@@ -1,19 +1,17 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""The actions, and the table that the action ``status`` returns."""
+"""The actions but those of backups, and the table that the action ``status`` returns."""
 
 import functools
 import json
 import time
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any
 
 import ops
 
 import acl
 import constants as c
-import job
 import messages
 import passwords
 import plan
@@ -23,31 +21,29 @@ from decisions.health import is_serving, sentinel_is_right
 from decisions.recovery import START_EMPTY, has_lost_all, what_is_left, why_no_repair
 from errors import ActionError, AdapterError, CredentialsRefusedError, SecretRefusedError
 from hook import Hook
-from job import JobError, JobState
 from options import plain
 from reconciler import ask_again, execute, reconcile
 from redis_node import formats
-from relations import backup_storage
 from state import ClusterState, Overview, RedisView, Routine, Switchover
 from steps import PermitRepair
 
-WAIT_S = 10.0
-"""How long an action waits for a backup: nothing else happens on the unit meanwhile."""
-ASK_LIMIT_S = 60.0
-FINISHED = "finished"
 
-
-def _action(act: Callable[..., dict[str, str]]) -> Callable[..., None]:
+def action(act: Callable[..., dict[str, str]]) -> Callable[..., None]:
     """Have an action return its results, or fail with the text of an ``AdapterError``."""
 
     @functools.wraps(act)
-    def handle(self: "Actions", event: ops.ActionEvent) -> None:
+    def handle(self: ops.Object, event: ops.ActionEvent) -> None:
         try:
             event.set_results(act(self, event))
         except AdapterError as e:
             event.fail(str(e))
 
     return handle
+
+
+def must_lead(hook: Hook) -> None:
+    if not hook.model.unit.is_leader():
+        raise ActionError(messages.NOT_ON_LEADER)
 
 
 class Actions(ops.Object):
@@ -66,20 +62,12 @@ class Actions(ops.Object):
         framework.observe(charm.on.pre_refresh_check_action, self._on_pre_refresh_check)
         framework.observe(charm.on.start_empty_action, self._on_start_empty)
         framework.observe(charm.on.repair_data_action, self._on_repair_data)
-        framework.observe(charm.on.create_backup_action, self._on_create_backup)
-        framework.observe(charm.on.cancel_backup_action, self._on_cancel_backup)
-        framework.observe(charm.on.list_backups_action, self._on_list_backups)
-        framework.observe(charm.on.restore_action, self._on_restore)
 
-    def _must_lead(self) -> None:
-        if not self._hook.model.unit.is_leader():
-            raise ActionError(messages.NOT_ON_LEADER)
-
-    @_action
+    @action
     def _on_check_service(self, _: ops.ActionEvent) -> dict[str, str]:
         return _results(collect(self._hook))
 
-    @_action
+    @action
     def _on_status(self, _: ops.ActionEvent) -> dict[str, str]:
         state = collect(self._hook, Overview())
         rows = status_rows(state)
@@ -88,13 +76,13 @@ class Actions(ops.Object):
 
     # Passwords
 
-    @_action
+    @action
     def _on_get_admin_password(self, _: ops.ActionEvent) -> dict[str, str]:
         credentials = self._credentials()
         name = credentials.administrator(c.REDIS)
         return {"redis-password": credentials[acl.ADMIN], "username": name}
 
-    @_action
+    @action
     def _on_get_sentinel_password(self, _: ops.ActionEvent) -> dict[str, str]:
         return {"sentinel-password": self._credentials()[acl.SENTINEL_ADMIN]}
 
@@ -107,9 +95,9 @@ class Actions(ops.Object):
             raise ActionError(messages.PASSWORDS_NOT_MADE)
         return passwords.parse(content)
 
-    @_action
+    @action
     def _on_rotate_passwords(self, event: ops.ActionEvent) -> dict[str, str]:
-        self._must_lead()
+        must_lead(self._hook)
         state, user = collect(self._hook), plain(event.params.get("user", ""))
         credentials, chosen = state.credentials, state.wanted_passwords
         if acl.is_relation_user(user):
@@ -139,9 +127,9 @@ class Actions(ops.Object):
 
     # The primary and its data
 
-    @_action
+    @action
     def _on_switchover(self, event: ops.ActionEvent) -> dict[str, str]:
-        self._must_lead()
+        must_lead(self._hook)
         unit, hosts = plain(event.params.get("unit", "")), self._hook.hosts
         state = collect(self._hook)
         targets = [hosts.unit(h) for h in state.planned if h != state.agreed_primary]
@@ -159,9 +147,9 @@ class Actions(ops.Object):
             raise ActionError(messages.NOT_SWITCHED.format(reason=after.in_units(reason)))
         return after
 
-    @_action
+    @action
     def _on_pre_refresh_check(self, _: ops.ActionEvent) -> dict[str, str]:
-        self._must_lead()
+        must_lead(self._hook)
         state = collect(self._hook)
         reason = upgrade.why_not_now(state)
         if reason is not None:
@@ -172,9 +160,9 @@ class Actions(ops.Object):
             state = self._switch(state, last)
         return upgrade.outlook(state, formats([last], state).get(last))
 
-    @_action
+    @action
     def _on_start_empty(self, event: ops.ActionEvent) -> dict[str, str]:
-        self._must_lead()
+        must_lead(self._hook)
         app = self._hook.model.app.name
         if plain(event.params["application"]) != app:
             raise ActionError(messages.NOT_CONFIRMED.format(app=app))
@@ -185,7 +173,7 @@ class Actions(ops.Object):
         reconcile(self._hook, Routine())
         return {"primary": state.unit(state.recorded_primary)}
 
-    @_action
+    @action
     def _on_repair_data(self, event: ops.ActionEvent) -> dict[str, str]:
         confirmed, state = event.params["bytes"], collect(self._hook)
         reason = why_no_repair(state, confirmed)
@@ -195,66 +183,6 @@ class Actions(ops.Object):
         total = state.own_damage.total
         execute(self._hook, PermitRepair(confirmed), state)
         return {"before": str(total), "after": str(total - confirmed)}
-
-    # Backups
-
-    @_action
-    def _on_create_backup(self, _: ops.ActionEvent) -> dict[str, str]:
-        name = backup_storage.name_at(backup_storage.now())
-        state = self._start(work="create-backup", name=name)
-        status = FINISHED if state is JobState.DONE else "running"
-        return {"backup-id": name, "backup-status": status}
-
-    @_action
-    def _on_cancel_backup(self, _: ops.ActionEvent) -> dict[str, str]:
-        if not job.cancel():
-            raise ActionError(messages.NO_JOB)
-        return {}
-
-    @_action
-    def _on_list_backups(self, event: ops.ActionEvent) -> dict[str, str]:
-        names = self._ask(messages.NOT_LISTED, work="list")
-        if event.params.get("output") == "json":
-            rows = [{"backup-id": name, "backup-status": FINISHED} for name in names]
-            return {"backups": json.dumps(rows)}
-        if not names:
-            return {"backups": "No backups found."}
-        width = max(map(len, names))
-        head = f"{'backup-id':{width}} | backup-status"
-        lines = [head, "-" * len(head), *(f"{name:{width}} | {FINISHED}" for name in names)]
-        return {"backups": "\n".join(lines)}
-
-    @_action
-    def _on_restore(self, event: ops.ActionEvent) -> dict[str, str]:
-        self._must_lead()
-        name = plain(event.params["backup-id"])
-        saved_as = backup_storage.name_at(backup_storage.now())
-        if not self._ask(messages.RESTORE_FAILED, work="find", name=name):
-            raise ActionError(messages.NO_SUCH_BACKUP.format(name=name))
-        state = collect(self._hook)
-        if units := state.units(upgrade.awaited(state)):
-            # The agent of each pod takes part.
-            reason = messages.WHY_REFRESHING.format(units=units)
-            raise ActionError(messages.RESTORE_FAILED.format(name=name, reason=reason))
-        self._start(work="restore", name=name, saved_as=saved_as)
-        return {"restore": f"initiated for {name}", "saved-as": saved_as}
-
-    def _start(self, **work: str) -> JobState:
-        """Start a process, and wait for it a while."""
-        job.start("backups", backup_storage.request(self._hook, **work))
-        view = job.wait(WAIT_S)
-        assert view
-        if view.state is JobState.FAILED:
-            raise JobError(view.text)
-        return view.state
-
-    def _ask(self, failed: str, **work: str) -> Any:
-        """Return the answer of a process; ``failed`` is the text with the reason of a failure."""
-        try:
-            request = backup_storage.request(self._hook, **work)
-            return json.loads(job.ask("backups", request, ASK_LIMIT_S))
-        except JobError as e:
-            raise ActionError(failed.format(reason=e, **work)) from e
 
 
 def _results(state: ClusterState) -> dict[str, str]:

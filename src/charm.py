@@ -19,6 +19,7 @@ import constants as c
 import reconciler
 import status
 from actions import Actions
+from backup_actions import BackupActions
 from collect import options_of
 from errors import WorkloadError
 from hook import Hook, Memory
@@ -47,6 +48,7 @@ class RedisK8sCharm(ops.CharmBase):
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
             )
         self._actions = Actions(self, self._hook)
+        self._backup_actions = BackupActions(self, self._hook)
 
         on = self.on
         framework.observe(on[c.PEER_RELATION].relation_changed, self._on_peers_changed)
