@@ -91,7 +91,7 @@ func (c *Cluster) replaceData(port *net.TCPListener) error {
 	if i := slices.IndexFunc(c.fitnessOf(others, primary.host), func(f fitness) bool { return f != unfit }); i >= 0 {
 		return fmt.Errorf("%s does not answer as a replica", podOf(others[i]))
 	}
-	if err := markOldData(primary); err != nil {
+	if source.mark, err = markOldData(primary); err != nil {
 		return fmt.Errorf("the primary cannot be prepared: %w", err)
 	}
 	if _, err := primary.ask(

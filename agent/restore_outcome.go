@@ -18,13 +18,14 @@ import (
 
 const (
 	markLibrary = "redis_k8s_restore"
-	// Exists until the outcome is known. Has the name of the function once the primary and its replicas have that.
+	// Exists until the outcome is known. Has the name of the function from just before the last block of the backup is sent.
 	markFile = dataDir + "restore-mark"
 	// For the charm, also in a later pod: a line that the charm has written, then "loads", "serves", or why it does not.
 	restoreState = dataDir + "restore-state"
 )
 
-func markOldData(primary Node) error {
+// markOldData returns the name of the function, once the primary and its replicas have that.
+func markOldData(primary Node) (string, error) {
 	c, ctx := primary.cluster, context.Background()
 	// A backup may have the mark of an earlier restore.
 	name := fmt.Sprintf("%s_%d", markLibrary, time.Now().UnixNano())
@@ -41,13 +42,18 @@ func markOldData(primary Node) error {
 		_, err = batch.Exec(ctx)
 	}
 	if err != nil {
-		return err
+		return "", err
 	}
 	lacksMark := func(host string) bool { mark, _ := c.redis(host).mark(); return mark != name }
 	replicas := slices.DeleteFunc(primary.info("replication").online(), func(host string) bool { return !slices.Contains(c.Peers, host) })
 	if !until(shown, poll, func() bool { return !slices.ContainsFunc(replicas, lacksMark) }) {
-		return errors.New("a replica lags behind")
+		return "", errors.New("a replica lags behind")
 	}
+	return name, nil
+}
+
+// noteMark records that the primary may get the whole backup. Until then the old data stay, whatever becomes of their mark.
+func noteMark(name string) error {
 	return errors.Join(write(markFile, name), flush(markFile), flush(restoreState), flush(dataDir))
 }
 

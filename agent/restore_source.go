@@ -16,6 +16,8 @@ import (
 // A backup begins so far beyond the replication offset of the old data, so a node that has it counts as newer.
 const offsetLead = 1 << 30
 
+const blockBytes = 1 << 20
+
 // BackupSource sends a file to a Redis as a primary sends its data. A second Redis in its place would need the memory twice.
 type BackupSource struct {
 	port     *net.TCPListener
@@ -25,6 +27,7 @@ type BackupSource struct {
 	password string      // with which the primary logs in as a replica
 	secure   *tls.Config // nil: plain text
 	patience time.Duration
+	mark     string // of the old data
 }
 
 func newBackupSource(primary Node, port *net.TCPListener) (*BackupSource, error) {
@@ -96,12 +99,17 @@ func (s *BackupSource) send(connection net.Conn) error {
 	history := make([]byte, 20)
 	rand.Read(history)
 	_, err := fmt.Fprintf(connection, "+FULLRESYNC %x %d\r\n$%d\r\n", history, s.offset, s.size)
-	for err == nil {
-		connection.SetDeadline(time.Now().Add(s.patience))
-		_, err = io.CopyN(connection, s.file, 1<<20)
+	for left := s.size; err == nil && left > 0; left -= blockBytes {
+		if left <= blockBytes {
+			err = noteMark(s.mark)
+		}
+		if err == nil {
+			connection.SetDeadline(time.Now().Add(s.patience))
+			_, err = io.CopyN(connection, s.file, min(left, blockBytes))
+		}
 	}
 	s.file.Close()
-	if err != io.EOF {
+	if err != nil {
 		return err
 	}
 	// Redis hangs up when it is a primary again. Closing first could drop what is still on its way.

@@ -174,3 +174,20 @@ def test_of_two_nodes_the_primary_goes_on_without_the_one_that_restores(apart):
     own.kill()
     soon_loaded(primary)
     patiently(lambda: primary.client().set("after", 1), "it takes writes")
+
+
+def test_a_lost_mark_does_not_make_a_cut_restore_a_finished_one(restore):
+    restore, writer = restore
+    is_cut = threading.Event()
+
+    def cuts(command):
+        if command.words.startswith("CLIENT PAUSE"):
+            restore.kill(["own"])
+            is_cut.set()
+            return ""
+
+    with between(restore.own, restore.cluster.hosts, cuts):
+        restore.begin()
+        assert is_cut.wait(PATIENCE_S), restore.own.log("restore")
+    patiently(lambda: restore.primary.client().function_flush(), "a client removes the mark")
+    restore.ends_with("old", writer)
