@@ -71,7 +71,9 @@ create-backup:
   additionalProperties: false
 
 cancel-backup:
-  description: Cancel the backup that this unit makes. Nothing of it stays.
+  description: |
+    Cancel the backup that this unit makes, or a restore that still fetches its backup. Fails if it is
+    too late for that.
   additionalProperties: false
 
 list-backups:
@@ -95,6 +97,12 @@ restore:
       minLength: 1
       description: |
         A name that list-backups shows, or that of any RDB file beside the backups.
+    skip-backup:
+      type: boolean
+      default: false
+      description: |
+        Do not save the present data first, so there is no way back. For a store that is full, or
+        keys that may only read.
   required: [backup-id]
   additionalProperties: false
 

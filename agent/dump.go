@@ -67,7 +67,7 @@ func dump(cluster *Cluster, words []string) error {
 	if checked != nil && (err == nil || errors.Is(err, syscall.EPIPE)) {
 		return fmt.Errorf("the copy is damaged: %s", lastLine(said.String()))
 	} else if err != nil {
-		return fmt.Errorf("the copy of %s was cut off: %w", source.host, err)
+		return fmt.Errorf("the copy of %s was cut off, by Redis or by a store that is too slow: %w", source.host, err)
 	}
 	if err := stored.Close(); err != nil {
 		return err
@@ -124,8 +124,8 @@ func stream(words []string, usual io.ReadWriteCloser) (io.ReadWriteCloser, error
 	return net.Dial("tcp", net.JoinHostPort("127.0.0.1", words[0]))
 }
 
-// findCopy returns a replica in sync, that of this pod first, and the primary only where there is none: a copy costs memory
-// and time.
+// findCopy returns a replica in sync, that of this pod first, and the primary only where no other Redis answers: a copy
+// costs memory and time.
 func (c *Cluster) findCopy() (Node, error) {
 	primary := c.askSentinel(c.Local).Recorded
 	hosts := append([]string{c.Host}, c.others(c.Host)...)
@@ -138,10 +138,12 @@ func (c *Cluster) findCopy() (Node, error) {
 			return c.redis(hosts[i]), nil
 		}
 	}
-	if primary != "" && c.redis(primary).isPrimary() {
-		return c.redis(primary), nil
+	if primary == "" || !c.redis(primary).isPrimary() {
+		return Node{}, errors.New("no Redis has the data now")
+	} else if slices.ContainsFunc(infos, Info.isReplica) {
+		return Node{}, errors.New("no replica is in sync now")
 	}
-	return Node{}, errors.New("no Redis has the data now")
+	return c.redis(primary), nil
 }
 
 // noPort keeps Sentinel from taking a connection that copies a primary for another replica: it takes none with a port that

@@ -272,7 +272,9 @@ func (c *Cluster) leaveStrangers(hosts []string) {
 		return
 	}
 	own := c.sentinel(c.Local)
-	replies := func(node Info) bool { return slices.Contains(hosts, node["ip"]) && node.number("last-ping-reply") < 1500 }
+	replies := func(node Info) bool {
+		return slices.Contains(hosts, node["ip"]) && node.number("last-ping-reply") < 1500
+	}
 	// Sentinel closes its connections when the user for them is set.
 	if slices.ContainsFunc(append(own.list("SENTINEL MASTERS"), own.list("SENTINEL REPLICAS "+c.MasterName)...), replies) {
 		say("names", "another Redis answers at the former address of a peer")

@@ -4,7 +4,7 @@
 """The actions on backups. Each starts the process ``backups``."""
 
 import json
-from typing import Any
+import signal
 
 import ops
 
@@ -46,11 +46,20 @@ class BackupActions(ops.Object):
     def _on_cancel_backup(self, _: ops.ActionEvent) -> dict[str, str]:
         if not job.cancel():
             raise ActionError(messages.NO_JOB)
+        view = job.wait(WAIT_S)
+        if view and (view.state is JobState.DONE or view.text == messages.RESTORE_LOADS):
+            raise ActionError(messages.TOO_LATE)
+        # It handles no signal while it waits for a store that does not answer.
+        job.cancel(signal.SIGKILL)
         return {}
 
     @action
     def _on_list_backups(self, event: ops.ActionEvent) -> dict[str, str]:
-        names = self._ask(messages.NOT_LISTED, work="list")
+        request = backup_storage.request(self._hook, work="list")
+        try:
+            names = json.loads(job.ask("backups", request, ASK_LIMIT_S))
+        except JobError as e:
+            raise ActionError(messages.NOT_LISTED.format(reason=e)) from e
         if event.params.get("output") == "json":
             rows = [{"backup-id": name, "backup-status": FINISHED} for name in names]
             return {"backups": json.dumps(rows)}
@@ -64,19 +73,17 @@ class BackupActions(ops.Object):
     @action
     def _on_restore(self, event: ops.ActionEvent) -> dict[str, str]:
         must_lead(self._hook)
-        name = plain(event.params["backup-id"])
+        name, saves = plain(event.params["backup-id"]), not event.params.get("skip-backup")
         saved_as = backup_storage.name_at(backup_storage.now())
-        if not self._ask(messages.RESTORE_FAILED, work="find", name=name):
-            raise ActionError(messages.NO_SUCH_BACKUP.format(name=name))
         state = collect(self._hook)
         if units := state.units(upgrade.awaited(state)):
             # The agent of each pod takes part.
             reason = messages.WHY_REFRESHING.format(units=units)
             raise ActionError(messages.RESTORE_FAILED.format(name=name, reason=reason))
-        self._start(work="restore", name=name, saved_as=saved_as)
-        return {"restore": f"initiated for {name}", "saved-as": saved_as}
+        self._start(work="restore", name=name, saved_as=saved_as, saves=saves)
+        return {"restore": f"initiated for {name}", "saved-as": saved_as if saves else "none"}
 
-    def _start(self, **work: str) -> JobState:
+    def _start(self, **work: object) -> JobState:
         """Start a process, and wait for it a while."""
         job.start("backups", backup_storage.request(self._hook, **work))
         view = job.wait(WAIT_S)
@@ -84,11 +91,3 @@ class BackupActions(ops.Object):
         if view.state is JobState.FAILED:
             raise JobError(view.text)
         return view.state
-
-    def _ask(self, failed: str, **work: str) -> Any:
-        """Return the answer of a process; ``failed`` is the text with the reason of a failure."""
-        try:
-            request = backup_storage.request(self._hook, **work)
-            return json.loads(job.ask("backups", request, ASK_LIMIT_S))
-        except JobError as e:
-            raise ActionError(failed.format(reason=e, **work)) from e

@@ -50,7 +50,7 @@ class Store:
 
     def __init__(self, kind: str, info: Mapping[str, Any], proxies: Mapping[str, str]):
         make = {"s3": _s3, "azure": _azure, "gcs": _gcs}[kind]
-        self.path = str(info.get("path") or "").strip("/")
+        self.path = info.get("path", "").strip("/ ")
         with _store_errors():
             address = endpoint(kind, info)
             self._client = _client_options(address, info, proxies)
@@ -153,7 +153,7 @@ def _reason(error: Exception) -> str:
 
 def endpoint(kind: str, info: Mapping[str, Any]) -> str:
     """Return the URL of a store as obstore takes it; empty: that of its provider."""
-    text = str(info.get("endpoint") or "").strip()
+    text = (info.get("endpoint") or "").strip()
     url = parse.urlsplit(text if "://" in text else f"https://{text}")
     host, path = url.netloc.rpartition("@")[2].lower(), url.path.rstrip("/")
     # The default of s3-integrator serves one region only.
@@ -177,7 +177,7 @@ def _client_options(
 ) -> dict[str, Any]:
     options: dict[str, Any] = {"allow_http": True, "timeout": "5 minutes"}
     if chain := info.get("tls-ca-chain"):
-        parts = [chain] if isinstance(chain, str) else chain
+        parts = json.loads(chain) if chain.startswith("[") else [chain]
         options["root_certificate"] = "\n".join(_pem(part) for part in parts)
     if proxy := proxies.get("http" if address.startswith("http:") else "https"):
         options |= {"proxy_url": proxy, "proxy_excludes": proxies.get("no", "")}
@@ -214,7 +214,4 @@ def _azure(info: Mapping[str, Any], options: dict[str, Any]) -> Any:
 
 
 def _gcs(info: Mapping[str, Any], options: dict[str, Any]) -> Any:
-    key = info["secret-key"]
-    # The library of the relation may have read the JSON of the key.
-    text = key if isinstance(key, str) else json.dumps(key)
-    return GCSStore(info["bucket"], service_account_key=text, **options)
+    return GCSStore(info["bucket"], service_account_key=info["secret-key"], **options)

@@ -4,8 +4,8 @@
 """The process that moves backups between Redis and an object store; what to do it reads as JSON.
 
 The store has two objects for each backup: an RDB file, named as the backup, and a manifest, which
-is written last. Only what has a manifest is listed. A third one marks a backup that is not
-finished, and so tells what a killed process has left from a file that somebody put there.
+is written last. Only what has a manifest is listed. A third one, ``NAME.UNIT.unfinished``, marks a
+backup in progress. It distinguishes what a killed process has left from an operator's file.
 """
 
 import contextlib
@@ -72,11 +72,10 @@ class Agent:
         with _pebble_errors():
             return json.loads(self._start("measure").wait_output()[0])
 
-    def note_restore(self, request: Mapping[str, Any]) -> None:
-        """Note on the volume which backup is being restored since when, or that none is."""
+    def note_restore(self, line: str) -> None:
+        """Note on the volume since when which backup is being restored; empty: none is."""
         with _pebble_errors():
-            if request["work"] == "restore":
-                line = f"{request['saved_as']} {request['name']}"
+            if line:
                 self._start("write", c.RESTORE_STATE, stdin=line.encode()).wait_output()
             else:
                 self._client.remove_path(c.RESTORE_STATE, recursive=True)
@@ -192,7 +191,7 @@ def _parsed(content: bytes) -> dict[str, Any]:
 
 
 def _is_own(found: Mapping[str, Any], about: Mapping[str, str]) -> bool:
-    return all(found.get(key) == about[key] for key in ("application", "model"))
+    return found.get("deployment") == about["deployment"]
 
 
 def outdated(names: Sequence[str], keep: Mapping[str, Any]) -> list[str]:
@@ -204,21 +203,31 @@ def outdated(names: Sequence[str], keep: Mapping[str, Any]) -> list[str]:
     return [name for name in names[1:] if name not in kept or name < keep.get("since", "")]
 
 
-def delete_outdated(store: Store, about: Mapping[str, str], keep: Mapping[str, Any]) -> None:
-    """Delete backups of the schedule; those of an action are somebody's."""
-    found = [each["backup-id"] for each in made(store, about) if each.get("made-by") == "schedule"]
-    for name in outdated(found, keep):
-        store.delete(name)
-        store.delete(f"{name}{MANIFEST}")
+def delete_outdated(store: Store, about: Mapping[str, str], keep: Mapping[str, Any]) -> str:
+    """Delete backups of the schedule, but not the last one with keys; return why that failed."""
+    try:
+        found = [each for each in made(store, about) if each.get("made-by") == "schedule"]
+        with_keys = [each["backup-id"] for each in found if each.get("keys")]
+        for name in {*outdated([each["backup-id"] for each in found], keep)} - {*with_keys[:1]}:
+            store.delete(name)
+            store.delete(f"{name}{MANIFEST}")
+    except StoreError as e:
+        return messages.NOT_DELETED.format(reason=e)
+    return ""
 
 
 def create(store: Store, agent: Agent, name: str, about: Mapping[str, str]) -> None:
     # A store that refuses does so before Redis is copied.
-    before = set(store.names())
-    if name in before:
+    marks = [each for each in store.names() if each.endswith(UNFINISHED)]
+    own = f".{about['unit'].replace('/', '-')}{UNFINISHED}"
+    # A unit makes one backup at a time, so these are leftovers. They may fill the store.
+    _remove_unfinished(store, about, [each for each in marks if each.endswith(own)])
+    expected_bytes, mark = agent.measure()["bytes"], name + own
+    # Of two units that begin in the same second, at least one sees the mark of the other.
+    store.write(mark, json.dumps(dict(about)).encode())
+    if any(each.startswith(name) and each != mark for each in store.names()):
+        store.delete(mark)
         raise JobError(messages.BACKUP_EXISTS)
-    expected_bytes = agent.measure()["bytes"]
-    store.write(f"{name}{UNFINISHED}", json.dumps(dict(about)).encode())
     found: dict[str, Any] = {}
     dump = agent.run("dump", end=lambda said: found.update(json.loads(said)))
     counted = Counted(
@@ -228,20 +237,20 @@ def create(store: Store, agent: Agent, name: str, about: Mapping[str, str]) -> N
         # The store gets the end of the file only when the pod agent has checked it all.
         store.write(name, counted, expected_bytes)
     except JobError:
-        _remove_unfinished(store, about, name)
+        _remove_unfinished(store, about, [mark])
         raise
     stored = {"bytes": counted.size, "sha256": counted.digest.hexdigest()}
     manifest = {"backup-id": name, **stored, **found, **about}
     store.write(f"{name}{MANIFEST}", json.dumps(manifest, indent=2).encode())
-    _remove_unfinished(store, about, name, *(each.removesuffix(UNFINISHED) for each in before))
+    _remove_unfinished(store, about, [mark, *marks])
 
 
-def _remove_unfinished(store: Store, about: Mapping[str, str], *backups: str) -> None:
+def _remove_unfinished(store: Store, about: Mapping[str, str], marks: Sequence[str]) -> None:
     """Remove the marks of backups of this application, and files and parts without manifest."""
     try:
-        names = set(store.names())
-        for name in dict.fromkeys(backups):
-            mark = f"{name}{UNFINISHED}"
+        names = set(store.names() if marks else ())
+        for mark in dict.fromkeys(marks):
+            name = mark.partition(".")[0]
             if mark in names and _is_own(_parsed(store.read(mark)), about):
                 if name in names and f"{name}{MANIFEST}" not in names:
                     store.delete(name)
@@ -252,12 +261,8 @@ def _remove_unfinished(store: Store, about: Mapping[str, str], *backups: str) ->
         logger.warning("Not all of an unfinished backup was removed: %s", e)
 
 
-def restore(
-    store: Store, agent: Agent, name: str, saved_as: str, about: Mapping[str, str]
-) -> None:
-    """Save what is there, then have the Redis of this pod serve a backup."""
-    found = read_manifest(store, name)
-    create(store, agent, saved_as, about)
+def restore(store: Store, agent: Agent, name: str, found: Mapping[str, Any]) -> None:
+    """Have the primary serve a backup; ``found`` has its size and its digest."""
     size, content = found["bytes"], store.stream(name)
     counted = Counted(content, messages.RESTORE_RUNS, agent.notify, lambda n: 100 * n // size)
 
@@ -281,19 +286,13 @@ def read_manifest(store: Store, name: str) -> dict[str, Any]:
     return found
 
 
-def is_there(store: Store, agent: Agent, name: str) -> bool:
-    """Whether there is a backup of that name.
-
-    Raises:
-        JobError: it cannot be restored, by what it begins with.
-    """
-    try:
-        read_manifest(store, name)
-        begin = next(store.stream(name), b"")
-    except MissingError:
-        return False
-    list(agent.run("can-restore", stdin=[begin], end=logger.info))
-    return True
+def check(store: Store, agent: Agent, name: str) -> dict[str, Any]:
+    """Return ``read_manifest``; raise JobError where the beginning shows that a restore fails."""
+    # A bucket that is missing fails here, with its own reason.
+    if name not in store.names():
+        raise JobError(messages.NO_SUCH_BACKUP)
+    list(agent.run("can-restore", stdin=[next(store.stream(name), b"")], end=logger.info))
+    return read_manifest(store, name)
 
 
 def cancel(*_: object) -> None:
@@ -316,32 +315,29 @@ def moved(store: Store, agent: Agent, request: Mapping[str, Any]) -> str:
     """Make or restore a backup; return what to know afterwards."""
     name, work = request["name"], request["work"]
     about = {**request["about"], "made-by": work}
+    if work == "restore":
+        found = check(store, agent, name)
+        agent.note_restore(f"{request['saved_as']} {name}")
+        if request["saves"]:
+            create(store, agent, request["saved_as"], about)
+        restore(store, agent, name, found)
+        return messages.RESTORED.format(name=name)
     if work == "schedule" and any(made(store, about, request["due"])):
         return ""
-    agent.note_restore(request)
-    if work == "restore":
-        restore(store, agent, name, request["saved_as"], about)
-        return messages.RESTORED.format(name=name)
-    create(store, agent, name, about)
-    if work == "schedule":
-        try:
-            delete_outdated(store, about, request["keep"])
-        except StoreError as e:
-            return messages.NOT_DELETED.format(reason=e)
-    return ""
+    agent.note_restore("")
+    try:
+        create(store, agent, name, about)
+    finally:
+        # Also after a failure: the store may be full.
+        problem = delete_outdated(store, about, request["keep"]) if request.get("keep") else ""
+    return problem
 
 
 def main(request: Mapping[str, Any]) -> None:
-    if request["work"] not in ("list", "find"):
+    if request["work"] != "list":
         return _move(request)
-    # An action waits for the answer.
     try:
-        store = Store(**request["store"])
-        if request["work"] == "list":
-            print(json.dumps(listed(store)))
-        else:
-            agent = Agent(request["socket"], request["keys"])
-            print(json.dumps(is_there(store, agent, request["name"])))
+        print(json.dumps(listed(Store(**request["store"]))))
     except AdapterError as e:
         sys.exit(str(e))
 

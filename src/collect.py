@@ -46,7 +46,7 @@ T = TypeVar("T")
 
 def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
     """Return what this unit can see now."""
-    if not hook.peers.exists:
+    if hook.peers.relation_id is None:
         return ClusterState(app=hook.model.app.name, host=hook.host, has_peer_relation=False)
     state = _with_relations(hook, trigger)
     state = _with_containers(hook, state)

@@ -138,12 +138,12 @@ def wait(limit_s: float) -> JobView | None:
     return view()
 
 
-def cancel() -> bool:
+def cancel(by: signal.Signals = signal.SIGTERM) -> bool:
     """Tell the process to end; False: there is none."""
     if not _runs():
         return False
     with contextlib.suppress(ProcessLookupError):
-        os.kill(int((FOLDER / _LOCK).read_text()), signal.SIGTERM)
+        os.kill(int((FOLDER / _LOCK).read_text()), by)
     return True
 
 

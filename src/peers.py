@@ -105,10 +105,7 @@ class Peers:
         self._hosts = hosts
         self._relation = model.get_relation(c.PEER_RELATION)
         self._units = {model.unit, *self._relation.units} if self._relation else set()
-
-    @property
-    def exists(self) -> bool:
-        return self._relation is not None
+        self.relation_id = self._relation.id if self._relation else None
 
     def app_data(self, key: str) -> str:
         return self._relation.data[self._model.app].get(key, "") if self._relation else ""

@@ -25,6 +25,7 @@ APP = "store"
 CHARM = Path(__file__).parent / "store-charm"
 BUCKET = "backups"
 KEYS = {"access-key": "the-charm", "secret-key": "of-the-charm-alone"}
+READ_KEYS = {"access-key": "a-reader", "secret-key": "may-only-read"}
 TLS_PORT = 21834
 _PORTS = [
     f"{part}.{port}"
@@ -46,9 +47,15 @@ def running(
         host: the address on which it listens there.
         authority: signs for what it offers by TLS, at another port.
     """
-    key = {"accessKey": KEYS["access-key"], "secretKey": KEYS["secret-key"]}
-    identity = {"name": "charm", "credentials": [key], "actions": _ACTIONS}
-    (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
+    identities = [
+        {
+            "name": keys["access-key"],
+            "credentials": [{"accessKey": keys["access-key"], "secretKey": keys["secret-key"]}],
+            "actions": actions,
+        }
+        for keys, actions in ((KEYS, _ACTIONS), (READ_KEYS, ["Read", "List"]))
+    ]
+    (folder / "s3.json").write_text(json.dumps({"identities": identities}))
     (folder / "data").mkdir()
     program = str(Path(sys.executable).with_name("weed"))
     with ExitStack() as stack:

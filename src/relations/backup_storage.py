@@ -22,7 +22,7 @@ import messages
 import options
 from errors import AdapterError
 from hook import Hook
-from job import JobState, JobView
+from job import JobError, JobState, JobView
 from state import ClusterState
 
 logger = logging.getLogger(__name__)
@@ -38,10 +38,6 @@ NEEDED = {
 RETRY_S = 3600.0
 """After a backup that failed the schedule waits for so long."""
 _KEY = re.compile("AGE-SECRET-KEY-1[0-9A-Z]{58}")
-
-
-class NoStoreError(AdapterError):
-    """Nothing can be stored; the text says what to do."""
 
 
 @dataclass(frozen=True)
@@ -106,17 +102,18 @@ def request(hook: Hook, **work: Any) -> dict[str, Any]:
         AdapterError: nothing can be stored; the text says what to do.
     """
     if not hook.stores:
-        raise NoStoreError(messages.NO_STORE)
+        raise JobError(messages.NO_STORE)
     if len(hook.stores) > 1:
-        raise NoStoreError(messages.MANY_STORES)
+        raise JobError(messages.MANY_STORES)
     ((kind, library),) = hook.stores.items()
     try:
-        info = library.get_storage_connection_info()
+        # Not get_storage_connection_info, which makes numbers of a key 12345678 or a path 1.10.
+        info = next(iter(library.fetch_relation_data().values()), {})
     except ops.ModelError as e:
         logger.info("Juju does not return the keys of the store: %s", e)
         info = {}
     if not all(info.get(key) for key in NEEDED[kind]):
-        raise NoStoreError(messages.BAD_STORE)
+        raise JobError(messages.BAD_STORE)
     names = {each: f"JUJU_CHARM_{each.upper()}_PROXY" for each in ("http", "https", "no")}
     proxies = {each: url for each, name in names.items() if (url := os.environ.get(name))}
     store = {"kind": kind, "info": dict(info), "proxies": proxies}
@@ -126,6 +123,8 @@ def request(hook: Hook, **work: Any) -> dict[str, Any]:
         "model": model.name,
         "unit": model.unit.name,
         "revision": hook.version,
+        # An application that is deployed again has the same names, and another peer relation.
+        "deployment": f"{model.uuid}/{hook.peers.relation_id}",
     }
     socket = f"/charm/containers/{c.REDIS}/pebble.socket"
     return {"store": store, "keys": _keys(hook), "about": about, "socket": socket, **work}
@@ -137,9 +136,9 @@ def _keys(hook: Hook) -> str:
     if not secret_id:
         return ""
     content = hook.peers.operators_secret("backup-key", secret_id)
-    keys = _KEY.findall(" ".join(content.values()))
+    keys = _KEY.findall(re.sub("#.*\n", "", "\n".join(content.values())))
     if not keys:
-        raise NoStoreError(messages.NO_KEY)
+        raise JobError(messages.NO_KEY)
     return "\n".join(keys)
 
 

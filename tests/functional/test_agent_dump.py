@@ -115,3 +115,14 @@ def test_a_copy_that_the_checker_of_the_image_does_not_read_fails(real: RealClus
 def test_without_a_redis_that_has_the_data_there_is_no_copy(apart: Apart):
     cluster = apart(1)
     assert copy(*cluster.nodes.values()) == (1, "no Redis has the data now\n")
+
+
+def test_the_primary_is_not_copied_while_its_replica_catches_up(apart: Apart):
+    cluster = apart(2)
+    cluster.form()
+    primary, replica = cluster.nodes.values()
+    replica.client().config_set("masterauth", "wrong")
+    replica.client().client_kill_filter(_type="master")
+    assert copy(primary) == (1, "no replica is in sync now\n")
+    replica.kill("redis")
+    assert found(primary)["host"] == primary.host

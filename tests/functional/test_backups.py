@@ -17,6 +17,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -38,7 +39,8 @@ NAME = "2026-07-20T12:30:00Z"
 OLDER = "2026-07-19T12:30:00Z"
 LATER = "2026-07-21T12:30:00Z"
 DATA = [bytes([number]) * 300_000 for number in range(256)]
-ABOUT = {"application": "redis-k8s", "model": "prod"}
+ABOUT = {"application": "redis-k8s", "unit": "redis-k8s/0", "deployment": "prod/1"}
+OTHER_UNIT = {**ABOUT, "unit": "redis-k8s/1"}
 
 
 HOST = f"{BLOCK}.41"
@@ -67,21 +69,21 @@ def _job_folder(tmp_path, monkeypatch):
 class Agent:
     """In place of the pod agent: prints some blocks, and fails for a reason, if there is one."""
 
-    def __init__(self, blocks: Iterable[bytes], reason: str = ""):
-        self._blocks, self._reason = blocks, reason
+    def __init__(self, blocks: Iterable[bytes], reason: str = "", keys: int = 5):
+        self._blocks, self._reason, self._keys = blocks, reason, keys
 
     def run(self, *_: str, end: Callable[[str], None]) -> Iterator[bytes]:
         yield from self._blocks
         if self._reason:
             raise JobError(self._reason)
-        end('{"keys": 5}')
+        end(json.dumps({"keys": self._keys}))
 
     def measure(self) -> dict[str, int]:
         return {"bytes": 0, "percent": 0}
 
     def notify(self) -> None: ...
 
-    def note_restore(self, request) -> None: ...
+    def note_restore(self, line) -> None: ...
 
 
 def test_a_backup_is_listed_with_all_that_it_has(store: Store):
@@ -113,7 +115,10 @@ def test_what_has_no_manifest_is_not_listed(store: Store):
     assert backups.listed(store) == []
 
 
-def test_the_next_backup_removes_what_a_killed_one_has_left_and_nothing_else(store, monkeypatch):
+@pytest.mark.parametrize("about", [ABOUT, OTHER_UNIT], ids=["same", "other"])
+def test_the_next_backup_removes_what_a_killed_one_has_left_and_nothing_else(
+    store, monkeypatch, about
+):
     write = store.write
 
     def dies(name, *more):
@@ -126,7 +131,7 @@ def test_the_next_backup_removes_what_a_killed_one_has_left_and_nothing_else(sto
         backups.create(store, Agent([b"x"]), NAME, ABOUT)
     assert NAME in store.names()
     store.write(OLDER, b"of charmed Valkey, which writes no manifest")
-    backups.create(store, Agent([b"x"]), LATER, ABOUT)
+    backups.create(store, Agent([b"x"]), LATER, about)
     assert set(store.names()) == {OLDER, LATER, f"{LATER}.json"}
 
 
@@ -152,7 +157,7 @@ def test_the_next_backup_aborts_the_upload_of_a_killed_one_and_no_other(info):
         with build_opener(ProxyHandler({})).open(request) as answer:
             return sorted(re.findall("way/(.*?)</Key>", answer.read().decode()))
 
-    store.write(f"{NAME}{backups.UNFINISHED}", json.dumps(ABOUT).encode())
+    store.write(f"{NAME}.redis-k8s-1{backups.UNFINISHED}", json.dumps(ABOUT).encode())
     for name in (NAME, f"{NAME}.other"):
         command = [sys.executable, "-c", KILLED, json.dumps(where), name]
         subprocess.run(command, cwd=Path(backups.__file__).parent, check=True)
@@ -169,6 +174,47 @@ def test_a_backup_never_replaces_another(store):
     assert store.read(NAME) == b"first"
 
 
+def test_a_unit_that_begins_in_the_same_second_leaves_the_first_one_alone(store):
+    def blocks() -> Iterator[bytes]:
+        with pytest.raises(JobError, match="in the same second"):
+            pool.submit(backups.create, store, Agent([b"second"]), NAME, OTHER_UNIT).result()
+        yield b"first"
+
+    with ThreadPoolExecutor() as pool:
+        backups.create(store, Agent(blocks()), NAME, ABOUT)
+    assert (store.read(NAME), set(store.names())) == (b"first", {NAME, f"{NAME}.json"})
+
+
+def scheduled(store: Store, name: str, agent: Agent, about=ABOUT, number: int = 1) -> str:
+    keep = {"number": number}
+    request = {"work": "schedule", "name": name, "about": about, "due": name, "keep": keep}
+    return backups.moved(store, agent, request)
+
+
+def test_an_application_that_is_deployed_again_deletes_no_backup_of_the_lost_one(store):
+    scheduled(store, OLDER, Agent([b"x"]))
+    scheduled(store, NAME, Agent([b"x"]), {**ABOUT, "deployment": "prod/2"})
+    assert backups.listed(store) == [NAME, OLDER]
+
+
+def test_backups_without_keys_do_not_replace_the_last_one_with_keys(store):
+    scheduled(store, OLDER, Agent([b"x"]))
+    for name in (NAME, LATER):
+        scheduled(store, name, Agent([b"x"], keys=0))
+    assert backups.listed(store) == [LATER, OLDER]
+
+
+def test_a_backup_that_fails_makes_room_for_the_next(store):
+    for name in (OLDER, NAME):
+        scheduled(store, name, Agent([b"x"]), number=2)
+    killed = "2026-07-20T13:00:00Z"
+    store.write(f"{killed}.redis-k8s-0{backups.UNFINISHED}", json.dumps(ABOUT).encode())
+    store.write(killed, b"x")
+    with pytest.raises(JobError, match="full"):
+        scheduled(store, LATER, Agent([b"x"], "full"))
+    assert set(store.names()) == {NAME, f"{NAME}.json"}
+
+
 @pytest.mark.parametrize("content", [b"", b'{"bytes": 1', b"7", b"{}", b"\xff"], ids=range(5))
 def test_a_damaged_manifest_is_named_and_stops_no_other_backup(store, content):
     store.write(OLDER, b"x")
@@ -177,7 +223,7 @@ def test_a_damaged_manifest_is_named_and_stops_no_other_backup(store, content):
     assert backups.moved(store, Agent([b"x"]), request) == ""
     assert backups.listed(store) == [NAME, OLDER]
     with pytest.raises(JobError, match=f"^{OLDER}.json is damaged"):
-        backups.is_there(store, Agent([]), OLDER)
+        backups.check(store, Restoring([]), OLDER)
 
 
 def test_the_backups_of_this_application_are_known_by_their_manifests(store: Store):
@@ -186,7 +232,7 @@ def test_the_backups_of_this_application_are_known_by_their_manifests(store: Sto
 
     for name in (OLDER, NAME):
         backups.create(store, Agent([b"x"]), name, ABOUT)  # type: ignore[arg-type]
-    other = {**ABOUT, "application": "shop-cache"}
+    other = {**ABOUT, "deployment": "prod/2"}
     backups.create(store, Agent([b"x"]), "2026-07-21T12:30:00Z", other)  # type: ignore[arg-type]
     for by_hand in ("dump.rdb", "dump.rdb.json"):
         store.write(by_hand, b"put there by hand")
@@ -236,7 +282,7 @@ def test_a_store_with_an_authority_of_its_own_is_trusted_by_that(info: dict[str,
     secure = {**info, "endpoint": address, "path": "secure"}
     chain = [AUTHORITY.pem]
     coded = [base64.b64encode(AUTHORITY.pem.encode()).decode()]
-    for given in (chain, coded):
+    for given in (json.dumps(chain), json.dumps(coded), AUTHORITY.pem):
         store = Store("s3", {**secure, "tls-ca-chain": given}, {})
         store.write(NAME, b"content")
         assert store.read(NAME) == b"content"
@@ -292,25 +338,48 @@ class Restoring(Agent):
             self.restored = (*words[1:], b"".join(stdin))
 
 
-def test_a_restore_saves_what_is_there_and_passes_the_backup_on(store: Store):
+def restore(store: Store, agent: Agent, name: str, saved_as: str, saves: bool = True) -> None:
+    request = {"name": name, "saved_as": saved_as, "saves": saves, "about": ABOUT}
     before = signal.getsignal(signal.SIGTERM)
+    try:
+        backups.moved(store, agent, {"work": "restore", **request})
+    finally:
+        signal.signal(signal.SIGTERM, before)
+
+
+def test_a_missing_backup_and_a_missing_bucket_are_told_apart(info, store):
+    with pytest.raises(JobError, match="no such backup"):
+        restore(store, Restoring([b"x"]), OLDER, NAME)
+    assert store.names() == []
+    with pytest.raises(StoreError, match="NoSuchBucket"):
+        restore(Store("s3", {**info, "bucket": "missing"}, {}), Restoring([]), OLDER, NAME)
+
+
+def test_keys_that_may_only_read_restore_where_nothing_is_to_be_saved(info, store):
+    store.write(OLDER, b"content")
+    reading = Store("s3", {**info, **object_store.READ_KEYS, "path": store.path}, {})
+    agent = Restoring([b"what is there"])
+    with pytest.raises(StoreError, match="AccessDenied"):
+        restore(reading, agent, OLDER, NAME)
+    restore(reading, agent, OLDER, NAME, saves=False)
+    assert agent.restored == ("7", "-", b"content")
+
+
+def test_a_restore_saves_what_is_there_and_passes_the_backup_on(store: Store):
     backups.create(store, Agent(DATA), OLDER, ABOUT)  # type: ignore[arg-type]
     store.write("dump.rdb", b"put there by hand")
     agent = Restoring([b"what is there"])
     whole = b"".join(DATA)
-    try:
-        backups.restore(store, agent, OLDER, NAME, ABOUT)  # type: ignore[arg-type]
-        assert agent.restored == (str(len(whole)), hashlib.sha256(whole).hexdigest(), whole)
-        backups.restore(store, agent, "dump.rdb", LATER, ABOUT)  # type: ignore[arg-type]
-        assert agent.restored == ("17", "-", b"put there by hand")
-    finally:
-        signal.signal(signal.SIGTERM, before)
+    restore(store, agent, OLDER, NAME)
+    assert agent.restored == (str(len(whole)), hashlib.sha256(whole).hexdigest(), whole)
+    restore(store, agent, "dump.rdb", LATER)
+    assert agent.restored == ("17", "-", b"put there by hand")
     assert store.read(NAME) == b"what is there"
     assert backups.listed(store) == [LATER, NAME, OLDER]
 
 
 class Unreliable(BaseHTTPRequestHandler):
-    """Passes requests on to the store, but for each tenth."""
+    """Passes requests on to the store, but for each tenth; also as a proxy."""
 
     protocol_version = "HTTP/1.1"
     store = ""
@@ -324,7 +393,9 @@ class Unreliable(BaseHTTPRequestHandler):
             return
         passed = HTTPConnection(self.store)
         # With the host that was signed.
-        passed.request(self.command, self.path, body, dict(self.headers))
+        passed.request(
+            self.command, re.sub("^http://[^/]*", "", self.path), body, dict(self.headers)
+        )
         answer = passed.getresponse()
         content = answer.read()
         headers = {"Content-Length": str(len(content)), **dict(answer.getheaders())}
@@ -358,3 +429,49 @@ def test_a_store_that_fails_each_tenth_request_has_all_in_the_end(
         assert next(Unreliable.count) > 35
         server.shutdown()
     assert backups.listed(store) == [NAME]
+
+
+def test_a_proxy_leads_to_a_store_that_has_no_address_here(info, store, monkeypatch):
+    monkeypatch.setattr(Unreliable, "store", info["endpoint"].partition("//")[2])
+    where = {**info, "path": store.path, "endpoint": "http://store.invalid"}
+    with ThreadingHTTPServer((HOST, 0), Unreliable) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        through = Store("s3", where, {"http": f"http://{HOST}:{server.server_port}"})
+        backups.create(through, Agent([b"x"]), NAME, ABOUT)
+        server.shutdown()
+    assert backups.listed(store) == [NAME]
+
+
+class Full(Unreliable):
+    """Has room for one part of a file; or is gone after that."""
+
+    vanishes = False
+
+    def do_PUT(self) -> None:
+        if "partNumber=" not in self.path or "partNumber=1&" in self.path:
+            return super().do_PUT()
+        self.close_connection = True
+        if not self.vanishes:
+            self.rfile.read(int(self.headers["Content-Length"]))
+            body = b"<Error><Code>QuotaExceeded</Code></Error>"
+            self._answer(403, body, [("Content-Length", str(len(body)))])
+
+
+@pytest.mark.parametrize(
+    ("vanishes", "reason"),
+    [(False, "QuotaExceeded$"), pytest.param(True, ".", marks=pytest.mark.long)],
+    ids=["full", "gone"],
+)
+def test_a_store_that_fails_in_the_middle_is_named(info, store, monkeypatch, vanishes, reason):
+    monkeypatch.setattr(Full, "store", info["endpoint"].partition("//")[2])
+    monkeypatch.setattr(Full, "vanishes", vanishes)
+    with ThreadingHTTPServer((HOST, 0), Full) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        address = f"http://{HOST}:{server.server_port}"
+        through = Store("s3", {**info, "path": store.path, "endpoint": address}, {})
+        with pytest.raises(StoreError, match=f"^{address}: {reason}"):
+            backups.create(through, Agent(DATA), NAME, ABOUT)
+        server.shutdown()
+    assert backups.listed(store) == []
+    backups.create(store, Agent([b"x"]), LATER, ABOUT)
+    assert set(store.names()) == {LATER, f"{LATER}.json"}

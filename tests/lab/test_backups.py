@@ -18,6 +18,8 @@ from tests.functional.test_agent_restore import KEY, OTHER_KEY
 from tests.lab.cluster import APP, Cluster
 from tests.lab.security.secured import Secured
 from tests.lab.security.test_tls import switch
+from tests.lab.test_damaged_log import SHORT_BASE, sh
+from trials import cluster as trials_cluster
 from trials import object_store
 from trials.authority import Authority
 from trials.clients import checker
@@ -74,6 +76,21 @@ def test_wrong_keys_fail_the_action_and_are_shown(cluster: Cluster):
     cluster.model.wait_idle(60, hold_s=0.5)
     done(cluster, unit, "create-backup")
     cluster.settle()
+
+
+@pytest.mark.long
+def test_a_backup_that_is_cancelled_is_not_listed(cluster: Cluster):
+    unit = cluster.replicas()[0]
+    cluster.ask(cluster.primary(), "redis", *(f"SET slow:{number} 1" for number in range(30)))
+    cluster.ask(unit, "redis", "CONFIG SET rdb-key-save-delay 1000000")
+    results = done(cluster, unit, "create-backup")
+    assert results["backup-status"] == "running"
+    done(cluster, unit, "cancel-backup")
+    cluster.ask(unit, "redis", "CONFIG SET rdb-key-save-delay 0")
+    cluster.until(lambda: cluster.shows(unit, "active", "it was cancelled"))
+    busy = "rdb_bgsave_in_progress:1"
+    cluster.until(lambda: [busy] * (busy in cluster.ask(unit, "redis", "INFO persistence")))
+    assert results["backup-id"] not in listed(cluster)
 
 
 def listed(cluster: Cluster) -> list[str]:
@@ -159,6 +176,7 @@ def test_what_somebody_deletes_comes_back(cluster: Cluster):
     assert cluster.ask(primary, "redis", *(f"SET {each} paid" for each in orders)) == ["OK"] * 50
     asked_s = time.monotonic()
     backup = done(cluster, cluster.replicas()[0], "create-backup")["backup-id"]
+    cluster.until(lambda: [] if backup in listed(cluster) else ["it is not listed"])
 
     assert cluster.ask(primary, "redis", "FLUSHALL", "SET order:new paid") == ["OK", "OK"]
 
@@ -250,5 +268,31 @@ def test_with_tls_it_is_restored_too_and_no_redis_is_restarted(tmp_path):
             cluster.until(lambda: cluster.wrong(3))
             assert [unit for unit in cluster.units() if keys(cluster, unit)] == []
             assert (runs(), len(before)) == (before, 3)
+    finally:
+        cluster.destroy()
+
+
+@pytest.mark.long
+def test_a_single_unit_whose_file_is_unreadable_gets_a_backup_as_the_guide_says(tmp_path):
+    cluster, unit = trials_cluster.Cluster("unreadable"), f"{APP}/0"
+    try:
+        cluster.form(1)
+        with object_store.related(cluster.model, APP, tmp_path):
+            cluster.model.wait_idle(60, hold_s=1.0)
+            cluster.ask(unit, "redis", "SET order:1 paid")
+            backup = done(cluster, unit, "create-backup")["backup-id"]
+
+            def shows(words: str) -> None:
+                cluster.model.wait(lambda _: words in str(cluster.not_active(1)), 120, words)
+
+            sh(cluster, unit, SHORT_BASE)
+            shows(".base.rdb")
+            sh(cluster, unit, "mv /var/lib/redis/appendonlydir /var/lib/redis/unreadable")
+            cluster.model.kill_pod(unit, graceful=True)
+            shows("run start-empty")
+            done(cluster, unit, "start-empty", application=APP)
+            cluster.restore(1)
+            done(cluster, unit, "restore", **{"backup-id": backup})
+            assert keys(cluster, unit) == {"order:1"}
     finally:
         cluster.destroy()

@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import json
+import signal
+from contextlib import nullcontext
 from dataclasses import dataclass
 from datetime import datetime, timezone
 from pathlib import Path
@@ -217,7 +219,7 @@ def test_a_schedule_without_a_store_is_shown(juju: Juju, jobs: Jobs):
     assert jobs.started == []
 
 
-AGE_KEYS = ["AGE-SECRET-KEY-1" + letter * 58 for letter in "AB"]
+RETIRED, *AGE_KEYS = ["AGE-SECRET-KEY-1" + letter * 58 for letter in "RAB"]
 
 
 def give_key(juju: Juju, content: str, **grants: Any) -> None:
@@ -228,7 +230,7 @@ def give_key(juju: Juju, content: str, **grants: Any) -> None:
 
 def test_the_keys_of_the_operator_go_to_the_process(stored: Juju, jobs: Jobs):
     stored.action(1, "create-backup")
-    give_key(stored, "# created: today\n{}\n{}\n".format(*AGE_KEYS))
+    give_key(stored, "# created: today\n# {}\n{}\n{}\n".format(RETIRED, *AGE_KEYS))
     stored.action(1, "create-backup")
     assert [request["keys"] for request in jobs.started] == ["", "\n".join(AGE_KEYS)]
 
@@ -249,6 +251,31 @@ def test_without_its_key_nothing_is_stored(stored: Juju, jobs: Jobs):
 def test_nothing_is_cancelled_where_nothing_runs(juju: Juju):
     with pytest.raises(testing.ActionFailed, match=messages.NO_JOB):
         juju.action(0, "cancel-backup")
+
+
+@pytest.mark.parametrize(
+    ("goes", "is_late"),
+    [
+        (JobView(JobState.FAILED, "it was cancelled"), False),
+        (JobView(JobState.RUNS, "it waits for the store"), False),
+        (JobView(JobState.RUNS, messages.RESTORE_LOADS), True),
+        (JobView(JobState.DONE, ""), True),
+    ],
+)
+def test_a_cancellation_ends_the_process_or_fails(stored, jobs, monkeypatch, goes, is_late):
+    sent = []
+    monkeypatch.setattr(job, "cancel", lambda by=signal.SIGTERM: sent.append(by) or True)
+    jobs.goes = goes
+    with pytest.raises(testing.ActionFailed, match="Too late") if is_late else nullcontext():
+        stored.action(0, "cancel-backup")
+    assert (signal.SIGKILL in sent) != is_late
+
+
+def test_what_looks_like_a_number_stays_text(juju: Juju, jobs: Jobs):
+    info = {"bucket": "2026", "path": "1.10", "access-key": "true", "secret-key": "12345678"}
+    relate(juju, **info)
+    juju.action(0, "create-backup")
+    assert jobs.started[0]["store"]["info"] == info
 
 
 def test_the_list_is_a_table_or_json(stored: Juju, monkeypatch: Any):
@@ -275,10 +302,7 @@ def test_a_list_that_cannot_be_had_fails(stored: Juju, monkeypatch: Any):
         stored.action(0, "list-backups")
 
 
-def test_a_restore_runs_on_the_leader_and_leaves_the_primary_where_it_is(
-    stored: Juju, jobs: Jobs, monkeypatch: pytest.MonkeyPatch
-):
-    monkeypatch.setattr(job, "ask", lambda *_: "true")
+def test_a_restore_runs_on_the_leader_and_leaves_the_primary_where_it_is(stored: Juju, jobs: Jobs):
     with pytest.raises(testing.ActionFailed, match=messages.NOT_ON_LEADER):
         stored.action(1, "restore", **{"backup-id": NAMES[0]})
     results = stored.action(0, "restore", **{"backup-id": NAMES[0]})
@@ -288,28 +312,19 @@ def test_a_restore_runs_on_the_leader_and_leaves_the_primary_where_it_is(
     assert stored.cluster.primary == host(0)
 
 
-def test_one_alone_restores_as_the_primary(
-    deploy: Deploy, jobs: Jobs, monkeypatch: pytest.MonkeyPatch
-):
+def test_one_alone_restores_as_the_primary(deploy: Deploy, jobs: Jobs):
     juju = deploy(1).form()
     relate(juju, **S3, **KEYS)
-    monkeypatch.setattr(job, "ask", lambda *_: "true")
     juju.action(0, "restore", **{"backup-id": NAMES[0]})
     assert len(jobs.started) == 1
 
 
-def test_a_backup_that_is_not_there_moves_nothing(
-    stored: Juju, jobs: Jobs, monkeypatch: pytest.MonkeyPatch
-):
-    monkeypatch.setattr(job, "ask", lambda *_: "false")
-    with pytest.raises(testing.ActionFailed, match=f"No backup {NAMES[0]}"):
-        stored.action(0, "restore", **{"backup-id": NAMES[0]})
-    assert stored.cluster.primary == host(0)
-    assert jobs.started == []
+def test_a_restore_may_leave_the_present_data_unsaved(stored: Juju, jobs: Jobs):
+    results = stored.action(0, "restore", **{"backup-id": NAMES[0], "skip-backup": True})
+    assert (results["saved-as"], jobs.started[0]["saves"]) == ("none", False)
 
 
-def test_nothing_is_restored_during_a_refresh(stored: Juju, jobs: Jobs, monkeypatch):
-    monkeypatch.setattr(job, "ask", lambda *_: "true")
+def test_nothing_is_restored_during_a_refresh(stored: Juju, jobs: Jobs):
     stored.charms[0] = "newer"
     stored.update_status(0)
     with pytest.raises(testing.ActionFailed, match="not restored: a refresh is in progress"):

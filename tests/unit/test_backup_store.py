@@ -3,9 +3,11 @@
 
 """Where requests go; tests/functional/test_backups.py has a real store."""
 
+import json
+
 import pytest
 
-from backup_store import endpoint, part_bytes
+from backup_store import Store, StoreError, endpoint, part_bytes
 
 AZURE = "https://shop.blob.core.windows.net"
 
@@ -32,3 +34,12 @@ def test_endpoints_are_taken_as_integrators_and_people_write_them(kind, given, u
 def test_any_size_fits_into_the_parts_that_s3_takes(size):
     assert part_bytes(size) >= 5 * 2**20
     assert part_bytes(size) * 10_000 > size
+
+
+def test_the_clients_of_azure_and_google_are_made_of_what_their_integrators_publish():
+    azure = {"container": "backups", "storage-account": "shop", "secret-key": "a2V5"}
+    assert Store("azure", {**azure, "path": "/redis/"}, {}).path == "redis"
+    key = {"private_key": "", "private_key_id": "1", "client_email": "", "disable_oauth": True}
+    assert Store("gcs", {"bucket": "backups", "secret-key": json.dumps(key)}, {}).path == ""
+    with pytest.raises(StoreError, match="service account"):
+        Store("gcs", {"bucket": "backups", "secret-key": "no JSON"}, {})
