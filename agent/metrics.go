@@ -2,6 +2,9 @@ package main
 
 import (
 	"net/http"
+	"os"
+	"reflect"
+	"strings"
 	"time"
 
 	"github.com/oliver006/redis_exporter/exporter"
@@ -10,25 +13,31 @@ import (
 // Metrics says how the metrics are served.
 type Metrics struct {
 	Listen    string
-	Address   string // of the Redis of this pod
+	Address   string   // of the Redis of this pod
+	Sentinels []string // addresses by which Prometheus may name the Sentinel of this pod
 	User      string
-	Passwords string            // a file: by address, for the Redis and the Sentinel of this pod alone
+	Password  string
 	Serves    ServedCertificate // that of Redis
 	SkipNames bool              // a certificate from files may have no name of this host
 }
 
+// serveMetrics exits when the charm changes its settings; Pebble starts it again.
 func serveMetrics(cluster *Cluster, _ []string) error {
-	m := cluster.Metrics
-	passwords, err := exporter.LoadPwdFile(m.Passwords)
-	if err != nil {
-		return err
+	m, passwords := cluster.Metrics, map[string]string{}
+	for _, address := range append([]string{m.Address}, m.Sentinels...) {
+		passwords[strings.Replace(address, "//", "//"+m.User+"@", 1)] = m.Password
 	}
+	go func() {
+		for reflect.DeepEqual(cluster.reload().Metrics, m) {
+			time.Sleep(500 * time.Millisecond)
+		}
+		os.Exit(0)
+	}()
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
 		User: m.User,
 		// Whoever asks it to scrape another address gets it to log in there without a password.
-		PasswordMap:  passwords,
-		RedisPwdFile: m.Passwords,
-		Namespace:    "redis",
+		PasswordMap: passwords,
+		Namespace:   "redis",
 		// It may read no configuration, in which passwords stand.
 		ConfigCommandName:            "-",
 		CaCertFile:                   m.Serves.Authorities,

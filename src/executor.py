@@ -46,8 +46,6 @@ def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
     layer = (pod_files.redis_layer if is_redis else pod_files.sentinel_layer)(state, image)
     container.own_storage(image.user, image.group)
     container.write(files(state, image), image.user, image.group)
-    if is_redis:
-        container.restart_if_changed(c.EXPORTER_SERVICE, layer)
     container.add_layer(layer)
 
 

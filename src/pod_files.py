@@ -62,18 +62,6 @@ def owner_mark(state: ClusterState) -> str:
     return _seal(state, state.host)
 
 
-def exporter_mark(state: ClusterState) -> str:
-    """Return a text that changes when the exporter has to start again."""
-    parts = (
-        _credentials(state)[c.EXPORTER_USER],
-        _exporter_address(state),
-        _sentinel_addresses(state),
-        str(_served(state)),
-        tls_rollout.bundle(state),
-    )
-    return _seal(state, repr(parts))
-
-
 def _seal(state: ClusterState, text: str) -> str:
     key = _credentials(state).seal.encode()
     return hmac.new(key, text.encode(), hashlib.sha256).hexdigest()[:32]
@@ -84,11 +72,11 @@ def redis_files(state: ClusterState, image: Image) -> tuple[File, ...]:
     served = _served(state)
     serves = {"port": c.REDIS_PORT} if served.mode is Mode.PLAIN else tls_settings(served)
     return (
-        File(c.CLUSTER_JSON, _cluster_json(state, image)),
         File(c.REDIS_CONF, _render("redis.conf.j2", state, serves=serves)),
         File(c.USERS_ACL, _render("users.acl.j2", state)),
-        File(c.EXPORTER_PASSWORD, _exporter_passwords(state)),
         *_tls_files(state),
+        # Last, since the pod agent follows it at once.
+        File(c.CLUSTER_JSON, _cluster_json(state, image)),
     )
 
 
@@ -101,8 +89,8 @@ def sentinel_files(state: ClusterState, image: Image) -> tuple[File, ...]:
     base = sentinel_conf(replace(state, config=patient), state.recorded_primary or state.host)
     return (
         File(c.SENTINEL_BASE, base.text),
-        File(c.CLUSTER_JSON, _cluster_json(state, image)),
         *_tls_files(state),
+        File(c.CLUSTER_JSON, _cluster_json(state, image)),
     )
 
 
@@ -128,10 +116,7 @@ def redis_layer(state: ClusterState, image: Image) -> LayerDict:
     """Return the Pebble layer of container redis."""
     services: dict[str, ServiceDict] = {
         c.REDIS: _service("Redis", "run-redis", image.user, image.group),
-        c.EXPORTER_SERVICE: {
-            **_service("Metrics", "serve-metrics", image.user, image.group),
-            "environment": {c.EXPORTER_MARK: exporter_mark(state)},
-        },
+        c.EXPORTER_SERVICE: _service("Metrics", "serve-metrics", image.user, image.group),
     }
     checks: dict[str, CheckDict] = {
         c.DATA_CHECK: {
@@ -217,7 +202,8 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
             "listen": f":{c.EXPORTER_PORT}",
             "address": address,
             "user": c.EXPORTER_USER,
-            "passwords": c.EXPORTER_PASSWORD,
+            "password": _credentials(state)[c.EXPORTER_USER],
+            "sentinels": _sentinel_addresses(state),
             "serves": {**served, "authorities": authorities},
             # A certificate from files may have no name of this host; the answers stay in the pod.
             "skipNames": address.startswith("rediss://127"),
@@ -261,14 +247,6 @@ def _sentinel_addresses(state: ClusterState) -> tuple[str, ...]:
         host = state.host if material.names_hosts else "127.0.0.1"
         found.append(f"rediss://{host}:{c.SENTINEL_PORT}")
     return tuple(found)
-
-
-def _exporter_passwords(state: ClusterState) -> str:
-    """Return passwords by what the exporter looks for: an address, by some releases with user."""
-    password = _credentials(state)[c.EXPORTER_USER]
-    addresses = (_exporter_address(state), *_sentinel_addresses(state))
-    with_user = [each.replace("//", f"//{c.EXPORTER_USER}@") for each in addresses]
-    return json.dumps(dict.fromkeys((*addresses, *with_user), password))
 
 
 def _tls_files(state: ClusterState) -> tuple[File, ...]:

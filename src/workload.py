@@ -136,15 +136,6 @@ class Workload:
         with self._pebble() as container:
             container.add_layer(label, layer, combine=True)
 
-    def restart_if_changed(self, service: str, layer: pebble.LayerDict) -> None:
-        """Restart a running service if a layer changes its environment."""
-        wanted = pebble.Layer(layer).services[service].environment
-        with self._pebble() as container:
-            now = container.get_plan().services.get(service)
-            if now and now.environment != wanted and container.get_service(service).is_running():
-                # The layer is not added yet; the restarted service reads its file again.
-                container.pebble.restart_services([service], timeout=0)
-
     def start(self, service: str) -> None:
         with self._pebble() as container:
             # With a timeout, Pebble would wait a second to see whether the service stays up.

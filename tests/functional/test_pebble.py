@@ -284,3 +284,16 @@ def test_the_exporter_serves_its_metrics_with_the_rights_that_it_has():
         denied = {log[n + 1] for n, word in enumerate(log) if word == "object"}
         # It asks for the slowest command, with its values, and goes on without.
         assert denied <= {"slowlog|get"}
+
+        # It takes a new password without a hook.
+        passwords = {**CREDENTIALS.passwords, c.EXPORTER_USER: "another-password"}
+        state = dataclasses.replace(
+            state, credentials=dataclasses.replace(CREDENTIALS, passwords=passwords)
+        )
+        there.path("/ask").write_text(
+            f"AUTH {CREDENTIALS['default']}\nACL SETUSER exporter resetpass >another-password\n"
+        )
+        there.as_root("redis-cli </ask")
+        assert "redis_up 0" in scrape()
+        workload.write(pod_files.redis_files(state, seen), seen.user, seen.group)
+        patiently(lambda: "redis_up 1" in scrape(), "the exporter reaches Redis again")

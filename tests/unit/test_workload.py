@@ -50,7 +50,6 @@ CALLS: dict[str, Callable[[Workload], Any]] = {
     "sentinel_conf": lambda w: w.sentinel_conf(),
     "sentinel_serves": lambda w: w.sentinel_serves(),
     "restart": lambda w: w.restart("sentinel"),
-    "restart_if_changed": lambda w: w.restart_if_changed("a", {"services": {"a": {}}}),
     "drop_sentinel_state": lambda w: w.drop_sentinel_state(),
     "notify_later": lambda w: w.notify_later(),
 }

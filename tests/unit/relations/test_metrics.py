@@ -239,9 +239,10 @@ def test_with_certificates_from_files_they_are_not():
 def test_the_exporter_has_the_password_for_what_the_jobs_name():
     for names_hosts, host_ in ((True, H0), (False, "127.0.0.1")):
         files = pod_files.redis_files(with_tls(names_hosts), IMAGE)
-        (text,) = [file.text for file in files if file.path == c.EXPORTER_PASSWORD]
+        (text,) = [file.text for file in files if file.path == c.CLUSTER_JSON]
         targets = {f"rediss://{host_}:26379", "redis://127.0.0.1:26379", f"rediss://{host_}:6379"}
-        assert targets <= set(json.loads(text))
+        given = json.loads(text)["metrics"]
+        assert targets == {given["address"], *given["sentinels"]}
 
 
 def test_no_rule_mixes_the_two_jobs():
