@@ -109,3 +109,13 @@ def test_on_the_right_python_the_charm_starts(packed: Path):
     (packed / f"venv/_m.{TAG}-x86_64-linux-gnu.so").touch()
     assert started(packed, "hooks/config-changed") == "venv"
     assert calls(packed) == []
+
+
+def test_on_arm64_the_hint_names_the_charm_for_arm64(packed: Path):
+    (packed / "venv/_m.cpython-399-aarch64-linux-gnu.so").touch()
+    python = packed / "tools/python3"
+    python.unlink()
+    python.write_text("#!/bin/sh\necho Python 3.12.3\n")
+    python.chmod(0o755)
+    started(packed, "hooks/upgrade-charm")
+    assert calls(packed)[0].endswith("redis-k8s_ubuntu@24.04-arm64.charm")
