@@ -109,7 +109,7 @@ class RedisK8sCharm(ops.CharmBase):
             return False
         # It removes its keys when the relation ends; in that hook ops leaves the relation out.
         is_last = name == f"{c.CERTIFICATES_RELATION}-relation-broken"
-        return is_last or self.model.get_relation(c.CERTIFICATES_RELATION) is not None
+        return is_last or bool(self._hook.relations(c.CERTIFICATES_RELATION))
 
     def _on_event(self, _: ops.EventBase) -> None:
         """Do whatever the state calls for; the event adds nothing to it."""

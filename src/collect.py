@@ -251,14 +251,12 @@ def _with_containers(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _with_volume(hook: Hook, state: ClusterState) -> ClusterState:
-    # Kubernetes mounts it before the pod starts; Juju may list it only later.
-    for storage in hook.model.storages[c.STORAGE]:
-        try:
-            hook.volume = str(storage.location)
-            return replace(state, volume_free_bytes=shutil.disk_usage(hook.volume).free)
-        except OSError as e:
-            logger.info("No free space is known: %s", e)
-    return state
+    try:
+        free_bytes = shutil.disk_usage(hook.volume).free if hook.volume else None
+    except OSError as e:
+        logger.info("No free space is known: %s", e)
+        return state
+    return replace(state, volume_free_bytes=free_bytes)
 
 
 def _with_images(hook: Hook, state: ClusterState) -> ClusterState:
@@ -306,7 +304,7 @@ def _with_legacy_data(hook: Hook, state: ClusterState) -> ClusterState:
         return state
     if time_s and not hook.volume:
         return state
-    position = snapshot_position(Path(hook.volume), time_s) if time_s else None
+    position = snapshot_position(hook.volume, time_s) if time_s and hook.volume else None
     history, offset = position or ("", 0)
     return replace(state, own_legacy_data=LegacyData(time_s, history, offset))
 

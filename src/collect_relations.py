@@ -59,7 +59,7 @@ def add_logins(hook: Hook, state: ClusterState) -> ClusterState:
             found = passwords.read(state.host, c.SENTINEL, state.access)
             if password_rotation.is_behind(state):
                 # Sentinel does not show the password with which it logs in to Redis.
-                used = password_rotation.logins_in_conf(hook.sentinel.sentinel_conf()).used
+                used = password_rotation.logins_in_conf(hook.sentinel.sentinel_conf())
                 found = Logins(found.accepted, {**used, **found.used})
             state = replace(state, sentinel_logins=found)
     except AdapterError as e:

@@ -6,6 +6,7 @@
 import logging
 from collections.abc import Sequence
 from functools import cached_property
+from pathlib import Path
 from typing import Any, Protocol
 
 import ops
@@ -52,8 +53,6 @@ class Hook:
     credentials_written: Credentials | None = None
     handover_problem: str | None = None
     refused: str | None = None
-    volume = ""
-    """Where the storage is mounted."""
 
     def __init__(self, charm: ops.CharmBase, memory: Memory):
         self.charm, self.model, self.config = charm, charm.model, charm.config
@@ -75,6 +74,11 @@ class Hook:
         """The digest of the charm's source, as charmcraft.yaml writes it; empty: not packed."""
         file = self.charm.charm_dir / "version"
         return file.read_text().strip() if file.exists() else ""
+
+    @property
+    def volume(self) -> Path | None:
+        """None: Kubernetes has mounted it, but Juju does not list it yet."""
+        return next((each.location for each in self.model.storages[c.STORAGE]), None)
 
     @cached_property
     def units(self) -> UnitPlan | None:

@@ -173,17 +173,11 @@ def expected(credentials: Credentials, kind: str) -> Logins:
     )
 
 
-def logins_in_conf(text: str) -> Logins:
-    accepted: dict[str, frozenset[str]] = {}
-    used: dict[str, str] = {}
+def logins_in_conf(text: str) -> dict[str, str]:
+    """Return ``Logins.used`` of a ``sentinel.conf``."""
+    lines = (line.split()[1:] for line in text.splitlines() if line.startswith("sentinel "))
     settings = acl.logins(c.SENTINEL)
-    for line in text.splitlines():
-        words = line.split()
-        if words[:1] == ["user"] and len(words) > 1:
-            accepted[words[1]] = acl.passwords_in(words[2:])
-        elif words[:1] == ["sentinel"] and len(words) > 2 and words[1] in settings:
-            used[words[1]] = digest(words[-1])
-    return Logins(accepted=accepted, used=used)
+    return {words[0]: digest(words[-1]) for words in lines if words[1:] and words[0] in settings}
 
 
 def login_steps(state: ClusterState) -> Iterator[Step]:
