@@ -134,7 +134,7 @@ func (c *Cluster) findCopy() (Node, error) {
 		return Node{}, errors.New("another backup is in progress")
 	}
 	for i, info := range infos {
-		if info.isReplica() && info["master_host"] == primary && info["master_link_status"] == "up" {
+		if info.follows(primary) {
 			return c.redis(hosts[i]), nil
 		}
 	}

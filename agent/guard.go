@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"slices"
 	"syscall"
 
 	"github.com/redis/go-redis/v9"
@@ -106,13 +105,7 @@ func (c *Cluster) relaxGuard(primary, leaver string) {
 		return
 	}
 	others := c.others(primary, leaver)
-	number := len(others)
-	for i, found := range c.fitnessOf(others, primary) {
-		// One that is in sync is seen, fit or not.
-		if found == unfit && !slices.Contains(staying, others[i]) {
-			number--
-		}
-	}
+	number := neededReplicas(others, c.fitnessOf(others, primary), staying)
 	if number < needs && c.redis(primary).guard() == needs && c.lowerGuard(primary, number, needs, others) {
 		say("write guard", "%s takes writes with %d replicas in sync, since no more could replace it", primary, number)
 	}

@@ -72,19 +72,14 @@ func allowPromotion(cluster *Cluster, words []string) error {
 	return nil
 }
 
-// findHeirs notes the replicas that are in sync, may be promoted and stay, and whose Sentinels are calm and know the latest
-// failover. That one may be promoted says that its append-only file has all; that it writes that anew is no hindrance then.
+// findHeirs notes the replicas that can take over and stay.
 func (h *Handover) findHeirs() bool {
 	c := h.cluster
 	sentinels := c.askSentinels(c.Peers)
 	h.epoch = latestEpoch(sentinels)
 	others := c.others(h.source)
 	able := askAll(others, func(host string) bool {
-		info := c.redis(host).info("replication")
-		isCalm := slices.ContainsFunc(sentinels, func(s Sentinel) bool {
-			return s.Host == host && h.isCalm(s)
-		})
-		return isCalm && h.follows(info) && info.number("slave_priority") != notEligible && !c.redis(host).isStopping()
+		return canTakeOver(host, c.redis(host).info("replication"), h.source, sentinels) && !c.redis(host).isStopping()
 	})
 	h.heirs = nil
 	for i, host := range others {
@@ -93,10 +88,6 @@ func (h *Handover) findHeirs() bool {
 		}
 	}
 	return len(h.heirs) > 0
-}
-
-func (h *Handover) follows(info Info) bool {
-	return info.isReplica() && info["master_host"] == h.source && info["master_link_status"] == "up"
 }
 
 // toFirst hands over to the first heir that can, since a rollout replaces that one last. The Sentinel of the last one fails
@@ -148,11 +139,11 @@ func (h *Handover) to(target, executor string) error {
 		// It was to see more replicas than there are to be now.
 		c.redis(target).setGuard(c.MinReplicas)
 	}
-	if !h.soonSees(executor, target, func(s Sentinel) bool { return h.isOnlyHeir(s, target) }) {
+	if !h.soonSees(executor, target, func(s Sentinel) bool { return s.promotesOnly(target) }) {
 		return fmt.Errorf("the Sentinel of %s does not report %s as the only eligible replica", executor, target)
 	}
 	h.node.set(pingSetting, noPing)
-	isReady := func(s Sentinel) bool { return h.isCalm(s) && h.isOnlyHeir(s, target) }
+	isReady := func(s Sentinel) bool { return h.isCalm(s) && s.promotesOnly(target) }
 	isDue := func(s Sentinel) bool {
 		known, _ := s.replica(target)
 		return isReady(s) && earliest <= known.InfoAgeMS && known.InfoAgeMS <= latest
@@ -216,14 +207,6 @@ func (h *Handover) withdraw(host string) string {
 
 func (h *Handover) isCalm(s Sentinel) bool { return s.isCalm(h.source) && s.Epoch == h.epoch }
 
-// isOnlyHeir returns whether that Sentinel would promote nobody but the target.
-func (h *Handover) isOnlyHeir(s Sentinel, target string) bool {
-	known, is := s.replica(target)
-	return is && known.isUp() && known.Priority != notEligible && !slices.ContainsFunc(s.Replicas, func(r KnownReplica) bool {
-		return r.Host != target && r.Priority != notEligible && r.isUp()
-	})
-}
-
 // soonSees returns whether a Sentinel comes to see something. One whose pod goes too is not waited for to the end: each
 // question may take a second then, and there may be another.
 func (h *Handover) soonSees(executor, target string, sees func(Sentinel) bool) bool {
@@ -265,7 +248,7 @@ func (h *Handover) offset() int {
 
 func (h *Handover) hasReached(host string, offset int) bool {
 	info := h.cluster.redis(host).info("replication")
-	return offset > 0 && h.follows(info) && info.number("slave_repl_offset") == offset
+	return offset > 0 && info.follows(h.source) && info.number("slave_repl_offset") == offset
 }
 
 // haveCaughtUp returns whether the target has all, and so have the other replicas: one may become eligible in the last
@@ -277,7 +260,7 @@ func (h *Handover) haveCaughtUp(target string, others []string) bool {
 		return false
 	}
 	return !slices.Contains(askAll(without(others, h.tried...), func(host string) bool {
-		return !h.follows(h.cluster.redis(host).info("replication")) || h.hasReached(host, offset)
+		return !h.cluster.redis(host).info("replication").follows(h.source) || h.hasReached(host, offset)
 	}), false)
 }
 
@@ -309,7 +292,6 @@ func (h *Handover) readmit(host, primary string) bool {
 	node := h.cluster.redis(host)
 	return until(h.cluster.Limits.Sync, poll, func() bool {
 		info := node.info("default")
-		return info.isReplica() && info["master_host"] == primary && info["master_link_status"] == "up" &&
-			info.hasAllInLog(h.cluster.Persistence) && node.setPriority(eligible)
+		return info.follows(primary) && info.hasAllInLog(h.cluster.Persistence) && node.setPriority(eligible)
 	})
 }

@@ -285,14 +285,3 @@ func (c *Cluster) leaveStrangers(hosts []string) {
 		own.ask("SENTINEL CONFIG SET sentinel-user " + c.PeersUser)
 	}
 }
-
-// list returns the nodes in a reply of Sentinel; none without a reply.
-func (n Node) list(command string) (nodes []Info) {
-	if answers, err := n.ask(command); err == nil {
-		found, _ := answers[0].([]any)
-		for _, each := range found {
-			nodes = append(nodes, parsePairs(each))
-		}
-	}
-	return nodes
-}

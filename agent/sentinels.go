@@ -61,9 +61,7 @@ func (c *Cluster) askSentinel(host string) Sentinel {
 		Others:     primary.number("num-other-sentinels"),
 		Counted:    primary.number("num-slaves"),
 	}
-	replicas, _ := answers[2].([]any)
-	for _, each := range replicas {
-		replica := parsePairs(each)
+	for _, replica := range parseNodes(answers[2]) {
 		found.Replicas = append(found.Replicas, KnownReplica{
 			Host:      replica["ip"],
 			Priority:  replica.number("slave-priority"),
@@ -72,6 +70,23 @@ func (c *Cluster) askSentinel(host string) Sentinel {
 		})
 	}
 	return found
+}
+
+// list returns the nodes in a reply of Sentinel; none without a reply.
+func (n Node) list(command string) []Info {
+	answers, err := n.ask(command)
+	if err != nil {
+		return nil
+	}
+	return parseNodes(answers[0])
+}
+
+func parseNodes(answer any) (nodes []Info) {
+	found, _ := answer.([]any)
+	for _, each := range found {
+		nodes = append(nodes, parsePairs(each))
+	}
+	return nodes
 }
 
 func parsePairs(answer any) Info {

@@ -148,14 +148,8 @@ func (w *Watch) followSuccessor() {
 	if c.askSentinel(c.Local).Advertised == c.Host {
 		return
 	}
-	// Normally Sentinel's script has done it already. Just after a failover to this one most may still name the one from
-	// before.
-	sentinels := c.askSentinels(c.Peers)
-	latest := latestEpoch(sentinels)
-	isOpen := slices.ContainsFunc(sentinels, func(s Sentinel) bool {
-		return s.failsOver() || s.Advertised == c.Host && s.Epoch == latest
-	})
-	if named := c.named(sentinels); !isOpen && named != "" && named != c.Host && c.redis(named).isPrimary() {
+	// Normally Sentinel's script has done it already.
+	if named := c.successor(c.askSentinels(c.Peers)); named != "" && c.redis(named).isPrimary() {
 		say("watch", "%s is the primary; this Redis follows it", named)
 		own.giveWay(named)
 	}
@@ -300,32 +294,14 @@ func (w *Watch) replace() {
 // it or is about to. One that has had none yet goes by what the others thought, for five seconds.
 func (w *Watch) isHeard() bool {
 	c := w.cluster
-	since := int(time.Since(w.redis.started).Milliseconds())
-	sentinels := c.askSentinels(append(c.others(), c.Leaving...))
-	heard := count(sentinels, func(s Sentinel) bool {
-		return slices.Contains(c.Peers, s.Host) && s.isCalm(c.Host) && s.PongAgeMS < since
-	})
-	if 2*heard <= len(c.Peers) {
+	upMS := int(time.Since(w.redis.started).Milliseconds())
+	standing := c.standing(c.askSentinels(append(c.others(), c.Leaving...)), upMS)
+	if standing == unheard {
 		w.heard = time.Time{}
-		return false
-	}
-	if w.heard.IsZero() {
+	} else if w.heard.IsZero() {
 		w.heard = time.Now()
 	}
-	here, there, isDoubted := 0, 0, false
-	for _, each := range sentinels {
-		if each.Recorded == c.Host {
-			here = max(here, each.Epoch)
-			isDoubted = isDoubted || each.isMissing()
-		}
-		if each.Advertised != c.Host {
-			there = max(there, each.Epoch)
-		}
-		if each.failsOver() {
-			return false
-		}
-	}
-	return there <= here && (!isDoubted || time.Since(w.heard) >= doubt)
+	return standing == accepted || standing == doubted && time.Since(w.heard) >= doubt
 }
 
 // letWrite lifts the write guard of a primary that came back, once as many replicas have copied it as it must see; or where

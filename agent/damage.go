@@ -1,0 +1,188 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// Damage is what Redis has ended over, in bytes.
+type Damage struct {
+	bytes, total int64 // from the first that cannot be read; all, where nothing can be kept by cutting off the end
+	why          string
+}
+
+var (
+	refusal = regexp.MustCompile(`(?i)bad file format|unexpected (end of file|eof)|short read|error in rdb reading` +
+		`|reading the append only file|fatal aof manifest|unable to obtain the aof|append log file .* exist` +
+		`|unknown aof file type|wrong (rdb|signature)|rdb file reading failure|more than \d+ databases`)
+	unknownCommand = regexp.MustCompile(`^Unknown command .(.*). reading the append only file`)
+	analysed       = regexp.MustCompile(`(?m)^AOF analyzed: .*`)
+	tooFew         = regexp.MustCompile(`(?i)more than (\d+) databases`)
+	notPlain       = regexp.MustCompile(`[^ -~]+`)
+)
+
+// assess notes which file a Redis has ended over, and how much of it is damaged. What Redis refuses is damaged, whatever
+// its checker says. The charm reads the same: "BYTES TOTAL FILE WHY".
+func (v *Volume) assess(lines []string) {
+	first := slices.IndexFunc(lines, refusal.MatchString)
+	if first < 0 {
+		return
+	}
+	why, path := stamp.ReplaceAllString(lines[first], ""), refusedFile(strings.Join(lines[first:], "\n"))
+	total, bytes := cmp.Or(logSize(), size(path)), int64(0)
+	// Only the end of the last part can be cut off.
+	if path == logPart("i") {
+		bytes = v.checked(path, total)
+		if found := unknownCommand.FindStringSubmatch(why); found != nil {
+			bytes = max(bytes, fromCommand(found[1], path))
+		}
+	}
+	file, bytes := filepath.Base(path), cmp.Or(bytes, total)
+	v.damage = &Damage{bytes, total, why}
+	write(liveDir+"damaged", fmt.Sprintf("%d %d %s %s\n", bytes, total, file, why))
+	say(startTopic, "%s is damaged: %d of %d bytes", file, bytes, total)
+	tell("now")
+}
+
+// refusedFile returns the part of the append-only file that the output of Redis names, else the file that it reads last.
+func refusedFile(output string) string {
+	for _, path := range append(matching("*.rdb"), matching("*.aof")...) {
+		if strings.Contains(output, filepath.Base(path)) {
+			return path
+		}
+	}
+	if last := logPart("i"); exists(last) {
+		return last
+	}
+	return append(matching("*.manifest"), dumpFile)[0]
+}
+
+// checked returns how many bytes there are from the first that is damaged to the end, as the checker of Redis
+// finds; all where it is in no last part; 0 where it finds nothing.
+func (v *Volume) checked(last string, total int64) (bytes int64) {
+	said, _ := exec.Command(v.checker("aof"), logBegin()).CombinedOutput()
+	for _, line := range analysed.FindAllString(string(said), -1) {
+		values := map[string]string{"filename": filepath.Base(last)}
+		for _, word := range strings.Fields(strings.ReplaceAll(line, ",", " ")) {
+			if name, value, is := strings.Cut(word, "="); is {
+				values[name] = value
+			}
+		}
+		if diff, _ := strconv.ParseInt(values["diff"], 10, 64); diff > 0 {
+			bytes = total
+			if values["filename"] == filepath.Base(last) {
+				bytes = diff
+			}
+		}
+	}
+	return bytes
+}
+
+func (v *Volume) checker(kind string) string {
+	return strings.TrimSuffix(v.cluster.Server, "-server") + "-check-" + kind
+}
+
+// fromCommand returns how many bytes there are from the first command of that name to the end: Redis does not
+// know it, and its checker does not mind. What is not plain text has changed on its way through the log.
+func fromCommand(name, path string) int64 {
+	file, err := os.Open(path)
+	if err != nil {
+		return 0
+	}
+	defer file.Close()
+	length := size(path)
+	content, err := syscall.Mmap(int(file.Fd()), 0, int(length), syscall.PROT_READ, syscall.MAP_PRIVATE)
+	if err != nil {
+		return 0
+	}
+	defer syscall.Munmap(content)
+	var pattern strings.Builder
+	for _, part := range notPlain.Split(name, -1) {
+		if pattern.Len() > 0 {
+			pattern.WriteString(`[^ -~]+`)
+		}
+		pattern.WriteString(regexp.QuoteMeta(part))
+	}
+	command := regexp.MustCompile(`\*\d+\r\n\$\d+\r\n` + pattern.String() + `\r\n`)
+	found := command.FindIndex(content)
+	if found == nil {
+		return 0
+	}
+	return length - int64(found[0])
+}
+
+// isWhole notes that Redis may load the data again.
+func (v *Volume) isWhole() {
+	v.damage = nil
+	os.Remove(liveDir + "damaged")
+}
+
+// getsDatabases returns whether Redis has ended since the data are in more databases than it had, and is to
+// have another number now.
+func (v *Volume) getsDatabases() bool {
+	if v.damage == nil {
+		return false
+	}
+	had := tooFew.FindStringSubmatch(v.damage.why)
+	return had != nil && confValue("databases") != had[1]
+}
+
+// repair cuts off the end of the append-only file as far as it cannot be read, if the operator has confirmed
+// how much that is. What is cut off is kept.
+func (v *Volume) repair() error {
+	confirmed, err := os.ReadFile(liveDir + "may-repair")
+	if err != nil {
+		return nil
+	}
+	os.Remove(liveDir + "may-repair")
+	bytes, _ := strconv.ParseInt(strings.TrimSpace(string(confirmed)), 10, 64)
+	if v.damage == nil || bytes != v.damage.bytes || bytes == v.damage.total {
+		return nil
+	}
+	folder, err := newFolder(damaged)
+	if err != nil {
+		return err
+	}
+	last := logPart("i")
+	before := size(last)
+	kept := filepath.Join(folder, filepath.Base(last)+".end")
+	if err := copyFrom(last, before-bytes, kept); err != nil {
+		return err
+	}
+	if err := os.Truncate(last, before-bytes); err != nil {
+		return err
+	}
+	say(startTopic, "%s had %d bytes and has %d; the %d bytes cut off are in %s",
+		filepath.Base(last), before, before-bytes, bytes, folder)
+	v.isWhole()
+	return nil
+}
+
+func copyFrom(path string, offset int64, target string) error {
+	source, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	if _, err := source.Seek(offset, 0); err != nil {
+		return err
+	}
+	kept, err := os.OpenFile(target, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer kept.Close()
+	if _, err := io.Copy(kept, source); err != nil {
+		return err
+	}
+	return kept.Close()
+}

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"strconv"
+	"strings"
+)
+
+// Info is what INFO says, by name; nil without an answer.
+type Info map[string]string
+
+func (n Node) info(section string) Info { return parseInfo(n.text("INFO " + section)) }
+
+func parseInfo(text string) Info {
+	if text == "" {
+		return nil
+	}
+	info := Info{}
+	for line := range strings.Lines(text) {
+		if name, value, is := strings.Cut(strings.TrimSpace(line), ":"); is {
+			info[name] = value
+		}
+	}
+	return info
+}
+
+func (i Info) isPrimary() bool { return i["role"] == "master" }
+func (i Info) isReplica() bool { return i["role"] == "slave" }
+
+// number returns a value as a number; 0 where it is none.
+func (i Info) number(name string) int {
+	number, _ := strconv.ParseFloat(i[name], 64)
+	return int(number)
+}
+
+func (i Info) hasKeys() bool {
+	for _, value := range i {
+		if strings.HasPrefix(value, "keys=") {
+			return true
+		}
+	}
+	return false
+}
+
+// hasAllInLog returns whether the append-only file has all data, or none has to.
+func (i Info) hasAllInLog(persistence string) bool {
+	rewrites := i.number("aof_rewrite_in_progress")+i.number("aof_rewrite_scheduled") > 0
+	return persistence == "none" || i["aof_enabled"] == "1" && !rewrites
+}
+
+// online returns the hosts of the replicas that have copied this Redis, as it counts them.
+func (i Info) online() (hosts []string) {
+	for name, value := range i {
+		number, is := strings.CutPrefix(name, "slave")
+		if _, err := strconv.Atoi(number); !is || err != nil || !strings.Contains(value, ",state=online,") {
+			continue
+		}
+		host, _, _ := strings.Cut(strings.TrimPrefix(value, "ip="), ",")
+		hosts = append(hosts, host)
+	}
+	return hosts
+}
+
+func parseClients(list string) (clients []map[string]string) {
+	for line := range strings.Lines(list) {
+		client := map[string]string{}
+		for _, field := range strings.Fields(line) {
+			name, value, _ := strings.Cut(field, "=")
+			client[name] = value
+		}
+		if client["id"] != "" {
+			clients = append(clients, client)
+		}
+	}
+	return clients
+}
