@@ -97,8 +97,8 @@ class RedisK8sCharm(ops.CharmBase):
         unit = event.departing_unit
         host = self._hook.hosts.of(unit.name) if unit else None
         self._hook.is_removed = unit == self.unit
-        # Where its own agent was restarted, Juju ends the relation before `stop`, which could then
-        # hand nothing over.
+        # After a restart of Juju's unit agent the peer relation ends before `stop`, which could
+        # then hand nothing over.
         is_last = self._hook.is_removed and not event.relation.units
         reconciler.reconcile(self._hook, Stop() if is_last else Departure(host))
 

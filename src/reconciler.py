@@ -43,7 +43,7 @@ class LoopState:
     """What the loop keeps from one pass to the next."""
 
     deadline_s: float
-    hopeful_s: float
+    handover_possible_s: float
     """When a leaving unit last had something to wait for (``may_yet_hand_over``)."""
     first: ClusterState | None = None
     before: tuple[Step, ...] = ()
@@ -71,14 +71,15 @@ class Decision:
 
 
 def begin(now_s: float) -> LoopState:
-    return LoopState(deadline_s=now_s + c.HOOK_BUDGET_S, hopeful_s=now_s)
+    return LoopState(deadline_s=now_s + c.HOOK_BUDGET_S, handover_possible_s=now_s)
 
 
 def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decision:
     """Return what follows from a state. ``now_s`` is of the clock of ``LoopState.deadline_s``."""
     is_first, first = loop.first is None, loop.first or state
-    hopeful_s = now_s if may_yet_hand_over(state) else loop.hopeful_s
-    state = replace(state, waited_in_vain_s=now_s - hopeful_s)
+    if may_yet_hand_over(state):
+        loop = replace(loop, handover_possible_s=now_s)
+    state = replace(state, waited_in_vain_s=now_s - loop.handover_possible_s)
     done = _is_done(state, first)
     # A failover in progress may be the one that was ordered.
     ordered = isinstance(state.trigger, Switchover) and (state.failing_over or not done)
@@ -92,9 +93,7 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
     if stopping and loop.was_needed and not needed:
         # The unit may leave now, and gets the time to do so in good order.
         deadline_s = now_s + c.HOOK_BUDGET_S
-    loop = replace(
-        loop, deadline_s=deadline_s, hopeful_s=hopeful_s, first=first, was_needed=needed
-    )
+    loop = replace(loop, deadline_s=deadline_s, first=first, was_needed=needed)
     # The steps of the first state are always executed: a slow unit would never act otherwise.
     if now_s > deadline_s and not is_first:
         if not (stopping and needed):
@@ -235,7 +234,7 @@ class HookDriver:
         """
         hook = self._hook
         try:
-            hook.model.unit.status = status.owing(reasons)
+            hook.model.unit.status = status.waiting_to_leave(reasons)
             hook.units = planned_units()
         except (ops.ModelError, hookcmds.Error) as e:
             logger.warning("Juju does not answer: %s", e)

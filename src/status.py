@@ -7,7 +7,7 @@ Blocked: the operator acts, and the message says how. Waiting: another unit, Juj
 Maintenance: this unit is at work. ops takes maintenance for more severe than waiting, so work that
 goes on is shown only where nothing is wrong: it must not hide what is.
 
-A hook that does not end shows its status at once (``owing``).
+A hook that does not end shows its status at once (``waiting_to_leave``).
 """
 
 import re
@@ -56,7 +56,7 @@ class Rules:
 
     problems: tuple[Rule, ...]
     """What is wrong, causes before effects."""
-    progress: tuple[Rule, ...] = ()
+    otherwise: tuple[Rule, ...] = ()
     """What goes on, and what is wrong elsewhere; shown if nothing is wrong here."""
     notes: tuple[Callable[[ClusterState], str | None], ...] = ()
     """What to know while it is active."""
@@ -66,7 +66,7 @@ class Rules:
         notes = "; ".join(text for note in self.notes if (text := note(state)))
         yield from (
             list(_holding(self.problems, state))
-            or list(_holding(self.progress, state))
+            or list(_holding(self.otherwise, state))
             or [ops.ActiveStatus(notes)]
         )
 
@@ -260,7 +260,7 @@ def _leaving_waits(state: ClusterState) -> str | None:
     return messages.LEAVING_WAITS.format(reason=reason) if reason else None
 
 
-def owing(reasons: Sequence[str]) -> ops.StatusBase:
+def waiting_to_leave(reasons: Sequence[str]) -> ops.StatusBase:
     """Return the status of a unit that may not leave yet, with the first reason."""
     text = messages.LEAVING_WAITS.format(reason=reasons[0]) if reasons else messages.LEAVING
     return ops.WaitingStatus(text)
@@ -335,7 +335,7 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, _not_complete),
         Rule(ops.WaitingStatus, tls_rollout.no_certificate),
     ),
-    progress=(
+    otherwise=(
         Rule(ops.MaintenanceStatus, lambda w: messages.LOADING if w.is_loading(w.host) else None),
         Rule(ops.MaintenanceStatus, backup_storage.running),
     ),
@@ -355,7 +355,7 @@ LEAVING_UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, _not_moved),
         Rule(ops.WaitingStatus, _leaving_waits),
     ),
-    progress=(Rule(ops.MaintenanceStatus, lambda _: messages.LEAVING),),
+    otherwise=(Rule(ops.MaintenanceStatus, lambda _: messages.LEAVING),),
 )
 """Of what goes: whatever else is missing there is no trouble any more."""
 NO_UNITS_RULES = Rules((Rule(ops.WaitingStatus, lambda _: messages.NO_UNITS),))
@@ -372,7 +372,7 @@ APP_RULES = Rules(
         Rule(ops.WaitingStatus, _not_moved),
         Rule(ops.WaitingStatus, _agreed_down),
     ),
-    progress=(
+    otherwise=(
         Rule(ops.BlockedStatus, client_access.refused_clients),
         Rule(ops.BlockedStatus, client_access.refused_request),
         Rule(ops.BlockedStatus, backup_storage.problem),

@@ -223,9 +223,8 @@ def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
 def is_needed(state: ClusterState) -> bool:
     """Whether this unit leaves, and may have data that no unit that stays has.
 
-    A primary has, until another is named and confirms it. So has a unit whose Redis is down, as
-    far as is known. A replica of a unit that stays may have, while no unit that stays is primary;
-    only its last hook waits for that.
+    True for a primary, also one whose Redis is down, until its successor is confirmed. In the last
+    hook also true for a replica, while no unit that stays is primary.
     """
     if not (state.is_leaving and state.planned) or has_shut_down(state) or _is_replaced(state):
         return False

@@ -18,7 +18,7 @@ from state import ClusterState, ContainerView, SentinelView
 
 
 def record_steps(state: ClusterState) -> Iterator[s.Step]:
-    """Nothing starts yet: Juju drops the record and the secret if this hook fails."""
+    """Record passwords, options, units and the first primary. Services start in a later hook."""
     yield from migration.unit_steps(state)
     if not state.is_leader or state.is_leaving:
         return

@@ -209,8 +209,10 @@ def test_a_primary_does_not_leave_before_another_has_its_data(
 ):
     juju = leaves_alone(deploy)
     shown = []
-    owing = status.owing
-    monkeypatch.setattr(status, "owing", lambda why: shown.append(owing(why)) or shown[-1])
+    waiting_to_leave = status.waiting_to_leave
+    monkeypatch.setattr(
+        status, "waiting_to_leave", lambda why: shown.append(waiting_to_leave(why)) or shown[-1]
+    )
 
     def back() -> None:
         juju.cluster.start_sentinel(host(1), host(0), 1)

@@ -143,7 +143,7 @@ def test_it_gets_a_budget_of_its_own_to_leave_in_good_order():
 
 def test_hope_is_counted_from_the_last_look_that_gave_any():
     silent = leaving_primary(Stop(), h1=None, h2=None)
-    loop = LoopState(deadline_s=NOW_S + 9000, hopeful_s=NOW_S)
+    loop = LoopState(deadline_s=NOW_S + 9000, handover_possible_s=NOW_S)
     assert next_decision(loop, silent, NOW_S + 100).state.waited_in_vain_s == 100
     hopeful = leaving_primary(Stop(), h1=OUT_OF_SYNC, h2=None)
     after = next_decision(loop, hopeful, NOW_S + 100)

@@ -762,7 +762,7 @@ def test_every_rule_is_the_first_to_hold_in_some_case(
     rules: status.Rules, cases: list[ClusterState]
 ):
     of_all = [*status.COMMON, *status.OF_UNIT]
-    for rule in (*rules.problems, *rules.progress):
+    for rule in (*rules.problems, *rules.otherwise):
         if rule in of_all and rules is not status.UNIT_RULES:
             continue
         assert any(
