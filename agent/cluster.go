@@ -26,9 +26,9 @@ const (
 	// Whoever hands a primary over subscribes to this channel there.
 	handoverChannel = "redis-k8s:handover"
 	// A pod that is stopped and stays for a while subscribes to this one at its own Redis.
-	stayChannel = "redis-k8s:stay"
+	stoppingChannel = "redis-k8s:stay"
 	// The name of a replica that withdraws; it holds the handover, and others may take it over.
-	withdrawal = "redis-k8s:withdrawal"
+	withdrawalName = "redis-k8s:withdrawal"
 )
 
 // Cluster is what the charm has written of the application. It may write it anew at any time.
@@ -87,7 +87,7 @@ type Limits struct {
 	LargeBytes int64
 }
 
-var usualLimits = Limits{
+var defaultLimits = Limits{
 	Answer:        time.Second,
 	Patient:       30 * time.Second,
 	Sync:          time.Second,
@@ -102,19 +102,19 @@ var usualLimits = Limits{
 	LargeBytes:    32 << 20,
 }
 
-// load reads what the charm has written last.
-func load() (*Cluster, error) {
+// loadCluster reads what the charm has written last.
+func loadCluster() (*Cluster, error) {
 	text, err := os.ReadFile(configDir + "cluster.json")
 	if err != nil {
 		return nil, err
 	}
-	cluster := &Cluster{Limits: usualLimits}
+	cluster := &Cluster{Limits: defaultLimits}
 	return cluster, json.Unmarshal(text, cluster)
 }
 
 // reload returns what the charm has written last, or the same where it is just writing.
 func (c *Cluster) reload() *Cluster {
-	if fresh, err := load(); err == nil {
+	if fresh, err := loadCluster(); err == nil {
 		return fresh
 	}
 	return c
@@ -129,22 +129,22 @@ func (c *Cluster) isPlanned() bool { return slices.Contains(c.Peers, c.Host) }
 
 func (c *Cluster) isAlone() bool { return slices.Equal(c.Peers, []string{c.Host}) }
 
-// staysOn returns whether the Redis of this pod stays for a while though the pod is stopped.
-func (c *Cluster) staysOn() bool {
-	return until(time.Second, 100*time.Millisecond, c.own().isStopping)
+// isRedisStopping returns whether the Redis of this pod stays for a while though the pod is stopped.
+func (c *Cluster) isRedisStopping() bool {
+	return pollUntil(time.Second, 100*time.Millisecond, c.own().isStopping)
 }
 
 func without(hosts []string, some ...string) []string {
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return slices.Contains(some, host) })
 }
 
-// say writes a line into the log of the pod.
-func say(topic, format string, values ...any) {
+// logf writes a line into the log of the pod.
+func logf(topic, format string, values ...any) {
 	fmt.Printf(topic+": "+format+"\n", values...)
 }
 
-// until repeats a check until it holds, for a time at most.
-func until(limit, pause time.Duration, check func() bool) bool {
+// pollUntil repeats a check until it holds, for a time at most.
+func pollUntil(limit, pause time.Duration, check func() bool) bool {
 	deadline := time.Now().Add(limit)
 	for !check() {
 		if time.Now().After(deadline) {
@@ -166,17 +166,17 @@ func askAll[T any](hosts []string, ask func(host string) T) []T {
 	return answers
 }
 
-func count[T any](all []T, holds func(T) bool) (number int) {
+func count[T any](all []T, matches func(T) bool) (number int) {
 	for _, one := range all {
-		if holds(one) {
+		if matches(one) {
 			number++
 		}
 	}
 	return number
 }
 
-// write replaces a file in one moment.
-func write(path, text string) error {
+// writeAtomic replaces a file in one moment.
+func writeAtomic(path, text string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}

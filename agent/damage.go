@@ -17,60 +17,60 @@ import (
 // Damage is what Redis has ended over, in bytes.
 type Damage struct {
 	bytes, total int64 // from the first that cannot be read; all, where nothing can be kept by cutting off the end
-	why          string
+	reason       string
 }
 
 var (
-	refusal = regexp.MustCompile(`(?i)bad file format|unexpected (end of file|eof)|short read|error in rdb reading` +
+	loadError = regexp.MustCompile(`(?i)bad file format|unexpected (end of file|eof)|short read|error in rdb reading` +
 		`|reading the append only file|fatal aof manifest|unable to obtain the aof|append log file .* exist` +
 		`|unknown aof file type|wrong (rdb|signature)|rdb file reading failure|more than \d+ databases`)
-	unknownCommand = regexp.MustCompile(`^Unknown command .(.*). reading the append only file`)
-	analysed       = regexp.MustCompile(`(?m)^AOF analyzed: .*`)
-	tooFew         = regexp.MustCompile(`(?i)more than (\d+) databases`)
-	notPlain       = regexp.MustCompile(`[^ -~]+`)
+	unknownCommand  = regexp.MustCompile(`^Unknown command .(.*). reading the append only file`)
+	analysed        = regexp.MustCompile(`(?m)^AOF analyzed: .*`)
+	tooFewDatabases = regexp.MustCompile(`(?i)more than (\d+) databases`)
+	nonPrintable    = regexp.MustCompile(`[^ -~]+`)
 )
 
-// assess notes which file a Redis has ended over, and how much of it is damaged. What Redis refuses is damaged, whatever
+// recordDamage notes which file a Redis has ended over, and how much of it is damaged. What Redis refuses is damaged, whatever
 // its checker says. The charm reads the same: "BYTES TOTAL FILE WHY".
-func (v *Volume) assess(lines []string) {
-	first := slices.IndexFunc(lines, refusal.MatchString)
+func (v *Volume) recordDamage(lines []string) {
+	first := slices.IndexFunc(lines, loadError.MatchString)
 	if first < 0 {
 		return
 	}
-	why, path := stamp.ReplaceAllString(lines[first], ""), refusedFile(strings.Join(lines[first:], "\n"))
-	total, bytes := cmp.Or(logSize(), size(path)), int64(0)
+	reason, path := logPrefix.ReplaceAllString(lines[first], ""), refusedFile(strings.Join(lines[first:], "\n"))
+	total, bytes := cmp.Or(aofSize(), size(path)), int64(0)
 	// Only the end of the last part can be cut off.
-	if path == logPart("i") {
-		bytes = v.checked(path, total)
-		if found := unknownCommand.FindStringSubmatch(why); found != nil {
-			bytes = max(bytes, fromCommand(found[1], path))
+	if path == aofPart("i") {
+		bytes = v.damagedBytes(path, total)
+		if found := unknownCommand.FindStringSubmatch(reason); found != nil {
+			bytes = max(bytes, bytesFromCommand(found[1], path))
 		}
 	}
 	file, bytes := filepath.Base(path), cmp.Or(bytes, total)
-	v.damage = &Damage{bytes, total, why}
-	write(liveDir+"damaged", fmt.Sprintf("%d %d %s %s\n", bytes, total, file, why))
-	say(startTopic, "%s is damaged: %d of %d bytes", file, bytes, total)
-	tell("now")
+	v.damage = &Damage{bytes, total, reason}
+	writeAtomic(liveDir+"damaged", fmt.Sprintf("%d %d %s %s\n", bytes, total, file, reason))
+	logf(startTopic, "%s is damaged: %d of %d bytes", file, bytes, total)
+	wake("now")
 }
 
 // refusedFile returns the part of the append-only file that the output of Redis names, else the file that it reads last.
 func refusedFile(output string) string {
-	for _, path := range append(matching("*.rdb"), matching("*.aof")...) {
+	for _, path := range append(globAOFDir("*.rdb"), globAOFDir("*.aof")...) {
 		if strings.Contains(output, filepath.Base(path)) {
 			return path
 		}
 	}
-	if last := logPart("i"); exists(last) {
+	if last := aofPart("i"); exists(last) {
 		return last
 	}
-	return append(matching("*.manifest"), dumpFile)[0]
+	return append(globAOFDir("*.manifest"), dumpFile)[0]
 }
 
-// checked returns how many bytes there are from the first that is damaged to the end, as the checker of Redis
+// damagedBytes returns how many bytes there are from the first that is damaged to the end, as the checker of Redis
 // finds; all where it is in no last part; 0 where it finds nothing.
-func (v *Volume) checked(last string, total int64) (bytes int64) {
-	said, _ := exec.Command(v.checker("aof"), logBegin()).CombinedOutput()
-	for _, line := range analysed.FindAllString(string(said), -1) {
+func (v *Volume) damagedBytes(last string, total int64) (bytes int64) {
+	output, _ := exec.Command(v.checker("aof"), aofEntryFile()).CombinedOutput()
+	for _, line := range analysed.FindAllString(string(output), -1) {
 		values := map[string]string{"filename": filepath.Base(last)}
 		for _, word := range strings.Fields(strings.ReplaceAll(line, ",", " ")) {
 			if name, value, is := strings.Cut(word, "="); is {
@@ -91,9 +91,9 @@ func (v *Volume) checker(kind string) string {
 	return strings.TrimSuffix(v.cluster.Server, "-server") + "-check-" + kind
 }
 
-// fromCommand returns how many bytes there are from the first command of that name to the end: Redis does not
+// bytesFromCommand returns how many bytes there are from the first command of that name to the end: Redis does not
 // know it, and its checker does not mind. What is not plain text has changed on its way through the log.
-func fromCommand(name, path string) int64 {
+func bytesFromCommand(name, path string) int64 {
 	file, err := os.Open(path)
 	if err != nil {
 		return 0
@@ -106,7 +106,7 @@ func fromCommand(name, path string) int64 {
 	}
 	defer syscall.Munmap(content)
 	var pattern strings.Builder
-	for _, part := range notPlain.Split(name, -1) {
+	for _, part := range nonPrintable.Split(name, -1) {
 		if pattern.Len() > 0 {
 			pattern.WriteString(`[^ -~]+`)
 		}
@@ -120,19 +120,19 @@ func fromCommand(name, path string) int64 {
 	return length - int64(found[0])
 }
 
-// isWhole notes that Redis may load the data again.
-func (v *Volume) isWhole() {
+// clearDamage notes that Redis may load the data again.
+func (v *Volume) clearDamage() {
 	v.damage = nil
 	os.Remove(liveDir + "damaged")
 }
 
-// getsDatabases returns whether Redis has ended since the data are in more databases than it had, and is to
+// databasesChanged returns whether Redis has ended since the data are in more databases than it had, and is to
 // have another number now.
-func (v *Volume) getsDatabases() bool {
+func (v *Volume) databasesChanged() bool {
 	if v.damage == nil {
 		return false
 	}
-	had := tooFew.FindStringSubmatch(v.damage.why)
+	had := tooFewDatabases.FindStringSubmatch(v.damage.reason)
 	return had != nil && confValue("databases") != had[1]
 }
 
@@ -148,11 +148,11 @@ func (v *Volume) repair() error {
 	if v.damage == nil || bytes != v.damage.bytes || bytes == v.damage.total {
 		return nil
 	}
-	folder, err := newFolder(damaged)
+	folder, err := newAsideDir(damaged)
 	if err != nil {
 		return err
 	}
-	last := logPart("i")
+	last := aofPart("i")
 	before := size(last)
 	kept := filepath.Join(folder, filepath.Base(last)+".end")
 	if err := copyFrom(last, before-bytes, kept); err != nil {
@@ -161,9 +161,9 @@ func (v *Volume) repair() error {
 	if err := os.Truncate(last, before-bytes); err != nil {
 		return err
 	}
-	say(startTopic, "%s had %d bytes and has %d; the %d bytes cut off are in %s",
+	logf(startTopic, "%s had %d bytes and has %d; the %d bytes cut off are in %s",
 		filepath.Base(last), before, before-bytes, bytes, folder)
-	v.isWhole()
+	v.clearDamage()
 	return nil
 }
 

@@ -9,7 +9,7 @@ import (
 
 const a, b, c, d = "host-0", "host-1", "host-2", "host-3"
 
-func says(host, primary string, change ...func(*Sentinel)) Sentinel {
+func reports(host, primary string, change ...func(*Sentinel)) Sentinel {
 	found := Sentinel{Host: host, Advertised: primary, Recorded: primary, Flags: []string{"master"}}
 	for _, each := range change {
 		each(&found)
@@ -17,20 +17,20 @@ func says(host, primary string, change ...func(*Sentinel)) Sentinel {
 	return found
 }
 
-func flags(words ...string) func(*Sentinel) { return func(s *Sentinel) { s.Flags = words } }
-func epoch(number int) func(*Sentinel)      { return func(s *Sentinel) { s.Epoch = number } }
-func gives(host string) func(*Sentinel)     { return func(s *Sentinel) { s.Advertised = host } }
-func knows(host string, priority int, flags ...string) func(*Sentinel) {
+func flags(words ...string) func(*Sentinel)  { return func(s *Sentinel) { s.Flags = words } }
+func epoch(number int) func(*Sentinel)       { return func(s *Sentinel) { s.Epoch = number } }
+func advertises(host string) func(*Sentinel) { return func(s *Sentinel) { s.Advertised = host } }
+func withReplica(host string, priority int, flags ...string) func(*Sentinel) {
 	return func(s *Sentinel) {
 		s.Replicas = append(s.Replicas, KnownReplica{Host: host, Priority: priority, Flags: append(flags, "slave")})
 	}
 }
 
-func TestWhatAStartDoes(t *testing.T) {
-	down, moves := flags("s_down", "master"), flags("master", "failover_in_progress")
-	all := []Sentinel{says(a, a), says(b, a), says(c, a)}
-	missed := []Sentinel{says(a, a), says(b, a, down, knows(c, 100))}
-	able := append(slices.Clone(all[:2]), says(c, a, knows(c, 100)))
+func TestDecide(t *testing.T) {
+	down, failingOver := flags("s_down", "master"), flags("master", "failover_in_progress")
+	all := []Sentinel{reports(a, a), reports(b, a), reports(c, a)}
+	missed := []Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 100))}
+	able := append(slices.Clone(all[:2]), reports(c, a, withReplica(c, 100)))
 	const (
 		back      = "primary: named by a majority, with its data"
 		guarded   = "guarded primary: named by a majority, with its data"
@@ -57,76 +57,76 @@ func TestWhatAStartDoes(t *testing.T) {
 		"nobody answers":              {nil, Facts{}, nil, nobody},
 		"a minority names it":         {all[:1], Facts{}, nil, nobody},
 		"half of four is no majority": {all[:2], Facts{}, []string{a, b, c, d}, nobody},
-		"they disagree":               {[]Sentinel{says(a, a), says(b, b), says(c, c)}, Facts{}, nil, nobody},
+		"they disagree":               {[]Sentinel{reports(a, a), reports(b, b), reports(c, c)}, Facts{}, nil, nobody},
 		"two of three name it":        {all[:2], Facts{}, nil, guarded},
-		"two of three name another":   {[]Sentinel{says(a, a), says(b, b), says(c, b)}, Facts{}, nil, follows},
+		"two of three name another":   {[]Sentinel{reports(a, a), reports(b, b), reports(c, b)}, Facts{}, nil, follows},
 		"another is named, and it is empty": {
-			[]Sentinel{says(b, b), says(c, b)}, Facts{Data: noData}, nil, follows},
+			[]Sentinel{reports(b, b), reports(c, b)}, Facts{Data: noData}, nil, follows},
 		"what they give out counts, not what they record": {
-			[]Sentinel{says(b, a, moves, gives(b)), says(c, a, gives(b))}, Facts{}, nil, follows},
+			[]Sentinel{reports(b, a, failingOver, advertises(b)), reports(c, a, advertises(b))}, Facts{}, nil, follows},
 		"one has just promoted it": {
-			[]Sentinel{says(a, b, moves, gives(a), epoch(1)), says(b, b), says(c, b)}, Facts{}, nil, later},
+			[]Sentinel{reports(a, b, failingOver, advertises(a), epoch(1)), reports(b, b), reports(c, b)}, Facts{}, nil, later},
 		// With its data.
 		"alone, it has nobody to wait for": {all[:1], Facts{}, alone, back},
 		"alone, with a snapshot":           {all[:1], Facts{Data: snapshot}, alone, guarded},
 		"with a snapshot":                  {all, Facts{Data: snapshot}, nil, guarded},
-		"the permit is for the empty":      {all, Facts{MayBegin: true}, nil, guarded},
+		"the permit is for the empty":      {all, Facts{MayStartEmpty: true}, nil, guarded},
 		// Somebody is about to fail over from it, or does.
-		"one fails over from it":         {append(slices.Clone(all[:2]), says(c, a, moves)), Facts{}, nil, switching},
-		"one of a unit that leaves does": {append(slices.Clone(all), says(d, a, moves)), Facts{}, nil, switching},
+		"one fails over from it":         {append(slices.Clone(all[:2]), reports(c, a, failingOver)), Facts{}, nil, switching},
+		"one of a unit that leaves does": {append(slices.Clone(all), reports(d, a, failingOver)), Facts{}, nil, switching},
 		"one fails over from another": {
-			[]Sentinel{says(a, b), says(b, b, moves), says(c, b)}, Facts{}, nil, follows},
+			[]Sentinel{reports(a, b), reports(b, b, failingOver), reports(c, b)}, Facts{}, nil, follows},
 		"one has missed it":          {missed, Facts{}, nil, noticed},
-		"one has missed it for long": {missed, Facts{Noticed: again}, nil, noticed},
-		"for too long":               {missed, Facts{Noticed: again + 1}, nil, guarded},
-		"with nobody eligible":       {[]Sentinel{says(a, a), says(b, a, down, knows(c, 0))}, Facts{}, nil, guarded},
-		"with nobody up":             {[]Sentinel{says(a, a), says(b, a, down, knows(c, 100, "s_down"))}, Facts{}, nil, guarded},
+		"one has missed it for long": {missed, Facts{DownFor: again}, nil, noticed},
+		"for too long":               {missed, Facts{DownFor: again + 1}, nil, guarded},
+		"with nobody eligible":       {[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 0))}, Facts{}, nil, guarded},
+		"with nobody up":             {[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 100, "s_down"))}, Facts{}, nil, guarded},
 		"with nobody reached": {
-			[]Sentinel{says(a, a), says(b, a, down, knows(c, 100, "disconnected"))}, Facts{}, nil, guarded},
-		"another is taken for down": {[]Sentinel{says(a, b, down), says(b, b), says(c, b)}, Facts{}, nil, follows},
+			[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 100, "disconnected"))}, Facts{}, nil, guarded},
+		"another is taken for down": {[]Sentinel{reports(a, b, down), reports(b, b), reports(c, b)}, Facts{}, nil, follows},
 		"missed, and one fails over already": {
-			[]Sentinel{says(a, a), says(b, a, down), says(c, a, flags("s_down", "master", "failover_in_progress"))},
-			Facts{Noticed: time.Hour}, nil, switching},
+			[]Sentinel{reports(a, a), reports(b, a, down), reports(c, a, flags("s_down", "master", "failover_in_progress"))},
+			Facts{DownFor: time.Hour}, nil, switching},
 		// Without data.
 		"empty":               {all, Facts{Data: noData}, nil, asks},
-		"empty, asked lately": {all, Facts{Data: noData, Asked: lately}, nil, empty},
-		"empty, asked before": {all, Facts{Data: noData, Asked: again}, nil, asks},
-		"empty, and missed":   {missed[:2], Facts{Data: noData, Noticed: time.Hour}, nil, empty},
+		"empty, asked lately": {all, Facts{Data: noData, SinceRequest: lately}, nil, empty},
+		"empty, asked before": {all, Facts{Data: noData, SinceRequest: again}, nil, asks},
+		"empty, and missed":   {missed[:2], Facts{Data: noData, DownFor: time.Hour}, nil, empty},
 		"empty, one has lost its state": {
-			[]Sentinel{says(a, a, epoch(3)), says(b, a), says(c, a, epoch(3))}, Facts{Data: noData}, nil, "ask [host-2]"},
+			[]Sentinel{reports(a, a, epoch(3)), reports(b, a), reports(c, a, epoch(3))}, Facts{Data: noData}, nil, "ask [host-2]"},
 		"empty, only its own knows the latest": {
-			[]Sentinel{says(a, a, epoch(3)), says(b, a), says(c, a)}, Facts{Data: noData}, nil, empty},
+			[]Sentinel{reports(a, a, epoch(3)), reports(b, a), reports(c, a)}, Facts{Data: noData}, nil, empty},
 		"empty and alone":                        {all[:1], Facts{Data: noData}, alone, empty},
 		"empty without persistence":              {all, Facts{Data: noData, Cluster: &Cluster{Persistence: "none"}}, nil, asks},
 		"empty without persistence, and alone":   {all[:1], Facts{Data: noData, Cluster: &Cluster{Persistence: "none"}}, alone, "primary: alone, and without persistence"},
-		"the same, and one leaves":               {[]Sentinel{says(a, a), says(d, a)}, Facts{Data: noData, Cluster: &Cluster{Persistence: "none"}}, alone, empty},
+		"the same, and one leaves":               {[]Sentinel{reports(a, a), reports(d, a)}, Facts{Data: noData, Cluster: &Cluster{Persistence: "none"}}, alone, empty},
 		"damaged":                                {all, Facts{Data: damaged}, nil, asks},
-		"damaged, asked lately":                  {all, Facts{Data: damaged, Asked: lately}, nil, broken},
+		"damaged, asked lately":                  {all, Facts{Data: damaged, SinceRequest: lately}, nil, broken},
 		"damaged and alone":                      {all[:1], Facts{Data: damaged}, alone, broken},
-		"damaged, and the first of all":          {all[:1], Facts{Data: damaged, MayBegin: true}, alone, broken},
-		"damaged, and another leads":             {[]Sentinel{says(a, b), says(b, b), says(c, b)}, Facts{Data: damaged}, nil, follows},
+		"damaged, and the first of all":          {all[:1], Facts{Data: damaged, MayStartEmpty: true}, alone, broken},
+		"damaged, and another leads":             {[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: damaged}, nil, follows},
 		"foreign":                                {all, Facts{Data: foreign}, nil, asks},
-		"foreign, asked lately":                  {all, Facts{Data: foreign, Asked: lately}, nil, "refuse"},
+		"foreign, asked lately":                  {all, Facts{Data: foreign, SinceRequest: lately}, nil, "refuse"},
 		"foreign and alone":                      {all[:1], Facts{Data: foreign}, alone, "refuse"},
-		"foreign, and another leads":             {[]Sentinel{says(a, b), says(b, b), says(c, b)}, Facts{Data: foreign}, nil, follows},
+		"foreign, and another leads":             {[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: foreign}, nil, follows},
 		"foreign, and nobody answers":            {nil, Facts{Data: foreign}, nil, nobody},
 		"damaged, and nobody answers":            {nil, Facts{Data: damaged}, nil, nobody},
-		"the first of all":                       {nil, Facts{Data: noData, MayBegin: true}, nil, begins},
-		"the first of all, and named":            {all, Facts{Data: noData, MayBegin: true}, nil, begins},
-		"a permit, and another is named":         {[]Sentinel{says(a, b), says(b, b)}, Facts{Data: noData, MayBegin: true}, nil, follows},
-		"yields":                                 {able, Facts{IsUnfit: true}, nil, asks},
-		"yields, asked lately":                   {able, Facts{IsUnfit: true, Asked: lately}, nil, yielded},
-		"yields, in vain":                        {able, Facts{IsUnfit: true, Asked: again}, nil, guarded},
-		"yields, with nobody eligible":           {all, Facts{IsUnfit: true}, nil, guarded},
-		"yields, with a snapshot alone":          {able, Facts{IsUnfit: true, Data: snapshot}, nil, guarded},
-		"yields, and is alone":                   {all[:1], Facts{IsUnfit: true}, alone, back},
-		"yields, and another leads":              {[]Sentinel{says(a, b), says(b, b, knows(a, 100))}, Facts{IsUnfit: true}, nil, follows},
-		"one that leaves has no voice":           {[]Sentinel{says(a, a), says(d, a)}, Facts{}, nil, nobody},
-		"one that leaves names another":          {append(slices.Clone(all), says(d, d)), Facts{}, nil, guarded},
-		"one that leaves knows more":             {append(slices.Clone(all), says(d, d, epoch(1))), Facts{}, nil, later},
-		"one that leaves knows as much":          {[]Sentinel{says(a, a, epoch(1)), says(b, a), says(d, d, epoch(1))}, Facts{}, nil, guarded},
-		"it knows more, and another is named":    {[]Sentinel{says(a, b), says(b, b), says(d, d, epoch(10))}, Facts{}, nil, later},
-		"both have moved on, the leaver further": {[]Sentinel{says(a, a, epoch(9)), says(b, a, epoch(9)), says(d, d, epoch(10))}, Facts{}, nil, later},
+		"the first of all":                       {nil, Facts{Data: noData, MayStartEmpty: true}, nil, begins},
+		"the first of all, and named":            {all, Facts{Data: noData, MayStartEmpty: true}, nil, begins},
+		"a permit, and another is named":         {[]Sentinel{reports(a, b), reports(b, b)}, Facts{Data: noData, MayStartEmpty: true}, nil, follows},
+		"yields":                                 {able, Facts{ShouldYield: true}, nil, asks},
+		"yields, asked lately":                   {able, Facts{ShouldYield: true, SinceRequest: lately}, nil, yielded},
+		"yields, in vain":                        {able, Facts{ShouldYield: true, SinceRequest: again}, nil, guarded},
+		"yields, with nobody eligible":           {all, Facts{ShouldYield: true}, nil, guarded},
+		"yields, with a snapshot alone":          {able, Facts{ShouldYield: true, Data: snapshot}, nil, guarded},
+		"yields, and is alone":                   {all[:1], Facts{ShouldYield: true}, alone, back},
+		"yields, and another leads":              {[]Sentinel{reports(a, b), reports(b, b, withReplica(a, 100))}, Facts{ShouldYield: true}, nil, follows},
+		"one that leaves has no voice":           {[]Sentinel{reports(a, a), reports(d, a)}, Facts{}, nil, nobody},
+		"one that leaves names another":          {append(slices.Clone(all), reports(d, d)), Facts{}, nil, guarded},
+		"one that leaves knows more":             {append(slices.Clone(all), reports(d, d, epoch(1))), Facts{}, nil, later},
+		"one that leaves knows as much":          {[]Sentinel{reports(a, a, epoch(1)), reports(b, a), reports(d, d, epoch(1))}, Facts{}, nil, guarded},
+		"it knows more, and another is named":    {[]Sentinel{reports(a, b), reports(b, b), reports(d, d, epoch(10))}, Facts{}, nil, later},
+		"both have moved on, the leaver further": {[]Sentinel{reports(a, a, epoch(9)), reports(b, a, epoch(9)), reports(d, d, epoch(10))}, Facts{}, nil, later},
 	} {
 		t.Run(name, func(t *testing.T) {
 			facts := test.facts
@@ -134,28 +134,28 @@ func TestWhatAStartDoes(t *testing.T) {
 			if facts.Cluster != nil {
 				cluster = *facts.Cluster
 			}
-			cluster.Host, cluster.Peers, cluster.Limits = a, []string{a, b, c}, usualLimits
+			cluster.Host, cluster.Peers, cluster.Limits = a, []string{a, b, c}, defaultLimits
 			if test.peers != nil {
 				cluster.Peers = test.peers
 			}
 			if facts.Data == "" {
-				facts.Data = log
+				facts.Data = aof
 			}
 			facts.Cluster, facts.Sentinels = &cluster, test.sentinels
-			if found := inWords(decide(facts)); found != test.wanted {
+			if found := describe(decide(facts)); found != test.wanted {
 				t.Errorf("%s, not %s", found, test.wanted)
 			}
 		})
 	}
 }
 
-func inWords(decision Decision) string {
+func describe(decision Decision) string {
 	switch decision.Action {
 	case toWait:
 		return "wait: " + decision.Reason
-	case toLead:
+	case toBePrimary:
 		return "primary: " + decision.Reason
-	case toLeadGuarded:
+	case toBeGuardedPrimary:
 		return "guarded primary: " + decision.Reason
 	case toFollow:
 		return fmt.Sprint("follow ", decision.Hosts)

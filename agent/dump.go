@@ -36,7 +36,7 @@ var keysRead = regexp.MustCompile(`(\d+) keys read`)
 // dump prints all data as an RDB file, or sends them to a port of this pod, and at the end prints a Dump on the standard
 // error. It fails if the checker of this image does not read the same bytes.
 func dump(cluster *Cluster, words []string) error {
-	to, err := stream(words, os.Stdout)
+	to, err := openStream(words, os.Stdout)
 	if err != nil {
 		return err
 	}
@@ -45,15 +45,15 @@ func dump(cluster *Cluster, words []string) error {
 	if err != nil {
 		return err
 	}
-	source, err := cluster.findCopy()
+	source, err := cluster.findDumpSource()
 	if err != nil {
 		return err
 	}
 	volume := Volume{cluster: cluster}
 	checker := exec.Command(volume.checker("rdb"), "/dev/stdin")
-	var said bytes.Buffer
-	checker.Stdout, checker.Stderr = &said, &said
-	copied, err := checker.StdinPipe()
+	var output bytes.Buffer
+	checker.Stdout, checker.Stderr = &output, &output
+	checkerInput, err := checker.StdinPipe()
 	if err != nil {
 		return err
 	}
@@ -61,11 +61,11 @@ func dump(cluster *Cluster, words []string) error {
 		return err
 	}
 	var begin head
-	err = source.sync(io.MultiWriter(&begin, stored, copied))
-	copied.Close()
-	checked := checker.Wait()
-	if checked != nil && (err == nil || errors.Is(err, syscall.EPIPE)) {
-		return fmt.Errorf("the copy is damaged: %s", lastLine(said.String()))
+	err = source.sync(io.MultiWriter(&begin, stored, checkerInput))
+	checkerInput.Close()
+	checkErr := checker.Wait()
+	if checkErr != nil && (err == nil || errors.Is(err, syscall.EPIPE)) {
+		return fmt.Errorf("the copy is damaged: %s", lastLine(output.String()))
 	} else if err != nil {
 		return fmt.Errorf("the copy of %s was cut off, by Redis or by a store that is too slow: %w", source.host, err)
 	}
@@ -73,7 +73,7 @@ func dump(cluster *Cluster, words []string) error {
 		return err
 	}
 	found := Dump{Host: source.host, Encrypted: stored != to}
-	if keys := keysRead.FindStringSubmatch(said.String()); keys != nil {
+	if keys := keysRead.FindStringSubmatch(output.String()); keys != nil {
 		found.Keys, _ = strconv.Atoi(keys[1])
 	}
 	origin := originIn(begin)
@@ -87,7 +87,7 @@ func measure(cluster *Cluster, _ []string) error {
 	size, percent := 0, 100
 	for _, info := range askAll(cluster.Peers, func(host string) Info { return cluster.redis(host).info("default") }) {
 		size = max(size, info.number("used_memory"))
-		if info.isCopied() {
+		if info.isBeingDumped() {
 			percent = info.number("current_fork_perc")
 		}
 	}
@@ -116,21 +116,21 @@ func encrypted(to io.WriteCloser) (io.WriteCloser, error) {
 	return age.Encrypt(to, keys[0].(*age.X25519Identity).Recipient())
 }
 
-// stream returns a connection to a port of this pod, if one is given. The streams of Pebble are ten times slower.
-func stream(words []string, usual io.ReadWriteCloser) (io.ReadWriteCloser, error) {
+// openStream returns a connection to a port of this pod, if one is given. The streams of Pebble are ten times slower.
+func openStream(words []string, fallback io.ReadWriteCloser) (io.ReadWriteCloser, error) {
 	if len(words) == 0 {
-		return usual, nil
+		return fallback, nil
 	}
 	return net.Dial("tcp", net.JoinHostPort("127.0.0.1", words[0]))
 }
 
-// findCopy returns a replica in sync, that of this pod first, and the primary only where no other Redis answers: a copy
+// findDumpSource returns a replica in sync, that of this pod first, and the primary only where no other Redis answers: a copy
 // costs memory and time.
-func (c *Cluster) findCopy() (Node, error) {
+func (c *Cluster) findDumpSource() (Node, error) {
 	primary := c.askSentinel(c.Local).Recorded
 	hosts := append([]string{c.Host}, c.others(c.Host)...)
 	infos := askAll(hosts, func(host string) Info { return c.redis(host).info("replication") })
-	if slices.ContainsFunc(infos, Info.isCopied) {
+	if slices.ContainsFunc(infos, Info.isBeingDumped) {
 		return Node{}, errors.New("another backup is in progress")
 	}
 	for i, info := range infos {
@@ -146,14 +146,14 @@ func (c *Cluster) findCopy() (Node, error) {
 	return c.redis(primary), nil
 }
 
-// noPort keeps Sentinel from taking a connection that copies a primary for another replica: it takes none with a port that
+// invalidPort keeps Sentinel from taking a connection that copies a primary for another replica: it takes none with a port that
 // cannot be.
-const noPort = 1 << 16
+const invalidPort = 1 << 16
 
-// isCopied returns whether a dump of this Redis runs.
-func (i Info) isCopied() bool {
+// isBeingDumped returns whether a dump of this Redis runs.
+func (i Info) isBeingDumped() bool {
 	for name, value := range i {
-		if strings.HasPrefix(name, "slave") && strings.Contains(value, fmt.Sprintf(",port=%d,", noPort)) {
+		if strings.HasPrefix(name, "slave") && strings.Contains(value, fmt.Sprintf(",port=%d,", invalidPort)) {
 			return true
 		}
 	}
@@ -168,7 +168,7 @@ func (n Node) sync(to io.Writer) error {
 	}
 	defer connection.Close()
 	reader := bufio.NewReaderSize(connection, 64<<10)
-	order := func(words ...string) (string, error) {
+	send := func(words ...string) (string, error) {
 		var command strings.Builder
 		fmt.Fprintf(&command, "*%d\r\n", len(words))
 		for _, word := range words {
@@ -192,39 +192,39 @@ func (n Node) sync(to io.Writer) error {
 	}
 	for _, words := range [][]string{
 		{"AUTH", n.cluster.User, n.cluster.Password},
-		{"REPLCONF", "listening-port", strconv.Itoa(noPort)},
+		{"REPLCONF", "listening-port", strconv.Itoa(invalidPort)},
 		{"REPLCONF", "capa", "eof"},
 		// What is written meanwhile is not kept for this connection.
 		{"REPLCONF", "rdb-only", "1"},
 	} {
-		if _, err := order(words...); err != nil {
+		if _, err := send(words...); err != nil {
 			return err
 		}
 	}
-	size, err := order("SYNC")
+	size, err := send("SYNC")
 	if err != nil {
 		return err
 	}
-	patient := patientReader{reader, connection, n.cluster.Limits.Patient}
+	timed := timeoutReader{reader, connection, n.cluster.Limits.Patient}
 	if marker, is := strings.CutPrefix(size, "$EOF:"); is {
-		return copyUntil(to, patient, []byte(marker))
+		return copyUntil(to, timed, []byte(marker))
 	}
 	length, err := strconv.ParseInt(strings.TrimPrefix(size, "$"), 10, 64)
 	if err != nil {
 		return err
 	}
-	_, err = io.CopyN(to, patient, length)
+	_, err = io.CopyN(to, timed, length)
 	return err
 }
 
-// patientReader gives up a connection that brings nothing for a time.
-type patientReader struct {
+// timeoutReader gives up a connection that brings nothing for a time.
+type timeoutReader struct {
 	io.Reader
 	connection net.Conn
 	limit      time.Duration
 }
 
-func (r patientReader) Read(block []byte) (int, error) {
+func (r timeoutReader) Read(block []byte) (int, error) {
 	r.connection.SetReadDeadline(time.Now().Add(r.limit))
 	return r.Reader.Read(block)
 }

@@ -28,7 +28,7 @@ func TestCopyUntilEndsAtTheMarker(t *testing.T) {
 	}
 }
 
-func TestCopyUntilFailsWhereTheSourceEndsEarly(t *testing.T) {
+func TestCopyUntilFailsIfTheSourceEndsEarly(t *testing.T) {
 	err := copyUntil(io.Discard, strings.NewReader("half of the data"), []byte("marker"))
 	if err != io.ErrUnexpectedEOF {
 		t.Error(err)

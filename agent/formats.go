@@ -45,29 +45,29 @@ func originIn(begin []byte) Origin {
 
 // ownVersion returns the server of this image, such as "Redis 7.0.15".
 func (v *Volume) ownVersion() string {
-	said, _ := exec.Command(v.cluster.Server, "--version").Output()
-	if found := version.FindSubmatch(said); found != nil {
+	output, _ := exec.Command(v.cluster.Server, "--version").Output()
+	if found := version.FindSubmatch(output); found != nil {
 		return string(found[1]) + " " + string(found[2])
 	}
 	return ""
 }
 
-// findForeign notes whose data are on the volume, if this server does not read them: Redis would end over them
+// detectForeign notes whose data are on the volume, if this server does not read them: Redis would end over them
 // whenever it is started.
-func (v *Volume) findForeign() {
+func (v *Volume) detectForeign() {
 	path := dumpFile
-	if logBegin() != "" {
-		path = logPart("b")
+	if aofEntryFile() != "" {
+		path = aofPart("b")
 	}
 	v.foreign = originOf(path)
-	if v.foreign.Server == v.ownVersion() || v.foreign.Format == "" || v.reads(v.foreign.Format) {
+	if v.foreign.Server == v.ownVersion() || v.foreign.Format == "" || v.canRead(v.foreign.Format) {
 		v.foreign = Origin{}
 	}
 }
 
-// reads returns whether this server loads data of a format, by what its checker says of a file with nothing in
+// canRead returns whether this server loads data of a format, by what its checker says of a file with nothing in
 // it. That of Valkey checks more than its server loads, and says so.
-func (v *Volume) reads(format string) bool {
+func (v *Volume) canRead(format string) bool {
 	checker, err := exec.LookPath(v.checker("rdb"))
 	if err != nil {
 		return true
@@ -76,8 +76,8 @@ func (v *Volume) reads(format string) bool {
 	if os.WriteFile(probe, []byte(format+"\xff\x00\x00\x00\x00\x00\x00\x00\x00"), 0o600) != nil {
 		return true
 	}
-	said, err := exec.Command(checker, probe).CombinedOutput()
-	return err == nil && !strings.Contains(string(said), "rdb-version-check relaxed")
+	output, err := exec.Command(checker, probe).CombinedOutput()
+	return err == nil && !strings.Contains(string(output), "rdb-version-check relaxed")
 }
 
 // canFollow returns whether this server reads what a primary would send it, else whose data these are. Redis
@@ -98,11 +98,11 @@ func (v *Volume) canFollow(host string) (bool, Origin) {
 		return true, Origin{}
 	}
 	format := fmt.Sprintf("REDIS%04d", dump[len(dump)-10])
-	if dump[len(dump)-10] >= firstOfValkey {
+	if dump[len(dump)-10] >= firstValkeyFormat {
 		format = fmt.Sprintf("VALKEY%03d", dump[len(dump)-10])
 	}
-	return v.reads(format), Origin{format, theirs}
+	return v.canRead(format), Origin{format, theirs}
 }
 
 // The first format of Valkey alone.
-const firstOfValkey = 80
+const firstValkeyFormat = 80

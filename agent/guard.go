@@ -23,17 +23,17 @@ func (n Node) raiseGuard(number int) bool {
 	return guard >= 0 && (guard >= number || n.setGuard(number))
 }
 
-type fitness int
+type eligibility int
 
 const (
-	unknown fitness = iota // it gives no answer, and may be on the other side of a cut
-	fit                    // it may be promoted
-	unfit
+	unknown    eligibility = iota // it gives no answer, and may be on the other side of a cut
+	promotable                    // it may be promoted
+	unpromotable
 )
 
-// fitness returns whether the Redis of a host may be promoted. One that gives no answer is unfit where
+// eligibility returns whether the Redis of a host may be promoted. One that gives no answer is unfit where
 // there is no Redis and the Sentinel beside it misses it, or where it has withdrawn.
-func (c *Cluster) fitness(host, primary string) fitness {
+func (c *Cluster) eligibility(host, primary string) eligibility {
 	answers, err := c.redis(host).ask("INFO replication")
 	if err == nil {
 		text, _ := answers[0].(string)
@@ -42,42 +42,42 @@ func (c *Cluster) fitness(host, primary string) fitness {
 		case info.isPrimary():
 			return unknown
 		case info.number("slave_priority") == notEligible:
-			return unfit
+			return unpromotable
 		}
-		return fit
+		return promotable
 	}
 	isRefused := errors.Is(err, syscall.ECONNREFUSED)
-	beside, known := c.askSentinel(host).replica(host)
+	replica, known := c.askSentinel(host).replica(host)
 	if known {
-		if beside.Priority == notEligible || isRefused && !beside.isUp() {
-			return unfit
+		if replica.Priority == notEligible || isRefused && !replica.isUp() {
+			return unpromotable
 		}
 		return unknown
 	}
 	if seen, known := c.askSentinel(primary).replica(host); known && seen.Priority == notEligible && !seen.isUp() {
-		return unfit
+		return unpromotable
 	}
 	return unknown
 }
 
-func (c *Cluster) fitnessOf(hosts []string, primary string) []fitness {
-	return askAll(hosts, func(host string) fitness { return c.fitness(host, primary) })
+func (c *Cluster) eligibilities(hosts []string, primary string) []eligibility {
+	return askAll(hosts, func(host string) eligibility { return c.eligibility(host, primary) })
 }
 
 // lowerGuard has a primary see no more than number replicas, since none of the hosts could replace it. One
 // may have become fit in this moment, and is to be seen after all, as far as most.
-func (c *Cluster) lowerGuard(primary string, number, most int, hosts []string) bool {
+func (c *Cluster) lowerGuard(primary string, number, limit int, hosts []string) bool {
 	if !c.redis(primary).setGuard(number) {
 		return false
 	}
-	able := count(c.fitnessOf(hosts, primary), func(f fitness) bool { return f == fit })
-	c.redis(primary).raiseGuard(min(able, most))
+	able := count(c.eligibilities(hosts, primary), func(f eligibility) bool { return f == promotable })
+	c.redis(primary).raiseGuard(min(able, limit))
 	return true
 }
 
-// staying returns the replicas that have copied a primary, without those whose pods are stopped.
-func (c *Cluster) staying(primary string, leaver string) []string {
-	online := without(c.redis(primary).info("replication").online(), leaver)
+// stayingReplicas returns the replicas that have copied a primary, without those whose pods are stopped.
+func (c *Cluster) stayingReplicas(primary string, leaving string) []string {
+	online := without(c.redis(primary).info("replication").onlineReplicas(), leaving)
 	stopping := askAll(online, func(host string) bool { return c.redis(host).isStopping() })
 	var staying []string
 	for i, host := range online {
@@ -90,7 +90,7 @@ func (c *Cluster) staying(primary string, leaver string) []string {
 
 // relaxGuard lets a primary take writes without replicas that could not replace it: two whose Redis is
 // dead would stop all writes. Not during a handover.
-func (c *Cluster) relaxGuard(primary, leaver string) {
+func (c *Cluster) relaxGuard(primary, leaving string) {
 	needs := c.redis(primary).guard()
 	if needs > c.MinReplicas && needs < startGuard && c.redis(primary).setGuard(c.MinReplicas) {
 		// There are to be fewer units than before.
@@ -100,14 +100,14 @@ func (c *Cluster) relaxGuard(primary, leaver string) {
 	if needs <= 0 || needs > c.MinReplicas {
 		return
 	}
-	staying := c.staying(primary, leaver)
+	staying := c.stayingReplicas(primary, leaving)
 	if len(staying) >= needs {
 		return
 	}
-	others := c.others(primary, leaver)
-	number := neededReplicas(others, c.fitnessOf(others, primary), staying)
+	others := c.others(primary, leaving)
+	number := neededReplicas(others, c.eligibilities(others, primary), staying)
 	if number < needs && c.redis(primary).guard() == needs && c.lowerGuard(primary, number, needs, others) {
-		say("write guard", "%s takes writes with %d replicas in sync, since no more could replace it", primary, number)
+		logf("write guard", "%s takes writes with %d replicas in sync, since no more could replace it", primary, number)
 	}
 }
 

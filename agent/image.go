@@ -47,8 +47,8 @@ func inspect([]string) error {
 	return json.NewEncoder(os.Stdout).Encode(image)
 }
 
-// volumeFiles calls a function for all files of Redis and Sentinel on the volume.
-func volumeFiles(visit func(path string, isDir bool) error) error {
+// walkVolume calls a function for all files of Redis and Sentinel on the volume.
+func walkVolume(visit func(path string, isDir bool) error) error {
 	if err := visit(dataDir, true); err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func volumeFiles(visit func(path string, isDir bool) error) error {
 // checkVolume prints the first file that the user who runs it cannot read and write.
 func checkVolume([]string) error {
 	const read, write, enter = 4, 2, 1
-	err := volumeFiles(func(path string, isDir bool) error {
+	err := walkVolume(func(path string, isDir bool) error {
 		mode := uint32(read | write)
 		if isDir {
 			mode |= enter
@@ -93,7 +93,7 @@ func ownVolume(words []string) error {
 	}
 	id, _ := strconv.Atoi(owner.Uid)
 	group, _ := strconv.Atoi(owner.Gid)
-	return volumeFiles(func(path string, _ bool) error {
+	return walkVolume(func(path string, _ bool) error {
 		// Root is not let to do so on some volumes; check-volume finds out.
 		os.Lchown(path, id, group)
 		return nil
@@ -114,5 +114,5 @@ func writeFile(words []string) error {
 	if err != nil {
 		return err
 	}
-	return write(words[0], string(text))
+	return writeAtomic(words[0], string(text))
 }

@@ -41,14 +41,14 @@ func (i Info) hasKeys() bool {
 	return false
 }
 
-// hasAllInLog returns whether the append-only file has all data, or none has to.
-func (i Info) hasAllInLog(persistence string) bool {
+// isAOFComplete returns whether the append-only file has all data, or none has to.
+func (i Info) isAOFComplete(persistence string) bool {
 	rewrites := i.number("aof_rewrite_in_progress")+i.number("aof_rewrite_scheduled") > 0
 	return persistence == "none" || i["aof_enabled"] == "1" && !rewrites
 }
 
-// online returns the hosts of the replicas that have copied this Redis, as it counts them.
-func (i Info) online() (hosts []string) {
+// onlineReplicas returns the hosts of the replicas that have copied this Redis, as it counts them.
+func (i Info) onlineReplicas() (hosts []string) {
 	for name, value := range i {
 		number, is := strings.CutPrefix(name, "slave")
 		if _, err := strconv.Atoi(number); !is || err != nil || !strings.Contains(value, ",state=online,") {

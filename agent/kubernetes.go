@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	account   = "/var/run/secrets/kubernetes.io/serviceaccount/"
-	nameLabel = "app.kubernetes.io/name"
+	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount/"
+	nameLabel         = "app.kubernetes.io/name"
 )
 
 var errForbidden = errors.New("no access to Kubernetes")
@@ -48,7 +48,7 @@ type fields = map[string]any
 
 func openKubernetes(app string) (*Kubernetes, error) {
 	read := func(name string) string {
-		text, _ := os.ReadFile(account + name)
+		text, _ := os.ReadFile(serviceAccountDir + name)
 		return strings.TrimSpace(string(text))
 	}
 	host, token, namespace, roots := os.Getenv("KUBERNETES_SERVICE_HOST"), read("token"), read("namespace"), x509.NewCertPool()

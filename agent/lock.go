@@ -24,7 +24,7 @@ func (n Node) subscribers(channel string) int {
 }
 
 // isStopping returns whether the pod of a Redis is being stopped, and stays for a while.
-func (n Node) isStopping() bool { return n.subscribers(stayChannel) > 0 }
+func (n Node) isStopping() bool { return n.subscribers(stoppingChannel) > 0 }
 
 // subscribe holds a channel, under its own name or another, until the returned function is called.
 func (n Node) subscribe(channel, name string) func() {
@@ -44,9 +44,9 @@ func (n Node) subscribe(channel, name string) func() {
 	}
 }
 
-// claims returns how many hand over from this Redis, without those of a name and those that died over it: their
+// lockHolders returns how many hand over from this Redis, without those of a name and those that died over it: their
 // connections last for minutes. -1: no answer.
-func (n Node) claims(except string) int {
+func (n Node) lockHolders(except string) int {
 	if subscribed := n.subscribers(handoverChannel); subscribed <= 0 {
 		return subscribed
 	}
@@ -57,7 +57,7 @@ func (n Node) claims(except string) int {
 	claims := 0
 	for _, each := range parseClients(list) {
 		age, _ := strconv.Atoi(each["age"])
-		ours := each["name"] != stayChannel && each["name"] != except
+		ours := each["name"] != stoppingChannel && each["name"] != except
 		if each["user"] == n.cluster.User && ours && time.Duration(age)*time.Second <= n.cluster.Limits.Claim {
 			claims++
 		}
@@ -65,12 +65,12 @@ func (n Node) claims(except string) int {
 	return claims
 }
 
-// claim holds the handover from this Redis until release is called, unless somebody else does. Of two that try in one moment
+// lockHandover holds the handover from this Redis until release is called, unless somebody else does. Of two that try in one moment
 // neither may get it.
-func (n Node) claim(except string) (release func(), err error) {
-	if n.claims(except) == 0 {
+func (n Node) lockHandover(except string) (release func(), err error) {
+	if n.lockHolders(except) == 0 {
 		release = n.subscribe(handoverChannel, handoverChannel)
-		if n.claims(except) == 1 {
+		if n.lockHolders(except) == 1 {
 			return release, nil
 		}
 		release()
@@ -78,5 +78,5 @@ func (n Node) claim(except string) (release func(), err error) {
 	return nil, fmt.Errorf("another handover from %s runs", n.host)
 }
 
-// isClaimed returns whether somebody does. No answer counts as yes.
-func (n Node) isClaimed() bool { return n.claims(stayChannel) != 0 }
+// isLocked returns whether somebody does. No answer counts as yes.
+func (n Node) isLocked() bool { return n.lockHolders(stoppingChannel) != 0 }

@@ -29,58 +29,58 @@ const (
 	hostsMark = "# redis-k8s"
 	// A group: the kernel refuses to connect to one at once, whatever the network is. A peer has an address of its own also
 	// where it leads nowhere, since Sentinel tells peers apart by it.
-	nowhere = "239.255."
+	blackhole = "239.255."
 	// So often in a row, about once a second, a name must be denied.
-	enoughDenials = 3
+	maxDenials = 3
 	// So many more count for nothing where an address is new: the DNS of a cluster repeats for 5 s what it said, and of several
 	// servers, one may still deny a peer that another has named already.
-	forgivenDenials = 3
+	graceDenials = 3
 )
 
-// Name is what is kept of a peer.
-type Name struct {
-	Address string
-	Denials int    // in a row; below 0 some are still forgiven
-	Said    string // what the DNS said last: an address, denied, or "" for nothing yet
+// HostEntry is what is kept of a peer.
+type HostEntry struct {
+	Address    string
+	Denials    int    // in a row; below 0 some are still forgiven
+	LastAnswer string // what the DNS said last: an address, denied, or "" for nothing yet
 }
 
 const denied = "no"
 
 func keepNames(cluster *Cluster, _ []string) error {
-	own := ""
-	names := map[string]Name{}
+	ownAddress := ""
+	names := map[string]HostEntry{}
 	text, _ := os.ReadFile(hostsFile)
 	for line := range strings.Lines(string(text)) {
 		words := strings.Fields(line)
 		if len(words) < 2 {
 		} else if strings.Contains(line, hostsMark) {
-			names[words[1]] = Name{Address: words[0], Said: words[0]}
+			names[words[1]] = HostEntry{Address: words[0], LastAnswer: words[0]}
 		} else if slices.Contains(words[1:], cluster.Host) {
-			own = words[0]
+			ownAddress = words[0]
 		}
 	}
 	// In case an earlier run was ended in the middle of followName.
-	go cluster.bePatient()
+	go cluster.resetReplTimeout()
 	stopped := make(chan os.Signal, 1)
 	signal.Notify(stopped, syscall.SIGTERM, syscall.SIGINT)
-	for isStopped := false; !isStopped || cluster.staysOn(); {
+	for isStopped := false; !isStopped || cluster.isRedisStopping(); {
 		cluster = cluster.reload()
 		before := names
-		names = cluster.names(before, own)
+		names = cluster.resolveNames(before, ownAddress)
 		if err := writeHosts(names); err != nil {
-			say("names", "%v", err)
+			logf("names", "%v", err)
 		}
-		var left []string
+		var changed []string
 		for host, now := range names {
 			if old, known := before[host]; known && old.Address != now.Address {
-				left = append(left, host)
+				changed = append(changed, host)
 				// In the background: the other names are to be kept all the while.
-				go cluster.followName(host, now.Address, old.Address)
-			} else if strings.HasPrefix(now.Address, nowhere) {
-				left = append(left, host)
+				go cluster.reconnectToPrimary(host, now.Address, old.Address)
+			} else if strings.HasPrefix(now.Address, blackhole) {
+				changed = append(changed, host)
 			}
 		}
-		cluster.leaveStrangers(left)
+		cluster.dropStaleLinks(changed)
 		select {
 		case <-stopped:
 			// The Redis of a pod that is stopped may stay for a while, and needs the names.
@@ -91,24 +91,24 @@ func keepNames(cluster *Cluster, _ []string) error {
 	return nil
 }
 
-// names asks the DNS for all peers, and for those that left for as long as Sentinel has not forgotten them.
-func (c *Cluster) names(before map[string]Name, own string) map[string]Name {
+// resolveNames asks the DNS for all peers, and for those that left for as long as Sentinel has not forgotten them.
+func (c *Cluster) resolveNames(before map[string]HostEntry, ownAddress string) map[string]HostEntry {
 	hosts := c.others(c.Host)
 	for host := range before {
-		if !slices.Contains(hosts, host) && host != c.Host && c.isKnown(host) {
+		if !slices.Contains(hosts, host) && host != c.Host && c.isMonitored(host) {
 			hosts = append(hosts, host)
 		}
 	}
-	said := map[string]string{}
+	answers := map[string]string{}
 	all := append([]string{c.Host}, hosts...)
 	for i, answer := range askAll(all, lookUp) {
-		said[all[i]] = answer
+		answers[all[i]] = answer
 	}
-	return decideNames(c.Host, own, hosts, before, said)
+	return decideNames(c.Host, ownAddress, hosts, before, answers)
 }
 
-// isKnown returns whether the Sentinel of this pod still counts a node, or does not answer.
-func (c *Cluster) isKnown(host string) bool {
+// isMonitored returns whether the Sentinel of this pod still counts a node, or does not answer.
+func (c *Cluster) isMonitored(host string) bool {
 	answers, err := c.sentinel(c.Local).ask("SENTINEL REPLICAS "+c.MasterName, "SENTINEL SENTINELS "+c.MasterName)
 	return err != nil || strings.Contains(fmt.Sprint(answers), host)
 }
@@ -116,51 +116,51 @@ func (c *Cluster) isKnown(host string) bool {
 // decideNames returns what is kept from now on. Addresses are given out again, and for a while the DNS names the pod that had one
 // before as well: it belongs to this pod, else to the last that came by it. A Sentinel that takes one peer for two counts its vote
 // twice, and itself as a peer.
-func decideNames(own, here string, hosts []string, before map[string]Name, said map[string]string) map[string]Name {
+func decideNames(ownHost, ownAddress string, hosts []string, before map[string]HostEntry, answers map[string]string) map[string]HostEntry {
 	// A server that has just started denies every name.
 	isServing := false
 	owner := map[string]string{}
-	claim := func(host string) int {
+	rank := func(host string) int {
 		switch name := before[host]; {
-		case name.Said != said[host]:
+		case name.LastAnswer != answers[host]:
 			return 2
-		case name.Address == said[host]:
+		case name.Address == answers[host]:
 			return 1
 		}
 		return 0
 	}
-	for _, answer := range said {
+	for _, answer := range answers {
 		isServing = isServing || answer != "" && answer != denied
 	}
 	for _, host := range hosts {
-		if at := said[host]; at != "" && at != denied && (owner[at] == "" || claim(host) > claim(owner[at])) {
+		if at := answers[host]; at != "" && at != denied && (owner[at] == "" || rank(host) > rank(owner[at])) {
 			owner[at] = host
 		}
 	}
-	if here != "" {
-		owner[here] = own
+	if ownAddress != "" {
+		owner[ownAddress] = ownHost
 	}
-	names := map[string]Name{}
+	names := map[string]HostEntry{}
 	for _, host := range hosts {
 		name := before[host]
-		switch answer := said[host]; {
+		switch answer := answers[host]; {
 		case answer == denied:
-			if isServing && name.Denials < enoughDenials {
+			if isServing && name.Denials < maxDenials {
 				name.Denials++
 			}
-			name.Said = denied
+			name.LastAnswer = denied
 		case answer != "":
-			if answer != name.Said {
-				name.Denials = -forgivenDenials
+			if answer != name.LastAnswer {
+				name.Denials = -graceDenials
 			} else {
 				name.Denials = min(name.Denials+1, 0)
 			}
-			name.Address, name.Said = answer, answer
+			name.Address, name.LastAnswer = answer, answer
 		}
 		other, isOwned := owner[name.Address]
-		if name.Address == "" || name.Denials >= enoughDenials || isOwned && other != host {
-			number := hostNumber(host)
-			name.Address = fmt.Sprintf("%s%d.%d", nowhere, number/256%256, number%256)
+		if name.Address == "" || name.Denials >= maxDenials || isOwned && other != host {
+			number := podOrdinal(host)
+			name.Address = fmt.Sprintf("%s%d.%d", blackhole, number/256%256, number%256)
 		}
 		names[host] = name
 	}
@@ -206,7 +206,7 @@ func query(server, host string) string {
 // writeHosts puts the names behind what others have in the file. Kubernetes mounts one into all containers of the pod, so it can't
 // be replaced; and it is neither emptied nor cut, so that what others have there is there at every moment, and stays when the disk
 // is full.
-func writeHosts(names map[string]Name) error {
+func writeHosts(names map[string]HostEntry) error {
 	before, err := os.ReadFile(hostsFile)
 	if err != nil {
 		return err
@@ -234,40 +234,40 @@ func writeHosts(names map[string]Name) error {
 	return errors.Join(err, file.Close())
 }
 
-// followName has the Redis of this pod find a primary that came back elsewhere: not before it gives up the address from before,
+// reconnectToPrimary has the Redis of this pod find a primary that came back elsewhere: not before it gives up the address from before,
 // which nobody answers for as long as repl-timeout. Nor may it go on knocking there when the name is gone.
-func (c *Cluster) followName(host, address, before string) {
+func (c *Cluster) reconnectToPrimary(host, address, oldAddress string) {
 	own := c.own()
 	if own.info("replication")["master_host"] != host {
 		return
 	}
 	if links := parseClients(own.text("CLIENT LIST TYPE master")); len(links) > 0 {
 		linked, _, _ := net.SplitHostPort(links[0]["addr"])
-		if linked != address && !strings.HasPrefix(address, nowhere) {
+		if linked != address && !strings.HasPrefix(address, blackhole) {
 			own.ask("CLIENT KILL TYPE master")
 		}
 		return
 	}
-	if strings.HasPrefix(before, nowhere) {
+	if strings.HasPrefix(oldAddress, blackhole) {
 		return // There is no connection that is still being made.
 	}
 	// No command ends one; only that time-out does.
 	own.set("repl-timeout", 1)
-	until(4*time.Second, 200*time.Millisecond, func() bool {
+	pollUntil(4*time.Second, 200*time.Millisecond, func() bool {
 		info := own.info("replication")
 		return info["master_sync_in_progress"] == "1" || info["master_link_status"] != "down"
 	})
-	c.bePatient()
+	c.resetReplTimeout()
 }
 
-// bePatient gives Redis the time-out of every other moment, as soon as it takes it.
-func (c *Cluster) bePatient() {
-	until(50*time.Second, 500*time.Millisecond, func() bool { return c.own().set("repl-timeout", c.ReplTimeout) })
+// resetReplTimeout gives Redis the time-out of every other moment, as soon as it takes it.
+func (c *Cluster) resetReplTimeout() {
+	pollUntil(50*time.Second, 500*time.Millisecond, func() bool { return c.own().set("repl-timeout", c.ReplTimeout) })
 }
 
-// leaveStrangers has Sentinel reconnect by name if it still gets replies from the former address of one of some hosts. It keeps
+// dropStaleLinks has Sentinel reconnect by name if it still gets replies from the former address of one of some hosts. It keeps
 // a connection as long as anything replies there, also a node of another application that refuses its login.
-func (c *Cluster) leaveStrangers(hosts []string) {
+func (c *Cluster) dropStaleLinks(hosts []string) {
 	if len(hosts) == 0 {
 		return
 	}
@@ -277,11 +277,11 @@ func (c *Cluster) leaveStrangers(hosts []string) {
 	}
 	// Sentinel closes its connections when the user for them is set.
 	if slices.ContainsFunc(append(own.list("SENTINEL MASTERS"), own.list("SENTINEL REPLICAS "+c.MasterName)...), replies) {
-		say("names", "another Redis answers at the former address of a peer")
+		logf("names", "another Redis answers at the former address of a peer")
 		own.ask(fmt.Sprintf("SENTINEL SET %s auth-user %s", c.MasterName, c.SentinelUser))
 	}
 	if slices.ContainsFunc(own.list("SENTINEL SENTINELS "+c.MasterName), replies) {
-		say("names", "another Sentinel answers at the former address of a peer")
+		logf("names", "another Sentinel answers at the former address of a peer")
 		own.ask("SENTINEL CONFIG SET sentinel-user " + c.PeersUser)
 	}
 }

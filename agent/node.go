@@ -105,10 +105,10 @@ func (n Node) speaksTLS(ctx context.Context, address string) bool {
 
 // ask sends commands over one connection and returns an answer to each, or the first error.
 func (n Node) ask(commands ...string) ([]any, error) {
-	return n.askFor(n.cluster.Limits.Answer, commands...)
+	return n.askWithin(n.cluster.Limits.Answer, commands...)
 }
 
-func (n Node) askFor(limit time.Duration, commands ...string) ([]any, error) {
+func (n Node) askWithin(limit time.Duration, commands ...string) ([]any, error) {
 	client := n.connect(limit, "")
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
@@ -143,11 +143,11 @@ func (n Node) text(command string) string {
 	return text
 }
 
-func (n Node) does(command string) bool { return n.text(command) == "OK" }
+func (n Node) runOK(command string) bool { return n.text(command) == "OK" }
 
 // set changes a setting; it returns whether that is certain.
 func (n Node) set(name string, value any) bool {
-	return n.does(fmt.Sprintf("CONFIG SET %s %v", name, value))
+	return n.runOK(fmt.Sprintf("CONFIG SET %s %v", name, value))
 }
 
 // setting returns one that is a number; -1: no answer.
@@ -188,14 +188,14 @@ func (n Node) hasData() bool {
 // demote makes a Redis follow another, and closes the connections of its clients, as Sentinel does: who
 // only publishes or subscribes would go on at a replica for ever, and notice nothing.
 func (n Node) demote(primary string) {
-	if n.does("REPLICAOF " + primary + " " + strconv.Itoa(n.cluster.RedisPort)) {
+	if n.runOK("REPLICAOF " + primary + " " + strconv.Itoa(n.cluster.RedisPort)) {
 		n.closeClients()
 	}
 }
 
-// giveWay has a primary follow the one that replaced it. What it took since nobody follows it counts as data: until it has copied
+// stepDown has a primary follow the one that replaced it. What it took since nobody follows it counts as data: until it has copied
 // the new primary, Sentinel would prefer it to those that have.
-func (n Node) giveWay(primary string) {
+func (n Node) stepDown(primary string) {
 	n.demote(primary)
 	n.setPriority(notEligible)
 }

@@ -15,14 +15,14 @@ import (
 type Process struct {
 	command *exec.Cmd
 	started time.Time
-	gone    chan struct{} // closed at its end
+	exited  chan struct{} // closed at its end
 	last    lastLines
 }
 
 // launch starts the server with a configuration. It has a group of its own, so it does not hear when Pebble tells
 // the agent to end.
 func launch(cluster *Cluster, conf string, options ...string) (*Process, error) {
-	process := &Process{started: time.Now(), gone: make(chan struct{})}
+	process := &Process{started: time.Now(), exited: make(chan struct{})}
 	process.command = exec.Command(cluster.Server, append([]string{conf}, options...)...)
 	process.command.Stdout = &process.last
 	process.command.Stderr = &process.last
@@ -36,29 +36,29 @@ func launch(cluster *Cluster, conf string, options ...string) (*Process, error) 
 	}
 	go func() {
 		process.command.Wait()
-		close(process.gone)
+		close(process.exited)
 	}()
 	return process, nil
 }
 
-func (p *Process) runs() bool {
+func (p *Process) isRunning() bool {
 	select {
-	case <-p.gone:
+	case <-p.exited:
 		return false
 	default:
 		return true
 	}
 }
 
-// end has a server end, and waits until it has. Redis refuses while it writes its first append-only file, so it is asked
+// stop has a server end, and waits until it has. Redis refuses while it writes its first append-only file, so it is asked
 // again. On a full volume it would refuse for ever.
-func (p *Process) end() {
-	force := time.AfterFunc(usualLimits.Patient, func() { p.command.Process.Kill() })
+func (p *Process) stop() {
+	force := time.AfterFunc(defaultLimits.Patient, func() { p.command.Process.Kill() })
 	defer force.Stop()
-	for p.runs() {
+	for p.isRunning() {
 		p.command.Process.Signal(syscall.SIGTERM)
 		select {
-		case <-p.gone:
+		case <-p.exited:
 		case <-time.After(500 * time.Millisecond):
 		}
 	}
@@ -70,15 +70,15 @@ func (p *Process) lines() []string {
 	return strings.Split(string(p.last.text), "\n")
 }
 
-var stamp = regexp.MustCompile(`^\d+:\w (\d+ \w+ \d+ )?[\d:.]+ [-.*#] `)
+var logPrefix = regexp.MustCompile(`^\d+:\w (\d+ \w+ \d+ )?[\d:.]+ [-.*#] `)
 
-// lastWords returns the last line that the server has printed, without the time and the process.
-func (p *Process) lastWords() string {
+// lastLogLine returns the last line that the server has printed, without the time and the process.
+func (p *Process) lastLogLine() string {
 	lines := slices.DeleteFunc(p.lines(), func(line string) bool { return strings.TrimSpace(line) == "" })
 	if len(lines) == 0 {
 		return ""
 	}
-	return stamp.ReplaceAllString(lines[len(lines)-1], "")
+	return logPrefix.ReplaceAllString(lines[len(lines)-1], "")
 }
 
 // lastLines passes on what a server prints, and keeps the last of it.

@@ -16,8 +16,8 @@ import (
 // "restore": it makes its Redis a primary again, with the backup or with the old data, and lets it take writes as after a start.
 
 const (
-	backupPort = "6380"
-	incoming   = dataDir + "restore-incoming"
+	backupPort   = "6380"
+	incomingFile = dataDir + "restore-incoming"
 	// A primary that gets no byte of the backup for so long goes on with its data.
 	stallLimit = 5 * time.Second
 )
@@ -29,7 +29,7 @@ func restore(cluster *Cluster, words []string) error {
 	if err != nil {
 		return err
 	}
-	from, err := stream(words[2:], os.Stdin)
+	from, err := openStream(words[2:], os.Stdin)
 	if err != nil {
 		return err
 	}
@@ -40,19 +40,19 @@ func restore(cluster *Cluster, words []string) error {
 	}
 	defer port.Close()
 	syscall.Umask(0o077)
-	defer os.Remove(incoming)
+	defer os.Remove(incomingFile)
 	if err := checkSpace(size); err != nil {
 		return err
 	}
-	if err := receive(from, incoming, size, words[1]); err != nil {
+	if err := receive(from, incomingFile, size, words[1]); err != nil {
 		return err
 	}
 	// From here on it does not depend on the process of the charm.
-	if err := write(markFile, ""); err != nil {
+	if err := writeAtomic(markFile, ""); err != nil {
 		return err
 	}
-	noteRestore("", "loads")
-	if err = cluster.check(incoming); err == nil {
+	setRestoreState("", "loads")
+	if err = cluster.checkBackup(incomingFile); err == nil {
 		err = cluster.reload().replaceData(port)
 	}
 	return cluster.conclude(err)
@@ -78,7 +78,7 @@ func (c *Cluster) replaceData(port *net.TCPListener) error {
 		return err
 	}
 	defer source.file.Close()
-	release, err := primary.claim(stayChannel)
+	release, err := primary.lockHandover(stoppingChannel)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (c *Cluster) replaceData(port *net.TCPListener) error {
 	// Sentinel reports a primary that follows as down. Each replica makes itself eligible again once it has copied a primary.
 	others := c.others(primary.host)
 	askAll(others, func(host string) bool { return c.redis(host).setPriority(notEligible) })
-	if i := slices.IndexFunc(c.fitnessOf(others, primary.host), func(f fitness) bool { return f != unfit }); i >= 0 {
+	if i := slices.IndexFunc(c.eligibilities(others, primary.host), func(f eligibility) bool { return f != unpromotable }); i >= 0 {
 		return fmt.Errorf("%s does not answer as a replica", podOf(others[i]))
 	}
 	if source.mark, err = markOldData(primary); err != nil {
@@ -104,7 +104,7 @@ func (c *Cluster) replaceData(port *net.TCPListener) error {
 	if err := source.serve(); err != nil {
 		return fmt.Errorf("the primary did not copy it from port %s: %w", backupPort, err)
 	}
-	if until(time.Duration(c.PauseMS)*time.Millisecond, poll, primary.isUnguarded) {
+	if pollUntil(time.Duration(c.PauseMS)*time.Millisecond, poll, primary.isUnguarded) {
 		primary.ask("CLIENT UNPAUSE")
 	}
 	return nil
@@ -117,7 +117,7 @@ func (n Node) isUnguarded() bool {
 
 // servingPrimary returns the Redis that most Sentinels name, and whether it takes writes.
 func (c *Cluster) servingPrimary() (Node, bool) {
-	node := c.redis(c.soonNamed())
+	node := c.redis(c.findPrimary())
 	return node, node.host != "" && node.isPrimary() && node.isUnguarded()
 }
 
@@ -132,7 +132,7 @@ type Transfer struct {
 // endTransfer makes a Redis that follows a backup the primary again, once it has loaded all or gets no more.
 func (w *Watch) endTransfer(info Info) {
 	own := w.cluster.own()
-	w.role.guarded, w.restores, w.logged, w.heard = true, true, false, time.Time{}
+	w.role.guarded, w.restoring, w.aofComplete, w.reachedSince = true, true, false, time.Time{}
 	if bytes := info.number("master_sync_read_bytes"); bytes > w.transfer.bytes || w.transfer.since.IsZero() {
 		w.transfer = Transfer{bytes, time.Now()}
 	}
@@ -146,18 +146,18 @@ func (w *Watch) endTransfer(info Info) {
 	} else if !hasBackup && mark == "" {
 		// The append-only file still has the old data.
 		w.restart("Redis has dropped its data, and has not loaded the backup")
-	} else if own.does("REPLICAOF NO ONE") {
+	} else if own.runOK("REPLICAOF NO ONE") {
 		// Redis has stored the copy there, and the append-only file needs the space.
 		os.Remove(dumpFile)
-		say("restore", "this Redis is the primary again; with the backup: %t", hasBackup)
+		logf("restore", "this Redis is the primary again; with the backup: %t", hasBackup)
 	}
 }
 
 // dropUnwrittenBackup ends a Redis that cannot write the append-only file of a backup, and so would never take a write. The file
 // still has the old data.
 func (w *Watch) dropUnwrittenBackup(info Info) {
-	if w.restores && info["aof_last_bgrewrite_status"] == "err" && info["aof_rewrite_in_progress"] == "0" {
-		say("restore", "the backup cannot be written to the volume; starting again with the old data")
+	if w.restoring && info["aof_last_bgrewrite_status"] == "err" && info["aof_rewrite_in_progress"] == "0" {
+		logf("restore", "the backup cannot be written to the volume; starting again with the old data")
 		w.redis.command.Process.Kill()
 	}
 }

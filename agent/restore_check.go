@@ -92,7 +92,7 @@ func decrypted(from io.Reader) (io.Reader, error) {
 
 // canRestore returns why a backup that begins so could not be restored.
 func canRestore(cluster *Cluster, words []string) error {
-	from, err := stream(words, os.Stdin)
+	from, err := openStream(words, os.Stdin)
 	if err != nil {
 		return err
 	}
@@ -113,30 +113,30 @@ func (c *Cluster) checkOrigin(origin Origin) error {
 	volume := Volume{cluster: c}
 	if origin.Format == "" {
 		return errors.New("it is no RDB file")
-	} else if !volume.reads(origin.Format) {
+	} else if !volume.canRead(origin.Format) {
 		return fmt.Errorf("%s does not read the data of %s, %s", volume.ownVersion(), origin.Server, origin.Format)
 	}
 	return nil
 }
 
-// check returns why a Redis like that of this pod could not load and keep an RDB file.
-func (c *Cluster) check(path string) error {
+// checkBackup returns why a Redis like that of this pod could not load and keep an RDB file.
+func (c *Cluster) checkBackup(path string) error {
 	if err := c.checkOrigin(originOf(path)); err != nil {
 		return err
 	}
 	volume := Volume{cluster: c}
-	said, err := exec.Command(volume.checker("rdb"), path).CombinedOutput()
+	output, err := exec.Command(volume.checker("rdb"), path).CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("it is damaged: %s", lastLine(string(said)))
+		return fmt.Errorf("it is damaged: %s", lastLine(string(output)))
 	}
 	memory, databases := c.own().info("memory"), c.own().setting("databases")
 	if memory == nil || databases < 0 {
 		return errors.New("Redis gives no answer")
 	}
-	if last := highest(database, said); last >= databases {
+	if last := maxMatch(database, output); last >= databases {
 		return fmt.Errorf("it has keys in database %d: raise the option databases to %d", last, last+1)
 	}
-	needed, limit := cmp.Or(highest(usedMemory, said), int(size(path))), int(memoryLimit())
+	needed, limit := cmp.Or(maxMatch(usedMemory, output), int(size(path))), int(memoryLimit())
 	// Redis had buffers too, which do not count.
 	if most := cmp.Or(memory.number("maxmemory"), limit); most > 0 && needed*9/10 > most {
 		return fmt.Errorf("its data take %d MiB of memory, and Redis may take %d", needed>>20, most>>20)
@@ -148,7 +148,7 @@ func (c *Cluster) check(path string) error {
 	return c.loadInHelper(path, databases)
 }
 
-func highest(pattern *regexp.Regexp, text []byte) (most int) {
+func maxMatch(pattern *regexp.Regexp, text []byte) (most int) {
 	for _, found := range pattern.FindAllSubmatch(text, -1) {
 		number, _ := strconv.Atoi(string(found[1]))
 		most = max(most, number)
@@ -182,7 +182,7 @@ func (c *Cluster) loadInHelper(path string, databases int) error {
 		case strings.Contains(line, "Server initialized"), strings.Contains(line, "WARNING"):
 			cause = ""
 		case cause == "" && strings.Contains(line, " # "):
-			cause = stamp.ReplaceAllString(line, "")
+			cause = logPrefix.ReplaceAllString(line, "")
 		}
 	}
 	return fmt.Errorf("a helper Redis cannot load it: %s", cmp.Or(cause, "it was killed"))

@@ -45,16 +45,16 @@ func markOldData(primary Node) (string, error) {
 		return "", err
 	}
 	lacksMark := func(host string) bool { mark, _ := c.redis(host).mark(); return mark != name }
-	replicas := slices.DeleteFunc(primary.info("replication").online(), func(host string) bool { return !slices.Contains(c.Peers, host) })
-	if !until(shown, poll, func() bool { return !slices.ContainsFunc(replicas, lacksMark) }) {
+	replicas := slices.DeleteFunc(primary.info("replication").onlineReplicas(), func(host string) bool { return !slices.Contains(c.Peers, host) })
+	if !pollUntil(sentinelWait, poll, func() bool { return !slices.ContainsFunc(replicas, lacksMark) }) {
 		return "", errors.New("a replica lags behind")
 	}
 	return name, nil
 }
 
-// noteMark records that the primary may get the whole backup. Until then the old data stay, whatever becomes of their mark.
-func noteMark(name string) error {
-	return errors.Join(write(markFile, name), flush(markFile), flush(restoreState), flush(dataDir))
+// recordMark records that the primary may get the whole backup. Until then the old data stay, whatever becomes of their mark.
+func recordMark(name string) error {
+	return errors.Join(writeAtomic(markFile, name), flush(markFile), flush(restoreState), flush(dataDir))
 }
 
 // mark returns the name of the function; empty: there is none.
@@ -76,17 +76,17 @@ func (c *Cluster) conclude(cause error) error {
 		isCertain, failure = c.reload().outcome(cause)
 	}
 	if failure == nil {
-		noteRestore("loads", "serves")
+		setRestoreState("loads", "serves")
 	} else {
-		noteRestore("loads", failure.Error())
+		setRestoreState("loads", failure.Error())
 	}
 	os.Remove(markFile)
-	tell("now")
-	until(c.Limits.Patient, 200*time.Millisecond, func() bool {
+	wake("now")
+	pollUntil(c.Limits.Patient, 200*time.Millisecond, func() bool {
 		primary, _ := c.reload().servingPrimary()
 		mark, err := primary.mark()
 		// Whoever claims the primary may have marked it.
-		return err == nil && (mark == "" || !primary.isClaimed() && primary.does("FUNCTION DELETE "+markLibrary))
+		return err == nil && (mark == "" || !primary.isLocked() && primary.runOK("FUNCTION DELETE "+markLibrary))
 	})
 	return failure
 }
@@ -112,17 +112,17 @@ func (c *Cluster) outcome(cause error) (isCertain bool, failure error) {
 		return true, errors.New("Redis was restarted, and keeps no data")
 	}
 	// Until a replica has the backup, the loss of one volume would bring the old data back.
-	return slices.Contains(c.fitnessOf(info.online(), primary.host), fit) || c.isAlone(), nil
+	return slices.Contains(c.eligibilities(info.onlineReplicas(), primary.host), promotable) || c.isAlone(), nil
 }
 
-// concludeCutRestores notes the outcome of each "restore" of this pod that was killed, and removes its file.
-func concludeCutRestores(cluster *Cluster) {
+// concludeKilledRestores notes the outcome of each "restore" of this pod that was killed, and removes its file.
+func concludeKilledRestores(cluster *Cluster) {
 	for range time.Tick(time.Second) {
-		if !exists(markFile) && !exists(incoming) {
+		if !exists(markFile) && !exists(incomingFile) {
 			continue
 		}
 		if port, err := cluster.openBackupPort(); err == nil {
-			os.Remove(incoming)
+			os.Remove(incomingFile)
 			if exists(markFile) {
 				cluster.reload().conclude(nil)
 			}
@@ -131,9 +131,9 @@ func concludeCutRestores(cluster *Cluster) {
 	}
 }
 
-func noteRestore(before, now string) {
+func setRestoreState(from, to string) {
 	text, _ := os.ReadFile(restoreState)
-	if name, state, _ := strings.Cut(string(text), "\n"); name != "" && state == before {
-		write(restoreState, name+"\n"+now)
+	if name, state, _ := strings.Cut(string(text), "\n"); name != "" && state == from {
+		writeAtomic(restoreState, name+"\n"+to)
 	}
 }

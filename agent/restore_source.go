@@ -20,14 +20,14 @@ const blockBytes = 1 << 20
 
 // BackupSource sends a file to a Redis as a primary sends its data. A second Redis in its place would need the memory twice.
 type BackupSource struct {
-	port     *net.TCPListener
-	file     *os.File
-	size     int64
-	offset   int64
-	password string      // with which the primary logs in as a replica
-	secure   *tls.Config // nil: plain text
-	patience time.Duration
-	mark     string // of the old data
+	port      *net.TCPListener
+	file      *os.File
+	size      int64
+	offset    int64
+	password  string      // with which the primary logs in as a replica
+	tlsConfig *tls.Config // nil: plain text
+	timeout   time.Duration
+	mark      string // of the old data
 }
 
 func newBackupSource(primary Node, port *net.TCPListener) (*BackupSource, error) {
@@ -36,18 +36,18 @@ func newBackupSource(primary Node, port *net.TCPListener) (*BackupSource, error)
 	if err != nil {
 		return nil, err
 	}
-	s := &BackupSource{port: port, size: size(incoming), password: parsePairs(theirs[0])["masterauth"], patience: c.Limits.Patient}
+	s := &BackupSource{port: port, size: size(incomingFile), password: parsePairs(theirs[0])["masterauth"], timeout: c.Limits.Patient}
 	s.offset = int64(primary.info("replication").number("master_repl_offset")) + offsetLead
 	if parsePairs(theirs[0])["tls-replication"] == "yes" {
 		certificate, err := tls.LoadX509KeyPair(confValue("tls-cert-file"), confValue("tls-key-file"))
 		if err != nil {
 			return nil, err
 		}
-		s.secure = &tls.Config{Certificates: []tls.Certificate{certificate}}
+		s.tlsConfig = &tls.Config{Certificates: []tls.Certificate{certificate}}
 	}
 	// Unlinked, the file frees its space as soon as it is closed or this process is killed.
-	defer os.Remove(incoming)
-	s.file, err = os.Open(incoming)
+	defer os.Remove(incomingFile)
+	s.file, err = os.Open(incomingFile)
 	return s, err
 }
 
@@ -59,10 +59,10 @@ func (s *BackupSource) serve() error {
 		if err != nil {
 			return err
 		}
-		if s.secure != nil {
-			connection = tls.Server(connection, s.secure)
+		if s.tlsConfig != nil {
+			connection = tls.Server(connection, s.tlsConfig)
 		}
-		if s.greet(connection) {
+		if s.handshake(connection) {
 			defer connection.Close()
 			return s.send(connection)
 		}
@@ -70,8 +70,8 @@ func (s *BackupSource) serve() error {
 	}
 }
 
-// greet answers what a replica sends first: PING, AUTH, REPLCONF, PSYNC. It returns whether that one has logged in.
-func (s *BackupSource) greet(connection net.Conn) (isKnown bool) {
+// handshake answers what a replica sends first: PING, AUTH, REPLCONF, PSYNC. It returns whether that one has logged in.
+func (s *BackupSource) handshake(connection net.Conn) (isAuthenticated bool) {
 	connection.SetDeadline(time.Now().Add(stallLimit / 2))
 	lines := bufio.NewScanner(io.LimitReader(connection, 4096))
 	for lines.Scan() {
@@ -86,9 +86,9 @@ func (s *BackupSource) greet(connection net.Conn) (isKnown bool) {
 		case len(words) == 0:
 			return false
 		case strings.EqualFold(words[0], "AUTH"):
-			isKnown = subtle.ConstantTimeCompare([]byte(words[len(words)-1]), []byte(s.password)) == 1
+			isAuthenticated = subtle.ConstantTimeCompare([]byte(words[len(words)-1]), []byte(s.password)) == 1
 		case strings.EqualFold(words[0], "PSYNC"):
-			return isKnown
+			return isAuthenticated
 		}
 		io.WriteString(connection, "+OK\r\n")
 	}
@@ -96,15 +96,15 @@ func (s *BackupSource) greet(connection net.Conn) (isKnown bool) {
 }
 
 func (s *BackupSource) send(connection net.Conn) error {
-	history := make([]byte, 20)
-	rand.Read(history)
-	_, err := fmt.Fprintf(connection, "+FULLRESYNC %x %d\r\n$%d\r\n", history, s.offset, s.size)
+	replicationID := make([]byte, 20)
+	rand.Read(replicationID)
+	_, err := fmt.Fprintf(connection, "+FULLRESYNC %x %d\r\n$%d\r\n", replicationID, s.offset, s.size)
 	for left := s.size; err == nil && left > 0; left -= blockBytes {
 		if left <= blockBytes {
-			err = noteMark(s.mark)
+			err = recordMark(s.mark)
 		}
 		if err == nil {
-			connection.SetDeadline(time.Now().Add(s.patience))
+			connection.SetDeadline(time.Now().Add(s.timeout))
 			_, err = io.CopyN(connection, s.file, min(left, blockBytes))
 		}
 	}
@@ -113,6 +113,6 @@ func (s *BackupSource) send(connection net.Conn) error {
 		return err
 	}
 	// Redis hangs up when it is a primary again. Closing first could drop what is still on its way.
-	io.Copy(io.Discard, patientReader{connection, connection, s.patience})
+	io.Copy(io.Discard, timeoutReader{connection, connection, s.timeout})
 	return nil
 }

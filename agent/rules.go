@@ -8,34 +8,34 @@ import "slices"
 type Standing int
 
 const (
-	unheard   Standing = iota // most have had no answer from this process yet
-	contested                 // one fails over, or has a later primary
-	doubted                   // one still reports it as down
+	unreached    Standing = iota // most have had no answer from this process yet
+	contested                    // one fails over, or has a later primary
+	reportedDown                 // one still reports it as down
 	accepted
 )
 
 // standing returns that of the Redis of this pod, which started so many milliseconds ago.
 func (c *Cluster) standing(sentinels []Sentinel, upMS int) Standing {
-	heard := count(sentinels, func(s Sentinel) bool {
-		return slices.Contains(c.Peers, s.Host) && s.isCalm(c.Host) && s.PongAgeMS < upMS
+	reached := count(sentinels, func(s Sentinel) bool {
+		return slices.Contains(c.Peers, s.Host) && s.isSteady(c.Host) && s.PongAgeMS < upMS
 	})
-	here, there, isDoubted := 0, 0, false
+	ownEpoch, otherEpoch, isDown := 0, 0, false
 	for _, each := range sentinels {
 		if each.Recorded == c.Host {
-			here = max(here, each.Epoch)
-			isDoubted = isDoubted || each.isMissing()
+			ownEpoch = max(ownEpoch, each.Epoch)
+			isDown = isDown || each.reportsDown()
 		}
 		if each.Advertised != c.Host {
-			there = max(there, each.Epoch)
+			otherEpoch = max(otherEpoch, each.Epoch)
 		}
 	}
 	switch {
-	case 2*heard <= len(c.Peers):
-		return unheard
-	case there > here || slices.ContainsFunc(sentinels, Sentinel.failsOver):
+	case 2*reached <= len(c.Peers):
+		return unreached
+	case otherEpoch > ownEpoch || slices.ContainsFunc(sentinels, Sentinel.isFailingOver):
 		return contested
-	case isDoubted:
-		return doubted
+	case isDown:
+		return reportedDown
 	}
 	return accepted
 }
@@ -45,9 +45,9 @@ func (c *Cluster) standing(sentinels []Sentinel, upMS int) Standing {
 func (c *Cluster) successor(sentinels []Sentinel) string {
 	latest := latestEpoch(sentinels)
 	isOpen := slices.ContainsFunc(sentinels, func(s Sentinel) bool {
-		return s.failsOver() || s.Advertised == c.Host && s.Epoch == latest
+		return s.isFailingOver() || s.Advertised == c.Host && s.Epoch == latest
 	})
-	if named := c.named(sentinels); !isOpen && named != c.Host {
+	if named := c.majorityPrimary(sentinels); !isOpen && named != c.Host {
 		return named
 	}
 	return ""
@@ -55,9 +55,9 @@ func (c *Cluster) successor(sentinels []Sentinel) string {
 
 // neededReplicas returns how many of some replicas a primary has to see in sync: those that could be promoted, and those that are
 // in sync anyway.
-func neededReplicas(hosts []string, found []fitness, inSync []string) (number int) {
+func neededReplicas(hosts []string, found []eligibility, inSync []string) (number int) {
 	for i, host := range hosts {
-		if found[i] != unfit || slices.Contains(inSync, host) {
+		if found[i] != unpromotable || slices.Contains(inSync, host) {
 			number++
 		}
 	}
@@ -74,7 +74,7 @@ func (i Info) follows(primary string) bool {
 func canTakeOver(host string, info Info, source string, sentinels []Sentinel) bool {
 	latest := latestEpoch(sentinels)
 	return info.follows(source) && info.number("slave_priority") != notEligible && slices.ContainsFunc(sentinels, func(s Sentinel) bool {
-		return s.Host == host && s.isCalm(source) && s.Epoch == latest
+		return s.Host == host && s.isSteady(source) && s.Epoch == latest
 	})
 }
 

@@ -22,14 +22,14 @@ func runSentinel(cluster *Cluster, _ []string) error {
 	stopped := make(chan os.Signal, 1)
 	signal.Notify(stopped, syscall.SIGTERM, syscall.SIGINT)
 	// Sentinel looks its peers up as it starts, and a name that is not there may take it seconds each.
-	until(3*time.Second, 100*time.Millisecond, cluster.hasNames)
+	pollUntil(3*time.Second, 100*time.Millisecond, cluster.hasNames)
 	conf, err := cluster.writeSentinelConf()
 	if err != nil {
 		return err
 	}
 	// The first start in a pod is part of a hook, which sees for itself how it goes.
-	tells := exists(liveDir + "sentinel-serves")
-	if err := write(liveDir+"sentinel-serves", cluster.Sentinel.Text+"\n"); err != nil {
+	wakesCharm := exists(liveDir + "sentinel-serves")
+	if err := writeAtomic(liveDir+"sentinel-serves", cluster.Sentinel.Text+"\n"); err != nil {
 		return err
 	}
 	sentinel, err := launch(cluster, conf, append([]string{"--sentinel"}, cluster.sentinelOptions()...)...)
@@ -37,21 +37,21 @@ func runSentinel(cluster *Cluster, _ []string) error {
 		return err
 	}
 	go limitClients(sentinel, cluster.SentinelPort)
-	if tells {
+	if wakesCharm {
 		// Sentinel has forgotten the settings of SENTINEL DEBUG, and the charm sets them again.
-		tell("soon")
+		wake("soon")
 	}
 	select {
-	case <-sentinel.gone:
+	case <-sentinel.exited:
 		// Pebble starts it again.
 		return errors.Join(errors.New("Sentinel has ended"), dropRefusedLine(sentinel.lines()))
 	case <-stopped:
 	}
 	// Clients find the primary by it while the Redis of this pod stays, and it knows which replicas have withdrawn.
-	for cluster.staysOn() {
+	for cluster.isRedisStopping() {
 		time.Sleep(300 * time.Millisecond)
 	}
-	sentinel.end()
+	sentinel.stop()
 	return nil
 }
 
@@ -60,7 +60,7 @@ func dropRefusedLine(output []string) error {
 	text, _ := os.ReadFile(sentinelConf)
 	for _, line := range output {
 		if quoted, is := strings.CutPrefix(line, ">>> '"); is {
-			return write(sentinelConf, strings.Replace(string(text), strings.TrimSuffix(quoted, "'")+"\n", "", 1))
+			return writeAtomic(sentinelConf, strings.Replace(string(text), strings.TrimSuffix(quoted, "'")+"\n", "", 1))
 		}
 	}
 	return nil
@@ -100,16 +100,16 @@ func (c *Cluster) writeSentinelConf() (string, error) {
 	}
 	before, _ := os.ReadFile(sentinelConf)
 	text := c.mergeSentinelConf(string(base), string(before))
-	if write(sentinelConf, text) == nil {
+	if writeAtomic(sentinelConf, text) == nil {
 		return sentinelConf, nil
 	}
 	// On a full volume it goes on with this one.
-	return liveDir + "sentinel.conf", write(liveDir+"sentinel.conf", text)
+	return liveDir + "sentinel.conf", writeAtomic(liveDir+"sentinel.conf", text)
 }
 
 var (
 	unitNumber = regexp.MustCompile(`-\d+\.`)
-	identity   = regexp.MustCompile(`^[0-9a-f]{40}$`)
+	sentinelID = regexp.MustCompile(`^[0-9a-f]{40}$`)
 	number     = regexp.MustCompile(`^\d{1,18}$`)
 )
 
@@ -140,7 +140,7 @@ func (c *Cluster) mergeSentinelConf(base, before string) string {
 			return words[2] == c.MasterName && kind(words[3]) == kind(c.Host) && words[4] == strconv.Itoa(port)
 		}
 		switch key := words[1]; {
-		case key == "myid" && len(words) == 3 && identity.MatchString(words[2]),
+		case key == "myid" && len(words) == 3 && sentinelID.MatchString(words[2]),
 			key == "current-epoch" && len(words) == 3 && number.MatchString(words[2]):
 			keep(key, line)
 		case (key == "leader-epoch" || key == "config-epoch") && words[2] == c.MasterName && len(words) == 4 && number.MatchString(words[3]):
@@ -148,7 +148,7 @@ func (c *Cluster) mergeSentinelConf(base, before string) string {
 		case key == "monitor" && len(words) == 6 && isOwn(c.RedisPort):
 			primary = words[3]
 		case key == "known-replica" && len(words) == 5 && isOwn(c.RedisPort),
-			key == "known-sentinel" && len(words) == 6 && isOwn(c.SentinelPort) && identity.MatchString(words[5]):
+			key == "known-sentinel" && len(words) == 6 && isOwn(c.SentinelPort) && sentinelID.MatchString(words[5]):
 			keep(key+words[3], line)
 		}
 	}

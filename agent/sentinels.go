@@ -9,16 +9,16 @@ import (
 
 // Sentinel is what the Sentinel of one host says.
 type Sentinel struct {
-	Host       string
-	Advertised string // the primary that it gives out
-	Recorded   string // the one that the rest is about; they differ while it fails over
-	Flags      []string
-	Epoch      int
-	PongAgeMS  int // since that one has answered it
-	Quorum     int
-	Replicas   []KnownReplica
-	Others     int // how many Sentinels it knows
-	Counted    int // how many replicas it counts
+	Host              string
+	Advertised        string // the primary that it gives out
+	Recorded          string // the one that the rest is about; they differ while it fails over
+	Flags             []string
+	Epoch             int
+	PongAgeMS         int // since that one has answered it
+	Quorum            int
+	Replicas          []KnownReplica
+	NumOtherSentinels int // how many Sentinels it knows
+	NumReplicas       int // how many replicas it counts
 }
 
 type KnownReplica struct {
@@ -51,15 +51,15 @@ func (c *Cluster) askSentinel(host string) Sentinel {
 	}
 	advertised, _ := address[0].(string)
 	found := Sentinel{
-		Host:       host,
-		Advertised: advertised,
-		Recorded:   primary["ip"],
-		Flags:      strings.Split(primary["flags"], ","),
-		Epoch:      primary.number("config-epoch"),
-		PongAgeMS:  primary.number("last-ok-ping-reply"),
-		Quorum:     primary.number("quorum"),
-		Others:     primary.number("num-other-sentinels"),
-		Counted:    primary.number("num-slaves"),
+		Host:              host,
+		Advertised:        advertised,
+		Recorded:          primary["ip"],
+		Flags:             strings.Split(primary["flags"], ","),
+		Epoch:             primary.number("config-epoch"),
+		PongAgeMS:         primary.number("last-ok-ping-reply"),
+		Quorum:            primary.number("quorum"),
+		NumOtherSentinels: primary.number("num-other-sentinels"),
+		NumReplicas:       primary.number("num-slaves"),
 	}
 	for _, replica := range parseNodes(answers[2]) {
 		found.Replicas = append(found.Replicas, KnownReplica{
@@ -101,13 +101,13 @@ func parsePairs(answer any) Info {
 
 func (s Sentinel) has(flag string) bool { return slices.Contains(s.Flags, flag) }
 
-// isMissing returns whether this Sentinel gets no answer from the primary.
-func (s Sentinel) isMissing() bool { return s.has("s_down") }
+// reportsDown returns whether this Sentinel gets no answer from the primary.
+func (s Sentinel) reportsDown() bool { return s.has("s_down") }
 
-func (s Sentinel) failsOver() bool { return s.has("failover_in_progress") }
+func (s Sentinel) isFailingOver() bool { return s.has("failover_in_progress") }
 
-// isCalm returns whether it names that primary, and nothing is wrong with it.
-func (s Sentinel) isCalm(primary string) bool {
+// isSteady returns whether it names that primary, and nothing is wrong with it.
+func (s Sentinel) isSteady(primary string) bool {
 	return s.Recorded == primary && slices.Equal(s.Flags, []string{"master"})
 }
 
@@ -136,11 +136,13 @@ func latestEpoch(sentinels []Sentinel) (latest int) {
 	return latest
 }
 
-// named returns the primary that a majority of the planned Sentinels gives out; empty: none. One that fails over gives out
+// majorityPrimary returns the primary that a majority of the planned Sentinels gives out; empty: none. One that fails over gives out
 // the new one before it records it.
-func (c *Cluster) named(sentinels []Sentinel) string { return namedByMost(c.Peers, sentinels) }
+func (c *Cluster) majorityPrimary(sentinels []Sentinel) string {
+	return majorityAmong(c.Peers, sentinels)
+}
 
-func namedByMost(hosts []string, sentinels []Sentinel) string {
+func majorityAmong(hosts []string, sentinels []Sentinel) string {
 	votes := map[string]int{}
 	for _, each := range sentinels {
 		if slices.Contains(hosts, each.Host) {
@@ -153,18 +155,18 @@ func namedByMost(hosts []string, sentinels []Sentinel) string {
 	return ""
 }
 
-// soonNamed returns the primary as soon as most Sentinels have named it, with or without those of leaving units: one that is gone is
+// findPrimary returns the primary as soon as most Sentinels have named it, with or without those of leaving units: one that is gone is
 // not waited for.
-func (c *Cluster) soonNamed() string {
+func (c *Cluster) findPrimary() string {
 	hosts := append(c.others(c.Leaving...), c.Leaving...)
 	answers := make(chan Sentinel, len(hosts))
 	for _, host := range hosts {
 		go func() { answers <- c.askSentinel(host) }()
 	}
-	var heard []Sentinel
+	var replies []Sentinel
 	for range hosts {
-		heard = append(heard, <-answers)
-		if named := cmp.Or(c.named(heard), namedByMost(hosts, heard)); named != "" {
+		replies = append(replies, <-answers)
+		if named := cmp.Or(c.majorityPrimary(replies), majorityAmong(hosts, replies)); named != "" {
 			return named
 		}
 	}
@@ -193,7 +195,7 @@ func (c *Cluster) failOver(host string) string {
 	return text
 }
 
-func hostNumber(host string) int {
+func podOrdinal(host string) int {
 	name := podOf(host)
 	number, _ := strconv.Atoi(name[strings.LastIndex(name, "-")+1:])
 	return number

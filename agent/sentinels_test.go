@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// answer gives to each question about the primary that host, until the connection ends.
-func answer(connection net.Conn, primary string) {
+// serveFakeSentinel gives to each question about the primary that host, until the connection ends.
+func serveFakeSentinel(connection net.Conn, primary string) {
 	lines := bufio.NewReader(connection)
 	line := func() string {
 		text, _ := lines.ReadString('\n')
@@ -41,7 +41,7 @@ func answer(connection net.Conn, primary string) {
 	}
 }
 
-func TestASentinelThatIsSilentIsNotWaitedFor(t *testing.T) {
+func TestFindPrimarySkipsAnUnresponsiveSentinel(t *testing.T) {
 	hosts := []string{"127.0.0.71", "127.0.0.72", "127.0.0.73"}
 	port := 0
 	for i, host := range hosts {
@@ -61,18 +61,18 @@ func TestASentinelThatIsSilentIsNotWaitedFor(t *testing.T) {
 				if err != nil {
 					return
 				}
-				go answer(connection, hosts[2])
+				go serveFakeSentinel(connection, hosts[2])
 			}
 		}()
 	}
-	cluster := &Cluster{Peers: hosts, SentinelPort: port, TLS: "never", MasterName: "m", Limits: usualLimits}
+	cluster := &Cluster{Peers: hosts, SentinelPort: port, TLS: "never", MasterName: "m", Limits: defaultLimits}
 	cluster.Limits.Answer = 20 * time.Second
 	begun := time.Now()
-	if named := cluster.soonNamed(); named != hosts[2] {
+	if named := cluster.findPrimary(); named != hosts[2] {
 		t.Errorf("%q is named", named)
 	}
 	cluster.Peers, cluster.Leaving = hosts[:2], hosts[2:]
-	if named := cluster.soonNamed(); named != hosts[2] {
+	if named := cluster.findPrimary(); named != hosts[2] {
 		t.Errorf("while a unit leaves, %q is named", named)
 	}
 	if took := time.Since(begun); took > 15*time.Second {

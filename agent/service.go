@@ -34,7 +34,7 @@ func podOf(host string) string {
 
 // moveLabel gives the label to the pod of the primary, if a majority of the Sentinels names that one.
 func moveLabel() {
-	cluster, err := load()
+	cluster, err := loadCluster()
 	if err != nil {
 		return
 	}
@@ -43,23 +43,23 @@ func moveLabel() {
 		return
 	}
 	defer api.client.CloseIdleConnections()
-	if primary := cluster.soonNamed(); primary != "" && cluster.redis(primary).isPrimary() {
+	if primary := cluster.findPrimary(); primary != "" && cluster.redis(primary).isPrimary() {
 		if _, err := api.label(podOf(primary), ""); err != nil {
-			say("primary Service", "%v", err)
+			logf("primary Service", "%v", err)
 		}
 	}
 }
 
 // followPrimary is the command by which each hook mends the labels, and one of the leader the Services too.
 func followPrimary(cluster *Cluster, words []string) error {
-	service, err := cluster.mendServices(podOf(words[0]), len(words) > 1)
+	service, err := cluster.reconcileServices(podOf(words[0]), len(words) > 1)
 	if err != nil {
 		service = Service{Error: err.Error(), Forbidden: errors.Is(err, errForbidden)}
 	}
 	return json.NewEncoder(os.Stdout).Encode(service)
 }
 
-func (c *Cluster) mendServices(primary string, isLeader bool) (Service, error) {
+func (c *Cluster) reconcileServices(primary string, isLeader bool) (Service, error) {
 	api, err := openKubernetes(c.App)
 	if err != nil {
 		return Service{}, err
@@ -79,13 +79,13 @@ func (c *Cluster) mendServices(primary string, isLeader bool) (Service, error) {
 		return Service{Selects: selects}, nil
 	}
 	for _, name := range []string{c.App, c.App + "-primary"} {
-		if found, exists := services[name]; (exists || name == c.App) && !found.leadsAtOnce() && err == nil {
-			err = api.ask("PATCH", "services/"+name, fields{"spec": c.selecting("primary")}, nil)
+		if found, exists := services[name]; (exists || name == c.App) && !found.selectsPrimary() && err == nil {
+			err = api.ask("PATCH", "services/"+name, fields{"spec": c.serviceSpec("primary")}, nil)
 		}
 	}
 	for name, role := range map[string]string{c.App + "-primary": "primary", c.App + "-replicas": "replica"} {
 		if _, exists := services[name]; !exists && err == nil {
-			spec := c.selecting(role)
+			spec := c.serviceSpec(role)
 			spec["ports"] = []fields{{"name": "redis", "port": c.RedisPort}}
 			// Kubernetes refuses this unless the application is trusted. The next hook tries again.
 			api.ask("POST", "services", fields{
@@ -99,13 +99,13 @@ func (c *Cluster) mendServices(primary string, isLeader bool) (Service, error) {
 	return Service{Selects: true, Leads: true}, err
 }
 
-// selecting returns what makes a Service lead to the pods of a role. No other pod can stand in for the primary, so its clients do
+// serviceSpec returns what makes a Service lead to the pods of a role. No other pod can stand in for the primary, so its clients do
 // not wait for the next readiness probe.
-func (c *Cluster) selecting(role string) fields {
+func (c *Cluster) serviceSpec(role string) fields {
 	return fields{"selector": fields{nameLabel: c.App, "role": role}, "publishNotReadyAddresses": role == "primary"}
 }
 
-func (service Object) leadsAtOnce() bool {
+func (service Object) selectsPrimary() bool {
 	return service.Spec.Selector["role"] == "primary" && service.Spec.PublishNotReadyAddresses
 }
 

@@ -16,18 +16,18 @@ const startTopic = "guarded start"
 
 // Start is one start of Redis, from the question who is primary until it serves.
 type Start struct {
-	cluster *Cluster
-	volume  Volume
-	before  *Process // the last Redis of this pod, if it ended before it served
-	isSlow  bool     // its data take long to load, however few they are
-	unfit   string   // why another is to be primary in place of this node, if one can; empty: it is fit
+	cluster     *Cluster
+	volume      Volume
+	crashed     *Process // the last Redis of this pod, if it ended before it served
+	isSlow      bool     // its data take long to load, however few they are
+	yieldReason string   // why another is to be primary in place of this node, if one can; empty: it is fit
 }
 
 // Role is how Redis begins.
 type Role struct {
-	settings []string
-	guarded  bool // a primary that takes no write before most Sentinels have heard it
-	copies   bool // a replica that has not loaded its own data
+	settings  []string
+	guarded   bool // a primary that takes no write before most Sentinels have heard it
+	skipsLoad bool // a replica that has not loaded its own data
 }
 
 func runRedis(cluster *Cluster, _ []string) error {
@@ -37,14 +37,14 @@ func runRedis(cluster *Cluster, _ []string) error {
 	stopped := make(chan os.Signal, 1)
 	signal.Notify(stopped, syscall.SIGTERM, syscall.SIGINT)
 	removeAll(liveDir+"damaged", liveDir+"may-repair", liveDir+"unread", liveDir+"ended")
-	go concludeCutRestores(cluster)
+	go concludeKilledRestores(cluster)
 	start := Start{cluster: cluster}
 	// The first start in a pod is part of a hook, which sees for itself how it goes.
-	tells := exists(liveDir + "redis.conf")
+	wakesCharm := exists(liveDir + "redis.conf")
 	pause := time.Duration(0)
 	for {
-		clean()
-		role, ready := start.wait(stopped)
+		removeStaleFiles()
+		role, ready := start.waitForRole(stopped)
 		if !ready {
 			return nil
 		}
@@ -52,16 +52,16 @@ func runRedis(cluster *Cluster, _ []string) error {
 		if err != nil {
 			return err
 		}
-		watch := &Watch{cluster: start.cluster, redis: redis, role: role, tells: tells}
-		tells = true
+		watch := &Watch{cluster: start.cluster, redis: redis, role: role, wakesCharm: wakesCharm}
+		wakesCharm = true
 		go watch.run()
 		go limitClients(redis, cluster.RedisPort)
-		go keepLog(redis)
+		go maintainAOF(redis)
 		select {
 		case <-stopped:
-			leave(start.cluster, redis)
+			shutDown(start.cluster, redis)
 			return nil
-		case <-redis.gone:
+		case <-redis.exited:
 		}
 		start = Start{cluster: start.cluster, isSlow: watch.isSlow.Load()}
 		if watch.hasLoaded.Load() && time.Since(redis.started) > time.Second {
@@ -69,10 +69,10 @@ func runRedis(cluster *Cluster, _ []string) error {
 			continue
 		}
 		if !watch.hasLoaded.Load() {
-			start.before = redis
+			start.crashed = redis
 			if pause > 0 {
 				// It was not the first time.
-				write(liveDir+"ended", redis.lastWords())
+				writeAtomic(liveDir+"ended", redis.lastLogLine())
 			}
 		}
 		pause = min(2*pause+100*time.Millisecond, 5*time.Second)
@@ -84,69 +84,69 @@ func runRedis(cluster *Cluster, _ []string) error {
 	}
 }
 
-// wait asks who is primary until this node has a role; false: it is told to end.
-func (s *Start) wait(stopped <-chan os.Signal) (role Role, ready bool) {
+// waitForRole asks who is primary until this node has a role; false: it is told to end.
+func (s *Start) waitForRole(stopped <-chan os.Signal) (role Role, ready bool) {
 	s.volume.cluster = s.cluster
-	s.volume.findForeign()
+	s.volume.detectForeign()
 	if s.isLarge() {
-		s.unfit = "with much to load and to copy"
+		s.yieldReason = "with much to load and to copy"
 	}
-	if s.before != nil && s.volume.foreign.Format == "" {
-		s.unfit = "whose Redis ended before it served"
-		s.volume.assess(s.before.lines())
+	if s.crashed != nil && s.volume.foreign.Format == "" {
+		s.yieldReason = "whose Redis ended before it served"
+		s.volume.recordDamage(s.crashed.lines())
 	}
-	var noticed, asked, said time.Time
-	var words string
+	var downSince, lastRequest, lastLogged time.Time
+	var lastReason string
 	for {
 		// The charm may write new peers while this waits.
 		s.cluster = s.cluster.reload()
 		s.volume.cluster = s.cluster
 		if err := s.volume.repair(); err != nil {
-			say(startTopic, "the log cannot be repaired: %v", err)
+			logf(startTopic, "the log cannot be repaired: %v", err)
 		}
-		if s.volume.getsDatabases() {
-			s.volume.isWhole()
+		if s.volume.databasesChanged() {
+			s.volume.clearDamage()
 		}
 		sentinels := s.cluster.askSentinels(append(s.cluster.others(), s.cluster.Leaving...))
 		facts := Facts{
-			Cluster:   s.cluster,
-			Sentinels: sentinels,
-			Data:      s.volume.data(),
-			MayBegin:  exists(liveDir + "may-start-empty"),
-			IsUnfit:   s.unfit != "",
+			Cluster:       s.cluster,
+			Sentinels:     sentinels,
+			Data:          s.volume.data(),
+			MayStartEmpty: exists(liveDir + "may-start-empty"),
+			ShouldYield:   s.yieldReason != "",
 		}
-		if !isMissed(sentinels, s.cluster.Host) {
-			noticed = time.Time{}
-		} else if noticed.IsZero() {
-			noticed = time.Now()
+		if !anyReportsDown(sentinels, s.cluster.Host) {
+			downSince = time.Time{}
+		} else if downSince.IsZero() {
+			downSince = time.Now()
 		}
-		if !noticed.IsZero() {
-			facts.Noticed = time.Since(noticed)
+		if !downSince.IsZero() {
+			facts.DownFor = time.Since(downSince)
 		}
-		if !asked.IsZero() {
-			facts.Asked = time.Since(asked)
+		if !lastRequest.IsZero() {
+			facts.SinceRequest = time.Since(lastRequest)
 		}
 		decision := decide(facts)
 		switch decision.Action {
 		case toFollow:
-			if role, ready := s.follow(decision.Hosts[0]); ready {
+			if role, ready := s.asReplica(decision.Hosts[0]); ready {
 				return role, true
 			}
-		case toLead, toLeadGuarded:
-			if role, ready := s.lead(decision); ready {
+		case toBePrimary, toBeGuardedPrimary:
+			if role, ready := s.asPrimary(decision); ready {
 				return role, true
 			}
 		case toAskFailover:
-			asked = time.Now()
+			lastRequest = time.Now()
 			if !s.askFailover(decision.Hosts) {
-				s.unfit = ""
+				s.yieldReason = ""
 			}
 		case toRefuse:
-			s.refuse("volume", s.volume.foreign)
+			s.reportUnreadable("volume", s.volume.foreign)
 		case toWait:
-			if words != decision.Reason || time.Since(said) >= 10*time.Second {
-				say(startTopic, "waiting: %s", decision.Reason)
-				words, said = decision.Reason, time.Now()
+			if lastReason != decision.Reason || time.Since(lastLogged) >= 10*time.Second {
+				logf(startTopic, "waiting: %s", decision.Reason)
+				lastReason, lastLogged = decision.Reason, time.Now()
 			}
 		}
 		select {
@@ -158,30 +158,30 @@ func (s *Start) wait(stopped <-chan os.Signal) (role Role, ready bool) {
 }
 
 // isLarge returns whether the append-only file takes long to load.
-func (s *Start) isLarge() bool { return s.isSlow || logSize() > s.cluster.Limits.LargeBytes }
+func (s *Start) isLarge() bool { return s.isSlow || aofSize() > s.cluster.Limits.LargeBytes }
 
-// follow begins as a replica, which copies all that its primary has, whatever it has itself: its file does not say
+// asReplica begins as a replica, which copies all that its primary has, whatever it has itself: its file does not say
 // where in the stream it ends. So one that takes long to load, or that Redis has just ended over, is not loaded
 // while the primary has the data; it stays on the volume until the copy is in another.
-func (s *Start) follow(primary string) (role Role, ready bool) {
+func (s *Start) asReplica(primary string) (role Role, ready bool) {
 	node := s.cluster.redis(primary)
 	if reads, theirs := s.volume.canFollow(primary); !reads {
 		if s.volume.foreign.Format != "" {
-			s.refuse("volume", s.volume.foreign)
+			s.reportUnreadable("volume", s.volume.foreign)
 		} else {
-			s.refuse(primary, theirs)
+			s.reportUnreadable(primary, theirs)
 		}
 		return Role{}, false
 	}
 	if data := s.volume.data(); data == damaged || data == foreign {
 		if !node.isPrimary() {
 			if data == foreign {
-				s.refuse("volume", s.volume.foreign)
+				s.reportUnreadable("volume", s.volume.foreign)
 			}
 			return Role{}, false
 		}
 		if err := s.volume.setAside(primary); err != nil {
-			say(startTopic, "the data cannot be set aside: %v", err)
+			logf(startTopic, "the data cannot be set aside: %v", err)
 			return Role{}, false
 		}
 	}
@@ -189,61 +189,61 @@ func (s *Start) follow(primary string) (role Role, ready bool) {
 		fmt.Sprintf("replicaof %s %d", primary, s.cluster.RedisPort),
 		fmt.Sprintf("replica-priority %d", notEligible),
 	}
-	if (s.isLarge() || s.before != nil) && node.isPrimary() && node.hasData() {
-		say(startTopic, "replica of %s, by its copy alone", primary)
+	if (s.isLarge() || s.crashed != nil) && node.isPrimary() && node.hasData() {
+		logf(startTopic, "replica of %s, by its copy alone", primary)
 		os.Remove(dumpFile)
-		role.copies = true
+		role.skipsLoad = true
 		role.settings = append(role.settings, "appendonly no", "replica-serve-stale-data no")
 	} else {
-		say(startTopic, "replica of %s", primary)
+		logf(startTopic, "replica of %s", primary)
 	}
-	return role, s.write(role)
+	return role, s.writeConf(role)
 }
 
-func (s *Start) lead(decision Decision) (role Role, ready bool) {
-	say(startTopic, "primary, %s", decision.Reason)
+func (s *Start) asPrimary(decision Decision) (role Role, ready bool) {
+	logf(startTopic, "primary, %s", decision.Reason)
 	role.settings = []string{fmt.Sprintf("replica-priority %d", eligible)}
-	if role.guarded = decision.Action == toLeadGuarded; role.guarded {
+	if role.guarded = decision.Action == toBeGuardedPrimary; role.guarded {
 		role.settings = append(role.settings, fmt.Sprintf("%s %d", guardSetting, startGuard))
 	}
-	if ready = s.write(role); ready {
+	if ready = s.writeConf(role); ready {
 		os.Remove(liveDir + "may-start-empty")
 	}
 	return role, ready
 }
 
-// write makes the configuration of Redis from that of the charm, which Redis must not rewrite. Where the append-only
+// writeConf makes the configuration of Redis from that of the charm, which Redis must not rewrite. Where the append-only
 // file is on and not there, Redis starts one and reads no snapshot; so it is off until the watch turns it on. One
 // that is there has the data, also where Redis is to keep none from now on.
-func (s *Start) write(role Role) bool {
+func (s *Start) writeConf(role Role) bool {
 	text, err := os.ReadFile(configDir + "redis.conf")
-	lines := append([]string{string(text)}, streamLimits()...)
+	lines := append([]string{string(text)}, replicationBuffers()...)
 	switch s.volume.data() {
 	case snapshot:
 		lines = append(lines, "appendonly no")
-	case log:
+	case aof:
 		lines = append(lines, "appendonly yes")
 	case noData:
 		if s.cluster.Persistence == "none" {
-			err = errors.Join(err, os.WriteFile(outdated, nil, 0o600))
+			err = errors.Join(err, os.WriteFile(outdatedMarker, nil, 0o600))
 		}
 	}
 	lines = append(lines, role.settings...)
-	err = errors.Join(err, write(liveDir+"redis.conf", strings.Join(lines, "\n")+"\n"))
+	err = errors.Join(err, writeAtomic(liveDir+"redis.conf", strings.Join(lines, "\n")+"\n"))
 	if err != nil {
-		say(startTopic, "Redis cannot be configured: %v", err)
+		logf(startTopic, "Redis cannot be configured: %v", err)
 	}
 	os.Remove(liveDir + "unread")
 	return err == nil
 }
 
-// streamLimits returns how much of what is written a primary keeps for a replica that is away, or loads its copy: a
+// replicationBuffers returns how much of what is written a primary keeps for a replica that is away, or loads its copy: a
 // sixteenth of the memory that it may take, else of its files, within bounds; and what a replica that reads too
 // slowly may hold up before it is dropped. It is taken only as it fills.
-func streamLimits() []string {
+func replicationBuffers() []string {
 	const mib = 1 << 20
 	least, most := int64(64*mib), int64(512*mib)
-	size := (logSize() + size(dumpFile)) / 16
+	size := (aofSize() + size(dumpFile)) / 16
 	if limit := memoryLimit(); limit > 0 {
 		least, size = 8*mib, limit/16
 	}
@@ -268,13 +268,13 @@ func memoryLimit() int64 {
 
 // askFailover has a Sentinel promote a replica in place of a node that cannot serve.
 func (s *Start) askFailover(hosts []string) bool {
-	why := s.unfit
+	why := s.yieldReason
 	if why == "" {
 		why = string(s.volume.data()) + " of data"
 	}
 	for _, host := range hosts {
 		if answer := s.cluster.failOver(host); answer != "" {
-			say(startTopic, "the Sentinels name this node, %s; %s was asked to fail over: %s", why, host, answer)
+			logf(startTopic, "the Sentinels name this node, %s; %s was asked to fail over: %s", why, host, answer)
 			if answer == "OK" {
 				return true
 			}
@@ -283,13 +283,13 @@ func (s *Start) askFailover(hosts []string) bool {
 	return false
 }
 
-// refuse tells the charm once whose data this server does not read: those of the volume or of a host.
-func (s *Start) refuse(whose string, theirs Origin) {
-	text := fmt.Sprintf("%s %s %s %s\n", whose, theirs.Format, theirs.Server, s.volume.ownVersion())
+// reportUnreadable tells the charm once whose data this server does not read: those of the volume or of a host.
+func (s *Start) reportUnreadable(source string, theirs Origin) {
+	text := fmt.Sprintf("%s %s %s %s\n", source, theirs.Format, theirs.Server, s.volume.ownVersion())
 	if before, _ := os.ReadFile(liveDir + "unread"); string(before) == text {
 		return
 	}
-	write(liveDir+"unread", text)
-	say(startTopic, "%s does not read the data of %s, %s %s", s.volume.ownVersion(), whose, theirs.Format, theirs.Server)
-	tell("now")
+	writeAtomic(liveDir+"unread", text)
+	logf(startTopic, "%s does not read the data of %s, %s %s", s.volume.ownVersion(), source, theirs.Format, theirs.Server)
+	wake("now")
 }

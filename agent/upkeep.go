@@ -18,8 +18,8 @@ import (
 // as the server listens, since there may be none left later.
 func limitClients(server *Process, port int) {
 	var client *redis.Client
-	for server.runs() {
-		cluster, err := load()
+	for server.isRunning() {
+		cluster, err := loadCluster()
 		if client == nil && err == nil {
 			client = Node{cluster, cluster.Local, port}.connect(cluster.Limits.Patient, "")
 		}
@@ -77,38 +77,38 @@ func closeNewest(client *redis.Client, cluster *Cluster) (time.Duration, error) 
 	return 2 * soon, nil
 }
 
-// keepLog has the disk keep the append-only file, once a second, or Redis keep none.
+// maintainAOF has the disk keep the append-only file, once a second, or Redis keep none.
 //
 // Redis can do the first by itself (appendfsync everysec). But as long as the disk is busy with what it got, Redis
 // acknowledges writes before they are in the file, and a process that is killed then takes them with it. With "no" each
 // write is in the file, with the kernel, before it is acknowledged; and this does the rest.
-func keepLog(server *Process) {
+func maintainAOF(server *Process) {
 	failed := false
-	for server.runs() {
+	for server.isRunning() {
 		time.Sleep(time.Second)
-		cluster, err := load()
+		cluster, err := loadCluster()
 		if err != nil {
 			continue
 		}
 		if cluster.Persistence == "none" {
-			giveUpFile(cluster.own())
+			disableAOF(cluster.own())
 			continue
 		}
-		takeUpFile(cluster.own())
+		enableAOF(cluster.own())
 		if cluster.Persistence == "durable" {
 			continue // Redis waits for the disk itself.
 		}
-		if failed = failed || !syncLog(); failed {
+		if failed = failed || !syncAOF(); failed {
 			// What the disk did not keep is gone. Redis takes no more writes once it learns of that, and it learns of it
 			// from no fsync but its own.
-			say("sync", "the append-only file could not be kept; Redis is to try by itself")
+			logf("sync", "the append-only file could not be kept; Redis is to try by itself")
 			failed = !cluster.own().set("appendfsync", "everysec")
 		}
 	}
 }
 
-func syncLog() bool {
-	return !slices.ContainsFunc(matching("*.incr.aof"), func(path string) bool { return flush(path) != nil })
+func syncAOF() bool {
+	return !slices.ContainsFunc(globAOFDir("*.incr.aof"), func(path string) bool { return flush(path) != nil })
 }
 
 // flush has the disk keep a file, unless that is gone.
@@ -123,27 +123,27 @@ func flush(path string) error {
 	return syscall.Fdatasync(int(file.Fd()))
 }
 
-// giveUpFile has Redis go on without a file. What there is on the volume falls behind from then on, so that is marked
+// disableAOF has Redis go on without a file. What there is on the volume falls behind from then on, so that is marked
 // first; nothing is, before Redis has the data.
-func giveUpFile(own Node) {
-	if exists(outdated) || !own.hasData() || os.WriteFile(outdated, nil, 0o600) != nil {
+func disableAOF(own Node) {
+	if exists(outdatedMarker) || !own.hasData() || os.WriteFile(outdatedMarker, nil, 0o600) != nil {
 		return
 	}
 	if !own.set("appendonly", "no") {
-		os.Remove(outdated)
+		os.Remove(outdatedMarker)
 	}
 }
 
-// takeUpFile has Redis keep a file again; it counts when everything is in it.
-func takeUpFile(own Node) {
-	if !exists(outdated) {
+// enableAOF has Redis keep a file again; it counts when everything is in it.
+func enableAOF(own Node) {
+	if !exists(outdatedMarker) {
 		return
 	}
 	info := own.info("persistence")
 	if info["aof_enabled"] == "0" {
 		own.set("appendonly", "yes")
-	} else if info.hasAllInLog("") && info["aof_last_bgrewrite_status"] == "ok" {
-		os.Remove(outdated)
+	} else if info.isAOFComplete("") && info["aof_last_bgrewrite_status"] == "ok" {
+		os.Remove(outdatedMarker)
 	}
 }
 
@@ -158,7 +158,7 @@ func isReady(cluster *Cluster, _ []string) error {
 	case state == "has" && string(synced) == run:
 		return nil
 	case state == "has":
-		return write(liveDir+"synced", run)
+		return writeAtomic(liveDir+"synced", run)
 	case state == "waits" && string(synced) == run:
 		return nil
 	}

@@ -12,17 +12,17 @@ type Data string
 const (
 	noData   Data = "none"
 	snapshot Data = "snapshot" // alone, as somebody put it there to restore it
-	log      Data = "log"      // an append-only file
+	aof      Data = "log"      // an append-only file
 	damaged  Data = "damaged"  // an append-only file that Redis cannot load
 	foreign  Data = "foreign"  // data of another version, which Redis would not read
 )
 
 const (
-	logDir   = dataDir + "appendonlydir"
-	oldLog   = dataDir + "appendonly.aof" // of Redis before 7
-	dumpFile = dataDir + "dump.rdb"
+	aofDir    = dataDir + "appendonlydir"
+	legacyAOF = dataDir + "appendonly.aof" // of Redis before 7
+	dumpFile  = dataDir + "dump.rdb"
 	// While it exists, the files on the volume are older than what Redis has copied.
-	outdated = dataDir + "outdated"
+	outdatedMarker = dataDir + "outdated"
 )
 
 // Volume is what the agent knows of the data of this pod.
@@ -38,8 +38,8 @@ func (v *Volume) data() Data {
 		return damaged
 	case v.foreign.Format != "":
 		return foreign
-	case logBegin() != "":
-		return log
+	case aofEntryFile() != "":
+		return aof
 	case size(dumpFile) > 0:
 		return snapshot
 	}
@@ -55,14 +55,14 @@ func size(paths ...string) (sum int64) {
 	return sum
 }
 
-func matching(pattern string) []string {
-	found, _ := filepath.Glob(logDir + "/" + pattern)
+func globAOFDir(pattern string) []string {
+	found, _ := filepath.Glob(aofDir + "/" + pattern)
 	return found
 }
 
-// logBegin returns the file by which Redis begins to read its append-only file; empty: there is none.
-func logBegin() string {
-	for _, path := range append(matching("*.manifest"), oldLog) {
+// aofEntryFile returns the file by which Redis begins to read its append-only file; empty: there is none.
+func aofEntryFile() string {
+	for _, path := range append(globAOFDir("*.manifest"), legacyAOF) {
 		if size(path) > 0 {
 			return path
 		}
@@ -70,13 +70,13 @@ func logBegin() string {
 	return ""
 }
 
-func logSize() int64 {
-	return size(append(append(matching("*.aof"), matching("*.rdb")...), oldLog)...)
+func aofSize() int64 {
+	return size(append(append(globAOFDir("*.aof"), globAOFDir("*.rdb")...), legacyAOF)...)
 }
 
-// logPart returns a file of the append-only file: "b", its base, or the last of "i", to which Redis appends.
-func logPart(kind string) string {
-	begin := logBegin()
+// aofPart returns a file of the append-only file: "b", its base, or the last of "i", to which Redis appends.
+func aofPart(kind string) string {
+	begin := aofEntryFile()
 	if !strings.HasSuffix(begin, ".manifest") {
 		return begin
 	}
@@ -84,19 +84,19 @@ func logPart(kind string) string {
 	part := ""
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); len(words) >= 6 && words[0] == "file" && words[5] == kind {
-			part = filepath.Join(logDir, words[1])
+			part = filepath.Join(aofDir, words[1])
 		}
 	}
 	return part
 }
 
-// clean removes what must not come back: files from before Redis went on without them, and what a Redis
+// removeStaleFiles removes what must not come back: files from before Redis went on without them, and what a Redis
 // that was killed was about to write, up to all the data each time.
-func clean() {
-	if exists(outdated) {
-		removeAll(logDir, oldLog, dumpFile, outdated)
+func removeStaleFiles() {
+	if exists(outdatedMarker) {
+		removeAll(aofDir, legacyAOF, dumpFile, outdatedMarker)
 	}
-	removeAll(matching("temp-*")...)
+	removeAll(globAOFDir("temp-*")...)
 	left, _ := filepath.Glob(dataDir + "temp-*")
 	removeAll(left...)
 }
@@ -118,8 +118,8 @@ func confValue(name string) string {
 	return ""
 }
 
-// newFolder makes room for what is set aside. Only the newest is kept, lest it fills the volume.
-func newFolder(kind Data) (string, error) {
+// newAsideDir makes room for what is set aside. Only the newest is kept, lest it fills the volume.
+func newAsideDir(kind Data) (string, error) {
 	folders := map[Data]string{damaged: dataDir + "damaged-log", foreign: dataDir + "other-version"}
 	removeAll(folders[damaged], folders[foreign])
 	return folders[kind], os.Mkdir(folders[kind], 0o700)
@@ -127,19 +127,19 @@ func newFolder(kind Data) (string, error) {
 
 // setAside keeps data that Redis cannot load where it does not look for them.
 func (v *Volume) setAside(primary string) error {
-	folder, err := newFolder(v.data())
+	folder, err := newAsideDir(v.data())
 	if err != nil {
 		return err
 	}
-	for _, path := range []string{logDir, oldLog, dumpFile} {
+	for _, path := range []string{aofDir, legacyAOF, dumpFile} {
 		if exists(path) {
 			if err := os.Rename(path, filepath.Join(folder, filepath.Base(path))); err != nil {
 				return err
 			}
 		}
 	}
-	say(startTopic, "what Redis cannot load is kept in %s; all data are copied from %s", folder, primary)
-	v.isWhole()
+	logf(startTopic, "what Redis cannot load is kept in %s; all data are copied from %s", folder, primary)
+	v.clearDamage()
 	v.foreign = Origin{}
 	return nil
 }

@@ -13,21 +13,21 @@ import (
 )
 
 const (
-	requests  = configDir + "requests"
-	noticeKey = "charmhub.io/redis-k8s/look-again"
+	requestPipe = configDir + "requests"
+	noticeKey   = "charmhub.io/redis-k8s/look-again"
 )
 
-// tell asks for a notice to the charm: "now", or "soon", when what else happens in this second is told with it. A hook
+// wake asks for a notice to the charm: "now", or "soon", when what else happens in this second is told with it. A hook
 // costs much, and what happens comes in bursts.
-func tell(when string) {
-	if request(when) != nil {
-		notify()
+func wake(when string) {
+	if requestNotice(when) != nil {
+		sendNotice()
 	}
 }
 
-func request(words string) error {
+func requestNotice(words string) error {
 	// This fails at once while "wake-charm" does not listen.
-	pipe, err := os.OpenFile(requests, os.O_WRONLY|syscall.O_NONBLOCK, 0)
+	pipe, err := os.OpenFile(requestPipe, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return err
 	}
@@ -36,42 +36,42 @@ func request(words string) error {
 	return err
 }
 
-func notify() {
+func sendNotice() {
 	command := exec.Command("/charm/bin/pebble", "notify", noticeKey)
 	command.Env = append(os.Environ(), "HOME=/tmp")
 	if err := command.Run(); err != nil {
-		say("wake-charm", "Pebble takes no notice: %v", err)
+		logf("wake-charm", "Pebble takes no notice: %v", err)
 	}
 }
 
 // Waker decides when the charm gets a notice.
 type Waker struct {
-	due    time.Time // of the next one; zero: nobody has asked
-	told   time.Time // of the last one
-	asked  time.Time // when a hook asked last
-	hooks  int       // that asked, with less than a minute between two
-	units  int       // this pod is watched until it has found its place among so many; 0: it is not
-	before string    // what it looked like when that began
+	due         time.Time // of the next one; zero: nobody has asked
+	lastNotice  time.Time // of the last one
+	lastRequest time.Time // when a hook asked last
+	hooks       int       // that asked, with less than a minute between two
+	units       int       // this pod is watched until it has found its place among so many; 0: it is not
+	baseline    string    // what it looked like when that began
 }
 
 func wakeCharm([]string) error {
 	// Who may enter the directory may ask.
-	if err := syscall.Mkfifo(requests, 0o666); err != nil && !errors.Is(err, os.ErrExist) {
+	if err := syscall.Mkfifo(requestPipe, 0o666); err != nil && !errors.Is(err, os.ErrExist) {
 		return err
 	}
-	if err := os.Chmod(requests, 0o666); err != nil {
+	if err := os.Chmod(requestPipe, 0o666); err != nil {
 		return err
 	}
-	pipe, err := os.OpenFile(requests, os.O_RDWR, 0)
+	pipe, err := os.OpenFile(requestPipe, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
-	asked := make(chan string)
+	incoming := make(chan string)
 	go func() {
 		for lines := bufio.NewScanner(pipe); lines.Scan(); {
-			asked <- lines.Text()
+			incoming <- lines.Text()
 		}
-		close(asked)
+		close(incoming)
 	}()
 	var waker Waker
 	for {
@@ -84,27 +84,27 @@ func wakeCharm([]string) error {
 			timer = time.After(wait)
 		}
 		select {
-		case words, goesOn := <-asked:
-			if !goesOn {
+		case words, isOpen := <-incoming:
+			if !isOpen {
 				return errors.New("no more requests can be read")
 			}
 			if words == "now" {
 				moveLabel()
 			}
-			waker.take(strings.Fields(words), time.Now())
+			waker.schedule(strings.Fields(words), time.Now())
 		case <-timer:
-			waker.watch()
+			waker.checkPod()
 		}
 		if !waker.due.IsZero() && !time.Now().Before(waker.due) {
-			notify()
-			waker.due, waker.units, waker.told = time.Time{}, 0, time.Now()
+			sendNotice()
+			waker.due, waker.units, waker.lastNotice = time.Time{}, 0, time.Now()
 		}
 	}
 }
 
-// take notes a request. What goes on for long is asked for less and less often, and so is all on a machine that is busy;
+// schedule notes a request. What goes on for long is asked for less and less often, and so is all on a machine that is busy;
 // a quiet minute begins anew.
-func (w *Waker) take(words []string, now time.Time) {
+func (w *Waker) schedule(words []string, now time.Time) {
 	switch {
 	case len(words) == 0:
 	case words[0] == "now":
@@ -114,7 +114,7 @@ func (w *Waker) take(words []string, now time.Time) {
 			w.due = now.Add(time.Second)
 		}
 	case words[0] == "here" || words[0] == "later" || words[0] == "again":
-		if now.Sub(w.asked) > time.Minute {
+		if now.Sub(w.lastRequest) > time.Minute {
 			w.hooks = 0
 		}
 		pause := 2 * time.Second
@@ -122,12 +122,12 @@ func (w *Waker) take(words []string, now time.Time) {
 		if words[0] == "here" && len(words) == 2 {
 			// What happens here is seen. The limit is for what happened between the look of the hook and now.
 			w.units, _ = strconv.Atoi(words[1])
-			w.before, _ = look(w.units)
+			w.baseline, _ = observePod(w.units)
 			pause = time.Duration(8*(w.hooks+1)) * time.Second
 			if w.hooks >= 3 {
 				pause = 30 * time.Second
 			}
-		} else if took := now.Sub(w.told); words[0] == "again" && took > pause && took <= 30*time.Second {
+		} else if took := now.Sub(w.lastNotice); words[0] == "again" && took > pause && took <= 30*time.Second {
 			// A notice had brought that hook: as long as it took is left to the others.
 			pause = min(took, 15*time.Second)
 		}
@@ -135,7 +135,7 @@ func (w *Waker) take(words []string, now time.Time) {
 			pause, w.units = 30*time.Second, 0
 		}
 		w.hooks++
-		w.asked = now
+		w.lastRequest = now
 		// One that is due sooner brings a hook too, which asks again.
 		if due := now.Add(pause); w.due.IsZero() || due.Before(w.due) {
 			w.due = due
@@ -143,33 +143,33 @@ func (w *Waker) take(words []string, now time.Time) {
 	}
 }
 
-// watch makes the notice due once this pod has found its place, or when nothing more comes of a change.
-func (w *Waker) watch() {
+// checkPod makes the notice due once this pod has found its place, or when nothing more comes of a change.
+func (w *Waker) checkPod() {
 	if w.units == 0 {
 		return
 	}
-	now, isRight := look(w.units)
-	hasChanged, waited := now != w.before, time.Since(w.asked)
+	state, isHealthy := observePod(w.units)
+	hasChanged, waited := state != w.baseline, time.Since(w.lastRequest)
 	// What is right already may have become so before this began.
-	if isRight && (hasChanged || waited >= 2*time.Second) || hasChanged && waited >= 4*time.Second {
+	if isHealthy && (hasChanged || waited >= 2*time.Second) || hasChanged && waited >= 4*time.Second {
 		w.due = time.Now()
 	}
 }
 
-// look returns what of this pod changes when something has happened, and whether all is as it should be with so many units,
+// observePod returns what of this pod changes when something has happened, and whether all is as it should be with so many units,
 // as far as this pod shows.
-func look(units int) (seen string, isRight bool) {
-	cluster, err := load()
+func observePod(units int) (state string, isHealthy bool) {
+	cluster, err := loadCluster()
 	if err != nil {
 		return "", false
 	}
 	redis, sentinel := cluster.own().info("default"), cluster.askSentinel(cluster.Local)
 	hasQuorum, _ := cluster.hasQuorum()
-	seen = fmt.Sprint(
+	state = fmt.Sprint(
 		redis["role"], redis["master_host"], redis["master_link_status"], redis["connected_slaves"],
 		redis["min_slaves_good_slaves"], redis["loading"], redis["aof_enabled"], redis["aof_last_write_status"],
-		sentinel.Flags, sentinel.Recorded, sentinel.Quorum, sentinel.Counted, sentinel.Others, hasQuorum,
+		sentinel.Flags, sentinel.Recorded, sentinel.Quorum, sentinel.NumReplicas, sentinel.NumOtherSentinels, hasQuorum,
 	)
 	serves := redis.isPrimary() || redis["master_link_status"] == "up"
-	return seen, serves && hasQuorum && sentinel.Counted == units-1 && sentinel.Others == units-1
+	return state, serves && hasQuorum && sentinel.NumReplicas == units-1 && sentinel.NumOtherSentinels == units-1
 }

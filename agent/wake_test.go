@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-func TestWhenTheCharmIsWoken(t *testing.T) {
+func TestWakerSchedule(t *testing.T) {
 	now := time.Now()
 	take := func(w *Waker, words ...string) time.Duration {
-		w.take(words, now)
+		w.schedule(words, now)
 		return w.due.Sub(now)
 	}
 	// A notice was given before.
@@ -33,7 +33,7 @@ func TestWhenTheCharmIsWoken(t *testing.T) {
 
 	// Where one hook follows the other, as long as it took is left to others.
 	for took, wanted := range map[int]int{1: 2, 9: 9, 20: 15, 40: 2} {
-		busy := Waker{told: now.Add(-time.Duration(took) * time.Second)}
+		busy := Waker{lastNotice: now.Add(-time.Duration(took) * time.Second)}
 		expect(first(&busy, "again"), time.Duration(wanted)*time.Second)
 		expect(first(&busy, "later"), 2*time.Second)
 	}

@@ -12,52 +12,52 @@ import (
 // takes it for down any more, and turns on the append-only file of one that began without. From then on it takes back what
 // a handover that was cut off has left, and has the write guard follow the number of units.
 type Watch struct {
-	cluster *Cluster
-	redis   *Process
-	role    Role
-	tells   bool // the charm that it serves
+	cluster    *Cluster
+	redis      *Process
+	role       Role
+	wakesCharm bool // the charm that it serves
 
 	hasLoaded atomic.Bool // its data were no reason for Redis to end
 	isSlow    atomic.Bool // another has replaced it, since it would load for long
 
-	serves  bool
-	logged  bool      // its append-only file has had all data, since it last copied them
-	heard   time.Time // since when most Sentinels hear it
-	asked   time.Time // when a Sentinel was asked to fail over
-	relaxed bool
-	alone   time.Time // since when there is no primary to copy
-	behind  time.Time // since when it is not in sync with a primary that serves
+	serves              bool
+	aofComplete         bool      // its append-only file has had all data, since it last copied them
+	reachedSince        time.Time // since when most Sentinels hear it
+	lastFailoverRequest time.Time // when a Sentinel was asked to fail over
+	relaxed             bool
+	noPrimarySince      time.Time // since when there is no primary to copy
+	behindSince         time.Time // since when it is not in sync with a primary that serves
 
-	restores bool // it has followed a backup, and taken no write since
-	transfer Transfer
+	restoring bool // it has followed a backup, and taken no write since
+	transfer  Transfer
 }
 
 const (
 	// By what a Redis has loaded after the first time, it takes longer than the second in all: then a replica is
 	// promoted sooner.
-	loadLook  = 400 * time.Millisecond
-	loadWorth = 2 * time.Second
+	loadSampleTime = 400 * time.Millisecond
+	slowLoadTime   = 2 * time.Second
 	// After this time a primary that came back asks whether any replica could be promoted: few data are copied sooner.
-	aloneAfter = time.Second
+	replicaWait = time.Second
 	// Sentinel uses what the others thought of the primary for 5 s.
-	doubt = 6 * time.Second
+	sdownGrace = 6 * time.Second
 )
 
 func (w *Watch) run() {
-	for w.redis.runs() {
+	for w.redis.isRunning() {
 		w.cluster = w.cluster.reload()
-		pause, serves := w.look()
+		pause, serves := w.step()
 		if serves && !w.serves {
 			os.Remove(liveDir + "ended")
-			if w.tells {
-				tell("now")
+			if w.wakesCharm {
+				wake("now")
 			} else if w.cluster.own().isPrimary() {
 				// A new pod has no label, and its first hook may be over.
 				go moveLabel()
 			}
 		}
 		if serves {
-			w.serves, w.restores = true, false
+			w.serves, w.restoring = true, false
 			// A hook may have written it just after the start. It is not for the next one.
 			os.Remove(liveDir + "may-start-empty")
 		}
@@ -65,8 +65,8 @@ func (w *Watch) run() {
 	}
 }
 
-// look does what can be done now; it returns when to look again, and whether this Redis serves and is as it should be.
-func (w *Watch) look() (pause time.Duration, serves bool) {
+// step does what can be done now; it returns when to look again, and whether this Redis serves and is as it should be.
+func (w *Watch) step() (pause time.Duration, serves bool) {
 	const soon, usual = 100 * time.Millisecond, 200 * time.Millisecond
 	if w.serves && w.cluster.Limits.Tend == 0 {
 		return usual, true
@@ -77,56 +77,56 @@ func (w *Watch) look() (pause time.Duration, serves bool) {
 		return soon, false
 	}
 	w.transfer = Transfer{}
-	if !w.noteCopy(info) {
+	if !w.allowReadsAfterSync(info) {
 		return soon, false
 	}
 	switch {
 	case info == nil:
 	case info["loading"] == "1":
 		// One that has been replaced already loads its copy.
-		if w.role.guarded && info.isPrimary() && w.takesLong(info) {
-			w.replace()
+		if w.role.guarded && info.isPrimary() && w.loadsSlowly(info) {
+			w.yieldToReplica()
 		}
 	case info.isPrimary():
-		if w.role.copies {
+		if w.role.skipsLoad {
 			w.restart("this node has no data in memory, and was promoted")
 			return usual, false
 		}
 		w.hasLoaded.Store(true)
-		if !w.logsAll(info) {
+		if !w.ensureAOF(info) {
 			w.dropUnwrittenBackup(info)
 			return soon, false
 		}
 		if w.role.guarded {
 			// Of two units the other may be lost, and cannot have failed over by itself.
-			if w.restores && len(w.cluster.Peers) == 2 || w.isHeard() {
-				w.letWrite()
+			if w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted() {
+				w.allowWrites()
 			} else {
 				w.followSuccessor()
 			}
 			return 50 * time.Millisecond, false
 		}
-		if w.cluster.own().isClaimed() {
+		if w.cluster.own().isLocked() {
 			// Its role is about to change.
 			return soon, true
 		}
-		w.tend(info)
+		w.tendPrimary(info)
 		return w.cluster.Limits.Tend, true
 	case info.isReplica():
 		w.hasLoaded.Store(true)
-		if w.follow(info) {
+		if w.tendReplica(info) {
 			return w.cluster.Limits.Tend, true
 		}
 	}
 	return usual, false
 }
 
-// tend keeps the settings of a primary.
-func (w *Watch) tend(info Info) {
+// tendPrimary keeps the settings of a primary.
+func (w *Watch) tendPrimary(info Info) {
 	c, own := w.cluster, w.cluster.own()
 	own.setPriority(eligible)
-	own.set(pingSetting, usualPing)
-	switch guard, online := own.guard(), len(info.online()); {
+	own.set(pingSetting, defaultPing)
+	switch guard, online := own.guard(), len(info.onlineReplicas()); {
 	case guard < 0:
 		return
 	case guard >= startGuard:
@@ -150,32 +150,32 @@ func (w *Watch) followSuccessor() {
 	}
 	// Normally Sentinel's script has done it already.
 	if named := c.successor(c.askSentinels(c.Peers)); named != "" && c.redis(named).isPrimary() {
-		say("watch", "%s is the primary; this Redis follows it", named)
-		own.giveWay(named)
+		logf("watch", "%s is the primary; this Redis follows it", named)
+		own.stepDown(named)
 	}
 }
 
-// follow makes a replica eligible once it is in sync; it returns whether it is. One that leaves, or copies all data anew, is
+// tendReplica makes a replica eligible once it is in sync; it returns whether it is. One that leaves, or copies all data anew, is
 // not to be promoted.
-func (w *Watch) follow(info Info) bool {
+func (w *Watch) tendReplica(info Info) bool {
 	// Others have replaced it meanwhile; when it is promoted again it is to serve.
 	w.liftGuard()
 	primary := info["master_host"]
 	if info["master_link_status"] != "up" {
 		// What it copies is not in its file before that has been written anew.
-		w.logged = false
+		w.aofComplete = false
 	}
-	if w.role.copies {
-		w.keepSource(info, primary)
-	} else if !w.logsAll(info) {
+	if w.role.skipsLoad {
+		w.restartIfNoPrimary(info, primary)
+	} else if !w.ensureAOF(info) {
 		return false
 	}
 	isEligible := info.number("slave_priority") == eligible
 	if info["master_link_status"] != "up" {
-		w.fallBack(primary, isEligible)
+		w.withdrawIfBehind(primary, isEligible)
 		return false
 	}
-	w.behind = time.Time{}
+	w.behindSince = time.Time{}
 	if !w.cluster.isPlanned() {
 		return !isEligible || w.cluster.own().setPriority(notEligible)
 	}
@@ -186,144 +186,144 @@ func (w *Watch) follow(info Info) bool {
 		}
 		return true
 	}
-	if w.cluster.redis(primary).isClaimed() || w.cluster.own().isStopping() || !w.isCounted(primary) {
+	if w.cluster.redis(primary).isLocked() || w.cluster.own().isStopping() || !w.raisePrimaryGuard(primary) {
 		return false
 	}
 	w.cluster.own().setPriority(eligible)
 	// Somebody may have found it unfit in the moment before.
-	w.isCounted(primary)
+	w.raisePrimaryGuard(primary)
 	return true
 }
 
-// fallBack withdraws a replica that lacks what its primary has: it may copy all for long, as one that only stood still and has
+// withdrawIfBehind withdraws a replica that lacks what its primary has: it may copy all for long, as one that only stood still and has
 // more than the new primary. Until then it is not to replace that one, which need not wait for it.
-func (w *Watch) fallBack(primary string, isEligible bool) {
-	if node := w.cluster.redis(primary); !node.isPrimary() || !node.hasData() || node.isClaimed() {
-		w.behind = time.Time{}
+func (w *Watch) withdrawIfBehind(primary string, isEligible bool) {
+	if node := w.cluster.redis(primary); !node.isPrimary() || !node.hasData() || node.isLocked() {
+		w.behindSince = time.Time{}
 		return
 	}
-	if w.behind.IsZero() {
-		w.behind = time.Now()
+	if w.behindSince.IsZero() {
+		w.behindSince = time.Now()
 	}
-	if isEligible && time.Since(w.behind) >= 2*time.Second || !w.serves && !w.relaxed {
+	if isEligible && time.Since(w.behindSince) >= 2*time.Second || !w.serves && !w.relaxed {
 		w.relaxed = w.cluster.own().setPriority(notEligible)
 		w.cluster.relaxGuard(primary, "")
 	}
 }
 
-// isCounted returns whether the primary takes no write without as many replicas as it has, this one among them. It
+// raisePrimaryGuard returns whether the primary takes no write without as many replicas as it has, this one among them. It
 // may have gone on with fewer.
-func (w *Watch) isCounted(primary string) bool {
+func (w *Watch) raisePrimaryGuard(primary string) bool {
 	info := w.cluster.redis(primary).info("replication")
-	online := info.online()
+	online := info.onlineReplicas()
 	return info.isPrimary() && slices.Contains(online, w.cluster.Host) &&
 		w.cluster.redis(primary).raiseGuard(min(len(online), w.cluster.MinReplicas))
 }
 
-// noteCopy has a replica that began without data answer readers once it has its copy; it is like any other from then
+// allowReadsAfterSync has a replica that began without data answer readers once it has its copy; it is like any other from then
 // on, and its primary may be gone by that time. False: it is to be told again.
-func (w *Watch) noteCopy(info Info) bool {
+func (w *Watch) allowReadsAfterSync(info Info) bool {
 	hasCopy := info["master_link_status"] == "up" || info.hasKeys()
-	if w.role.copies && info != nil && info["loading"] != "1" && hasCopy {
-		w.role.copies = !w.cluster.own().set("replica-serve-stale-data", "yes")
-		return !w.role.copies
+	if w.role.skipsLoad && info != nil && info["loading"] != "1" && hasCopy {
+		w.role.skipsLoad = !w.cluster.own().set("replica-serve-stale-data", "yes")
+		return !w.role.skipsLoad
 	}
 	return true
 }
 
-// keepSource has a Redis that has not loaded its own data do so after all if there has been no primary to copy from
+// restartIfNoPrimary has a Redis that has not loaded its own data do so after all if there has been no primary to copy from
 // for long: they may be all that is left.
-func (w *Watch) keepSource(info Info, primary string) {
+func (w *Watch) restartIfNoPrimary(info Info, primary string) {
 	if info["master_sync_in_progress"] == "1" || w.cluster.redis(primary).isPrimary() {
-		w.alone = time.Time{}
-	} else if w.alone.IsZero() {
-		w.alone = time.Now()
-	} else if time.Since(w.alone) >= w.cluster.Limits.Source {
+		w.noPrimarySince = time.Time{}
+	} else if w.noPrimarySince.IsZero() {
+		w.noPrimarySince = time.Now()
+	} else if time.Since(w.noPrimarySince) >= w.cluster.Limits.Source {
 		w.restart("this node has no data in memory, and finds no primary to copy")
 	}
 }
 
 // restart ends this Redis; the start decides again what it is to have.
 func (w *Watch) restart(why string) {
-	say(startTopic, "%s; starting anew", why)
+	logf(startTopic, "%s; starting anew", why)
 	w.hasLoaded.Store(true)
-	w.redis.end()
+	w.redis.stop()
 }
 
-// logsAll has Redis keep an append-only file, if it is to; it returns whether all that it has is in there.
-func (w *Watch) logsAll(info Info) bool {
+// ensureAOF has Redis keep an append-only file, if it is to; it returns whether all that it has is in there.
+func (w *Watch) ensureAOF(info Info) bool {
 	if w.cluster.Persistence != "none" && info["aof_enabled"] == "0" {
-		w.logged = false
+		w.aofComplete = false
 		w.cluster.own().set("appendonly", "yes")
 		return false
 	}
-	w.logged = w.logged || info.hasAllInLog(w.cluster.Persistence)
-	return w.logged
+	w.aofComplete = w.aofComplete || info.isAOFComplete(w.cluster.Persistence)
+	return w.aofComplete
 }
 
-// takesLong returns whether Redis, by what it has loaded, will not have all data before a replica could have been
+// loadsSlowly returns whether Redis, by what it has loaded, will not have all data before a replica could have been
 // promoted.
-func (w *Watch) takesLong(info Info) bool {
+func (w *Watch) loadsSlowly(info Info) bool {
 	took, done := time.Since(w.redis.started), time.Duration(info.number("loading_loaded_perc"))
-	return took >= loadLook && info["loading_loaded_perc"] != "" && took*(100-done) > loadWorth*done
+	return took >= loadSampleTime && info["loading_loaded_perc"] != "" && took*(100-done) > slowLoadTime*done
 }
 
-// replace has a Sentinel promote a replica in place of this Redis, which takes no write before most of them have
+// yieldToReplica has a Sentinel promote a replica in place of this Redis, which takes no write before most of them have
 // heard it. Where nobody is fit to be promoted the Sentinel says so.
-func (w *Watch) replace() {
+func (w *Watch) yieldToReplica() {
 	c := w.cluster
 	sentinels := c.askSentinels(c.Peers)
-	named := c.named(sentinels)
+	named := c.majorityPrimary(sentinels)
 	if named != "" && named != c.Host {
 		w.isSlow.Store(true)
 		w.restart("another node is primary, and this one would load for long")
 		return
 	}
 	isOpen := slices.ContainsFunc(sentinels, func(s Sentinel) bool {
-		return s.Advertised != c.Host || s.failsOver() || s.isMissing()
+		return s.Advertised != c.Host || s.isFailingOver() || s.reportsDown()
 	})
-	able := c.knowingLatest(sentinels)
-	if isOpen || len(able) == 0 || time.Since(w.asked) < failoverAgain {
+	able := c.hostsWithLatestEpoch(sentinels)
+	if isOpen || len(able) == 0 || time.Since(w.lastFailoverRequest) < failoverRetry {
 		return
 	}
-	w.asked = time.Now()
-	say(startTopic, "it takes long to load; %s was asked to fail over: %s", able[0], c.failOver(able[0]))
+	w.lastFailoverRequest = time.Now()
+	logf(startTopic, "it takes long to load; %s was asked to fail over: %s", able[0], c.failOver(able[0]))
 }
 
-// isHeard returns whether most of the planned Sentinels have had an answer of this Redis, and nobody fails over from
+// isAccepted returns whether most of the planned Sentinels have had an answer of this Redis, and nobody fails over from
 // it or is about to. One that has had none yet goes by what the others thought, for five seconds.
-func (w *Watch) isHeard() bool {
+func (w *Watch) isAccepted() bool {
 	c := w.cluster
 	upMS := int(time.Since(w.redis.started).Milliseconds())
 	standing := c.standing(c.askSentinels(append(c.others(), c.Leaving...)), upMS)
-	if standing == unheard {
-		w.heard = time.Time{}
-	} else if w.heard.IsZero() {
-		w.heard = time.Now()
+	if standing == unreached {
+		w.reachedSince = time.Time{}
+	} else if w.reachedSince.IsZero() {
+		w.reachedSince = time.Now()
 	}
-	return standing == accepted || standing == doubted && time.Since(w.heard) >= doubt
+	return standing == accepted || standing == reportedDown && time.Since(w.reachedSince) >= sdownGrace
 }
 
-// letWrite lifts the write guard of a primary that came back, once as many replicas have copied it as it must see; or where
+// allowWrites lifts the write guard of a primary that came back, once as many replicas have copied it as it must see; or where
 // none that lacks the data could be promoted, as when all pods have started anew: with much data it takes long until
 // one has copied them. One that does not answer might be.
-func (w *Watch) letWrite() {
+func (w *Watch) allowWrites() {
 	c := w.cluster
-	online := c.own().info("replication").online()
+	online := c.own().info("replication").onlineReplicas()
 	lacking := without(c.others(c.Host), online...)
 	if len(online) >= c.MinReplicas {
-		askAll(lacking, w.holdBack)
+		askAll(lacking, w.withdrawReplica)
 		w.liftGuard()
 		return
 	}
-	if time.Since(w.heard) < aloneAfter {
+	if time.Since(w.reachedSince) < replicaWait {
 		return
 	}
-	found := c.fitnessOf(lacking, c.Host)
-	if count(found, func(f fitness) bool { return f == unfit }) == len(lacking) &&
+	found := c.eligibilities(lacking, c.Host)
+	if count(found, func(f eligibility) bool { return f == unpromotable }) == len(lacking) &&
 		c.lowerGuard(c.Local, len(online), c.MinReplicas, lacking) {
 		w.role.guarded = false
-		say(startTopic, "this Redis takes writes with %d replicas in sync, since no more could replace it", len(online))
+		logf(startTopic, "this Redis takes writes with %d replicas in sync, since no more could replace it", len(online))
 	}
 }
 
@@ -333,11 +333,11 @@ func (w *Watch) liftGuard() {
 	}
 }
 
-// holdBack lets no replica be promoted before it has copied this Redis. What it counts its offset from is the process
+// withdrawReplica lets no replica be promoted before it has copied this Redis. What it counts its offset from is the process
 // that was here before, so Sentinel would take it for the one with most data, though it lacks what this one is about to
 // acknowledge.
 // Its own watch makes it eligible then.
-func (w *Watch) holdBack(host string) bool {
+func (w *Watch) withdrawReplica(host string) bool {
 	node := w.cluster.redis(host)
 	return node.isReplica() && node.setPriority(notEligible)
 }
