@@ -12,78 +12,78 @@ import (
 
 const (
 	configDir = "/etc/redis-k8s/"
-	// The user who runs Redis writes here, so root trusts nothing in it.
+	// The Redis user can write here, so root trusts nothing in this directory.
 	liveDir = configDir + "live/"
 	dataDir = "/var/lib/redis/"
 
 	eligible    = 100
 	notEligible = 0
 
-	// min-replicas-to-write of a primary that came back or hands over, and of one that is replaced.
+	// min-replicas-to-write of a primary that restarted or hands over, and of a primary that Sentinel is replacing.
 	startGuard    = 1000
 	failoverGuard = 1001
 
-	// Whoever hands a primary over subscribes to this channel there.
+	// The holder of the handover lock subscribes to this channel on the primary.
 	handoverChannel = "redis-k8s:handover"
-	// A pod that is stopped and stays for a while subscribes to this one at its own Redis.
+	// While a stopping pod delays its exit, its agent subscribes to this channel on the local Redis.
 	stoppingChannel = "redis-k8s:stay"
-	// The name of a replica that withdraws; it holds the handover, and others may take it over.
+	// The client name under which a stopping replica holds the handover lock. A stopping primary ignores that holder.
 	withdrawalName = "redis-k8s:withdrawal"
 )
 
-// Cluster is what the charm has written of the application. It may write it anew at any time.
+// Cluster is the application's configuration in cluster.json. The charm may rewrite the file at any time.
 type Cluster struct {
 	App          string
-	Server       string   // a program
+	Server       string   // the server executable
 	Host         string   // of this unit
-	Peers        []string // the hosts of the units that are to stay, this one among them
+	Peers        []string // hosts of the planned units, including this one
 	Leaving      []string
 	MasterName   string
-	Local        string // where the servers of this pod listen
+	Local        string // address at which the servers of this pod listen
 	RedisPort    int
 	SentinelPort int
 	User         string
 	Password     string
-	TLS          string // never, plain, tls, or either while that changes
-	Authorities  string // a file
+	TLS          string // never, plain, tls, or either while TLS is being enabled or disabled
+	Authorities  string // path of the CA bundle
 	ReplTimeout  int    // in seconds
-	SentinelUser string // at Redis
-	PeersUser    string // of one Sentinel at another
-	MinReplicas  int    // that must be in sync for a primary to take a write
-	PauseMS      int    // for which a handover may hold writes
+	SentinelUser string // with which Sentinel logs in to Redis
+	PeersUser    string // with which Sentinel logs in to other Sentinels
+	MinReplicas  int    // replicas that must be in sync for the primary to accept writes
+	PauseMS      int    // how long a handover may pause writes
 	Persistence  string
-	OwnUsers     []string // whose connections are not clients'
-	ClientsRoom  int      // connections above what clients may have
+	OwnUsers     []string // users whose connections do not count as clients
+	ClientsRoom  int      // connections reserved on top of the client limit
 	Sentinel     ServedCertificate
 	Metrics      Metrics
 	Limits       Limits
 }
 
-// ServedCertificate is what a server is to serve; without files plain text.
+// ServedCertificate names the TLS files of a server. Empty paths mean plain text.
 type ServedCertificate struct {
 	Cert, Key, Authorities string
-	Text                   string // as the charm writes it
+	Text                   string // the charm's description of the certificate, stored unchanged
 }
 
-// Limits are times, and one size, that only tests change.
+// Limits holds timeouts and one size. Only tests change them.
 type Limits struct {
-	Answer  time.Duration // for the answer of one node
-	Patient time.Duration // the same for a Redis that may have stood still
+	Answer  time.Duration // for a node's reply
+	Patient time.Duration // for the reply of a Redis that may be stalled
 	Sync    time.Duration // for replicas to follow a new primary
 	Offsets time.Duration // for the target of a handover to catch up
-	Claim   time.Duration // a handover that lasts longer is of a pod that died
+	Claim   time.Duration // maximum age of a handover lock; an older lock belongs to a dead pod
 
-	// Of a pod that is stopped, for others that lack its data: less than Pebble's kill-delay, and
-	// for a primary less than that by a handover.
+	// How long a stopping pod waits for peers that lack its data. Both are below Pebble's kill-delay; StayAsPrimary also leaves
+	// time for a handover.
 	Stay          time.Duration
 	StayAsPrimary time.Duration
 
-	Tend    time.Duration // between two looks at a Redis that serves; 0: it is left as it is
-	Noticed time.Duration // how long Sentinels that have missed a primary may take to fail over
-	Ready   time.Duration // from the start of a Redis until Kubernetes has found its pod ready
-	Source  time.Duration // after which a replica without a primary loads its own data
+	Tend    time.Duration // interval between checks of a serving Redis; 0: no checks
+	Noticed time.Duration // how long Sentinels may take to fail over after an sdown of the primary
+	Ready   time.Duration // from the start of Redis until Kubernetes marks its pod ready
+	Source  time.Duration // how long a replica waits for a primary before it loads its own data
 
-	// A killed primary with more data is replaced: a replica takes over sooner than it loads them.
+	// A killed primary with more data than this is replaced, because a failover is faster than loading.
 	LargeBytes int64
 }
 
@@ -102,7 +102,6 @@ var defaultLimits = Limits{
 	LargeBytes:    32 << 20,
 }
 
-// loadCluster reads what the charm has written last.
 func loadCluster() (*Cluster, error) {
 	text, err := os.ReadFile(configDir + "cluster.json")
 	if err != nil {
@@ -112,7 +111,7 @@ func loadCluster() (*Cluster, error) {
 	return cluster, json.Unmarshal(text, cluster)
 }
 
-// reload returns what the charm has written last, or the same where it is just writing.
+// reload returns the current cluster.json, or c if that cannot be read, as while the charm writes the file.
 func (c *Cluster) reload() *Cluster {
 	if fresh, err := loadCluster(); err == nil {
 		return fresh
@@ -120,7 +119,7 @@ func (c *Cluster) reload() *Cluster {
 	return c
 }
 
-// others returns the peers without some hosts.
+// others returns the peers except the given hosts.
 func (c *Cluster) others(hosts ...string) []string {
 	return without(c.Peers, hosts...)
 }
@@ -129,7 +128,7 @@ func (c *Cluster) isPlanned() bool { return slices.Contains(c.Peers, c.Host) }
 
 func (c *Cluster) isAlone() bool { return slices.Equal(c.Peers, []string{c.Host}) }
 
-// isRedisStopping returns whether the Redis of this pod stays for a while though the pod is stopped.
+// isRedisStopping returns whether the local Redis is delaying its exit in a stopping pod. It waits up to a second for that.
 func (c *Cluster) isRedisStopping() bool {
 	return pollUntil(time.Second, 100*time.Millisecond, c.own().isStopping)
 }
@@ -138,12 +137,12 @@ func without(hosts []string, some ...string) []string {
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return slices.Contains(some, host) })
 }
 
-// logf writes a line into the log of the pod.
+// logf writes a line to the pod's log.
 func logf(topic, format string, values ...any) {
 	fmt.Printf(topic+": "+format+"\n", values...)
 }
 
-// pollUntil repeats a check until it holds, for a time at most.
+// pollUntil repeats check until it returns true, and returns false if limit passes first.
 func pollUntil(limit, pause time.Duration, check func() bool) bool {
 	deadline := time.Now().Add(limit)
 	for !check() {
@@ -155,7 +154,7 @@ func pollUntil(limit, pause time.Duration, check func() bool) bool {
 	return true
 }
 
-// askAll asks about all hosts at once and returns the answers in their order.
+// askAll calls ask for all hosts concurrently and returns the results in the order of hosts.
 func askAll[T any](hosts []string, ask func(host string) T) []T {
 	answers := make([]T, len(hosts))
 	var group sync.WaitGroup
@@ -175,7 +174,6 @@ func count[T any](all []T, matches func(T) bool) (number int) {
 	return number
 }
 
-// writeAtomic replaces a file in one moment.
 func writeAtomic(path, text string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err

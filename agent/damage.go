@@ -14,9 +14,9 @@ import (
 	"syscall"
 )
 
-// Damage is what Redis has ended over, in bytes.
+// Damage describes the corrupt data that made Redis exit.
 type Damage struct {
-	bytes, total int64 // from the first that cannot be read; all, where nothing can be kept by cutting off the end
+	bytes, total int64 // bytes: from the first unreadable byte to the end; equals total if truncation cannot help
 	reason       string
 }
 
@@ -30,8 +30,8 @@ var (
 	nonPrintable    = regexp.MustCompile(`[^ -~]+`)
 )
 
-// recordDamage notes which file a Redis has ended over, and how much of it is damaged. What Redis refuses is damaged, whatever
-// its checker says. The charm reads the same: "BYTES TOTAL FILE WHY".
+// recordDamage finds in the output of Redis which file it failed to load, and measures the damage. A file that Redis rejects
+// counts as damaged even if the checker accepts it. The charm reads the result as "BYTES TOTAL FILE WHY".
 func (v *Volume) recordDamage(lines []string) {
 	first := slices.IndexFunc(lines, loadError.MatchString)
 	if first < 0 {
@@ -39,7 +39,7 @@ func (v *Volume) recordDamage(lines []string) {
 	}
 	reason, path := logPrefix.ReplaceAllString(lines[first], ""), refusedFile(strings.Join(lines[first:], "\n"))
 	total, bytes := cmp.Or(aofSize(), size(path)), int64(0)
-	// Only the end of the last part can be cut off.
+	// Only the last incremental file can be truncated.
 	if path == aofPart("i") {
 		bytes = v.damagedBytes(path, total)
 		if found := unknownCommand.FindStringSubmatch(reason); found != nil {
@@ -53,7 +53,7 @@ func (v *Volume) recordDamage(lines []string) {
 	wake("now")
 }
 
-// refusedFile returns the part of the append-only file that the output of Redis names, else the file that it reads last.
+// refusedFile returns the part of the append-only file that the output of Redis names, or else the file that Redis reads last.
 func refusedFile(output string) string {
 	for _, path := range append(globAOFDir("*.rdb"), globAOFDir("*.aof")...) {
 		if strings.Contains(output, filepath.Base(path)) {
@@ -66,8 +66,8 @@ func refusedFile(output string) string {
 	return append(globAOFDir("*.manifest"), dumpFile)[0]
 }
 
-// damagedBytes returns how many bytes there are from the first that is damaged to the end, as the checker of Redis
-// finds; all where it is in no last part; 0 where it finds nothing.
+// damagedBytes returns the number of bytes from the first damaged byte to the end, according to the AOF checker. It returns total
+// if the damage is not in the last part, and 0 if the checker finds none.
 func (v *Volume) damagedBytes(last string, total int64) (bytes int64) {
 	output, _ := exec.Command(v.checker("aof"), aofEntryFile()).CombinedOutput()
 	for _, line := range analysed.FindAllString(string(output), -1) {
@@ -91,8 +91,8 @@ func (v *Volume) checker(kind string) string {
 	return strings.TrimSuffix(v.cluster.Server, "-server") + "-check-" + kind
 }
 
-// bytesFromCommand returns how many bytes there are from the first command of that name to the end: Redis does not
-// know it, and its checker does not mind. What is not plain text has changed on its way through the log.
+// bytesFromCommand returns the number of bytes from the first command with this name to the end of the file. Redis rejects an
+// unknown command, but the checker accepts it. The log alters non-printable bytes, so they match any others.
 func bytesFromCommand(name, path string) int64 {
 	file, err := os.Open(path)
 	if err != nil {
@@ -120,14 +120,13 @@ func bytesFromCommand(name, path string) int64 {
 	return length - int64(found[0])
 }
 
-// clearDamage notes that Redis may load the data again.
+// clearDamage lets Redis try to load the data again.
 func (v *Volume) clearDamage() {
 	v.damage = nil
 	os.Remove(liveDir + "damaged")
 }
 
-// databasesChanged returns whether Redis has ended since the data are in more databases than it had, and is to
-// have another number now.
+// databasesChanged returns whether Redis exited because the data need more databases, and that setting has changed since.
 func (v *Volume) databasesChanged() bool {
 	if v.damage == nil {
 		return false
@@ -136,8 +135,7 @@ func (v *Volume) databasesChanged() bool {
 	return had != nil && confValue("databases") != had[1]
 }
 
-// repair cuts off the end of the append-only file as far as it cannot be read, if the operator has confirmed
-// how much that is. What is cut off is kept.
+// repair truncates the unreadable end of the append-only file if the operator has confirmed its size, and keeps a copy of it.
 func (v *Volume) repair() error {
 	confirmed, err := os.ReadFile(liveDir + "may-repair")
 	if err != nil {

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// Facts are what a start goes by.
+// Facts are the input of decide.
 type Facts struct {
 	Cluster       *Cluster
-	Sentinels     []Sentinel // of all planned units and of those that leave, as far as they answer
+	Sentinels     []Sentinel // of planned and leaving units; only those that replied
 	Data          Data
-	MayStartEmpty bool          // the charm lets this node be primary without data
-	ShouldYield   bool          // a replica is to take its place, if one can
-	DownFor       time.Duration // for how long some Sentinel has missed this node, one after the other
-	SinceRequest  time.Duration // since a Sentinel was asked to fail over; 0: never
+	MayStartEmpty bool          // the charm allows this node to be primary without data
+	ShouldYield   bool          // a replica should replace this node, if possible
+	DownFor       time.Duration // how long, without a break, at least one Sentinel has reported this node down
+	SinceRequest  time.Duration // since the last failover request; 0: no request yet
 }
 
 type Action int
@@ -22,9 +22,9 @@ const (
 	toWait             Action = iota
 	toFollow                  // become a replica of Hosts[0]
 	toBePrimary               // become primary
-	toBeGuardedPrimary        // the same, and take no write yet
-	toAskFailover             // have the first of Hosts whose Sentinel can promote a replica
-	toRefuse                  // tell the charm that this server does not read the data; ask again
+	toBeGuardedPrimary        // become primary, but refuse writes for now
+	toAskFailover             // request a failover from the Sentinels of Hosts, until one accepts
+	toRefuse                  // report to the charm that this server cannot read the data, then decide again
 )
 
 type Decision struct {
@@ -33,11 +33,11 @@ type Decision struct {
 	Reason string
 }
 
-// failoverRetry is the time after which another Sentinel may be asked: about that of a failover.
+// failoverRetry is the time between failover requests: about the duration of a failover.
 const failoverRetry = 4 * time.Second
 
-// decide returns what a Redis that starts is to become. A node becomes primary only if a majority of the
-// planned Sentinels names it and it has its data; else it follows the one that they name.
+// decide returns the role of a starting Redis. A node becomes primary only if a majority of the planned Sentinels names it and it
+// has its data; otherwise it replicates from the node that they name.
 func decide(f Facts) Decision {
 	c := f.Cluster
 	isLeaving := func(s Sentinel) bool { return !slices.Contains(c.Peers, s.Host) }
@@ -54,7 +54,7 @@ func decide(f Facts) Decision {
 
 	switch {
 	case primary != "" && latestEpoch(f.Sentinels) > latestEpoch(majority):
-		// The majority hears of it in a moment. It may have promoted this node.
+		// The later failover reaches the majority in a moment, and may have promoted this node.
 		return Decision{toWait, nil, "a Sentinel knows of a later failover"}
 	case primary != "" && primary != c.Host:
 		return Decision{toFollow, []string{primary}, ""}
@@ -65,24 +65,24 @@ func decide(f Facts) Decision {
 	case slices.ContainsFunc(f.Sentinels, func(s Sentinel) bool { return s.Recorded == c.Host && s.isFailingOver() }):
 		return Decision{toWait, nil, "a failover from this node is under way"}
 	case hasData && isDown && f.DownFor <= c.Limits.Noticed && isReplaceable:
-		// A primary that comes back in the middle of a failover that is about to begin would only be turned
-		// again. With nobody fit to be promoted none comes, and this node is the one to go on.
+		// A failover is about to begin, and would demote this node again. Without an eligible replica there is no failover, and
+		// this node remains the primary.
 		return Decision{toWait, nil, "the Sentinels have noticed the absence of this node"}
 	case f.Data == aof && f.ShouldYield && isReplaceable && f.SinceRequest == 0 && !isDown && len(askable) > 0:
-		// The Sentinels would notice later that it does not serve, or never: a Redis that loads answers them.
+		// A loading Redis replies to the Sentinels, so they would detect late, or never, that it does not serve.
 		return Decision{toAskFailover, askable, ""}
 	case f.Data == aof && f.ShouldYield && f.SinceRequest > 0 && f.SinceRequest < failoverRetry:
 		return Decision{toWait, nil, "a replica is about to take the place of this node"}
 	case f.Data == aof && c.isAlone():
 		return Decision{toBePrimary, nil, "named by a majority, with its data"}
 	case hasData:
-		// A Sentinel may count the silence of the Redis that was here before, and fail over from this one while
-		// it serves. One that begins with a snapshot has not kept yet what it would take.
+		// A Sentinel may count the downtime of the previous process, and fail over while the new process serves. A Redis that
+		// starts from a snapshot also has no append-only file for new writes yet.
 		return Decision{toBeGuardedPrimary, nil, "named by a majority, with its data"}
 	case f.Data == noData && f.MayStartEmpty:
 		return Decision{toBePrimary, nil, "the first of this application"}
 	case f.Data == noData && c.Persistence == "none" && c.isAlone() && len(f.Sentinels) == 1:
-		// Nobody else is there who could have the data.
+		// No other node can have the data.
 		return Decision{toBePrimary, nil, "alone, and without persistence"}
 	case mayAsk:
 		return Decision{toAskFailover, askable, ""}
@@ -94,14 +94,14 @@ func decide(f Facts) Decision {
 	return Decision{toRefuse, nil, ""}
 }
 
-// anyReportsDown returns whether a Sentinel gets no answer from that primary, and does not fail over yet.
+// anyReportsDown returns whether a Sentinel reports the primary as down and has not started a failover yet.
 func anyReportsDown(sentinels []Sentinel, primary string) bool {
 	return slices.ContainsFunc(sentinels, func(s Sentinel) bool {
 		return s.Recorded == primary && s.reportsDown() && !s.isFailingOver()
 	})
 }
 
-// hostsWithLatestEpoch returns the other hosts whose Sentinels know the latest failover.
+// hostsWithLatestEpoch returns the other hosts whose Sentinels have the latest config epoch.
 func (c *Cluster) hostsWithLatestEpoch(sentinels []Sentinel) []string {
 	latest := latestEpoch(sentinels)
 	return slices.DeleteFunc(c.others(c.Host), func(host string) bool {

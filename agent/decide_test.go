@@ -53,7 +53,7 @@ func TestDecide(t *testing.T) {
 		peers     []string
 		wanted    string
 	}{
-		// Who is named.
+		// The majority names a primary, or none.
 		"nobody answers":              {nil, Facts{}, nil, nobody},
 		"a minority names it":         {all[:1], Facts{}, nil, nobody},
 		"half of four is no majority": {all[:2], Facts{}, []string{a, b, c, d}, nobody},
@@ -66,12 +66,12 @@ func TestDecide(t *testing.T) {
 			[]Sentinel{reports(b, a, failingOver, advertises(b)), reports(c, a, advertises(b))}, Facts{}, nil, follows},
 		"one has just promoted it": {
 			[]Sentinel{reports(a, b, failingOver, advertises(a), epoch(1)), reports(b, b), reports(c, b)}, Facts{}, nil, later},
-		// With its data.
+		// The node has its data.
 		"alone, it has nobody to wait for": {all[:1], Facts{}, alone, back},
 		"alone, with a snapshot":           {all[:1], Facts{Data: snapshot}, alone, guarded},
 		"with a snapshot":                  {all, Facts{Data: snapshot}, nil, guarded},
 		"the permit is for the empty":      {all, Facts{MayStartEmpty: true}, nil, guarded},
-		// Somebody is about to fail over from it, or does.
+		// A failover from the node is imminent or in progress.
 		"one fails over from it":         {append(slices.Clone(all[:2]), reports(c, a, failingOver)), Facts{}, nil, switching},
 		"one of a unit that leaves does": {append(slices.Clone(all), reports(d, a, failingOver)), Facts{}, nil, switching},
 		"one fails over from another": {
@@ -80,14 +80,15 @@ func TestDecide(t *testing.T) {
 		"one has missed it for long": {missed, Facts{DownFor: again}, nil, noticed},
 		"for too long":               {missed, Facts{DownFor: again + 1}, nil, guarded},
 		"with nobody eligible":       {[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 0))}, Facts{}, nil, guarded},
-		"with nobody up":             {[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 100, "s_down"))}, Facts{}, nil, guarded},
+		"with nobody up": {
+			[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 100, "s_down"))}, Facts{}, nil, guarded},
 		"with nobody reached": {
 			[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 100, "disconnected"))}, Facts{}, nil, guarded},
 		"another is taken for down": {[]Sentinel{reports(a, b, down), reports(b, b), reports(c, b)}, Facts{}, nil, follows},
 		"missed, and one fails over already": {
 			[]Sentinel{reports(a, a), reports(b, a, down), reports(c, a, flags("s_down", "master", "failover_in_progress"))},
 			Facts{DownFor: time.Hour}, nil, switching},
-		// Without data.
+		// The node has no usable data, or should yield.
 		"empty":               {all, Facts{Data: noData}, nil, asks},
 		"empty, asked lately": {all, Facts{Data: noData, SinceRequest: lately}, nil, empty},
 		"empty, asked before": {all, Facts{Data: noData, SinceRequest: again}, nil, asks},
@@ -96,37 +97,46 @@ func TestDecide(t *testing.T) {
 			[]Sentinel{reports(a, a, epoch(3)), reports(b, a), reports(c, a, epoch(3))}, Facts{Data: noData}, nil, "ask [host-2]"},
 		"empty, only its own knows the latest": {
 			[]Sentinel{reports(a, a, epoch(3)), reports(b, a), reports(c, a)}, Facts{Data: noData}, nil, empty},
-		"empty and alone":                        {all[:1], Facts{Data: noData}, alone, empty},
-		"empty without persistence":              {all, Facts{Data: noData, Cluster: &Cluster{Persistence: "none"}}, nil, asks},
-		"empty without persistence, and alone":   {all[:1], Facts{Data: noData, Cluster: &Cluster{Persistence: "none"}}, alone, "primary: alone, and without persistence"},
-		"the same, and one leaves":               {[]Sentinel{reports(a, a), reports(d, a)}, Facts{Data: noData, Cluster: &Cluster{Persistence: "none"}}, alone, empty},
-		"damaged":                                {all, Facts{Data: damaged}, nil, asks},
-		"damaged, asked lately":                  {all, Facts{Data: damaged, SinceRequest: lately}, nil, broken},
-		"damaged and alone":                      {all[:1], Facts{Data: damaged}, alone, broken},
-		"damaged, and the first of all":          {all[:1], Facts{Data: damaged, MayStartEmpty: true}, alone, broken},
-		"damaged, and another leads":             {[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: damaged}, nil, follows},
-		"foreign":                                {all, Facts{Data: foreign}, nil, asks},
-		"foreign, asked lately":                  {all, Facts{Data: foreign, SinceRequest: lately}, nil, "refuse"},
-		"foreign and alone":                      {all[:1], Facts{Data: foreign}, alone, "refuse"},
-		"foreign, and another leads":             {[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: foreign}, nil, follows},
-		"foreign, and nobody answers":            {nil, Facts{Data: foreign}, nil, nobody},
-		"damaged, and nobody answers":            {nil, Facts{Data: damaged}, nil, nobody},
-		"the first of all":                       {nil, Facts{Data: noData, MayStartEmpty: true}, nil, begins},
-		"the first of all, and named":            {all, Facts{Data: noData, MayStartEmpty: true}, nil, begins},
-		"a permit, and another is named":         {[]Sentinel{reports(a, b), reports(b, b)}, Facts{Data: noData, MayStartEmpty: true}, nil, follows},
-		"yields":                                 {able, Facts{ShouldYield: true}, nil, asks},
-		"yields, asked lately":                   {able, Facts{ShouldYield: true, SinceRequest: lately}, nil, yielded},
-		"yields, in vain":                        {able, Facts{ShouldYield: true, SinceRequest: again}, nil, guarded},
-		"yields, with nobody eligible":           {all, Facts{ShouldYield: true}, nil, guarded},
-		"yields, with a snapshot alone":          {able, Facts{ShouldYield: true, Data: snapshot}, nil, guarded},
-		"yields, and is alone":                   {all[:1], Facts{ShouldYield: true}, alone, back},
-		"yields, and another leads":              {[]Sentinel{reports(a, b), reports(b, b, withReplica(a, 100))}, Facts{ShouldYield: true}, nil, follows},
-		"one that leaves has no voice":           {[]Sentinel{reports(a, a), reports(d, a)}, Facts{}, nil, nobody},
-		"one that leaves names another":          {append(slices.Clone(all), reports(d, d)), Facts{}, nil, guarded},
-		"one that leaves knows more":             {append(slices.Clone(all), reports(d, d, epoch(1))), Facts{}, nil, later},
-		"one that leaves knows as much":          {[]Sentinel{reports(a, a, epoch(1)), reports(b, a), reports(d, d, epoch(1))}, Facts{}, nil, guarded},
-		"it knows more, and another is named":    {[]Sentinel{reports(a, b), reports(b, b), reports(d, d, epoch(10))}, Facts{}, nil, later},
-		"both have moved on, the leaver further": {[]Sentinel{reports(a, a, epoch(9)), reports(b, a, epoch(9)), reports(d, d, epoch(10))}, Facts{}, nil, later},
+		"empty and alone":           {all[:1], Facts{Data: noData}, alone, empty},
+		"empty without persistence": {all, Facts{Data: noData, Cluster: &Cluster{Persistence: "none"}}, nil, asks},
+		"empty without persistence, and alone": {
+			all[:1], Facts{Data: noData, Cluster: &Cluster{Persistence: "none"}}, alone, "primary: alone, and without persistence"},
+		"the same, and one leaves": {
+			[]Sentinel{reports(a, a), reports(d, a)}, Facts{Data: noData, Cluster: &Cluster{Persistence: "none"}}, alone, empty},
+		"damaged":                       {all, Facts{Data: damaged}, nil, asks},
+		"damaged, asked lately":         {all, Facts{Data: damaged, SinceRequest: lately}, nil, broken},
+		"damaged and alone":             {all[:1], Facts{Data: damaged}, alone, broken},
+		"damaged, and the first of all": {all[:1], Facts{Data: damaged, MayStartEmpty: true}, alone, broken},
+		"damaged, and another leads": {
+			[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: damaged}, nil, follows},
+		"foreign":               {all, Facts{Data: foreign}, nil, asks},
+		"foreign, asked lately": {all, Facts{Data: foreign, SinceRequest: lately}, nil, "refuse"},
+		"foreign and alone":     {all[:1], Facts{Data: foreign}, alone, "refuse"},
+		"foreign, and another leads": {
+			[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: foreign}, nil, follows},
+		"foreign, and nobody answers": {nil, Facts{Data: foreign}, nil, nobody},
+		"damaged, and nobody answers": {nil, Facts{Data: damaged}, nil, nobody},
+		"the first of all":            {nil, Facts{Data: noData, MayStartEmpty: true}, nil, begins},
+		"the first of all, and named": {all, Facts{Data: noData, MayStartEmpty: true}, nil, begins},
+		"a permit, and another is named": {
+			[]Sentinel{reports(a, b), reports(b, b)}, Facts{Data: noData, MayStartEmpty: true}, nil, follows},
+		"yields":                        {able, Facts{ShouldYield: true}, nil, asks},
+		"yields, asked lately":          {able, Facts{ShouldYield: true, SinceRequest: lately}, nil, yielded},
+		"yields, in vain":               {able, Facts{ShouldYield: true, SinceRequest: again}, nil, guarded},
+		"yields, with nobody eligible":  {all, Facts{ShouldYield: true}, nil, guarded},
+		"yields, with a snapshot alone": {able, Facts{ShouldYield: true, Data: snapshot}, nil, guarded},
+		"yields, and is alone":          {all[:1], Facts{ShouldYield: true}, alone, back},
+		"yields, and another leads": {
+			[]Sentinel{reports(a, b), reports(b, b, withReplica(a, 100))}, Facts{ShouldYield: true}, nil, follows},
+		"one that leaves has no voice":  {[]Sentinel{reports(a, a), reports(d, a)}, Facts{}, nil, nobody},
+		"one that leaves names another": {append(slices.Clone(all), reports(d, d)), Facts{}, nil, guarded},
+		"one that leaves knows more":    {append(slices.Clone(all), reports(d, d, epoch(1))), Facts{}, nil, later},
+		"one that leaves knows as much": {
+			[]Sentinel{reports(a, a, epoch(1)), reports(b, a), reports(d, d, epoch(1))}, Facts{}, nil, guarded},
+		"it knows more, and another is named": {
+			[]Sentinel{reports(a, b), reports(b, b), reports(d, d, epoch(10))}, Facts{}, nil, later},
+		"both have moved on, the leaver further": {
+			[]Sentinel{reports(a, a, epoch(9)), reports(b, a, epoch(9)), reports(d, d, epoch(10))}, Facts{}, nil, later},
 	} {
 		t.Run(name, func(t *testing.T) {
 			facts := test.facts

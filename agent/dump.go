@@ -21,7 +21,7 @@ import (
 	"filippo.io/age"
 )
 
-// Dump says what a backup has in it.
+// Dump describes a backup.
 type Dump struct {
 	Keys   int    `json:"keys"`
 	Format string `json:"format"` // such as REDIS0010
@@ -33,8 +33,7 @@ type Dump struct {
 
 var keysRead = regexp.MustCompile(`(\d+) keys read`)
 
-// dump prints all data as an RDB file, or sends them to a port of this pod, and at the end prints a Dump on the standard
-// error. It fails if the checker of this image does not read the same bytes.
+// dump writes an RDB file to stdout or a local port, then a Dump to stderr. It fails if the local RDB checker rejects the data.
 func dump(cluster *Cluster, words []string) error {
 	to, err := openStream(words, os.Stdout)
 	if err != nil {
@@ -81,9 +80,9 @@ func dump(cluster *Cluster, words []string) error {
 	return json.NewEncoder(os.Stderr).Encode(found)
 }
 
-// measure prints what the charm sizes the parts of an upload by, and shows as progress.
+// measure prints the data size, from which the charm derives the part size of an upload, and the progress of a dump.
 func measure(cluster *Cluster, _ []string) error {
-	// The end of a copy is still on its way when Redis has sent all.
+	// Without a running dump the progress is 100: Redis has sent everything, but the end may still be in transit.
 	size, percent := 0, 100
 	for _, info := range askAll(cluster.Peers, func(host string) Info { return cluster.redis(host).info("default") }) {
 		size = max(size, info.number("used_memory"))
@@ -94,7 +93,7 @@ func measure(cluster *Cluster, _ []string) error {
 	return json.NewEncoder(os.Stdout).Encode(map[string]int{"bytes": size, "percent": percent})
 }
 
-// backupKeys returns the keys that the charm has passed on, the one for new backups first. Others could see an argument.
+// backupKeys returns the keys from BACKUP_KEYS; the first encrypts new backups. An argument would be visible to other processes.
 func backupKeys() ([]age.Identity, error) {
 	text := os.Getenv("BACKUP_KEYS")
 	if text == "" {
@@ -107,7 +106,7 @@ func backupKeys() ([]age.Identity, error) {
 	return keys, nil
 }
 
-// encrypted returns what encrypts for a writer, or the writer where there is no key.
+// encrypted wraps a writer in age encryption, or returns it unchanged if there is no key.
 func encrypted(to io.WriteCloser) (io.WriteCloser, error) {
 	keys, err := backupKeys()
 	if err != nil || keys == nil {
@@ -116,7 +115,7 @@ func encrypted(to io.WriteCloser) (io.WriteCloser, error) {
 	return age.Encrypt(to, keys[0].(*age.X25519Identity).Recipient())
 }
 
-// openStream returns a connection to a port of this pod, if one is given. The streams of Pebble are ten times slower.
+// openStream connects to the local port in words, or returns fallback if there is none. Pebble's streams are ten times slower.
 func openStream(words []string, fallback io.ReadWriteCloser) (io.ReadWriteCloser, error) {
 	if len(words) == 0 {
 		return fallback, nil
@@ -124,8 +123,8 @@ func openStream(words []string, fallback io.ReadWriteCloser) (io.ReadWriteCloser
 	return net.Dial("tcp", net.JoinHostPort("127.0.0.1", words[0]))
 }
 
-// findDumpSource returns a replica in sync, that of this pod first, and the primary only where no other Redis answers: a copy
-// costs memory and time.
+// findDumpSource returns a replica in sync, preferably the local one. A dump costs memory and time, so the primary is the source
+// only if no replica replies.
 func (c *Cluster) findDumpSource() (Node, error) {
 	primary := c.askSentinel(c.Local).Recorded
 	hosts := append([]string{c.Host}, c.others(c.Host)...)
@@ -146,11 +145,9 @@ func (c *Cluster) findDumpSource() (Node, error) {
 	return c.redis(primary), nil
 }
 
-// invalidPort keeps Sentinel from taking a connection that copies a primary for another replica: it takes none with a port that
-// cannot be.
+// invalidPort is the port that a dump announces. Sentinel ignores replicas with an invalid port, so it does not monitor the dump.
 const invalidPort = 1 << 16
 
-// isBeingDumped returns whether a dump of this Redis runs.
 func (i Info) isBeingDumped() bool {
 	for name, value := range i {
 		if strings.HasPrefix(name, "slave") && strings.Contains(value, fmt.Sprintf(",port=%d,", invalidPort)) {
@@ -160,7 +157,7 @@ func (i Info) isBeingDumped() bool {
 	return false
 }
 
-// sync writes all data of a Redis as an RDB file.
+// sync requests a full sync from the node and writes the RDB file.
 func (n Node) sync(to io.Writer) error {
 	connection, err := n.dial(context.Background(), "tcp", net.JoinHostPort(n.host, strconv.Itoa(n.port)))
 	if err != nil {
@@ -179,7 +176,7 @@ func (n Node) sync(to io.Writer) error {
 			return "", err
 		}
 		for {
-			// Until it begins, Redis sends empty lines.
+			// Redis sends empty lines until the transfer begins.
 			connection.SetDeadline(time.Now().Add(n.cluster.Limits.Patient))
 			line, err := reader.ReadString('\n')
 			if line = strings.TrimSpace(line); err != nil || line != "" {
@@ -194,7 +191,7 @@ func (n Node) sync(to io.Writer) error {
 		{"AUTH", n.cluster.User, n.cluster.Password},
 		{"REPLCONF", "listening-port", strconv.Itoa(invalidPort)},
 		{"REPLCONF", "capa", "eof"},
-		// What is written meanwhile is not kept for this connection.
+		// Redis buffers no later writes for this connection.
 		{"REPLCONF", "rdb-only", "1"},
 	} {
 		if _, err := send(words...); err != nil {
@@ -217,7 +214,7 @@ func (n Node) sync(to io.Writer) error {
 	return err
 }
 
-// timeoutReader gives up a connection that brings nothing for a time.
+// timeoutReader fails a read that receives nothing within limit.
 type timeoutReader struct {
 	io.Reader
 	connection net.Conn
@@ -229,7 +226,7 @@ func (r timeoutReader) Read(block []byte) (int, error) {
 	return r.Reader.Read(block)
 }
 
-// copyUntil copies what comes before a marker, with which the source ends.
+// copyUntil copies everything before the marker that ends the source.
 func copyUntil(to io.Writer, from io.Reader, marker []byte) error {
 	block, kept := make([]byte, 256<<10), 0
 	for {
@@ -243,7 +240,7 @@ func copyUntil(to io.Writer, from io.Reader, marker []byte) error {
 		} else if err != nil {
 			return err
 		}
-		// The marker may come in two parts.
+		// The marker may span two reads.
 		kept = min(end, len(marker))
 		if _, err := to.Write(block[:end-kept]); err != nil {
 			return err
@@ -252,7 +249,7 @@ func copyUntil(to io.Writer, from io.Reader, marker []byte) error {
 	}
 }
 
-// head keeps the first bytes that are written to it.
+// head keeps the first headBytes written to it.
 type head []byte
 
 func (h *head) Write(text []byte) (int, error) {

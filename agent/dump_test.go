@@ -10,7 +10,7 @@ import (
 
 func TestCopyUntilEndsAtTheMarker(t *testing.T) {
 	marker := strings.Repeat("0123456789", 4)
-	// Data may have the marker's beginning in it, or the whole of it anywhere but at the end of what has come.
+	// The data may contain a prefix of the marker, or the whole marker anywhere but at the end of a read.
 	data := strings.Repeat("some data 0123456789 ", 30_000)
 	sources := map[string]io.Reader{
 		"at once":   strings.NewReader(data + marker),

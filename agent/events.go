@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-// onEvent is the notification-script of Sentinel.
+// onEvent is Sentinel's notification-script.
 func onEvent(cluster *Cluster, words []string) error {
 	kind, about := words[0], strings.Fields(words[1])
 	switch kind {
 	case "+elected-leader":
-		// This Sentinel fails over. The text: "master", name, host, port.
+		// This Sentinel leads the failover. The event text is: "master", name, host, port.
 		if len(about) > 2 {
 			cluster.guardDuringFailover(about[2])
 		}
@@ -40,15 +40,14 @@ func onEvent(cluster *Cluster, words []string) error {
 	return nil
 }
 
-// guardIfIsolated stops the writes of a primary that is cut off. Redis does so when no replica has reported for some seconds,
-// which it counts in whole ones. The Sentinel beside it knows sooner: without a majority of the Sentinels this side is the
-// one that must stop. So the connections of its replicas are closed, and Redis counts none at once; those that are there
-// after all come back within a second.
+// guardIfIsolated stops writes on a primary in a network partition. Redis stops them only after some whole seconds without a
+// replica's acknowledgement. The local Sentinel detects the partition sooner: the side without a majority must stop. Closing the
+// replica connections drops the count of replicas to 0 at once; reachable replicas reconnect within a second.
 func (c *Cluster) guardIfIsolated() {
 	if has, decided := c.hasQuorum(); has || !decided || !c.own().isPrimary() {
 		return
 	}
-	// Where all others went in good order, none is promoted before it has copied this one.
+	// If all other nodes withdrew in an orderly shutdown, none can be promoted before it has synced from this primary.
 	withdrawn := count(c.askSentinel(c.Local).Replicas, func(r KnownReplica) bool {
 		return r.Priority == notEligible && slices.Contains(c.Peers, r.Host)
 	})
@@ -58,25 +57,26 @@ func (c *Cluster) guardIfIsolated() {
 	}
 }
 
-// relaxOwnGuard has a primary with a majority not wait for replicas that are dead.
+// relaxOwnGuard stops the local primary from waiting for dead replicas, if its Sentinel reaches a majority.
 func (c *Cluster) relaxOwnGuard() {
 	if has, _ := c.hasQuorum(); has && c.own().isPrimary() && !c.redis(c.Host).isLocked() {
 		c.relaxGuard(c.Host, "")
 	}
 }
 
-// guardDuringFailover has a primary that is being replaced refuse writes as soon as it answers, until it follows, or the failover has
-// come to nothing. One that only stood still would take writes again meanwhile, and these would be lost.
+// guardDuringFailover makes the old primary refuse writes from its first reply until it is a replica or the failover is aborted.
+// Otherwise a primary that was only stalled would resume, and acknowledge writes that are then lost.
 func (c *Cluster) guardDuringFailover(primary string) {
 	node := c.redis(primary)
-	// By one connection: it goes on in the moment in which it answers.
-	answers, err := node.askWithin(c.Limits.Patient, "CONFIG GET "+guardSetting, fmt.Sprintf("CONFIG SET %s %d", guardSetting, failoverGuard))
+	// One pipeline, because a stalled primary accepts writes again as soon as it replies.
+	answers, err := node.askWithin(c.Limits.Patient,
+		"CONFIG GET "+guardSetting, fmt.Sprintf("CONFIG SET %s %d", guardSetting, failoverGuard))
 	if err != nil {
-		return // It is gone.
+		return // The primary is unreachable.
 	}
 	before := parsePairs(answers[0]).number(guardSetting)
 	after := before
-	// One that has just come back, or hands over, refuses them already, and knows until when.
+	// A primary that has just restarted or hands over already refuses writes, and the agent that set that guard lifts it.
 	if before != startGuard {
 		after = c.MinReplicas
 		pollUntil(20*time.Second, 100*time.Millisecond, func() bool {
@@ -86,14 +86,14 @@ func (c *Cluster) guardDuringFailover(primary string) {
 	if node.guard() == failoverGuard {
 		node.setGuard(after)
 	}
-	// It may have needed fewer before.
+	// The guard may have been below MinReplicas before the failover.
 	if node.isPrimary() && !node.isLocked() {
 		c.relaxGuard(primary, "")
 	}
 }
 
-// How long a failover takes: from the last answer of the old primary until another one serves. The Sentinel that leads it
-// is told of both, by two calls.
+// A failover is timed from the old primary's last reply until the promotion. The leading Sentinel reports the two in separate
+// script calls, so this file keeps the start time.
 const failoverSinceFile = liveDir + "failover-since"
 
 func (c *Cluster) recordLastReply() {
@@ -111,15 +111,15 @@ func recordFailover() {
 	}
 }
 
-// onSwitch is the client-reconfig-script of Sentinel: another node is primary now. It never fails: Sentinel would repeat
-// the call 30 s later, when it may no longer be true.
+// onSwitch is Sentinel's client-reconfig-script, called when the primary has changed. It never fails, because Sentinel would
+// repeat the call 30 s later, when the arguments may be out of date.
 func onSwitch(c *Cluster, words []string) error {
 	oldPrimary, primary, own := words[3], words[5], c.own()
 	if oldPrimary == primary {
 		return nil
 	}
 	if oldPrimary == c.Host && c.askSentinel(c.Local).Advertised == primary {
-		// Two nodes that take writes would lose what one of them acknowledges, and this is long before a hook.
+		// With two primaries, the acknowledged writes of one are lost. A hook would demote the old primary much later.
 		c.Limits.Answer *= 2
 		if own.isPrimary() {
 			own.stepDown(primary)
@@ -135,8 +135,8 @@ func onSwitch(c *Cluster, words []string) error {
 	return nil
 }
 
-// closeClientsAfterSwitch closes the connections of clients once the primary Service leads to the new primary. Until then it leads
-// them back to this pod; for a second it may lead to both.
+// closeClientsAfterSwitch closes client connections once the primary Service routes to the new primary. Until then clients would
+// reconnect to this pod, and for a second the Service may route to both pods.
 func (c *Cluster) closeClientsAfterSwitch() {
 	service, streak := c.redis(c.serviceHost()), 0
 	switched := pollUntil(30*time.Second, 300*time.Millisecond, func() bool {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Origin says whose data something is: their format, such as REDIS0012, and the server that wrote them.
+// Origin identifies RDB data: the format, such as REDIS0012, and the server that wrote it.
 type Origin struct{ Format, Server string }
 
 var (
@@ -16,7 +16,7 @@ var (
 	version = regexp.MustCompile(`^(\w+) .*?v=(\S+)`)
 )
 
-// originOf returns what a file begins with; nothing of one that begins otherwise, as with commands.
+// originOf parses the RDB header of a file. The result is empty if there is no header, as in a file of commands.
 func originOf(path string) Origin {
 	file, err := os.Open(path)
 	if err != nil {
@@ -28,7 +28,7 @@ func originOf(path string) Origin {
 	return originIn(begin[:read])
 }
 
-// headBytes are enough to see whose data a file has.
+// headBytes is enough of an RDB file for originIn.
 const headBytes = 40
 
 func originIn(begin []byte) Origin {
@@ -43,7 +43,7 @@ func originIn(begin []byte) Origin {
 	return Origin{string(found[1]), strings.ToUpper(name[:1]) + name[1:] + " " + string(found[3])}
 }
 
-// ownVersion returns the server of this image, such as "Redis 7.0.15".
+// ownVersion returns the server version of this image, such as "Redis 7.0.15".
 func (v *Volume) ownVersion() string {
 	output, _ := exec.Command(v.cluster.Server, "--version").Output()
 	if found := version.FindSubmatch(output); found != nil {
@@ -52,8 +52,7 @@ func (v *Volume) ownVersion() string {
 	return ""
 }
 
-// detectForeign notes whose data are on the volume, if this server does not read them: Redis would end over them
-// whenever it is started.
+// detectForeign records the origin of the data on the volume if this server cannot read them. Redis would exit at every start.
 func (v *Volume) detectForeign() {
 	path := dumpFile
 	if aofEntryFile() != "" {
@@ -65,8 +64,8 @@ func (v *Volume) detectForeign() {
 	}
 }
 
-// canRead returns whether this server loads data of a format, by what its checker says of a file with nothing in
-// it. That of Valkey checks more than its server loads, and says so.
+// canRead returns whether this server can load a format, by running its checker on an empty file of that format. Valkey's checker
+// accepts more formats than its server, and prints a hint in that case.
 func (v *Volume) canRead(format string) bool {
 	checker, err := exec.LookPath(v.checker("rdb"))
 	if err != nil {
@@ -80,19 +79,19 @@ func (v *Volume) canRead(format string) bool {
 	return err == nil && !strings.Contains(string(output), "rdb-version-check relaxed")
 }
 
-// canFollow returns whether this server reads what a primary would send it, else whose data these are. Redis
-// would try for ever, have the primary fork each time, and lose what it has in memory.
+// canFollow returns whether this server can read the RDB format of a primary, and the origin of that format. If it cannot, Redis
+// would retry forever, make the primary fork each time, and lose the data in its own memory.
 func (v *Volume) canFollow(host string) (bool, Origin) {
 	info := v.cluster.redis(host).info("server")
 	theirs := "Redis " + info["redis_version"]
 	if info["valkey_version"] != "" {
 		theirs = "Valkey " + info["valkey_version"]
 	}
-	// No answer is no reason to wait.
+	// A primary that does not reply is no reason to delay the start.
 	if info == nil || theirs == v.ownVersion() {
 		return true, Origin{}
 	}
-	// What a server dumps, be it nothing, ends with the format in two bytes and a checksum of eight.
+	// Even an empty FUNCTION DUMP ends with the RDB version in two bytes and a checksum in eight.
 	dump := v.cluster.redis(host).text("FUNCTION DUMP")
 	if len(dump) < 10 {
 		return true, Origin{}
@@ -104,5 +103,5 @@ func (v *Volume) canFollow(host string) (bool, Origin) {
 	return v.canRead(format), Origin{format, theirs}
 }
 
-// The first format of Valkey alone.
+// RDB versions from this number on exist only in Valkey.
 const firstValkeyFormat = 80

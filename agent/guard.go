@@ -7,17 +7,17 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// The write guard: a primary takes no write with fewer replicas in sync than min-replicas-to-write, lest
-// one is promoted behind its back and lacks the write. So it need see no more than could be promoted.
+// The write guard: a primary refuses writes while fewer than min-replicas-to-write replicas are in sync, because Sentinel could
+// promote a disconnected replica that lacks them. So the guard need not exceed the number of promotable replicas.
 
 const guardSetting = "min-replicas-to-write"
 
-// guard returns it as it is set; -1: no answer.
+// guard returns the current write guard; -1: no reply.
 func (n Node) guard() int { return n.setting(guardSetting) }
 
 func (n Node) setGuard(number int) bool { return n.set(guardSetting, number) }
 
-// raiseGuard sees to it that the guard is no less; it returns whether that is certain.
+// raiseGuard raises the guard to at least number, and returns whether that is confirmed.
 func (n Node) raiseGuard(number int) bool {
 	guard := n.guard()
 	return guard >= 0 && (guard >= number || n.setGuard(number))
@@ -26,13 +26,13 @@ func (n Node) raiseGuard(number int) bool {
 type eligibility int
 
 const (
-	unknown    eligibility = iota // it gives no answer, and may be on the other side of a cut
-	promotable                    // it may be promoted
+	unknown eligibility = iota // no reply; the node may be across a network partition
+	promotable
 	unpromotable
 )
 
-// eligibility returns whether the Redis of a host may be promoted. One that gives no answer is unfit where
-// there is no Redis and the Sentinel beside it misses it, or where it has withdrawn.
+// eligibility returns whether Sentinel may promote the Redis of a host. A Redis that does not reply is unpromotable if it refuses
+// connections and its own Sentinel reports it down, or if it has withdrawn (priority 0).
 func (c *Cluster) eligibility(host, primary string) eligibility {
 	answers, err := c.redis(host).ask("INFO replication")
 	if err == nil {
@@ -64,8 +64,8 @@ func (c *Cluster) eligibilities(hosts []string, primary string) []eligibility {
 	return askAll(hosts, func(host string) eligibility { return c.eligibility(host, primary) })
 }
 
-// lowerGuard has a primary see no more than number replicas, since none of the hosts could replace it. One
-// may have become fit in this moment, and is to be seen after all, as far as most.
+// lowerGuard sets the guard of the primary to number, because none of hosts is promotable. A host may have become promotable
+// meanwhile, so it checks again and raises the guard to match, up to limit.
 func (c *Cluster) lowerGuard(primary string, number, limit int, hosts []string) bool {
 	if !c.redis(primary).setGuard(number) {
 		return false
@@ -75,7 +75,7 @@ func (c *Cluster) lowerGuard(primary string, number, limit int, hosts []string) 
 	return true
 }
 
-// stayingReplicas returns the replicas that have copied a primary, without those whose pods are stopped.
+// stayingReplicas returns the online replicas of a primary, except leaving and replicas whose pods are stopping.
 func (c *Cluster) stayingReplicas(primary string, leaving string) []string {
 	online := without(c.redis(primary).info("replication").onlineReplicas(), leaving)
 	stopping := askAll(online, func(host string) bool { return c.redis(host).isStopping() })
@@ -88,15 +88,15 @@ func (c *Cluster) stayingReplicas(primary string, leaving string) []string {
 	return staying
 }
 
-// relaxGuard lets a primary take writes without replicas that could not replace it: two whose Redis is
-// dead would stop all writes. Not during a handover.
+// relaxGuard lowers the guard so that the primary does not wait for unpromotable replicas: two dead replicas would otherwise stop
+// all writes. Do not call it during a handover.
 func (c *Cluster) relaxGuard(primary, leaving string) {
 	needs := c.redis(primary).guard()
 	if needs > c.MinReplicas && needs < startGuard && c.redis(primary).setGuard(c.MinReplicas) {
-		// There are to be fewer units than before.
+		// The application is scaling down.
 		needs = c.MinReplicas
 	}
-	// More than that: it has just started.
+	// A guard above MinReplicas means that the primary has just started.
 	if needs <= 0 || needs > c.MinReplicas {
 		return
 	}
@@ -111,7 +111,7 @@ func (c *Cluster) relaxGuard(primary, leaving string) {
 	}
 }
 
-// isReply returns whether an error is an answer of Redis, not the lack of one.
+// isReply returns whether err is an error reply from Redis, as opposed to a connection failure.
 func isReply(err error) bool {
 	var reply redis.Error
 	return errors.As(err, &reply)

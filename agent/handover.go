@@ -8,34 +8,33 @@ import (
 	"time"
 )
 
-// Handover replaces a primary without losing a write: writes are held until the target has all of them, then a
-// Sentinel promotes it, the old primary follows, and the writes go on.
+// Handover replaces a primary without losing a write. It pauses writes until the target has caught up, asks a Sentinel to promote
+// the target, demotes the old primary, and resumes writes.
 type Handover struct {
 	cluster    *Cluster
-	source     string   // the host of the primary
-	node       Node     // its Redis
-	candidates []string // the replicas that could take over
+	source     string   // host of the current primary
+	node       Node     // Redis of the source
+	candidates []string // replicas that could take over
 	epoch      int      // of the latest failover
 	tried      []string
-	noReplies  int // how often in a row the Sentinel that fails over gave no answer
-	savedGuard int // of the source before
+	noReplies  int // consecutive requests that the executing Sentinel did not answer
+	savedGuard int // write guard of the source before the handover
 	guarded    bool
 }
 
 const (
 	poll = 20 * time.Millisecond
-	// For what a Sentinel shows.
+	// How long to wait for a Sentinel to report a change.
 	sentinelWait = 3 * time.Second
-	// A Sentinel without so many answers in a row is gone.
+	// A Sentinel counts as gone after this many consecutive unanswered requests.
 	maxNoReplies = 3
 
 	pingSetting = "repl-ping-replica-period"
-	// A ping to replicas counts as data, and who has got more than the next primary had when it was promoted would have to
-	// copy everything.
+	// A PING advances the replication offset, and a replica that is ahead of the target at its promotion needs a full sync.
 	noPing, defaultPing = 1_000_000_000, 1
 
-	// The age of the target's INFO at which the Sentinel is asked to fail over: it asks once a second, so the next INFO comes
-	// just after the promotion, which it then sees at once.
+	// The failover is requested when Sentinel's INFO of the target has an age in this range. Sentinel polls once a second, so the
+	// next INFO comes just after the promotion, and Sentinel detects it at once.
 	minInfoAgeMS, maxInfoAgeMS = 650, 800
 )
 
@@ -47,7 +46,7 @@ func newHandover(cluster *Cluster, source string) *Handover {
 	return &Handover{cluster: cluster, source: source, node: node}
 }
 
-// handOver is the command by which the charm orders a handover.
+// handOver runs the hand-over command for the charm.
 func handOver(cluster *Cluster, words []string) error {
 	h := newHandover(cluster, words[0])
 	release, err := h.node.lockHandover(stoppingChannel)
@@ -72,7 +71,7 @@ func allowPromotion(cluster *Cluster, words []string) error {
 	return nil
 }
 
-// findCandidates notes the replicas that can take over and stay.
+// findCandidates records the replicas that can take over and are not stopping, and returns whether there are any.
 func (h *Handover) findCandidates() bool {
 	c := h.cluster
 	sentinels := c.askSentinels(c.Peers)
@@ -90,12 +89,12 @@ func (h *Handover) findCandidates() bool {
 	return len(h.candidates) > 0
 }
 
-// run hands over to the first heir that can, since a rollout replaces that one last. The Sentinel of the last one fails
-// over: it records the new primary later than the others, and clients tend to ask the first. A rollout or a drain may stop
-// the pod of either as well.
+// run tries the candidates in order, because a rollout replaces the first unit last. The Sentinel of the last candidate executes
+// the failover: the executor records the new primary later than the other Sentinels, and clients tend to query the first. A
+// rollout or a drain may also stop the pod of the target or of the executor.
 func (h *Handover) run() error {
 	var err error
-	// A Service of the operator may lead to a new pod only once Kubernetes has found it ready.
+	// A Service that the operator created may route to a new pod only after Kubernetes marks the pod ready.
 	remaining := without(h.candidates, askAll(h.candidates, h.hostIfNew)...)
 	if len(remaining) == 0 {
 		remaining = h.candidates
@@ -106,7 +105,7 @@ func (h *Handover) run() error {
 			return nil
 		}
 		logf("handover", "%v", err)
-		// This node stays the primary, and may go: any heir that has its data may replace it.
+		// The source is still the primary but may stop, so every candidate in sync must be eligible again.
 		askAll(h.candidates, func(host string) bool { return host == target || h.restorePriority(host, h.source) })
 		if target == executor {
 			return err
@@ -120,7 +119,7 @@ func (h *Handover) run() error {
 	return err
 }
 
-// hostIfNew returns a host whose Redis has just started.
+// hostIfNew returns host if its Redis has just started, and "" otherwise.
 func (h *Handover) hostIfNew(host string) string {
 	if time.Duration(h.cluster.redis(host).info("server").number("uptime_in_seconds"))*time.Second < h.cluster.Limits.Ready {
 		return host
@@ -128,7 +127,7 @@ func (h *Handover) hostIfNew(host string) string {
 	return ""
 }
 
-// tryTarget hands over to one. An error means that it is certain that the source stays the primary.
+// tryTarget hands over to one replica. An error guarantees that the source remains the primary.
 func (h *Handover) tryTarget(target, executor string) error {
 	c := h.cluster
 	h.tried = append(h.tried, target)
@@ -136,7 +135,7 @@ func (h *Handover) tryTarget(target, executor string) error {
 	others := c.others(target, h.source)
 	present := without(others, askAll(others, h.withdraw)...)
 	if c.redis(target).guard() > c.MinReplicas {
-		// It was to see more replicas than there are to be now.
+		// The guard of the target dates from before a scale-down.
 		c.redis(target).setGuard(c.MinReplicas)
 	}
 	if !h.waitForSentinel(executor, target, func(s Sentinel) bool { return s.promotesOnly(target) }) {
@@ -155,15 +154,16 @@ func (h *Handover) tryTarget(target, executor string) error {
 		}
 	}
 	h.pauseWrites()
-	// Nor is any write taken if a pause ends before it is renewed, since all that is done here may be slow.
+	// On a slow machine the pause can expire before it is renewed, so the guard blocks writes too.
 	h.guarded = h.savedGuard >= 0
 	if !h.guarded || !h.node.setGuard(startGuard) {
 		return h.abort("the write guard cannot be set")
 	}
-	if !pollUntil(c.Limits.Offsets, poll, func() bool { return h.haveCaughtUp(target, present) }) && !h.hasReached(target, h.offset()) {
+	if !pollUntil(c.Limits.Offsets, poll, func() bool { return h.haveCaughtUp(target, present) }) &&
+		!h.hasReached(target, h.offset()) {
 		return h.abort("%s did not catch up in time", target)
 	}
-	// Asked again: one that has just started may have become eligible meanwhile, and may lack what the target has.
+	// Check again: a replica that has just started may have become eligible meanwhile, and may lack writes that the target has.
 	if !isReady(c.askSentinel(executor)) {
 		return h.abort("the Sentinel of %s reports another state", executor)
 	}
@@ -172,8 +172,8 @@ func (h *Handover) tryTarget(target, executor string) error {
 	if strings.HasPrefix(answer, "NOGOODSLAVE") {
 		return h.abort("%s", answer)
 	}
-	// Without an answer it may do it all the same. If it is not over by then, the pause goes on, and ends with it or by
-	// itself. Whom it promotes may take writes then: nobody else becomes eligible.
+	// Sentinel may fail over even if it did not reply. If the outcome is still open after the wait, the pause lasts until the
+	// failover ends or the pause expires. The promoted replica may accept writes by then, so no other replica is made eligible.
 	chosen := ""
 	if !pollUntil(sentinelWait, poll, func() bool { chosen = h.newPrimary(executor); return chosen != "" }) {
 		return nil
@@ -187,9 +187,9 @@ func (h *Handover) tryTarget(target, executor string) error {
 	if h.node.isReplica() {
 		h.resumeWrites()
 	}
-	// One that was tried before may be gone; if not, its own watch makes it eligible.
+	// A host that was tried earlier may be gone. If it is not, its own Watch makes it eligible.
 	askAll(without(h.candidates, append(h.tried, chosen)...), func(host string) bool { return h.restorePriority(host, chosen) })
-	// Clients that hold on here find the new primary before this one goes.
+	// Wait until Sentinel records the new primary, so that clients of the source find it before the source stops.
 	pollUntil(sentinelWait, poll, func() bool {
 		named := c.askSentinel(executor).Recorded
 		return named != "" && named != h.source
@@ -197,7 +197,7 @@ func (h *Handover) tryTarget(target, executor string) error {
 	return nil
 }
 
-// withdraw keeps a replica from being promoted. It returns the host of one that is silent: clients are not to wait for that one.
+// withdraw makes a replica ineligible. It returns host if the replica does not reply, so that the pause does not wait for it.
 func (h *Handover) withdraw(host string) string {
 	if h.cluster.redis(host).setPriority(notEligible) {
 		return ""
@@ -207,8 +207,8 @@ func (h *Handover) withdraw(host string) string {
 
 func (h *Handover) isSteady(s Sentinel) bool { return s.isSteady(h.source) && s.Epoch == h.epoch }
 
-// waitForSentinel returns whether a Sentinel comes to see something. One whose pod goes too is not waited for to the end: each
-// question may take a second then, and there may be another.
+// waitForSentinel returns whether the executor's Sentinel meets the condition in time. It gives up early if the Sentinel stops
+// replying, as when its pod stops too: each request may then take a second, and another Sentinel may be available.
 func (h *Handover) waitForSentinel(executor, target string, condition func(Sentinel) bool) bool {
 	h.noReplies = 0
 	return pollUntil(sentinelWait, poll, func() bool {
@@ -222,7 +222,7 @@ func (h *Handover) waitForSentinel(executor, target string, condition func(Senti
 	}) && h.noReplies == 0
 }
 
-// pauseWrites has the source take no write from now on. Before the pause ends, Sentinel would not have noticed.
+// pauseWrites pauses writes on the source. The pause is too short for Sentinel to report the source as down.
 func (h *Handover) pauseWrites() { h.node.ask(fmt.Sprintf("CLIENT PAUSE %d WRITE", h.cluster.PauseMS)) }
 
 func (h *Handover) abort(format string, values ...any) error {
@@ -237,7 +237,7 @@ func (h *Handover) resumeWrites() {
 	h.node.ask("CLIENT UNPAUSE", fmt.Sprintf("CONFIG SET %s %d", pingSetting, defaultPing))
 }
 
-// offset returns how much has been written; 0: the source is no primary or gives no answer.
+// offset returns the replication offset of the source; 0: the source is not a primary or does not reply.
 func (h *Handover) offset() int {
 	info := h.node.info("replication")
 	if !info.isPrimary() {
@@ -251,8 +251,8 @@ func (h *Handover) hasReached(host string, offset int) bool {
 	return offset > 0 && info.follows(h.source) && info.number("slave_repl_offset") == offset
 }
 
-// haveCaughtUp returns whether the target has all, and so have the other replicas: one may become eligible in the last
-// moment, when it has just come into sync. A target of before may be gone: the pause would end over its silence.
+// haveCaughtUp returns whether the target and the other replicas have all writes: a replica that has just synced may become
+// eligible at the last moment. It skips earlier targets, which may be gone: the pause would expire during the wait.
 func (h *Handover) haveCaughtUp(target string, others []string) bool {
 	h.pauseWrites()
 	offset := h.offset()
@@ -264,10 +264,10 @@ func (h *Handover) haveCaughtUp(target string, others []string) bool {
 	}), false)
 }
 
-// newPrimary returns whom that Sentinel has made primary, or the source if it has given up; empty while that is open. It is the
-// target, unless another became eligible in the last moment.
+// newPrimary returns the host that the executor's Sentinel promoted, the source if it aborted, or "" while the outcome is open.
+// The promoted host is the target, unless another replica became eligible at the last moment.
 func (h *Handover) newPrimary(executor string) string {
-	// Held anew in every turn, however slow the machine is.
+	// Renew the pause on every poll, so that it lasts on a slow machine.
 	h.pauseWrites()
 	found := h.cluster.askSentinel(executor)
 	chosen := ""
@@ -282,12 +282,12 @@ func (h *Handover) newPrimary(executor string) string {
 	if chosen == h.source || chosen != "" && h.cluster.redis(chosen).isPrimary() {
 		return chosen
 	}
-	// The Sentinel of the source may be faster.
+	// The Sentinel of the source may have demoted it already.
 	return h.node.info("replication")["master_host"]
 }
 
-// restorePriority lets a replica be promoted again once it follows the new primary, which may be the next to die. Sentinel's order to
-// follow may cut the answer off, so it is told again.
+// restorePriority makes a replica eligible again once it follows the primary, which may be the next node to fail. It retries,
+// because Sentinel closes connections when it reconfigures the replica, and the reply may be lost.
 func (h *Handover) restorePriority(host, primary string) bool {
 	node := h.cluster.redis(host)
 	return pollUntil(h.cluster.Limits.Sync, poll, func() bool {

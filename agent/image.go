@@ -15,7 +15,7 @@ import (
 	"syscall"
 )
 
-// Image is what the charm has to know of an image.
+// Image describes a container image to the charm.
 type Image struct {
 	Server  string   `json:"server"`
 	User    string   `json:"user"`
@@ -47,7 +47,7 @@ func inspect([]string) error {
 	return json.NewEncoder(os.Stdout).Encode(image)
 }
 
-// walkVolume calls a function for all files of Redis and Sentinel on the volume.
+// walkVolume calls visit for all files of Redis and Sentinel on the volume.
 func walkVolume(visit func(path string, isDir bool) error) error {
 	if err := visit(dataDir, true); err != nil {
 		return err
@@ -66,7 +66,7 @@ func walkVolume(visit func(path string, isDir bool) error) error {
 	return nil
 }
 
-// checkVolume prints the first file that the user who runs it cannot read and write.
+// checkVolume prints the first file that the current user cannot read and write.
 func checkVolume([]string) error {
 	const read, write, enter = 4, 2, 1
 	err := walkVolume(func(path string, isDir bool) error {
@@ -94,7 +94,7 @@ func ownVolume(words []string) error {
 	id, _ := strconv.Atoi(owner.Uid)
 	group, _ := strconv.Atoi(owner.Gid)
 	return walkVolume(func(path string, _ bool) error {
-		// Root is not let to do so on some volumes; check-volume finds out.
+		// Some volumes deny chown even to root; check-volume detects that.
 		os.Lchown(path, id, group)
 		return nil
 	})

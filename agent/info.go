@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Info is what INFO says, by name; nil without an answer.
+// Info holds the fields of an INFO reply; nil: no reply.
 type Info map[string]string
 
 func (n Node) info(section string) Info { return parseInfo(n.text("INFO " + section)) }
@@ -26,7 +26,7 @@ func parseInfo(text string) Info {
 func (i Info) isPrimary() bool { return i["role"] == "master" }
 func (i Info) isReplica() bool { return i["role"] == "slave" }
 
-// number returns a value as a number; 0 where it is none.
+// number returns a field as a number; 0 if it is missing or not numeric.
 func (i Info) number(name string) int {
 	number, _ := strconv.ParseFloat(i[name], 64)
 	return int(number)
@@ -41,13 +41,13 @@ func (i Info) hasKeys() bool {
 	return false
 }
 
-// isAOFComplete returns whether the append-only file has all data, or none has to.
+// isAOFComplete returns whether the append-only file has all data, or persistence is off.
 func (i Info) isAOFComplete(persistence string) bool {
 	rewrites := i.number("aof_rewrite_in_progress")+i.number("aof_rewrite_scheduled") > 0
 	return persistence == "none" || i["aof_enabled"] == "1" && !rewrites
 }
 
-// onlineReplicas returns the hosts of the replicas that have copied this Redis, as it counts them.
+// onlineReplicas returns the hosts of the replicas that this Redis lists as online, that is, past their full sync.
 func (i Info) onlineReplicas() (hosts []string) {
 	for name, value := range i {
 		number, is := strings.CutPrefix(name, "slave")

@@ -24,8 +24,8 @@ const (
 
 var errForbidden = errors.New("no access to Kubernetes")
 
-// Kubernetes is its API for one application, with the service account of the pod. Without "juju trust" that may get, list and
-// patch the pods and Services of its namespace.
+// Kubernetes is an API client for one application. It uses the pod's service account, which without "juju trust" may get, list
+// and patch the pods and Services of its namespace.
 type Kubernetes struct {
 	app, url, token string
 	client          http.Client

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Shutdown is what a Redis does for the others before it ends. One that has the data stays until they have them too, for as
-// long as Kubernetes allows: a rollout takes a new pod for ready before it is, and would go on to this one. If it is the
-// primary then, it first hands over to a replica.
+// Shutdown stops Redis when its pod stops. A Redis that has the data keeps running until its peers have them too, for as long as
+// Kubernetes allows, because a rollout counts a new pod as ready too early and then stops the next. A Redis that is still the
+// primary then hands over to a replica.
 type Shutdown struct {
 	*Cluster
 	server *Process
@@ -16,7 +16,7 @@ type Shutdown struct {
 
 func shutDown(cluster *Cluster, server *Process) {
 	l := Shutdown{cluster.reload(), server, time.Now()}
-	// Redis is to end in good order before Pebble ends all of this by force.
+	// Stop Redis cleanly before Pebble kills the service.
 	end := time.AfterFunc(l.Limits.Stay+time.Second, server.stop)
 	defer end.Stop()
 	defer l.own().subscribe(stoppingChannel, stoppingChannel)()
@@ -26,7 +26,7 @@ func shutDown(cluster *Cluster, server *Process) {
 		if !l.own().isPrimary() || !l.mayWait() {
 			break
 		}
-		// Whoever was to take over goes as well.
+		// The replica that should have taken over is stopping too.
 		l.waitForPeers()
 	}
 	if !l.own().isPrimary() {
@@ -35,10 +35,9 @@ func shutDown(cluster *Cluster, server *Process) {
 	server.stop()
 }
 
-// waitForPeers waits until this pod may go, or it is time to. The names of the others are kept all the while: a pod that comes has
-// another address, and is the one to hand over to.
+// waitForPeers waits until this pod may exit or time is up. keep-names keeps running: the handover target may have a new address.
 func (l *Shutdown) waitForPeers() {
-	// What a unit that leaves owes the others is the charm's affair.
+	// For a leaving unit, the charm does the waiting.
 	if !l.isPlanned() || !l.own().hasData() || l.mayExit() {
 		return
 	}
@@ -53,7 +52,7 @@ func (l *Shutdown) waitForPeers() {
 	logf("handover", "going, though not all others have the data")
 }
 
-// mayWait returns whether others need this pod, and Kubernetes lets it stay.
+// mayWait returns whether peers may need this pod and there is time left before Kubernetes kills it.
 func (l *Shutdown) mayWait() bool {
 	limit := l.Limits.Stay
 	if l.own().isPrimary() {
@@ -62,8 +61,8 @@ func (l *Shutdown) mayWait() bool {
 	return l.server.isRunning() && l.isPlanned() && len(l.Peers) > 1 && time.Since(l.since) < limit
 }
 
-// mayExit returns whether the others have the data, and this node is no primary or can hand over to one of them. One that has
-// just got them becomes fit a moment later, and none does while somebody claims the handover.
+// mayExit returns whether the peers have the data, and this node is a replica or has a handover candidate. A replica becomes
+// eligible a moment after it has synced, and never while the handover lock is held.
 func (l *Shutdown) mayExit() bool {
 	others := l.others(l.Host)
 	have := askAll(others, func(host string) bool { return l.redis(host).hasData() })
@@ -73,7 +72,7 @@ func (l *Shutdown) mayExit() bool {
 	return len(others) == 0 || !l.own().isPrimary() || newHandover(l.Cluster, l.Host).findCandidates()
 }
 
-// handOver hands over to another. A handover that runs already may be cut off like this pod.
+// handOver makes a replica the primary. It retries the lock, because the pod that holds it may be stopping too.
 func (l *Shutdown) handOver() {
 	pollUntil(10*time.Second, 50*time.Millisecond, func() bool {
 		release, err := l.own().lockHandover(withdrawalName)
@@ -91,10 +90,10 @@ func (l *Shutdown) handOver() {
 	}
 }
 
-// withdraw keeps this replica from being promoted any more. The Sentinel of the primary hears of that first: it is the one to
-// say so of a pod that is gone. Those that stay may be too few for the primary to take writes, as in a rollout that copies for
-// long, or when all are stopped. Until this one has gone the charm would count it, and does not while the primary is claimed.
-// It returns what ends that.
+// withdraw makes this replica ineligible, and waits until the primary's Sentinel has read that: once the pod is gone, that
+// Sentinel is the only source. The remaining replicas may be too few for the write guard, as in a rollout with a long sync or
+// when all pods stop. In that case it lowers the guard and holds the handover lock, which keeps the charm from counting this
+// replica until it has exited. The returned function releases the lock.
 func (l *Shutdown) withdraw() (release func()) {
 	release = func() {}
 	primary := l.own().info("replication")["master_host"]

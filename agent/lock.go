@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// The handover lock is a subscription to a channel on the primary, so it ends with the connection of its holder.
+// The handover lock is a subscription to a channel on the primary, so Redis releases it when the holder disconnects.
 
-// subscribers returns how many connections have subscribed to a channel; -1: no answer.
+// subscribers returns the number of subscribers of a channel; -1: no reply.
 func (n Node) subscribers(channel string) int {
 	answers, err := n.ask("PUBSUB NUMSUB " + channel)
 	if err != nil {
@@ -23,17 +23,17 @@ func (n Node) subscribers(channel string) int {
 	return int(number)
 }
 
-// isStopping returns whether the pod of a Redis is being stopped, and stays for a while.
+// isStopping returns whether this Redis is delaying its exit in a stopping pod.
 func (n Node) isStopping() bool { return n.subscribers(stoppingChannel) > 0 }
 
-// subscribe holds a channel, under its own name or another, until the returned function is called.
+// subscribe subscribes to a channel, with the given client name, until the returned function is called.
 func (n Node) subscribe(channel, name string) func() {
 	client := n.connect(n.cluster.Limits.Answer, name)
 	held := client.Subscribe(context.Background(), channel)
 	ctx, cancel := context.WithTimeout(context.Background(), n.cluster.Limits.Answer)
 	defer cancel()
 	held.Receive(ctx)
-	// As long as somebody reads, it subscribes again after each end of its connection.
+	// While the channel is being read, go-redis resubscribes after every disconnect.
 	go func() {
 		for range held.Channel() {
 		}
@@ -44,8 +44,8 @@ func (n Node) subscribe(channel, name string) func() {
 	}
 }
 
-// lockHolders returns how many hand over from this Redis, without those of a name and those that died over it: their
-// connections last for minutes. -1: no answer.
+// lockHolders counts the holders of the handover lock on this Redis; -1: no reply. It skips the client name except, and expired
+// holders: the connection of a dead pod stays open for minutes.
 func (n Node) lockHolders(except string) int {
 	if subscribed := n.subscribers(handoverChannel); subscribed <= 0 {
 		return subscribed
@@ -65,8 +65,7 @@ func (n Node) lockHolders(except string) int {
 	return claims
 }
 
-// lockHandover holds the handover from this Redis until release is called, unless somebody else does. Of two that try in one moment
-// neither may get it.
+// lockHandover takes the handover lock on this Redis, unless it is held. Two concurrent attempts may both fail.
 func (n Node) lockHandover(except string) (release func(), err error) {
 	if n.lockHolders(except) == 0 {
 		release = n.subscribe(handoverChannel, handoverChannel)
@@ -78,5 +77,5 @@ func (n Node) lockHandover(except string) (release func(), err error) {
 	return nil, fmt.Errorf("another handover from %s runs", n.host)
 }
 
-// isLocked returns whether somebody does. No answer counts as yes.
+// isLocked returns whether the handover lock is held. No reply counts as held.
 func (n Node) isLocked() bool { return n.lockHolders(stoppingChannel) != 0 }

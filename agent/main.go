@@ -1,5 +1,5 @@
-// The pod agent does in each pod what cannot wait for a hook of the charm: it starts Redis in the
-// right role, hands the primary over, keeps the names of the peers, and wakes the charm.
+// The pod agent does the work in each pod that cannot wait for a charm hook: it starts Redis in the right role, hands the primary
+// over, keeps the peers in /etc/hosts, and wakes the charm.
 package main
 
 import (
@@ -12,46 +12,53 @@ import (
 
 type command struct {
 	name      string
-	arguments string // one in brackets may be left out
+	arguments string // brackets mark optional arguments
 	manual    string
 	run       func(words []string) error
 }
 
 var commands = []command{
-	{"run-redis", "", `Starts Redis in the role that most Sentinels give it, and stays beside it. Until then it waits, and logs
-what for. When it is told to end, it first waits until the other units have the data, and hands the
+	{"run-redis", "", `Starts Redis in the role that a majority of Sentinels gives it, and supervises it. Until there is
+a role, it waits and logs the reason. On SIGTERM it first waits until the other units have the data, and hands the
 primary over to one of them.`, withCluster(runRedis)},
-	{"run-sentinel", "", `Starts Sentinel with the settings of the charm and with what Sentinel knew before. When it is told
-to end, it keeps Sentinel until the Redis of the pod has ended.`, withCluster(runSentinel)},
-	{"hand-over", "SOURCE [TARGET]", `Makes another node primary in place of the one on host SOURCE, without losing a write.`, withCluster(handOver)},
-	{"allow-promotion", "HOST", `Lets Sentinel promote the Redis of a host that has not been in sync: the last resort.`, withCluster(allowPromotion)},
-	{"follow-primary", "HOST [leader]", `Labels the pod of a host as primary, and any other that was so, or this one, as replica. For the leader it also has the
-Service of the application select the primary, and creates APP-primary and APP-replicas where it may. Prints the outcome in JSON.`, withCluster(followPrimary)},
-	{"dump", "[PORT]", `Prints all data as an RDB file, from a replica if there is one, and checks it. At the end it prints on the
-standard error what is in there, in JSON. With a port of this pod, the file goes there. It is encrypted by the first of
-BACKUP_KEYS, if there is one.`, withCluster(dump)},
-	{"measure", "", `Prints in JSON how many bytes of memory the data take, and how many per cent a "dump" has copied.`, withCluster(measure)},
-	{"restore", "BYTES DIGEST [PORT]", `Reads an RDB file of so many bytes from the standard input, or from a port of this pod, and has the primary serve it in
-place of all data. DIGEST is its SHA-256, or "-". It may be encrypted by one of BACKUP_KEYS.`, withCluster(restore)},
-	{"can-restore", "[PORT]", `Reads the first megabyte of a backup in the same way, and fails if "restore" would refuse it by that.`, withCluster(canRestore)},
-	{"is-ready", "", `Ends with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
-	{"keep-names", "", `Keeps a line in /etc/hosts for each peer, as the DNS of the cluster has it.`, withCluster(keepNames)},
+	{"run-sentinel", "", `Starts Sentinel with the charm's settings and Sentinel's saved state. On SIGTERM it keeps
+Sentinel running until the Redis of this pod has exited.`, withCluster(runSentinel)},
+	{"hand-over", "SOURCE [TARGET]", `Replaces the primary on host SOURCE with a replica (TARGET, if given),
+without losing a write.`, withCluster(handOver)},
+	{"allow-promotion", "HOST", `Makes the Redis on HOST eligible for promotion although it has not been in sync.
+This is a last resort.`, withCluster(allowPromotion)},
+	{"follow-primary", "HOST [leader]", `Labels the pod of HOST as primary, and any former primary and this pod
+as replica. With "leader", it also makes the application's Service select the primary, and creates APP-primary and
+APP-replicas if permitted. Prints the result as JSON.`, withCluster(followPrimary)},
+	{"dump", "[PORT]", `Writes all data as an RDB file to stdout, or to PORT of this pod, and checks the file. The source
+is a replica if there is one. The first key in BACKUP_KEYS, if any, encrypts the file. Prints a JSON summary to
+stderr at the end.`, withCluster(dump)},
+	{"measure", "", `Prints as JSON the bytes of memory that the data use, and the percent done of a "dump".`, withCluster(measure)},
+	{"restore", "BYTES DIGEST [PORT]", `Reads an RDB file of BYTES bytes from stdin, or from PORT of this pod, and
+replaces all data of the primary with it. DIGEST is the file's SHA-256, or "-" if unknown. The file may be encrypted
+with any key in BACKUP_KEYS.`, withCluster(restore)},
+	{"can-restore", "[PORT]", `Reads the first megabyte of a backup from stdin, or from PORT of this pod, and fails if
+that part shows that "restore" would reject the backup.`, withCluster(canRestore)},
+	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
+	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, withCluster(keepNames)},
 	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withCluster(serveMetrics)},
-	{"wake-charm", "", `Sends the charm a notice when another command asks for one, and has the primary Service follow the
-primary. Runs as root: some versions of Juju read no other notices.`, wakeCharm},
-	{"wake-later", "WHEN [UNITS]", `Has "wake-charm" send a notice: "later", after a pause; "again", after a pause as long as the last
-hook took; "here", once this pod is in sync and knows so many units.`, func(words []string) error {
+	{"wake-charm", "", `Sends the charm a Pebble notice when another command requests one, and moves the label that the
+primary Service selects. Runs as root, because some Juju versions read only root's notices.`, wakeCharm},
+	{"wake-later", "WHEN [UNITS]", `Asks "wake-charm" for a delayed notice. WHEN is "later" (after a pause),
+"again" (after a pause as long as the last hook took) or "here" (once this pod is in sync and its Sentinel
+counts UNITS units).`, func(words []string) error {
 		return requestNotice(strings.Join(words, " "))
 	}},
-	{"inspect", "", `Prints what the image of this container offers, in JSON.`, inspect},
-	{"check-volume", "", `Prints the first file of Redis or Sentinel on the volume that this user cannot use.`, checkVolume},
-	{"own-volume", "USER", `Gives the files of Redis and Sentinel on the volume to a user.`, ownVolume},
-	{"read", "FILE", `Prints a file. The charm reads and writes by this as the user of Redis: root would follow links.`, readFile},
-	{"write", "FILE", `Replaces a file by the standard input.`, writeFile},
+	{"inspect", "", `Prints as JSON the server, user and memory limit of this container, and what its image lacks.`, inspect},
+	{"check-volume", "", `Prints the first Redis or Sentinel file on the volume that this user cannot read and write.`, checkVolume},
+	{"own-volume", "USER", `Makes USER the owner of the Redis and Sentinel files on the volume.`, ownVolume},
+	{"read", "FILE", `Prints FILE. The charm runs "read" and "write" as the Redis user, because following that
+user's symlinks as root is unsafe.`, readFile},
+	{"write", "FILE", `Replaces FILE atomically with stdin.`, writeFile},
 }
 
 func main() {
-	// Whoever asks a node says what its silence means.
+	// Callers handle and log connection failures, so the log of go-redis is off.
 	logging.Disable()
 	if err := run(os.Args[1:]); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -60,7 +67,7 @@ func main() {
 }
 
 func run(words []string) error {
-	// Sentinel runs its scripts with arguments of its own, so no name of a command comes first.
+	// Sentinel calls its scripts with fixed arguments, without a command name.
 	if len(words) == 2 && strings.ContainsAny(words[0][:min(1, len(words[0]))], "+-") {
 		return withCluster(onEvent)(words)
 	} else if len(words) == 7 {
@@ -90,7 +97,7 @@ func run(words []string) error {
 	return fmt.Errorf("no such command: %s", strings.Join(words, " "))
 }
 
-// withCluster returns a command that begins with what the charm has written of the application.
+// withCluster wraps a command so that it loads cluster.json first.
 func withCluster(run func(c *Cluster, words []string) error) func(words []string) error {
 	return func(words []string) error {
 		cluster, err := loadCluster()

@@ -10,15 +10,15 @@ import (
 	"github.com/oliver006/redis_exporter/exporter"
 )
 
-// Metrics says how the metrics are served.
+// Metrics configures the exporter.
 type Metrics struct {
 	Listen    string
-	Address   string   // of the Redis of this pod
-	Sentinels []string // addresses by which Prometheus may name the Sentinel of this pod
+	Address   string   // of the local Redis
+	Sentinels []string // addresses that Prometheus may use for the local Sentinel
 	User      string
 	Password  string
-	Serves    ServedCertificate // that of Redis
-	SkipNames bool              // a certificate from files may have no name of this host
+	Serves    ServedCertificate // the certificate of Redis
+	SkipNames bool              // skip verification: a certificate from files may not name this host
 }
 
 // serveMetrics exits when the charm changes its settings; Pebble starts it again.
@@ -35,10 +35,10 @@ func serveMetrics(cluster *Cluster, _ []string) error {
 	}()
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
 		User: m.User,
-		// Whoever asks it to scrape another address gets it to log in there without a password.
+		// Passwords are per address, so a scrape of any other target sends none.
 		PasswordMap: passwords,
 		Namespace:   "redis",
-		// It may read no configuration, in which passwords stand.
+		// The exporter must not read the configuration, which contains passwords.
 		ConfigCommandName:            "-",
 		CaCertFile:                   m.Serves.Authorities,
 		SkipTLSVerification:          m.SkipNames,

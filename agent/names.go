@@ -15,33 +15,33 @@ import (
 	"github.com/miekg/dns"
 )
 
-// Sentinel and Redis look names up while all else waits. A name that is not there is then asked below the domains of the
-// node as well, and when nobody answers, each look-up takes seconds: Sentinel thinks that time has stopped (TILT), and there is
-// no failover for as long as that lasts. So no peer is without a line in /etc/hosts. What the DNS says of its name decides:
+// Sentinel and Redis block while they resolve a name. The resolver also tries an unknown name in the search domains of the
+// Kubernetes node, and if no server replies, each lookup takes seconds. Sentinel then enters TILT mode and does not fail over. So
+// every peer has a line in /etc/hosts, which depends on the DNS answer:
 //
-//	an address    it is followed, within a second or two;
-//	no such name  after some seconds the line leads nowhere: whoever connects to a peer gives it a password, and the
-//	              address may be a stranger's by now;
+//	an address    the line follows within a second or two;
+//	no such name  after some seconds the line gets a blackhole address: connections to a peer send a password, and
+//	              the old address may belong to another pod by now;
 //	no answer     the last known address stays.
 
 const (
 	hostsFile = "/etc/hosts"
 	hostsMark = "# redis-k8s"
-	// A group: the kernel refuses to connect to one at once, whatever the network is. A peer has an address of its own also
-	// where it leads nowhere, since Sentinel tells peers apart by it.
+	// A multicast prefix: the kernel refuses such connections at once, on any network. Each peer gets its own blackhole address,
+	// because Sentinel distinguishes peers by address.
 	blackhole = "239.255."
-	// So often in a row, about once a second, a name must be denied.
+	// Consecutive "no such name" answers, about one a second, after which a peer gets a blackhole address.
 	maxDenials = 3
-	// So many more count for nothing where an address is new: the DNS of a cluster repeats for 5 s what it said, and of several
-	// servers, one may still deny a peer that another has named already.
+	// Extra denials ignored after an address changes: the cluster DNS caches answers for 5 s, and one DNS server may still deny a
+	// name that another already resolves.
 	graceDenials = 3
 )
 
-// HostEntry is what is kept of a peer.
+// HostEntry is the DNS state of a peer.
 type HostEntry struct {
 	Address    string
-	Denials    int    // in a row; below 0 some are still forgiven
-	LastAnswer string // what the DNS said last: an address, denied, or "" for nothing yet
+	Denials    int    // consecutive; negative while graceDenials apply
+	LastAnswer string // an address, denied, or "" before the first answer
 }
 
 const denied = "no"
@@ -59,7 +59,7 @@ func keepNames(cluster *Cluster, _ []string) error {
 			ownAddress = words[0]
 		}
 	}
-	// In case an earlier run was ended in the middle of followName.
+	// An earlier run may have been killed in the middle of reconnectToPrimary.
 	go cluster.resetReplTimeout()
 	stopped := make(chan os.Signal, 1)
 	signal.Notify(stopped, syscall.SIGTERM, syscall.SIGINT)
@@ -74,7 +74,7 @@ func keepNames(cluster *Cluster, _ []string) error {
 		for host, now := range names {
 			if old, known := before[host]; known && old.Address != now.Address {
 				changed = append(changed, host)
-				// In the background: the other names are to be kept all the while.
+				// In the background, so that the other names stay up to date.
 				go cluster.reconnectToPrimary(host, now.Address, old.Address)
 			} else if strings.HasPrefix(now.Address, blackhole) {
 				changed = append(changed, host)
@@ -83,7 +83,7 @@ func keepNames(cluster *Cluster, _ []string) error {
 		cluster.dropStaleLinks(changed)
 		select {
 		case <-stopped:
-			// The Redis of a pod that is stopped may stay for a while, and needs the names.
+			// Redis may delay its exit in a stopping pod, and still needs the names.
 			isStopped = true
 		case <-time.After(time.Second):
 		}
@@ -91,7 +91,7 @@ func keepNames(cluster *Cluster, _ []string) error {
 	return nil
 }
 
-// resolveNames asks the DNS for all peers, and for those that left for as long as Sentinel has not forgotten them.
+// resolveNames looks up all peers, and former peers that Sentinel still monitors.
 func (c *Cluster) resolveNames(before map[string]HostEntry, ownAddress string) map[string]HostEntry {
 	hosts := c.others(c.Host)
 	for host := range before {
@@ -107,17 +107,18 @@ func (c *Cluster) resolveNames(before map[string]HostEntry, ownAddress string) m
 	return decideNames(c.Host, ownAddress, hosts, before, answers)
 }
 
-// isMonitored returns whether the Sentinel of this pod still counts a node, or does not answer.
+// isMonitored returns whether the local Sentinel still lists a host. No reply counts as yes.
 func (c *Cluster) isMonitored(host string) bool {
 	answers, err := c.sentinel(c.Local).ask("SENTINEL REPLICAS "+c.MasterName, "SENTINEL SENTINELS "+c.MasterName)
 	return err != nil || strings.Contains(fmt.Sprint(answers), host)
 }
 
-// decideNames returns what is kept from now on. Addresses are given out again, and for a while the DNS names the pod that had one
-// before as well: it belongs to this pod, else to the last that came by it. A Sentinel that takes one peer for two counts its vote
-// twice, and itself as a peer.
-func decideNames(ownHost, ownAddress string, hosts []string, before map[string]HostEntry, answers map[string]string) map[string]HostEntry {
-	// A server that has just started denies every name.
+// decideNames returns the new entries. Kubernetes reuses addresses, and for a while the DNS returns the same address for the old
+// and the new pod. A shared address goes to this pod, or else to the peer that got it last. A Sentinel that reaches one node
+// under two names counts its vote twice, and may count itself as a peer.
+func decideNames(ownHost, ownAddress string, hosts []string, before map[string]HostEntry,
+	answers map[string]string) map[string]HostEntry {
+	// A DNS server that has just started denies every name.
 	isServing := false
 	owner := map[string]string{}
 	rank := func(host string) int {
@@ -167,7 +168,7 @@ func decideNames(ownHost, ownAddress string, hosts []string, before map[string]H
 	return names
 }
 
-// lookUp returns what the DNS says, never what stands in /etc/hosts: an address, denied, or nothing for no answer.
+// lookUp queries the DNS, bypassing /etc/hosts. It returns an address, denied, or "" if no server replies.
 func lookUp(host string) string {
 	if net.ParseIP(host) != nil {
 		return host
@@ -203,9 +204,8 @@ func query(server, host string) string {
 	return denied
 }
 
-// writeHosts puts the names behind what others have in the file. Kubernetes mounts one into all containers of the pod, so it can't
-// be replaced; and it is neither emptied nor cut, so that what others have there is there at every moment, and stays when the disk
-// is full.
+// writeHosts writes the entries after the other lines of /etc/hosts. Kubernetes mounts the file into all containers of the pod,
+// so it cannot be replaced by a rename. It is never truncated, so the other lines are always present, even on a full disk.
 func writeHosts(names map[string]HostEntry) error {
 	before, err := os.ReadFile(hostsFile)
 	if err != nil {
@@ -216,7 +216,7 @@ func writeHosts(names map[string]HostEntry) error {
 	})
 	text := strings.TrimRight(strings.Join(others, "\n"), "\n") + "\n"
 	if text == "\n" {
-		// Kubernetes writes it anew with each start of a container, and empties it first.
+		// Kubernetes empties and rewrites the file whenever a container starts.
 		return nil
 	}
 	for _, host := range slices.Sorted(maps.Keys(names)) {
@@ -234,8 +234,8 @@ func writeHosts(names map[string]HostEntry) error {
 	return errors.Join(err, file.Close())
 }
 
-// reconnectToPrimary has the Redis of this pod find a primary that came back elsewhere: not before it gives up the address from before,
-// which nobody answers for as long as repl-timeout. Nor may it go on knocking there when the name is gone.
+// reconnectToPrimary makes the local Redis drop the old address of its primary, when the address has changed or the name is gone.
+// Redis would otherwise wait there for the whole repl-timeout.
 func (c *Cluster) reconnectToPrimary(host, address, oldAddress string) {
 	own := c.own()
 	if own.info("replication")["master_host"] != host {
@@ -249,9 +249,9 @@ func (c *Cluster) reconnectToPrimary(host, address, oldAddress string) {
 		return
 	}
 	if strings.HasPrefix(oldAddress, blackhole) {
-		return // There is no connection that is still being made.
+		return // No connection attempt is pending.
 	}
-	// No command ends one; only that time-out does.
+	// No command aborts a pending connection attempt; only repl-timeout does.
 	own.set("repl-timeout", 1)
 	pollUntil(4*time.Second, 200*time.Millisecond, func() bool {
 		info := own.info("replication")
@@ -260,13 +260,13 @@ func (c *Cluster) reconnectToPrimary(host, address, oldAddress string) {
 	c.resetReplTimeout()
 }
 
-// resetReplTimeout gives Redis the time-out of every other moment, as soon as it takes it.
+// resetReplTimeout restores the configured repl-timeout, retrying until Redis accepts it.
 func (c *Cluster) resetReplTimeout() {
 	pollUntil(50*time.Second, 500*time.Millisecond, func() bool { return c.own().set("repl-timeout", c.ReplTimeout) })
 }
 
-// dropStaleLinks has Sentinel reconnect by name if it still gets replies from the former address of one of some hosts. It keeps
-// a connection as long as anything replies there, also a node of another application that refuses its login.
+// dropStaleLinks makes Sentinel reconnect by name if it still gets replies from the former address of one of hosts. Sentinel
+// keeps a connection as long as anything replies, even a node of another application that rejects the login.
 func (c *Cluster) dropStaleLinks(hosts []string) {
 	if len(hosts) == 0 {
 		return
@@ -275,7 +275,7 @@ func (c *Cluster) dropStaleLinks(hosts []string) {
 	replies := func(node Info) bool {
 		return slices.Contains(hosts, node["ip"]) && node.number("last-ping-reply") < 1500
 	}
-	// Sentinel closes its connections when the user for them is set.
+	// Setting the user makes Sentinel close its connections.
 	if slices.ContainsFunc(append(own.list("SENTINEL MASTERS"), own.list("SENTINEL REPLICAS "+c.MasterName)...), replies) {
 		logf("names", "another Redis answers at the former address of a peer")
 		own.ask(fmt.Sprintf("SENTINEL SET %s auth-user %s", c.MasterName, c.SentinelUser))

@@ -24,10 +24,10 @@ type Node struct {
 func (c *Cluster) redis(host string) Node    { return Node{c, host, c.RedisPort} }
 func (c *Cluster) sentinel(host string) Node { return Node{c, host, c.SentinelPort} }
 
-// own returns the Redis of this pod.
+// own returns the local Redis.
 func (c *Cluster) own() Node { return c.redis(c.Local) }
 
-// connect returns a client with one connection, made at its first question.
+// connect returns a client with a single connection, which it opens on the first command.
 func (n Node) connect(limit time.Duration, name string) *redis.Client {
 	return redis.NewClient(&redis.Options{
 		ClientName: name,
@@ -37,7 +37,7 @@ func (n Node) connect(limit time.Duration, name string) *redis.Client {
 		Password:   n.cluster.Password,
 		Protocol:   2,
 		PoolSize:   1,
-		// Who asks decides what silence means.
+		// No retries: the caller decides how to handle a missing reply.
 		MaxRetries:            -1,
 		DialerRetries:         1,
 		DialTimeout:           limit,
@@ -50,7 +50,7 @@ func (n Node) connect(limit time.Duration, name string) *redis.Client {
 
 func (n Node) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if net.ParseIP(n.host) == nil {
-		// With a dot at its end, a name that is not there is not asked below the domains of the node.
+		// The trailing dot keeps the resolver from trying an unknown name in the search domains.
 		address = net.JoinHostPort(n.host+".", strconv.Itoa(n.port))
 	}
 	var dialer net.Dialer
@@ -59,8 +59,7 @@ func (n Node) dial(ctx context.Context, network, address string) (net.Conn, erro
 		return dialer.DialContext(ctx, network, address)
 	}
 	secure := tls.Dialer{Config: &tls.Config{
-		// Certificates from files may name no hosts, so the authority alone counts. The pod's own
-		// certificate may have expired.
+		// Certificates from files may name no hosts, so verify checks only the chain. The local certificate may have expired.
 		InsecureSkipVerify: true,
 		VerifyConnection:   n.verify,
 	}}
@@ -88,7 +87,7 @@ func (n Node) verify(state tls.ConnectionState) error {
 	return err
 }
 
-// speaksTLS asks without a password.
+// speaksTLS probes the port with a plain-text PING, without sending a password.
 func (n Node) speaksTLS(ctx context.Context, address string) bool {
 	var dialer net.Dialer
 	probe, err := dialer.DialContext(ctx, "tcp", address)
@@ -103,7 +102,7 @@ func (n Node) speaksTLS(ctx context.Context, address string) bool {
 	return answer[0] != '-' && answer[0] != '+'
 }
 
-// ask sends commands over one connection and returns an answer to each, or the first error.
+// ask pipelines commands over one connection and returns their replies, or the first error.
 func (n Node) ask(commands ...string) ([]any, error) {
 	return n.askWithin(n.cluster.Limits.Answer, commands...)
 }
@@ -133,7 +132,7 @@ func (n Node) askWithin(limit time.Duration, commands ...string) ([]any, error) 
 	return answers, nil
 }
 
-// text returns the answer to one command as a text, empty where there is none.
+// text returns the string reply to a command; "" on any error.
 func (n Node) text(command string) string {
 	answers, err := n.ask(command)
 	if err != nil {
@@ -145,12 +144,12 @@ func (n Node) text(command string) string {
 
 func (n Node) runOK(command string) bool { return n.text(command) == "OK" }
 
-// set changes a setting; it returns whether that is certain.
+// set runs CONFIG SET and returns whether Redis confirmed it.
 func (n Node) set(name string, value any) bool {
 	return n.runOK(fmt.Sprintf("CONFIG SET %s %v", name, value))
 }
 
-// setting returns one that is a number; -1: no answer.
+// setting returns a numeric setting; -1: no reply.
 func (n Node) setting(name string) int {
 	answers, err := n.ask("CONFIG GET " + name)
 	if err != nil {
@@ -162,8 +161,8 @@ func (n Node) setting(name string) int {
 func (n Node) isPrimary() bool { return n.info("replication").isPrimary() }
 func (n Node) isReplica() bool { return n.info("replication").isReplica() }
 
-// progress returns how far a Redis is with the data, and its run ID: it "has" them, as a primary or as
-// a replica in sync; it "waits" for its primary; it "loads" or "copies" them.
+// progress returns the data state and the run ID of a Redis. The state is "has" for a primary or a replica in sync, "waits" for a
+// replica without a link to its primary, "loads" while it loads data, and "copies" during a full sync.
 func (n Node) progress() (state, run string) {
 	info := n.info("default")
 	switch {
@@ -185,16 +184,16 @@ func (n Node) hasData() bool {
 	return state == "has"
 }
 
-// demote makes a Redis follow another, and closes the connections of its clients, as Sentinel does: who
-// only publishes or subscribes would go on at a replica for ever, and notice nothing.
+// demote makes a Redis a replica and closes its client connections, as Sentinel does. A client that only publishes or subscribes
+// would otherwise stay on the replica without noticing.
 func (n Node) demote(primary string) {
 	if n.runOK("REPLICAOF " + primary + " " + strconv.Itoa(n.cluster.RedisPort)) {
 		n.closeClients()
 	}
 }
 
-// stepDown has a primary follow the one that replaced it. What it took since nobody follows it counts as data: until it has copied
-// the new primary, Sentinel would prefer it to those that have.
+// stepDown demotes a replaced primary and makes it ineligible. Its offset includes writes that no replica received, so until it
+// has synced, Sentinel would prefer it to the replicas of the new primary.
 func (n Node) stepDown(primary string) {
 	n.demote(primary)
 	n.setPriority(notEligible)
@@ -202,5 +201,5 @@ func (n Node) stepDown(primary string) {
 
 func (n Node) closeClients() { n.ask("CLIENT KILL TYPE normal", "CLIENT KILL TYPE pubsub") }
 
-// setPriority decides whether Sentinel may promote a Redis; it returns whether that is certain.
+// setPriority sets replica-priority and returns whether Redis confirmed it.
 func (n Node) setPriority(value int) bool { return n.set("replica-priority", value) }

@@ -11,24 +11,23 @@ import (
 	"time"
 )
 
-// Process is a server that runs in this pod.
+// Process is a Redis or Sentinel child process.
 type Process struct {
 	command *exec.Cmd
 	started time.Time
-	exited  chan struct{} // closed at its end
+	exited  chan struct{} // closed when the process exits
 	last    lastLines
 }
 
-// launch starts the server with a configuration. It has a group of its own, so it does not hear when Pebble tells
-// the agent to end.
+// launch starts the server in its own process group, so that Pebble's stop signal reaches only the agent.
 func launch(cluster *Cluster, conf string, options ...string) (*Process, error) {
 	process := &Process{started: time.Now(), exited: make(chan struct{})}
 	process.command = exec.Command(cluster.Server, append([]string{conf}, options...)...)
 	process.command.Stdout = &process.last
 	process.command.Stderr = &process.last
 	process.command.WaitDelay = 50 * time.Millisecond
-	// A name that is not in /etc/hosts for a moment is not asked below the domains of the node, and a DNS that gives
-	// no answer is given up soon: Redis and Sentinel do nothing else meanwhile.
+	// Redis and Sentinel block on lookups. So for a name that is briefly missing from /etc/hosts, the resolver skips the search
+	// domains and times out quickly.
 	process.command.Env = append(os.Environ(), "LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1")
 	process.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := process.command.Start(); err != nil {
@@ -50,8 +49,8 @@ func (p *Process) isRunning() bool {
 	}
 }
 
-// stop has a server end, and waits until it has. Redis refuses while it writes its first append-only file, so it is asked
-// again. On a full volume it would refuse for ever.
+// stop terminates the server and waits for its exit. It repeats SIGTERM, which Redis refuses while it writes its first
+// append-only file. On a full volume Redis would refuse forever, so it is killed in the end.
 func (p *Process) stop() {
 	force := time.AfterFunc(defaultLimits.Patient, func() { p.command.Process.Kill() })
 	defer force.Stop()
@@ -72,7 +71,7 @@ func (p *Process) lines() []string {
 
 var logPrefix = regexp.MustCompile(`^\d+:\w (\d+ \w+ \d+ )?[\d:.]+ [-.*#] `)
 
-// lastLogLine returns the last line that the server has printed, without the time and the process.
+// lastLogLine returns the server's last line of output, without the PID and timestamp.
 func (p *Process) lastLogLine() string {
 	lines := slices.DeleteFunc(p.lines(), func(line string) bool { return strings.TrimSpace(line) == "" })
 	if len(lines) == 0 {
@@ -81,7 +80,7 @@ func (p *Process) lastLogLine() string {
 	return logPrefix.ReplaceAllString(lines[len(lines)-1], "")
 }
 
-// lastLines passes on what a server prints, and keeps the last of it.
+// lastLines forwards the server's output to stdout and keeps its tail.
 type lastLines struct {
 	lock sync.Mutex
 	text []byte

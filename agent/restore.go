@@ -11,19 +11,18 @@ import (
 	"time"
 )
 
-// The primary restores a backup as a replica copies its primary, so it keeps its process and its clients. "restore" withdraws
-// the replicas, has the primary follow it, and sends the file. The agent beside the primary does the rest, whatever becomes of
-// "restore": it makes its Redis a primary again, with the backup or with the old data, and lets it take writes as after a start.
+// The primary loads a backup through a full sync, so it keeps its process and its clients. The restore command makes the replicas
+// ineligible, makes the primary its replica, and sends the file. The primary's own agent does the rest, even if the command dies:
+// it makes Redis a primary again, with the backup or the old data, and lifts the write guard as after a start.
 
 const (
 	backupPort   = "6380"
 	incomingFile = dataDir + "restore-incoming"
-	// A primary that gets no byte of the backup for so long goes on with its data.
+	// A primary that receives no byte of the backup for this long keeps its old data.
 	stallLimit = 5 * time.Second
 )
 
-// restore reads an RDB file of so many bytes with that digest ("-": not known) from the standard input or a port of this pod,
-// checks it, and has the primary serve it.
+// restore reads an RDB file from stdin or a local port, checks size, digest ("-": unknown) and content, and restores it.
 func restore(cluster *Cluster, words []string) error {
 	size, err := strconv.ParseInt(words[0], 10, 64)
 	if err != nil {
@@ -47,7 +46,7 @@ func restore(cluster *Cluster, words []string) error {
 	if err := receive(from, incomingFile, size, words[1]); err != nil {
 		return err
 	}
-	// From here on it does not depend on the process of the charm.
+	// From here on, the restore does not depend on the charm's process.
 	if err := writeAtomic(markFile, ""); err != nil {
 		return err
 	}
@@ -58,7 +57,7 @@ func restore(cluster *Cluster, words []string) error {
 	return cluster.conclude(err)
 }
 
-// openBackupPort also keeps two processes of a pod from working on a restore.
+// openBackupPort also acts as a lock: only one process per pod can work on a restore.
 func (c *Cluster) openBackupPort() (*net.TCPListener, error) {
 	address, err := net.ResolveTCPAddr("tcp", net.JoinHostPort(c.Host, backupPort))
 	if err != nil {
@@ -67,7 +66,7 @@ func (c *Cluster) openBackupPort() (*net.TCPListener, error) {
 	return net.ListenTCP("tcp", address)
 }
 
-// replaceData has the primary copy the backup. Whether that has worked shows only later: see conclude.
+// replaceData makes the primary sync from the backup. conclude determines later whether that succeeded.
 func (c *Cluster) replaceData(port *net.TCPListener) error {
 	primary, serves := c.servingPrimary()
 	if !serves {
@@ -83,9 +82,10 @@ func (c *Cluster) replaceData(port *net.TCPListener) error {
 		return err
 	}
 	defer release()
-	// By then every agent has seen the claim.
+	// After one check interval, every agent has seen the lock.
 	time.Sleep(c.Limits.Tend)
-	// Sentinel reports a primary that follows as down. Each replica makes itself eligible again once it has copied a primary.
+	// Sentinel reports a primary that has become a replica as down, and would fail over. Each replica makes itself eligible again
+	// after it has synced from a primary.
 	others := c.others(primary.host)
 	askAll(others, func(host string) bool { return c.redis(host).setPriority(notEligible) })
 	if i := slices.IndexFunc(c.eligibilities(others, primary.host), func(f eligibility) bool { return f != unpromotable }); i >= 0 {
@@ -115,7 +115,7 @@ func (n Node) isUnguarded() bool {
 	return 0 <= guard && guard < startGuard
 }
 
-// servingPrimary returns the Redis that most Sentinels name, and whether it takes writes.
+// servingPrimary returns the Redis that a majority of Sentinels names, and whether it accepts writes.
 func (c *Cluster) servingPrimary() (Node, bool) {
 	node := c.redis(c.findPrimary())
 	return node, node.host != "" && node.isPrimary() && node.isUnguarded()
@@ -123,20 +123,20 @@ func (c *Cluster) servingPrimary() (Node, bool) {
 
 func (i Info) followsBackup() bool { return i["master_port"] == backupPort }
 
-// Transfer is how much of a backup a Redis has got, and since when no more.
+// Transfer records how many bytes of a backup Redis has received, and when that number last grew.
 type Transfer struct {
 	bytes int
 	since time.Time
 }
 
-// endTransfer makes a Redis that follows a backup the primary again, once it has loaded all or gets no more.
+// endTransfer makes a Redis that syncs from a backup the primary again, once it has loaded the backup or the transfer stalls.
 func (w *Watch) endTransfer(info Info) {
 	own := w.cluster.own()
 	w.role.guarded, w.restoring, w.aofComplete, w.reachedSince = true, true, false, time.Time{}
 	if bytes := info.number("master_sync_read_bytes"); bytes > w.transfer.bytes || w.transfer.since.IsZero() {
 		w.transfer = Transfer{bytes, time.Now()}
 	}
-	// Redis gives -1 for a link that was never up.
+	// Redis reports -1 for a link that was never up.
 	hasBackup := info["master_link_down_since_seconds"] != "-1"
 	if info["loading"] != "0" || !hasBackup && time.Since(w.transfer.since) < stallLimit {
 		return
@@ -147,14 +147,14 @@ func (w *Watch) endTransfer(info Info) {
 		// The append-only file still has the old data.
 		w.restart("Redis has dropped its data, and has not loaded the backup")
 	} else if own.runOK("REPLICAOF NO ONE") {
-		// Redis has stored the copy there, and the append-only file needs the space.
+		// Redis stored the received backup in this file, and the append-only file needs the space.
 		os.Remove(dumpFile)
 		logf("restore", "this Redis is the primary again; with the backup: %t", hasBackup)
 	}
 }
 
-// dropUnwrittenBackup ends a Redis that cannot write the append-only file of a backup, and so would never take a write. The file
-// still has the old data.
+// dropUnwrittenBackup kills a Redis that cannot write a restored backup to its append-only file, and so would never accept
+// writes. The existing file still has the old data.
 func (w *Watch) dropUnwrittenBackup(info Info) {
 	if w.restoring && info["aof_last_bgrewrite_status"] == "err" && info["aof_rewrite_in_progress"] == "0" {
 		logf("restore", "the backup cannot be written to the volume; starting again with the old data")

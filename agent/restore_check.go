@@ -20,9 +20,9 @@ import (
 	"filippo.io/age"
 )
 
-// What a restore does before it touches the data.
+// Checks that run before a restore changes any data.
 
-// Left free on the volume.
+// Space that a restore leaves free on the volume.
 const spareBytes = 64 << 20
 
 var (
@@ -30,7 +30,7 @@ var (
 	database   = regexp.MustCompile(`Selecting DB ID (\d+)`)
 )
 
-// checkSpace counts a backup twice: each Redis stores the copy that it gets, and then writes its append-only file.
+// checkSpace counts a backup twice: each Redis stores the RDB file that it receives, then writes its append-only file.
 func checkSpace(size int64) error {
 	var volume syscall.Statfs_t
 	if err := syscall.Statfs(dataDir, &volume); err != nil {
@@ -70,7 +70,7 @@ func (c *counter) Write(block []byte) (int, error) {
 	return len(block), nil
 }
 
-// decrypted returns what is in a backup, which need not be encrypted.
+// decrypted returns the plain content of a backup, whether or not it is encrypted.
 func decrypted(from io.Reader) (io.Reader, error) {
 	const mark = "age-encryption.org/"
 	content := bufio.NewReader(from)
@@ -90,7 +90,7 @@ func decrypted(from io.Reader) (io.Reader, error) {
 	return opened, nil
 }
 
-// canRestore returns why a backup that begins so could not be restored.
+// canRestore reads the start of a backup and returns an error if restore would reject it.
 func canRestore(cluster *Cluster, words []string) error {
 	from, err := openStream(words, os.Stdin)
 	if err != nil {
@@ -119,7 +119,7 @@ func (c *Cluster) checkOrigin(origin Origin) error {
 	return nil
 }
 
-// checkBackup returns why a Redis like that of this pod could not load and keep an RDB file.
+// checkBackup returns an error if a Redis configured like the local one could not load an RDB file and keep its data.
 func (c *Cluster) checkBackup(path string) error {
 	if err := c.checkOrigin(originOf(path)); err != nil {
 		return err
@@ -137,12 +137,12 @@ func (c *Cluster) checkBackup(path string) error {
 		return fmt.Errorf("it has keys in database %d: raise the option databases to %d", last, last+1)
 	}
 	needed, limit := cmp.Or(maxMatch(usedMemory, output), int(size(path))), int(memoryLimit())
-	// Redis had buffers too, which do not count.
+	// used-mem includes buffers, which do not count.
 	if most := cmp.Or(memory.number("maxmemory"), limit); most > 0 && needed*9/10 > most {
 		return fmt.Errorf("its data take %d MiB of memory, and Redis may take %d", needed>>20, most>>20)
 	}
 	if limit > 0 && memory.number("used_memory_rss")+needed > limit*3/4 {
-		// A helper would have the container killed. The checker has loaded each value, one at a time.
+		// A helper would exceed the container's memory limit. The checker has already loaded each value, one at a time.
 		return nil
 	}
 	return c.loadInHelper(path, databases)
@@ -156,7 +156,7 @@ func maxMatch(pattern *regexp.Regexp, text []byte) (most int) {
 	return most
 }
 
-// loadInHelper has a second Redis, without a port, load a file: the checker accepts values of modules, and a key that comes twice.
+// loadInHelper loads the file in a second Redis without a TCP port, because the checker accepts module values and duplicate keys.
 func (c *Cluster) loadInHelper(path string, databases int) error {
 	helper := exec.Command(c.Server, "--port", "0", "--unixsocket", liveDir+"helper", "--save", "", "--crash-log-enabled", "no",
 		"--dir", filepath.Dir(path), "--dbfilename", filepath.Base(path), "--databases", strconv.Itoa(databases))
@@ -171,7 +171,7 @@ func (c *Cluster) loadInHelper(path string, databases int) error {
 	}
 	defer helper.Wait()
 	defer helper.Process.Kill()
-	// The first warning while it loads has the cause.
+	// The first warning during loading names the cause.
 	cause := ""
 	for lines := bufio.NewScanner(output); lines.Scan(); {
 		switch line := lines.Text(); {

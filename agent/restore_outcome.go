@@ -13,28 +13,28 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// Any process may be killed during a restore, so the data themselves show how it has ended: the old ones get a mark, an empty
-// function. Redis replicates and stores it with the keys, and drops it with them. Unlike a key it is never evicted or flushed.
+// Any process may be killed during a restore, so the outcome is read from the data: the old data get a mark, an empty Redis
+// function. Redis replicates, persists and drops the function with the keys, but never evicts or flushes it.
 
 const (
 	markLibrary = "redis_k8s_restore"
-	// Exists until the outcome is known. Has the name of the function from just before the last block of the backup is sent.
+	// Exists until the outcome is known. The function name is written to it just before the last block of the backup is sent.
 	markFile = dataDir + "restore-mark"
-	// For the charm, also in a later pod: a line that the charm has written, then "loads", "serves", or why it does not.
+	// Read by the charm, also after the pod is replaced: a line from the charm, then "loads", "serves" or the error.
 	restoreState = dataDir + "restore-state"
 )
 
-// markOldData returns the name of the function, once the primary and its replicas have that.
+// markOldData loads the mark, waits until the replicas have it, and returns its function name.
 func markOldData(primary Node) (string, error) {
 	c, ctx := primary.cluster, context.Background()
-	// A backup may have the mark of an earlier restore.
+	// The name is unique, because a backup may contain the mark of an earlier restore.
 	name := fmt.Sprintf("%s_%d", markLibrary, time.Now().UnixNano())
 	code := fmt.Sprintf("#!lua name=%s\nredis.register_function('%s', function() end)", markLibrary, name)
 	client := primary.connect(c.Limits.Patient, "")
 	defer client.Close()
 	err := client.FunctionLoadReplace(ctx, code).Err()
 	if most := primary.setting("maxmemory"); redis.IsOOMError(err) && most > 0 {
-		// A full Redis can be restored too. It gets these three in one packet.
+		// A restore must also work at maxmemory. Redis receives these three commands in one packet.
 		batch := client.Pipeline()
 		batch.ConfigSet(ctx, "maxmemory", "0")
 		batch.FunctionLoadReplace(ctx, code)
@@ -45,19 +45,20 @@ func markOldData(primary Node) (string, error) {
 		return "", err
 	}
 	lacksMark := func(host string) bool { mark, _ := c.redis(host).mark(); return mark != name }
-	replicas := slices.DeleteFunc(primary.info("replication").onlineReplicas(), func(host string) bool { return !slices.Contains(c.Peers, host) })
+	replicas := slices.DeleteFunc(primary.info("replication").onlineReplicas(),
+		func(host string) bool { return !slices.Contains(c.Peers, host) })
 	if !pollUntil(sentinelWait, poll, func() bool { return !slices.ContainsFunc(replicas, lacksMark) }) {
 		return "", errors.New("a replica lags behind")
 	}
 	return name, nil
 }
 
-// recordMark records that the primary may get the whole backup. Until then the old data stay, whatever becomes of their mark.
+// recordMark records that the primary may receive the whole backup. Before that, the old data remain even if the mark is lost.
 func recordMark(name string) error {
 	return errors.Join(writeAtomic(markFile, name), flush(markFile), flush(restoreState), flush(dataDir))
 }
 
-// mark returns the name of the function; empty: there is none.
+// mark returns the function name of the mark; "" if there is none.
 func (n Node) mark() (string, error) {
 	client := n.connect(n.cluster.Limits.Answer, "")
 	defer client.Close()
@@ -68,7 +69,7 @@ func (n Node) mark() (string, error) {
 	return found[0].Functions[0].Name, nil
 }
 
-// conclude waits until it is certain which data serve, and notes that. It returns why the backup does not: the cause, if known.
+// conclude waits until the outcome of a restore is certain, and records it. On failure it returns cause, or a generic error.
 func (c *Cluster) conclude(cause error) error {
 	isCertain, failure := c.outcome(cause)
 	for !isCertain {
@@ -85,7 +86,7 @@ func (c *Cluster) conclude(cause error) error {
 	pollUntil(c.Limits.Patient, 200*time.Millisecond, func() bool {
 		primary, _ := c.reload().servingPrimary()
 		mark, err := primary.mark()
-		// Whoever claims the primary may have marked it.
+		// If the lock is held, the mark may belong to another restore.
 		return err == nil && (mark == "" || !primary.isLocked() && primary.runOK("FUNCTION DELETE "+markLibrary))
 	})
 	return failure
@@ -115,7 +116,7 @@ func (c *Cluster) outcome(cause error) (isCertain bool, failure error) {
 	return slices.Contains(c.eligibilities(info.onlineReplicas(), primary.host), promotable) || c.isAlone(), nil
 }
 
-// concludeKilledRestores notes the outcome of each "restore" of this pod that was killed, and removes its file.
+// concludeKilledRestores records the outcome of each killed restore command in this pod, and removes its file.
 func concludeKilledRestores(cluster *Cluster) {
 	for range time.Tick(time.Second) {
 		if !exists(markFile) && !exists(incomingFile) {

@@ -13,12 +13,12 @@ import (
 	"time"
 )
 
-// A backup begins so far beyond the replication offset of the old data, so a node that has it counts as newer.
+// A backup's replication offset is this far ahead of the old data, so a node that has the backup counts as newer.
 const offsetLead = 1 << 30
 
 const blockBytes = 1 << 20
 
-// BackupSource sends a file to a Redis as a primary sends its data. A second Redis in its place would need the memory twice.
+// BackupSource acts as a primary and sends a file in a full sync. A second Redis in that role would double the memory use.
 type BackupSource struct {
 	port      *net.TCPListener
 	file      *os.File
@@ -36,7 +36,8 @@ func newBackupSource(primary Node, port *net.TCPListener) (*BackupSource, error)
 	if err != nil {
 		return nil, err
 	}
-	s := &BackupSource{port: port, size: size(incomingFile), password: parsePairs(theirs[0])["masterauth"], timeout: c.Limits.Patient}
+	s := &BackupSource{port: port, size: size(incomingFile),
+		password: parsePairs(theirs[0])["masterauth"], timeout: c.Limits.Patient}
 	s.offset = int64(primary.info("replication").number("master_repl_offset")) + offsetLead
 	if parsePairs(theirs[0])["tls-replication"] == "yes" {
 		certificate, err := tls.LoadX509KeyPair(confValue("tls-cert-file"), confValue("tls-key-file"))
@@ -45,7 +46,7 @@ func newBackupSource(primary Node, port *net.TCPListener) (*BackupSource, error)
 		}
 		s.tlsConfig = &tls.Config{Certificates: []tls.Certificate{certificate}}
 	}
-	// Unlinked, the file frees its space as soon as it is closed or this process is killed.
+	// Once unlinked, the file frees its space as soon as it is closed or this process is killed.
 	defer os.Remove(incomingFile)
 	s.file, err = os.Open(incomingFile)
 	return s, err
@@ -70,7 +71,7 @@ func (s *BackupSource) serve() error {
 	}
 }
 
-// handshake answers what a replica sends first: PING, AUTH, REPLCONF, PSYNC. It returns whether that one has logged in.
+// handshake answers a replica's PING, AUTH and REPLCONF up to its PSYNC, and returns whether the replica authenticated.
 func (s *BackupSource) handshake(connection net.Conn) (isAuthenticated bool) {
 	connection.SetDeadline(time.Now().Add(stallLimit / 2))
 	lines := bufio.NewScanner(io.LimitReader(connection, 4096))
@@ -78,7 +79,7 @@ func (s *BackupSource) handshake(connection net.Conn) (isAuthenticated bool) {
 		var count int
 		var words []string
 		fmt.Sscanf(lines.Text(), "*%d", &count)
-		// Each word comes after a line with its length.
+		// Each argument follows a line with its length.
 		for len(words) < count && lines.Scan() && lines.Scan() {
 			words = append(words, lines.Text())
 		}
@@ -112,7 +113,7 @@ func (s *BackupSource) send(connection net.Conn) error {
 	if err != nil {
 		return err
 	}
-	// Redis hangs up when it is a primary again. Closing first could drop what is still on its way.
+	// Redis disconnects when it is a primary again. Closing first could drop data that are still in transit.
 	io.Copy(io.Discard, timeoutReader{connection, connection, s.timeout})
 	return nil
 }

@@ -2,19 +2,19 @@ package main
 
 import "slices"
 
-// What the watch and the handover decide by, as pure functions. decide.go has the start.
+// Pure decision functions for Watch and Handover. decide.go has those for the start.
 
-// Standing is what the Sentinels make of a primary that has just come back.
+// Standing is the Sentinels' view of a primary that has just restarted.
 type Standing int
 
 const (
-	unreached    Standing = iota // most have had no answer from this process yet
-	contested                    // one fails over, or has a later primary
-	reportedDown                 // one still reports it as down
+	unreached    Standing = iota // no majority has had a reply from this process yet
+	contested                    // a Sentinel is failing over, or names a newer primary
+	reportedDown                 // a Sentinel still reports the primary as down
 	accepted
 )
 
-// standing returns that of the Redis of this pod, which started so many milliseconds ago.
+// standing returns the Standing of the local Redis, which started upMS milliseconds ago.
 func (c *Cluster) standing(sentinels []Sentinel, upMS int) Standing {
 	reached := count(sentinels, func(s Sentinel) bool {
 		return slices.Contains(c.Peers, s.Host) && s.isSteady(c.Host) && s.PongAgeMS < upMS
@@ -40,8 +40,8 @@ func (c *Cluster) standing(sentinels []Sentinel, upMS int) Standing {
 	return accepted
 }
 
-// successor returns the host that has replaced this one as primary; empty: none, or it is still open. Just after a failover to
-// this host, most Sentinels may still name the former primary.
+// successor returns the host that has replaced this host as primary; "" if none has, or the outcome is open. Just after a
+// failover to this host, most Sentinels may still name the former primary.
 func (c *Cluster) successor(sentinels []Sentinel) string {
 	latest := latestEpoch(sentinels)
 	isOpen := slices.ContainsFunc(sentinels, func(s Sentinel) bool {
@@ -53,8 +53,7 @@ func (c *Cluster) successor(sentinels []Sentinel) string {
 	return ""
 }
 
-// neededReplicas returns how many of some replicas a primary has to see in sync: those that could be promoted, and those that are
-// in sync anyway.
+// neededReplicas returns how many of hosts the write guard must count: those that might be promoted or are in sync anyway.
 func neededReplicas(hosts []string, found []eligibility, inSync []string) (number int) {
 	for i, host := range hosts {
 		if found[i] != unpromotable || slices.Contains(inSync, host) {
@@ -69,18 +68,18 @@ func (i Info) follows(primary string) bool {
 	return i.isReplica() && i["master_host"] == primary && i["master_link_status"] == "up"
 }
 
-// canTakeOver returns whether a replica may be the target of a handover from a host: it is in sync and eligible, and the Sentinel
-// beside it is calm and has the latest epoch. Eligible implies that its append-only file has all data.
+// canTakeOver returns whether a replica may be the target of a handover from source: it is in sync and eligible, and its Sentinel
+// is steady and has the latest epoch. Eligible implies that its append-only file has all data.
 func canTakeOver(host string, info Info, source string, sentinels []Sentinel) bool {
 	latest := latestEpoch(sentinels)
-	return info.follows(source) && info.number("slave_priority") != notEligible && slices.ContainsFunc(sentinels, func(s Sentinel) bool {
-		return s.Host == host && s.isSteady(source) && s.Epoch == latest
-	})
+	return info.follows(source) && info.number("slave_priority") != notEligible && slices.ContainsFunc(sentinels,
+		func(s Sentinel) bool { return s.Host == host && s.isSteady(source) && s.Epoch == latest })
 }
 
 // promotesOnly returns whether a Sentinel would promote the target, and no other replica.
 func (s Sentinel) promotesOnly(target string) bool {
 	mayPromote := func(r KnownReplica) bool { return r.Priority != notEligible && r.isUp() }
 	known, is := s.replica(target)
-	return is && mayPromote(known) && !slices.ContainsFunc(s.Replicas, func(r KnownReplica) bool { return r.Host != target && mayPromote(r) })
+	return is && mayPromote(known) &&
+		!slices.ContainsFunc(s.Replicas, func(r KnownReplica) bool { return r.Host != target && mayPromote(r) })
 }

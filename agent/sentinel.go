@@ -21,13 +21,13 @@ func runSentinel(cluster *Cluster, _ []string) error {
 	runtime.LockOSThread()
 	stopped := make(chan os.Signal, 1)
 	signal.Notify(stopped, syscall.SIGTERM, syscall.SIGINT)
-	// Sentinel looks its peers up as it starts, and a name that is not there may take it seconds each.
+	// Sentinel resolves its peers at startup, and each unknown name may block it for seconds.
 	pollUntil(3*time.Second, 100*time.Millisecond, cluster.hasNames)
 	conf, err := cluster.writeSentinelConf()
 	if err != nil {
 		return err
 	}
-	// The first start in a pod is part of a hook, which sees for itself how it goes.
+	// The first start in a pod happens during a hook, which checks the result itself.
 	wakesCharm := exists(liveDir + "sentinel-serves")
 	if err := writeAtomic(liveDir+"sentinel-serves", cluster.Sentinel.Text+"\n"); err != nil {
 		return err
@@ -38,16 +38,16 @@ func runSentinel(cluster *Cluster, _ []string) error {
 	}
 	go limitClients(sentinel, cluster.SentinelPort)
 	if wakesCharm {
-		// Sentinel has forgotten the settings of SENTINEL DEBUG, and the charm sets them again.
+		// A restart resets the SENTINEL DEBUG settings, and the charm sets them again.
 		wake("soon")
 	}
 	select {
 	case <-sentinel.exited:
-		// Pebble starts it again.
+		// Pebble restarts the service.
 		return errors.Join(errors.New("Sentinel has ended"), dropRefusedLine(sentinel.lines()))
 	case <-stopped:
 	}
-	// Clients find the primary by it while the Redis of this pod stays, and it knows which replicas have withdrawn.
+	// While the local Redis delays its exit, clients still need Sentinel, and Sentinel records which replicas have withdrawn.
 	for cluster.isRedisStopping() {
 		time.Sleep(300 * time.Millisecond)
 	}
@@ -55,7 +55,7 @@ func runSentinel(cluster *Cluster, _ []string) error {
 	return nil
 }
 
-// dropRefusedLine removes the line of its file over which Sentinel has exited, if there is one.
+// dropRefusedLine removes the line of sentinel.conf that made Sentinel exit, if the output quotes one.
 func dropRefusedLine(output []string) error {
 	text, _ := os.ReadFile(sentinelConf)
 	for _, line := range output {
@@ -66,7 +66,7 @@ func dropRefusedLine(output []string) error {
 	return nil
 }
 
-// hasNames returns whether each peer has its line in /etc/hosts. An address needs none.
+// hasNames returns whether every peer has a line in /etc/hosts. IP addresses need none.
 func (c *Cluster) hasNames() bool {
 	text, _ := os.ReadFile(hostsFile)
 	for _, host := range c.others(c.Host) {
@@ -91,8 +91,8 @@ func (c *Cluster) sentinelOptions() []string {
 	return []string{"--port", port, "--tls-port", "0", "--tls-replication", "no"}
 }
 
-// writeSentinelConf makes the file of Sentinel anew: all settings, users and passwords are the charm's, and only what Sentinel has
-// found out is from the file before. So no damage to that one keeps Sentinel from starting, or has it start without a password.
+// writeSentinelConf regenerates sentinel.conf. Settings, users and passwords come from the charm; only Sentinel's discovered
+// state comes from the old file. So a damaged file cannot keep Sentinel from starting, or start it without a password.
 func (c *Cluster) writeSentinelConf() (string, error) {
 	base, err := os.ReadFile(configDir + "sentinel.conf")
 	if err != nil {
@@ -103,7 +103,7 @@ func (c *Cluster) writeSentinelConf() (string, error) {
 	if writeAtomic(sentinelConf, text) == nil {
 		return sentinelConf, nil
 	}
-	// On a full volume it goes on with this one.
+	// If the volume is full, Sentinel uses a file outside it.
 	return liveDir + "sentinel.conf", writeAtomic(liveDir+"sentinel.conf", text)
 }
 
@@ -113,10 +113,10 @@ var (
 	number     = regexp.MustCompile(`^\d{1,18}$`)
 )
 
-// mergeSentinelConf returns the charm's file with what Sentinel knew: its ID, the epochs, the primary, and the others. Only whole
-// lines about hosts of this application count.
+// mergeSentinelConf returns the charm's file plus Sentinel's saved state: its ID, the epochs, the primary and the other nodes. It
+// keeps only complete lines about hosts of this application.
 func (c *Cluster) mergeSentinelConf(base, before string) string {
-	// The same name but for the number of the unit; or any address.
+	// Hosts are of one kind if they differ only in the unit number, or are both IP addresses.
 	kind := func(host string) string {
 		if net.ParseIP(host) != nil {
 			return "address"
@@ -143,7 +143,8 @@ func (c *Cluster) mergeSentinelConf(base, before string) string {
 		case key == "myid" && len(words) == 3 && sentinelID.MatchString(words[2]),
 			key == "current-epoch" && len(words) == 3 && number.MatchString(words[2]):
 			keep(key, line)
-		case (key == "leader-epoch" || key == "config-epoch") && words[2] == c.MasterName && len(words) == 4 && number.MatchString(words[3]):
+		case (key == "leader-epoch" || key == "config-epoch") && words[2] == c.MasterName && len(words) == 4 &&
+			number.MatchString(words[3]):
 			keep(key, line)
 		case key == "monitor" && len(words) == 6 && isOwn(c.RedisPort):
 			primary = words[3]
@@ -156,7 +157,7 @@ func (c *Cluster) mergeSentinelConf(base, before string) string {
 	for line := range strings.Lines(base) {
 		words := strings.Fields(line)
 		is := func(key string) bool { return len(words) > 3 && words[1] == key }
-		// Who was made primary by which failover belongs together.
+		// The saved primary, its config-epoch and its replicas are kept or dropped together.
 		if primary != "" && is("monitor") {
 			words[3] = primary
 			line = strings.Join(words, " ") + "\n"

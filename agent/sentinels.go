@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// Sentinel is what the Sentinel of one host says.
+// Sentinel is the state that the Sentinel of one host reports.
 type Sentinel struct {
 	Host              string
-	Advertised        string // the primary that it gives out
-	Recorded          string // the one that the rest is about; they differ while it fails over
+	Advertised        string // the primary that Sentinel returns to clients
+	Recorded          string // the primary that the fields below describe; differs from Advertised during a failover
 	Flags             []string
 	Epoch             int
-	PongAgeMS         int // since that one has answered it
+	PongAgeMS         int // since the last valid PING reply of the recorded primary
 	Quorum            int
 	Replicas          []KnownReplica
-	NumOtherSentinels int // how many Sentinels it knows
-	NumReplicas       int // how many replicas it counts
+	NumOtherSentinels int
+	NumReplicas       int
 }
 
 type KnownReplica struct {
@@ -28,8 +28,7 @@ type KnownReplica struct {
 	InfoAgeMS int
 }
 
-// askSentinels returns what the Sentinels of some hosts say, asked all at once. One that does not answer in full
-// is left out: it may be coming up.
+// askSentinels queries the Sentinels of hosts concurrently. It omits any that does not reply in full, as during its startup.
 func (c *Cluster) askSentinels(hosts []string) []Sentinel {
 	answers := askAll(hosts, c.askSentinel)
 	return slices.DeleteFunc(answers, func(s Sentinel) bool { return s.Recorded == "" })
@@ -72,7 +71,7 @@ func (c *Cluster) askSentinel(host string) Sentinel {
 	return found
 }
 
-// list returns the nodes in a reply of Sentinel; none without a reply.
+// list returns the nodes in a Sentinel's reply; nil without a reply.
 func (n Node) list(command string) []Info {
 	answers, err := n.ask(command)
 	if err != nil {
@@ -101,17 +100,16 @@ func parsePairs(answer any) Info {
 
 func (s Sentinel) has(flag string) bool { return slices.Contains(s.Flags, flag) }
 
-// reportsDown returns whether this Sentinel gets no answer from the primary.
+// reportsDown returns whether this Sentinel reports the primary as sdown.
 func (s Sentinel) reportsDown() bool { return s.has("s_down") }
 
 func (s Sentinel) isFailingOver() bool { return s.has("failover_in_progress") }
 
-// isSteady returns whether it names that primary, and nothing is wrong with it.
+// isSteady returns whether this Sentinel records the given primary with no flag for a fault or a failover.
 func (s Sentinel) isSteady(primary string) bool {
 	return s.Recorded == primary && slices.Equal(s.Flags, []string{"master"})
 }
 
-// replica returns what it knows of one.
 func (s Sentinel) replica(host string) (KnownReplica, bool) {
 	for _, each := range s.Replicas {
 		if each.Host == host {
@@ -127,8 +125,8 @@ func (r KnownReplica) isUp() bool {
 	})
 }
 
-// latestEpoch returns the number of the latest failover that one of them knows. A Sentinel that has lost
-// its state counts from 0 until it hears the others, which take back what it does.
+// latestEpoch returns the highest config epoch, that is, the number of the latest failover. A Sentinel that has lost its state
+// counts from 0 until it receives the epoch from the others, which override any failover that it runs meanwhile.
 func latestEpoch(sentinels []Sentinel) (latest int) {
 	for _, each := range sentinels {
 		latest = max(latest, each.Epoch)
@@ -136,8 +134,8 @@ func latestEpoch(sentinels []Sentinel) (latest int) {
 	return latest
 }
 
-// majorityPrimary returns the primary that a majority of the planned Sentinels gives out; empty: none. One that fails over gives out
-// the new one before it records it.
+// majorityPrimary returns the primary that a majority of the planned Sentinels advertises; "" if there is none. A Sentinel that
+// is failing over advertises the new primary before it records it.
 func (c *Cluster) majorityPrimary(sentinels []Sentinel) string {
 	return majorityAmong(c.Peers, sentinels)
 }
@@ -155,8 +153,8 @@ func majorityAmong(hosts []string, sentinels []Sentinel) string {
 	return ""
 }
 
-// findPrimary returns the primary as soon as most Sentinels have named it, with or without those of leaving units: one that is gone is
-// not waited for.
+// findPrimary returns the primary as soon as a majority of Sentinels names it, counted with or without the leaving units. It does
+// not wait for the remaining Sentinels, which may be gone.
 func (c *Cluster) findPrimary() string {
 	hosts := append(c.others(c.Leaving...), c.Leaving...)
 	answers := make(chan Sentinel, len(hosts))
@@ -173,7 +171,7 @@ func (c *Cluster) findPrimary() string {
 	return ""
 }
 
-// hasQuorum returns whether the Sentinel of this pod can reach a majority; decided: it has answered.
+// hasQuorum returns whether the local Sentinel can reach a majority. decided is false if Sentinel gave no verdict.
 func (c *Cluster) hasQuorum() (has, decided bool) {
 	_, err := c.sentinel(c.Local).ask("SENTINEL CKQUORUM " + c.MasterName)
 	if err == nil {
@@ -182,7 +180,7 @@ func (c *Cluster) hasQuorum() (has, decided bool) {
 	return false, strings.HasPrefix(err.Error(), "NOQUORUM")
 }
 
-// failOver has the Sentinel of a host promote a replica; it returns the answer, empty for none.
+// failOver sends SENTINEL FAILOVER to the Sentinel of a host and returns the reply; "" if there is none.
 func (c *Cluster) failOver(host string) string {
 	answers, err := c.sentinel(host).ask("SENTINEL FAILOVER " + c.MasterName)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// serveFakeSentinel gives to each question about the primary that host, until the connection ends.
+// serveFakeSentinel names the given primary in every reply, until the connection closes.
 func serveFakeSentinel(connection net.Conn, primary string) {
 	lines := bufio.NewReader(connection)
 	line := func() string {
@@ -51,7 +51,7 @@ func TestFindPrimarySkipsAnUnresponsiveSentinel(t *testing.T) {
 		}
 		defer server.Close()
 		port = server.Addr().(*net.TCPAddr).Port
-		// The first one accepts connections, and says nothing.
+		// The first server accepts connections but never replies.
 		if i == 0 {
 			continue
 		}

@@ -10,18 +10,18 @@ import (
 	"strings"
 )
 
-// The primary Service leads clients to the pod with the label role=primary. Whoever sees another primary moves the label
-// at once: a hook would do so seconds later.
+// The primary Service routes clients to the pod with the label role=primary. Any agent that detects a new primary moves the label
+// at once; a hook would be seconds later.
 
-// Service is what the charm learns of the primary Service.
+// Service is the state of the primary Service, as reported to the charm.
 type Service struct {
-	Selects   bool   `json:"selects"` // it selects the label
-	Leads     bool   `json:"leads"`   // and the pod of the primary has that
+	Selects   bool   `json:"selects"` // the Service selects role=primary
+	Leads     bool   `json:"leads"`   // the primary's pod also has that label
 	Error     string `json:"error"`
 	Forbidden bool   `json:"forbidden"`
 }
 
-// serviceHost returns the name of the primary Service.
+// serviceHost returns the DNS name of the primary Service.
 func (c *Cluster) serviceHost() string {
 	_, domain, _ := strings.Cut(c.Host, "-endpoints.")
 	return c.App + "." + domain
@@ -32,7 +32,7 @@ func podOf(host string) string {
 	return name
 }
 
-// moveLabel gives the label to the pod of the primary, if a majority of the Sentinels names that one.
+// moveLabel labels the pod of the primary, if a majority of the Sentinels names one.
 func moveLabel() {
 	cluster, err := loadCluster()
 	if err != nil {
@@ -50,7 +50,7 @@ func moveLabel() {
 	}
 }
 
-// followPrimary is the command by which each hook mends the labels, and one of the leader the Services too.
+// followPrimary runs the follow-primary command. Every hook reconciles the labels; the leader also reconciles the Services.
 func followPrimary(cluster *Cluster, words []string) error {
 	service, err := cluster.reconcileServices(podOf(words[0]), len(words) > 1)
 	if err != nil {
@@ -75,7 +75,7 @@ func (c *Cluster) reconcileServices(primary string, isLeader bool) (Service, err
 	selects := services[c.App].Spec.Selector["role"] == "primary"
 	pod, exists := pods[primary]
 	if !exists {
-		// A Service without a matching pod leads nowhere.
+		// A Service without a matching pod has no endpoints.
 		return Service{Selects: selects}, nil
 	}
 	for _, name := range []string{c.App, c.App + "-primary"} {
@@ -99,8 +99,8 @@ func (c *Cluster) reconcileServices(primary string, isLeader bool) (Service, err
 	return Service{Selects: true, Leads: true}, err
 }
 
-// serviceSpec returns what makes a Service lead to the pods of a role. No other pod can stand in for the primary, so its clients do
-// not wait for the next readiness probe.
+// serviceSpec returns the spec of a Service for the pods of a role. No other pod can stand in for the primary, so its Service
+// does not wait for the next readiness probe.
 func (c *Cluster) serviceSpec(role string) fields {
 	return fields{"selector": fields{nameLabel: c.App, "role": role}, "publishNotReadyAddresses": role == "primary"}
 }
@@ -109,7 +109,7 @@ func (service Object) selectsPrimary() bool {
 	return service.Spec.Selector["role"] == "primary" && service.Spec.PublishNotReadyAddresses
 }
 
-// label gives the pods their roles, and returns the pods.
+// label sets the role labels and returns the pods.
 func (k *Kubernetes) label(primary, own string) (map[string]Object, error) {
 	pods, err := k.list("pods")
 	if err != nil {
@@ -119,7 +119,7 @@ func (k *Kubernetes) label(primary, own string) (map[string]Object, error) {
 	for name, pod := range pods {
 		before[name] = pod.Metadata.Labels["role"]
 	}
-	// The Service follows one change at once, and a second one a second later: so all are made in one moment.
+	// Kubernetes applies the first label change to the Service at once and the next a second later, so patch concurrently.
 	roles := newRoles(before, primary, own)
 	return pods, cmp.Or(askAll(slices.Collect(maps.Keys(roles)), func(name string) error {
 		return k.ask("PATCH", "pods/"+name, fields{"metadata": fields{"labels": fields{"role": roles[name]}}}, nil)

@@ -14,32 +14,32 @@ import (
 
 const startTopic = "guarded start"
 
-// Start is one start of Redis, from the question who is primary until it serves.
+// Start is one guarded start of Redis, from finding the primary until Redis serves.
 type Start struct {
 	cluster     *Cluster
 	volume      Volume
-	crashed     *Process // the last Redis of this pod, if it ended before it served
-	isSlow      bool     // its data take long to load, however few they are
-	yieldReason string   // why another is to be primary in place of this node, if one can; empty: it is fit
+	crashed     *Process // the previous Redis of this pod, if it exited before it served
+	isSlow      bool     // the data load slowly, whatever their size
+	yieldReason string   // why a replica should replace this node, if possible; empty: no reason
 }
 
-// Role is how Redis begins.
+// Role is the configuration with which Redis starts.
 type Role struct {
 	settings  []string
-	guarded   bool // a primary that takes no write before most Sentinels have heard it
+	guarded   bool // a primary that refuses writes until most Sentinels have reached it
 	skipsLoad bool // a replica that has not loaded its own data
 }
 
 func runRedis(cluster *Cluster, _ []string) error {
 	syscall.Umask(0o077)
-	// The kernel ends Redis with the thread that has started it, so that it never runs alone.
+	// The kernel kills Redis when the thread that started it exits, so Redis never runs without the agent.
 	runtime.LockOSThread()
 	stopped := make(chan os.Signal, 1)
 	signal.Notify(stopped, syscall.SIGTERM, syscall.SIGINT)
 	removeAll(liveDir+"damaged", liveDir+"may-repair", liveDir+"unread", liveDir+"ended")
 	go concludeKilledRestores(cluster)
 	start := Start{cluster: cluster}
-	// The first start in a pod is part of a hook, which sees for itself how it goes.
+	// The first start in a pod happens during a hook, which checks the result itself.
 	wakesCharm := exists(liveDir + "redis.conf")
 	pause := time.Duration(0)
 	for {
@@ -71,7 +71,7 @@ func runRedis(cluster *Cluster, _ []string) error {
 		if !watch.hasLoaded.Load() {
 			start.crashed = redis
 			if pause > 0 {
-				// It was not the first time.
+				// Redis has failed more than once in a row.
 				writeAtomic(liveDir+"ended", redis.lastLogLine())
 			}
 		}
@@ -84,7 +84,7 @@ func runRedis(cluster *Cluster, _ []string) error {
 	}
 }
 
-// waitForRole asks who is primary until this node has a role; false: it is told to end.
+// waitForRole polls the Sentinels until this node has a role. ready is false if a stop signal arrives first.
 func (s *Start) waitForRole(stopped <-chan os.Signal) (role Role, ready bool) {
 	s.volume.cluster = s.cluster
 	s.volume.detectForeign()
@@ -98,7 +98,7 @@ func (s *Start) waitForRole(stopped <-chan os.Signal) (role Role, ready bool) {
 	var downSince, lastRequest, lastLogged time.Time
 	var lastReason string
 	for {
-		// The charm may write new peers while this waits.
+		// The charm may change the peers during the wait.
 		s.cluster = s.cluster.reload()
 		s.volume.cluster = s.cluster
 		if err := s.volume.repair(); err != nil {
@@ -160,9 +160,9 @@ func (s *Start) waitForRole(stopped <-chan os.Signal) (role Role, ready bool) {
 // isLarge returns whether the append-only file takes long to load.
 func (s *Start) isLarge() bool { return s.isSlow || aofSize() > s.cluster.Limits.LargeBytes }
 
-// asReplica begins as a replica, which copies all that its primary has, whatever it has itself: its file does not say
-// where in the stream it ends. So one that takes long to load, or that Redis has just ended over, is not loaded
-// while the primary has the data; it stays on the volume until the copy is in another.
+// asReplica configures Redis as a replica. A starting replica always does a full sync, because the append-only file has no
+// replication offset. So while the primary has the data, Redis skips a file that is slow to load or that it has just failed to
+// load. The file stays on the volume until a new file has the synced data.
 func (s *Start) asReplica(primary string) (role Role, ready bool) {
 	node := s.cluster.redis(primary)
 	if reads, theirs := s.volume.canFollow(primary); !reads {
@@ -212,9 +212,9 @@ func (s *Start) asPrimary(decision Decision) (role Role, ready bool) {
 	return role, ready
 }
 
-// writeConf makes the configuration of Redis from that of the charm, which Redis must not rewrite. Where the append-only
-// file is on and not there, Redis starts one and reads no snapshot; so it is off until the watch turns it on. One
-// that is there has the data, also where Redis is to keep none from now on.
+// writeConf generates Redis' own copy of the charm's redis.conf, which Redis must not rewrite. With appendonly on and no
+// append-only file, Redis creates an empty one and ignores the snapshot; so appendonly is off until Watch turns it on. An
+// existing append-only file is always loaded, even if persistence has since been turned off.
 func (s *Start) writeConf(role Role) bool {
 	text, err := os.ReadFile(configDir + "redis.conf")
 	lines := append([]string{string(text)}, replicationBuffers()...)
@@ -237,9 +237,9 @@ func (s *Start) writeConf(role Role) bool {
 	return err == nil
 }
 
-// replicationBuffers returns how much of what is written a primary keeps for a replica that is away, or loads its copy: a
-// sixteenth of the memory that it may take, else of its files, within bounds; and what a replica that reads too
-// slowly may hold up before it is dropped. It is taken only as it fills.
+// replicationBuffers returns two settings. The backlog keeps writes for a replica that is disconnected or loading: a sixteenth of
+// the memory limit, or else of the data files, within bounds. The output buffer limit sets how far a slow replica may lag before
+// Redis drops it. Redis allocates this memory only as it fills.
 func replicationBuffers() []string {
 	const mib = 1 << 20
 	least, most := int64(64*mib), int64(512*mib)
@@ -254,7 +254,7 @@ func replicationBuffers() []string {
 	}
 }
 
-// memoryLimit returns how many bytes this container may take, by cgroups 2 or 1; 0: no limit.
+// memoryLimit returns the container's memory limit in bytes, from cgroup v2 or v1; 0: no limit.
 func memoryLimit() int64 {
 	for _, name := range []string{"memory.max", "memory/memory.limit_in_bytes"} {
 		text, _ := os.ReadFile("/sys/fs/cgroup/" + name)
@@ -266,7 +266,7 @@ func memoryLimit() int64 {
 	return 0
 }
 
-// askFailover has a Sentinel promote a replica in place of a node that cannot serve.
+// askFailover asks the Sentinels of hosts, until one accepts, to promote a replica in place of this node.
 func (s *Start) askFailover(hosts []string) bool {
 	why := s.yieldReason
 	if why == "" {
@@ -283,7 +283,7 @@ func (s *Start) askFailover(hosts []string) bool {
 	return false
 }
 
-// reportUnreadable tells the charm once whose data this server does not read: those of the volume or of a host.
+// reportUnreadable reports to the charm, once, that this server cannot read the data of source: "volume" or a host.
 func (s *Start) reportUnreadable(source string, theirs Origin) {
 	text := fmt.Sprintf("%s %s %s %s\n", source, theirs.Format, theirs.Server, s.volume.ownVersion())
 	if before, _ := os.ReadFile(liveDir + "unread"); string(before) == text {

@@ -12,10 +12,10 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// limitClients keeps room in a Redis or a Sentinel for other nodes, the charm and probes, for which neither reserves
-// connections: if clients take all while a primary starts again, it takes no write. So a server accepts more connections
-// than clients may have, and this closes the newest of those that are too many. It has one connection, opened as soon
-// as the server listens, since there may be none left later.
+// limitClients keeps connections of a Redis or Sentinel free for other nodes, the charm and probes. Neither server reserves any,
+// and if clients take them all while a primary restarts, the primary accepts no writes. So the server accepts more connections
+// than clients may have, and this loop closes the newest excess connections. It connects as soon as the server listens and keeps
+// that connection, because none may be free later.
 func limitClients(server *Process, port int) {
 	var client *redis.Client
 	for server.isRunning() {
@@ -35,7 +35,7 @@ func limitClients(server *Process, port int) {
 	}
 }
 
-// closeNewest returns when to look again.
+// closeNewest closes excess client connections and returns the delay until the next check.
 func closeNewest(client *redis.Client, cluster *Cluster) (time.Duration, error) {
 	const soon, usual = 100 * time.Millisecond, time.Second
 	ctx := context.Background()
@@ -45,9 +45,9 @@ func closeNewest(client *redis.Client, cluster *Cluster) (time.Duration, error) 
 	}
 	info := parseInfo(text)
 	if info.number("maxclients") == 0 {
-		return usual, nil // This server does not say how many it accepts.
+		return usual, nil // This server does not report maxclients.
 	}
-	// Where maxclients was set by hand, or the container may open few files, half of a small number is room.
+	// If maxclients is small (changed at runtime, or capped by the open-file limit), reserve half of it.
 	most := info.number("maxclients") - cluster.ClientsRoom
 	if most <= 0 {
 		most = info.number("maxclients") / 2
@@ -60,7 +60,7 @@ func closeNewest(client *redis.Client, cluster *Cluster) (time.Duration, error) 
 		return soon, err
 	}
 	clients := slices.DeleteFunc(parseClients(list), func(each map[string]string) bool {
-		// One that has sent nothing yet may be a replica.
+		// A connection that has sent nothing yet may be a replica.
 		isNew := each["age"] == "0" && each["cmd"] == "NULL"
 		return isNew || slices.Contains(cluster.OwnUsers, each["user"])
 	})
@@ -70,18 +70,18 @@ func closeNewest(client *redis.Client, cluster *Cluster) (time.Duration, error) 
 	for _, each := range clients[min(most, len(clients)):] {
 		batch.Do(ctx, "CLIENT", "KILL", "ID", each["id"])
 	}
-	// One may have gone by itself, which Redis calls an error.
+	// A client may have disconnected already, which Redis reports as an error.
 	if _, err := batch.Exec(ctx); err != nil && !isReply(err) {
 		return soon, err
 	}
 	return 2 * soon, nil
 }
 
-// maintainAOF has the disk keep the append-only file, once a second, or Redis keep none.
+// maintainAOF fsyncs the append-only file once a second, and turns it off or on when the persistence option changes.
 //
-// Redis can do the first by itself (appendfsync everysec). But as long as the disk is busy with what it got, Redis
-// acknowledges writes before they are in the file, and a process that is killed then takes them with it. With "no" each
-// write is in the file, with the kernel, before it is acknowledged; and this does the rest.
+// Redis can fsync by itself (appendfsync everysec). But while the disk is busy, Redis then acknowledges writes before they are in
+// the file, and loses them if it is killed. With "no", each write is in the kernel's page cache before it is acknowledged, and
+// this loop flushes the cache.
 func maintainAOF(server *Process) {
 	failed := false
 	for server.isRunning() {
@@ -96,11 +96,10 @@ func maintainAOF(server *Process) {
 		}
 		enableAOF(cluster.own())
 		if cluster.Persistence == "durable" {
-			continue // Redis waits for the disk itself.
+			continue // Redis fsyncs every write itself.
 		}
 		if failed = failed || !syncAOF(); failed {
-			// What the disk did not keep is gone. Redis takes no more writes once it learns of that, and it learns of it
-			// from no fsync but its own.
+			// The data of a failed fsync are lost. Redis then has to refuse writes, but detects only failures of its own fsync.
 			logf("sync", "the append-only file could not be kept; Redis is to try by itself")
 			failed = !cluster.own().set("appendfsync", "everysec")
 		}
@@ -111,7 +110,7 @@ func syncAOF() bool {
 	return !slices.ContainsFunc(globAOFDir("*.incr.aof"), func(path string) bool { return flush(path) != nil })
 }
 
-// flush has the disk keep a file, unless that is gone.
+// flush syncs a file to disk. A missing file is not an error.
 func flush(path string) error {
 	file, err := os.Open(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -123,8 +122,7 @@ func flush(path string) error {
 	return syscall.Fdatasync(int(file.Fd()))
 }
 
-// disableAOF has Redis go on without a file. What there is on the volume falls behind from then on, so that is marked
-// first; nothing is, before Redis has the data.
+// disableAOF turns appendonly off once Redis has the data. It first marks the files as outdated, because they will fall behind.
 func disableAOF(own Node) {
 	if exists(outdatedMarker) || !own.hasData() || os.WriteFile(outdatedMarker, nil, 0o600) != nil {
 		return
@@ -134,7 +132,7 @@ func disableAOF(own Node) {
 	}
 }
 
-// enableAOF has Redis keep a file again; it counts when everything is in it.
+// enableAOF turns appendonly back on, and removes the outdated marker once the file has all data.
 func enableAOF(own Node) {
 	if !exists(outdatedMarker) {
 		return
@@ -148,8 +146,8 @@ func enableAOF(own Node) {
 }
 
 func isReady(cluster *Cluster, _ []string) error {
-	// A replica that has lost its primary is as good as before: its pod stays ready for the one that takes over. That
-	// it was in sync counts for the Redis that was, by its run ID, and no longer.
+	// A replica that loses its primary still has the data, so its pod stays ready for the next primary. The run ID restricts this
+	// to the process that was in sync.
 	state, run := cluster.own().progress()
 	synced, _ := os.ReadFile(liveDir + "synced")
 	switch {

@@ -6,30 +6,30 @@ import (
 	"strings"
 )
 
-// Data is what Redis would load from the volume.
+// Data is the kind of data that Redis would load from the volume.
 type Data string
 
 const (
 	noData   Data = "none"
-	snapshot Data = "snapshot" // alone, as somebody put it there to restore it
+	snapshot Data = "snapshot" // only dump.rdb, put there by an operator to restore it
 	aof      Data = "log"      // an append-only file
 	damaged  Data = "damaged"  // an append-only file that Redis cannot load
-	foreign  Data = "foreign"  // data of another version, which Redis would not read
+	foreign  Data = "foreign"  // data of another version, which Redis cannot read
 )
 
 const (
 	aofDir    = dataDir + "appendonlydir"
 	legacyAOF = dataDir + "appendonly.aof" // of Redis before 7
 	dumpFile  = dataDir + "dump.rdb"
-	// While it exists, the files on the volume are older than what Redis has copied.
+	// While this file exists, the files on the volume are older than the data in Redis.
 	outdatedMarker = dataDir + "outdated"
 )
 
-// Volume is what the agent knows of the data of this pod.
+// Volume is the state of this pod's data files.
 type Volume struct {
 	cluster *Cluster
-	foreign Origin  // of the data, if this server does not read them
-	damage  *Damage // nil: none is known
+	foreign Origin  // set if this server cannot read the data
+	damage  *Damage // nil: no damage detected
 }
 
 func (v *Volume) data() Data {
@@ -60,7 +60,7 @@ func globAOFDir(pattern string) []string {
 	return found
 }
 
-// aofEntryFile returns the file by which Redis begins to read its append-only file; empty: there is none.
+// aofEntryFile returns the manifest or the legacy append-only file, which Redis reads first; "" if there is neither.
 func aofEntryFile() string {
 	for _, path := range append(globAOFDir("*.manifest"), legacyAOF) {
 		if size(path) > 0 {
@@ -74,7 +74,7 @@ func aofSize() int64 {
 	return size(append(append(globAOFDir("*.aof"), globAOFDir("*.rdb")...), legacyAOF)...)
 }
 
-// aofPart returns a file of the append-only file: "b", its base, or the last of "i", to which Redis appends.
+// aofPart returns a part of the append-only file: the base for "b", or the last incremental file for "i".
 func aofPart(kind string) string {
 	begin := aofEntryFile()
 	if !strings.HasSuffix(begin, ".manifest") {
@@ -90,8 +90,8 @@ func aofPart(kind string) string {
 	return part
 }
 
-// removeStaleFiles removes what must not come back: files from before Redis went on without them, and what a Redis
-// that was killed was about to write, up to all the data each time.
+// removeStaleFiles removes files that were marked as outdated, which Redis must not load again, and the temporary files of a
+// killed Redis, which can each be as large as the data.
 func removeStaleFiles() {
 	if exists(outdatedMarker) {
 		removeAll(aofDir, legacyAOF, dumpFile, outdatedMarker)
@@ -107,7 +107,7 @@ func removeAll(paths ...string) {
 	}
 }
 
-// confValue returns a setting as the charm has written it.
+// confValue returns a setting from the charm's redis.conf.
 func confValue(name string) string {
 	text, _ := os.ReadFile(configDir + "redis.conf")
 	for line := range strings.Lines(string(text)) {
@@ -118,14 +118,14 @@ func confValue(name string) string {
 	return ""
 }
 
-// newAsideDir makes room for what is set aside. Only the newest is kept, lest it fills the volume.
+// newAsideDir creates an empty directory for data that are set aside. It removes earlier ones, which could fill the volume.
 func newAsideDir(kind Data) (string, error) {
 	folders := map[Data]string{damaged: dataDir + "damaged-log", foreign: dataDir + "other-version"}
 	removeAll(folders[damaged], folders[foreign])
 	return folders[kind], os.Mkdir(folders[kind], 0o700)
 }
 
-// setAside keeps data that Redis cannot load where it does not look for them.
+// setAside moves data that Redis cannot load to a directory that Redis does not read.
 func (v *Volume) setAside(primary string) error {
 	folder, err := newAsideDir(v.data())
 	if err != nil {

@@ -17,8 +17,7 @@ const (
 	noticeKey   = "charmhub.io/redis-k8s/look-again"
 )
 
-// wake asks for a notice to the charm: "now", or "soon", when what else happens in this second is told with it. A hook
-// costs much, and what happens comes in bursts.
+// wake requests a notice for the charm: "now", or "soon" to merge the events of one second, because hooks are expensive.
 func wake(when string) {
 	if requestNotice(when) != nil {
 		sendNotice()
@@ -26,7 +25,7 @@ func wake(when string) {
 }
 
 func requestNotice(words string) error {
-	// This fails at once while "wake-charm" does not listen.
+	// This fails at once if wake-charm is not reading the pipe.
 	pipe, err := os.OpenFile(requestPipe, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
 		return err
@@ -46,16 +45,16 @@ func sendNotice() {
 
 // Waker decides when the charm gets a notice.
 type Waker struct {
-	due         time.Time // of the next one; zero: nobody has asked
-	lastNotice  time.Time // of the last one
-	lastRequest time.Time // when a hook asked last
-	hooks       int       // that asked, with less than a minute between two
-	units       int       // this pod is watched until it has found its place among so many; 0: it is not
-	baseline    string    // what it looked like when that began
+	due         time.Time // time of the next notice; zero: none is requested
+	lastNotice  time.Time
+	lastRequest time.Time // last request from a hook
+	hooks       int       // requests from hooks since the last quiet minute
+	units       int       // poll this pod until it is healthy with this many units; 0: do not poll
+	baseline    string    // state of the pod when polling began
 }
 
 func wakeCharm([]string) error {
-	// Who may enter the directory may ask.
+	// The permissions of the directory control access to the pipe.
 	if err := syscall.Mkfifo(requestPipe, 0o666); err != nil && !errors.Is(err, os.ErrExist) {
 		return err
 	}
@@ -102,8 +101,7 @@ func wakeCharm([]string) error {
 	}
 }
 
-// schedule notes a request. What goes on for long is asked for less and less often, and so is all on a machine that is busy;
-// a quiet minute begins anew.
+// schedule sets the time of the next notice. The delay grows with repeated requests and slow hooks; a quiet minute resets it.
 func (w *Waker) schedule(words []string, now time.Time) {
 	switch {
 	case len(words) == 0:
@@ -120,7 +118,7 @@ func (w *Waker) schedule(words []string, now time.Time) {
 		pause := 2 * time.Second
 		w.units = 0
 		if words[0] == "here" && len(words) == 2 {
-			// What happens here is seen. The limit is for what happened between the look of the hook and now.
+			// Polling detects changes in this pod. The timeout covers a change between the hook's last check and now.
 			w.units, _ = strconv.Atoi(words[1])
 			w.baseline, _ = observePod(w.units)
 			pause = time.Duration(8*(w.hooks+1)) * time.Second
@@ -128,7 +126,7 @@ func (w *Waker) schedule(words []string, now time.Time) {
 				pause = 30 * time.Second
 			}
 		} else if took := now.Sub(w.lastNotice); words[0] == "again" && took > pause && took <= 30*time.Second {
-			// A notice had brought that hook: as long as it took is left to the others.
+			// A notice triggered that hook. Wait as long as the hook took, to leave time for other work.
 			pause = min(took, 15*time.Second)
 		}
 		if w.hooks >= 15 {
@@ -136,28 +134,27 @@ func (w *Waker) schedule(words []string, now time.Time) {
 		}
 		w.hooks++
 		w.lastRequest = now
-		// One that is due sooner brings a hook too, which asks again.
+		// Keep an earlier notice: it also triggers a hook, which repeats the request.
 		if due := now.Add(pause); w.due.IsZero() || due.Before(w.due) {
 			w.due = due
 		}
 	}
 }
 
-// checkPod makes the notice due once this pod has found its place, or when nothing more comes of a change.
+// checkPod makes the notice due once this pod is healthy, or has changed without becoming healthy in time.
 func (w *Waker) checkPod() {
 	if w.units == 0 {
 		return
 	}
 	state, isHealthy := observePod(w.units)
 	hasChanged, waited := state != w.baseline, time.Since(w.lastRequest)
-	// What is right already may have become so before this began.
+	// A pod that is healthy and unchanged may have become healthy before polling began.
 	if isHealthy && (hasChanged || waited >= 2*time.Second) || hasChanged && waited >= 4*time.Second {
 		w.due = time.Now()
 	}
 }
 
-// observePod returns what of this pod changes when something has happened, and whether all is as it should be with so many units,
-// as far as this pod shows.
+// observePod returns a fingerprint of the local Redis and Sentinel, and whether both are healthy for this number of units.
 func observePod(units int) (state string, isHealthy bool) {
 	cluster, err := loadCluster()
 	if err != nil {

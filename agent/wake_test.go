@@ -11,7 +11,7 @@ func TestWakerSchedule(t *testing.T) {
 		w.schedule(words, now)
 		return w.due.Sub(now)
 	}
-	// A notice was given before.
+	// first makes a request with no notice pending.
 	first := func(w *Waker, words ...string) time.Duration {
 		w.due = time.Time{}
 		return take(w, words...)
@@ -27,18 +27,18 @@ func TestWakerSchedule(t *testing.T) {
 		expect(first(&often, "later"), 2*time.Second)
 	}
 	expect(first(&often, "later"), 30*time.Second)
-	// A quiet minute begins anew.
+	// A minute without requests resets the delay.
 	now = now.Add(61 * time.Second)
 	expect(first(&often, "later"), 2*time.Second)
 
-	// Where one hook follows the other, as long as it took is left to others.
+	// With back-to-back hooks, the delay is the duration of the last hook.
 	for took, wanted := range map[int]int{1: 2, 9: 9, 20: 15, 40: 2} {
 		busy := Waker{lastNotice: now.Add(-time.Duration(took) * time.Second)}
 		expect(first(&busy, "again"), time.Duration(wanted)*time.Second)
 		expect(first(&busy, "later"), 2*time.Second)
 	}
 
-	// What happens in a burst is told once, and so is what happens before a notice that is due.
+	// A burst of requests yields one notice, and "soon" joins a pending notice.
 	var burst Waker
 	expect(take(&burst, "soon"), time.Second)
 	now = now.Add(500 * time.Millisecond)
@@ -46,7 +46,7 @@ func TestWakerSchedule(t *testing.T) {
 	expect(take(&burst, "now"), 0)
 	waiting := Waker{due: now.Add(20 * time.Second)}
 	expect(take(&waiting, "soon"), 20*time.Second)
-	// Nor does a hook that asks for one later put off what is due.
+	// A "later" request does not postpone a pending notice.
 	expect(take(&waiting, "later"), 2*time.Second)
 	expect(take(&burst, "later"), 0)
 }

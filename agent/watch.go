@@ -7,39 +7,38 @@ import (
 	"time"
 )
 
-// Watch stays beside a Redis. Until that serves, it makes a replica eligible once it is in sync with its primary, has a
-// replica promoted in place of a primary that takes long to load, lets a primary that came back take writes once nobody
-// takes it for down any more, and turns on the append-only file of one that began without. From then on it takes back what
-// a handover that was cut off has left, and has the write guard follow the number of units.
+// Watch supervises one Redis process. Until Redis serves, Watch makes a replica eligible once it is in sync, requests a failover
+// from a primary that loads slowly, lifts the write guard of a restarted primary once no Sentinel reports it down, and turns on
+// the append-only file if Redis started without it. After that, Watch reverts the settings of an interrupted handover and adjusts
+// the write guard to the number of units.
 type Watch struct {
 	cluster    *Cluster
 	redis      *Process
 	role       Role
-	wakesCharm bool // the charm that it serves
+	wakesCharm bool // wake the charm when Redis begins to serve
 
-	hasLoaded atomic.Bool // its data were no reason for Redis to end
-	isSlow    atomic.Bool // another has replaced it, since it would load for long
+	hasLoaded atomic.Bool // Redis did not exit because of its data
+	isSlow    atomic.Bool // Redis was replaced as primary because it loads slowly
 
 	serves              bool
-	aofComplete         bool      // its append-only file has had all data, since it last copied them
-	reachedSince        time.Time // since when most Sentinels hear it
-	lastFailoverRequest time.Time // when a Sentinel was asked to fail over
+	aofComplete         bool      // the append-only file has been complete since the last sync
+	reachedSince        time.Time // since when most Sentinels get replies from Redis
+	lastFailoverRequest time.Time
 	relaxed             bool
-	noPrimarySince      time.Time // since when there is no primary to copy
-	behindSince         time.Time // since when it is not in sync with a primary that serves
+	noPrimarySince      time.Time
+	behindSince         time.Time // since when Redis is out of sync with a serving primary
 
-	restoring bool // it has followed a backup, and taken no write since
+	restoring bool // Redis has synced from a backup and accepted no write since
 	transfer  Transfer
 }
 
 const (
-	// By what a Redis has loaded after the first time, it takes longer than the second in all: then a replica is
-	// promoted sooner.
+	// After loadSampleTime, Watch estimates the remaining load time. Above slowLoadTime, promoting a replica is faster.
 	loadSampleTime = 400 * time.Millisecond
 	slowLoadTime   = 2 * time.Second
-	// After this time a primary that came back asks whether any replica could be promoted: few data are copied sooner.
+	// How long a restarted primary waits for replicas before it checks whether any is promotable. Small data sync sooner.
 	replicaWait = time.Second
-	// Sentinel uses what the others thought of the primary for 5 s.
+	// Sentinel keeps the other Sentinels' sdown reports for 5 s.
 	sdownGrace = 6 * time.Second
 )
 
@@ -52,20 +51,20 @@ func (w *Watch) run() {
 			if w.wakesCharm {
 				wake("now")
 			} else if w.cluster.own().isPrimary() {
-				// A new pod has no label, and its first hook may be over.
+				// A new pod has no role label, and its first hook may already be over.
 				go moveLabel()
 			}
 		}
 		if serves {
 			w.serves, w.restoring = true, false
-			// A hook may have written it just after the start. It is not for the next one.
+			// A hook may have written the permit just after the start. It must not apply to the next start.
 			os.Remove(liveDir + "may-start-empty")
 		}
 		time.Sleep(pause)
 	}
 }
 
-// step does what can be done now; it returns when to look again, and whether this Redis serves and is as it should be.
+// step runs one check. It returns the delay until the next, and whether Redis serves with the right settings.
 func (w *Watch) step() (pause time.Duration, serves bool) {
 	const soon, usual = 100 * time.Millisecond, 200 * time.Millisecond
 	if w.serves && w.cluster.Limits.Tend == 0 {
@@ -83,7 +82,7 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 	switch {
 	case info == nil:
 	case info["loading"] == "1":
-		// One that has been replaced already loads its copy.
+		// A primary that was already replaced is loading the data of its full sync.
 		if w.role.guarded && info.isPrimary() && w.loadsSlowly(info) {
 			w.yieldToReplica()
 		}
@@ -98,7 +97,7 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 			return soon, false
 		}
 		if w.role.guarded {
-			// Of two units the other may be lost, and cannot have failed over by itself.
+			// With two units, the other unit may be lost, and cannot have failed over alone.
 			if w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted() {
 				w.allowWrites()
 			} else {
@@ -107,7 +106,7 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 			return 50 * time.Millisecond, false
 		}
 		if w.cluster.own().isLocked() {
-			// Its role is about to change.
+			// A handover is about to change the role.
 			return soon, true
 		}
 		w.tendPrimary(info)
@@ -121,7 +120,7 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 	return usual, false
 }
 
-// tendPrimary keeps the settings of a primary.
+// tendPrimary reconciles the settings of a primary.
 func (w *Watch) tendPrimary(info Info) {
 	c, own := w.cluster, w.cluster.own()
 	own.setPriority(eligible)
@@ -130,11 +129,11 @@ func (w *Watch) tendPrimary(info Info) {
 	case guard < 0:
 		return
 	case guard >= startGuard:
-		// Whoever has raised it has died over that. So this is like a primary that came back.
+		// The agent that raised the guard has died. Lift the guard as after a restart.
 		w.role.guarded = true
 		return
 	case guard > c.MinReplicas || guard < c.MinReplicas && online >= c.MinReplicas:
-		// It goes up only when there are enough replicas, so that growing refuses no write.
+		// Raise the guard only when enough replicas are online, so that scaling up refuses no writes.
 		own.setGuard(c.MinReplicas)
 	case guard > online:
 		c.relaxOwnGuard()
@@ -142,27 +141,27 @@ func (w *Watch) tendPrimary(info Info) {
 	w.followSuccessor()
 }
 
-// followSuccessor has a primary follow the one that has replaced it, as when it stood still. Sentinel would wait for 8 s.
+// followSuccessor demotes a primary that was replaced, for example while it was stalled. Sentinel would wait 8 s.
 func (w *Watch) followSuccessor() {
 	c, own := w.cluster, w.cluster.own()
 	if c.askSentinel(c.Local).Advertised == c.Host {
 		return
 	}
-	// Normally Sentinel's script has done it already.
+	// Normally onSwitch has done this already.
 	if named := c.successor(c.askSentinels(c.Peers)); named != "" && c.redis(named).isPrimary() {
 		logf("watch", "%s is the primary; this Redis follows it", named)
 		own.stepDown(named)
 	}
 }
 
-// tendReplica makes a replica eligible once it is in sync; it returns whether it is. One that leaves, or copies all data anew, is
-// not to be promoted.
+// tendReplica makes a replica eligible once it is in sync, and returns whether it is in sync with the right priority. A replica
+// that is leaving or needs a full sync must not be promoted.
 func (w *Watch) tendReplica(info Info) bool {
-	// Others have replaced it meanwhile; when it is promoted again it is to serve.
+	// A guarded primary may have been demoted meanwhile, and must accept writes if it is promoted again.
 	w.liftGuard()
 	primary := info["master_host"]
 	if info["master_link_status"] != "up" {
-		// What it copies is not in its file before that has been written anew.
+		// The data of a full sync are not in the append-only file until that is rewritten.
 		w.aofComplete = false
 	}
 	if w.role.skipsLoad {
@@ -181,7 +180,7 @@ func (w *Watch) tendReplica(info Info) bool {
 	}
 	if isEligible {
 		if guard := w.cluster.own().guard(); guard >= 0 && guard != w.cluster.MinReplicas {
-			// It counts from the moment in which this one is promoted.
+			// The guard takes effect as soon as this replica is promoted.
 			w.cluster.own().setGuard(w.cluster.MinReplicas)
 		}
 		return true
@@ -190,13 +189,13 @@ func (w *Watch) tendReplica(info Info) bool {
 		return false
 	}
 	w.cluster.own().setPriority(eligible)
-	// Somebody may have found it unfit in the moment before.
+	// Another agent may have just found this replica ineligible, and lowered the guard.
 	w.raisePrimaryGuard(primary)
 	return true
 }
 
-// withdrawIfBehind withdraws a replica that lacks what its primary has: it may copy all for long, as one that only stood still and has
-// more than the new primary. Until then it is not to replace that one, which need not wait for it.
+// withdrawIfBehind makes a replica ineligible while it lacks data of its primary, and lowers the primary's guard. The full sync
+// may take long, as for a node that was stalled and is ahead of the new primary.
 func (w *Watch) withdrawIfBehind(primary string, isEligible bool) {
 	if node := w.cluster.redis(primary); !node.isPrimary() || !node.hasData() || node.isLocked() {
 		w.behindSince = time.Time{}
@@ -211,8 +210,8 @@ func (w *Watch) withdrawIfBehind(primary string, isEligible bool) {
 	}
 }
 
-// raisePrimaryGuard returns whether the primary takes no write without as many replicas as it has, this one among them. It
-// may have gone on with fewer.
+// raisePrimaryGuard raises the primary's guard, which may have been lowered, to the number of online replicas, up to MinReplicas.
+// It returns whether that is confirmed and this replica is among them.
 func (w *Watch) raisePrimaryGuard(primary string) bool {
 	info := w.cluster.redis(primary).info("replication")
 	online := info.onlineReplicas()
@@ -220,8 +219,8 @@ func (w *Watch) raisePrimaryGuard(primary string) bool {
 		w.cluster.redis(primary).raiseGuard(min(len(online), w.cluster.MinReplicas))
 }
 
-// allowReadsAfterSync has a replica that began without data answer readers once it has its copy; it is like any other from then
-// on, and its primary may be gone by that time. False: it is to be told again.
+// allowReadsAfterSync lets a replica that skipped loading serve reads once it has synced. From then on it is an ordinary replica,
+// even if its primary is already gone. It returns false if the CONFIG SET must be retried.
 func (w *Watch) allowReadsAfterSync(info Info) bool {
 	hasCopy := info["master_link_status"] == "up" || info.hasKeys()
 	if w.role.skipsLoad && info != nil && info["loading"] != "1" && hasCopy {
@@ -231,8 +230,7 @@ func (w *Watch) allowReadsAfterSync(info Info) bool {
 	return true
 }
 
-// restartIfNoPrimary has a Redis that has not loaded its own data do so after all if there has been no primary to copy from
-// for long: they may be all that is left.
+// restartIfNoPrimary restarts a replica that skipped loading and finds no primary: its own data may be the only copy left.
 func (w *Watch) restartIfNoPrimary(info Info, primary string) {
 	if info["master_sync_in_progress"] == "1" || w.cluster.redis(primary).isPrimary() {
 		w.noPrimarySince = time.Time{}
@@ -243,14 +241,14 @@ func (w *Watch) restartIfNoPrimary(info Info, primary string) {
 	}
 }
 
-// restart ends this Redis; the start decides again what it is to have.
+// restart stops Redis; runRedis then decides its role again.
 func (w *Watch) restart(why string) {
 	logf(startTopic, "%s; starting anew", why)
 	w.hasLoaded.Store(true)
 	w.redis.stop()
 }
 
-// ensureAOF has Redis keep an append-only file, if it is to; it returns whether all that it has is in there.
+// ensureAOF turns on the append-only file if persistence requires it, and returns whether the file has all data.
 func (w *Watch) ensureAOF(info Info) bool {
 	if w.cluster.Persistence != "none" && info["aof_enabled"] == "0" {
 		w.aofComplete = false
@@ -261,15 +259,14 @@ func (w *Watch) ensureAOF(info Info) bool {
 	return w.aofComplete
 }
 
-// loadsSlowly returns whether Redis, by what it has loaded, will not have all data before a replica could have been
-// promoted.
+// loadsSlowly estimates from the progress so far whether promoting a replica is faster than loading the rest.
 func (w *Watch) loadsSlowly(info Info) bool {
 	took, done := time.Since(w.redis.started), time.Duration(info.number("loading_loaded_perc"))
 	return took >= loadSampleTime && info["loading_loaded_perc"] != "" && took*(100-done) > slowLoadTime*done
 }
 
-// yieldToReplica has a Sentinel promote a replica in place of this Redis, which takes no write before most of them have
-// heard it. Where nobody is fit to be promoted the Sentinel says so.
+// yieldToReplica asks a Sentinel to promote a replica in place of this loading Redis. That is safe, because the primary refuses
+// writes until most Sentinels have reached it. Sentinel rejects the request if no replica is eligible.
 func (w *Watch) yieldToReplica() {
 	c := w.cluster
 	sentinels := c.askSentinels(c.Peers)
@@ -290,8 +287,8 @@ func (w *Watch) yieldToReplica() {
 	logf(startTopic, "it takes long to load; %s was asked to fail over: %s", able[0], c.failOver(able[0]))
 }
 
-// isAccepted returns whether most of the planned Sentinels have had an answer of this Redis, and nobody fails over from
-// it or is about to. One that has had none yet goes by what the others thought, for five seconds.
+// isAccepted returns whether most planned Sentinels have had a reply from this Redis, and no failover is running or imminent. A
+// Sentinel that has had no reply yet uses the others' sdown reports for five seconds.
 func (w *Watch) isAccepted() bool {
 	c := w.cluster
 	upMS := int(time.Since(w.redis.started).Milliseconds())
@@ -304,9 +301,9 @@ func (w *Watch) isAccepted() bool {
 	return standing == accepted || standing == reportedDown && time.Since(w.reachedSince) >= sdownGrace
 }
 
-// allowWrites lifts the write guard of a primary that came back, once as many replicas have copied it as it must see; or where
-// none that lacks the data could be promoted, as when all pods have started anew: with much data it takes long until
-// one has copied them. One that does not answer might be.
+// allowWrites lifts the write guard of a restarted primary once MinReplicas replicas are online. It also lowers the guard if no
+// missing replica is promotable, as after a restart of all pods, because syncing much data takes long. A replica that does not
+// reply may be promotable.
 func (w *Watch) allowWrites() {
 	c := w.cluster
 	online := c.own().info("replication").onlineReplicas()
@@ -333,10 +330,9 @@ func (w *Watch) liftGuard() {
 	}
 }
 
-// withdrawReplica lets no replica be promoted before it has copied this Redis. What it counts its offset from is the process
-// that was here before, so Sentinel would take it for the one with most data, though it lacks what this one is about to
-// acknowledge.
-// Its own watch makes it eligible then.
+// withdrawReplica makes a replica ineligible until it has synced from this Redis; its own Watch then restores the priority. The
+// replica's offset comes from the previous process, so Sentinel would rank it first although it lacks the writes that this Redis
+// is about to acknowledge.
 func (w *Watch) withdrawReplica(host string) bool {
 	node := w.cluster.redis(host)
 	return node.isReplica() && node.setPriority(notEligible)
