@@ -105,14 +105,8 @@ func bytesFromCommand(name, path string) int64 {
 		return 0
 	}
 	defer syscall.Munmap(content)
-	var pattern strings.Builder
-	for _, part := range nonPrintable.Split(name, -1) {
-		if pattern.Len() > 0 {
-			pattern.WriteString(`[^ -~]+`)
-		}
-		pattern.WriteString(regexp.QuoteMeta(part))
-	}
-	command := regexp.MustCompile(`\*\d+\r\n\$\d+\r\n` + pattern.String() + `\r\n`)
+	pattern := nonPrintable.ReplaceAllLiteralString(regexp.QuoteMeta(name), nonPrintable.String())
+	command := regexp.MustCompile(`\*\d+\r\n\$\d+\r\n` + pattern + `\r\n`)
 	found := command.FindIndex(content)
 	if found == nil {
 		return 0

@@ -180,7 +180,7 @@ class Workload:
     def report(self, path: str) -> str:
         """Return what the pod agent has written into a file; empty: there is none."""
         with self._pebble() as container, contextlib.suppress(pebble.PathError):
-            return container.pull(path).read().strip()
+            return container.pull(path, encoding=None).read().decode(errors="replace").strip()
         return ""
 
     def has_sentinel_conf(self, owner_mark: str) -> bool:

@@ -107,3 +107,18 @@ def test_the_file_that_redis_refuses_is_named(apart: Apart, part, damage):
     damaged, total, name = node.inside(c.DAMAGED).read_text().split()[:3]
     assert name == path.name
     assert damaged == ("512" if part == "*.incr.aof" else total)
+
+
+@pytest.mark.parametrize("name", [b"SXT", b"\x01ET", b"S\xffT"])
+def test_a_damaged_command_is_found_by_its_name(apart: Apart, name: bytes):
+    node = start_alone(apart(1))
+    node.client().incr("before")
+    node.client().set("key", "value")
+    node.kill("redis")
+    (path,) = node.inside(f"{c.STORAGE_DIR}/appendonlydir").glob("*.incr.aof")
+    content = path.read_bytes()
+    path.write_bytes(content.replace(b"SET", name))
+    node.start_redis()
+    patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
+    damaged = int(node.inside(c.DAMAGED).read_bytes().split()[0])
+    assert damaged == len(content) - content.rindex(b"*3")

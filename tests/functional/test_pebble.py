@@ -297,3 +297,9 @@ def test_the_exporter_serves_its_metrics_with_the_rights_that_it_has():
         assert "redis_up 0" in scrape()
         workload.write(pod_files.redis_files(state, seen), seen.user, seen.group)
         patiently(lambda: "redis_up 1" in scrape(), "the exporter reaches Redis again")
+
+
+def test_a_report_with_bytes_of_a_damaged_file_is_read():
+    with container() as there:
+        there.path("/report").write_bytes(b"Unknown command 'S\xffT'\n")
+        assert Workload(there.ops).report("/report") == "Unknown command 'S\ufffdT'"
