@@ -55,13 +55,11 @@ func handOver(cluster *Cluster, words []string) error {
 	}
 	defer release()
 	h.findCandidates()
-	if len(words) > 1 {
-		h.candidates = slices.DeleteFunc(h.candidates, func(host string) bool { return host != words[1] })
-	}
-	if len(h.candidates) == 0 {
+	targets := slices.DeleteFunc(slices.Clone(h.candidates), func(host string) bool { return len(words) > 1 && host != words[1] })
+	if len(targets) == 0 {
 		return errors.New("no replica can take over now")
 	}
-	return h.run()
+	return h.run(targets)
 }
 
 func allowPromotion(cluster *Cluster, words []string) error {
@@ -89,15 +87,15 @@ func (h *Handover) findCandidates() bool {
 	return len(h.candidates) > 0
 }
 
-// run tries the candidates in order, because a rollout replaces the first unit last. The Sentinel of the last candidate executes
+// run tries some candidates in order, because a rollout replaces the first unit last. The Sentinel of the last candidate executes
 // the failover: the executor records the new primary later than the other Sentinels, and clients tend to query the first. A
 // rollout or a drain may also stop the pod of the target or of the executor.
-func (h *Handover) run() error {
-	var err error
+func (h *Handover) run(targets []string) error {
+	err := fmt.Errorf("%s does not answer as the primary", h.source)
 	// A Service that the operator created may route to a new pod only after Kubernetes marks the pod ready.
-	remaining := without(h.candidates, askAll(h.candidates, h.hostIfNew)...)
+	remaining := without(targets, askAll(targets, h.hostIfNew)...)
 	if len(remaining) == 0 {
-		remaining = h.candidates
+		remaining = targets
 	}
 	for len(remaining) > 0 && h.node.isPrimary() {
 		target, executor := remaining[0], remaining[len(remaining)-1]

@@ -81,7 +81,7 @@ func (l *Shutdown) handOver() {
 		}
 		defer release()
 		if h := newHandover(l.Cluster, l.Host); h.findCandidates() {
-			h.run()
+			h.run(h.candidates)
 		}
 		return true
 	})

@@ -470,6 +470,13 @@ def test_the_order_of_a_handover(real: RealCluster):
     }
 
 
+def test_a_handover_to_a_named_target_makes_the_other_replica_eligible_again(real: RealCluster):
+    node, (target, other) = real.nodes[real.primary], real.replicas
+    real.leave_settings()
+    assert hand_over(node, target) == 0
+    assert real.redis(other).view().priority == c.ELIGIBLE
+
+
 def test_two_handovers_at_once_move_the_primary_once_and_lose_nothing(real: RealCluster):
     source, target = real.primary, real.replicas[0]
     problems: list[str] = []
