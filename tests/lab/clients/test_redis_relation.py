@@ -291,7 +291,7 @@ def test_an_old_library_that_is_let_in_writes_soon_and_through_a_refresh(trio: C
     trio.until(lambda: trio.shows(APP, "active", ""))
 
 
-NO_TLS = "forum uses an old redis library, which knows no TLS"
+NO_TLS = "forum uses an old redis library without TLS support"
 
 
 class Encrypted(Secured):
