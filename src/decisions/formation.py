@@ -47,7 +47,10 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
         yield from (s.StopService(name, service) for service in sorted(container.foreign))
     if state.credentials is None or state.recorded_primary is None:
         return
-    if failover.has_shut_down(state) or (state.stopping and not failover.is_needed(state)):
+    # Juju repeats a `stop` that was cut off as the first hook of the next pod.
+    is_new_pod = not (state.is_leaving or any(each.services for each in state.containers.values()))
+    is_ending = state.stopping and not (is_new_pod or failover.is_needed(state))
+    if failover.has_shut_down(state) or is_ending:
         return
     if not (state.record_committed and state.credentials_committed):
         return

@@ -142,7 +142,7 @@ def test_an_application_that_had_a_primary_gives_no_permit():
 @pytest.mark.parametrize(
     "changes",
     [
-        {"trigger": Stop()},
+        {"trigger": Stop(), "leaving": frozenset({H0}), "planned": ()},
         {"credentials": None, "is_leader": False},
         {"recorded_primary": None, "is_leader": False},
         {"redis_container": ContainerView(), "sentinel_container": ContainerView()},
@@ -151,6 +151,14 @@ def test_an_application_that_had_a_primary_gives_no_permit():
 )
 def test_nothing_starts_before_all_is_there(changes):
     assert deeds(newborn(**changes)) == ()
+
+
+def test_stop_starts_the_services_of_a_new_pod_but_not_of_one_that_ends():
+    assert StartService(c.REDIS, c.REDIS) in deeds(newborn(trigger=Stop()))
+    ended = replace(RUNNING_REDIS, running=frozenset())
+    assert deeds(newborn(trigger=Stop(), redis_container=ended)) == ()
+    gone = ContainerView()
+    assert deeds(newborn(trigger=Stop(), redis_container=gone, sentinel_container=ended)) == ()
 
 
 def test_one_container_does_not_wait_for_the_other():
