@@ -290,7 +290,16 @@ def test_a_replica_leaves_the_address_that_its_primary_had(trio: Cluster):
         state = trio.ask(unit, "redis", "INFO replication")
         return [] if "master_link_status:down" in state else ["the name was kept too soon"]
 
+    def names(order: str) -> None:
+        assert (
+            trio.model.exec(unit, "sentinel", ["/charm/bin/pebble", order, "names"]).returncode
+            == 0
+        )
+
+    # At its start that service takes the lines of the file for the last known addresses.
+    names("stop")
     trio.until(stuck)
+    names("start")
     trio.until(
         lambda: (
             []
