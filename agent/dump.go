@@ -159,7 +159,9 @@ func (i Info) isBeingDumped() bool {
 
 // sync requests a full sync from the node and writes the RDB file.
 func (n Node) sync(to io.Writer) error {
-	connection, err := n.dial(context.Background(), "tcp", net.JoinHostPort(n.host, strconv.Itoa(n.port)))
+	ctx, cancel := context.WithTimeout(context.Background(), n.cluster.Limits.Patient)
+	defer cancel()
+	connection, err := n.dial(ctx)
 	if err != nil {
 		return err
 	}

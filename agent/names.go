@@ -204,6 +204,20 @@ func query(server, host string) string {
 	return denied
 }
 
+// peerAddress returns the address that keep-names has written for a host, or "". An IP address is its own.
+func peerAddress(host string) string {
+	if net.ParseIP(host) != nil {
+		return host
+	}
+	text, _ := os.ReadFile(hostsFile)
+	for line := range strings.Lines(string(text)) {
+		if address, is := strings.CutSuffix(line, " "+host+" "+hostsMark+"\n"); is {
+			return address
+		}
+	}
+	return ""
+}
+
 // writeHosts writes the entries after the other lines of /etc/hosts. Kubernetes mounts the file into all containers of the pod,
 // so it cannot be replaced by a rename. It is never truncated, so the other lines are always present, even on a full disk.
 func writeHosts(names map[string]HostEntry) error {

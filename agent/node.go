@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -32,11 +33,15 @@ func (n Node) connect(limit time.Duration, name string) *redis.Client {
 	return redis.NewClient(&redis.Options{
 		ClientName: name,
 		Addr:       net.JoinHostPort(n.host, strconv.Itoa(n.port)),
-		Dialer:     n.dial,
-		Username:   n.cluster.User,
-		Password:   n.cluster.Password,
-		Protocol:   2,
-		PoolSize:   1,
+		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			ctx, cancel := context.WithTimeout(ctx, limit)
+			defer cancel()
+			return n.dial(ctx)
+		},
+		// The password may have changed since the command started.
+		CredentialsProvider: func() (string, string) { return n.cluster.User, n.cluster.reload().Password },
+		Protocol:            2,
+		PoolSize:            1,
 		// No retries: the caller decides how to handle a missing reply.
 		MaxRetries:            -1,
 		DialerRetries:         1,
@@ -48,22 +53,33 @@ func (n Node) connect(limit time.Duration, name string) *redis.Client {
 	})
 }
 
-func (n Node) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	if net.ParseIP(n.host) == nil {
-		// The trailing dot keeps the resolver from trying an unknown name in the search domains.
-		address = net.JoinHostPort(n.host+".", strconv.Itoa(n.port))
+func (n Node) dial(ctx context.Context) (net.Conn, error) {
+	n.cluster = n.cluster.reload()
+	isPlain := n.cluster.TLS == "plain" || n.cluster.TLS == "never" || n.cluster.TLS == "either" && !n.speaksTLS(ctx)
+	connection, err := n.dialTCP(ctx)
+	if err != nil || isPlain {
+		return connection, err
 	}
-	var dialer net.Dialer
-	if n.cluster.TLS == "plain" || n.cluster.TLS == "never" ||
-		n.cluster.TLS == "either" && !n.speaksTLS(ctx, address) {
-		return dialer.DialContext(ctx, network, address)
+	// Certificates from files may name no hosts, so verify checks only the chain. The local certificate may have expired.
+	secure := tls.Client(connection, &tls.Config{InsecureSkipVerify: true, VerifyConnection: n.verify})
+	if err := secure.HandshakeContext(ctx); err != nil {
+		connection.Close()
+		return nil, err
 	}
-	secure := tls.Dialer{Config: &tls.Config{
-		// Certificates from files may name no hosts, so verify checks only the chain. The local certificate may have expired.
-		InsecureSkipVerify: true,
-		VerifyConnection:   n.verify,
-	}}
-	return secure.DialContext(ctx, network, address)
+	return secure, nil
+}
+
+// dialTCP looks the address up again for each attempt: during a long one, a stranger may get the address of a lost pod.
+func (n Node) dialTCP(ctx context.Context) (net.Conn, error) {
+	dialer := net.Dialer{Timeout: 2 * time.Second}
+	for {
+		// Go would cache /etc/hosts for 5 s. The trailing dot keeps it from trying an unknown name in the search domains.
+		address := cmp.Or(peerAddress(n.host), n.host+".")
+		connection, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(address, strconv.Itoa(n.port)))
+		if !os.IsTimeout(err) || ctx.Err() != nil {
+			return connection, err
+		}
+	}
 }
 
 func (n Node) verify(state tls.ConnectionState) error {
@@ -88,9 +104,8 @@ func (n Node) verify(state tls.ConnectionState) error {
 }
 
 // speaksTLS probes the port with a plain-text PING, without sending a password.
-func (n Node) speaksTLS(ctx context.Context, address string) bool {
-	var dialer net.Dialer
-	probe, err := dialer.DialContext(ctx, "tcp", address)
+func (n Node) speaksTLS(ctx context.Context) bool {
+	probe, err := n.dialTCP(ctx)
 	if err != nil {
 		return false
 	}

@@ -8,6 +8,7 @@ import (
 	"os/signal"
 	"regexp"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -68,13 +69,7 @@ func dropRefusedLine(output []string) error {
 
 // hasNames returns whether every peer has a line in /etc/hosts. IP addresses need none.
 func (c *Cluster) hasNames() bool {
-	text, _ := os.ReadFile(hostsFile)
-	for _, host := range c.others(c.Host) {
-		if net.ParseIP(host) == nil && !strings.Contains(string(text), " "+host+" ") {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(c.others(c.Host), func(host string) bool { return peerAddress(host) == "" })
 }
 
 func (c *Cluster) sentinelOptions() []string {

@@ -5,12 +5,14 @@
 
 from __future__ import annotations
 
+import subprocess
 from collections.abc import Callable
 
 import pytest
 import redis
 
 import constants as c
+from tests.functional.agent import start_alone
 from tests.functional.real import ACCESS, APP, CREDENTIALS, ONCE, Node, RealCluster, patiently
 
 ID = "0123456789abcdef0123456789abcdef01234567"
@@ -90,3 +92,19 @@ def test_a_line_that_sentinel_refuses_is_dropped_and_the_rest_stays(node: Node):
     start(node)
     view = node.sentinel.view()
     assert (view.primary_host, view.config_epoch, view.others) == (PRIMARY, 7, {REPLICA})
+
+
+def test_a_sentinel_stays_for_its_redis_also_after_a_change_of_passwords(apart):
+    node = start_alone(apart(1))
+    node.kill("sentinel")
+    node.set(password="that-of-its-start")
+    process = node.spawn(c.AGENT, "run-sentinel", log="sentinel")
+    patiently(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
+    node.write_files()
+    with node.client().pubsub() as stopping:
+        stopping.subscribe(c.STAY_CHANNEL)
+        assert stopping.get_message(timeout=60)
+        process.terminate()
+        with pytest.raises(subprocess.TimeoutExpired):
+            process.wait(timeout=3)
+    assert process.wait(timeout=60) == 0
