@@ -141,12 +141,12 @@ def _name_handover_target(state: ClusterState, primary: str) -> Iterator[s.Step]
     """Fail over to the target of a handover whose promotion the Sentinels missed."""
     # It restarted at once, as a replica of the old primary, which follows it by then. It has all
     # the data, unless it came back empty.
-    old = state.redis.get(primary) if state.config.persists else None
-    target = None if old is None or old.is_primary else old.primary_host
-    if target is None or target not in state.planned or target not in state.data_times:
+    old = state.redis.get(primary)
+    if old is None or old.primary_host not in state.planned or state.failing_over:
         return
+    target = old.primary_host
     view = state.redis.get(target)
-    if view is None or view.is_primary or view.primary_host != primary or state.failing_over:
+    if view is None or view.primary_host != primary or (old.has_keys and not view.has_keys):
         return
     if view.priority == c.NOT_ELIGIBLE:
         yield s.AllowPromotion(target)

@@ -166,19 +166,19 @@ def test_a_primary_that_is_gone_for_good_is_replaced_by_the_best_replica():
 def test_two_that_follow_each_other_are_untied_in_favour_of_the_target(leaves: bool):
     """The target of a handover died before a Sentinel had seen its promotion."""
     state = leaving(at_rest(2, host=H1), H0) if leaves else at_rest(2, host=H1)
-    state = replace(all_sentinels(state, primary_down_ms=2000), data_times={H1: 10.0})
+    state = all_sentinels(state, primary_down_ms=2000)
     tied = with_redis(
         state,
-        h0=replica(H1, link_up=False),
-        h1=replica(H0, link_up=False, priority=0),
+        h0=replica(H1, link_up=False, has_keys=True),
+        h1=replica(H0, link_up=False, priority=0, has_keys=True),
     )
     assert AllowPromotion(H1) in deeds(tied)
-    freed = with_redis(tied, h1=replica(H0, link_up=False, priority=100))
+    freed = with_redis(tied, h1=replica(H0, link_up=False, priority=100, has_keys=True))
     assert ForceFailover(H1) in deeds(freed)
     for other in (
         all_sentinels(freed, failing_over=True),
         # It came back empty.
-        replace(freed, data_times={}),
+        with_redis(freed, h1=replica(H0, link_up=False)),
         with_redis(freed, h1=primary()),
         with_redis(freed, h1=None),
     ):
