@@ -258,10 +258,10 @@ def test_the_exporter_serves_its_metrics_with_the_rights_that_it_has():
 
         def scrape() -> list[str]:
             script = (
-                f"exec 3<>/dev/tcp/127.0.0.1/{c.EXPORTER_PORT} || exit 0;"
+                f"exec 3<>/dev/tcp/127.0.0.1/{c.EXPORTER_PORT} || exit;"
                 " printf 'GET /metrics HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3"
             )
-            return there.as_user(f'bash -c "{script}" 2>/dev/null').splitlines()
+            return there.as_user(f'bash -c "{script}" 2>/dev/null || :').splitlines()
 
         patiently(lambda: "redis_up 1" in scrape(), "the exporter reaches Redis")
         lines = scrape()
