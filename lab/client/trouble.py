@@ -66,7 +66,8 @@ class Trouble(Inside):
             LabError: the machine has no strace, or it may not do that here.
         """
         program = (
-            "files=$(find /proc/$0/fd -lname '/*' ! -lname '/dev/*' -printf '-P %l ') && "
+            # readlink passes over a connection that is closed meanwhile.
+            "files=$(readlink /proc/$0/fd/* | grep -v ^/dev/ | sed -n 's|^/|-P /|p') && "
             "exec timeout $1 strace -f -q -o /dev/null -p $0 $files "
             "-e trace=write,fdatasync -e inject=write,fdatasync:delay_enter=$2"
         )
