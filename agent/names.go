@@ -47,18 +47,7 @@ type HostEntry struct {
 const denied = "no"
 
 func keepNames(cluster *Cluster, _ []string) error {
-	ownAddress := ""
-	names := map[string]HostEntry{}
-	text, _ := os.ReadFile(hostsFile)
-	for line := range strings.Lines(string(text)) {
-		words := strings.Fields(line)
-		if len(words) < 2 {
-		} else if strings.Contains(line, hostsMark) {
-			names[words[1]] = HostEntry{Address: words[0], LastAnswer: words[0]}
-		} else if slices.Contains(words[1:], cluster.Host) {
-			ownAddress = words[0]
-		}
-	}
+	names, ownAddress := cluster.readHosts()
 	// An earlier run may have been killed in the middle of reconnectToPrimary.
 	go cluster.resetReplTimeout()
 	stopped := make(chan os.Signal, 1)
@@ -205,17 +194,28 @@ func query(server, host string) string {
 }
 
 // peerAddress returns the address that keep-names has written for a host, or "". An IP address is its own.
-func peerAddress(host string) string {
+func (c *Cluster) peerAddress(host string) string {
 	if net.ParseIP(host) != nil {
 		return host
 	}
+	names, _ := c.readHosts()
+	return names[host].Address
+}
+
+// readHosts returns the entries that writeHosts has written, and the address that Kubernetes has written for this pod.
+func (c *Cluster) readHosts() (names map[string]HostEntry, ownAddress string) {
+	names = map[string]HostEntry{}
 	text, _ := os.ReadFile(hostsFile)
 	for line := range strings.Lines(string(text)) {
-		if address, is := strings.CutSuffix(line, " "+host+" "+hostsMark+"\n"); is {
-			return address
+		words := strings.Fields(line)
+		if len(words) < 2 {
+		} else if strings.Contains(line, hostsMark) {
+			names[words[1]] = HostEntry{Address: words[0], LastAnswer: words[0]}
+		} else if slices.Contains(words[1:], c.Host) {
+			ownAddress = words[0]
 		}
 	}
-	return ""
+	return names, ownAddress
 }
 
 // writeHosts writes the entries after the other lines of /etc/hosts. Kubernetes mounts the file into all containers of the pod,

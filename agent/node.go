@@ -74,7 +74,7 @@ func (n Node) dialTCP(ctx context.Context) (net.Conn, error) {
 	dialer := net.Dialer{Timeout: 2 * time.Second}
 	for {
 		// Go would cache /etc/hosts for 5 s. The trailing dot keeps it from trying an unknown name in the search domains.
-		address := cmp.Or(peerAddress(n.host), n.host+".")
+		address := cmp.Or(n.cluster.peerAddress(n.host), n.host+".")
 		connection, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(address, strconv.Itoa(n.port)))
 		if !os.IsTimeout(err) || ctx.Err() != nil {
 			return connection, err

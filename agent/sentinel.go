@@ -69,7 +69,7 @@ func dropRefusedLine(output []string) error {
 
 // hasNames returns whether every peer has a line in /etc/hosts. IP addresses need none.
 func (c *Cluster) hasNames() bool {
-	return !slices.ContainsFunc(c.others(c.Host), func(host string) bool { return peerAddress(host) == "" })
+	return !slices.ContainsFunc(c.others(c.Host), func(host string) bool { return c.peerAddress(host) == "" })
 }
 
 func (c *Cluster) sentinelOptions() []string {

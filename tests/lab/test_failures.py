@@ -290,16 +290,14 @@ def test_a_replica_leaves_the_address_that_its_primary_had(trio: Cluster):
         state = trio.ask(unit, "redis", "INFO replication")
         return [] if "master_link_status:down" in state else ["the name was kept too soon"]
 
-    def names(order: str) -> None:
-        assert (
-            trio.model.exec(unit, "sentinel", ["/charm/bin/pebble", order, "names"]).returncode
-            == 0
-        )
+    def pebble(*words: str) -> None:
+        done = trio.model.exec(unit, "sentinel", ["/charm/bin/pebble", *words])
+        assert done.returncode == 0, done
 
-    # At its start that service takes the lines of the file for the last known addresses.
-    names("stop")
+    # The service reads the last known addresses from /etc/hosts only when it starts.
+    pebble("stop", "names")
     trio.until(stuck)
-    names("start")
+    pebble("start", "names")
     trio.until(
         lambda: (
             []

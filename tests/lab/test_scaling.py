@@ -111,6 +111,7 @@ def test_a_primary_whose_agent_had_started_anew_does_not_leave_with_the_only_cop
     cluster.model.settings({"tool_faults": ""})
     cluster.settle(1)
     ran = [hook.name for hook in cluster.model.hooks() if hook.unit == leaves]
+    # Pebble's events may come between any two hooks.
     ran = [name for name in ran if "pebble" not in name]
     assert ran[-3:] == ["redis-peers-relation-broken", "stop", "remove"]
 
