@@ -59,9 +59,10 @@ def _pebble_errors() -> Iterator[None]:
 class Agent:
     """The pod agent, in the container with Redis; it encrypts and decrypts by ``keys``."""
 
-    def __init__(self, socket: str, keys: str):
+    def __init__(self, socket: str, keys: str, restore_state: str):
         self._client = pebble.Client(socket)
         self._keys = keys
+        self._restore_state = restore_state
 
     def notify(self) -> None:
         with contextlib.suppress(pebble.Error, OSError):
@@ -76,9 +77,9 @@ class Agent:
         """Note on the volume since when which backup is being restored; empty: none is."""
         with _pebble_errors():
             if line:
-                self._start("write", c.RESTORE_STATE, stdin=line.encode()).wait_output()
+                self._start("write", self._restore_state, stdin=line.encode()).wait_output()
             else:
-                self._client.remove_path(c.RESTORE_STATE, recursive=True)
+                self._client.remove_path(self._restore_state, recursive=True)
 
     def run(
         self, *words: str, stdin: Iterable[bytes] = (), end: Callable[[str], None]
@@ -301,7 +302,7 @@ def cancel(*_: object) -> None:
 
 def _move(request: Mapping[str, Any]) -> None:
     signal.signal(signal.SIGTERM, cancel)
-    agent = Agent(request["socket"], request["keys"])
+    agent = Agent(**request["agent"])
     failed = messages.RESTORE_FAILED if request["work"] == "restore" else messages.BACKUP_FAILED
     try:
         job.report(JobState.DONE, moved(Store(**request["store"]), agent, request))

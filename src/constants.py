@@ -140,10 +140,6 @@ DATABASES = 16
 """The default of Redis."""
 OUTDATED = f"{STORAGE_DIR}/outdated"
 """While it exists, the files of the volume are older than what Redis has copied."""
-BACKUP_PORT = 6380
-"""From this port of a pod agent the primary copies a backup."""
-RESTORE_STATE = f"{STORAGE_DIR}/restore-state"
-"""When which backup began to be restored, and how that went: see agent/restore_outcome.go."""
 MIN_FREE_BYTES = 1 << 20
 """With less the volume counts as full."""
 

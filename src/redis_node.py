@@ -30,6 +30,9 @@ from state import ClusterState, RedisView
 K = TypeVar("K")
 T = TypeVar("T")
 
+BACKUP_PORT = 6380
+"""From this port of a pod agent the primary copies a backup."""
+
 
 def speaks_tls(host: str, port: int) -> bool:
     """Find out, without sending a password, whether a node speaks TLS."""
@@ -238,7 +241,7 @@ class RedisNode:
                     raise reply
             role, info, claims, latest = replies[:4]
             handover_claims = _count_claims(client) if claims[0][1] else 0
-        if info["loading"] or info.get("master_port") == c.BACKUP_PORT:
+        if info["loading"] or info.get("master_port") == BACKUP_PORT:
             # Until then it answers as if it had no data, or were a replica.
             text = messages.NODE_LOADS.format(host=self.host, port=c.REDIS_PORT)
             raise RefusedError(text, ErrorKind.LOADING)

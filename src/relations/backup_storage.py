@@ -35,6 +35,8 @@ NEEDED = {
     "gcs": {"bucket", "secret-key"},
 }
 
+RESTORE_STATE = f"{c.STORAGE_DIR}/restore-state"
+"""When which backup began to be restored, and how that went: see agent/restore_outcome.go."""
 RETRY_S = 3600.0
 """After a backup that failed the schedule waits for so long."""
 _KEY = re.compile("AGE-SECRET-KEY-1[0-9A-Z]{58}")
@@ -78,7 +80,7 @@ def _latest_work(hook: Hook) -> JobView | None:
     view, noted = job.view(), ""
     if hook.stores and (view is None or view.state is not JobState.RUNS):
         with contextlib.suppress(AdapterError):
-            noted = hook.redis.report(c.RESTORE_STATE)
+            noted = hook.redis.report(RESTORE_STATE)
     line, _, end = noted[:500].partition("\n")
     begun, _, name = line.partition(" ")
     is_old = begun < name_at(now() - timedelta(days=1))
@@ -127,7 +129,8 @@ def request(hook: Hook, **work: Any) -> dict[str, Any]:
         "deployment": f"{model.uuid}/{hook.peers.relation_id}",
     }
     socket = f"/charm/containers/{c.REDIS}/pebble.socket"
-    return {"store": store, "keys": _keys(hook), "about": about, "socket": socket, **work}
+    agent = {"socket": socket, "keys": _keys(hook), "restore_state": RESTORE_STATE}
+    return {"store": store, "agent": agent, "about": about, **work}
 
 
 def _keys(hook: Hook) -> str:

@@ -21,6 +21,7 @@ import constants as c
 from errors import ErrorKind, RefusedError
 from lab.client import cache
 from lab.images import image
+from redis_node import BACKUP_PORT
 from tests.functional.agent import KEYS, Apart, fill, start_alone
 from tests.functional.between import between
 from tests.functional.real import Node, RealCluster, patiently
@@ -121,7 +122,7 @@ def test_only_the_primary_gets_the_backup(alone: Node):
 
     def comes_first(command):
         if command.words.startswith("REPLICAOF") and not answers:
-            stranger = socket.create_connection((alone.host, c.BACKUP_PORT))
+            stranger = socket.create_connection((alone.host, BACKUP_PORT))
             stranger.sendall(b"*2\r\n$4\r\nAUTH\r\n$2\r\nno\r\n*1\r\n$5\r\nPSYNC\r\n")
             answers.append(stranger.makefile("rb"))
 
@@ -217,8 +218,8 @@ def test_a_primary_that_gets_half_a_backup_goes_on_with_its_data(alone: Node):
     client.function_load(
         "#!lua name=redis_k8s_restore\nredis.register_function('f', function() end)"
     )
-    with socket.create_server((alone.host, c.BACKUP_PORT)) as port:
-        client.replicaof(alone.host, c.BACKUP_PORT)
+    with socket.create_server((alone.host, BACKUP_PORT)) as port:
+        client.replicaof(alone.host, BACKUP_PORT)
         with port.accept()[0] as source:
             while b"PSYNC" not in (asked := source.recv(4096)):
                 source.sendall(b"+OK\r\n" * asked.count(b"*"))

@@ -10,6 +10,7 @@ import threading
 import pytest
 
 import constants as c
+from relations.backup_storage import RESTORE_STATE
 from tests.functional.agent import fill, soon_loaded
 from tests.functional.between import between
 from tests.functional.real import PATIENCE_S, patiently
@@ -31,7 +32,7 @@ class Restore:
         patiently(lambda: "backup" in cluster.keys(self.own.host), "it is replicated")
         keep(self.own)
         self.primary.client().rename("backup", "old")
-        self.own.inside(c.RESTORE_STATE).write_text("name")
+        self.own.inside(RESTORE_STATE).write_text("name")
 
     def begin(self):
         self.process = restoring(self.own)
@@ -56,7 +57,7 @@ class Restore:
         patiently(lambda: all(cluster.keys(h) == found for h in cluster.hosts), "all have it")
         assert found & {"old", "backup"} == {serves}
         assert serves == "backup" or writer.lost() == set()
-        noted = self.own.inside(c.RESTORE_STATE).read_text().partition("\n")[2]
+        noted = self.own.inside(RESTORE_STATE).read_text().partition("\n")[2]
         assert noted != "loads" and (noted == "serves") == (serves == "backup")
         patiently(lambda: not self.primary.client().function_list(), "the mark is gone")
 

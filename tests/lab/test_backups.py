@@ -13,7 +13,7 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 
-import constants as c
+from relations.backup_storage import RESTORE_STATE
 from tests.functional.test_agent_restore import KEY, OTHER_KEY
 from tests.lab.cluster import APP, Cluster
 from tests.lab.security.secured import Secured
@@ -213,7 +213,7 @@ def test_after_a_lost_pod_the_status_says_which_data_serve(cluster: Cluster, not
     assert cluster.ask(cluster.primary(), "redis", "RENAME order:backup order:old") == ["OK"]
     with ThreadPoolExecutor() as pool:
         pool.submit(cluster.model.run, unit, "restore", {"backup-id": backup})
-        waits = f"until grep -qs {noted} {c.RESTORE_STATE}; do sleep 0.02; done"
+        waits = f"until grep -qs {noted} {RESTORE_STATE}; do sleep 0.02; done"
         cluster.model.exec(unit, "redis", ["sh", "-c", waits], timeout_s=120)
         cluster.model.kill_pod(unit)
     cluster.until(lambda: cluster.shows(unit, "active", f"Backup {backup} was"))

@@ -21,6 +21,7 @@ import job
 import messages
 from job import JobError, JobState, JobView
 from relations import backup_storage
+from relations.backup_storage import RESTORE_STATE
 from tests.unit.charmed import Deploy
 from tests.unit.juju import CHARM, Juju, Related, host
 
@@ -111,7 +112,7 @@ def test_a_restore_that_lost_its_process_shows_which_data_serve(
     stored: Juju, monkeypatch, process, noted, shown
 ):
     monkeypatch.setattr(job, "view", lambda: process)
-    stored.path(1, c.REDIS, c.RESTORE_STATE).write_text(noted and f"{NAMES[1]} {noted}")
+    stored.path(1, c.REDIS, RESTORE_STATE).write_text(noted and f"{NAMES[1]} {noted}")
     monkeypatch.setattr(backup_storage, "now", lambda: NOW)
     assert stored.update_status(1).unit_status.message == shown
     monkeypatch.setattr(backup_storage, "now", lambda: NOW.replace(day=21))
@@ -232,7 +233,7 @@ def test_the_keys_of_the_operator_go_to_the_process(stored: Juju, jobs: Jobs):
     stored.action(1, "create-backup")
     give_key(stored, "# created: today\n# {}\n{}\n{}\n".format(RETIRED, *AGE_KEYS))
     stored.action(1, "create-backup")
-    assert [request["keys"] for request in jobs.started] == ["", "\n".join(AGE_KEYS)]
+    assert [request["agent"]["keys"] for request in jobs.started] == ["", "\n".join(AGE_KEYS)]
 
 
 def test_without_its_key_nothing_is_stored(stored: Juju, jobs: Jobs):
