@@ -89,10 +89,10 @@ class RedisK8sCharm(ops.CharmBase):
         self._on_event(event)
 
     def _on_peers_departed(self, event: ops.RelationDepartedEvent) -> None:
-        """The leader lowers the quorum, replaces a primary that left, and resets the Sentinels.
+        """The leader lowers the quorum; a primary that departs hands over, or is replaced.
 
-        The unit that departs hands the primary over. See ``formation.leader_steps`` and
-        ``failover.leaving_steps``.
+        Once the unit is gone, maybe in a later hook, the leader resets the Sentinels. All of it is
+        decided in ``decisions.failover``.
         """
         unit = event.departing_unit
         host = self._hook.hosts.of(unit.name) if unit else None

@@ -40,7 +40,7 @@ DECISIONS = (
     # What it does for the others before it leaves.
     failover.leaving_steps,
     # What the leader does for all.
-    formation.leader_steps,
+    failover.leader_steps,
     upgrade.databases_leader_steps,
     password_rotation.leader_steps,
     password_rotation.waiting_steps,

@@ -97,7 +97,7 @@ def _redis_ends(state: ClusterState) -> str | None:
 
 
 def _departing_not_moved(state: ClusterState) -> str | None:
-    """The departure of the primary is what users rely on to block."""
+    """A handover that fails in the hook of a departure blocks the application."""
     return _not_moved(state) if isinstance(state.trigger, Departure) else None
 
 

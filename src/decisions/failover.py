@@ -1,9 +1,10 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""Another primary: by a handover from a living one, or in place of one that does not come back.
+"""What follows when units come, go or fail: which one is primary, and which Sentinels count.
 
-A unit that leaves hands over, and stays as long as it may have data that no other has.
+``leader_steps`` is what the leader does for all. ``leaving_steps`` is what a unit does before it
+leaves: it hands over, and stays as long as it may have data that no other has.
 """
 
 from collections.abc import Iterator
@@ -18,7 +19,90 @@ from state import ClusterState
 REVIVE_AFTER_MS = 60_000
 """How long the pod of a lost primary may take to come back."""
 LEAVE_PATIENCE_S = 600
-"""How long a leaving unit waits while its own Redis, or every unit that stays, gives no answer."""
+"""How long a leaving unit waits while every unit that stays gives no answer."""
+
+
+def leader_steps(state: ClusterState) -> Iterator[s.Step]:
+    """Record the primary, set the quorum, replace a primary that goes, reset the Sentinels."""
+    if not state.is_leader or not state.asked_all or state.credentials is None:
+        return
+    if state.recorded_primary is None or not state.planned:
+        return
+    yield from _record_primary_steps(state)
+    if not state.units_known:
+        # The recorded units count until Juju answers again.
+        yield s.Requeue(messages.WHY_UNITS_UNKNOWN)
+    # A lower quorum goes out first, since more units than the majority may be leaving at once;
+    # a higher one when there is a majority to reach it.
+    watching = {
+        h: view for h in state.planned if (view := state.sentinels.get(h)) and view.primary_host
+    }
+    quorums = {h: view.quorum for h, view in watching.items()}
+    yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q > state.quorum)
+    primary = state.agreed_primary
+    if primary is None or not any(view.has_majority for view in watching.values()):
+        if state.ordered or not health.too_few_joined(state):
+            yield s.Requeue(messages.WHY_NO_MAJORITY)
+        if primary is not None and is_primary(state, primary) and not state.failing_over:
+            # The Sentinels that are missing may be those of units that left.
+            yield from reset_steps(state, primary)
+        if primary is None or primary in state.planned:
+            return
+    yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q < state.quorum)
+    if state.failing_over:
+        yield s.Requeue(messages.WHY_FAILING_OVER)
+        return
+    if primary not in state.planned:
+        if state.units_known:
+            yield from replace_steps(state, primary)
+        return
+    if not is_primary(state, primary):
+        # Sentinel fails over and its script wakes the charm then; but in one case it cannot.
+        yield from revive_steps(state, primary)
+        return
+    if state.ordered is not None and primary != state.ordered.target:
+        yield from handover_steps(state, source=primary)
+        return
+    yield from reset_steps(state, primary)
+
+
+def _record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
+    agreed = state.agreed_primary
+    if agreed is not None and agreed != state.recorded_primary:
+        # While both say that they are primary, the one that the majority names is.
+        if is_primary(state, agreed) or not is_primary(state, state.recorded_primary):
+            yield s.SetAppData(c.PRIMARY_KEY, agreed)
+    if not state.initialised and is_primary(state, state.recorded_primary):
+        yield s.SetAppData(c.INITIALISED_KEY, "true")
+
+
+def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
+    """Reset one Sentinel that still counts nodes that left, if the application is at rest."""
+    if not state.units_known:
+        return
+    known = {h: {r.host for r in v.replicas} | v.others for h, v in state.sentinels.items()}
+    stale = {h: left for h in state.planned if (left := known.get(h, set()) - {*state.planned})}
+    if not stale:
+        return
+    # That Sentinel cannot fail over until it has found all nodes again, so never two at a time and
+    # never while the primary is in doubt.
+    at_rest = all(
+        (sentinel := state.sentinels.get(h))
+        and sentinel.primary_host == primary
+        and not sentinel.primary_down_ms
+        and not sentinel.in_tilt
+        and (redis := state.redis.get(h))
+        and (h == primary or redis.link_up)
+        for h in state.planned
+    )
+    # Sentinel would find a node that still replicates again at once, by the primary.
+    gone = all(h not in state.redis and h not in state.sentinels for h in state.leaving)
+    if at_rest and gone:
+        peers = len(state.planned) - 1
+        yield s.ResetSentinel(next(iter(stale)), replicas=peers, others=peers)
+    if not at_rest or not gone or len(stale) > 1:
+        units = state.units(node for nodes in stale.values() for node in nodes)
+        yield s.Requeue(messages.WHY_STALE.format(units=units))
 
 
 def handover_steps(state: ClusterState, source: str) -> Iterator[s.Step]:

@@ -1,7 +1,7 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""How units become one application: passwords, first primary, services, roles, Sentinels."""
+"""How units become one application: passwords, first primary, services and settings."""
 
 import json
 from collections.abc import Iterator
@@ -11,7 +11,7 @@ import messages
 import migration
 import steps as s
 from decisions import failover, recovery, tls_rollout
-from decisions.health import is_primary, is_serving, knows_all_units, why_silent
+from decisions.health import is_primary, is_serving, knows_all_units, too_few_joined, why_silent
 from decisions.password_rotation import CreateCredentials
 from decisions.redis_config import due, is_patient, max_lag_s, min_replicas, sentinel_options
 from state import ClusterState, ContainerView, SentinelView
@@ -138,7 +138,7 @@ def patience_steps(state: ClusterState) -> Iterator[s.Step]:
     redis, sentinel = state.own_redis, state.own_sentinel
     # Juju has an event for each unit that is still to join.
     joins = bool(state.not_joined)
-    if sentinel is not None and not sentinel.has_majority and _too_few_joined(state):
+    if sentinel is not None and not sentinel.has_majority and too_few_joined(state):
         return
     if redis is None or sentinel is None:
         yield s.Requeue(why_silent(state))
@@ -154,90 +154,3 @@ def patience_steps(state: ClusterState) -> Iterator[s.Step]:
         yield s.Requeue(messages.WHY_NOT_COMPLETE)
     elif redis.is_primary and redis.write_guard < min_replicas(state):
         yield s.Requeue(messages.WHY_FEW_REPLICAS)
-
-
-def _too_few_joined(state: ClusterState) -> bool:
-    """Whether a majority needs a unit that has not joined yet, which causes an event."""
-    return not state.is_leaving and len(state.planned) - len(state.not_joined) < state.quorum
-
-
-def leader_steps(state: ClusterState) -> Iterator[s.Step]:
-    if not state.is_leader or not state.asked_all or state.credentials is None:
-        return
-    if state.recorded_primary is None or not state.planned:
-        return
-    yield from _record_primary_steps(state)
-    if not state.units_known:
-        # The recorded units count until Juju answers again.
-        yield s.Requeue(messages.WHY_UNITS_UNKNOWN)
-    # A lower quorum goes out first, since more units than the majority may be leaving at once;
-    # a higher one when there is a majority to reach it.
-    watching = {
-        h: view for h in state.planned if (view := state.sentinels.get(h)) and view.primary_host
-    }
-    quorums = {h: view.quorum for h, view in watching.items()}
-    yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q > state.quorum)
-    primary = state.agreed_primary
-    if primary is None or not any(view.has_majority for view in watching.values()):
-        if state.ordered or not _too_few_joined(state):
-            yield s.Requeue(messages.WHY_NO_MAJORITY)
-        if primary is not None and is_primary(state, primary) and not state.failing_over:
-            # The Sentinels that are missing may be those of units that left.
-            yield from reset_steps(state, primary)
-        if primary is None or primary in state.planned:
-            return
-    yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q < state.quorum)
-    if state.failing_over:
-        yield s.Requeue(messages.WHY_FAILING_OVER)
-        return
-    if primary not in state.planned:
-        if state.units_known:
-            yield from failover.replace_steps(state, primary)
-        return
-    if not is_primary(state, primary):
-        # Sentinel fails over and its script wakes the charm then; but in one case it cannot.
-        yield from failover.revive_steps(state, primary)
-        return
-    if state.ordered is not None and primary != state.ordered.target:
-        yield from failover.handover_steps(state, source=primary)
-        return
-    yield from reset_steps(state, primary)
-
-
-def _record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
-    agreed = state.agreed_primary
-    if agreed is not None and agreed != state.recorded_primary:
-        # While both say that they are primary, the one that the majority names is.
-        if is_primary(state, agreed) or not is_primary(state, state.recorded_primary):
-            yield s.SetAppData(c.PRIMARY_KEY, agreed)
-    if not state.initialised and is_primary(state, state.recorded_primary):
-        yield s.SetAppData(c.INITIALISED_KEY, "true")
-
-
-def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
-    """Reset one Sentinel that still counts nodes that left, if the application is at rest."""
-    if not state.units_known:
-        return
-    known = {h: {r.host for r in v.replicas} | v.others for h, v in state.sentinels.items()}
-    stale = {h: left for h in state.planned if (left := known.get(h, set()) - {*state.planned})}
-    if not stale:
-        return
-    # That Sentinel cannot fail over until it has found all nodes again, so never two at a time and
-    # never while the primary is in doubt.
-    at_rest = all(
-        (sentinel := state.sentinels.get(h))
-        and sentinel.primary_host == primary
-        and not sentinel.primary_down_ms
-        and not sentinel.in_tilt
-        and (redis := state.redis.get(h))
-        and (h == primary or redis.link_up)
-        for h in state.planned
-    )
-    # Sentinel would find a node that still replicates again at once, by the primary.
-    gone = all(h not in state.redis and h not in state.sentinels for h in state.leaving)
-    if at_rest and gone:
-        peers = len(state.planned) - 1
-        yield s.ResetSentinel(next(iter(stale)), replicas=peers, others=peers)
-    if not at_rest or not gone or len(stale) > 1:
-        units = state.units(node for nodes in stale.values() for node in nodes)
-        yield s.Requeue(messages.WHY_STALE.format(units=units))

@@ -24,6 +24,11 @@ def primary_of(state: ClusterState) -> str | None:
     return host if is_primary(state, host) else None
 
 
+def too_few_joined(state: ClusterState) -> bool:
+    """Whether a majority needs a unit that has not joined yet, which causes an event."""
+    return not state.is_leaving and len(state.planned) - len(state.not_joined) < state.quorum
+
+
 def is_serving(redis: RedisView | None) -> bool:
     """Whether a Redis is primary, or a replica in sync."""
     return redis is not None and (redis.is_primary or redis.link_up)
