@@ -70,10 +70,18 @@ def settle(juju: Juju) -> testing.State:
     """Run the hooks that a change of the secret brings; return the leader's last state."""
     after = juju.update_status(0)
     for _ in range(3):
+        before = _shared(juju)
         for unit in (1, 2, 0):
             # The databag tells of the secret before the event of the secret does.
             after = juju.run(unit, lambda on, state: on.relation_changed(juju.peers(state)))
+        if _shared(juju) == before:
+            break
     return after
+
+
+def _shared(juju: Juju) -> str:
+    """Return what brings other units a hook when it changes."""
+    return repr((juju.app_data, juju.unit_data, juju.secret, juju.client_secrets, juju.related))
 
 
 def content(secret: testing.Secret) -> dict[str, str]:

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 from ops import hookcmds, testing
 
 import app_secrets
@@ -46,6 +47,24 @@ PASSWORDS = {
 MEMORY_BYTES = 2**30
 CHARM = "0123456789ab"
 """By which all units run."""
+
+
+def _declared(name: str) -> dict[str, Any]:
+    """Return a file of the charm without its prose, which ops.testing would copy in each hook."""
+
+    def bare(found: Any) -> Any:
+        if not isinstance(found, dict):
+            return found
+        return {key: bare(value) for key, value in found.items() if key != "description"}
+
+    return bare(yaml.safe_load((Path(charm.__file__).parents[1] / name).read_text()))
+
+
+DECLARED = {
+    "meta": _declared("metadata.yaml"),
+    "config": _declared("config.yaml"),
+    "actions": _declared("actions.yaml"),
+}
 
 
 def image_of(
@@ -163,7 +182,6 @@ class Juju:
         self.cluster.asker = None
         for number in range(self.size):
             self.update_status(number)
-            self.update_status(number)
         return self
 
     # Events
@@ -245,7 +263,7 @@ class Juju:
             place = self._charm_dir(number)
             place.mkdir(exist_ok=True)
             self._contexts[number] = testing.Context(
-                charm.RedisK8sCharm, app_name=APP, unit_id=number, charm_root=place
+                charm.RedisK8sCharm, **DECLARED, app_name=APP, unit_id=number, charm_root=place
             )
         return self._contexts[number]
 
