@@ -81,31 +81,36 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
         loop = replace(loop, handover_possible_s=now_s)
     state = replace(state, waited_in_vain_s=now_s - loop.handover_possible_s)
     done = _is_done(state, first)
-    # A failover in progress may be the one that was ordered.
-    ordered = isinstance(state.trigger, Switchover) and (state.failing_over or not done)
+    # The action waits for its switchover, and a failover in progress may be that one.
+    action_waits = isinstance(state.trigger, Switchover) and (state.failing_over or not done)
     if done:
         state = replace(state, trigger=Routine())
     steps = plan.next_steps(state)
     act = tuple(step for step in steps if not isinstance(step, Requeue))
     reasons = tuple(step.reason for step in steps if isinstance(step, Requeue))
-    stopping, needed = state.stopping, is_needed(state)
-    deadline_s = loop.deadline_s
-    if stopping and loop.was_needed and not needed:
+
+    needed = is_needed(state)
+    if state.stopping and loop.was_needed and not needed:
         # The unit may leave now, and gets the time to do so in good order.
-        deadline_s = now_s + c.HOOK_BUDGET_S
-    loop = replace(loop, deadline_s=deadline_s, first=first, was_needed=needed)
+        loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S)
+    loop = replace(loop, first=first, was_needed=needed)
     # The steps of the first state are always executed: a slow unit would never act otherwise.
-    if now_s > deadline_s and not is_first:
-        if not (stopping and needed):
-            late = (*reasons, messages.WHY_OUT_OF_TIME) if steps else ()
-            return Decision(state, loop, reasons=late, ends=True)
+    is_late = now_s > loop.deadline_s and not is_first
+    if is_late and state.stopping and needed:
         loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S, pause_s=c.LEAVE_PAUSE_S)
         return Decision(state, loop, reasons=reasons, stretches=True)
+    if is_late:
+        unfinished = (*reasons, messages.WHY_OUT_OF_TIME) if steps else ()
+        return Decision(state, loop, reasons=unfinished, ends=True)
+
+    # The same plan twice: its steps have had no effect.
     stuck = bool(act) and steps == loop.before
     if stuck:
         reasons = (*reasons, messages.WHY_STUCK)
     loop = replace(loop, before=steps)
-    if (stuck or not act) and not (reasons and (ordered or _waits(state, needed))):
+    can_act = bool(act) and not stuck
+    waits_here = bool(reasons) and (action_waits or _waits(state, needed))
+    if not (can_act or waits_here):
         return Decision(state, loop, reasons=reasons, ends=True)
     if _is_awaited(act, state):
         reasons = (*reasons, messages.WHY_OUT_OF_TIME)

@@ -32,38 +32,44 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
     if not state.units_known:
         # The recorded units count until Juju answers again.
         yield s.Requeue(messages.WHY_UNITS_UNKNOWN)
-    # A lower quorum goes out first, since more units than the majority may be leaving at once;
-    # a higher one when there is a majority to reach it.
     watching = {
         h: view for h in state.planned if (view := state.sentinels.get(h)) and view.primary_host
     }
     quorums = {h: view.quorum for h, view in watching.items()}
+    # Lower the quorum at once: the units that stay may be too few for the old one.
     yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q > state.quorum)
     primary = state.agreed_primary
     if primary is None or not any(view.has_majority for view in watching.values()):
-        if state.ordered or not health.too_few_joined(state):
-            yield s.Requeue(messages.WHY_NO_MAJORITY)
-        if primary is not None and is_primary(state, primary) and not state.failing_over:
-            # The Sentinels that are missing may be those of units that left.
-            yield from reset_steps(state, primary)
+        yield from _no_majority_steps(state, primary)
+        # Without a majority, only a primary that is not to stay needs the leader.
         if primary is None or primary in state.planned:
             return
     yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q < state.quorum)
+    yield from _primary_steps(state, primary)
+
+
+def _no_majority_steps(state: ClusterState, primary: str | None) -> Iterator[s.Step]:
+    if state.ordered or not health.too_few_joined(state):
+        yield s.Requeue(messages.WHY_NO_MAJORITY)
+    if primary is not None and is_primary(state, primary) and not state.failing_over:
+        # The Sentinels that are missing may be those of units that left.
+        yield from reset_steps(state, primary)
+
+
+def _primary_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
+    """Act on the primary that most Sentinels name."""
     if state.failing_over:
         yield s.Requeue(messages.WHY_FAILING_OVER)
-        return
-    if primary not in state.planned:
+    elif primary not in state.planned:
         if state.units_known:
             yield from replace_steps(state, primary)
-        return
-    if not is_primary(state, primary):
-        # Sentinel fails over and its script wakes the charm then; but in one case it cannot.
+    elif not is_primary(state, primary):
+        # Sentinel replaces it without the charm, unless no replica is eligible.
         yield from revive_steps(state, primary)
-        return
-    if state.ordered is not None and primary != state.ordered.target:
+    elif state.ordered is not None and primary != state.ordered.target:
         yield from handover_steps(state, source=primary)
-        return
-    yield from reset_steps(state, primary)
+    else:
+        yield from reset_steps(state, primary)
 
 
 def _record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -312,23 +318,29 @@ def is_needed(state: ClusterState) -> bool:
     """
     if not (state.is_leaving and state.planned) or has_shut_down(state) or _is_replaced(state):
         return False
-    redis = state.own_redis
-    others_there = any(h in state.redis for h in state.planned)
-    # The units that stay wait no longer than that for a primary that is down.
-    patience_s = REVIVE_AFTER_MS / 1000 if redis is None and others_there else LEAVE_PATIENCE_S
-    if state.waited_in_vain_s > patience_s:
+    if state.waited_in_vain_s > _patience_s(state):
         return False
-    orphaned = state.stopping and not any(is_primary(state, h) for h in state.planned)
+    redis = state.own_redis
+    leaves_no_primary = state.stopping and not any(is_primary(state, h) for h in state.planned)
     if redis is None:
-        named = state.host in (state.agreed_primary, state.recorded_primary)
-        return named or (orphaned and state.initialised)
+        is_named_primary = state.host in (state.agreed_primary, state.recorded_primary)
+        return is_named_primary or (leaves_no_primary and state.initialised)
     if redis.is_primary:
         return True
     followed = redis.primary_host
-    if not orphaned or followed not in state.planned:
+    if not leaves_no_primary or followed not in state.planned:
         return False
-    # A primary that refuses the charm is there; one that has just come back may follow another.
+    # Its primary stays. If that one refuses the charm's login, it runs and has the data.
+    # If it is loading, it may yet start as a replica.
     return followed not in state.redis_refusals or state.is_loading(followed)
+
+
+def _patience_s(state: ClusterState) -> float:
+    """Return how long a leaving unit waits without any prospect of a handover."""
+    if state.own_redis is None and any(h in state.redis for h in state.planned):
+        # After that time the units that stay choose a primary without this one.
+        return REVIVE_AFTER_MS / 1000
+    return LEAVE_PATIENCE_S
 
 
 def may_yet_hand_over(state: ClusterState) -> bool:
