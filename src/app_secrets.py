@@ -5,15 +5,13 @@
 
 The leader never reads them: Juju would keep the revision that it read from becoming obsolete.
 
-Juju refuses a grant to a relation that is ending: the hook fails after its last step and repeats
-until it succeeds. The event for the end of the relation comes only then. So when a hook comes
-twice in a row, the relations to which it granted a secret get none for a while.
+Juju refuses a grant to a relation that is ending, and the hook fails after its last step. The
+event for the end of the relation comes only after a hook that succeeds. So a secret is granted
+only until its ID is in the relation, and at most once in ``HOLD_S``.
 """
 
-import json
 import time
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass, field, replace
 
 import ops
 from ops import hookcmds
@@ -23,17 +21,38 @@ from hook import Hook
 from peers import translate_secret_errors
 
 HOLD_S = 60.0
-"""How long such a relation gets no secret. By then it has ended, or the hook failed otherwise."""
+"""By then the relation has ended, or the hook had failed for another reason."""
 
 
-@dataclass(frozen=True)
-class Memory:
-    hook: str = ""
-    """Identifies the last hook that granted a secret; empty: another one has run since."""
-    to: list[int] = field(default_factory=list)
-    held: list[int] = field(default_factory=list)
-    """Relations that get nothing since ``since_s``, in monotonic time."""
-    since_s: float = 0.0
+def give(
+    hook: Hook, relation: ops.Relation, contents: Mapping[str, Mapping[str, str]]
+) -> dict[str, str]:
+    """Write secrets, grant them to a relation and return their IDs, all by label. Leader only.
+
+    The caller publishes the IDs in the application's databag of that relation.
+
+    Raises:
+        SecretError: not now, since Juju may refuse the grant.
+        SecretRefusedError: Juju does not accept the content.
+    """
+    now_s = time.monotonic()
+    recent = {label: at_s for label, at_s in hook.memory.granted.items() if now_s < at_s + HOLD_S}
+    with translate_secret_errors():
+        found = {label: _find(hook.model, label) for label in contents}
+        new = [label for label in contents if not _is_published(hook, relation, found[label])]
+        if recent.keys() & new:
+            raise SecretError("Juju has not kept the last grant: the relation may be about to end")
+        ids = {label: _write(hook.model, label, found[label], contents[label]) for label in found}
+    for label in new:
+        hookcmds.secret_grant(ids[label], relation.id)
+    hook.memory.granted = recent | dict.fromkeys(new, now_s)
+    return ids
+
+
+def take_back(hook: Hook, label: str) -> None:
+    if secret_id := _find(hook.model, label):
+        hookcmds.secret_remove(secret_id)
+    hook.memory.granted.pop(label, None)
 
 
 def _find(model: ops.Model, label: str) -> str | None:
@@ -48,53 +67,18 @@ def _find(model: ops.Model, label: str) -> str | None:
     return found if found.startswith("secret:") else f"secret://{model.uuid}/{found}"
 
 
-def give(hook: Hook, relation: ops.Relation, label: str, content: Mapping[str, str]) -> str:
-    """Write a secret, grant it to a relation and return its ID. Leader only.
+def _is_published(hook: Hook, relation: ops.Relation, secret_id: str | None) -> bool:
+    if secret_id is None:
+        return False
+    # An ID has a long and a short form, which end alike.
+    name = secret_id.replace(":", "/").rpartition("/")[2]
+    return any(name in text for text in relation.data[hook.model.app].values())
 
-    Raises:
-        SecretError: not now, since Juju may refuse the grant.
-        SecretRefusedError: Juju does not accept the content.
-    """
-    _claim(hook, relation.id)
-    with translate_secret_errors():
-        if secret_id := _find(hook.model, label):
-            hookcmds.secret_set(secret_id, content=dict(content))
-        else:
-            secret_id = hook.model.app.add_secret(dict(content), label=label).id
+
+def _write(model: ops.Model, label: str, secret_id: str | None, content: Mapping[str, str]) -> str:
+    if secret_id:
+        hookcmds.secret_set(secret_id, content=dict(content))
+    else:
+        secret_id = model.app.add_secret(dict(content), label=label).id
     assert secret_id
-    hookcmds.secret_grant(secret_id, relation.id)
     return secret_id
-
-
-def take_back(model: ops.Model, label: str) -> None:
-    if secret_id := _find(model, label):
-        hookcmds.secret_remove(secret_id)
-
-
-def _claim(hook: Hook, relation_id: int) -> None:
-    """Record to which relation this hook is about to grant a secret."""
-    memory, now_s = _read(hook), time.monotonic()
-    if not hook.has_granted:
-        hook.has_granted = True
-        at = hook.context
-        about = (at.relation_id, at.remote_unit_name, at.notice_id, at.secret_id, at.action_uuid)
-        this = f"{at.dispatch_path} {about}"
-        if memory.hook == this:
-            memory = replace(memory, held=memory.to, since_s=now_s)
-        memory = replace(memory, hook=this, to=[])
-    is_held = relation_id in memory.held and 0 <= now_s - memory.since_s < HOLD_S
-    if not is_held:
-        memory = replace(memory, to=[*memory.to, relation_id])
-    hook.memory.grants = json.dumps(asdict(memory))
-    if is_held:
-        raise SecretError("Juju may have refused it: the relation may be about to end")
-
-
-def _read(hook: Hook) -> Memory:
-    return Memory(**json.loads(hook.memory.grants or "{}"))
-
-
-def end(hook: Hook) -> None:
-    """If this hook granted nothing, record that the last one that did is not being repeated."""
-    if _read(hook).hook and not hook.has_granted:
-        hook.memory.grants = json.dumps(asdict(replace(_read(hook), hook="")))

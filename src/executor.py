@@ -154,7 +154,7 @@ def _share_credentials(step: ShareCredentials, hook: Hook, state: ClusterState) 
     assert credentials and relation
     version = str(step.version)
     content = {"username": step.user, "password": credentials[step.user], "version": version}
-    secret_id = app_secrets.give(hook, relation, step.user, content)
+    secret_id = app_secrets.give(hook, relation, {step.user: content})[step.user]
     values = {redis_relation.USER: secret_id, redis_relation.TAKEN: version}
     relation.data[hook.model.app].update(values)
 
@@ -164,17 +164,18 @@ def _reply(step: Reply, hook: Hook, state: ClusterState) -> None:
     relation = hook.model.get_relation(c.VALKEY_RELATION, step.relation)
     assert credentials and relation
     has_tls = {answer.id: bool(answer.authorities) for answer in step.answers}
-    ids = {}
-    for request_id, key in step.secrets:
+    labels = {each: valkey_client.label(step.relation, *each) for each in step.secrets}
+    contents = {}
+    for (request_id, key), label in labels.items():
         if key == valkey_client.USER:
             user = valkey_client.user_of(step.relation, request_id)
-            content = {"username": user, "password": credentials[user]}
+            contents[label] = {"username": user, "password": credentials[user]}
         elif has_tls[request_id]:
-            content = {"tls": "true", "tls-ca": tls_rollout.bundle(state)}
+            contents[label] = {"tls": "true", "tls-ca": tls_rollout.bundle(state)}
         else:
-            content = {"tls": "false"}
-        label = valkey_client.label(step.relation, request_id, key)
-        ids[request_id, key] = app_secrets.give(hook, relation, label, content)
+            contents[label] = {"tls": "false"}
+    given = app_secrets.give(hook, relation, contents)
+    ids = {each: given[label] for each, label in labels.items()}
     valkey_client.reply(relation, hook.model.app, step.answers, ids)
 
 
@@ -220,7 +221,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.PublishUnitData: _publish,
     s.PublishAppData: _publish,
     ShareCredentials: _share_credentials,
-    RevokeSecret: lambda step, hook, _: app_secrets.take_back(hook.model, step.label),
+    RevokeSecret: lambda step, hook, _: app_secrets.take_back(hook, step.label),
     Reply: _reply,
     tls_rollout.KeepMaterial: lambda step, hook, _: hook.certificate.keep(step.material),
     tls_rollout.ForgetMaterial: lambda _, hook, __: hook.certificate.forget(),

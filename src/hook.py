@@ -31,8 +31,8 @@ class Memory(Protocol):
     """Whether the primary Service ``selects`` the label; ``failures`` to mend it, in a row."""
     given: dict[str, str]
     """``ClusterState.given``."""
-    grants: str
-    """See ``app_secrets``."""
+    granted: dict[str, float]
+    """When ``app_secrets`` granted a secret, by label, in monotonic time."""
 
 
 class Hook:
@@ -42,8 +42,6 @@ class Hook:
     """Its event says that Juju removes this unit."""
     retired = False
     """This unit has shut down."""
-    has_granted = False
-    """It has tried to grant a secret."""
     begun: ClusterState | None = None
     """Its first state. Juju drops what the hook records since then if it fails."""
     state: ClusterState | None = None

@@ -18,7 +18,6 @@ import ops
 from opentelemetry import trace
 from ops import hookcmds
 
-import app_secrets
 import constants as c
 import messages
 import plan
@@ -258,7 +257,6 @@ def execute(hook: Hook, step: Step, state: ClusterState) -> None:
 def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
     """Run the loop for one event and return the last state."""
     decision = run(HookDriver(hook), trigger)
-    app_secrets.end(hook)
     if decision.reasons:
         ask_again(hook, decision.reasons, decision.state)
     hook.memory.given = redis_config.given(decision.state)

@@ -410,25 +410,23 @@ def test_an_application_is_served_from_its_first_moment(folder: Path, tmp_path: 
 
 
 @pytest.mark.long
-def test_a_relation_that_ends_while_its_user_is_handed_over_ends(folder: Path, tmp_path: Path):
+def test_a_relation_that_ends_while_its_user_is_handed_over_ends(
+    folder: Path, make_cluster: Callable[..., Cluster]
+):
     """Juju refuses what the hook gives then, and repeats that hook before it tells of the end."""
-    cluster = Cluster("hasty", tmp_path)
-    try:
-        cluster.form(1)
-        shop = Shop(cluster, "shop", charm(folder))
-        # From the moment when the nodes know the user until the hook is over.
-        cluster.model.settings({"tool_cost_ms": 150.0})
-        shop.integrate()
-        cluster.until(lambda: [] if left(cluster) else ["no node knows its user"])
-        shop.part()
-        cluster.until(lambda: left(cluster) + shop.related(), limit_s=60)
-        refused = [line for line in cluster.errors() if "which is not alive" in line]
-        assert refused != []
-        cluster.model.settings({"tool_cost_ms": 0.0})
-        since_s = shop.integrate()
-        cluster.until(lambda: shop.not_served(since_s))
-    finally:
-        cluster.destroy()
+    cluster = make_cluster(1)
+    shop = Shop(cluster, "shop", charm(folder))
+    # From the moment when the nodes know the user until the hook is over.
+    cluster.model.settings({"tool_cost_ms": 150.0})
+    shop.integrate()
+    cluster.until(lambda: [] if left(cluster) else ["no node knows its user"])
+    shop.part()
+    cluster.until(lambda: left(cluster) + shop.related(), limit_s=60)
+    refused = [line for line in cluster.errors() if "which is not alive" in line]
+    assert refused != []
+    cluster.model.settings({"tool_cost_ms": 0.0})
+    since_s = shop.integrate()
+    cluster.until(lambda: shop.not_served(since_s))
 
 
 class Client:

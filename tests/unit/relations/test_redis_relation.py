@@ -106,18 +106,31 @@ def test_a_hook_that_fails_leaves_no_client_with_a_password_that_juju_lost(
         assert nodes.known[place]["relation-11"] == {given} != lost
 
 
-def test_a_hook_that_juju_repeats_gives_nothing_again(juju: Juju, nodes: Nodes, monkeypatch):
-    """Juju refuses the grant, after the hook, while the relation begins to end."""
+def _changed(on: Any, state: testing.State) -> Any:
+    return on.relation_changed(state.get_relation(SHOP), remote_unit=0)
+
+
+def _ready(on: Any, state: testing.State) -> Any:
+    return on.pebble_ready(state.get_container(c.REDIS))
+
+
+@pytest.mark.parametrize("next_event", [_changed, _ready])
+def test_a_grant_that_juju_refused_is_not_repeated_at_once(
+    juju: Juju, nodes: Nodes, monkeypatch, next_event
+):
+    """Juju refuses it after the hook, while the relation begins to end.
+
+    It repeats a hook of a relation, but goes on with others after a hook of Pebble.
+    """
     juju.related[SHOP] = Related("shop", {0: dict(ABLE)})
     kept, databag = juju.secret, dict(juju.app_data)
     juju.client(0, "changed", SHOP, remote_unit=0)
     assert len(juju.client_secrets) == 1
     juju.secret, juju.app_data, juju.client_secrets = kept, databag, ()
     juju.related[SHOP].told = {}
-    juju.client(0, "changed", SHOP, remote_unit=0)
-    assert juju.client_secrets == () and redis_relation.USER not in juju.related[SHOP].told
-    juju.update_status(0)
-    assert juju.client_secrets == ()
+    for _ in range(3):
+        juju.run(0, next_event)
+        assert juju.client_secrets == () and redis_relation.USER not in juju.related[SHOP].told
     # It was for another reason, and the relation goes on.
     monkeypatch.setattr(app_secrets, "HOLD_S", 0.0)
     juju.update_status(0)
