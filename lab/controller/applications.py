@@ -70,7 +70,7 @@ class Applications(Requests):
         return [unit.name for unit in self.model.choose_leavers(app, count)]
 
     def op_remove_application(self, app: str) -> None:
-        """Remove all units, then the application and its storages."""
+        """Remove all units and relations; then the application and its storages go."""
         model = self.model
         with model.lock:
             found = model.app(app)
@@ -81,8 +81,7 @@ class Applications(Requests):
                     relation.life = "dying"
             for unit in found.units.values():
                 model.set_dying(unit)
-            if not found.units:
-                self.controller.drop_app(app)
+            model.relations.drop_finished()
             model.touch()
 
     def op_config(self, app: str, values: dict[str, Any] | None) -> dict[str, Any]:

@@ -31,7 +31,7 @@ class Controller:
         self._timer_numbers = itertools.count()
         self._timer_changed = threading.Condition()
         self._volume_lock = threading.Lock()
-        for work in (self._keep_time, self._keep_leases):
+        for work in (self._keep_time, self._keep_model):
             threading.Thread(target=work, name=work.__name__.strip("_"), daemon=True).start()
 
     def volume(self, storage: Storage) -> Volume:
@@ -54,22 +54,25 @@ class Controller:
         self.cluster.look()
 
     def unit_gone(self, unit: Unit) -> None:
-        """Forget a unit whose pod has ended, and its application with the last unit."""
+        """Forget a unit whose pod has ended."""
         with self.model.lock:
             self.agents.pop(unit.name, None)
             for action in unit.actions:
                 action.status, action.message = "failed", "unit removed"
             self._remove_volumes(self.model.drop_unit(unit))
-            app = self.model.apps.get(unit.app)
-            if app is not None and app.removed and not app.units:
-                self.drop_app(app.name)
 
-    def drop_app(self, name: str) -> None:
-        """Delete an application that has no unit any more, with its volumes."""
-        storages = [s for s in self.model.storages.values() if s.unit.startswith(f"{name}/")]
-        self.model.drop_app(name)
-        self.cluster.drop_app(name)
-        self._remove_volumes(storages)
+    def _drop_removed_apps(self) -> None:
+        """Delete each with its volumes, once its units are gone and its relations have ended."""
+        model = self.model
+        related = {
+            name for each in model.relations.values() if not each.peer for name in each.ends
+        }
+        for name, app in list(model.apps.items()):
+            if app.removed and not app.units and name not in related:
+                storages = [s for s in model.storages.values() if s.unit.startswith(f"{name}/")]
+                model.drop_app(name)
+                self.cluster.drop_app(name)
+                self._remove_volumes(storages)
 
     def _remove_volumes(self, storages: Iterable[Storage]) -> None:
         for storage in storages:
@@ -93,10 +96,11 @@ class Controller:
                 _, _, work = heapq.heappop(self._timers)
             threading.Thread(target=work, daemon=True).start()
 
-    def _keep_leases(self) -> None:
+    def _keep_model(self) -> None:
         model = self.model
         with model.lock:
             while True:
+                self._drop_removed_apps()
                 waits = [3600.0]
                 waits.append(model.leases.expire() - model.clock())
                 now = datetime.now(timezone.utc)

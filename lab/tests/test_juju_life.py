@@ -280,6 +280,21 @@ def test_two_applications_are_related_and_parted(model: Model):
     assert model.exec("probe/0", "one", ["true"]).returncode == 0
 
 
+def test_a_removed_application_stays_until_the_other_end_has_left_the_relation(model: Model):
+    hooks = {"downstream-relation-departed": f"{until('go')}; relation-set last=word"}
+    model.deploy(PROBE, app="probe", config={"hooks": json.dumps(hooks)})
+    model.deploy(PROBE, app="other")
+    model.integrate("probe:downstream", "other:upstream")
+    model.wait_idle(IDLE_S)
+    seen = Recorder(model)
+    model.remove_application("other")
+    model.wait(lambda s: not s["applications"]["other"]["units"], IDLE_S)
+    come(model, "probe/0", "go")
+    model.wait(lambda s: "other" not in s["applications"], IDLE_S)
+    assert seen.names("probe/0") == ["downstream-relation-departed", "downstream-relation-broken"]
+    assert {hook.rc for hook in model.hooks()} == {0}
+
+
 def test_a_full_disk_refuses_writes_until_it_is_freed(model: Model):
     model.deploy(PROBE, settings={"storage_mb": 4})
     model.wait_idle(IDLE_S)
