@@ -267,7 +267,8 @@ class Cluster(cluster.Cluster):
 
     def errors(self) -> list[str]:
         """Return the lines of the log by which a unit went into error."""
-        return [line for line in self.model.log() if " ERROR " in line]
+        # After the unit and the time comes the level; a warning may quote an "ERROR" of Juju.
+        return [line for line in self.model.log() if line.split()[2:3] == ["ERROR"]]
 
     # Acting.
 

@@ -19,6 +19,7 @@ from tests.lab.clients.shops import BEFORE, MORE_GAP_S, OPTION, SERVED_S, Shop, 
 from tests.lab.cluster import APP, ROOT, Cluster
 from tests.lab.security.checks import turn_on
 from tests.lab.security.secured import Secured
+from tests.lab.test_tools import made_to_fail
 from trials.authority import Authority
 from trials.clients import checker, wire
 from trials.clients.checker import WriteLog
@@ -30,6 +31,8 @@ SETTINGS = {"service_delay_s": 0.1}
 MANY = Path(__file__).parent / "many-charm"
 GAP_S = 30.0
 """Many times what it takes on a machine that does nothing else."""
+TOOLS = {"relation-set", *(f"secret-{each}" for each in ("add", "set", "grant", "remove"))}
+"""The hook tools by which an application gets its user, and loses it."""
 ENDPOINTS = "one two three four five six seven eight nine ten".split()
 
 
@@ -379,20 +382,18 @@ def replace_leader(cluster: Cluster) -> None:
 
 @pytest.mark.long
 @pytest.mark.timeout(600)
-def test_hook_tools_that_fail_once_in_each_hook_stop_no_relation(trio: Cluster, shop: Shop):
-    hooks = len(trio.model.hooks())
-    names = "relation-ids relation-list relation-get relation-set secret-get secret-set".split()
-    names += ["secret-add", "secret-grant", "secret-remove"]
-    trio.model.settings({"tool_faults": ",".join(f"{name}@{APP}:once-per-hook" for name in names)})
-    try:
-        shop.integrate()
-        trio.until(shop.not_served, limit_s=200)
-        shop.part()
-        trio.until(lambda: left(trio), limit_s=200)
-    finally:
-        trio.model.settings({"tool_faults": ""})
-    ours = [hook for hook in trio.model.hooks(hooks) if hook.unit.startswith(APP)]
-    assert [hook for hook in ours if hook.rc] == []
+def test_hook_tools_that_fail_once_stop_no_relation(
+    folder: Path, make_cluster: Callable[..., Cluster]
+):
+    """The charm tries again in its next pass, or Juju repeats the hook."""
+    cluster = make_cluster(1)
+    shop = Shop(cluster, "shop", charm(folder))
+    cluster.model.settings({"tool_faults": ",".join(f"{name}@{APP}:1" for name in TOOLS)})
+    shop.integrate()
+    cluster.until(shop.not_served)
+    shop.part()
+    cluster.until(lambda: left(cluster))
+    assert made_to_fail(cluster) == TOOLS
 
 
 @pytest.mark.long

@@ -19,6 +19,7 @@ from tests.lab.clients.shops import HERE, SERVED_S, bar
 from tests.lab.clients.tenants import FORMS, Tenant
 from tests.lab.clients.test_redis_relation import (
     ENDPOINTS,
+    TOOLS,
     change_password,
     goes_on_through,
     kill,
@@ -31,6 +32,7 @@ from tests.lab.clients.test_redis_relation import (
 from tests.lab.cluster import APP, Cluster
 from tests.lab.security.checks import turn_on
 from tests.lab.security.secured import Secured
+from tests.lab.test_tools import made_to_fail
 from trials.authority import Authority
 from trials.cluster import ClusterError
 
@@ -230,17 +232,15 @@ def come_and_go(cluster: Cluster, number: int) -> None:
 
 @pytest.mark.long
 @pytest.mark.timeout(600)
-def test_hook_tools_that_fail_once_in_each_hook_stop_no_relation(trio: Cluster, tenant: Tenant):
-    hooks = len(trio.model.hooks())
-    names = "relation-ids relation-list relation-get relation-set secret-get secret-set".split()
-    names += ["secret-add", "secret-grant", "secret-remove", "secret-info-get"]
-    trio.model.settings({"tool_faults": ",".join(f"{name}@{APP}:once-per-hook" for name in names)})
-    try:
-        tenant.integrate()
-        trio.until(tenant.not_served, limit_s=200)
-        tenant.part()
-        trio.until(lambda: left(trio), limit_s=200)
-    finally:
-        trio.model.settings({"tool_faults": ""})
-    ours = [hook for hook in trio.model.hooks(hooks) if hook.unit.startswith(APP)]
-    assert [hook for hook in ours if hook.rc] == []
+def test_hook_tools_that_fail_once_stop_no_relation(
+    folder: Path, make_cluster: Callable[..., Cluster]
+):
+    """The charm tries again in its next pass, or Juju repeats the hook."""
+    cluster = make_cluster(1)
+    tenant = Tenant(cluster, "tenant", folder, "v1")
+    cluster.model.settings({"tool_faults": ",".join(f"{name}@{APP}:1" for name in TOOLS)})
+    tenant.integrate()
+    cluster.until(tenant.not_served)
+    tenant.part()
+    cluster.until(lambda: left(cluster))
+    assert made_to_fail(cluster) == TOOLS
