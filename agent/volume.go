@@ -63,7 +63,8 @@ func globAOFDir(pattern string) []string {
 // aofEntryFile returns the manifest or the legacy append-only file, which Redis reads first; "" if there is neither.
 func aofEntryFile() string {
 	for _, path := range append(globAOFDir("*.manifest"), legacyAOF) {
-		if size(path) > 0 {
+		// An empty manifest beside parts with data is damage, which Redis reports. It does not make the volume empty.
+		if size(path) > 0 || path != legacyAOF && aofSize() > 0 {
 			return path
 		}
 	}
