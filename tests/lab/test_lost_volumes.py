@@ -84,8 +84,14 @@ def test_data_that_are_put_back_are_gone_on_with(cluster: Cluster):
     lose(cluster, cluster.alive())
     says_so(cluster)
     (waits,) = [name for name, view in cluster.views().items() if view.redis is None]
-    others = [unit["workload"]["message"] for n, unit in cluster.units().items() if n != waits]
-    assert all(text.startswith(f"The primary {waits} is down") for text in others), others
+
+    def other_words() -> list[str]:
+        shown = [each["workload"]["message"] for n, each in cluster.units().items() if n != waits]
+        return [text for text in shown if not text.startswith(f"The primary {waits} is down")]
+
+    # Each unit shows it in a hook of its own, once its Sentinel has noticed.
+    found = until(other_words, LIMIT_S, hold_s=0.0)
+    assert found.since_s is not None, found.missing
     done = cluster.model.exec(waits, "redis", ["sh", "-c", PUT_BACK], stdin=kept)
     assert done.returncode == 0, done
     is_right(cluster)
