@@ -17,6 +17,7 @@ import pytest
 from tests.lab.cluster import APP, Cluster
 from tests.lab.test_backups import done, listed, lost_of_backup
 from trials import object_store
+from trials.authority import Authority
 from trials.clients import checker
 from trials.filling import VALUE_BYTES, fill_mb
 
@@ -103,7 +104,7 @@ def test_a_gigabyte_is_saved_and_restored(tmp_path: Path):
     cluster = Cluster("large", tmp_path, storage_mb=str(5 * SIZE_MB))
     try:
         cluster.form(3)
-        with object_store.related(cluster.model, APP, tmp_path):
+        with object_store.related(cluster.model, APP, tmp_path, Authority("of the store")):
             fill_mb(cluster, SIZE_MB)
             cluster.settle()
             before = digests(cluster, cluster.primary())
