@@ -29,7 +29,8 @@ def give(
 ) -> dict[str, str]:
     """Write secrets, grant them to a relation and return their IDs, all by label. Leader only.
 
-    The caller publishes the IDs in the application's databag of that relation.
+    The caller publishes the IDs in the application's databag of that relation. None is granted
+    before all are written: a grant without its ID in the databag looks like one that Juju refused.
 
     Raises:
         SecretError: not now, since Juju may refuse the grant.
@@ -39,13 +40,13 @@ def give(
     recent = {label: at_s for label, at_s in hook.memory.granted.items() if now_s < at_s + HOLD_S}
     with translate_secret_errors():
         found = {label: _find(hook.model, label) for label in contents}
-        new = [label for label in contents if not _is_published(hook, relation, found[label])]
-        if recent.keys() & new:
+        to_grant = [label for label in contents if not _is_published(hook, relation, found[label])]
+        if recent.keys() & to_grant:
             raise SecretError("Juju has not kept the last grant: the relation may be about to end")
         ids = {label: _write(hook.model, label, found[label], contents[label]) for label in found}
-    for label in new:
+    for label in to_grant:
         hookcmds.secret_grant(ids[label], relation.id)
-    hook.memory.granted = recent | dict.fromkeys(new, now_s)
+    hook.memory.granted = recent | dict.fromkeys(to_grant, now_s)
     return ids
 
 

@@ -25,7 +25,7 @@ def primary_of(state: ClusterState) -> str | None:
 
 
 def too_few_joined(state: ClusterState) -> bool:
-    """Whether a majority needs a unit that has not joined yet, which causes an event."""
+    """Whether too few units have joined the peer relation to form a majority."""
     return not state.is_leaving and len(state.planned) - len(state.not_joined) < state.quorum
 
 

@@ -385,14 +385,19 @@ def replace_leader(cluster: Cluster) -> None:
 def test_hook_tools_that_fail_once_stop_no_relation(
     folder: Path, make_cluster: Callable[..., Cluster]
 ):
-    """The charm tries again in its next pass, or Juju repeats the hook."""
     cluster = make_cluster(1)
-    shop = Shop(cluster, "shop", charm(folder))
+    comes_and_goes_while_tools_fail(cluster, Shop(cluster, "shop", charm(folder)), left)
+
+
+def comes_and_goes_while_tools_fail(
+    cluster: Cluster, shop: Shop, remains: Callable[[Cluster], list[str]]
+) -> None:
+    """Each of TOOLS fails once: the charm tries again, or Juju repeats the hook."""
     cluster.model.settings({"tool_faults": ",".join(f"{name}@{APP}:1" for name in TOOLS)})
     shop.integrate()
     cluster.until(shop.not_served)
     shop.part()
-    cluster.until(lambda: left(cluster))
+    cluster.until(lambda: remains(cluster))
     assert made_to_fail(cluster) == TOOLS
 
 

@@ -19,8 +19,8 @@ from tests.lab.clients.shops import HERE, SERVED_S, bar
 from tests.lab.clients.tenants import FORMS, Tenant
 from tests.lab.clients.test_redis_relation import (
     ENDPOINTS,
-    TOOLS,
     change_password,
+    comes_and_goes_while_tools_fail,
     goes_on_through,
     kill,
     lose,
@@ -32,7 +32,6 @@ from tests.lab.clients.test_redis_relation import (
 from tests.lab.cluster import APP, Cluster
 from tests.lab.security.checks import turn_on
 from tests.lab.security.secured import Secured
-from tests.lab.test_tools import made_to_fail
 from trials.authority import Authority
 from trials.cluster import ClusterError
 
@@ -235,12 +234,5 @@ def come_and_go(cluster: Cluster, number: int) -> None:
 def test_hook_tools_that_fail_once_stop_no_relation(
     folder: Path, make_cluster: Callable[..., Cluster]
 ):
-    """The charm tries again in its next pass, or Juju repeats the hook."""
     cluster = make_cluster(1)
-    tenant = Tenant(cluster, "tenant", folder, "v1")
-    cluster.model.settings({"tool_faults": ",".join(f"{name}@{APP}:1" for name in TOOLS)})
-    tenant.integrate()
-    cluster.until(tenant.not_served)
-    tenant.part()
-    cluster.until(lambda: left(cluster))
-    assert made_to_fail(cluster) == TOOLS
+    comes_and_goes_while_tools_fail(cluster, Tenant(cluster, "tenant", folder, "v1"), left)
