@@ -14,7 +14,7 @@ const (
 	accepted
 )
 
-// standing returns the Standing of the local Redis, which started upMS milliseconds ago.
+// standing returns the Standing of the local Redis, which has been able to reply for upMS milliseconds.
 func (c *Cluster) standing(sentinels []Sentinel, upMS int) Standing {
 	reached := count(sentinels, func(s Sentinel) bool {
 		return slices.Contains(c.Peers, s.Host) && s.isSteady(c.Host) && s.PongAgeMS < upMS

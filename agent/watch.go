@@ -5,12 +5,14 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // Watch supervises one Redis process. Until Redis serves, Watch makes a replica eligible once it is in sync, requests a failover
 // from a primary that loads slowly, lifts the write guard of a restarted primary once no Sentinel reports it down, and turns on
-// the append-only file if Redis started without it. After that, Watch reverts the settings of an interrupted handover and adjusts
-// the write guard to the number of units.
+// the append-only file if Redis started without it. After that, Watch reverts the settings of an interrupted handover, guards a
+// primary that cannot write its file, and adjusts the write guard to the number of units.
 type Watch struct {
 	cluster    *Cluster
 	redis      *Process
@@ -21,7 +23,9 @@ type Watch struct {
 	isSlow    atomic.Bool // Redis was replaced as primary because it loads slowly
 
 	serves              bool
+	wasPrimary          bool      // at its last reply
 	aofComplete         bool      // the append-only file has been complete since the last sync
+	lastDown            time.Time // when Redis last gave the Sentinels no valid reply: at its start, or with a failing volume
 	reachedSince        time.Time // since when most Sentinels get replies from Redis
 	lastFailoverRequest time.Time
 	relaxed             bool
@@ -43,6 +47,7 @@ const (
 )
 
 func (w *Watch) run() {
+	w.lastDown = w.redis.started
 	for w.redis.isRunning() {
 		w.cluster = w.cluster.reload()
 		pause, serves := w.step()
@@ -79,8 +84,12 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 	if !w.allowReadsAfterSync(info) {
 		return soon, false
 	}
+	if info == nil {
+		w.stopIfBusyAndReplaced()
+		return usual, false
+	}
+	w.wasPrimary = info.isPrimary()
 	switch {
-	case info == nil:
 	case info["loading"] == "1":
 		// A primary that was already replaced is loading the data of its full sync.
 		if w.role.guarded && info.isPrimary() && w.loadsSlowly(info) {
@@ -96,6 +105,7 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 			w.dropUnwrittenBackup(info)
 			return soon, false
 		}
+		w.guardIfVolumeFails(info)
 		if w.role.guarded {
 			// With two units, the other unit may be lost, and cannot have failed over alone.
 			if w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted() {
@@ -118,6 +128,26 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 		}
 	}
 	return usual, false
+}
+
+// guardIfVolumeFails treats a primary that cannot write its append-only file like one that has just restarted. It replies to PING
+// with an error, so the Sentinels replace it, and its volume may recover in the middle of that failover.
+func (w *Watch) guardIfVolumeFails(info Info) {
+	if info["aof_last_write_status"] == "err" && !w.cluster.isAlone() {
+		w.role.guarded, w.lastDown = true, time.Now()
+		w.cluster.own().raiseGuard(startGuard)
+	}
+}
+
+// stopIfBusyAndReplaced stops a primary that was replaced during a long script; runRedis starts it again as a replica. It refuses
+// every command that could guard or demote it, and would acknowledge the script, and more writes, when that ends.
+func (w *Watch) stopIfBusyAndReplaced() {
+	if _, err := w.cluster.own().ask("PING"); w.wasPrimary && redis.HasErrorPrefix(err, "BUSY") {
+		if named := w.cluster.servingSuccessor(); named != "" {
+			logf("watch", "%s is the primary; this Redis is still in a script, and is stopped", named)
+			w.cluster.own().ask("SHUTDOWN NOSAVE")
+		}
+	}
 }
 
 // tendPrimary reconciles the settings of a primary.
@@ -143,15 +173,22 @@ func (w *Watch) tendPrimary(info Info) {
 
 // followSuccessor demotes a primary that was replaced, for example while it was stalled. Sentinel would wait 8 s.
 func (w *Watch) followSuccessor() {
-	c, own := w.cluster, w.cluster.own()
-	if c.askSentinel(c.Local).Advertised == c.Host {
-		return
-	}
 	// Normally onSwitch has done this already.
-	if named := c.successor(c.askSentinels(c.Peers)); named != "" && c.redis(named).isPrimary() {
+	if named := w.cluster.servingSuccessor(); named != "" {
 		logf("watch", "%s is the primary; this Redis follows it", named)
-		own.stepDown(named)
+		w.cluster.own().stepDown(named)
 	}
+}
+
+// servingSuccessor returns the host that has replaced this one and answers as the primary; "" if there is none.
+func (c *Cluster) servingSuccessor() string {
+	if c.askSentinel(c.Local).Advertised == c.Host {
+		return ""
+	}
+	if named := c.successor(c.askSentinels(c.Peers)); named != "" && c.redis(named).isPrimary() {
+		return named
+	}
+	return ""
 }
 
 // tendReplica makes a replica eligible once it is in sync, and returns whether it is in sync with the right priority. A replica
@@ -287,11 +324,11 @@ func (w *Watch) yieldToReplica() {
 	logf(startTopic, "it takes long to load; %s was asked to fail over: %s", able[0], c.failOver(able[0]))
 }
 
-// isAccepted returns whether most planned Sentinels have had a reply from this Redis, and no failover is running or imminent. A
-// Sentinel that has had no reply yet uses the others' sdown reports for five seconds.
+// isAccepted returns whether most planned Sentinels have had a reply from this Redis since lastDown, and no failover is running
+// or imminent. A Sentinel that has had no reply yet uses the others' sdown reports for five seconds.
 func (w *Watch) isAccepted() bool {
 	c := w.cluster
-	upMS := int(time.Since(w.redis.started).Milliseconds())
+	upMS := int(time.Since(w.lastDown).Milliseconds())
 	standing := c.standing(c.askSentinels(append(c.others(), c.Leaving...)), upMS)
 	if standing == unreached {
 		w.reachedSince = time.Time{}

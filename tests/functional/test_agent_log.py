@@ -6,32 +6,26 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import subprocess
 import time
 from collections.abc import Iterator
+from contextlib import AbstractContextManager
 from pathlib import Path
 
 import pytest
 import redis
 
 import constants as c
-from tests.functional.agent import Apart, start_alone
-from tests.functional.real import Node, patiently
+from tests.functional.agent import Apart, asks_for, left_alone, start_alone
+from tests.functional.real import Node, RealCluster, patiently
 
 
 @contextlib.contextmanager
-def disk(node: Node, effect: str, agent: bool = False) -> Iterator[None]:
-    """Have each wait for the disk of a Redis, or of the pod agent beside it, end otherwise.
-
-    Args:
-        node: whose.
-        effect: as strace injects them.
-        agent: those of the pod agent.
-    """
-    pid = node.agent_pid if agent else node.pid("redis")
-    calls = "fsync,fdatasync"
+def injected(pid: int, calls: str, effect: str, *options: str) -> Iterator[None]:
+    """Have strace change how some system calls of a process end."""
     argv = ["strace", "-f", "-q", "-o", "/dev/null", "-p", str(pid), "-e", f"trace={calls}"]
-    tracer = subprocess.Popen([*argv, "-e", f"inject={calls}:{effect}"])
+    tracer = subprocess.Popen([*argv, "-e", f"inject={calls}:{effect}", *options])
     status = Path(f"/proc/{pid}/status")
     try:
         patiently(lambda: f"TracerPid:\t{tracer.pid}\n" in status.read_text(), "strace is there")
@@ -40,6 +34,28 @@ def disk(node: Node, effect: str, agent: bool = False) -> Iterator[None]:
         # Asked to end, strace waits for each thread by itself, and for good if one was killed.
         tracer.kill()
         tracer.wait()
+
+
+def disk(node: Node, effect: str, agent: bool = False) -> AbstractContextManager[None]:
+    """Change how each wait for the disk ends, for a Redis or for the pod agent beside it."""
+    return injected(node.agent_pid if agent else node.pid("redis"), "fsync,fdatasync", effect)
+
+
+def full_volume(node: Node) -> AbstractContextManager[None]:
+    """Let each write of a Redis to its append-only file fail."""
+    pid = node.pid("redis")
+    files = [os.readlink(each) for each in Path(f"/proc/{pid}/fd").iterdir() if each.is_file()]
+    (log,) = [path for path in files if path.endswith(".incr.aof")]
+    return injected(pid, "write", "error=ENOSPC", "-P", log)
+
+
+def refusal(client: redis.Redis) -> str:
+    """Try a write, and return the first word of the error; empty if it is acknowledged."""
+    try:
+        client.incr("count")
+    except redis.ResponseError as e:
+        return str(e).split()[0]
+    return ""
 
 
 def test_what_is_acknowledged_while_the_disk_is_busy_outlives_the_process(apart: Apart):
@@ -60,18 +76,35 @@ def test_what_is_acknowledged_while_the_disk_is_busy_outlives_the_process(apart:
 def test_a_disk_that_does_not_keep_the_log_stops_the_writes(apart: Apart):
     node = start_alone(apart(1))
     client = node.client()
-
     with disk(node, "error=EIO"), disk(node, "error=EIO", agent=True):
-
-        def is_refused() -> bool:
-            try:
-                client.incr("count")
-            except redis.ResponseError as e:
-                return "MISCONF" in str(e)
-            return False
-
-        patiently(is_refused, "Redis takes no more writes")
+        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
     assert "could not be kept" in node.log("redis")
+
+
+def test_a_primary_whose_volume_was_full_waits_for_the_sentinels(real: RealCluster):
+    """They count its errors as silence, so they may be replacing it when it has space again."""
+    primary = left_alone(real)
+    client = primary.client()
+    with full_volume(primary):
+        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
+        patiently(lambda: asks_for(primary) == int(c.START_GUARD), "the write guard is raised")
+        for node in real.nodes.values():
+            node.kill("sentinel")
+    patiently(client.ping, "Redis writes its file again")
+    assert refusal(client) == "NOREPLICAS"
+    real.start_sentinels()
+    patiently(lambda: not refusal(client), "it takes writes when the Sentinels have an answer")
+
+
+def test_a_single_unit_takes_writes_as_soon_as_its_volume_has_space(apart: Apart):
+    node = start_alone(apart(1))
+    client = node.client()
+    with full_volume(node):
+        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
+        node.kill("sentinel")
+        time.sleep(1)  # The pod agent checks five times meanwhile.
+    patiently(client.ping, "Redis writes its file again")
+    assert refusal(client) == ""
 
 
 def test_the_log_is_kept_through_a_rewrite(apart: Apart):

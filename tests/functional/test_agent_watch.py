@@ -5,6 +5,9 @@
 
 from __future__ import annotations
 
+import pytest
+import redis
+
 import constants as c
 from tests.functional.agent import (
     KEYS,
@@ -165,6 +168,26 @@ def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(real: R
         both.execute()
     says(second, f"{node.host} is the primary; this Redis follows it")
     patiently(lambda: asks_for(second) == 1, "it would take writes if it were promoted")
+
+
+def test_a_primary_that_is_replaced_during_a_script_is_stopped(real: RealCluster):
+    """It cannot be demoted, and would acknowledge the script and further writes at its end."""
+    old = real.nodes[real.primary]
+    client = old.client(timeout_s=PATIENCE_S)
+    client.config_set("busy-reply-threshold", 500)
+    with pytest.raises(redis.ConnectionError):
+        client.eval("redis.call('set', 'in the script', 1) while true do end", 0)
+    says(old, "this Redis is still in a script, and is stopped")
+    patiently(lambda: old.redis.view().link_up, "it follows the new primary")
+    assert "in the script" not in real.keys(old.host)
+
+
+def test_a_long_script_on_a_replica_runs_to_its_end(real: RealCluster):
+    client = real.nodes[real.replicas[0]].client(timeout_s=PATIENCE_S)
+    client.config_set("busy-reply-threshold", 50)
+    waits = "local began = redis.call('time')[1] while redis.call('time')[1] - began < 2 do end"
+    assert client.eval(f"{waits} return 'done'", 0) == "done"
+    client.config_set("busy-reply-threshold", 5000)
 
 
 def test_a_replaced_primary_that_loads_its_copy_slowly_is_not_restarted(real: RealCluster):
