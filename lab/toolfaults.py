@@ -7,7 +7,6 @@ that is removed while goal-state asks for it, a secret backend that is away.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 _TEXTS = {
@@ -18,7 +17,7 @@ _TEXTS = {
 }
 """What Juju says; any other tool says that the agent has no controller."""
 _OTHER = "connection is shut down"
-_ALWAYS, _EVERY, _PER_HOOK, _FIRST_HOOKS = "always", "every", "once-per-hook", "first-hooks"
+_ALWAYS, _EVERY = "always", "every"
 
 
 @dataclass(frozen=True)
@@ -45,13 +44,10 @@ def parse(text: str) -> tuple[_Rule, ...]:
             rules.append(_Rule(tool, app, "next", int(when)))
         elif name == _EVERY and number.isdigit() and int(number):
             rules.append(_Rule(tool, app, _EVERY, int(number)))
-        elif when in (_ALWAYS, _PER_HOOK, _FIRST_HOOKS):
+        elif when == _ALWAYS:
             rules.append(_Rule(tool, app, when))
         else:
-            raise ValueError(
-                f"{each!r}: expected TOOL:N, TOOL:every=N, TOOL:{_PER_HOOK}, "
-                f"TOOL:{_FIRST_HOOKS} or TOOL:{_ALWAYS}"
-            )
+            raise ValueError(f"{each!r}: expected TOOL:N, TOOL:every=N or TOOL:{_ALWAYS}")
     return tuple(rules)
 
 
@@ -64,54 +60,31 @@ class ToolFaults:
 
     - ``N``: the next N calls in the model;
     - ``every=N``: each Nth call in the model;
-    - ``once-per-hook``: the first call in each run of a hook;
-    - ``first-hooks``: the first call in the first run of each hook of each unit, by its name;
     - ``always``.
     """
 
     text: str = ""
     _rules: tuple[_Rule, ...] = ()
     _calls: Counter[tuple[str, _Rule]] = field(default_factory=Counter)
-    _seen: set[tuple[object, ...]] = field(default_factory=set)
 
     def use(self, text: str) -> None:
         """Take over other rules; those that stay as they are go on counting."""
         if text != self.text:
             self.text, self._rules = text, parse(text)
             self._calls.clear()
-            self._seen.clear()
 
-    def error(self, argv: Sequence[str], unit: str, hook: str, run: str) -> str | None:
-        """Return what the tool says when this call fails; None: it does not.
-
-        Args:
-            argv: the call.
-            unit: whose hook it is.
-            hook: its name.
-            run: of this one run of it, whatever identifies that.
-        """
-        tool = argv[0]
+    def error(self, tool: str, app: str) -> str | None:
+        """Return what a tool says when this call by a unit of ``app`` fails; None: it does not."""
         fails = False
         for rule in self._rules:
-            if rule.tool in (tool, "*") and rule.app in ("", unit.partition("/")[0]):
+            if rule.tool in (tool, "*") and rule.app in ("", app):
                 # Each rule counts, whatever the others say.
-                fails = self._holds(rule, tool, unit, hook, run) or fails
-        if not fails:
-            return None
-        return _TEXTS.get(tool, _OTHER).format(app=unit.partition("/")[0])
+                fails = self._holds(rule, tool) or fails
+        return _TEXTS.get(tool, _OTHER).format(app=app) if fails else None
 
-    def _holds(self, rule: _Rule, tool: str, unit: str, hook: str, run: str) -> bool:
+    def _holds(self, rule: _Rule, tool: str) -> bool:
         if rule.when == _ALWAYS:
             return True
-        if rule.when in (_PER_HOOK, _FIRST_HOOKS):
-            this = (rule, tool, run)
-            if this in self._seen:
-                return False
-            self._seen.add(this)
-            kind = (rule, tool, unit, hook)
-            first = kind not in self._seen
-            self._seen.add(kind)
-            return first or rule.when == _PER_HOOK
         self._calls[tool, rule] += 1
         count = self._calls[tool, rule]
         return count <= rule.number if rule.when == "next" else count % rule.number == 0

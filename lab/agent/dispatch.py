@@ -194,7 +194,7 @@ class Dispatch:
         with model.lock:
             faults = model.tool_faults
             faults.use(model.settings.tool_faults)
-            error = faults.error(argv, unit.name, context.hook.name, context.id)
+            error = faults.error(argv[0], unit.app)
             listed = set(model.apps[unit.app].units)
             cost_s = model.settings.tool_cost_ms / 1000
         if cost_s:
