@@ -89,7 +89,7 @@ class RedisK8sCharm(ops.CharmBase):
         self._on_event(event)
 
     def _on_peers_departed(self, event: ops.RelationDepartedEvent) -> None:
-        """The leader lowers the quorum; a primary that departs hands over, or is replaced.
+        """The leader adjusts the quorum; a primary that departs hands over, or is replaced.
 
         Once the unit is gone, maybe in a later hook, the leader resets the Sentinels. All of it is
         decided in ``decisions.failover``.

@@ -168,7 +168,7 @@ TURN_PAUSE_S = 0.1
 """Between two passes of the loop."""
 LEAVE_PAUSE_S = 0.5
 """The same for a unit that waits until it may leave."""
-FORGET_BUDGET_S = 2.5
+RESET_BUDGET_S = 2.5
 """For one Sentinel to find all nodes again after a reset: more than two INFO periods."""
 PEBBLE_KILL_DELAY_S = 24
 """For Redis to stop in good order. The grace period of a pod is 30 s."""

@@ -202,7 +202,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     ),
     s.SetQuorum: lambda step, _, state: _sentinel(step.host, state).set_quorum(step.quorum),
     s.ResetSentinel: lambda step, _, state: _sentinel(step.host, state).reset(
-        step.replicas, step.others, c.FORGET_BUDGET_S
+        step.replicas, step.others, c.RESET_BUDGET_S
     ),
     s.Handover: lambda step, hook, state: hook.agent(state).hand_over(step.source, step.target),
     s.AllowPromotion: lambda step, hook, state: hook.agent(state).allow_promotion(step.host),

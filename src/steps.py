@@ -148,7 +148,7 @@ class AllowPromotion(Step):
 
 @dataclass(frozen=True)
 class ForceFailover(Step):
-    """Have the Sentinel of a host fail over without the others: the primary is gone for good."""
+    """Have the Sentinel of a host promote a replica of its choice, without a vote."""
 
     host: str
 

@@ -505,7 +505,7 @@ class Application:
             case ForceFailover(target):
                 cluster.sentinel(target).force_failover()
             case ResetSentinel(target, replicas, others):
-                cluster.sentinel(target).reset(replicas, others, c.FORGET_BUDGET_S)
+                cluster.sentinel(target).reset(replicas, others, c.RESET_BUDGET_S)
             case ShutDown(keeps_state):
                 cluster.kill(host)
                 if not keeps_state:

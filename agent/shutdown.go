@@ -15,37 +15,37 @@ type Shutdown struct {
 }
 
 func shutDown(cluster *Cluster, server *Process) {
-	l := Shutdown{cluster.reload(), server, time.Now()}
+	s := Shutdown{cluster.reload(), server, time.Now()}
 	// Stop Redis cleanly before Pebble kills the service.
-	end := time.AfterFunc(l.Limits.Stay+time.Second, server.stop)
+	end := time.AfterFunc(s.Limits.Stay+time.Second, server.stop)
 	defer end.Stop()
-	defer l.own().subscribe(stoppingChannel, stoppingChannel)()
-	l.waitForPeers()
-	for l.own().isPrimary() {
-		l.handOver()
-		if !l.own().isPrimary() || !l.mayWait() {
+	defer s.own().subscribe(stoppingChannel, stoppingChannel)()
+	s.waitForPeers()
+	for s.own().isPrimary() {
+		s.handOver()
+		if !s.own().isPrimary() || !s.mayWait() {
 			break
 		}
 		// The replica that should have taken over is stopping too.
-		l.waitForPeers()
+		s.waitForPeers()
 	}
-	if !l.own().isPrimary() {
-		defer l.withdraw()()
+	if !s.own().isPrimary() {
+		defer s.withdraw()()
 	}
 	server.stop()
 }
 
 // waitForPeers waits until this pod may exit or time is up. keep-names keeps running: the handover target may have a new address.
-func (l *Shutdown) waitForPeers() {
+func (s *Shutdown) waitForPeers() {
 	// For a leaving unit, the charm does the waiting.
-	if !l.isPlanned() || !l.own().hasData() || l.mayExit() {
+	if !s.isPlanned() || !s.own().hasData() || s.mayExit() {
 		return
 	}
 	logf("handover", "waiting for the others to have the data")
-	for l.mayWait() {
+	for s.mayWait() {
 		time.Sleep(300 * time.Millisecond)
-		l.Cluster = l.reload()
-		if l.mayExit() {
+		s.Cluster = s.reload()
+		if s.mayExit() {
 			return
 		}
 	}
@@ -53,39 +53,39 @@ func (l *Shutdown) waitForPeers() {
 }
 
 // mayWait returns whether peers may need this pod and there is time left before Kubernetes kills it.
-func (l *Shutdown) mayWait() bool {
-	limit := l.Limits.Stay
-	if l.own().isPrimary() {
-		limit = l.Limits.StayAsPrimary
+func (s *Shutdown) mayWait() bool {
+	limit := s.Limits.Stay
+	if s.own().isPrimary() {
+		limit = s.Limits.StayAsPrimary
 	}
-	return l.server.isRunning() && l.isPlanned() && len(l.Peers) > 1 && time.Since(l.since) < limit
+	return s.server.isRunning() && s.isPlanned() && len(s.Peers) > 1 && time.Since(s.since) < limit
 }
 
 // mayExit returns whether the peers have the data, and this node is a replica or has a handover candidate. A replica becomes
 // eligible a moment after it has synced, and never while the handover lock is held.
-func (l *Shutdown) mayExit() bool {
-	others := l.others(l.Host)
-	have := askAll(others, func(host string) bool { return l.redis(host).hasData() })
-	if l.isPlanned() && slices.Contains(have, false) {
+func (s *Shutdown) mayExit() bool {
+	others := s.others(s.Host)
+	have := askAll(others, func(host string) bool { return s.redis(host).hasData() })
+	if s.isPlanned() && slices.Contains(have, false) {
 		return false
 	}
-	return len(others) == 0 || !l.own().isPrimary() || newHandover(l.Cluster, l.Host).findCandidates()
+	return len(others) == 0 || !s.own().isPrimary() || newHandover(s.Cluster, s.Host).findCandidates()
 }
 
 // handOver makes a replica the primary. It retries the lock, because the pod that holds it may be stopping too.
-func (l *Shutdown) handOver() {
+func (s *Shutdown) handOver() {
 	pollUntil(10*time.Second, 50*time.Millisecond, func() bool {
-		release, err := l.own().lockHandover(withdrawalName)
+		release, err := s.own().lockHandover(withdrawalName)
 		if err != nil {
-			return !l.own().isPrimary()
+			return !s.own().isPrimary()
 		}
 		defer release()
-		if h := newHandover(l.Cluster, l.Host); h.findCandidates() {
+		if h := newHandover(s.Cluster, s.Host); h.findCandidates() {
 			h.run(h.candidates)
 		}
 		return true
 	})
-	if l.own().isPrimary() {
+	if s.own().isPrimary() {
 		logf("handover", "this node is still the primary")
 	}
 }
@@ -94,20 +94,20 @@ func (l *Shutdown) handOver() {
 // Sentinel is the only source. The remaining replicas may be too few for the write guard, as in a rollout with a long sync or
 // when all pods stop. In that case it lowers the guard and holds the handover lock, which keeps the charm from counting this
 // replica until it has exited. The returned function releases the lock.
-func (l *Shutdown) withdraw() (release func()) {
+func (s *Shutdown) withdraw() (release func()) {
 	release = func() {}
-	primary := l.own().info("replication")["master_host"]
-	if primary == "" || l.redis(primary).lockHolders(withdrawalName) != 0 {
+	primary := s.own().info("replication")["master_host"]
+	if primary == "" || s.redis(primary).lockHolders(withdrawalName) != 0 {
 		return release
 	}
-	l.own().setPriority(notEligible)
+	s.own().setPriority(notEligible)
 	pollUntil(sentinelWait, poll, func() bool {
-		seen, known := l.askSentinel(primary).replica(l.Host)
+		seen, known := s.askSentinel(primary).replica(s.Host)
 		return !known || seen.Priority == notEligible
 	})
-	if len(l.stayingReplicas(primary, l.Host)) < l.MinReplicas {
-		release = l.redis(primary).subscribe(handoverChannel, withdrawalName)
-		l.relaxGuard(primary, l.Host)
+	if len(s.stayingReplicas(primary, s.Host)) < s.MinReplicas {
+		release = s.redis(primary).subscribe(handoverChannel, withdrawalName)
+		s.relaxGuard(primary, s.Host)
 	}
 	return release
 }
