@@ -34,10 +34,8 @@ const (
 // eligibility returns whether Sentinel may promote the Redis of a host. A Redis that does not reply is unpromotable if it refuses
 // connections and its own Sentinel reports it down, or if it has withdrawn (priority 0).
 func (c *Cluster) eligibility(host, primary string) eligibility {
-	answers, err := c.redis(host).ask("INFO replication")
+	info, err := c.redis(host).askInfo("replication")
 	if err == nil {
-		text, _ := answers[0].(string)
-		info := parseInfo(text)
 		switch {
 		case info.isPrimary():
 			return unknown

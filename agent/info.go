@@ -8,7 +8,19 @@ import (
 // Info holds the fields of an INFO reply; nil: no reply.
 type Info map[string]string
 
-func (n Node) info(section string) Info { return parseInfo(n.text("INFO " + section)) }
+func (n Node) info(section string) Info {
+	info, _ := n.askInfo(section)
+	return info
+}
+
+func (n Node) askInfo(section string) (Info, error) {
+	answers, err := n.ask("INFO " + section)
+	if err != nil {
+		return nil, err
+	}
+	text, _ := answers[0].(string)
+	return parseInfo(text), nil
+}
 
 func parseInfo(text string) Info {
 	if text == "" {

@@ -52,7 +52,7 @@ func (p *Process) isRunning() bool {
 // stop terminates the server and waits for its exit. It repeats SIGTERM, which Redis refuses while it writes its first
 // append-only file. On a full volume Redis would refuse forever, so it is killed in the end.
 func (p *Process) stop() {
-	force := time.AfterFunc(defaultLimits.Patient, func() { p.command.Process.Kill() })
+	force := time.AfterFunc(defaultLimits.Patient, p.kill)
 	defer force.Stop()
 	for p.isRunning() {
 		p.command.Process.Signal(syscall.SIGTERM)
@@ -62,6 +62,8 @@ func (p *Process) stop() {
 		}
 	}
 }
+
+func (p *Process) kill() { p.command.Process.Kill() }
 
 func (p *Process) lines() []string {
 	p.last.lock.Lock()

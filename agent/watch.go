@@ -12,7 +12,7 @@ import (
 // Watch supervises one Redis process. Until Redis serves, Watch makes a replica eligible once it is in sync, requests a failover
 // from a primary that loads slowly, lifts the write guard of a restarted primary once no Sentinel reports it down, and turns on
 // the append-only file if Redis started without it. After that, Watch reverts the settings of an interrupted handover, guards a
-// primary that cannot write its file, and adjusts the write guard to the number of units.
+// primary that cannot write to its volume, ends one that was replaced, and adjusts the write guard to the number of units.
 type Watch struct {
 	cluster    *Cluster
 	redis      *Process
@@ -75,7 +75,12 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 	if w.serves && w.cluster.Limits.Tend == 0 {
 		return usual, true
 	}
-	info := w.cluster.own().info("default")
+	info, err := w.cluster.own().askInfo("default")
+	if os.IsTimeout(err) || redis.HasErrorPrefix(err, "BUSY") {
+		w.killIfReplaced()
+	} else if err == nil {
+		w.wasPrimary = info.isPrimary()
+	}
 	if info.followsBackup() {
 		w.endTransfer(info)
 		return soon, false
@@ -84,12 +89,8 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 	if !w.allowReadsAfterSync(info) {
 		return soon, false
 	}
-	if info == nil {
-		w.stopIfBusyAndReplaced()
-		return usual, false
-	}
-	w.wasPrimary = info.isPrimary()
 	switch {
+	case info == nil:
 	case info["loading"] == "1":
 		// A primary that was already replaced is loading the data of its full sync.
 		if w.role.guarded && info.isPrimary() && w.loadsSlowly(info) {
@@ -105,7 +106,7 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 			w.dropUnwrittenBackup(info)
 			return soon, false
 		}
-		w.guardIfVolumeFails(info)
+		w.guardIfVolumeFails()
 		if w.role.guarded {
 			// With two units, the other unit may be lost, and cannot have failed over alone.
 			if w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted() {
@@ -130,23 +131,24 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 	return usual, false
 }
 
-// guardIfVolumeFails treats a primary that cannot write its append-only file like one that has just restarted. It replies to PING
-// with an error, so the Sentinels replace it, and its volume may recover in the middle of that failover.
-func (w *Watch) guardIfVolumeFails(info Info) {
-	if info["aof_last_write_status"] == "err" && !w.cluster.isAlone() {
-		w.role.guarded, w.lastDown = true, time.Now()
+// guardIfVolumeFails treats a primary that cannot write to its volume like one that has just restarted. It replies to PING with
+// an error, so the Sentinels replace it, and its volume may recover in the middle of that failover.
+func (w *Watch) guardIfVolumeFails() {
+	if _, err := w.cluster.own().ask("PING"); redis.HasErrorPrefix(err, "MISCONF") && !w.cluster.isAlone() {
+		w.role.guarded, w.restoring, w.lastDown = true, false, time.Now()
 		w.cluster.own().raiseGuard(startGuard)
 	}
 }
 
-// stopIfBusyAndReplaced stops a primary that was replaced during a long script; runRedis starts it again as a replica. It refuses
-// every command that could guard or demote it, and would acknowledge the script, and more writes, when that ends.
-func (w *Watch) stopIfBusyAndReplaced() {
-	if _, err := w.cluster.own().ask("PING"); w.wasPrimary && redis.HasErrorPrefix(err, "BUSY") {
-		if named := w.cluster.servingSuccessor(); named != "" {
-			logf("watch", "%s is the primary; this Redis is still in a script, and is stopped", named)
-			w.cluster.own().ask("SHUTDOWN NOSAVE")
-		}
+// killIfReplaced kills a stalled Redis that was the primary and has been replaced; runRedis starts it again as a replica. It
+// cannot be demoted, and would acknowledge writes as soon as it continues.
+func (w *Watch) killIfReplaced() {
+	c := w.cluster
+	// It may have been promoted since its last reply.
+	w.wasPrimary = w.wasPrimary || c.askSentinel(c.Local).Advertised == c.Host
+	if named := c.servingSuccessor(); named != "" && w.wasPrimary {
+		logf("watch", "%s is the primary; this Redis is stalled, and is killed", named)
+		w.redis.kill()
 	}
 }
 

@@ -96,6 +96,17 @@ def test_a_primary_whose_volume_was_full_waits_for_the_sentinels(real: RealClust
     patiently(lambda: not refusal(client), "it takes writes when the Sentinels have an answer")
 
 
+def test_a_primary_whose_volume_is_full_takes_writes_without_persistence(real: RealCluster):
+    """Redis then goes on reporting the last failure of its file in INFO."""
+    primary = left_alone(real)
+    client = primary.client()
+    with full_volume(primary):
+        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
+        patiently(lambda: asks_for(primary) == int(c.START_GUARD), "the write guard is raised")
+        primary.set(persistence="none")
+        patiently(lambda: not refusal(client), "it takes writes")
+
+
 def test_a_single_unit_takes_writes_as_soon_as_its_volume_has_space(apart: Apart):
     node = start_alone(apart(1))
     client = node.client()

@@ -170,16 +170,26 @@ def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(real: R
     patiently(lambda: asks_for(second) == 1, "it would take writes if it were promoted")
 
 
-def test_a_primary_that_is_replaced_during_a_script_is_stopped(real: RealCluster):
+def test_a_primary_that_is_replaced_during_a_script_is_killed(real: RealCluster):
     """It cannot be demoted, and would acknowledge the script and further writes at its end."""
     old = real.nodes[real.primary]
     client = old.client(timeout_s=PATIENCE_S)
     client.config_set("busy-reply-threshold", 500)
     with pytest.raises(redis.ConnectionError):
         client.eval("redis.call('set', 'in the script', 1) while true do end", 0)
-    says(old, "this Redis is still in a script, and is stopped")
+    says(old, "this Redis is stalled, and is killed")
     patiently(lambda: old.redis.view().link_up, "it follows the new primary")
     assert "in the script" not in real.keys(old.host)
+
+
+def test_a_replaced_primary_that_stands_still_acknowledges_nothing_more(real: RealCluster):
+    old = real.nodes[real.primary]
+    client = old.client(timeout_s=PATIENCE_S)
+    client.ping()
+    old.freeze("redis")
+    with pytest.raises(redis.ConnectionError):
+        client.set("queued", 1)
+    patiently(lambda: old.redis.view().link_up, "it follows the new primary")
 
 
 def test_a_long_script_on_a_replica_runs_to_its_end(real: RealCluster):
