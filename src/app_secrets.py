@@ -24,7 +24,7 @@ HOLD_S = 60.0
 """By then the relation has ended, or the hook had failed for another reason."""
 
 
-def give(
+def grant(
     hook: Hook, relation: ops.Relation, contents: Mapping[str, Mapping[str, str]]
 ) -> dict[str, str]:
     """Write secrets, grant them to a relation and return their IDs, all by label. Leader only.
@@ -50,7 +50,7 @@ def give(
     return ids
 
 
-def take_back(hook: Hook, label: str) -> None:
+def revoke(hook: Hook, label: str) -> None:
     if secret_id := _find(hook.model, label):
         hookcmds.secret_remove(secret_id)
     hook.memory.granted.pop(label, None)

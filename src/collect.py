@@ -21,7 +21,7 @@ import redis_node
 import sentinel
 from access import Access, Mode, TlsRecord, Transport
 from decisions import redis_config, upgrade
-from decisions.health import is_held_up, may_be_empty, needs_full_look, roles_disagree
+from decisions.health import is_held_up, may_be_empty, needs_all_hosts, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from hook import Hook
 from options import Config
@@ -62,7 +62,7 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     except WorkloadError as e:
         logger.warning("%s", e)
         return replace(state, redis_container=ContainerView(), sentinel_container=ContainerView())
-    state = _ask(hook, state, ask_all=needs_full_look(state))
+    state = _ask(hook, state, ask_all=needs_all_hosts(state))
     if roles_disagree(state):
         state = _ask(hook, state, ask_all=True)
     redis_answers = state.own_redis is not None or state.is_loading(state.host)
@@ -87,14 +87,14 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         collect_relations.add_rollout,
     ):
         state = add(hook, state)
-    begun = hook.begun = hook.begun or state
-    own = begun.tls.records.get(state.host, TlsRecord())
+    first = hook.first_state = hook.first_state or state
+    own = first.tls.records.get(state.host, TlsRecord())
     return replace(
         state,
         # The primary that revision 41 recorded does not count.
-        record_committed=begun.recorded_primary is not None and not begun.migration_pending,
-        credentials_committed=begun.credentials is not None,
-        restart_committed=begun.restarting == state.restarting,
+        record_committed=first.recorded_primary is not None and not first.migration_pending,
+        credentials_committed=first.credentials is not None,
+        restart_committed=first.restarting == state.restarting,
         tls=replace(state.tls, waits=own.restart),
     )
 
@@ -158,7 +158,7 @@ def options_of(hook: Hook) -> tuple[dict[str, str], str | None]:
 
 def _config(hook: Hook) -> Config:
     peers = hook.peers
-    databases = hook.begun.config.databases if hook.begun else peers.databases
+    databases = hook.first_state.config.databases if hook.first_state else peers.databases
     accepted, problem = options_of(hook)
     config = options.config(accepted, databases)
     name, renamed = options.primary_name(hook.config, hook.model.app.name, peers.primary_name)

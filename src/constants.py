@@ -164,7 +164,7 @@ RESTART_LIMIT_S = 40.0
 """For Redis to hand over, stop and start."""
 SOCKET_TIMEOUT_S = 0.8
 """Below ANSWER_BUDGET_S, so that the error of the connection is known."""
-TURN_PAUSE_S = 0.1
+PASS_PAUSE_S = 0.1
 """Between two passes of the loop."""
 LEAVE_PAUSE_S = 0.5
 """The same for a unit that waits until it may leave."""

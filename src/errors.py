@@ -1,7 +1,7 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""What adapters raise for what the world does; anything else that is raised is a bug."""
+"""What adapters raise when something outside fails; any other exception is a bug."""
 
 import enum
 
@@ -16,7 +16,7 @@ class ErrorKind(enum.Enum):
 
 
 class AdapterError(Exception):
-    """Something outside did not do what it was asked; the next look decides what follows."""
+    """Something outside did not do what it was asked; the next pass decides what follows."""
 
 
 class WorkloadError(AdapterError):

@@ -73,7 +73,7 @@ def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
     hook.sentinel.stop(c.SENTINEL)
     if not step.keeps_state:
         hook.sentinel.drop_sentinel_state()
-    hook.retired = True
+    hook.has_shut_down = True
 
 
 def _create(_: rotation.CreateCredentials, hook: Hook, __: ClusterState) -> None:
@@ -154,7 +154,7 @@ def _share_credentials(step: ShareCredentials, hook: Hook, state: ClusterState) 
     assert credentials and relation
     version = str(step.version)
     content = {"username": step.user, "password": credentials[step.user], "version": version}
-    secret_id = app_secrets.give(hook, relation, {step.user: content})[step.user]
+    secret_id = app_secrets.grant(hook, relation, {step.user: content})[step.user]
     values = {redis_relation.USER: secret_id, redis_relation.TAKEN: version}
     relation.data[hook.model.app].update(values)
 
@@ -174,7 +174,7 @@ def _reply(step: Reply, hook: Hook, state: ClusterState) -> None:
             contents[label] = {"tls": "true", "tls-ca": tls_rollout.bundle(state)}
         else:
             contents[label] = {"tls": "false"}
-    given = app_secrets.give(hook, relation, contents)
+    given = app_secrets.grant(hook, relation, contents)
     ids = {each: given[label] for each, label in labels.items()}
     valkey_client.reply(relation, hook.model.app, step.answers, ids)
 
@@ -196,7 +196,9 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.StopService: lambda step, hook, _: hook.container(step.container).stop(step.service),
     s.RestartRedis: lambda _, hook, __: hook.redis.restart(c.REDIS, wait_s=c.RESTART_LIMIT_S),
     s.ShutDown: _shut_down,
-    s.SetRedis: lambda step, _, w: RedisNode(step.host, w.access).set({step.name: step.value}),
+    s.SetRedis: lambda step, _, state: RedisNode(step.host, state.access).set(
+        {step.name: step.value}
+    ),
     s.SetSentinel: lambda step, _, state: _sentinel(step.host, state).set_option(
         step.name, step.value
     ),
@@ -221,7 +223,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.PublishUnitData: _publish,
     s.PublishAppData: _publish,
     ShareCredentials: _share_credentials,
-    RevokeSecret: lambda step, hook, _: app_secrets.take_back(hook, step.label),
+    RevokeSecret: lambda step, hook, _: app_secrets.revoke(hook, step.label),
     Reply: _reply,
     tls_rollout.KeepMaterial: lambda step, hook, _: hook.certificate.keep(step.material),
     tls_rollout.ForgetMaterial: lambda _, hook, __: hook.certificate.forget(),

@@ -40,10 +40,9 @@ class Hook:
 
     is_removed = False
     """Its event says that Juju removes this unit."""
-    retired = False
-    """This unit has shut down."""
-    begun: ClusterState | None = None
-    """Its first state. Juju drops what the hook records since then if it fails."""
+    has_shut_down = False
+    first_state: ClusterState | None = None
+    """Juju drops what the hook has recorded since this state if it fails."""
     state: ClusterState | None = None
     """The last state, from which the statuses follow; None: the event did not need one."""
     credentials: Credentials | None = None

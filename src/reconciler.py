@@ -49,7 +49,7 @@ class LoopState:
     """The steps of the last pass."""
     was_needed: bool = False
     """In the last pass this unit could not leave (``is_needed``)."""
-    pause_s: float = c.TURN_PAUSE_S
+    pause_s: float = c.PASS_PAUSE_S
 
 
 @dataclass(frozen=True)
@@ -150,7 +150,7 @@ class Driver(Protocol):
     """What ``run`` calls: ``HookDriver`` in the charm, a simulation in the unit tests."""
 
     def now_s(self) -> float: ...
-    def look(self, trigger: Trigger) -> ClusterState: ...
+    def collect(self, trigger: Trigger) -> ClusterState: ...
     def apply(self, steps: tuple[Step, ...], state: ClusterState) -> bool: ...
     def stretch(self, reasons: tuple[str, ...]) -> None: ...
     def pause(self, seconds: float) -> None: ...
@@ -160,7 +160,7 @@ def run(driver: Driver, trigger: Trigger) -> Decision:
     """Run the loop to its end and return the last decision."""
     loop = begin(driver.now_s())
     while True:
-        state = driver.look(trigger)
+        state = driver.collect(trigger)
         with tracer.start_as_current_span("plan"):
             decision = next_decision(loop, state, driver.now_s())
         loop = decision.loop
@@ -206,7 +206,7 @@ class HookDriver:
     def pause(self, seconds: float) -> None:
         time.sleep(seconds)
 
-    def look(self, trigger: Trigger) -> ClusterState:
+    def collect(self, trigger: Trigger) -> ClusterState:
         with tracer.start_as_current_span("look"):
             # Clients find a new primary before anything else is done.
             return primary_service.follow(self._hook, collect(self._hook, trigger))
@@ -229,7 +229,7 @@ class HookDriver:
             logger.info("Steps: %s", "; ".join(f"{step!s:.500}" for step in steps))
         with tracer.start_as_current_span("apply"):
             execute_all(steps, lambda step: execute(self._hook, step, state), failed)
-        return not self._hook.retired
+        return not self._hook.has_shut_down
 
     def stretch(self, reasons: tuple[str, ...]) -> None:
         """Go on with the last hook of a unit that must not leave yet.

@@ -291,9 +291,9 @@ def _expires_soon(state: ClusterState) -> str | None:
 
 COMMON = (
     Rule(ops.BlockedStatus, _image_lacks),
-    Rule(ops.BlockedStatus, lambda w: w.tls.problem),
-    Rule(ops.BlockedStatus, lambda w: w.system_users_problem),
-    Rule(ops.BlockedStatus, lambda w: w.config.problem),
+    Rule(ops.BlockedStatus, lambda state: state.tls.problem),
+    Rule(ops.BlockedStatus, lambda state: state.system_users_problem),
+    Rule(ops.BlockedStatus, lambda state: state.config.problem),
     Rule(ops.BlockedStatus, all_lost),
     Rule(ops.BlockedStatus, damaged),
     Rule(ops.BlockedStatus, unread),
@@ -306,9 +306,11 @@ OF_UNIT = (
     Rule(ops.BlockedStatus, recovery.unusable),
     # Where it ends since its port is taken, another Redis may refuse the charm.
     Rule(ops.BlockedStatus, _redis_ends),
-    Rule(ops.BlockedStatus, lambda w: health.own_refusal(w, c.REDIS)),
-    Rule(ops.BlockedStatus, lambda w: health.own_refusal(w, c.SENTINEL)),
-    Rule(ops.BlockedStatus, lambda w: w.in_units(w.refused) if w.refused else None),
+    Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.REDIS)),
+    Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.SENTINEL)),
+    Rule(
+        ops.BlockedStatus, lambda state: state.in_units(state.refused) if state.refused else None
+    ),
     Rule(ops.BlockedStatus, redis_config.full),
     Rule(ops.BlockedStatus, recovery.not_kept),
 )
@@ -336,7 +338,10 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, tls_rollout.no_certificate),
     ),
     otherwise=(
-        Rule(ops.MaintenanceStatus, lambda w: messages.LOADING if w.is_loading(w.host) else None),
+        Rule(
+            ops.MaintenanceStatus,
+            lambda state: messages.LOADING if state.is_loading(state.host) else None,
+        ),
         Rule(ops.MaintenanceStatus, backup_storage.running),
     ),
     notes=(
@@ -344,7 +349,9 @@ UNIT_RULES = Rules(
         backup_storage.ended,
         redis_config.crowded,
         recovery.slow,
-        lambda w: messages.SERVICE_STALE.format(app=w.app) if w.service.stale else None,
+        lambda state: (
+            messages.SERVICE_STALE.format(app=state.app) if state.service.stale else None
+        ),
         redis_config.by_hand,
     ),
 )

@@ -75,7 +75,7 @@ def has_start_guard(redis: RedisView) -> bool:
     return redis.is_primary and redis.settings.get("min-replicas-to-write") in guards
 
 
-def needs_full_look(state: ClusterState) -> bool:
+def needs_all_hosts(state: ClusterState) -> bool:
     """Whether this unit has to ask all hosts, not just its own nodes."""
     shows = isinstance(state.trigger, Overview)
     return state.is_leader or state.is_leaving or state.ordered is not None or shows

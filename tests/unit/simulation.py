@@ -25,7 +25,7 @@ from acl import Credentials
 from collect_relations import add_certificates
 from decisions import password_rotation, tls_rollout
 from decisions.failover import LEAVE_PATIENCE_S
-from decisions.health import needs_full_look, roles_disagree, sentinel_is_right
+from decisions.health import needs_all_hosts, roles_disagree, sentinel_is_right
 from decisions.password_rotation import CreateCredentials
 from errors import AdapterError, RedisClientError
 from options import Config
@@ -404,7 +404,7 @@ class Application:
         return replace(state, redis_container=view(c.REDIS), sentinel_container=view(c.SENTINEL))
 
     def _ask(self, state: ClusterState, ask_all: bool = False) -> ClusterState:
-        asked_all = ask_all or needs_full_look(state)
+        asked_all = ask_all or needs_all_hosts(state)
         hosts = {state.host, state.recorded_primary} - {None}
         if asked_all:
             hosts = {*state.planned, *state.leaving}
@@ -565,7 +565,7 @@ class Hook:
     def now_s(self) -> float:
         return self._app.cluster.now
 
-    def look(self, trigger: Trigger) -> ClusterState:
+    def collect(self, trigger: Trigger) -> ClusterState:
         self._app.cluster.advance(LOOK_S)
         return self._app.look(self._host, self._begun_with, trigger=trigger)
 

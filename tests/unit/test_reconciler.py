@@ -233,7 +233,7 @@ class Recorder:
     def now_s(self) -> float:
         return NOW_S
 
-    def look(self, trigger: Trigger) -> ClusterState:
+    def collect(self, trigger: Trigger) -> ClusterState:
         return self._worlds.pop(0)
 
     def apply(self, steps: tuple[Step, ...], state: ClusterState) -> bool:
@@ -261,7 +261,7 @@ def test_it_pauses_only_where_something_is_waited_for():
     waits = with_redis(QUORUM_WRONG, h1=OUT_OF_SYNC, h0=replace(primary(), connected_replicas=0))
     driver = Recorder(waits, at_rest())
     run(driver)
-    assert driver.calls[-1] == c.TURN_PAUSE_S
+    assert driver.calls[-1] == c.PASS_PAUSE_S
 
 
 def test_nothing_comes_after_what_ends_the_unit():

@@ -10,7 +10,7 @@ from dataclasses import replace
 import pytest
 
 import constants as c
-from decisions.health import needs_full_look
+from decisions.health import needs_all_hosts
 from decisions.password_rotation import CreateCredentials
 from options import Config
 from plan import next_steps
@@ -62,7 +62,7 @@ def test_without_a_peer_relation_nothing_is_done():
     ],
 )
 def test_who_decides_on_others_asks_them_all(changes, asks_all):
-    assert needs_full_look(replace(at_rest(), **changes)) is asks_all
+    assert needs_all_hosts(replace(at_rest(), **changes)) is asks_all
 
 
 # Birth
