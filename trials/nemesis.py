@@ -127,7 +127,9 @@ def _allowed(units: int, done: set[str]) -> dict[str, int]:
         refused.add("empty")
     if "empty" in done:
         refused |= set(_WEIGHTS) - {"switchover", "update-status", "elect", "kill-sentinel"}
-    return {verb: weight for verb, weight in _WEIGHTS.items() if verb not in refused}
+    # Fewer units cannot fail over, so they soon become more again.
+    weights = {**_WEIGHTS, "add": 15} if units < FIRST_UNITS else _WEIGHTS
+    return {verb: weight for verb, weight in weights.items() if verb not in refused}
 
 
 def act(plan: Round) -> Callable[[Scene], None]:

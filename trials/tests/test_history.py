@@ -190,6 +190,12 @@ def test_what_was_under_way_and_what_came_after_the_heal_do_not_count():
 # The plan of the nemesis.
 
 
+@pytest.mark.parametrize("seed", [*range(10), 61226])
+def test_most_rounds_have_units_enough_for_a_failover(seed: int):
+    units = [each.units for each in itertools.islice(nemesis.rounds(seed), 100)]
+    assert sum(number >= 3 for number in units) > 70
+
+
 def test_a_seed_repeats_its_plan_and_another_has_another():
     def plan(seed: int) -> list[nemesis.Round]:
         return list(itertools.islice(nemesis.rounds(seed), 50))
