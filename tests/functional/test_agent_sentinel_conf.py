@@ -70,6 +70,21 @@ def test_a_sentinel_keeps_what_it_knows_and_has_the_users_of_the_charm(node: Nod
     assert f"sentinel auth-pass {APP} {CREDENTIALS['sentinel']}" in kept
 
 
+@pytest.mark.parametrize(
+    ("saved", "initialised", "down_after_ms"),
+    [(OWN, True, c.START_DOWN_AFTER_MS), ("", False, c.START_DOWN_AFTER_MS), ("", True, 2000)],
+    ids=["restarted", "of a new application", "on an empty volume"],
+)
+def test_how_long_a_starting_sentinel_waits_for_the_primary(
+    node: Node, saved: str, initialised: bool, down_after_ms: int
+):
+    node.write_sentinel_conf(PRIMARY, initialised=initialised)
+    conf = node.inside(c.SENTINEL_CONF)
+    conf.write_text(conf.read_text() + saved)
+    start(node)
+    assert node.sentinel.view().options["down-after-milliseconds"] == str(down_after_ms)
+
+
 @pytest.mark.parametrize("damage", DAMAGES)
 def test_a_sentinel_starts_with_a_password_whatever_became_of_its_file(node: Node, damage: str):
     conf = node.inside(c.SENTINEL_CONF)
