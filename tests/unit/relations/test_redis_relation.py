@@ -94,7 +94,7 @@ def test_a_hook_that_fails_leaves_no_client_with_a_password_that_juju_lost(
 ):
     juju.related[SHOP] = Related("shop", {0: dict(ABLE)})
     with monkeypatch.context() as patch, pytest.raises(testing.errors.UncaughtCharmError):
-        patch.setattr(app_secrets, "give", _refuse)
+        patch.setattr(app_secrets, "grant", _refuse)
         juju.client(0, "changed", SHOP, remote_unit=0)
     lost = dict(nodes.known[host(0), c.REDIS])["relation-11"]
     # Of what the hook wrote Juju keeps nothing.
