@@ -118,9 +118,9 @@ func (c *Cluster) mergeSentinelConf(base, before string) string {
 		}
 		return unitNumber.ReplaceAllString(host, "-.")
 	}
-	// The charm's first file for an empty volume in a running application. It has the usual down-after, where the base has a
-	// longer one: a primary that was lost with this volume has to be replaced soon.
-	joins := !strings.Contains(before, "sentinel myid ") && strings.Contains(before, "sentinel known-replica ")
+	// On an empty volume in a running application, the charm writes a file that lists the replicas and has no ID yet. Its usual
+	// down-after overrides the longer one of the base, because a failover may be waiting for this Sentinel's vote.
+	keepsDownAfter := !strings.Contains(before, "sentinel myid ") && strings.Contains(before, "sentinel known-replica ")
 	primary, kept, known := "", []string{}, map[string]bool{}
 	keep := func(key, line string) {
 		if !known[key] {
@@ -141,7 +141,7 @@ func (c *Cluster) mergeSentinelConf(base, before string) string {
 		case key == "myid" && len(words) == 3 && sentinelID.MatchString(words[2]),
 			key == "current-epoch" && len(words) == 3 && number.MatchString(words[2]):
 			keep(key, line)
-		case (key == "leader-epoch" || key == "config-epoch" || key == "down-after-milliseconds" && joins) &&
+		case (key == "leader-epoch" || key == "config-epoch" || key == "down-after-milliseconds" && keepsDownAfter) &&
 			words[2] == c.MasterName && len(words) == 4 && number.MatchString(words[3]):
 			keep(key, line)
 		case key == "monitor" && len(words) == 6 && isOwn(c.RedisPort):

@@ -12,7 +12,8 @@ import (
 // Watch supervises one Redis process. Until Redis serves, Watch makes a replica eligible once it is in sync, requests a failover
 // from a primary that loads slowly, lifts the write guard of a restarted primary once no Sentinel reports it down, and turns on
 // the append-only file if Redis started without it. After that, Watch reverts the settings of an interrupted handover, guards a
-// primary that cannot write to its volume, ends one that was replaced, and adjusts the write guard to the number of units.
+// primary that cannot write to its volume, kills one that is stalled and replaced, and adjusts the write guard to the number of
+// units.
 type Watch struct {
 	cluster    *Cluster
 	redis      *Process
@@ -135,7 +136,9 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 // an error, so the Sentinels replace it, and its volume may recover in the middle of that failover.
 func (w *Watch) guardIfVolumeFails() {
 	if _, err := w.cluster.own().ask("PING"); redis.HasErrorPrefix(err, "MISCONF") && !w.cluster.isAlone() {
-		w.role.guarded, w.restoring, w.lastDown = true, false, time.Now()
+		w.role.guarded, w.lastDown = true, time.Now()
+		// After a restore with two units, step would lift the guard without asking the Sentinels.
+		w.restoring = false
 		w.cluster.own().raiseGuard(startGuard)
 	}
 }

@@ -174,8 +174,8 @@ def _reply(step: Reply, hook: Hook, state: ClusterState) -> None:
             contents[label] = {"tls": "true", "tls-ca": tls_rollout.bundle(state)}
         else:
             contents[label] = {"tls": "false"}
-    given = app_secrets.grant(hook, relation, contents)
-    ids = {each: given[label] for each, label in labels.items()}
+    granted = app_secrets.grant(hook, relation, contents)
+    ids = {each: granted[label] for each, label in labels.items()}
     valkey_client.reply(relation, hook.model.app, step.answers, ids)
 
 

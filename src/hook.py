@@ -42,7 +42,7 @@ class Hook:
     """Its event says that Juju removes this unit."""
     has_shut_down = False
     first_state: ClusterState | None = None
-    """Juju drops what the hook has recorded since this state if it fails."""
+    """If the hook fails, Juju drops what it has recorded since this state."""
     state: ClusterState | None = None
     """The last state, from which the statuses follow; None: the event did not need one."""
     credentials: Credentials | None = None

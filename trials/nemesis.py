@@ -127,7 +127,7 @@ def _allowed(units: int, done: set[str]) -> dict[str, int]:
         refused.add("empty")
     if "empty" in done:
         refused |= set(_WEIGHTS) - {"switchover", "update-status", "elect", "kill-sentinel"}
-    # Fewer units cannot fail over, so they soon become more again.
+    # Most rounds should have enough units for a failover, so adding one is likely below that.
     weights = {**_WEIGHTS, "add": 15} if units < FIRST_UNITS else _WEIGHTS
     return {verb: weight for verb, weight in weights.items() if verb not in refused}
 

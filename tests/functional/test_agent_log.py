@@ -58,6 +58,15 @@ def refusal(client: redis.Redis) -> str:
     return ""
 
 
+@contextlib.contextmanager
+def full_and_guarded(primary: Node) -> Iterator[None]:
+    """Keep the volume of a primary full; enter when its pod agent has raised the write guard."""
+    with full_volume(primary), primary.client() as client:
+        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
+        patiently(lambda: asks_for(primary) == int(c.START_GUARD), "the write guard is raised")
+        yield
+
+
 def test_what_is_acknowledged_while_the_disk_is_busy_outlives_the_process(apart: Apart):
     node = start_alone(apart(1))
     client = node.client()
@@ -85,9 +94,7 @@ def test_a_primary_whose_volume_was_full_waits_for_the_sentinels(real: RealClust
     """They count its errors as silence, so they may be replacing it when it has space again."""
     primary = left_alone(real)
     client = primary.client()
-    with full_volume(primary):
-        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
-        patiently(lambda: asks_for(primary) == int(c.START_GUARD), "the write guard is raised")
+    with full_and_guarded(primary):
         for node in real.nodes.values():
             node.kill("sentinel")
     patiently(client.ping, "Redis writes its file again")
@@ -100,9 +107,7 @@ def test_a_primary_whose_volume_is_full_takes_writes_without_persistence(real: R
     """Redis then goes on reporting the last failure of its file in INFO."""
     primary = left_alone(real)
     client = primary.client()
-    with full_volume(primary):
-        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
-        patiently(lambda: asks_for(primary) == int(c.START_GUARD), "the write guard is raised")
+    with full_and_guarded(primary):
         primary.set(persistence="none")
         patiently(lambda: not refusal(client), "it takes writes")
 
