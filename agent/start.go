@@ -44,6 +44,9 @@ func runRedis(cluster *Cluster, _ []string) error {
 	pause := time.Duration(0)
 	for {
 		removeStaleFiles()
+		if err := exposeLostManifest(); err != nil {
+			return err
+		}
 		role, ready := start.waitForRole(stopped)
 		if !ready {
 			return nil

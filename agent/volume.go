@@ -23,6 +23,9 @@ const (
 	dumpFile  = dataDir + "dump.rdb"
 	// While this file exists, the files on the volume are older than the data in Redis.
 	outdatedMarker = dataDir + "outdated"
+
+	// An append-only file without keys has 88 to 90 bytes; with one key it has 98 at least.
+	emptyAOFBytes = 96
 )
 
 // Volume is the state of this pod's data files.
@@ -100,6 +103,15 @@ func removeStaleFiles() {
 	removeAll(globAOFDir("temp-*")...)
 	left, _ := filepath.Glob(dataDir + "temp-*")
 	removeAll(left...)
+}
+
+// exposeLostManifest writes an empty manifest beside parts with data that have none. Without a manifest Redis would start empty
+// and overwrite the parts; an empty one it reports as damage.
+func exposeLostManifest() error {
+	if aofEntryFile() != "" || aofSize() <= emptyAOFBytes {
+		return nil
+	}
+	return os.WriteFile(aofDir+"/appendonly.aof.manifest", nil, 0o600)
 }
 
 func removeAll(paths ...string) {

@@ -158,6 +158,27 @@ def test_the_file_that_redis_refuses_is_named(apart: Apart, part, damage):
     assert damaged == ("512" if part == "*.incr.aof" else total)
 
 
+@pytest.mark.parametrize("has_snapshot", [False, True])
+def test_a_lost_manifest_is_damage_and_the_data_stay(apart: Apart, has_snapshot: bool):
+    """Redis would start empty, or with an old snapshot, and overwrite the parts."""
+    node = start_alone(apart(1))
+    if has_snapshot:
+        node.client().save()
+    node.client().set("key", "value")
+    node.kill("redis")
+    (manifest,) = node.inside(f"{c.STORAGE_DIR}/appendonlydir").glob("*.manifest")
+    listed = manifest.read_bytes()
+    manifest.unlink()
+    node.start_redis()
+    patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
+    assert node.inside(c.DAMAGED).read_text().split()[2] == manifest.name
+    node.kill("redis")
+    manifest.write_bytes(listed)
+    node.start_redis()
+    patiently(lambda: node.redis.view().is_primary, "it is primary again")
+    assert node.client().get("key") == "value"
+
+
 @pytest.mark.parametrize("name", [b"SXT", b"\x01ET", b"S\xffT"])
 def test_a_damaged_command_is_found_by_its_name(apart: Apart, name: bytes):
     node = start_alone(apart(1))
