@@ -109,6 +109,10 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 		}
 		w.guardIfVolumeFails()
 		if w.role.guarded {
+			// A handover relies on the guard. A restore holds the lock too, but waits for the guard to be lifted.
+			if !w.restoring && w.cluster.own().lockHolders(withdrawalName) > 0 {
+				return soon, false
+			}
 			// With two units, the other unit may be lost, and cannot have failed over alone.
 			if w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted() {
 				w.allowWrites()

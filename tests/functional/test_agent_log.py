@@ -17,7 +17,7 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.agent import Apart, asks_for, left_alone, start_alone
+from tests.functional.agent import Apart, asks_for, claim, left_alone, start_alone
 from tests.functional.real import Node, RealCluster, patiently
 
 
@@ -101,6 +101,19 @@ def test_a_primary_whose_volume_was_full_waits_for_the_sentinels(real: RealClust
     assert refusal(client) == "NOREPLICAS"
     real.start_sentinels()
     patiently(lambda: not refusal(client), "it takes writes when the Sentinels have an answer")
+
+
+def test_a_volume_that_recovers_during_a_handover_leaves_the_guard_raised(real: RealCluster):
+    """The handover relies on the guard where its pause ends early."""
+    primary = left_alone(real)
+    client = primary.client()
+    with claim(primary):
+        with full_and_guarded(primary):
+            pass
+        patiently(client.ping, "Redis writes its file again")
+        time.sleep(3)  # Without the handover, the guard is lifted within this time.
+        assert refusal(client) == "NOREPLICAS"
+    patiently(lambda: not refusal(client), "it takes writes after the handover")
 
 
 def test_a_primary_whose_volume_is_full_takes_writes_without_persistence(real: RealCluster):
