@@ -133,9 +133,7 @@ def _lose_pod(scene: Scene) -> None:
 
 
 def _delete_pod(scene: Scene) -> None:
-    unit = scene.the_primary()
-    scene.say(f"delete the pod of {unit}")
-    scene.model.kill_pod(unit, graceful=True)
+    scene.delete_pods(scene.the_primary())
 
 
 def _freeze(scene: Scene) -> None:
@@ -176,9 +174,7 @@ def _all_pods(scene: Scene) -> None:
 
 
 def _drain(scene: Scene) -> None:
-    for unit in scene.cluster.alive():
-        scene.say(f"delete the pod of {unit}")
-        scene.model.kill_pod(unit, graceful=True)
+    scene.delete_pods(*scene.cluster.alive())
 
 
 def _switchover(scene: Scene) -> None:

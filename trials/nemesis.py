@@ -169,6 +169,9 @@ def _do(scene: Scene, event: Event, unit: str) -> None:
     if event.verb == "freeze":
         scene.freeze(unit, event.lasts_s)
         return
+    if event.verb == "delete-pod":
+        scene.delete_pods(unit)
+        return
     if event.verb == "empty":
         scene.empty(unit)
         return
@@ -180,8 +183,6 @@ def _do(scene: Scene, event: Event, unit: str) -> None:
         # It may fail: there is nobody fit to take over while others are being killed.
         result = model.run(scene.cluster.leader(), "switchover", timeout_s=30)
         scene.say(f"switchover {result.status}: {result.message}")
-    elif event.verb == "delete-pod":
-        model.kill_pod(unit, graceful=True)
     elif event.verb == "add":
         model.add_unit(APP)
     elif event.verb == "remove":

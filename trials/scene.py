@@ -120,6 +120,19 @@ class Scene:
         wait_for_writes(WriteLog(client.log), "a client beside the primary")
         return client
 
+    def delete_pods(self, *units: str) -> None:
+        """Delete pods in good order, and wait until they have ended: until then all looks well."""
+
+        def addresses() -> set[str]:
+            found = self.cluster.units()
+            return {found[unit]["address"] for unit in units if unit in found}
+
+        old = addresses()
+        for unit in units:
+            self.say(f"delete the pod of {unit}")
+            self.model.kill_pod(unit, graceful=True)
+        wait(lambda: old.isdisjoint(addresses()), "the deleted pods have ended")
+
     def freeze(self, unit: str, seconds: float) -> None:
         """Stop a unit's Redis with SIGSTOP for a while."""
         self.say(f"freeze Redis of {unit}")
