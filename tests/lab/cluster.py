@@ -290,22 +290,27 @@ class Cluster(cluster.Cluster):
         self.until(missing)
 
     def evidence(self) -> str:
-        """Return what explains a failure: statuses, the end of every log."""
-        parts = [f"--- model {self.model.name}"]
+        """Return what explains a failure: statuses, what hooks wait for, the end of each log."""
+        parts = [f"--- model {self.model.name} at {time.strftime('%X')}"]
         try:
-            parts.append(json.dumps(self.units(), indent=1))
+            units = self.units()
+            parts += [f"{unit} {json.dumps(status)}" for unit, status in units.items()]
+            # A hook that hangs logs nothing; the kernel knows where it waits.
+            threads = "cd /proc; for t in [0-9]*/task/*; do echo $t $(cat $t/comm $t/wchan); done"
+            busy = [unit for unit in units if units[unit]["agent"]["current"] == "executing"]
+            parts += [self._output(unit, "charm", "sh", "-c", threads) for unit in busy]
             parts += self.model.log()[-LOG_TAIL:]
-            for unit in self.units():
-                for container in PORTS:
-                    parts.append(f"--- {unit} {container}")
-                    command = ["/charm/bin/pebble", "logs", "-n", "60"]
-                    try:
-                        parts.append(self.model.exec(unit, container, command).stdout)
-                    except LabError as e:
-                        parts.append(str(e))
+            logs = "/charm/bin/pebble", "logs", "-n", "60"
+            parts += [self._output(unit, name, *logs) for unit in units for name in PORTS]
         except LabError as e:
             parts.append(str(e))
         return "\n".join(parts)
+
+    def _output(self, unit: str, container: str, *command: str) -> str:
+        try:
+            return f"--- {unit} {container}\n{self.model.exec(unit, container, command).stdout}"
+        except LabError as e:
+            return f"--- {unit} {container}\n{e}"
 
 
 def holders(values: Iterable[str], texts: Mapping[str, str]) -> list[str]:
