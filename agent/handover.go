@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Handover replaces a primary without losing a write. It pauses writes until the target has caught up, asks a Sentinel to promote
-// the target, demotes the old primary, and resumes writes.
+// Handover replaces a primary without losing a write. It makes the target the only eligible replica, pauses writes until the
+// target has caught up, sends SENTINEL FAILOVER, demotes the old primary, and resumes writes. tryTarget has these steps.
 type Handover struct {
 	cluster    *Cluster
 	source     string   // host of the current primary
@@ -46,7 +46,7 @@ func newHandover(cluster *Cluster, source string) *Handover {
 	return &Handover{cluster: cluster, source: source, node: node}
 }
 
-// handOver runs the hand-over command for the charm.
+// handOver is the command "hand-over", which the charm runs for its step Handover.
 func handOver(cluster *Cluster, words []string) error {
 	h := newHandover(cluster, words[0])
 	release, err := h.node.lockHandover(stoppingChannel)

@@ -34,10 +34,6 @@ from steps import Step
 logger = logging.getLogger(__name__)
 
 
-def _sentinel(host: str, state: ClusterState) -> Sentinel:
-    return Sentinel(host, state.access)
-
-
 def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
     container, image = hook.container(step.container), state.containers[step.container].image
     assert image
@@ -62,11 +58,16 @@ def _renew_sentinel(step: s.RenewSentinel, hook: Hook, state: ClusterState) -> N
     hook.sentinel.start(c.SENTINEL)
 
 
+def _hand_over(step: s.Handover, hook: Hook, state: ClusterState) -> None:
+    """The pod agent pauses writes, then sends SENTINEL FAILOVER: see agent/handover.go."""
+    hook.pod_agent(state).hand_over(step.source, step.target)
+
+
 def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
     if not step.keeps_state:
         try:
             # First, so that the other Sentinels get no more hello from it.
-            _sentinel(state.host, state).unwatch()
+            Sentinel(state.host, state.access).unwatch()
         except RedisClientError as e:
             logger.info("This Sentinel has ended already: %s", e)
     hook.redis.stop(c.REDIS)
@@ -199,16 +200,16 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.SetRedis: lambda step, _, state: RedisNode(step.host, state.access).set(
         {step.name: step.value}
     ),
-    s.SetSentinel: lambda step, _, state: _sentinel(step.host, state).set_option(
+    s.SetSentinel: lambda step, _, state: Sentinel(step.host, state.access).set_option(
         step.name, step.value
     ),
-    s.SetQuorum: lambda step, _, state: _sentinel(step.host, state).set_quorum(step.quorum),
-    s.ResetSentinel: lambda step, _, state: _sentinel(step.host, state).reset(
+    s.SetQuorum: lambda step, _, state: Sentinel(step.host, state.access).set_quorum(step.quorum),
+    s.ResetSentinel: lambda step, _, state: Sentinel(step.host, state.access).reset(
         step.replicas, step.others, c.RESET_BUDGET_S
     ),
-    s.Handover: lambda step, hook, state: hook.agent(state).hand_over(step.source, step.target),
-    s.AllowPromotion: lambda step, hook, state: hook.agent(state).allow_promotion(step.host),
-    s.ForceFailover: lambda step, _, state: _sentinel(step.host, state).force_failover(),
+    s.Handover: _hand_over,
+    s.AllowPromotion: lambda step, hook, state: hook.pod_agent(state).allow_promotion(step.host),
+    s.ForceFailover: lambda step, _, state: Sentinel(step.host, state.access).force_failover(),
     rotation.CreateCredentials: _create,
     rotation.ChangeSecret: lambda step, hook, _: _write_credentials(hook, step.credentials),
     rotation.ChangeRelationUsers: _change_users,

@@ -89,7 +89,7 @@ class Hook:
     def container(self, name: str) -> Workload:
         return self.redis if name == self.redis.name else self.sentinel
 
-    def agent(self, state: ClusterState) -> Workload:
+    def pod_agent(self, state: ClusterState) -> Workload:
         """Return a container for what the pod agent does in either."""
         return self.sentinel if state.sentinel_container.current else self.redis
 

@@ -32,7 +32,7 @@ def _mend(hook: Hook, state: ClusterState, primary: str) -> ServiceView:
     failures = hook.memory.service.get("failures", 0) + 1
     hook.memory.service = {"selects": selects, "failures": failures}
     try:
-        found = hook.agent(state).follow_primary(primary, state.is_leader)
+        found = hook.pod_agent(state).follow_primary(primary, state.is_leader)
     except WorkloadError as e:
         # As when the container restarts: clients keep the name of the Service.
         logger.info("%s", e)

@@ -91,7 +91,7 @@ class Sentinel:
             ask(client, "SENTINEL", "REMOVE", self._name)
 
     def force_failover(self) -> None:
-        """Promote the best replica without a vote."""
+        """Replace a dead primary without a vote. For a living one there is the step Handover."""
         with self._connect() as client:
             ask(client, "SENTINEL", "FAILOVER", self._name)
 

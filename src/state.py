@@ -348,10 +348,6 @@ class ClusterState:
         return isinstance(self.trigger, Stop)
 
     @property
-    def departing(self) -> str | None:
-        return self.trigger.host if isinstance(self.trigger, Departure) else None
-
-    @property
     def ordered(self) -> Switchover | None:
         return self.trigger if isinstance(self.trigger, Switchover) else None
 

@@ -5,6 +5,10 @@
 
 ``leader_steps`` is what the leader does for all. ``leaving_steps`` is what a unit does before it
 leaves: it hands over, and stays as long as it may have data that no other has.
+
+Juju's goal-state, not the event, says which units stay (``planned``) and which it removes
+(``leaving``). The ``quorum`` is a majority of the planned units. A unit is ``stopping`` in the
+last hook of its pod.
 """
 
 from collections.abc import Iterator
@@ -14,7 +18,7 @@ import messages
 import steps as s
 from decisions import health
 from decisions.health import down_ms, error_reply, is_primary, knows_latest_epoch
-from state import ClusterState
+from state import ClusterState, Departure
 
 REVIVE_AFTER_MS = 60_000
 """How long the pod of a lost primary may take to come back."""
@@ -178,7 +182,7 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     """Replace a primary that is not to stay."""
     if is_primary(state, primary):
         # A primary that leaves hands over itself; the leader steps in at its relation-departed.
-        if state.departing == primary or primary not in state.leaving:
+        if state.trigger == Departure(primary) or primary not in state.leaving:
             yield from handover_steps(state, source=primary)
         elif primary != state.host:
             yield s.Requeue(messages.WHY_BY_ITSELF.format(unit=state.unit(primary)))
