@@ -71,7 +71,7 @@ type Limits struct {
 	Patient time.Duration // for the reply of a Redis that may be stalled
 	Sync    time.Duration // for replicas to follow a new primary
 	Offsets time.Duration // for the target of a handover to catch up
-	Claim   time.Duration // maximum age of a handover lock; an older lock belongs to a dead pod
+	Claim   time.Duration // maximum age of a handover lock
 
 	// How long a stopping pod waits for peers that lack its data. Both are below Pebble's kill-delay; StayAsPrimary also leaves
 	// time for a handover.

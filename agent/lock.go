@@ -5,9 +5,17 @@ import (
 	"fmt"
 	"strconv"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // The handover lock is a subscription to a channel on the primary, so Redis releases it when the holder disconnects.
+
+const (
+	// A subscriber sends a PING at this interval. After silenceLimit without one, its pod counts as lost.
+	pingInterval = 500 * time.Millisecond
+	silenceLimit = 3 * time.Second
+)
 
 // subscribers returns the number of subscribers of a channel; -1: no reply.
 func (n Node) subscribers(channel string) int {
@@ -35,7 +43,7 @@ func (n Node) subscribe(channel, name string) func() {
 	held.Receive(ctx)
 	// While the channel is being read, go-redis resubscribes after every disconnect.
 	go func() {
-		for range held.Channel() {
+		for range held.Channel(redis.WithChannelHealthCheckInterval(pingInterval)) {
 		}
 	}()
 	return func() {
@@ -45,7 +53,7 @@ func (n Node) subscribe(channel, name string) func() {
 }
 
 // lockHolders counts the holders of the handover lock on this Redis; -1: no reply. It skips the client name except, and expired
-// holders: the connection of a dead pod stays open for minutes.
+// holders.
 func (n Node) lockHolders(except string) int {
 	if subscribed := n.subscribers(handoverChannel); subscribed <= 0 {
 		return subscribed
@@ -63,6 +71,22 @@ func (n Node) lockHolders(except string) int {
 		}
 	}
 	return claims
+}
+
+// dropSilentHolders releases the handover lock of agents whose pods are lost, because their connections stay open for minutes.
+// Holders without a client name are of an earlier revision, and send no PING.
+func (n Node) dropSilentHolders() {
+	if n.subscribers(handoverChannel) <= 0 {
+		return
+	}
+	for _, each := range parseClients(n.text("CLIENT LIST TYPE pubsub")) {
+		idle, _ := strconv.Atoi(each["idle"])
+		isAgent := each["name"] == handoverChannel || each["name"] == withdrawalName
+		if each["user"] == n.cluster.User && isAgent && time.Duration(idle)*time.Second > silenceLimit {
+			logf("handover", "the holder of the lock at %s is silent; the lock is released", each["addr"])
+			n.ask("CLIENT KILL ID " + each["id"])
+		}
+	}
 }
 
 // lockHandover takes the handover lock on this Redis, unless it is held. Two concurrent attempts may both fail.

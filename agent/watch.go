@@ -108,6 +108,7 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 			return soon, false
 		}
 		w.guardIfVolumeFails()
+		w.cluster.own().dropSilentHolders()
 		if w.role.guarded {
 			// A handover relies on the guard. A restore holds the lock too, but waits for the guard to be lifted.
 			if !w.restoring && w.cluster.own().lockHolders(withdrawalName) > 0 {

@@ -527,6 +527,31 @@ def test_whoever_dies_over_a_handover_leaves_a_primary_that_serves(real: RealClu
     patiently(lambda: asks_for(primary) <= 1, "it asks for no more replicas than before")
 
 
+def test_a_pod_that_is_lost_during_its_handover_does_not_keep_the_lock(real: RealCluster):
+    """Its connections stay open. If it was only frozen, it goes on later."""
+    node = real.nodes[real.primary]
+    node.set(claim=3600)
+    processes: list[subprocess.Popen[bytes]] = []
+    frozen = threading.Event()
+
+    def freezes(command: Command) -> None:
+        if f"min-replicas-to-write {c.START_GUARD}" in command.words and not frozen.is_set():
+            processes[0].send_signal(signal.SIGSTOP)
+            frozen.set()
+
+    with between(node, real.hosts, freezes), real.writer() as writer:
+        processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
+        try:
+            assert frozen.wait(PATIENCE_S)
+            patiently(lambda: node.redis.view().handover_claims == 0, "the lock is free")
+            writer.go_on()
+        finally:
+            processes[0].send_signal(signal.SIGCONT)
+        processes[0].wait(timeout=PATIENCE_S)
+        writer.go_on()
+    assert writer.lost() == set()
+
+
 def test_a_new_primary_that_dies_at_once_is_replaced(real: RealCluster):
     source, target = real.primary, real.replicas[0]
     real.hand_over(source, target)
