@@ -123,9 +123,10 @@ class Scene:
     def delete_pods(self, *units: str) -> None:
         """Delete pods in good order, and wait until they have ended: until then all looks well."""
 
-        def addresses() -> set[str]:
+        def addresses() -> set[tuple[str, str]]:
+            # With its unit, since another pod may get the address.
             found = self.cluster.units()
-            return {found[unit]["address"] for unit in units if unit in found}
+            return {(unit, found[unit]["address"]) for unit in units if unit in found}
 
         old = addresses()
         for unit in units:
