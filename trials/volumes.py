@@ -5,6 +5,7 @@
 
 from collections.abc import Callable
 
+from trials.clients import wire
 from trials.cluster import APP
 from trials.scene import Scene, TrialError
 from trials.waiting import until
@@ -30,6 +31,8 @@ def damaged_log(scene: Scene) -> None:
     replica = next(unit for unit in scene.cluster.alive() if unit != primary)
     for unit in (replica, primary):
         scene.say(f"512 zero bytes at the end of the append-only file of {unit}; Redis is killed")
+        # A Redis that runs may write over the zeros before it is killed.
+        scene.model.freeze(unit, "redis", wire.SERVER)
         scene.in_shell(unit, ZEROS)
         _wait(lambda unit=unit: _not_in_sync(scene, unit), SYNC_LIMIT_S)
         scene.say(f"{unit} has copied the data of another")
