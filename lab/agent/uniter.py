@@ -48,7 +48,12 @@ class Uniter:
                     if hook is None:
                         self.show_idle()
                         model.work.wait(self._next_time(now))
-            self._run_hook(hook)
+                unit.in_hook = True
+            try:
+                self._run_hook(hook)
+            finally:
+                unit.in_hook = False
+                model.show()
 
     def _next_time(self, now: float) -> float | None:
         unit = self._unit

@@ -125,6 +125,7 @@ class Unit:
     retries: int = 0
     update_status_at: float = float("inf")
     present: bool = False
+    in_hook: bool = False
 
     @property
     def pod(self) -> str:

@@ -42,7 +42,7 @@ class Leases:
         with self._model.lock:
             app = self._model.apps[app_name]
             leader = app.units.get(app.leader or "")
-            return leader is not None and leader.agent.current == "executing"
+            return leader is not None and leader.in_hook
 
     def elect(self, unit: Unit) -> None:
         """Make this unit the leader; the one before hears nothing of it."""

@@ -113,16 +113,24 @@ def test_names_follow_the_pods(shared: Model):
     assert spawned.communicate()[0].strip() == address()
 
 
-def test_a_leader_stays_one_until_its_hook_has_ended(shared: Model):
+@pytest.mark.parametrize("is_cut", [False, True])
+def test_a_leader_stays_one_until_its_hook_has_ended(shared: Model, is_cut: bool):
     leader = leader_of(shared.status())
     other = "probe/1" if leader == "probe/0" else "probe/0"
-    on_hooks(shared, update_status="sleep 1.5; test $(is-leader) = True")
+    gate = f"elect-{is_cut}"
+    on_hooks(shared, update_status=f"{until(gate)}; sleep 1.5; test $(is-leader) = True")
+    shared.wait_idle(IDLE_S)
     shared.update_status(leader)
     shared.wait(lambda s: agent_of(s, leader) == "executing", IDLE_S)
+    since = len(shared.hooks())
+    if is_cut:
+        shared.cut(leader)
+        shared.heal(leader)
+    come(shared, leader, gate)
     shared.elect(other)
     assert leader_of(shared.status()) == other
-    last = [record for record in shared.hooks() if record.unit == leader][-1]
-    assert (last.name, last.rc) == ("update-status", 0)
+    ended = [(each.name, each.rc) for each in shared.hooks(since) if each.unit == leader]
+    assert ended[:1] == [("update-status", 0)]
     shared.elect(leader)
     on_hooks(shared)
 
