@@ -131,12 +131,11 @@ class Trouble(Requests):
 
         Juju promises each leader that asks that it stays it for 30 s, longer than a hook takes.
         """
-        chosen = self.model.unit(unit)
         with self.model.lock:
-            self.model.seen.wait_for(
-                lambda: not self.model.leases.leads_in_a_hook(chosen.app), LEADS_S
-            )
-            self.model.leases.elect(chosen)
+            app = self.model.unit(unit).app
+            self.model.seen.wait_for(lambda: not self.model.leases.leads_in_a_hook(app), LEADS_S)
+            # Looked up again: a unit that was removed meanwhile would keep the lease for ever.
+            self.model.leases.elect(self.model.unit(unit))
 
     def op_update_status(self, unit: str) -> None:
         """Let update-status be due now."""
