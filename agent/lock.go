@@ -52,8 +52,8 @@ func (n Node) subscribe(channel, name string) func() {
 	}
 }
 
-// lockHolders counts the holders of the handover lock on this Redis; -1: no reply. It skips the client name except, and expired
-// holders.
+// lockHolders counts the holders of the handover lock on this Redis; -1: no reply. It skips the holder whose client name is
+// except, and holders older than Limits.Claim.
 func (n Node) lockHolders(except string) int {
 	if subscribed := n.subscribers(handoverChannel); subscribed <= 0 {
 		return subscribed

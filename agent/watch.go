@@ -110,7 +110,8 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 		w.guardIfVolumeFails()
 		w.cluster.own().dropSilentHolders()
 		if w.role.guarded {
-			// A handover relies on the guard. A restore holds the lock too, but waits for the guard to be lifted.
+			// Leave the guard raised while a handover holds the lock, because it relies on the guard. A restore holds the lock
+			// too, but waits for the guard to be lifted.
 			if !w.restoring && w.cluster.own().lockHolders(withdrawalName) > 0 {
 				return soon, false
 			}

@@ -126,6 +126,7 @@ class Unit:
     update_status_at: float = float("inf")
     present: bool = False
     in_hook: bool = False
+    """A hook runs. ``agent`` does not always show it: a cut changes that status."""
 
     @property
     def pod(self) -> str:

@@ -182,7 +182,7 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     """Replace a primary that is not to stay."""
     if is_primary(state, primary):
         # A primary that leaves hands over itself, but its hooks may be stuck or over. So the
-        # leader steps in when that unit departs or Juju no longer lists it. A lock admits one.
+        # leader steps in when that unit departs or Juju no longer lists it.
         if state.trigger == Departure(primary) or primary not in state.leaving:
             yield from handover_steps(state, source=primary)
         elif primary != state.host:
