@@ -19,7 +19,7 @@ const (
 	eligible    = 100
 	notEligible = 0
 
-	// min-replicas-to-write of a primary that restarted or hands over, and of a primary that Sentinel is replacing.
+	// min-replicas-to-write of a primary that restarted, was cut off or hands over, and of a primary that Sentinel is replacing.
 	startGuard    = 1000
 	failoverGuard = 1001
 

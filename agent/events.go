@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -19,9 +18,6 @@ func onEvent(cluster *Cluster, words []string) error {
 			cluster.guardDuringFailover(about[2])
 		}
 	case "+sdown", "-sdown":
-		if kind == "+sdown" {
-			cluster.guardIfIsolated()
-		}
 		wake("soon")
 		cluster.relaxOwnGuard()
 	case "+odown", "-odown":
@@ -40,26 +36,9 @@ func onEvent(cluster *Cluster, words []string) error {
 	return nil
 }
 
-// guardIfIsolated stops writes on a primary in a network partition. Redis stops them only after some whole seconds without a
-// replica's acknowledgement. The local Sentinel detects the partition sooner: the side without a majority must stop. Closing the
-// replica connections drops the count of replicas to 0 at once; reachable replicas reconnect within a second.
-func (c *Cluster) guardIfIsolated() {
-	if has, decided := c.hasQuorum(); has || !decided || !c.own().isPrimary() {
-		return
-	}
-	// If all other nodes withdrew in an orderly shutdown, none can be promoted before it has synced from this primary.
-	withdrawn := count(c.askSentinel(c.Local).Replicas, func(r KnownReplica) bool {
-		return r.Priority == notEligible && slices.Contains(c.Peers, r.Host)
-	})
-	if withdrawn < len(c.Peers)-1 {
-		c.own().raiseGuard(c.MinReplicas)
-		c.own().ask("CLIENT KILL TYPE replica")
-	}
-}
-
 // relaxOwnGuard stops the local primary from waiting for dead replicas, if its Sentinel reaches a majority.
 func (c *Cluster) relaxOwnGuard() {
-	if has, _ := c.hasQuorum(); has && c.own().isPrimary() && !c.redis(c.Host).isLocked() {
+	if c.hasQuorum() && c.own().isPrimary() && !c.redis(c.Host).isLocked() {
 		c.relaxGuard(c.Host, "")
 	}
 }

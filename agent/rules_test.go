@@ -50,6 +50,35 @@ func TestSuccessor(t *testing.T) {
 	}
 }
 
+func TestIsCutOff(t *testing.T) {
+	heard := func(host string) KnownReplica { return KnownReplica{Host: host, Priority: eligible, SilentMS: 999} }
+	silent := func(host string) KnownReplica { return KnownReplica{Host: host, Priority: eligible, SilentMS: 1000} }
+	withdrawn := func(host string) KnownReplica { return KnownReplica{Host: host, SilentMS: 1000} }
+	here, away := Info{"last-ping-sent": "0"}, Info{"last-ping-sent": "1000"}
+	three, two := &Cluster{Peers: []string{a, b, c}, MinReplicas: 1}, &Cluster{Peers: []string{a, b}}
+	for name, test := range map[string]struct {
+		cluster   *Cluster
+		replicas  []KnownReplica
+		sentinels []Info
+		wanted    bool
+	}{
+		"all are silent":                    {three, []KnownReplica{silent(b), silent(c)}, []Info{away, away}, true},
+		"only the Sentinels are":            {three, []KnownReplica{heard(b), heard(c)}, []Info{away, away}, false},
+		"only the replicas are":             {three, []KnownReplica{silent(b), silent(c)}, []Info{here, here}, false},
+		"one replica replies":               {three, []KnownReplica{heard(b), silent(c)}, []Info{away, away}, false},
+		"one Sentinel replies":              {three, []KnownReplica{silent(b), silent(c)}, []Info{here, away}, false},
+		"only one that leaves replies":      {three, []KnownReplica{silent(b), silent(c), heard(d)}, []Info{away, away, here}, true},
+		"one withdrew, and one is lost":     {three, []KnownReplica{withdrawn(b), silent(c)}, []Info{away, away}, true},
+		"all withdrew":                      {three, []KnownReplica{withdrawn(b), withdrawn(c)}, []Info{away, away}, false},
+		"the other units are still to come": {three, nil, nil, false},
+		"one of two is no majority":         {two, []KnownReplica{silent(b)}, []Info{away}, false},
+	} {
+		if found := test.cluster.isCutOff(Sentinel{Replicas: test.replicas}, test.sentinels, 1000); found != test.wanted {
+			t.Errorf("%s: %t", name, found)
+		}
+	}
+}
+
 func TestNeededReplicas(t *testing.T) {
 	for name, test := range map[string]struct {
 		found  []eligibility

@@ -16,6 +16,7 @@ type Sentinel struct {
 	Epoch             int
 	PongAgeMS         int // since the last valid PING reply of the recorded primary
 	Quorum            int
+	DownAfterMS       int
 	Replicas          []KnownReplica
 	NumOtherSentinels int
 	NumReplicas       int
@@ -26,6 +27,7 @@ type KnownReplica struct {
 	Priority  int
 	Flags     []string
 	InfoAgeMS int
+	SilentMS  int // age of the oldest PING without a valid reply
 }
 
 // askSentinels queries the Sentinels of hosts concurrently. It omits any that does not reply in full, as during its startup.
@@ -57,6 +59,7 @@ func (c *Cluster) askSentinel(host string) Sentinel {
 		Epoch:             primary.number("config-epoch"),
 		PongAgeMS:         primary.number("last-ok-ping-reply"),
 		Quorum:            primary.number("quorum"),
+		DownAfterMS:       primary.number("down-after-milliseconds"),
 		NumOtherSentinels: primary.number("num-other-sentinels"),
 		NumReplicas:       primary.number("num-slaves"),
 	}
@@ -66,6 +69,7 @@ func (c *Cluster) askSentinel(host string) Sentinel {
 			Priority:  replica.number("slave-priority"),
 			Flags:     strings.Split(replica["flags"], ","),
 			InfoAgeMS: replica.number("info-refresh"),
+			SilentMS:  replica.number("last-ping-sent"),
 		})
 	}
 	return found
@@ -171,13 +175,10 @@ func (c *Cluster) findPrimary() string {
 	return ""
 }
 
-// hasQuorum returns whether the local Sentinel can reach a majority. decided is false if Sentinel gave no verdict.
-func (c *Cluster) hasQuorum() (has, decided bool) {
+// hasQuorum returns whether the local Sentinel can reach a majority.
+func (c *Cluster) hasQuorum() bool {
 	_, err := c.sentinel(c.Local).ask("SENTINEL CKQUORUM " + c.MasterName)
-	if err == nil {
-		return true, true
-	}
-	return false, strings.HasPrefix(err.Error(), "NOQUORUM")
+	return err == nil
 }
 
 // failOver sends SENTINEL FAILOVER to the Sentinel of a host and returns the reply; "" if there is none.

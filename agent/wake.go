@@ -161,7 +161,7 @@ func observePod(units int) (state string, isHealthy bool) {
 		return "", false
 	}
 	redis, sentinel := cluster.own().info("default"), cluster.askSentinel(cluster.Local)
-	hasQuorum, _ := cluster.hasQuorum()
+	hasQuorum := cluster.hasQuorum()
 	state = fmt.Sprint(
 		redis["role"], redis["master_host"], redis["master_link_status"], redis["connected_slaves"],
 		redis["min_slaves_good_slaves"], redis["loading"], redis["aof_enabled"], redis["aof_last_write_status"],

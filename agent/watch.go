@@ -12,8 +12,8 @@ import (
 // Watch supervises one Redis process. Until Redis serves, Watch makes a replica eligible once it is in sync, requests a failover
 // from a primary that loads slowly, lifts the write guard of a restarted primary once no Sentinel reports it down, and turns on
 // the append-only file if Redis started without it. After that, Watch reverts the settings of an interrupted handover, guards a
-// primary that cannot write to its volume, kills one that is stalled and replaced, and adjusts the write guard to the number of
-// units.
+// primary that is cut off or cannot write to its volume, kills one that is stalled and replaced, and adjusts the write guard to
+// the number of units.
 type Watch struct {
 	cluster    *Cluster
 	redis      *Process
@@ -26,7 +26,7 @@ type Watch struct {
 	serves              bool
 	wasPrimary          bool      // at its last reply
 	aofComplete         bool      // the append-only file has been complete since the last sync
-	lastDown            time.Time // when Redis last gave the Sentinels no valid reply: at its start, or with a failing volume
+	lastDown            time.Time // when the Sentinels last had no valid reply: at the start, in a cut, or with a failing volume
 	reachedSince        time.Time // since when most Sentinels get replies from Redis
 	lastFailoverRequest time.Time
 	relaxed             bool
@@ -108,6 +108,7 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 			return soon, false
 		}
 		w.guardIfVolumeFails()
+		mayBeCutOff := w.guardIfCutOff()
 		w.cluster.own().dropSilentHolders()
 		if w.role.guarded {
 			// Leave the guard raised while a handover holds the lock, because it relies on the guard. A restore holds the lock
@@ -128,6 +129,9 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 			return soon, true
 		}
 		w.tendPrimary(info)
+		if mayBeCutOff {
+			return soon, true
+		}
 		return w.cluster.Limits.Tend, true
 	case info.isReplica():
 		w.hasLoaded.Store(true)
@@ -138,15 +142,31 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 	return usual, false
 }
 
-// guardIfVolumeFails treats a primary that cannot write to its volume like one that has just restarted. It replies to PING with
-// an error, so the Sentinels replace it, and its volume may recover in the middle of that failover.
+// guardAsRestarted makes the primary refuse writes until most Sentinels have had a new reply from it, and none replaces it.
+func (w *Watch) guardAsRestarted() {
+	w.role.guarded, w.lastDown = true, time.Now()
+	// After a restore with two units, step would lift the guard without asking the Sentinels.
+	w.restoring = false
+	w.cluster.own().raiseGuard(startGuard)
+}
+
+// guardIfVolumeFails guards a primary that cannot write to its volume. It replies to PING with an error, so the Sentinels replace
+// it, and its volume may recover in the middle of that failover.
 func (w *Watch) guardIfVolumeFails() {
 	if _, err := w.cluster.own().ask("PING"); redis.HasErrorPrefix(err, "MISCONF") && !w.cluster.isAlone() {
-		w.role.guarded, w.lastDown = true, time.Now()
-		// After a restore with two units, step would lift the guard without asking the Sentinels.
-		w.restoring = false
-		w.cluster.own().raiseGuard(startGuard)
+		w.guardAsRestarted()
 	}
+}
+
+// guardIfCutOff guards a primary that has been cut off for half of down-after, and returns whether a partition may have begun.
+// A partition may end just as the Sentinels fail over. Clients then reach this primary sooner than its writes reach the replicas.
+func (w *Watch) guardIfCutOff() bool {
+	c := w.cluster
+	own, others := c.askSentinel(c.Local), c.sentinel(c.Local).list("SENTINEL SENTINELS "+c.MasterName)
+	if c.isCutOff(own, others, own.DownAfterMS/2) {
+		w.guardAsRestarted()
+	}
+	return c.isCutOff(own, others, 1)
 }
 
 // killIfReplaced kills a stalled Redis that was the primary and has been replaced; runRedis starts it again as a replica. It

@@ -31,6 +31,8 @@ from trials.trial import Trial, median_and_worst
 
 SIZES = (1, 2, 3, 5)
 CUT_S = 20.0
+SHORT_CUT_S = (1.0, 3.2)
+"""The range over the runs of a cell: the cut ends before, during or after the failover."""
 AWAY_S = 8.0
 """Until a pod that has been killed is back: it was scheduled elsewhere, its image pulled."""
 SLOW_S = 12.0
@@ -151,6 +153,12 @@ def _busy_disk(scene: Scene) -> None:
 
 def _cut(scene: Scene) -> None:
     scene.cut(scene.the_primary(), CUT_S)
+
+
+def _short_cut(scene: Scene) -> None:
+    shortest_s, longest_s = SHORT_CUT_S
+    share = scene.number % RUNS / (RUNS - 1)
+    scene.cut(scene.the_primary(), shortest_s + share * (longest_s - shortest_s))
 
 
 def _cut_in(scene: Scene) -> None:
@@ -297,6 +305,7 @@ FAULTS = {
         Fault("slow-disk", _slow_disk),
         Fault("busy-disk", _busy_disk),
         Fault("cut", _cut, target_s=CUT_OFF_S, noticed=True, silent=True),
+        Fault("short-cut", _short_cut, MANY, silent=True),
         Fault("cut-in", _cut_in),
         Fault("cut-out", _cut_out, silent=True),
         # The client that holds on to its address reaches the side that is to stop.

@@ -205,15 +205,40 @@ def test_how_long_a_failover_took_is_noted_where_it_was_led(real: RealCluster):
 
 def test_a_primary_that_takes_writes_alone_stops_without_a_majority(real: RealCluster):
     node = real.nodes[real.primary]
-    real.leave_settings()
-    node.redis.set({"min-replicas-to-write": "0"})
-    event = (c.AGENT, "+sdown", f"slave {NOBODY}:6379")
-    assert node.run(*event) == 0
+    for host in real.replicas:
+        real.kill(host, "redis")
+    patiently(lambda: asks_for(node) == 0, "it may go on alone")
+    assert node.run(c.AGENT, "+sdown", f"slave {NOBODY}:6379") == 0
     real.write(node.host, "is-writable")
     for host in real.replicas:
-        real.kill(host)
+        real.kill(host, "sentinel")
     patiently(lambda: not node.sentinel.view().has_majority, "its Sentinel is alone")
     patiently(lambda: refuses(real, node), "it takes no write")
+
+
+def test_after_a_cut_a_primary_waits_for_the_sentinels_not_only_for_replicas(real: RealCluster):
+    """They may be promoting one replica, while the other connects to this primary again."""
+    node, others = real.nodes[real.primary], [real.nodes[host] for host in real.replicas]
+    for other in others:
+        other.kill("sentinel")
+        other.freeze("redis")
+    patiently(lambda: asks_for(node) == int(c.START_GUARD), "it notices the cut")
+    for other in others:
+        other.thaw()
+    with node.client() as client:
+        patiently(lambda: client.info("replication")["min_slaves_good_slaves"] == 2, "in sync")
+    assert refuses(real, node)
+    real.start(others[0].host)
+    patiently(lambda: not refuses(real, node), "with a majority it accepts writes again")
+
+
+def test_a_primary_that_has_lost_only_the_other_sentinels_goes_on(real: RealCluster):
+    node = real.nodes[real.primary]
+    for host in real.replicas:
+        real.kill(host, "sentinel")
+    patiently(lambda: not node.sentinel.view().has_majority, "its Sentinel is alone")
+    assert node.run(c.AGENT, "+sdown", f"sentinel {NOBODY}:26379") == 0
+    assert not refuses(real, node)
 
 
 def test_a_primary_need_not_wait_for_replicas_whose_redis_is_dead(real: RealCluster):
