@@ -157,6 +157,11 @@ def test_switchover_refuses_what_is_no_unit(pair: Cluster, unit: str):
     assert pair.primary() == primary
 
 
+def test_the_rotation_of_an_unknown_user_is_refused(pair: Cluster):
+    result = pair.model.run(pair.leader(), "rotate-passwords", {"user": "nobody"})
+    assert (result.status, "Unknown user nobody" in result.message) == ("failed", True)
+
+
 def test_a_parameter_that_no_action_knows_is_refused(pair: Cluster):
     primary = pair.primary()
     with pytest.raises(LabError, match='"units" is not allowed'):

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import time
+from pathlib import Path
 
 import pytest
 from cryptography import x509
@@ -17,6 +18,7 @@ from cryptography import x509
 from tests.lab.cluster import APP, PORTS
 from tests.lab.security.authority import authorities, follow_renewal, go_to_tls, served
 from tests.lab.security.checks import longest_gap_s, metrics, refused, secret, speaks
+from tests.lab.security.rotation import all_change_and_nobody_is_refused
 from tests.lab.security.rounds import ROUNDS, UNITS, bar, disturb
 from tests.lab.security.secured import Secured
 from tests.lab.security.stranger import (
@@ -56,15 +58,13 @@ def test_no_user_is_without_a_password_while_applications_come(steady: Visited):
         assert [rule for rule in rules if " nopass " in rule] == [], node
 
 
-def test_nothing_secret_lies_about(steady: Secured):
-    before, serial = values(steady), int(secret(steady)["serial"])
+def test_all_passwords_change_and_nothing_secret_lies_about(steady: Secured, tmp_path: Path):
+    before = values(steady)
     # Of the users that applications have got as well.
     assert len([name for name in before if name.endswith(" password")]) == 2
     checked = steady.model.run(steady.leader(), "check-service")
-    rotated = steady.model.run(steady.leader(), "rotate-passwords", {"user": "replication"})
-    assert rotated.status == "completed", rotated
-    steady.until(lambda: [] if int(secret(steady)["serial"]) == serial + 3 else ["it rotates"])
-    results = {"check-service": repr(checked), "rotate-passwords": repr(rotated)}
+    rotated = all_change_and_nobody_is_refused(steady, tmp_path)
+    results = {"check-service": repr(checked), "rotate-passwords": rotated}
     assert leaks(steady, before | values(steady), **results) == []
     steady.settle()
     assert refused(steady) == []

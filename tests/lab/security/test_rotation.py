@@ -5,140 +5,28 @@
 
 from __future__ import annotations
 
-import threading
-import time
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from tests.lab.cluster import APP, cli
-from tests.lab.security.checks import longest_gap_s, refused, secret
-from tests.lab.security.rounds import ROUNDS, bar, disturb
+from tests.lab.cluster import APP
+from tests.lab.security.checks import refused, secret
+from tests.lab.security.rotation import (
+    USERS,
+    all_change_and_nobody_is_refused,
+    not_settled,
+    passwords,
+    rotate,
+)
+from tests.lab.security.rounds import ROUNDS
 from tests.lab.security.secured import Secured
-from trials.clients.login import LoginLog
-from trials.clients.process import ClientProcess
-
-CLIENTS = 4
-USERS = {
-    "default": "redis-password",
-    "sentinel-default": "sentinel-password",
-    "operator": "operator-password",
-    "replication": "replication-password",
-    "sentinel": "watcher-password",
-    "peers": "peers-password",
-    "exporter": "exporter-password",
-}
 
 
-def passwords(cluster: Secured) -> dict[str, str]:
-    content = secret(cluster)
-    return {user: content[key] for user, key in USERS.items()}
-
-
-def not_settled(cluster: Secured, serial: int) -> list[str]:
-    """Return what is still to happen before the state of that serial holds everywhere."""
-    content = secret(cluster)
-    if content["next"] != "{}" or content["previous"] != "{}":
-        return ["two passwords are valid"]
-    if int(content["serial"]) < serial:
-        return [f"the serial is {content['serial']}, not yet {serial}"]
-    found = {name: cluster.bags()[name].get("credentials-serial", "1") for name in cluster.units()}
-    return [f"{n} has {s}" for n, s in found.items() if s != content["serial"]]
-
-
-class Logins:
-    """Clients that log in to every node all the time, with the passwords of the secret."""
-
-    def __init__(self, cluster: Secured, folder: Path):
-        self._cluster = cluster
-        self._ended = threading.Event()
-        units = len(cluster.units())
-        settings = {"hosts": cluster.access.hosts[:units], "period_s": 0.02}
-        self._clients = [
-            ClientProcess(
-                cluster.model.spawn,
-                "trials.clients.login",
-                cluster.access,
-                log=folder / f"logins-{number}",
-                settings=settings,
-            )
-            for number in range(CLIENTS)
-        ]
-        self._thread = threading.Thread(target=self._follow)
-        self._thread.start()
-
-    def _follow(self) -> None:
-        told = None
-        while not self._ended.wait(0.05):
-            content = secret(self._cluster)
-            now = (content["redis-password"], content["sentinel-password"])
-            if now != told:
-                told = now
-                for client in self._clients:
-                    client.tell(redis_password=now[0], sentinel_password=now[1])
-
-    def end(self) -> None:
-        self._ended.set()
-        self._thread.join()
-        for client in self._clients:
-            client.stop()
-
-    def failed(self) -> list[str]:
-        found = []
-        for client in self._clients:
-            logins = LoginLog(client.log).read()
-            assert len(logins) > 10, "this client hardly ever logged in"
-            found += [f"{each.node}: {each.error}" for each in logins if each.error]
-        return found
-
-
-@pytest.fixture
-def logins(steady: Secured, tmp_path: Path) -> Iterator[Logins]:
-    found = Logins(steady, tmp_path)
-    yield found
-    found.end()
-
-
-def rotate(cluster: Secured, **params: str) -> int:
-    """Start a rotation and return the serial at which it is over."""
-    serial = int(secret(cluster)["serial"])
-    result = cluster.model.run(cluster.leader(), "rotate-passwords", params)
-    assert result.status == "completed", result
-    return serial + 3
-
-
-def accepts(cluster: Secured, unit: str, kind: str, user: str, password: str) -> bool:
-    text = f"AUTH {user} {password}\n"
-    done = cluster.model.exec(unit, kind, cli(kind), stdin=text)
-    return done.stdout.startswith("OK")
-
-
+# `make test` has the same rotation in test_leaks.py.
+@pytest.mark.long
 @pytest.mark.parametrize("number", range(ROUNDS))
-def test_all_passwords_change_and_nobody_is_refused(steady: Secured, logins: Logins, number: int):
-    before = passwords(steady)
-    started_s = time.monotonic()
-    serial = rotate(steady)
-    killed = disturb(steady, number)
-    steady.until(lambda: not_settled(steady, serial))
-    gap_s = longest_gap_s(steady, started_s)
-    logins.end()
-    after = passwords(steady)
-    assert all(before[user] != after[user] for user in USERS)
-    steady.follow_passwords()
-    wrong = logins.failed()
-    if killed:
-        # A pod that is not there refuses connections; no node may refuse a password.
-        wrong = [each for each in wrong if "WRONGPASS" in each or "NOAUTH" in each]
-    assert wrong == []
-    assert refused(steady) == []
-    print(f"rotation {number}: longest gap {gap_s:.3f} s, killed: {killed}")
-    assert killed or gap_s < bar(strict_s=0.2, loose_s=4.0)
-    for unit in steady.units():
-        assert not accepts(steady, unit, "redis", "default", before["default"])
-        assert not accepts(steady, unit, "sentinel", "default", before["sentinel-default"])
-        steady.ask(unit, "redis", "ACL LOG RESET")
-        steady.ask(unit, "sentinel", "ACL LOG RESET")
+def test_all_passwords_change_and_nobody_is_refused(steady: Secured, tmp_path: Path, number: int):
+    all_change_and_nobody_is_refused(steady, tmp_path, number)
 
 
 @pytest.mark.long
@@ -173,11 +61,6 @@ def test_a_leader_that_dies_in_the_middle_is_followed_by_another(trio: Secured):
     assert all(before[user] != password for user, password in passwords(trio).items())
     trio.settle()
     assert refused(trio) == []
-
-
-def test_an_unknown_user_is_refused(steady: Secured):
-    result = steady.model.run(steady.leader(), "rotate-passwords", {"user": "nobody"})
-    assert (result.status, "Unknown user nobody" in result.message) == ("failed", True)
 
 
 @pytest.mark.long

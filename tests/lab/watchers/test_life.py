@@ -17,9 +17,9 @@ import pytest
 
 from tests.lab.cluster import APP, ROOT
 from tests.lab.security.authority import follow_renewal, go_to_tls, served
+from tests.lab.security.rotation import not_settled, rotate
 from tests.lab.security.secured import Secured
-from tests.lab.security.test_rotation import not_settled, rotate
-from tests.lab.watchers import collector, picture
+from tests.lab.watchers import collector
 from tests.prometheus import Prometheus
 
 MINUTES = float(os.environ.get("LIFE_MINUTES", "5"))
@@ -127,6 +127,9 @@ def test_normal_life_raises_no_alarm_and_is_scraped_all_the_time(cluster: Secure
         time.sleep(max(0.0, began_s + MINUTES * 60 - time.time()))
         ended_s = time.time()
         if PICTURE:
+            # Every run of tests imports this module, and matplotlib takes a second.
+            from tests.lab.watchers import picture
+
             picture.draw(found, began_s, ended_s, ROOT / PICTURE)
         fired = found.query(
             f'max_over_time(ALERTS{{alertstate="firing"}}[{ended_s - began_s:.0f}s])'
