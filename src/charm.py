@@ -63,11 +63,9 @@ class RedisK8sCharm(ops.CharmBase):
             *backup_storage.KINDS,
         )
         for event in (
-            on.leader_elected,
             on.upgrade_charm,
             on.secret_changed,
             on[c.STORAGE].storage_detaching,
-            on[c.REDIS].pebble_ready,
             on[c.SENTINEL].pebble_ready,
             on[c.REDIS].pebble_custom_notice,
             on[c.SENTINEL].pebble_custom_notice,
@@ -77,7 +75,8 @@ class RedisK8sCharm(ops.CharmBase):
             *(on[name].relation_broken for name in relations),
         ):
             framework.observe(event, self._on_event)
-        framework.observe(on.config_changed, self._on_config_changed)
+        for event in (on.leader_elected, on[c.REDIS].pebble_ready, on.config_changed):
+            framework.observe(event, self._on_setup)
         framework.observe(on.update_status, self._on_update_status)
         framework.observe(on.secret_remove, self._on_secret_remove)
         framework.observe(on.stop, self._on_stop)
@@ -117,8 +116,8 @@ class RedisK8sCharm(ops.CharmBase):
         if state.own_redis:
             self.unit.set_workload_version(state.own_redis.version)
 
-    def _on_config_changed(self, event: ops.ConfigChangedEvent) -> None:
-        """Juju sends it also to each new unit, and after each refresh."""
+    def _on_setup(self, event: ops.EventBase) -> None:
+        """The first of these in a new unit may start Redis, so the Service needs its ports now."""
         self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
         self._on_event(event)
 

@@ -41,10 +41,18 @@ def test_before_the_peer_relation_there_is_nothing_to_do(deploy: Deploy):
     assert after.unit_status == testing.WaitingStatus(messages.NO_PEERS)
 
 
-def test_the_service_gets_its_ports(deploy: Deploy):
+@pytest.mark.parametrize(
+    "event",
+    [
+        lambda on, _: on.leader_elected(),
+        lambda on, state: on.pebble_ready(state.get_container(c.REDIS)),
+        lambda on, _: on.config_changed(),
+    ],
+)
+def test_the_service_gets_its_ports_in_the_first_hook(deploy: Deploy, event):
     juju = deploy(1)
     juju.begin(0)
-    after = juju.run(0, lambda on, _: on.config_changed())
+    after = juju.run(0, event)
     wanted = {c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT}
     assert after.opened_ports == {testing.TCPPort(port) for port in wanted}
 
