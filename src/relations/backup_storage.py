@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from typing import Any
 
+import object_storage
 import ops
 
 import constants as c
@@ -52,11 +53,6 @@ class BackupsView:
 def observe(hook: Hook) -> None:
     """Have the libraries ask the related integrators, and observe their events."""
     related = [name for name in KINDS if hook.relations(name)]
-    if not related:
-        return
-    # Most applications have none.
-    import object_storage
-
     make = {
         "s3": object_storage.S3Requirer,
         "azure": object_storage.AzureStorageRequirer,
