@@ -53,14 +53,15 @@ func (c *Cluster) successor(sentinels []Sentinel) string {
 	return ""
 }
 
-// isCutOff returns whether a majority on the other side of a network partition could replace the local primary. That is so if the
-// local Sentinel has had no reply for silentMS from a promotable replica, and gets replies neither from enough replicas nor from
-// a majority. others are the Sentinels that it knows.
-func (c *Cluster) isCutOff(own Sentinel, others []Info, silentMS int) bool {
-	isHeard := func(r KnownReplica) bool { return r.SilentMS < silentMS && slices.Contains(c.Peers, r.Host) }
-	isRival := func(r KnownReplica) bool { return r.SilentMS >= silentMS && r.Priority != notEligible }
-	silent := count(others, func(each Info) bool { return each.number("last-ping-sent") >= silentMS })
-	return count(own.Replicas, isHeard) < c.MinReplicas && slices.ContainsFunc(own.Replicas, isRival) && 2*silent > len(others)
+// isCutOff returns whether the other side of a network partition could replace the local primary. That is so if, for ms, the
+// local Sentinel has had no reply from a promotable replica, nor from enough Sentinels for a failover, and if too few replicas
+// reply. others are the Sentinels that it knows.
+func (c *Cluster) isCutOff(own Sentinel, others []Info, ms int) bool {
+	planned := slices.DeleteFunc(slices.Clone(own.Replicas), func(r KnownReplica) bool { return !slices.Contains(c.Peers, r.Host) })
+	heard := count(planned, func(r KnownReplica) bool { return r.SilentMS < ms })
+	hasRival := slices.ContainsFunc(planned, func(r KnownReplica) bool { return r.SilentMS >= ms && r.Priority != notEligible })
+	voters := count(others, func(each Info) bool { return silentMS(each) >= ms })
+	return heard < c.MinReplicas && hasRival && voters >= own.Quorum && 2*voters > len(others)
 }
 
 // neededReplicas returns how many of hosts the write guard must count: those that might be promoted or are in sync anyway.

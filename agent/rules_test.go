@@ -55,6 +55,7 @@ func TestIsCutOff(t *testing.T) {
 	silent := func(host string) KnownReplica { return KnownReplica{Host: host, Priority: eligible, SilentMS: 1000} }
 	withdrawn := func(host string) KnownReplica { return KnownReplica{Host: host, SilentMS: 1000} }
 	here, away := Info{"last-ping-sent": "0"}, Info{"last-ping-sent": "1000"}
+	down := Info{"flags": "s_down,sentinel,disconnected", "last-ping-sent": "0", "last-ok-ping-reply": "2000"}
 	three, two := &Cluster{Peers: []string{a, b, c}, MinReplicas: 1}, &Cluster{Peers: []string{a, b}}
 	for name, test := range map[string]struct {
 		cluster   *Cluster
@@ -70,10 +71,13 @@ func TestIsCutOff(t *testing.T) {
 		"only one that leaves replies":      {three, []KnownReplica{silent(b), silent(c), heard(d)}, []Info{away, away, here}, true},
 		"one withdrew, and one is lost":     {three, []KnownReplica{withdrawn(b), silent(c)}, []Info{away, away}, true},
 		"all withdrew":                      {three, []KnownReplica{withdrawn(b), withdrawn(c)}, []Info{away, away}, false},
+		"only a removed one did not":        {three, []KnownReplica{withdrawn(b), withdrawn(c), silent(d)}, []Info{away, away}, false},
+		"a third comes while one is lost":   {three, []KnownReplica{silent(b)}, []Info{away}, false},
+		"a Sentinel cannot be dialled":      {three, []KnownReplica{silent(b), silent(c)}, []Info{away, down}, true},
 		"the other units are still to come": {three, nil, nil, false},
 		"one of two is no majority":         {two, []KnownReplica{silent(b)}, []Info{away}, false},
 	} {
-		if found := test.cluster.isCutOff(Sentinel{Replicas: test.replicas}, test.sentinels, 1000); found != test.wanted {
+		if found := test.cluster.isCutOff(Sentinel{Replicas: test.replicas, Quorum: 2}, test.sentinels, 1000); found != test.wanted {
 			t.Errorf("%s: %t", name, found)
 		}
 	}

@@ -27,7 +27,7 @@ type KnownReplica struct {
 	Priority  int
 	Flags     []string
 	InfoAgeMS int
-	SilentMS  int // age of the oldest PING without a valid reply
+	SilentMS  int
 }
 
 // askSentinels queries the Sentinels of hosts concurrently. It omits any that does not reply in full, as during its startup.
@@ -69,10 +69,18 @@ func (c *Cluster) askSentinel(host string) Sentinel {
 			Priority:  replica.number("slave-priority"),
 			Flags:     strings.Split(replica["flags"], ","),
 			InfoAgeMS: replica.number("info-refresh"),
-			SilentMS:  replica.number("last-ping-sent"),
+			SilentMS:  silentMS(replica),
 		})
 	}
 	return found
+}
+
+// silentMS returns for how long a Sentinel has waited for a reply from a node. It sends no PING to a node that it cannot dial.
+func silentMS(node Info) int {
+	if strings.Contains(node["flags"], "s_down") {
+		return node.number("last-ok-ping-reply")
+	}
+	return node.number("last-ping-sent")
 }
 
 // list returns the nodes in a Sentinel's reply; nil without a reply.

@@ -164,6 +164,9 @@ func (w *Watch) guardIfCutOff() bool {
 	c := w.cluster
 	own, others := c.askSentinel(c.Local), c.sentinel(c.Local).list("SENTINEL SENTINELS "+c.MasterName)
 	if c.isCutOff(own, others, own.DownAfterMS/2) {
+		if !w.role.guarded {
+			logf("write guard", "this primary is cut off; it refuses writes until most Sentinels reach it")
+		}
 		w.guardAsRestarted()
 	}
 	return c.isCutOff(own, others, 1)

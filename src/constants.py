@@ -96,7 +96,7 @@ SENTINEL_PERIODS_MS = {
 these Sentinel sees a change within a second and names the new primary a second earlier."""
 
 START_GUARD = "1000"
-"""``min-replicas-to-write`` of a primary that came back, until most Sentinels hear it."""
+"""``min-replicas-to-write`` of a restarted or cut-off primary, until most Sentinels reach it."""
 FAILOVER_GUARD = "1001"
 """The same of a primary that is being replaced, in case it only stood still."""
 

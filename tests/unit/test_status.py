@@ -460,7 +460,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "waiting",
-        "Primary refuses writes: most Sentinels have not noticed yet that it is back",
+        "Primary refuses writes: most Sentinels have not reached it yet",
         with_redis(at_rest(), h0=primary(settings={"min-replicas-to-write": c.START_GUARD})),
     ),
     (
