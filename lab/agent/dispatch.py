@@ -100,7 +100,7 @@ class Dispatch:
         rc = process.returncode = os.waitstatus_to_exitcode(status)
         with model.lock:
             self._process = None
-            cut_off = not self._state.connected
+            cut_off = context.cut_off or not self._state.connected
         texts = out.end(), err.end()
         if action is not None:
             for name, text in zip(("stdout", "stderr"), texts, strict=True):
@@ -176,6 +176,7 @@ class Dispatch:
                         return
                     request = loads(line)
                 if not self._state.connected:
+                    context.cut_off = True
                     reply = Reply("", CUT_OFF, 1)
                 elif request["context_id"] != context.id:
                     reply = Reply("", f"ERROR unknown context {request['context_id']}\n", 1)

@@ -275,7 +275,7 @@ class HookRecord:
 
     ``rc`` is its exit code, negative for a signal; ``started`` is Unix time; ``cpu_s`` is user
     and system time of dispatch and of every process it waited for; ``tools`` counts the calls
-    of each hook tool; ``cut_off`` says that its agent had lost the controller when it ended.
+    of each hook tool; ``cut_off`` says that a tool, or the hook's end, found no controller.
     """
 
     index: int

@@ -155,6 +155,23 @@ def test_a_cut_unit_loses_its_controller_and_starts_again_when_healed(shared: Mo
     on_hooks(shared)
 
 
+def test_a_hook_that_fails_by_a_cut_counts_as_cut_off_although_it_ends_later(shared: Model):
+    refused = f"touch /tmp/begun; {until('lost')}; is-leader || touch /tmp/refused"
+    on_hooks(shared, update_status=f"{refused}; {until('healed')}")
+    seen = Recorder(shared)
+    shared.update_status("probe/2")
+    shared.exec("probe/2", "charm", ["sh", "-c", until("begun")])
+    since = len(shared.hooks())
+    shared.cut("probe/2")
+    come(shared, "probe/2", "lost")
+    shared.exec("probe/2", "charm", ["sh", "-c", until("refused")])
+    shared.heal("probe/2")
+    come(shared, "probe/2", "healed")
+    seen.wait("probe/2", "start")
+    assert next(record for record in shared.hooks(since) if record.unit == "probe/2").cut_off
+    on_hooks(shared)
+
+
 def test_a_frozen_pod_runs_nothing_until_it_is_thawed(shared: Model):
     seen = Recorder(shared)
     shared.freeze("probe/2")

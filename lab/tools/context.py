@@ -53,6 +53,7 @@ class HookContext:
 
     Attributes:
         calls: how often each tool was called.
+        cut_off: a tool has failed because the agent had lost the controller.
     """
 
     def __init__(
@@ -72,6 +73,7 @@ class HookContext:
         self.hook = hook
         self.action = action
         self.calls: Counter[str] = Counter()
+        self.cut_off = False
         scope = Scope(model, unit, hook, members, path, resource, action)
         self._actions = ActionTools(scope)
         self._families = [
