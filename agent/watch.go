@@ -164,10 +164,13 @@ func (w *Watch) guardIfCutOff() bool {
 	c := w.cluster
 	own, others := c.askSentinel(c.Local), c.sentinel(c.Local).list("SENTINEL SENTINELS "+c.MasterName)
 	if c.isCutOff(own, others, own.DownAfterMS/2) {
-		if !w.role.guarded {
-			logf("write guard", "this primary is cut off; it refuses writes until most Sentinels reach it")
-		}
+		isNew := !w.role.guarded
 		w.guardAsRestarted()
+		if isNew {
+			logf("write guard", "this primary is cut off; it refuses writes until most Sentinels reach it")
+			// After the partition, a replica would count as in sync while its old link still waits for a retransmission.
+			c.own().ask("CLIENT KILL TYPE replica")
+		}
 	}
 	return c.isCutOff(own, others, 1)
 }
