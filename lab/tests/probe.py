@@ -77,7 +77,16 @@ def on_hooks(model: Model, **commands: str) -> None:
 
 def until(moment: str) -> str:
     """Return the command of a hook that runs until ``come`` with the same word."""
-    return f"until test -e /tmp/{moment}; do sleep 0.1; done"
+    return f"touch /tmp/before-{moment}; {_wait_for(moment)}"
+
+
+def _wait_for(file: str) -> str:
+    return f"until test -e /tmp/{file}; do sleep 0.1; done"
+
+
+def waits(model: Model, unit: str, moment: str) -> None:
+    """Return when a hook of a unit waits for a moment; "executing" shows before it has started."""
+    assert model.exec(unit, "charm", ["sh", "-c", _wait_for(f"before-{moment}")]).returncode == 0
 
 
 def come(model: Model, unit: str, moment: str) -> None:

@@ -27,6 +27,7 @@ from lab.tests.probe import (
     sh,
     shared,
     until,
+    waits,
 )
 
 __all__ = ["lab_home", "model", "shared"]
@@ -121,7 +122,7 @@ def test_a_leader_stays_one_until_its_hook_has_ended(shared: Model, is_cut: bool
     on_hooks(shared, update_status=f"{until(gate)}; sleep 1.5; test $(is-leader) = True")
     shared.wait_idle(IDLE_S)
     shared.update_status(leader)
-    shared.wait(lambda s: agent_of(s, leader) == "executing", IDLE_S)
+    waits(shared, leader, gate)
     since = len(shared.hooks())
     if is_cut:
         shared.cut(leader)
@@ -139,7 +140,7 @@ def test_a_cut_unit_loses_its_controller_and_starts_again_when_healed(shared: Mo
     on_hooks(shared, update_status=f"{until('cut')}; is-leader")
     seen = Recorder(shared)
     shared.update_status("probe/2")
-    shared.wait(lambda s: agent_of(s, "probe/2") == "executing", IDLE_S)
+    waits(shared, "probe/2", "cut")
     shared.cut("probe/2")
     come(shared, "probe/2", "cut")
     seen.wait("probe/2", "update-status")
@@ -156,15 +157,14 @@ def test_a_cut_unit_loses_its_controller_and_starts_again_when_healed(shared: Mo
 
 
 def test_a_hook_that_fails_by_a_cut_counts_as_cut_off_although_it_ends_later(shared: Model):
-    refused = f"touch /tmp/begun; {until('lost')}; is-leader || touch /tmp/refused"
-    on_hooks(shared, update_status=f"{refused}; {until('healed')}")
+    on_hooks(shared, update_status=f"{until('lost')}; is-leader || {{ {until('healed')}; }}")
     seen = Recorder(shared)
     shared.update_status("probe/2")
-    shared.exec("probe/2", "charm", ["sh", "-c", until("begun")])
+    waits(shared, "probe/2", "lost")
     since = len(shared.hooks())
     shared.cut("probe/2")
     come(shared, "probe/2", "lost")
-    shared.exec("probe/2", "charm", ["sh", "-c", until("refused")])
+    waits(shared, "probe/2", "healed")
     shared.heal("probe/2")
     come(shared, "probe/2", "healed")
     seen.wait("probe/2", "start")
