@@ -53,15 +53,15 @@ func (c *Cluster) successor(sentinels []Sentinel) string {
 	return ""
 }
 
-// isCutOff returns whether the other side of a network partition could replace the local primary. That is so if, for ms, the
-// local Sentinel has had no reply from a promotable replica, nor from enough Sentinels for a failover, and if too few replicas
-// reply. others are the Sentinels that it knows.
-func (c *Cluster) isCutOff(own Sentinel, others []Info, ms int) bool {
+// isCutOff returns whether the other side of a network partition could replace the local primary: it has a promotable replica and
+// enough Sentinels for a failover, while this side has too few replicas. A node counts as on the other side once the local
+// Sentinel, own, has waited limitMS for its reply. others are the Sentinels that own knows.
+func (c *Cluster) isCutOff(own Sentinel, others []Info, limitMS int) bool {
 	planned := slices.DeleteFunc(slices.Clone(own.Replicas), func(r KnownReplica) bool { return !slices.Contains(c.Peers, r.Host) })
-	heard := count(planned, func(r KnownReplica) bool { return r.SilentMS < ms })
-	hasRival := slices.ContainsFunc(planned, func(r KnownReplica) bool { return r.SilentMS >= ms && r.Priority != notEligible })
-	voters := count(others, func(each Info) bool { return silentMS(each) >= ms })
-	return heard < c.MinReplicas && hasRival && voters >= own.Quorum && 2*voters > len(others)
+	replicasHere := count(planned, func(r KnownReplica) bool { return r.SilentMS < limitMS })
+	promotableThere := count(planned, func(r KnownReplica) bool { return r.SilentMS >= limitMS && r.Priority != notEligible })
+	sentinelsThere := count(others, func(each Info) bool { return silentMS(each) >= limitMS })
+	return replicasHere < c.MinReplicas && promotableThere > 0 && sentinelsThere >= own.Quorum && 2*sentinelsThere > len(others)
 }
 
 // neededReplicas returns how many of hosts the write guard must count: those that might be promoted or are in sync anyway.

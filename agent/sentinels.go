@@ -75,7 +75,8 @@ func (c *Cluster) askSentinel(host string) Sentinel {
 	return found
 }
 
-// silentMS returns for how long a Sentinel has waited for a reply from a node. It sends no PING to a node that it cannot dial.
+// silentMS returns for how long a Sentinel has waited for a reply from a node. For a node that is down it counts from the last
+// reply, because Sentinel sends no PING to a node that it cannot dial.
 func silentMS(node Info) int {
 	if strings.Contains(node["flags"], "s_down") {
 		return node.number("last-ok-ping-reply")

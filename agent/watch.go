@@ -172,6 +172,7 @@ func (w *Watch) guardIfCutOff() bool {
 			c.own().ask("CLIENT KILL TYPE replica")
 		}
 	}
+	// Any unanswered PING counts here, so that step checks again soon.
 	return c.isCutOff(own, others, 1)
 }
 
