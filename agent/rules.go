@@ -53,15 +53,20 @@ func (c *Cluster) successor(sentinels []Sentinel) string {
 	return ""
 }
 
-// isCutOff returns whether the other side of a network partition could replace the local primary: it has a promotable replica and
-// enough Sentinels for a failover, while this side has too few replicas. A node counts as on the other side once the local
-// Sentinel, own, has waited limitMS for its reply. others are the Sentinels that own knows.
-func (c *Cluster) isCutOff(own Sentinel, others []Info, limitMS int) bool {
+// hasLostReplicas returns whether the local primary has too few replicas left, while a promotable one may be behind a network
+// partition. A node counts as lost once the local Sentinel, own, has waited limitMS for its reply.
+func (c *Cluster) hasLostReplicas(own Sentinel, limitMS int) bool {
 	planned := slices.DeleteFunc(slices.Clone(own.Replicas), func(r KnownReplica) bool { return !slices.Contains(c.Peers, r.Host) })
-	replicasHere := count(planned, func(r KnownReplica) bool { return r.SilentMS < limitMS })
-	promotableThere := count(planned, func(r KnownReplica) bool { return r.SilentMS >= limitMS && r.Priority != notEligible })
-	sentinelsThere := count(others, func(each Info) bool { return silentMS(each) >= limitMS })
-	return replicasHere < c.MinReplicas && promotableThere > 0 && sentinelsThere >= own.Quorum && 2*sentinelsThere > len(others)
+	left := count(planned, func(r KnownReplica) bool { return r.SilentMS < limitMS })
+	promotable := count(planned, func(r KnownReplica) bool { return r.SilentMS >= limitMS && r.Priority != notEligible })
+	return left < c.MinReplicas && promotable > 0
+}
+
+// isCutOff returns whether the other side of a network partition could replace the local primary: it has the replicas, and enough
+// Sentinels for a failover. others are the Sentinels that own knows.
+func (c *Cluster) isCutOff(own Sentinel, others []Info, limitMS int) bool {
+	lost := count(others, func(each Info) bool { return silentMS(each) >= limitMS })
+	return c.hasLostReplicas(own, limitMS) && lost >= own.Quorum && 2*lost > len(others)
 }
 
 // neededReplicas returns how many of hosts the write guard must count: those that might be promoted or are in sync anyway.

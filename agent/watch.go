@@ -27,6 +27,7 @@ type Watch struct {
 	wasPrimary          bool      // at its last reply
 	aofComplete         bool      // the append-only file has been complete since the last sync
 	lastDown            time.Time // when the Sentinels last had no valid reply: at the start, in a cut, or with a failing volume
+	hasClosedLinks      bool      // of the replicas, since they fell silent
 	reachedSince        time.Time // since when most Sentinels get replies from Redis
 	lastFailoverRequest time.Time
 	relaxed             bool
@@ -128,10 +129,11 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 			// A handover is about to change the role.
 			return soon, true
 		}
-		w.tendPrimary(info)
 		if mayBeCutOff {
+			// tendPrimary may wait for other nodes, and would delay the next check.
 			return soon, true
 		}
+		w.tendPrimary(info)
 		return w.cluster.Limits.Tend, true
 	case info.isReplica():
 		w.hasLoaded.Store(true)
@@ -164,16 +166,19 @@ func (w *Watch) guardIfCutOff() bool {
 	c := w.cluster
 	own, others := c.askSentinel(c.Local), c.sentinel(c.Local).list("SENTINEL SENTINELS "+c.MasterName)
 	if c.isCutOff(own, others, own.DownAfterMS/2) {
-		isNew := !w.role.guarded
-		w.guardAsRestarted()
-		if isNew {
+		if !w.role.guarded {
 			logf("write guard", "this primary is cut off; it refuses writes until most Sentinels reach it")
-			// After the partition, a replica would count as in sync while its old link still waits for a retransmission.
-			c.own().ask("CLIENT KILL TYPE replica")
 		}
+		w.guardAsRestarted()
 	}
+	hasLost := c.hasLostReplicas(own, own.DownAfterMS/2)
+	if hasLost && !w.hasClosedLinks {
+		// After the partition, a replica would count as in sync while its old link still waits for a retransmission.
+		c.own().ask("CLIENT KILL TYPE replica")
+	}
+	w.hasClosedLinks = hasLost
 	// Any unanswered PING counts here, so that step checks again soon.
-	return c.isCutOff(own, others, 1)
+	return c.isCutOff(own, others, 1) || c.hasLostReplicas(own, 1) && !hasLost
 }
 
 // killIfReplaced kills a stalled Redis that was the primary and has been replaced; runRedis starts it again as a replica. It

@@ -232,6 +232,22 @@ def test_after_a_cut_a_primary_waits_for_the_sentinels_not_only_for_replicas(rea
     patiently(lambda: not refuses(real, node), "with a majority it accepts writes again")
 
 
+def test_silent_replicas_lose_their_links_even_if_no_failover_is_in_sight(real: RealCluster):
+    """A link that waits for a retransmission would count as in sync, and carry no write."""
+    node, others = real.nodes[real.primary], [real.nodes[host] for host in real.replicas]
+    with node.client() as client:
+        client.config_set("repl-timeout", 3600)
+        for other in others:
+            other.freeze("redis")
+        patiently(lambda: client.info("replication")["connected_slaves"] == 0, "links are closed")
+        assert refuses(real, node)
+        full_syncs = client.info("stats")["sync_full"]
+        for other in others:
+            other.thaw()
+        patiently(lambda: not refuses(real, node), "it accepts writes again")
+        assert client.info("stats")["sync_full"] == full_syncs
+
+
 def test_a_primary_that_has_lost_only_the_other_sentinels_goes_on(real: RealCluster):
     node = real.nodes[real.primary]
     for host in real.replicas:
