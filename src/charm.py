@@ -63,9 +63,12 @@ class RedisK8sCharm(ops.CharmBase):
             *backup_storage.KINDS,
         )
         for event in (
+            on.leader_elected,
+            on.config_changed,
             on.upgrade_charm,
             on.secret_changed,
             on[c.STORAGE].storage_detaching,
+            on[c.REDIS].pebble_ready,
             on[c.SENTINEL].pebble_ready,
             on[c.REDIS].pebble_custom_notice,
             on[c.SENTINEL].pebble_custom_notice,
@@ -75,8 +78,8 @@ class RedisK8sCharm(ops.CharmBase):
             *(on[name].relation_broken for name in relations),
         ):
             framework.observe(event, self._on_event)
-        for event in (on.leader_elected, on[c.REDIS].pebble_ready, on.config_changed):
-            framework.observe(event, self._on_setup)
+        framework.observe(on.install, self._open_ports)
+        framework.observe(on.upgrade_charm, self._open_ports)
         framework.observe(on.update_status, self._on_update_status)
         framework.observe(on.secret_remove, self._on_secret_remove)
         framework.observe(on.stop, self._on_stop)
@@ -116,10 +119,9 @@ class RedisK8sCharm(ops.CharmBase):
         if state.own_redis:
             self.unit.set_workload_version(state.own_redis.version)
 
-    def _on_setup(self, event: ops.EventBase) -> None:
-        """The first of these in a new unit may start Redis, so the Service needs its ports now."""
+    def _open_ports(self, _: ops.EventBase) -> None:
+        """The Service gets them when the hook ends, so before another hook starts Redis."""
         self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
-        self._on_event(event)
 
     def _on_update_status(self, event: ops.UpdateStatusEvent) -> None:
         self._on_event(event)

@@ -41,14 +41,7 @@ def test_before_the_peer_relation_there_is_nothing_to_do(deploy: Deploy):
     assert after.unit_status == testing.WaitingStatus(messages.NO_PEERS)
 
 
-@pytest.mark.parametrize(
-    "event",
-    [
-        lambda on, _: on.leader_elected(),
-        lambda on, state: on.pebble_ready(state.get_container(c.REDIS)),
-        lambda on, _: on.config_changed(),
-    ],
-)
+@pytest.mark.parametrize("event", [lambda on, _: on.install(), lambda on, _: on.upgrade_charm()])
 def test_the_service_gets_its_ports_in_the_first_hook(deploy: Deploy, event):
     juju = deploy(1)
     juju.begin(0)

@@ -61,7 +61,7 @@ def calls(packed: Path) -> list[str]:
 
 
 def test_events_that_another_one_follows_do_not_start_the_charm(packed: Path):
-    for name in ("install", "start", "remove", "redis-peers-relation-joined"):
+    for name in ("start", "remove", "redis-peers-relation-joined"):
         assert started(packed, f"hooks/{name}") == ""
     assert started(packed, "hooks/database-storage-attached") == ""
     for name in ("stop", "config-changed", "redis-peers-relation-changed", "redis-pebble-ready"):
