@@ -145,7 +145,7 @@ def test_a_cut_unit_loses_its_controller_and_starts_again_when_healed(shared: Mo
     come(shared, "probe/2", "cut")
     seen.wait("probe/2", "update-status")
     assert agent_of(shared.status(), "probe/2") == "lost"
-    assert [record.cut_off for record in shared.hooks()][-1]
+    assert [record.cut_off for record in shared.hooks() if record.unit == "probe/2"][-1]
     shared.config("probe", {"number": 5})
     seen.wait("probe/0", "config-changed")
     assert seen.names("probe/2") == ["update-status"]
