@@ -37,15 +37,15 @@ func limitClients(server *Process, port int) {
 
 // closeNewest closes excess client connections and returns the delay until the next check.
 func closeNewest(client *redis.Client, cluster *Cluster) (time.Duration, error) {
-	const busy, idle = 100 * time.Millisecond, time.Second
+	const soon, usual = 100 * time.Millisecond, time.Second
 	ctx := context.Background()
 	text, err := client.Info(ctx, "clients").Result()
 	if err != nil {
-		return busy, err
+		return soon, err
 	}
 	info := parseInfo(text)
 	if info.number("maxclients") == 0 {
-		return idle, nil // This server does not report maxclients.
+		return usual, nil // This server does not report maxclients.
 	}
 	// If maxclients is small (changed at runtime, or capped by the open-file limit), reserve half of it.
 	most := info.number("maxclients") - cluster.ClientsRoom
@@ -53,11 +53,11 @@ func closeNewest(client *redis.Client, cluster *Cluster) (time.Duration, error) 
 		most = info.number("maxclients") / 2
 	}
 	if info.number("connected_clients") <= most+cluster.ClientsRoom/10 {
-		return idle, nil
+		return usual, nil
 	}
 	list, err := client.ClientList(ctx).Result()
 	if err != nil {
-		return busy, err
+		return soon, err
 	}
 	clients := slices.DeleteFunc(parseClients(list), func(each map[string]string) bool {
 		// A connection that has sent nothing yet may be a replica.
@@ -72,9 +72,9 @@ func closeNewest(client *redis.Client, cluster *Cluster) (time.Duration, error) 
 	}
 	// A client may have disconnected already, which Redis reports as an error.
 	if _, err := batch.Exec(ctx); err != nil && !isReply(err) {
-		return busy, err
+		return soon, err
 	}
-	return 2 * busy, nil
+	return 2 * soon, nil
 }
 
 // maintainAOF fsyncs the append-only file once a second, and turns it off or on when the persistence option changes.

@@ -27,7 +27,7 @@ type Watch struct {
 	wasPrimary          bool      // at its last reply
 	aofComplete         bool      // the append-only file has been complete since the last sync
 	lastDown            time.Time // when the Sentinels last had no valid reply: at the start, in a cut, or with a failing volume
-	hasClosedLinks      bool      // of the replicas, since they fell silent
+	hasClosedLinks      bool      // the replicas are silent, and their links were closed once
 	reachedSince        time.Time // since when most Sentinels get replies from Redis
 	lastFailoverRequest time.Time
 	relaxed             bool
@@ -40,7 +40,7 @@ type Watch struct {
 
 const (
 	// Pauses between the checks of a Redis that does not serve yet, or is about to change.
-	soon, usual = 100 * time.Millisecond, 200 * time.Millisecond
+	shortPause, longPause = 100 * time.Millisecond, 200 * time.Millisecond
 	// After loadSampleTime, Watch estimates the remaining load time. Above slowLoadTime, promoting a replica is faster.
 	loadSampleTime = 400 * time.Millisecond
 	slowLoadTime   = 2 * time.Second
@@ -72,7 +72,7 @@ func (w *Watch) run() {
 // step runs one check. It returns the delay until the next, and whether Redis serves with the right settings.
 func (w *Watch) step() (pause time.Duration, serves bool) {
 	if w.serves && w.cluster.Limits.Tend == 0 {
-		return usual, true
+		return longPause, true
 	}
 	info, err := w.cluster.own().askInfo("default")
 	if os.IsTimeout(err) || redis.HasErrorPrefix(err, "BUSY") {
@@ -82,11 +82,11 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 	}
 	if info.followsBackup() {
 		w.endTransfer(info)
-		return soon, false
+		return shortPause, false
 	}
 	w.transfer = Transfer{}
 	if !w.allowReadsAfterSync(info) {
-		return soon, false
+		return shortPause, false
 	}
 	switch {
 	case info == nil:
@@ -103,7 +103,7 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 			return w.cluster.Limits.Tend, true
 		}
 	}
-	return usual, false
+	return longPause, false
 }
 
 // restart stops Redis; runRedis then decides its role again.

@@ -17,12 +17,12 @@ const (
 func (w *Watch) stepPrimary(info Info) (pause time.Duration, serves bool) {
 	if w.role.skipsLoad {
 		w.restart("this node has no data in memory, and was promoted")
-		return usual, false
+		return longPause, false
 	}
 	w.hasLoaded.Store(true)
 	if !w.ensureAOF(info) {
 		w.dropUnwrittenBackup(info)
-		return soon, false
+		return shortPause, false
 	}
 	w.guardIfVolumeFails()
 	mayBeCutOff := w.guardIfCutOff()
@@ -31,7 +31,7 @@ func (w *Watch) stepPrimary(info Info) (pause time.Duration, serves bool) {
 		// Leave the guard raised while a handover holds the lock, because it relies on the guard. A restore holds the lock
 		// too, but waits for the guard to be lifted.
 		if !w.restoring && w.cluster.own().lockHolders(withdrawalName) > 0 {
-			return soon, false
+			return shortPause, false
 		}
 		// With two units, the other unit may be lost, and cannot have failed over alone.
 		if w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted() {
@@ -43,11 +43,11 @@ func (w *Watch) stepPrimary(info Info) (pause time.Duration, serves bool) {
 	}
 	if w.cluster.own().isLocked() {
 		// A handover is about to change the role.
-		return soon, true
+		return shortPause, true
 	}
 	if mayBeCutOff {
 		// tendPrimary may wait for other nodes, and would delay the next check.
-		return soon, true
+		return shortPause, true
 	}
 	w.tendPrimary(info)
 	return w.cluster.Limits.Tend, true
@@ -71,6 +71,7 @@ func (w *Watch) guardIfVolumeFails() {
 
 // guardIfCutOff guards a primary that has been cut off for half of down-after, and returns whether a partition may have begun.
 // A partition may end just as the Sentinels fail over. Clients then reach this primary sooner than its writes reach the replicas.
+// It also closes the links of the replicas once they are silent for that long, even if no failover is possible.
 func (w *Watch) guardIfCutOff() bool {
 	c := w.cluster
 	own, others := c.askSentinel(c.Local), c.sentinel(c.Local).list("SENTINEL SENTINELS "+c.MasterName)

@@ -120,7 +120,7 @@ class RedisK8sCharm(ops.CharmBase):
             self.unit.set_workload_version(state.own_redis.version)
 
     def _open_ports(self, _: ops.EventBase) -> None:
-        """The Service gets them when the hook ends, so before another hook starts Redis."""
+        """Open the ports before any hook starts Redis; Juju applies them when the hook ends."""
         self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
 
     def _on_update_status(self, event: ops.UpdateStatusEvent) -> None:

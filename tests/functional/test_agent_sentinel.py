@@ -236,10 +236,13 @@ def test_silent_replicas_lose_their_links_even_if_no_failover_is_in_sight(real: 
     """A link that waits for a retransmission would count as in sync, and carry no write."""
     node, others = real.nodes[real.primary], [real.nodes[host] for host in real.replicas]
     with node.client() as client:
+        # Redis itself must not close the links. Later tests share this node.
+        usual = client.config_get("repl-timeout")["repl-timeout"]
         client.config_set("repl-timeout", 3600)
         for other in others:
             other.freeze("redis")
         patiently(lambda: client.info("replication")["connected_slaves"] == 0, "links are closed")
+        client.config_set("repl-timeout", usual)
         assert refuses(real, node)
         full_syncs = client.info("stats")["sync_full"]
         for other in others:
