@@ -14,6 +14,7 @@ PROFILES: Mapping[str, Mapping[str, Any]] = {
     "none": {},
     "field": {
         "pod_start_s": 4.0,
+        "unpacks": True,
         "probe_s": 5.0,
         "storage_mb": 1024,
         "dns_cache_s": 5.0,
@@ -67,6 +68,7 @@ class Settings:
         juju_version: what ``JUJU_VERSION`` says.
         pod_start_s: seconds from the making of a pod until its containers run: it is scheduled,
             its address and volumes are found, its image looked for.
+        unpacks: a new pod unpacks the charm and syncs each file to the disk, as Juju does.
         probe_s: seconds between two looks of the kubelet at whether a pod is ready. The first is
             made before the agent has begun to run hooks, and finds nothing against it. 0: a pod
             is ready from the commit of ``start`` on.
@@ -104,6 +106,7 @@ class Settings:
     secret_bytes: int = 0
     juju_version: str = "3.6.11"
     pod_start_s: float = 0.0
+    unpacks: bool = False
     probe_s: float = 0.0
     memory_mb: int = 0
     kube_api: Literal["ok", "off", "silent", "forbidden", "absent"] = "ok"
