@@ -10,6 +10,7 @@ Source: Juju, internal/provider/kubernetes/application (role of an untrusted app
 from __future__ import annotations
 
 import json
+import select
 import ssl
 import threading
 import urllib.parse
@@ -19,7 +20,8 @@ from pathlib import Path
 from typing import Any
 
 from lab.kubernetes.objects import KINDS, ApiError, Object, Objects
-from lab.kubernetes.patches import MERGE, STRATEGIC
+from lab.kubernetes.patches import MERGE, STRATEGIC, merged
+from lab.kubernetes.webhook import Webhook
 
 PORT = 443
 _VERBS = {"POST": "create", "PATCH": "patch", "PUT": "update", "DELETE": "delete"}
@@ -38,6 +40,7 @@ class Api:
         account: gives the application that a token is of; None: of none.
         is_trusted: tells whether an application is trusted; None: nobody may do anything.
         changed: is called after each change.
+        webhook: is asked before each change; None: there is none.
         port: at the address; 0 takes any that is free.
     """
 
@@ -51,6 +54,7 @@ class Api:
         account: Callable[[str], str | None],
         is_trusted: Callable[[str], bool | None],
         changed: Callable[[], None],
+        webhook: Webhook | None = None,
         port: int = PORT,
     ) -> None:
         self.objects = objects
@@ -58,6 +62,7 @@ class Api:
         self.account = account
         self.is_trusted = is_trusted
         self.changed = changed
+        self._webhook = webhook or Webhook(lambda: "ok")
         self.requests: list[str] = []
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(certificate)
@@ -67,11 +72,19 @@ class Api:
             target=self._server.serve_forever, kwargs={"poll_interval": 60}, daemon=True
         ).start()
 
-    def answer(self, method: str, target: str, token: str, kind: str, body: bytes) -> Object:
+    def answer(
+        self,
+        method: str,
+        target: str,
+        token: str,
+        kind: str,
+        body: bytes,
+        has_hung_up: Callable[[], bool] = lambda: False,
+    ) -> Object:
         """Return what a request is answered with.
 
         Raises:
-            ApiError: it is refused.
+            ApiError: it is refused, or its client has hung up while the webhook was asked.
         """
         account = self.account(token)
         if account is None:
@@ -97,13 +110,18 @@ class Api:
         if verb == "list":
             return self.objects.list(resource, query.get("labelSelector", ""))
         if verb == "delete":
+            self._webhook.admit(self.objects.get(resource, name), has_hung_up=has_hung_up)
             done = self.objects.delete(resource, name)
         elif verb == "create":
-            done = self.objects.create(resource, namespace, _object(body))
+            new = _object(body)
+            self._webhook.admit(new, has_hung_up=has_hung_up)
+            done = self.objects.create(resource, namespace, new)
         elif verb == "patch":
             if kind not in (MERGE, STRATEGIC):
                 raise ApiError(415, "UnsupportedMediaType", f"the lab patches by {MERGE}")
-            done = self.objects.patch(resource, name, _object(body), kind)
+            old, patch = self.objects.get(resource, name), _object(body)
+            self._webhook.admit(old, merged(old, patch, kind), has_hung_up=has_hung_up)
+            done = self.objects.patch(resource, name, patch, kind)
         else:
             raise ApiError(405, "MethodNotAllowed", "the lab changes objects by patches")
         self.changed()
@@ -167,7 +185,7 @@ class _Handler(BaseHTTPRequestHandler):
         code = 201 if self.command == "POST" else 200
         try:
             token = token if scheme == "Bearer" else ""
-            answer = api.answer(self.command, self.path, token, kind, body)
+            answer = api.answer(self.command, self.path, token, kind, body, self._has_hung_up)
         except ApiError as e:
             code = e.code
             answer = {
@@ -186,6 +204,11 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
         self.wfile.write(text)
+
+    def _has_hung_up(self) -> bool:
+        poll = select.poll()
+        poll.register(self.connection, select.POLLRDHUP)
+        return bool(poll.poll(0))
 
     do_GET = do_PATCH = do_POST = do_PUT = do_DELETE = _answer  # noqa: N815
 

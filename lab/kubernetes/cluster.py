@@ -16,6 +16,7 @@ from lab.kubernetes.api import PORT, Api
 from lab.kubernetes.authority import make_authority, write_account
 from lab.kubernetes.netfilter import Endpoint
 from lab.kubernetes.objects import NAME_LABEL, PLACEHOLDER, Object, Objects
+from lab.kubernetes.webhook import Webhook
 from lab.model import Application, Model, Unit
 from lab.network import Network, NetworkError
 
@@ -71,6 +72,7 @@ class Cluster:
             account=self._account,
             is_trusted=self._is_trusted,
             changed=self.look,
+            webhook=Webhook(lambda: model.settings.model_operator),
         )
         for work, name in ((self._keep_routes, "kube-proxy"), (self._keep_probing, "kubelet")):
             threading.Thread(target=work, name=name, daemon=True).start()
@@ -252,14 +254,15 @@ class Cluster:
     def _note_status(self, ready: Mapping[str, bool]) -> dict[str, str]:
         """Let the objects of pods say what is so with them; return their addresses."""
         addresses = {unit.pod: unit.address for unit in self._model.units()}
-        for name, pod in self.objects.of_kind("pods").items():
+        for name in self.objects.of_kind("pods"):
             address = addresses.get(name, "")
             is_ready = "True" if address and ready.get(name) else "False"
-            pod["status"] = {
+            status = {
                 "phase": "Running" if address else "Pending",
                 "conditions": [{"type": "Ready", "status": is_ready}],
                 **({"podIP": address} if address else {}),
             }
+            self.objects.set_status(name, status)
         return addresses
 
     def _show_ports(self, name: str, service: Object) -> None:

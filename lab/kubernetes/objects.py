@@ -75,6 +75,14 @@ class Objects:
             self._all[kind][name] = made
             return made
 
+    def set_status(self, pod: str, status: Object) -> None:
+        """Give a pod this status; another than before makes a new version of it."""
+        with self._lock:
+            found = self._all["pods"][pod]
+            if found.get("status") != status:
+                found["status"] = status
+                found["metadata"]["resourceVersion"] = self._version()
+
     def drop(self, kind: str, name: str) -> None:
         """Remove an object, if it is there."""
         with self._lock:

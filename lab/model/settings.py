@@ -77,6 +77,9 @@ class Settings:
         kube_api: ``ok``; ``off`` refuses connections to the API of Kubernetes, ``silent`` gives no
             answer, ``forbidden`` lets nobody do anything, and with ``absent`` pods to come have
             no service account and hooks no variables that say where it is.
+        model_operator: how Juju's admission webhook answers, which each change of a pod or Service
+            by the API passes: ``ok`` at once, ``slow`` after 3 s; ``gone`` never, and the change
+            is made after 10 s.
         service_delay_s: seconds from a change of pods, labels or Services until connections go
             where they are to go now: kube-proxy hears of it and writes its rules.
         service_pause_s: seconds that lie at least between two changes of where they go.
@@ -110,6 +113,7 @@ class Settings:
     probe_s: float = 0.0
     memory_mb: int = 0
     kube_api: Literal["ok", "off", "silent", "forbidden", "absent"] = "ok"
+    model_operator: Literal["ok", "slow", "gone"] = "ok"
     service_delay_s: float = 0.0
     service_pause_s: float = 0.0
     profile: str = "none"
@@ -129,6 +133,7 @@ class Settings:
             "upstream": ("nxdomain", "silent", "wildcard"),
             "notices": ("root", "all"),
             "kube_api": ("ok", "off", "silent", "forbidden", "absent"),
+            "model_operator": ("ok", "slow", "gone"),
             "profile": tuple(PROFILES),
         }
         known = {item.name for item in fields(self)}

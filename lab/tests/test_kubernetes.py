@@ -292,6 +292,21 @@ def test_trust_allows_services_that_go_with_the_application(kube: Model):
     kube.wait_idle(IDLE_S)
 
 
+def test_a_change_passes_the_webhook_of_the_model_operator(kube: Model):
+    patch = json.dumps({"metadata": {"labels": {"asked": "yes"}}})
+    code = CALL.format(
+        account=ACCOUNT, method="PATCH", path="/pods/probe-0", body=patch, kind=MERGE, headers={}
+    )
+    asked = len(kube.api_requests())
+    kube.settings({"model_operator": "gone"})
+    failed = kube.run("probe/0", "python", {"code": code})
+    assert failed.status == "failed" and "TimeoutError" in failed.results["stderr"]
+    kube.wait(lambda _: kube.api_requests(asked) != [], 60)
+    kube.settings({"model_operator": "ok"})
+    assert kube.api_requests(asked)[0].split()[2] == "499"
+    assert "asked" not in kube.objects("pods")["probe-0"]["metadata"]["labels"]
+
+
 @pytest.mark.long
 def test_the_api_may_be_off_silent_or_forbidden(kube: Model):
     kube.settings({"kube_api": "forbidden"})
