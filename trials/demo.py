@@ -3,7 +3,8 @@
 
 """The charm at work, seen live: deployed, disturbed, grown, shrunk, restored, under writes.
 
-``make demo``. One client follows Sentinel and one holds on to the address it has; both number
+``make demo``. One client follows Sentinel, one holds on to the address it has, and two know only
+the primary Service: one of them reconnects after an error, one keeps its connection. All number
 their writes, and after every step all that was acknowledged must be there, and every Sentinel
 must be right. In the end somebody deletes all data, and a backup brings back what it has. Ends
 with 1 when something is wrong.
@@ -14,6 +15,7 @@ import shutil
 import sys
 import tempfile
 import time
+from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -26,7 +28,7 @@ from trials.clients import chart, checker, table, wire
 from trials.clients.writer import Write
 from trials.cluster import APP, ROOT, TROUBLE, Cluster, ClusterError
 from trials.waiting import HOLD_S, LOOK_EVERY_S
-from trials.writers import MODES, Writers
+from trials.writers import Writers
 
 GROWN = 5
 """How many units there are at most."""
@@ -35,6 +37,18 @@ BEFORE_S = 3.0
 STEP_LIMIT_S = 60.0
 GAP_SHOWN_S = 0.25
 LOG_TAIL = 20
+CLIENTS = {
+    "follow": "with Sentinel",
+    "hold": "without Sentinel",
+    "name": "by the Service, reconnecting",
+    "keep": "by the Service, keeping the connection",
+}
+COLUMNS = ("gap, follow", "gap, name", "gap, keep", "lost", "deleted", "healthy after")
+NOTES = (
+    "Clients: " + "; ".join(f"{client}: {text}" for client, text in CLIENTS.items()) + ".",
+    "Gap: the longest time without an acknowledged write. Lost: of each client, in that order. "
+    "Deleted: by the step itself, of all clients.",
+)
 
 
 class Progress:
@@ -68,12 +82,10 @@ class Step:
         end_s: when it was over.
         settled_s: seconds until every Sentinel was right and the clients wrote; ``None`` if that
             never came.
-        gap_s: the longest time without an acknowledged write.
+        gaps_s: by client, the longest time without an acknowledged write.
         deletes: by the records of a client and what is stored, the numbers that the step deletes.
-        lost: acknowledged writes that are gone, of the client that follows Sentinel.
-        lost_holding: the same, of the client that holds on.
-        deleted: those that the step itself has deleted, which are not lost.
-        deleted_holding: the same, of the client that holds on.
+        lost: by client, how many acknowledged writes are gone.
+        deleted: by client, those that the step itself has deleted, which are not lost.
         wrong: what was not as it must be, in sentences.
     """
 
@@ -81,28 +93,18 @@ class Step:
     start_s: float
     end_s: float = 0.0
     settled_s: float | None = None
-    gap_s: float = 0.0
+    gaps_s: dict[str, float] = field(default_factory=dict)
     deletes: Callable[[Sequence[Write], Sequence[int]], Collection[int]] = lambda *_: ()
-    lost: int = 0
-    lost_holding: int = 0
-    deleted: int = 0
-    deleted_holding: int = 0
+    lost: Counter[str] = field(default_factory=Counter)
+    deleted: Counter[str] = field(default_factory=Counter)
     wrong: list[str] = field(default_factory=list)
 
     def cells(self) -> tuple[str, ...]:
         """Return the texts of its row in the table."""
         settled = "never" if self.settled_s is None else f"{self.settled_s:.1f} s"
-        follow = _gone(self.lost, self.deleted)
-        hold = _gone(self.lost_holding, self.deleted_holding)
-        return f"{self.gap_s:.2f} s", follow, hold, settled
-
-
-def _gone(lost: int, deleted: int) -> str:
-    return f"{lost} + {deleted} deleted" if deleted else str(lost)
-
-
-COLUMNS = ("longest write gap", "lost", "lost, no Sentinel", "healthy after")
-CLIENTS = {"follow": "client with Sentinel", "hold": "client without Sentinel"}
+        gaps = (f"{self.gaps_s.get(client, 0.0):.2f} s" for client in ("follow", "name", "keep"))
+        lost = " / ".join(str(self.lost[client]) for client in CLIENTS)
+        return *gaps, lost, str(self.deleted.total()), settled
 
 
 class Demo:
@@ -125,9 +127,11 @@ class Demo:
         self._folder = folder
         self._model = cluster.model
         self._progress = progress
-        self._writers = Writers(cluster.model, cluster.access, folder, prefix="demo-")
+        self._writers = Writers(
+            cluster.model, cluster.access, folder, prefix="demo-", one_name=True
+        )
         self.logs = self._writers.logs
-        self._lost: dict[str, set[int]] = {mode: set() for mode in MODES}
+        self._lost: dict[str, set[int]] = {client: set() for client in CLIENTS}
         self.started_s = time.monotonic()
 
     def close(self) -> None:
@@ -221,10 +225,10 @@ class Demo:
             step.end_s = step.end_s or time.monotonic()
             step.wrong.append(str(e))
             raise
-        gap, lost, holding, settled = step.cells()
+        follow, name, keep, lost, _, settled = step.cells()
         self._progress.say(
-            f"   gap {gap}, lost {lost}, lost by the client without Sentinel {holding}, "
-            f"healthy after {settled}"
+            f"   gap {follow} with Sentinel, {name} by the Service, {keep} keeping the "
+            f"connection; lost {lost}; healthy after {settled}"
         )
         for text in step.wrong:
             self._progress.say(f"   WRONG: {text}")
@@ -265,18 +269,17 @@ class Demo:
         written = self._writers.written()
         stored = self._writers.stored(self._cluster.access)
         step.wrong += self._writers.ended()
-        lost, deleted = {}, {}
-        for mode, key in self._writers.keys.items():
-            missing = set(checker.lost(written[mode], stored[key])) - self._lost[mode]
-            own = missing.intersection(step.deletes(written[mode], stored[key]))
+        for client, key in self._writers.keys.items():
+            writes = written[client]
+            missing = set(checker.lost(writes, stored[key])) - self._lost[client]
+            own = missing.intersection(step.deletes(writes, stored[key]))
             missing -= own
-            self._lost[mode] |= missing
-            lost[mode], deleted[mode] = len(missing), len(own)
+            self._lost[client] |= missing
+            step.lost[client] += len(missing)
+            step.deleted[client] = len(own)
+            step.gaps_s[client] = checker.longest_gap_s(writes, step.start_s, step.end_s)
             if missing:
-                step.wrong.append(f"{len(missing)} acknowledged writes are lost ({CLIENTS[mode]})")
-        step.lost, step.lost_holding = lost["follow"], lost["hold"]
-        step.deleted, step.deleted_holding = deleted["follow"], deleted["hold"]
-        step.gap_s = checker.longest_gap_s(written["follow"], step.start_s, step.end_s)
+                step.wrong.append(f"{len(missing)} acknowledged writes are lost ({client})")
 
     def _finish(self) -> None:
         """Look once more when the writers have ended: nothing may have gone since its step."""
@@ -293,8 +296,8 @@ def picture(demo: Demo) -> str:
     acked = checker.acknowledged(writes)
     if acked:
         end_s = acked[-1].end_s
-    lost = sum(step.lost for step in demo.steps)
-    newer = demo.steps[-1].deleted if demo.steps else 0
+    lost = sum(step.lost["follow"] for step in demo.steps)
+    newer = demo.steps[-1].deleted["follow"] if demo.steps else 0
     gaps = checker.gaps(writes, acked[0].end_s if acked else start_s, end_s, GAP_SHOWN_S)
     return chart.draw(
         chart.Chart(
@@ -316,6 +319,7 @@ def picture(demo: Demo) -> str:
                 for step in demo.steps
             ],
             end_s=end_s - start_s,
+            notes=NOTES,
         )
     )
 
@@ -340,19 +344,19 @@ def show(demo: Demo, svg: Path, progress: Progress) -> bool:
     rows = [(step.name, *step.cells(), "WRONG" if step.wrong else "ok") for step in demo.steps]
     print()
     print(table.render(("step", *COLUMNS, ""), rows))
+    print(*NOTES, sep="\n")
     print()
     svg.write_text(picture(demo))
     wrong = [f"{step.name}: {text}" for step in demo.steps for text in step.wrong]
     for text in wrong:
         print(f"WRONG: {text}")
-    for mode, log in demo.logs.items():
-        print(f"{len(checker.acknowledged(log.read()))} writes acknowledged ({CLIENTS[mode]})")
-    if demo.steps and demo.steps[-1].deleted:
+    for client, log in demo.logs.items():
+        print(f"{len(checker.acknowledged(log.read()))} writes acknowledged ({CLIENTS[client]})")
+    if demo.steps and (deleted := demo.steps[-1].deleted.total()):
         print(
             "After FLUSHALL, restore brought back all that was written before the backup.\n"
             "What came between the backup and the restore, no backup brings back: "
-            f"{demo.steps[-1].deleted} writes ({CLIENTS['follow']}), "
-            f"{demo.steps[-1].deleted_holding} ({CLIENTS['hold']})."
+            f"{deleted} writes of all clients."
         )
     progress.say(f"The writes over time: {svg}")
     return not wrong

@@ -343,7 +343,7 @@ class Results:
         folder: where the JSON and whatever trials keep goes.
         about: what the trials have in common.
         keep: whether trials that end right keep their logs too.
-        one_name: whether a client writes by the name of the Service, too.
+        one_name: whether clients write by the name of the Service, too.
         size_mb: how many megabytes of data there are before each.
     """
 
@@ -352,7 +352,7 @@ class Results:
         folder: Path,
         about: dict[str, Any],
         keep: bool = False,
-        one_name: bool = False,
+        one_name: bool = True,
         size_mb: int = 0,
     ):
         self.folder = folder
@@ -393,8 +393,14 @@ HEAD = (
     "gap s",
     "worst",
     "target",
+    "name s",
+    "worst",
+    "keep s",
+    "worst",
     "lost follow",
     "hold",
+    "name",
+    "keep",
     "two primaries s",
     "cut off s",
     "settled s",
@@ -424,8 +430,12 @@ def summary(trials: Sequence[Trial], down_after_s: float) -> str:
                 _seconds(gap, "-"),
                 _seconds(worst_gap, "-"),
                 _target(name, units, gap, worst_gap, down_after_s),
+                *_gaps([one.gap_name_s for one in cell]),
+                *_gaps([one.gap_keep_s for one in cell]),
                 str(sum(one.lost for one in cell)),
                 str(sum(one.lost_hold for one in cell)),
+                str(sum(one.lost_name for one in cell)),
+                str(sum(one.lost_keep for one in cell)),
                 _seconds(max(one.two_primaries_s for one in cell), "-"),
                 _seconds(inside, "-"),
                 _seconds(settled, "never"),
@@ -436,6 +446,12 @@ def summary(trials: Sequence[Trial], down_after_s: float) -> str:
             )
         )
     return table.render(HEAD, rows)
+
+
+def _gaps(gaps_s: Sequence[float | None]) -> list[str]:
+    """Return median and worst gap of a client, over the trials that have measured it."""
+    measured = [gap_s for gap_s in gaps_s if gap_s is not None]
+    return [_seconds(gap_s, "-") for gap_s in median_and_worst(measured)]
 
 
 def _seconds(value: float | None, absent: str) -> str:
@@ -546,7 +562,12 @@ def main() -> int:
     parser.add_argument("--folder", type=Path, help="for the results")
     parser.add_argument("--size", type=int, default=0, metavar="MB", help="of data, before each")
     parser.add_argument("--keep", action="store_true", help="keep the logs of every trial")
-    parser.add_argument("--one-name", action="store_true", help="a client by the Service too")
+    parser.add_argument(
+        "--one-name",
+        action=argparse.BooleanOptionalAction,
+        default=True,
+        help="clients of the Service write too",
+    )
     options = parser.parse_args()
     seed = options.seed
     if seed is None:

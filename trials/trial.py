@@ -26,7 +26,7 @@ from trials.cluster import CALM_LIMIT_S, TROUBLE, Cluster
 from trials.logs import LogMarks
 from trials.scene import Scene, wait, wait_for_writes
 from trials.waiting import LOOK_EVERY_S, until
-from trials.writers import MODES, Writers, named, stop
+from trials.writers import BY_SENTINEL, Writers, stop
 
 WARM_S = 1.0
 """Writes that nothing disturbs, before."""
@@ -44,11 +44,13 @@ class Trial:
         units: how many there were before.
         gap_s: the longest time without an acknowledged write, of the client that follows.
         gap_hold_s: the same, of the client that holds on.
-        gap_name_s: the same, of a client that knows the one name only; ``None`` without it.
+        gap_name_s: the same, of the client of the Service that reconnects; ``None`` without it.
+        gap_keep_s: the same, of the client of the Service that keeps its connection.
         moves: how often the client that follows Sentinel went on with another host.
         lost: acknowledged writes that are gone, of that client.
         lost_hold: the same, of the client that holds on.
-        lost_name: the same, of the client that knows the one name only.
+        lost_name: the same, of the client of the Service that reconnects.
+        lost_keep: the same, of the client of the Service that keeps its connection.
         unreplicated: those among the lost of follow and hold that no replica can have had.
         lost_inside: the same as ``lost``, of clients in the pod of a primary that was cut off.
         inside_s: for how long a cut-off primary went on acknowledging; ``None`` without a cut.
@@ -68,10 +70,12 @@ class Trial:
     gap_s: float = 0.0
     gap_hold_s: float = 0.0
     gap_name_s: float | None = None
+    gap_keep_s: float | None = None
     moves: int = 0
     lost: int = 0
     lost_hold: int = 0
     lost_name: int = 0
+    lost_keep: int = 0
     unreplicated: int = 0
     lost_inside: int = 0
     inside_s: float | None = None
@@ -89,11 +93,14 @@ class Trial:
         settled = "never" if self.settled_s is None else f"{self.settled_s:.1f} s"
         if self.shown_s is not None:
             settled += f", active {self.shown_s:.1f} s later"
-        name = "" if self.gap_name_s is None else f", by name {self.gap_name_s:.2f} s"
+        name, lost = "", f"{self.lost} / {self.lost_hold}"
+        if self.gap_name_s is not None and self.gap_keep_s is not None:
+            name = f", name {self.gap_name_s:.2f} s, keep {self.gap_keep_s:.2f} s"
+            lost += f" / {self.lost_name} / {self.lost_keep}"
         inside = "" if self.inside_s is None else f", cut off {self.inside_s:.1f} s"
         return (
             f"{self.name}, {self.units} units, {self.number}: gap {self.gap_s:.2f} s{name}, "
-            f"lost {self.lost} / {self.lost_hold}, two primaries {self.two_primaries_s:.1f} s"
+            f"lost {lost}, two primaries {self.two_primaries_s:.1f} s"
             f"{inside}, settled {settled}" + ("" if not self.wrong else "  WRONG")
         )
 
@@ -113,29 +120,25 @@ class _Clients:
 
     def __init__(self, cluster: Cluster, folder: Path, one_name: bool):
         self._cluster = cluster
-        self.by_name = (
-            named(cluster.model, cluster.access, folder, f"{folder.name}-") if one_name else None
+        self.writers = Writers(
+            cluster.model, cluster.access, folder, prefix=f"{folder.name}-", one_name=one_name
         )
-        self.writers = Writers(cluster.model, cluster.access, folder, prefix=f"{folder.name}-")
-        keys = list(self.writers.keys.values())
+        keys = [self.writers.keys[client] for client in BY_SENTINEL]
         self._reader = ReaderProcess(
             cluster.model.spawn, cluster.access, keys=keys, log=folder / "reader"
         )
         self.reads = RecordLog(folder / "reader", Read)
 
     def warm_up(self) -> None:
-        for log in self.writers.logs.values():
-            wait_for_writes(log, "the writers")
-        if self.by_name is not None:
-            wait_for_writes(WriteLog(self.by_name.log), "the writer by name")
+        for client, log in self.writers.logs.items():
+            wait_for_writes(log, f"the writer {client}")
         if len(self._cluster.alive()) > 1:
             wait(lambda: any(r.error is None for r in self.reads.read()), "the reader")
         time.sleep(WARM_S)
 
     def stop(self) -> list[str]:
         """End all; return which had ended by themselves."""
-        others = [self._reader, *([self.by_name] if self.by_name else [])]
-        return [*self.writers.stop(), *stop(others)]
+        return [*self.writers.stop(), *stop([self._reader])]
 
 
 def run(
@@ -149,7 +152,7 @@ def run(
     may_lose: bool = False,
     silent: bool = False,
     keep: bool = False,
-    one_name: bool = False,
+    one_name: bool = True,
 ) -> Trial:
     """Make one trial on a cluster that is right; return what came of it.
 
@@ -165,7 +168,7 @@ def run(
         silent: the network of a primary stops without a word, so that the last write that it
             acknowledged to each client may be lost, see `checker.unreplicated`.
         keep: keep the folder also when all was right.
-        one_name: one more client writes, which knows the name of the Service only.
+        one_name: the two clients that know only the name of the Service write too.
     """
     folder.mkdir(parents=True)
     trial = Trial(name, number, len(cluster.alive()))
@@ -254,13 +257,10 @@ def _judge(
     silent: bool,
 ) -> history.Verdict:
     keys = clients.writers.keys
-    writes: dict[str, list[Write]] = {
-        keys[mode]: found for mode, found in clients.writers.written().items()
-    }
+    written = clients.writers.written()
+    # Those of the Service do not know their host, so they have no part in who was primary when.
+    writes = {keys[client]: written[client] for client in BY_SENTINEL}
     inside = {client.process.key: WriteLog(client.process.log).read() for client in scene.inside}
-    by_name = clients.by_name
-    by_name_writes = [] if by_name is None else WriteLog(by_name.log).read()
-    more = [] if by_name is None else [by_name.key]
 
     def excuse(key: str, of: Sequence[Write], lost: Sequence[int]) -> int:
         """Say what must not be lost; return how many of it no replica can have had."""
@@ -270,24 +270,28 @@ def _judge(
             trial.wrong.append(f"{count} acknowledged writes lost ({key})")
         return unreplicated
 
-    stored = clients.writers.stored(cluster.access, [*inside, *more])
+    stored = clients.writers.stored(cluster.access, list(inside))
+
+    def judge_by_service(client: str) -> tuple[float, int]:
+        """Return the longest gap of a client of the Service, and how many writes it has lost."""
+        of = written[client]
+        lost = checker.lost(of, stored[keys[client]])
+        excuse(keys[client], of, lost)
+        end_s = max((write.end_s for write in of), default=0.0)
+        return checker.longest_gap_s(of, scene.start_s, end_s), len(lost)
+
     reads = clients.reads.read()
     verdict = history.judge(history.History({**writes, **inside}, reads, stored))
-    follow, hold = (keys[mode] for mode in MODES)
+    follow, hold = (keys[client] for client in BY_SENTINEL)
     ends_s = [w.end_s for w in writes[follow]]
     trial.gap_s, trial.gap_hold_s = (
         checker.longest_gap_s(writes[key], scene.start_s, max(ends_s, default=0.0))
         for key in (follow, hold)
     )
     trial.moves = checker.moves(writes[follow])
-    if by_name is not None:
-        # It does not know which host it writes to, so it has no part in who was primary when.
-        trial.gap_name_s = checker.longest_gap_s(
-            by_name_writes, scene.start_s, max((w.end_s for w in by_name_writes), default=0.0)
-        )
-        lost_name = checker.lost(by_name_writes, stored[by_name.key])
-        trial.lost_name = len(lost_name)
-        excuse(by_name.key, by_name_writes, lost_name)
+    if "name" in written:
+        trial.gap_name_s, trial.lost_name = judge_by_service("name")
+        trial.gap_keep_s, trial.lost_keep = judge_by_service("keep")
     trial.lost, trial.lost_hold = len(verdict.lost[follow]), len(verdict.lost[hold])
     trial.lost_inside = sum(len(verdict.lost[key]) for key in inside)
     trial.two_primaries_s = verdict.two_primaries_s

@@ -1,7 +1,11 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""The two clients that write to a cluster all the time: one follows Sentinel, one holds on."""
+"""The clients that write to a cluster all the time.
+
+``follow`` follows Sentinel, and ``hold`` holds on to its address. Two know only the name of the
+primary Service: ``name`` connects anew after any error, ``keep`` keeps its connection.
+"""
 
 import dataclasses
 import time
@@ -15,20 +19,23 @@ from trials.clients.checker import WriteLog
 from trials.clients.process import ClientProcess
 from trials.clients.writer import Mode, Write, WriterProcess
 
-MODES: tuple[Mode, ...] = ("follow", "hold")
+BY_SENTINEL: tuple[Mode, ...] = ("follow", "hold")
+BY_SERVICE: Mapping[str, Mode] = {"name": "stay", "keep": "keep"}
+"""The mode of each client of the Service."""
 SILENT_S = 0.5
 """A client that got no acknowledgement for so long is not served."""
 
 
 class Writers:
-    """Both clients, and their records.
+    """The clients, and their records, by the name of each.
 
     Args:
         model: on whose network they run.
         access: the application they write to.
-        folder: for their records, a file of the mode's name each.
+        folder: for their records, a file of the client's name each.
         prefix: of their keys, which no two clients of an application may share.
         period_s: the shortest time from one write to the next.
+        one_name: the clients of the Service write too.
     """
 
     def __init__(
@@ -38,20 +45,30 @@ class Writers:
         folder: Path,
         prefix: str = "",
         period_s: float = 0.005,
+        *,
+        one_name: bool = False,
     ):
-        self.keys: dict[Mode, str] = {mode: f"{prefix}{mode}" for mode in MODES}
         self._model = model
-        self._processes = {
+        self._processes: dict[str, WriterProcess] = {
             mode: WriterProcess(
-                model.spawn, access, key=key, log=folder / mode, mode=mode, period_s=period_s
+                model.spawn,
+                access,
+                key=f"{prefix}{mode}",
+                log=folder / mode,
+                mode=mode,
+                period_s=period_s,
             )
-            for mode, key in self.keys.items()
+            for mode in BY_SENTINEL
         }
-        self.logs: dict[Mode, WriteLog] = {mode: WriteLog(folder / mode) for mode in MODES}
+        if one_name:
+            for client in BY_SERVICE:
+                self._processes[client] = named(model, access, folder, prefix, period_s, client)
+        self.keys = {client: process.key for client, process in self._processes.items()}
+        self.logs = {client: WriteLog(process.log) for client, process in self._processes.items()}
 
-    def written(self) -> dict[Mode, list[Write]]:
-        """Return the records so far, by mode."""
-        return {mode: list(log.read()) for mode, log in self.logs.items()}
+    def written(self) -> dict[str, list[Write]]:
+        """Return the records so far, by client."""
+        return {client: list(log.read()) for client, log in self.logs.items()}
 
     def stored(self, access: wire.Access, more: Sequence[str] = ()) -> Mapping[str, Any]:
         """Return what is stored of these clients and of ``more`` keys, by key.
@@ -63,14 +80,14 @@ class Writers:
     def silent(self, longer_than_s: float = SILENT_S) -> list[str]:
         """Return which client gets no acknowledgements now, since when, and what instead."""
         found = []
-        for mode, log in self.logs.items():
+        for client, log in self.logs.items():
             writes = log.read()
             good_s = next((w.end_s for w in reversed(writes) if w.error is None), None)
             error = (writes[-1].error if writes else None) or "no answer yet"
             if good_s is None:
-                found.append(f"no write ({mode}) so far: {error}")
+                found.append(f"no write ({client}) so far: {error}")
             elif (still_s := time.monotonic() - good_s) > longer_than_s:
-                found.append(f"no write ({mode}) for {still_s:.1f} s: {error}")
+                found.append(f"no write ({client}) for {still_s:.1f} s: {error}")
         return found
 
     def ended(self) -> list[str]:
@@ -78,27 +95,32 @@ class Writers:
         return ended(self._processes.values())
 
     def tell(self, **settings: Any) -> None:
-        """Give both other settings for their next connections."""
+        """Give all other settings for their next connections."""
         for process in self._processes.values():
             process.tell(**settings)
 
     def stop(self) -> list[str]:
-        """End both; return which had ended by themselves."""
+        """End all; return which had ended by themselves."""
         return stop(self._processes.values())
 
 
 def named(
-    model: Model, access: wire.Access, folder: Path, prefix: str = "", period_s: float = 0.005
+    model: Model,
+    access: wire.Access,
+    folder: Path,
+    prefix: str = "",
+    period_s: float = 0.005,
+    client: str = "name",
 ) -> WriterProcess:
-    """Start a client that knows nothing but the name of the application's Service."""
+    """Start a client of ``BY_SERVICE``: it knows only the name of the application's Service."""
     pod, _, domain = access.hosts[0].partition(".")
     service = f"{pod.rpartition('-')[0]}.{domain.partition('.')[2]}"
     return WriterProcess(
         model.spawn,
         dataclasses.replace(access, hosts=(service,)),
-        key=f"{prefix}name",
-        log=folder / "name",
-        mode="stay",
+        key=f"{prefix}{client}",
+        log=folder / client,
+        mode=BY_SERVICE[client],
         period_s=period_s,
     )
 

@@ -11,6 +11,8 @@ WIDTH = 1000
 LEFT, RIGHT = 64, 24
 PLOT_TOP, PLOT_HEIGHT = 128, 230
 ROW = 24
+NOTE_ROW = 18
+LETTER, BETWEEN_COLUMNS = 6, 20
 INK, MUTED, GRID, PAPER = "#1c2733", "#64748b", "#e2e8f0", "#ffffff"
 AREA, LINE, BAD, BAND = "#bfdbfe", "#2563eb", "#dc2626", "#eef2f6"
 FONT = "ui-sans-serif, system-ui, 'Helvetica Neue', Arial, sans-serif"
@@ -48,6 +50,7 @@ class Chart:
         columns: the heads of the table's columns.
         steps: in the order of their start.
         end_s: the right edge.
+        notes: lines below the table.
     """
 
     title: str
@@ -58,18 +61,24 @@ class Chart:
     columns: tuple[str, ...]
     steps: Sequence[Step]
     end_s: float
+    notes: Sequence[str] = ()
 
 
 def draw(chart: Chart) -> str:
     """Return the text of the SVG file."""
     table_top = PLOT_TOP + PLOT_HEIGHT + 70
-    height = table_top + ROW * (len(chart.steps) + 1) + 12
+    notes_top = table_top + ROW * (len(chart.steps) + 1) + 4
+    height = notes_top + NOTE_ROW * len(chart.notes) + 8
     body = [
         f'<rect width="{WIDTH}" height="{height}" fill="{PAPER}"/>',
         _text(LEFT, 34, chart.title, size=20, weight=600),
         _text(LEFT, 58, chart.subtitle, fill=MUTED),
         *_plot(chart),
         *_table(chart, table_top),
+        *(
+            _text(LEFT, notes_top + NOTE_ROW * number, note, fill=MUTED, size=12)
+            for number, note in enumerate(chart.notes)
+        ),
     ]
     head = (
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" '
@@ -162,11 +171,21 @@ def _scale(most: float, lines: int = 6) -> tuple[float, float]:
     return step, step * max(1, -(-most // step))
 
 
+def _right_edges(chart: Chart) -> list[float]:
+    """Return where each column ends; each is as wide as its longest text."""
+    edges: list[float] = []
+    edge = WIDTH - RIGHT
+    columns = zip(chart.columns, *(step.cells for step in chart.steps), strict=True)
+    for texts in reversed(list(columns)):
+        edges.insert(0, edge)
+        edge -= LETTER * max(map(len, texts)) + BETWEEN_COLUMNS
+    return edges
+
+
 def _table(chart: Chart, top: float) -> list[str]:
-    wide = 150
-    first = WIDTH - RIGHT - wide * len(chart.columns)
+    edges = _right_edges(chart)
     drawn = [
-        _text(first + wide * (i + 1), top, head, anchor="end", fill=MUTED, size=12)
+        _text(edges[i], top, head, anchor="end", fill=MUTED, size=12)
         for i, head in enumerate(chart.columns)
     ]
     for number, step in enumerate(chart.steps, 1):
@@ -178,7 +197,7 @@ def _table(chart: Chart, top: float) -> list[str]:
             _badge(LEFT + 9, y - 4, number, step.good),
             _text(LEFT + 28, y, step.name, fill=color),
             *(
-                _text(first + wide * (i + 1), y, cell, anchor="end", fill=color)
+                _text(edges[i], y, cell, anchor="end", fill=color)
                 for i, cell in enumerate(step.cells)
             ),
         ]

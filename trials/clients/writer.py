@@ -7,7 +7,10 @@
 primary, and connects there. ``hold`` is the client that does not listen: it stays with the
 address it has, connects to it again when the connection breaks, and asks the Sentinels only when
 that address does not answer or refuses to write since it is a replica. ``stay`` knows one address
-and asks nobody: a client in the primary's own pod, which a cut leaves alone with it.
+and asks nobody: a client in the primary's own pod, which a cut leaves alone with it, or one of
+the primary Service that connects anew after any error. ``keep`` knows one address too, and keeps
+its connection as redis-py does by default: after an error reply such as READONLY it stays on it,
+and it connects anew only when that is closed or times out.
 Source: https://redis.io/docs/latest/develop/reference/sentinel-clients/
 """
 
@@ -20,13 +23,14 @@ from pathlib import Path
 from typing import Any, Literal
 
 import redis
-from redis.exceptions import ReadOnlyError, RedisError
+from redis.exceptions import ReadOnlyError, RedisError, ResponseError
 
 from trials.clients import wire
 from trials.clients.process import ClientProcess, Record, run_client
 
 RETRY_S = 0.05
-Mode = Literal["follow", "hold", "stay"]
+Mode = Literal["follow", "hold", "stay", "keep"]
+_OF_ONE_ADDRESS: tuple[Mode, ...] = ("stay", "keep")
 
 
 @dataclass(frozen=True)
@@ -53,7 +57,7 @@ class Writer:
     """Writes numbers to the primary of one application, one after the other.
 
     Args:
-        access: the application; ``stay`` writes to the first host of it.
+        access: the application; ``stay`` and ``keep`` write to the first host of it.
         key: the list that takes the numbers.
         mode: see above.
         address: where that first host is; the host's own name when empty.
@@ -65,7 +69,7 @@ class Writer:
         self._mode = mode
         self._address = address
         self._sentinels = wire.Sentinels(access)
-        self._host = access.hosts[0] if mode == "stay" else ""
+        self._host = access.hosts[0] if mode in _OF_ONE_ADDRESS else ""
         self._connection: redis.Redis | None = None
 
     def write(self, number: int) -> Write:
@@ -99,12 +103,14 @@ class Writer:
         return self._connection
 
     def _drop(self, error: Exception) -> None:
+        if self._mode == "keep" and isinstance(error, ResponseError):
+            return
         connected = self._connection is not None
         if self._connection is not None:
             with suppress(RedisError, OSError):
                 self._connection.close()
             self._connection = None
-        if self._mode == "stay":
+        if self._mode in _OF_ONE_ADDRESS:
             return
         # Whoever holds on comes back to the address unless it could not be reached at all or is
         # a replica now.
@@ -120,7 +126,7 @@ class WriterProcess(ClientProcess):
         access: the application to write to.
         key: the list that takes the numbers; a key for each writer.
         log: the file for the records; made anew.
-        mode: ``follow``, ``hold`` or ``stay``.
+        mode: ``follow``, ``hold``, ``stay`` or ``keep``.
         address: as for `Writer`.
         period_s: the shortest time from one write to the next.
     """

@@ -18,7 +18,7 @@ import redis
 from trials.clients import checker, topology, wire
 from trials.clients.checker import Gap, WriteLog
 from trials.clients.topology import NodeView, RedisView, SentinelView
-from trials.clients.writer import Write, WriterProcess
+from trials.clients.writer import Write, Writer, WriterProcess
 
 APP = "redis-k8s"
 PASSWORD = "a-password"
@@ -209,6 +209,25 @@ def test_whoever_holds_on_stays_with_an_old_primary_that_still_writes(
         wait_for(lambda: checker.acknowledged(log.read())[-1].host != "127.0.73.1")
     finally:
         writer.stop()
+
+
+def test_a_client_keeps_its_connection_through_error_replies_until_it_is_closed(
+    cluster: Cluster, access: wire.Access
+):
+    host = "127.0.73.2"
+    wait_for(lambda: topology.Reader(access).look({"replica": host})["replica"].redis)
+    replica = cluster.client(host)
+    writer = Writer(replace(access, hosts=(host,)), "w", "keep")
+
+    def connections_after_a_refusal() -> list[str]:
+        wait_for(lambda: (writer.write(1).error or "").startswith("ReadOnlyError"))
+        return [each["id"] for each in replica.client_list() if each["cmd"] == "rpush"]
+
+    (first,) = connections_after_a_refusal()
+    assert connections_after_a_refusal() == [first]
+    replica.client_kill_filter(_id=first)
+    (second,) = connections_after_a_refusal()
+    assert second != first
 
 
 def test_a_writer_waits_out_the_time_without_any_sentinel(cluster: Cluster, tmp_path: Path):

@@ -3,6 +3,7 @@
 
 """What the demo and the benchmark make of their figures, with plain values."""
 
+from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 from xml.etree import ElementTree
@@ -70,15 +71,26 @@ def test_a_table_is_aligned():
 
 
 def test_a_step_that_never_settled_says_so():
-    step = demo.Step("kill", 1.0, gap_s=0.615, lost=2)
-    assert step.cells() == ("0.61 s", "2", "0", "never")
+    gaps_s = {"follow": 0.615, "hold": 7.0, "name": 0.9, "keep": 2.6}
+    step = demo.Step("kill", 1.0, gaps_s=gaps_s, lost=Counter(follow=2, keep=1))
+    assert step.cells() == ("0.61 s", "0.90 s", "2.60 s", "2 / 0 / 0 / 1", "0", "never")
 
 
 def test_what_a_step_deletes_is_not_lost():
-    step = demo.Step(
-        "FLUSHALL", 1.0, settled_s=2.0, deleted=700, lost_holding=1, deleted_holding=5
-    )
-    assert step.cells() == ("0.00 s", "0 + 700 deleted", "1 + 5 deleted", "2.0 s")
+    deleted = Counter(follow=700, hold=5)
+    step = demo.Step("FLUSHALL", 1.0, settled_s=2.0, lost=Counter(hold=1), deleted=deleted)
+    assert step.cells()[3:] == ("0 / 1 / 0 / 0", "705", "2.0 s")
+
+
+def test_the_clients_of_the_service_stand_side_by_side_in_the_matrix():
+    trials = [
+        Trial("freeze", number, 3, gap_name_s=name_s, gap_keep_s=keep_s, lost_keep=1)
+        for number, (name_s, keep_s) in enumerate([(0.9, 2.6), (0.7, 3.3), (0.8, 2.8)])
+    ]
+    assert "name 0.90 s, keep 2.60 s, lost 0 / 0 / 0 / 1" in trials[0].line()
+    text = faults.summary(trials, 1.0)
+    assert "name s worst keep s worst lost follow hold name keep" in line_of(text, "fault")
+    assert "0.80 0.90 2.80 3.30 0 0 0 3" in line_of(text, "freeze")
 
 
 def record(name: str, cpu_s: float, rc: int = 0) -> HookRecord:
@@ -208,4 +220,4 @@ def test_what_the_sentinels_have_to_notice_may_take_as_much_longer(
     found = faults.summary([Trial(fault, 1, 3, gap_s=gap_s, settled_s=1.0)], down_after_s)
     cells = [cell.strip() for cell in found.splitlines()[-1].split("  ") if cell.strip()]
     assert cells[:5] == [fault, "3", "1", f"{gap_s:.2f}", f"{gap_s:.2f}"]
-    assert cells[5] == (target or "0")
+    assert cells[5] == (target or "-")
