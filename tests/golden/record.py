@@ -7,6 +7,9 @@
 at that commit, and ``SCENARIO.yaml`` to the folder of that name beside this file. Passwords, ids
 and addresses become names that are the same in each recording. Certificates and their keys stay as
 they are, since they fit each other.
+
+The scenario ``backups`` writes a folder instead: a backup with and one without encryption, each
+with its manifest, and the key.
 """
 
 from __future__ import annotations
@@ -28,7 +31,9 @@ import yaml
 
 from lab import Model
 from lab.packing import read_meta
+from tests.golden import backups
 from tests.lab.clients import shops, tenants
+from trials import object_store
 from trials.authority import Authority
 
 APP = "redis-k8s"
@@ -59,6 +64,7 @@ IDS = (
     (r"salt\W+(\w+)", "salt{:012}"),
 )
 """What is another each time, and what stands in its place: a form for its number."""
+BACKUPS = "backups"
 
 
 class Scenario:
@@ -102,11 +108,12 @@ class Scenario:
         self.model.wait_idle(LIMIT_S, hold_s=REST_S)
         self.model.wait(is_active, LIMIT_S)
 
-    def act(self, name: str, **params: Any) -> None:
+    def act(self, name: str, **params: Any) -> Mapping[str, str]:
         """Run an action on the leader, which has done what it says once all is at rest."""
         done = self.model.run(f"{APP}/0", name, params)
         assert done.status == "completed", done
         self.rest()
+        return done.results
 
     def relate(self, charm: Path, app: str, *endpoints: str, **config: Any) -> None:
         """Deploy another application and relate it: ``OURS:THEIRS`` for each relation."""
@@ -218,6 +225,31 @@ SCENARIOS = {
 }
 
 
+def record_backups(it: Scenario, to: Path) -> None:
+    """Have the charm make a backup without a key and one with a key, and copy both to a folder."""
+    to.mkdir(exist_ok=True)
+    (to / backups.KEY_FILE).write_text(f"{backups.TEST_KEY}\n")
+    it.deploy()
+    password = it.act("get-initial-admin-password")["redis-password"]
+    for command in backups.WRITES:
+        cli = ["redis-cli", "-e", "-a", password, *command.split()]
+        assert it.model.exec(f"{APP}/0", "redis", cli).returncode == 0, command
+
+    def back_up(kind: str) -> None:
+        it.rest()
+        results = it.act("create-backup")
+        assert results["backup-status"] == "finished", results
+        for ending in ("", backups.MANIFEST):
+            backups.download(it.model, results["backup-id"] + ending, to / f"{kind}{ending}")
+
+    with object_store.related(it.model, APP, it.folder):
+        back_up("plain")
+        secret = it.model.add_secret({"key": backups.TEST_KEY}, "backup-key")
+        it.model.grant_secret(secret, APP)
+        it.model.config(APP, {"backup-key": secret})
+        back_up("encrypted")
+
+
 def seen(it: Scenario) -> dict[str, Any]:
     """Return what Juju and the volumes have of the application."""
     model = it.model
@@ -314,7 +346,8 @@ def _passwords(secrets: Iterable[Mapping[str, Any]]) -> dict[str, str]:
                     names.setdefault(password, f"the-{key}-password-of-{user}")
         # Where two units log in to each other, a chosen password is combined with the seal.
         if seal := content.get("seal"):
-            names |= {_keyed(seal, each): _keyed(names[seal], each) for each in CHOSEN.values()}
+            texts = [f"{user} {password}" for user, password in CHOSEN.items()]
+            names |= {_keyed(seal, text): _keyed(names[seal], text) for text in texts}
     return {old: new for old, new in names.items() if old not in CHOSEN.values()}
 
 
@@ -350,20 +383,27 @@ def source(commit: str, folder: Path) -> None:
         archive.extractall(folder)
 
 
+def record_state(it: Scenario, name: str, to: Path) -> None:
+    """Play a scenario, and write what the charm has stored to a file."""
+    SCENARIOS[name](it)
+    found = stable(seen(it))
+    to.write_text(yaml.dump(found, Dumper=_Dumper, width=10**6, allow_unicode=True))
+
+
 def main(commit: str, *names: str) -> None:
     """Record scenarios, all if none is named."""
-    for name in names or SCENARIOS:
+    for name in names or (*SCENARIOS, BACKUPS):
         with TemporaryDirectory() as folder:
             charm = Path(folder) / "charm"
             source(commit, charm)
             it = Scenario(charm, Path(folder))
             try:
-                SCENARIOS[name](it)
-                found = stable(seen(it))
+                if name == BACKUPS:
+                    record_backups(it, HERE / commit / BACKUPS)
+                else:
+                    record_state(it, name, HERE / commit / f"{name}.yaml")
             finally:
                 it.model.destroy()
-        text = yaml.dump(found, Dumper=_Dumper, width=10**6, allow_unicode=True)
-        (HERE / commit / f"{name}.yaml").write_text(text)
         print(name, flush=True)
 
 

@@ -30,12 +30,12 @@ ROUNDS = 4
 SEALED = "a chosen password is combined with the application's seal, so that no other one has it"
 MORE_RIGHTS = "clients may SORT; with all keys also KEYS, FLUSHDB and CLIENT LIST"
 REASONS = {
-    "07fed81/*/peers/charm": "it names the charm that all units run",
+    "*/peers/charm": "it names the charm that all units run",
     "07fed81/*/redis.conf/maxclients": "replicas, Sentinels and the charm have room of their own",
     "07fed81/*/rights/relation-*": MORE_RIGHTS,
     "07fed81/redis-relation/rights/default": MORE_RIGHTS,
-    "07fed81/*/dashboards": "they are those of this charm",
-    "07fed81/*/alert_rules": "they are those of this charm",
+    "*/dashboards": "they are those of this charm",
+    "*/alert_rules": "they are those of this charm",
     "*/peers/one-name is gone": "there is no Kubernetes here to ask for Services",
     "07fed81/chosen-passwords/credentials/operator-password": SEALED,
     "07fed81/chosen-passwords/credentials/replication-password": SEALED,

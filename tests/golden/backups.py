@@ -1,0 +1,78 @@
+# Copyright 2026 Canonical Ltd.
+# See LICENSE file for licensing details.
+
+"""The backups that releases have made, and the data that are in them."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+from lab import Model
+from trials import object_store
+
+FOLDERS = {path.parent.name: path for path in sorted(Path(__file__).parent.glob("*/backups"))}
+"""By release. Each has the files of ``KINDS``, their manifests ``KIND.json``, and ``KEY_FILE``."""
+KINDS = ("plain", "encrypted")
+MANIFEST = ".json"
+KEY_FILE = "test-key.txt"
+TEST_KEY = "AGE-SECRET-KEY-13WRYN8R0Z9GSEZS3NUJZSYA858RLZC2HV7N6W3U628LJ82V80VMQ4KFPKA"
+"""Protects nothing but test data."""
+YEAR_2100 = 4102444800
+WRITES = (
+    "SET text precious",
+    f"SET expiring 1 EXAT {YEAR_2100}",
+    "RPUSH list a b",
+    "HSET hash field value",
+    "SADD set member",
+    "ZADD sorted 1.5 member",
+    "XADD stream 1-1 field value",
+    "SET moved elsewhere",
+    "MOVE moved 3",
+)
+"""What is written before a backup is recorded."""
+READS = {
+    "GET text": "precious",
+    "EXPIRETIME expiring": str(YEAR_2100),
+    "LINDEX list 1": "b",
+    "HGET hash field": "value",
+    "SRANDMEMBER set": "member",
+    "ZSCORE sorted member": "1.5",
+    "XLEN stream": "1",
+    "DBSIZE": "7",
+    "SELECT 3": "OK",
+    "GET moved": "elsewhere",
+}
+"""Commands, in this order, and what redis-cli prints for them once a backup is restored."""
+_TRANSFER = """
+import json, pathlib, sys
+from obstore.store import S3Store
+info, direction, name, file = json.loads(sys.argv[1]), *sys.argv[2:]
+store = S3Store(
+    info["bucket"], prefix=info["path"], endpoint=info["endpoint"],
+    access_key_id=info["access-key"], secret_access_key=info["secret-key"],
+    client_options={"allow_http": True},
+)
+if direction == "up":
+    store.put(name, pathlib.Path(file))
+else:
+    pathlib.Path(file).write_bytes(store.get(name).bytes())
+"""
+"""Runs on the network of the model, where the store is."""
+_LIMIT_S = 120
+
+
+def download(model: Model, name: str, file: Path) -> None:
+    """Copy an object of the model's store to a file."""
+    _transfer(model, "down", name, file)
+
+
+def upload(model: Model, name: str, file: Path) -> None:
+    """Copy a file to an object of the model's store."""
+    _transfer(model, "up", name, file)
+
+
+def _transfer(model: Model, direction: str, name: str, file: Path) -> None:
+    info = model.config(object_store.APP)["info"]
+    process = model.spawn([sys.executable, "-c", _TRANSFER, info, direction, name, str(file)])
+    assert process.wait(_LIMIT_S) == 0, name
