@@ -47,6 +47,8 @@ DECLARED = ("metadata.yaml", "config.yaml", "actions.yaml", "charmcraft.yaml")
 _UNPACKED_S = 1.0
 """A time that no file has when it is compiled."""
 
+_KEPT_BUILDS = 16
+
 
 class PackingError(Exception):
     """The directory is no charm, or its Python packages could not be installed."""
@@ -161,7 +163,8 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
         source: a charm's source directory, a packed charm's directory, or a ``.charm`` file.
         target: becomes the charm directory. Its ``venv`` shares files with ``cache`` where the
             file system allows, so nobody may write there: pods see it as an overlay's lower layer.
-        cache: where Python packages are kept, for each content of requirements.txt.
+        cache: where Python packages are kept, for each content of requirements.txt, and the
+            latest charms that a script has built.
         base: whose Python the packages are installed for; what is packed already stays as it is.
 
     Raises:
@@ -185,9 +188,45 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
         return
     requirements = source / "requirements.txt"
     content = requirements.read_text(encoding="utf-8") if requirements.exists() else ""
-    part = _charm_part(source)
-    script = part.get("override-build", "")
     packages = python_packages(content, cache, base)
+    if "override-build" in _charm_part(source):
+        _build_once(source, packages, target, cache, base)
+    else:
+        _build(source, packages, target, cache, base)
+
+
+def _build_once(source: Path, packages: Path, target: Path, cache: Path, base: str) -> None:
+    """Copy what was built of the same files before: a part's own script may take seconds."""
+    home = cache / "built"
+    home.mkdir(parents=True, exist_ok=True)
+    built = home / f"{packages.name}-{_digest(source)}"
+    with (cache / "built.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not built.exists():
+            for old in sorted(home.iterdir(), key=os.path.getmtime)[:-_KEPT_BUILDS]:
+                shutil.rmtree(old)
+            with tempfile.TemporaryDirectory(dir=home) as scratch:
+                _build(source, packages, Path(scratch) / "charm", cache, base)
+                os.rename(Path(scratch) / "charm", built)
+        os.utime(built)
+        shutil.copytree(built, target, symlinks=True, ignore=shutil.ignore_patterns("venv"))
+        shutil.copytree(built / "venv", target / "venv", symlinks=True, copy_function=_link)
+
+
+def _digest(source: Path) -> str:
+    """Return what changes with this module, and with any file of a charm that is not hidden."""
+    digest = hashlib.sha256(Path(__file__).read_bytes())
+    for folder, folders, names in os.walk(source):
+        folders[:] = sorted(name for name in folders if not name.startswith((".", "__pycache__")))
+        for path in sorted(Path(folder, name) for name in names if not name.startswith(".")):
+            if path.is_file():
+                digest.update(f"{path.relative_to(source)} {path.stat().st_mode}\n".encode())
+                digest.update(hashlib.sha256(path.read_bytes()).digest())
+    return digest.hexdigest()[:16]
+
+
+def _build(source: Path, packages: Path, target: Path, cache: Path, base: str) -> None:
+    part = _charm_part(source)
     target.mkdir(parents=True)
     for name in dict.fromkeys((*part.get("prime", PRIMED), *DECLARED)):
         origin = source / name
@@ -206,7 +245,7 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
     for name, module in go_parts(source).items():
         (target / "bin").mkdir(exist_ok=True)
         shutil.copy2(program(module, name), target / "bin" / name)
-    _override_build(script, source, target, cache, base)
+    _override_build(part.get("override-build", ""), source, target, cache, base)
 
 
 def _charm_part(source: Path) -> dict[str, Any]:

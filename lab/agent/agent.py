@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import signal
 import threading
+import time
+from dataclasses import replace
+from pathlib import Path
 
 from lab import resolver
 from lab.agent.dispatch import Dispatch
@@ -11,6 +14,7 @@ from lab.agent.kubelet import Kubelet
 from lab.agent.spec import pod_spec
 from lab.agent.state import GRACE_S, End, Host, State
 from lab.agent.uniter import Uniter
+from lab.agent.unpacking import archive_of, unpack
 from lab.model import Hook, ModelError, Status, Unit
 from lab.pods import Pod
 from lab.watcher import Watcher
@@ -126,8 +130,7 @@ class Agent:
         hold_s = 0.0
         try:
             while True:
-                # A pod that is held for longer than it takes to start is up at once after that.
-                self._returned.wait(max(hold_s, self._model.settings.pod_start_s))
+                self._wait_for_pod(hold_s)
                 self._start_pod()
                 self._returned.clear()
                 end = self._uniter.serve()
@@ -147,11 +150,24 @@ class Agent:
             self._model.show()
             raise
 
+    def _wait_for_pod(self, hold_s: float) -> None:
+        # A pod that is held for longer than it takes to start is up at once after that.
+        start_s = time.monotonic() + max(hold_s, self._model.settings.pod_start_s)
+        if self._model.settings.unpacks:
+            # Meanwhile, since Juju's controller has the archive already.
+            archive_of(Path(self._model.apps[self.unit.app].charm_dir))
+        self._returned.wait(max(0.0, start_s - time.monotonic()))
+
     def _start_pod(self) -> None:
         unit, model = self.unit, self._model
         with model.lock:
             spec = pod_spec(self._host, unit)
             interrupted, self._state.interrupted = self._state.interrupted, None
+        if model.settings.unpacks:
+            # Not among the pod's other files, which are in memory, where a sync costs nothing.
+            unpacked = self._host.model_dir / "unpacked" / unit.pod
+            unpack(archive_of(spec.charm_dir), unpacked)
+            spec = replace(spec, charm_dir=unpacked)
         pod = Pod(spec, self._network)
         pod.prepare_files()
         self._dispatch.listen(pod)

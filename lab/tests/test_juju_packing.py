@@ -13,6 +13,7 @@ import yaml
 from charmcraft.charm_builder import CharmBuilder
 
 from lab import bases
+from lab.agent.unpacking import archive_of, unpack
 from lab.bases import BaseError
 from lab.packing import PackingError, add_compiled, pack, python_packages, read_meta
 
@@ -109,6 +110,43 @@ def test_a_part_may_build_more_than_its_plugin(source: Path, tmp_path: Path):
     (source / "charmcraft.yaml").write_text(yaml.safe_dump(declared), encoding="utf-8")
     pack(source, tmp_path / "out", tmp_path / "cache")
     assert (tmp_path / "out/version").read_text().startswith("Python 3.")
+
+
+def test_a_script_builds_once_for_the_same_files(source: Path, tmp_path: Path):
+    declared = yaml.safe_load((source / "charmcraft.yaml").read_text(encoding="utf-8"))
+    script = 'cat /proc/sys/kernel/random/uuid >"$CRAFT_PART_INSTALL/version"'
+    declared["parts"]["charm"] = {"plugin": "charm", "override-build": script}
+    (source / "charmcraft.yaml").write_text(yaml.safe_dump(declared), encoding="utf-8")
+
+    def version(name: str) -> str:
+        pack(source, tmp_path / name, tmp_path / "cache")
+        return (tmp_path / name / "version").read_text()
+
+    first = version("first")
+    (tmp_path / "first/version").write_text("changed in the copy")
+    assert version("second") == first
+    (source / "docs/read-by-the-script").touch()
+    assert version("third") != first
+
+
+def test_a_pod_gets_each_file_synced_with_its_mode_and_a_new_time(
+    source: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    packed, unpacked = tmp_path / "packed", tmp_path / "pod"
+    pack(source, packed, tmp_path / "cache")
+    os.utime(packed / "src/charm.py", (1, 1))
+    unpacked.mkdir()
+    (unpacked / "of-the-pod-before").touch()
+    synced: list[str] = []
+    monkeypatch.setattr(os, "fsync", lambda fd: synced.append(os.readlink(f"/proc/self/fd/{fd}")))
+    unpack(archive_of(packed), unpacked)
+
+    def modes(folder: Path) -> dict[Path, int]:
+        return {path.relative_to(folder): path.stat().st_mode for path in folder.rglob("*")}
+
+    assert modes(unpacked) == modes(packed)
+    assert sorted(synced) == sorted(str(path) for path in unpacked.rglob("*") if path.is_file())
+    assert (unpacked / "src/charm.py").stat().st_mtime >= archive_of(packed).stat().st_mtime
 
 
 def test_packages_that_were_compiled_by_time_are_compiled_again_in_each_pod(tmp_path: Path):

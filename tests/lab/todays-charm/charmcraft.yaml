@@ -1,0 +1,9 @@
+type: charm
+parts:
+  charm:
+    plugin: charm
+    # The published charm carries its packages compiled.
+    override-build: |
+      craftctl default
+      cd "$CRAFT_PART_INSTALL"
+      python3 -m compileall -q -f --invalidation-mode unchecked-hash venv
