@@ -6,6 +6,7 @@
 ``make bench``, ``make bench CHARM=DIR``, or ``make bench BESIDE=DIR`` for the charm and another
 one in turn, with their ratio and the bars (``beside``). It knows nothing of the charm but that its
 units become active, and that check-service, where there is one, is an action that changes nothing.
+Beside another one, a charm that tells the passwords of Redis and Sentinel also loses pods.
 """
 
 import argparse
@@ -24,8 +25,9 @@ from typing import Any
 from lab.client import Model, cache
 from lab.model import HookRecord
 from lab.packing import pack, read_meta
-from trials import beside
-from trials.clients import table
+from trials import beside, waiting
+from trials.clients import checker, table, topology
+from trials.clients.writer import WriterProcess
 
 ROOT = Path(__file__).parents[1]
 SIZES = (1, 3, 5, 9)
@@ -39,6 +41,11 @@ LIMIT_PER_UNIT_S = 20.0
 STUCK_S = 12.0
 """After so long without a hook nothing but update-status is to come."""
 LOOK = "check-service"
+LOGINS = {"get-initial-admin-password", "get-sentinel-password"}
+"""The actions that tell a client how to log in."""
+SENTINEL_LEARNS_S = 12.0
+"""A Sentinel asks the primary for its replicas every 10 s; before that it cannot fail over."""
+WRITE_PERIOD_S = 0.05
 
 
 @dataclass
@@ -87,12 +94,30 @@ def costs(records: Sequence[HookRecord]) -> Costs:
 
 
 @dataclass
+class Comeback:
+    """What followed the deletion of pods.
+
+    Attributes:
+        no_write_s: the longest time without a write for a client that follows Sentinel; ``None``
+            if it never wrote again.
+        active_s: from the deletion on; otherwise as in ``Run``.
+        stuck: as in ``Run``.
+        hooks: those from the deletion on.
+    """
+
+    no_write_s: float | None
+    active_s: float | None
+    stuck: int
+    hooks: Costs
+
+
+@dataclass
 class Run:
     """One deployment of one size.
 
     Attributes:
         units: how many.
-        active_s: from the call until all units were active and idle and stayed so, without the
+        active_s: from the order until all units were active and idle and stayed so, without the
             time in which they waited for update-status; ``None`` if that never came, and then
             ``states`` says what they were.
         stuck: how often they waited for update-status, and got it at once.
@@ -101,6 +126,8 @@ class Run:
         look: those that come after an action; none where the charm has no such action.
         states: the units' last statuses.
         related: as ``rest`` and ``look``, once the application is related to another one.
+        one_pod: after the primary's pod was deleted; ``None`` if that was not tried.
+        all_pods: the same for all pods at once.
     """
 
     units: int
@@ -111,6 +138,8 @@ class Run:
     look: Costs
     states: dict[str, str]
     related: tuple[Costs, Costs] | None = None
+    one_pod: Comeback | None = None
+    all_pods: Comeback | None = None
 
     @property
     def cpu_per_unit_s(self) -> float:
@@ -234,6 +263,51 @@ def rested(model: Model, app: str, rounds: int, looks: bool) -> tuple[Costs, Cos
     return costs(rest), costs(look)
 
 
+def delete_pods(model: Model, app: str, limit_s: float) -> tuple[Comeback, Comeback]:
+    """Delete the primary's pod, then all pods, as kubectl does, while a client writes."""
+    access = topology.ask_access(model, app)
+    units = model.status()["applications"][app]["units"]
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder) / "writes"
+        writer = WriterProcess(model.spawn, access, key="bench", log=file, period_s=WRITE_PERIOD_S)
+        try:
+            log = checker.WriteLog(file)
+            time.sleep(SENTINEL_LEARNS_S)
+            host = checker.acknowledged(log.read())[-1].host
+            primary = [name for name, unit in units.items() if unit["host"] == host]
+            one_pod = _comeback(model, app, primary, log, limit_s)
+            time.sleep(SENTINEL_LEARNS_S)
+            return one_pod, _comeback(model, app, list(units), log, limit_s)
+        finally:
+            writer.stop()
+
+
+def _comeback(
+    model: Model, app: str, deleted: Sequence[str], log: checker.WriteLog, limit_s: float
+) -> Comeback:
+    units, before = len(_states(model, app)), len(model.hooks())
+    start_s = time.monotonic()
+    for name in deleted:
+        model.kill_pod(name, graceful=True)
+
+    def not_started() -> list[str]:
+        started = {record.unit for record in model.hooks(since=before) if record.name == "start"}
+        return [name for name in deleted if name not in started]
+
+    # Until then a unit may show the status that it had in the pod before.
+    waiting.until(not_started, limit_s, hold_s=0.0)
+    watch = wait_for(model, app, units, limit_s)
+    active_s = time.monotonic()
+
+    def not_served() -> list[str]:
+        return [] if checker.acknowledged(log.read())[-1].start_s > active_s else ["no write"]
+
+    is_served = waiting.until(not_served, limit_s, hold_s=0.0).since_s is not None
+    gap_s = checker.longest_gap_s(log.read(), start_s, time.monotonic())
+    hooks = costs(model.hooks(since=before))
+    return Comeback(gap_s if is_served else None, watch.taken_s(start_s), watch.stuck, hooks)
+
+
 def measure(
     charm: Path,
     app: str,
@@ -242,6 +316,7 @@ def measure(
     image: str = "",
     settings: Mapping[str, str] = FIELD,
     related: Related | None = None,
+    deletes: bool = False,
 ) -> Run:
     """Deploy a packed charm, let it rest, and return what that cost.
 
@@ -253,15 +328,16 @@ def measure(
         image: what the containers start from; empty for the one that the charm names.
         settings: of the lab.
         related: to whom it is related then, to rest once more.
+        deletes: whether it loses pods in the end, if it has the actions ``LOGINS``.
     """
     limit_s = LIMIT_S + LIMIT_PER_UNIT_S * units
     model = Model(f"bench-{os.getpid()}-{units}")
     try:
         # No update-status but those that are asked for.
         model.start({"update_status_s": 86400, **settings})
-        start_s = time.monotonic()
         meta = read_meta(charm)
         model.deploy(charm, app=app, units=units, resources=meta.made_from(image))
+        start_s = time.monotonic()
         watch = wait_for(model, app, units, limit_s)
         active_s = watch.taken_s(start_s)
         deployed = model.hooks()
@@ -271,6 +347,9 @@ def measure(
         if related is not None and rounds:
             related.join(model, app)
             again = rested(model, app, rounds, looks)
+        one_pod = all_pods = None
+        if deletes and active_s is not None and LOGINS <= meta.actions.keys():
+            one_pod, all_pods = delete_pods(model, app, limit_s)
         return Run(
             units=units,
             active_s=active_s,
@@ -280,6 +359,8 @@ def measure(
             look=look,
             states=_states(model, app),
             related=again,
+            one_pod=one_pod,
+            all_pods=all_pods,
         )
     finally:
         model.destroy()
@@ -404,7 +485,7 @@ def names_of(charms: Sequence[Path]) -> list[str]:
 
 
 def main() -> int:
-    """Measure; return 0 when every deployment became active and no hook failed."""
+    """Measure; return 0 when all units became active each time and no hook failed."""
     parser = argparse.ArgumentParser(prog="bench", description=__doc__)
     parser.add_argument("--charm", type=Path, nargs="+", default=[ROOT], help="charm directories")
     parser.add_argument("--image", default="", help="of the containers, see lab/README.md")
@@ -424,6 +505,7 @@ def main() -> int:
     settings = {**FIELD, **dict(each.split("=", 1) for each in options.set)}
     sizes = options.sizes or ([3] if options.beside else list(SIZES))
     turns = options.turns if options.beside else 1
+    deletes = options.beside is not None
     related = None
     if options.relate:
         related = Related(Path(options.relate[0]).resolve(), tuple(options.relate[1:]))
@@ -440,7 +522,9 @@ def main() -> int:
                     print(f"{name}: {units} units ...", file=sys.stderr, flush=True)
                     app = read_meta(packed[name]).name
                     rounds, image = options.rounds, options.image
-                    run = measure(packed[name], app, units, rounds, image, settings, related)
+                    run = measure(
+                        packed[name], app, units, rounds, image, settings, related, deletes
+                    )
                     results[name].append(run)
     report: dict[str, Any] = {
         "machine": {"cpus": os.cpu_count(), "python": platform.python_version()},
@@ -467,6 +551,14 @@ def main() -> int:
         for name, runs in results.items()
         for run in runs
         if run.active_s is None or run.deploy.total.failed or run.rest.total.failed
+    ]
+    wrong += [
+        f"{name}, {run.units} units: did not come back well after a deletion of pods"
+        for name, runs in results.items()
+        for run in runs
+        for back in (run.one_pod, run.all_pods)
+        if back is not None
+        and (None in (back.no_write_s, back.active_s) or back.hooks.total.failed)
     ]
     for text in wrong:
         print(f"WRONG: {text}")

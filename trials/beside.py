@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING
 from trials.clients import table
 
 if TYPE_CHECKING:
-    from trials.bench import Costs, Run
+    from trials.bench import Comeback, Costs, Run
 
-DEPLOYMENT_BAR = 1.0
-"""The first charm may take no longer than the other one until it is active."""
+NO_SLOWER = 1.0
+"""The first charm may take no longer than the other one until it is active, or takes writes."""
 
 
 @dataclass(frozen=True)
@@ -52,8 +52,25 @@ def _each(found: Costs, total: float) -> float | None:
     return total / found.total.hooks if found.total.hooks else None
 
 
+def _comeback_lines(title: str, of_run: Callable[[Run], Comeback | None]) -> list[Line]:
+    def line(label: str, of: Callable[[Comeback], float | None], bar: float | None = None) -> Line:
+        return Line(f"{title}: {label}", lambda run: (back := of_run(run)) and of(back), bar)
+
+    return [
+        line("no write for, s", lambda back: back.no_write_s, NO_SLOWER),
+        line("until active, s", lambda back: back.active_s, NO_SLOWER),
+        line("CPU of all hooks, s", lambda back: back.hooks.total.cpu_s),
+        line("hooks", lambda back: back.hooks.total.hooks),
+        line("times that update-status had to help", lambda back: back.stuck),
+    ]
+
+
+COMEBACK_LINES = (
+    *_comeback_lines("all pods deleted", lambda run: run.all_pods),
+    *_comeback_lines("the primary's pod deleted", lambda run: run.one_pod),
+)
 LINES = (
-    Line("deploy: until active, s", lambda run: run.active_s, ratio=DEPLOYMENT_BAR),
+    Line("deploy: until active, s", lambda run: run.active_s, ratio=NO_SLOWER),
     Line("deploy: CPU of all hooks, s", lambda run: run.deploy.total.cpu_s),
     Line("deploy: hooks", lambda run: run.deploy.total.hooks),
     Line("deploy: hook tool calls", lambda run: run.deploy.total.tools),
@@ -77,10 +94,12 @@ def show(results: Mapping[str, Sequence[Run]]) -> str:
     parts = []
     for units in dict.fromkeys(run.units for run in ours):
         pair = [[run for run in runs if run.units == units] for runs in (ours, theirs)]
+        lost_pods = any(run.all_pods for runs in pair for run in runs)
+        lines = (*COMEBACK_LINES, *LINES) if lost_pods else LINES
         parts.append(
             f"{units} units, {len(pair[0])} turns each: median (lowest to highest)\n"
             + table.render(
-                ("", first, second, "ratio", "bar", ""), [_row(line, *pair) for line in LINES]
+                ("", first, second, "ratio", "bar", ""), [_row(line, *pair) for line in lines]
             )
         )
         head = ("hook of the deployment", *_twice(first, second, ("runs", "CPU ms", "calls")))

@@ -161,6 +161,17 @@ def test_beside_another_charm_the_medians_their_ratio_and_the_bar_are_shown():
     assert line_of(text, "config-get").split()[1:] == ["2.0"] * 6
 
 
+def test_beside_another_charm_deleted_pods_have_their_bars():
+    ours, theirs = run(3, [1.0], 0.2), run(3, [1.0], 0.2)
+    assert "deleted" not in beside.show({"ours": [ours], "theirs": [theirs]})
+    hooks = bench.costs([record("start", 0.5)])
+    ours.one_pod, theirs.one_pod = (bench.Comeback(1.0, s, 0, hooks) for s in (30.0, 20.0))
+    ours.all_pods, theirs.all_pods = (bench.Comeback(s, 9.0, 0, hooks) for s in (5.0, 10.0))
+    text = beside.show({"ours": [ours], "theirs": [theirs]})
+    assert line_of(text, "all pods deleted: no write").endswith("5 10 0.50 <= 1.00 met")
+    assert line_of(text, "the primary's pod deleted: until").endswith("1.50 <= 1.00 not met")
+
+
 def test_no_bar_is_met_by_a_charm_that_came_up_in_two_turns_of_three():
     ours = [run(3, [1.0], 0.2, active_s) for active_s in (1.0, None, 1.0)]
     text = beside.show({"ours": ours, "theirs": [run(3, [1.0], 0.2, 9.0)] * 3})
