@@ -48,8 +48,8 @@ parts:
       - typing-extensions
       - typing-inspection
       - websocket-client
-    # Juju writes each file to the disk, one after the other, whenever a pod starts: so the charm carries what a hook
-    # needs. What only tracing needs is in a folder of its own (see dispatch).
+    # Juju writes each file to the disk, one after the other, whenever a pod starts, and Python would then compile them.
+    # So the charm carries few files, compiled: by their content, since Juju gives each the time of its unpacking.
     override-build: |
       craftctl default
       # Units compare it during a refresh, and a backup names it.
@@ -64,9 +64,30 @@ parts:
       rm -rf bin _distutils_hack distutils-precedence.pth pip pip-* pkg_resources setuptools setuptools-*
       find . -name "*.pyi" -delete -o -name py.typed -delete
       find . -path "./*.dist-info/*" "(" -name INSTALLER -o -name RECORD -o -name REQUESTED -o -name WHEEL ")" -delete
-      mkdir -p ../tracing/opentelemetry
-      mv ops_tracing* opentelemetry_sdk-* opentelemetry_semantic_conventions-* ../tracing
-      mv opentelemetry/_logs opentelemetry/metrics opentelemetry/sdk opentelemetry/semconv ../tracing/opentelemetry
+      # What nothing imports; of cffi, cryptography needs the compiled part alone.
+      rm -rf cffi pycparser pydantic/v1 websocket/tests
+      cd ..
+      # The charm's own source stays, for tracebacks and for who edits it in a pod. That of packages goes.
+      python3 -m compileall -q --invalidation-mode checked-hash src
+      python3 -m compileall -q --invalidation-mode unchecked-hash -b venv
+      find venv -name "*.py" -delete
+      cd venv
+      # Python imports from an archive what has no machine code. What only tracing needs has its own (see dispatch).
+      mkdir -p packages tracing/opentelemetry
+      mv ops_tracing* opentelemetry_sdk-* opentelemetry_semantic_conventions-* tracing
+      mv opentelemetry/_logs opentelemetry/metrics opentelemetry/sdk opentelemetry/semconv tracing/opentelemetry
+      # Not ops, by whose folder charmcraft knows the framework.
+      mv ./*.dist-info annotated_types charmlibs cronsim jinja2 object_storage opentelemetry pydantic redis tenacity \
+        typing_extensions.pyc typing_inspection websocket packages
+      python3 - <<'END'
+      import pathlib, shutil, zipfile
+      for folder in map(pathlib.Path, ("packages", "tracing")):
+          # Not compressed, or each hook would inflate it.
+          with zipfile.ZipFile(f"{folder}.zip", "w", strict_timestamps=False) as archive:
+              for path in sorted(folder.rglob("*")):
+                  archive.write(path, path.relative_to(folder))
+          shutil.rmtree(folder)
+      END
     # Nothing of lab, trials, tests and docs, nor of lib, which is for the charms of applications.
     # charmcraft adds metadata, config, actions and the manifest.
     prime:
@@ -76,6 +97,5 @@ parts:
       - requirements.txt
       - src
       - templates
-      - tracing
       - venv
       - version

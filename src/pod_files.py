@@ -10,7 +10,6 @@ import pathlib
 from dataclasses import replace
 from typing import Any
 
-import jinja2
 from ops.pebble import CheckDict, LayerDict, ServiceDict
 
 import constants as c
@@ -21,12 +20,7 @@ from decisions.redis_config import min_replicas, pause_ms, start_down_after_ms
 from state import ClusterState, Image
 from workload import File
 
-_TEMPLATES = jinja2.Environment(
-    loader=jinja2.FileSystemLoader(pathlib.Path(__file__).parents[1] / "templates"),
-    undefined=jinja2.StrictUndefined,
-    trim_blocks=True,
-    keep_trailing_newline=True,
-)
+_TEMPLATES = pathlib.Path(__file__).parents[1] / "templates"
 
 
 def fingerprint(state: ClusterState) -> str:
@@ -264,8 +258,17 @@ def _tls_files(state: ClusterState) -> tuple[File, ...]:
 
 
 def _render(name: str, state: ClusterState, **values: Any) -> str:
+    # Few hooks write files.
+    import jinja2
+
+    templates = jinja2.Environment(
+        loader=jinja2.FileSystemLoader(_TEMPLATES),
+        undefined=jinja2.StrictUndefined,
+        trim_blocks=True,
+        keep_trailing_newline=True,
+    )
     values |= {"state": state, "credentials": _credentials(state)}
-    return _TEMPLATES.get_template(name).render(c=c, redis_config=redis_config, **values)
+    return templates.get_template(name).render(c=c, redis_config=redis_config, **values)
 
 
 def _credentials(state: ClusterState) -> Credentials:

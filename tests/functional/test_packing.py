@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -31,7 +32,9 @@ ADDED = ("metadata.yaml", "config.yaml", "actions.yaml")
 """What charmcraft puts beside what is primed, as it is."""
 GLIBC = {"ubuntu@22.04": 35, "ubuntu@24.04": 39}
 """The second number of each base's version of the C library, on which wheels depend."""
-MOST_FILES = 1000
+MOST_FILES = 350
+PATH = "src:venv:venv/packages.zip"
+"""As in dispatch."""
 MODULES = sorted(
     ".".join(path.relative_to(ROOT / "src").with_suffix("").parts)
     for path in (ROOT / "src").rglob("*.py")
@@ -103,11 +106,7 @@ class Packed:
             argv,
             cwd=self.charm,
             # What is packed stays as it is.
-            env={
-                "PATH": path,
-                "PYTHONPYCACHEPREFIX": str(self.charm.with_name("compiled")),
-                **env,
-            },
+            env={"PATH": path, "PYTHONDONTWRITEBYTECODE": "1", **env},
             capture_output=True,
             text=True,
             check=False,
@@ -172,7 +171,7 @@ def test_the_pod_agent_is_one_static_program(packed: Packed):
 
 
 def test_every_module_is_imported_on_the_base_by_itself(packed: Packed):
-    done = packed.run("python3", "-c", _EACH, *MODULES, PYTHONPATH="src:venv")
+    done = packed.run("python3", "-c", _EACH, *MODULES, PYTHONPATH=PATH)
     assert (done.returncode, done.stdout) == (0, ""), done.stderr
 
 
@@ -186,14 +185,38 @@ def test_the_charm_carries_what_a_hook_needs(packed: Packed):
     # Juju writes each file to the disk whenever a pod starts.
     files = [path for path in packed.charm.rglob("*") if not path.is_dir()]
     assert len(files) <= MOST_FILES
-    assert [path for path in files if path.suffix in (".pyc", ".pyi")] == []
+    assert [path for path in files if path.suffix == ".pyi"] == []
     assert not (packed.charm / "hooks").exists()
     assert {"pip", "setuptools", "ops_tracing"}.isdisjoint(os.listdir(packed.charm / "venv"))
 
 
+def test_a_new_pod_compiles_nothing_of_the_charm(packed: Packed):
+    # Juju gives each file the time of its unpacking.
+    for path in packed.charm.rglob("*.py"):
+        os.utime(path, (1, 1))
+    done = packed.run("python3", "-v", "-c", f"import {', '.join(MODULES)}", PYTHONPATH=PATH)
+    assert done.returncode == 0, done.stderr[-2000:]
+    # Python names the file that it takes the code from; a source without quotes.
+    origins = re.findall(rf"# code object from '?{packed.charm}/([^'\n]+)", done.stderr)
+    assert len(origins) >= len(MODULES)
+    assert [name for name in origins if not name.endswith(".pyc")] == []
+
+
+def test_a_traceback_shows_the_source_of_the_charm(packed: Packed):
+    done = packed.run("python3", "-c", "import peers; peers.ordinal('a/b')", PYTHONPATH=PATH)
+    assert "return int(" in done.stderr
+
+
+def test_the_charm_starts_without_the_packages_that_few_hooks_need(packed: Packed):
+    done = packed.run("python3", "-c", "import charm, sys; print(*sys.modules)", PYTHONPATH=PATH)
+    imported = set(done.stdout.split())
+    assert "ops" in imported, done.stderr
+    assert imported.isdisjoint({"cryptography.x509", "jinja2", "obstore", "pydantic"})
+
+
 def test_ops_makes_traces_with_the_packages_for_that_and_does_without(packed: Packed):
     code = "import ops, redis, sys; print('opentelemetry.sdk' in sys.modules)"
-    for path, is_traced in (("venv", "False"), ("venv:tracing", "True")):
+    for path, is_traced in ((PATH, "False"), (f"{PATH}:venv/tracing.zip", "True")):
         done = packed.run("python3", "-c", code, PYTHONPATH=path)
         assert (done.stdout.strip(), done.stderr) == (is_traced, "")
 

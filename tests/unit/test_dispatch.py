@@ -16,6 +16,8 @@ import messages
 
 ROOT = Path(__file__).parents[2]
 TAG = sys.implementation.cache_tag
+PATH = "src:venv:venv/packages.zip"
+TRACED_PATH = f"{PATH}:venv/tracing.zip"
 
 
 @pytest.fixture
@@ -65,16 +67,16 @@ def test_events_that_another_one_follows_do_not_start_the_charm(packed: Path):
         assert started(packed, f"hooks/{name}") == ""
     assert started(packed, "hooks/database-storage-attached") == ""
     for name in ("stop", "config-changed", "redis-peers-relation-changed", "redis-pebble-ready"):
-        assert started(packed, f"hooks/{name}") == "venv"
-    assert started(packed, "actions/status") == "venv"
+        assert started(packed, f"hooks/{name}") == PATH
+    assert started(packed, "actions/status") == PATH
 
 
 def test_the_packages_for_traces_are_there_while_somebody_takes_them(packed: Path):
     # A new pod learns in `start` where traces go.
-    assert started(packed, "hooks/start", TRACED="yes") == "venv:tracing"
+    assert started(packed, "hooks/start", TRACED="yes") == TRACED_PATH
     for relation in ("charm-tracing", "receive-ca-cert"):
         hook = f"hooks/{relation}-relation-broken"
-        assert started(packed, hook, JUJU_RELATION=relation) == "venv:tracing"
+        assert started(packed, hook, JUJU_RELATION=relation) == TRACED_PATH
 
 
 @pytest.mark.parametrize(
@@ -107,7 +109,7 @@ def test_on_another_python_an_action_fails_with_the_reason(packed: Path):
 
 def test_on_the_right_python_the_charm_starts(packed: Path):
     (packed / f"venv/_m.{TAG}-x86_64-linux-gnu.so").touch()
-    assert started(packed, "hooks/config-changed") == "venv"
+    assert started(packed, "hooks/config-changed") == PATH
     assert calls(packed) == []
 
 
@@ -119,3 +121,13 @@ def test_on_arm64_the_hint_names_the_charm_for_arm64(packed: Path):
     python.chmod(0o755)
     started(packed, "hooks/upgrade-charm")
     assert calls(packed)[0].endswith("redis-k8s_ubuntu@24.04-arm64.charm")
+
+
+@pytest.mark.parametrize("in_hook", [True, False])
+def test_only_a_hook_searches_for_garbage_less_often(in_hook: bool):
+    env = {"PYTHONPATH": str(ROOT / "src")}
+    if in_hook:
+        env["JUJU_DISPATCH_PATH"] = "hooks/stop"
+    code = "import gc; print(gc.isenabled(), gc.get_threshold()[0] > 100_000)"
+    said = subprocess.check_output([sys.executable, "-c", code], env=env, text=True)
+    assert said == f"True {in_hook}\n"

@@ -80,13 +80,13 @@ def test_no_action_ignores_a_parameter_that_it_does_not_know():
 
 def test_only_the_charm_is_packed(charm_part: dict):
     packed = set(charm_part["prime"])
-    assert {"src", "templates", "tracing", "venv", const.DISPATCH_FILENAME} <= packed
+    assert {"src", "templates", "venv", const.DISPATCH_FILENAME} <= packed
     # With it Juju would start the charm twice for upgrade-charm.
     assert const.HOOKS_DIRNAME not in packed
     assert packed.isdisjoint({"lab", "trials", "tests", "docs", ".venv", "scripts"})
     assert all("*" not in entry and not entry.startswith("-") for entry in packed)
     # craft-parts fails where one is missing.
-    made = {const.VENV_DIRNAME, "tracing", "version"}
+    made = {const.VENV_DIRNAME, "version"}
     assert [e for e in packed - made if not (ROOT / e).exists()] == []
 
 
