@@ -100,13 +100,15 @@ class Comeback:
     Attributes:
         no_write_s: the longest time without a write for a client that follows Sentinel; ``None``
             if it never wrote again.
-        active_s: from the deletion on; otherwise as in ``Run``.
+        active_s: from the deletion until all units showed the status active, and kept it.
+        idle_s: until they had no hook left either, as ``Run.active_s``.
         stuck: as in ``Run``.
         hooks: those from the deletion on.
     """
 
     no_write_s: float | None
     active_s: float | None
+    idle_s: float | None
     stuck: int
     hooks: Costs
 
@@ -167,6 +169,7 @@ class Watch:
         self._units = units
         self._active_s: float | None = None
         self._idle_s: float | None = None
+        self._shown_s: float | None = None
         self._waited_s = 0.0
         self._done = False
 
@@ -175,6 +178,8 @@ class Watch:
         active = list(states) == ["active idle"] * self._units
         idle = len(states) == self._units and all(each.endswith(" idle") for each in states)
         self._active_s = (self._active_s or now_s) if active else None
+        shown = [each.split()[0] for each in states] == ["active"] * self._units
+        self._shown_s = (self._shown_s or now_s) if shown else None
         self._idle_s = (self._idle_s or now_s) if idle and not active else None
         if self._active_s is not None and now_s - self._active_s >= HOLD_S:
             self._done = True
@@ -191,6 +196,12 @@ class Watch:
         if self._active_s is None or not self._done:
             return None
         return self._active_s - start_s - self._waited_s
+
+    def shown_s(self, start_s: float) -> float | None:
+        """Return the same until all showed the status active, though hooks may have run on."""
+        if self._shown_s is None or not self._done:
+            return None
+        return self._shown_s - start_s - self._waited_s
 
 
 def wait_for(model: Model, app: str, units: int, limit_s: float) -> Watch:
@@ -304,8 +315,13 @@ def _comeback(
 
     is_served = waiting.until(not_served, limit_s, hold_s=0.0).since_s is not None
     gap_s = checker.longest_gap_s(log.read(), start_s, time.monotonic())
-    hooks = costs(model.hooks(since=before))
-    return Comeback(gap_s if is_served else None, watch.taken_s(start_s), watch.stuck, hooks)
+    return Comeback(
+        no_write_s=gap_s if is_served else None,
+        active_s=watch.shown_s(start_s),
+        idle_s=watch.taken_s(start_s),
+        stuck=watch.stuck,
+        hooks=costs(model.hooks(since=before)),
+    )
 
 
 def measure(

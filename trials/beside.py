@@ -59,6 +59,7 @@ def _comeback_lines(title: str, of_run: Callable[[Run], Comeback | None]) -> lis
     return [
         line("no write for, s", lambda back: back.no_write_s, NO_SLOWER),
         line("until active, s", lambda back: back.active_s, NO_SLOWER),
+        line("until active and idle, s", lambda back: back.idle_s, NO_SLOWER),
         line("CPU of all hooks, s", lambda back: back.hooks.total.cpu_s),
         line("hooks", lambda back: back.hooks.total.hooks),
         line("times that update-status had to help", lambda back: back.stuck),
@@ -70,7 +71,7 @@ COMEBACK_LINES = (
     *_comeback_lines("the primary's pod deleted", lambda run: run.one_pod),
 )
 LINES = (
-    Line("deploy: until active, s", lambda run: run.active_s, ratio=NO_SLOWER),
+    Line("deploy: until active and idle, s", lambda run: run.active_s, ratio=NO_SLOWER),
     Line("deploy: CPU of all hooks, s", lambda run: run.deploy.total.cpu_s),
     Line("deploy: hooks", lambda run: run.deploy.total.hooks),
     Line("deploy: hook tool calls", lambda run: run.deploy.total.tools),

@@ -165,8 +165,8 @@ def test_beside_another_charm_deleted_pods_have_their_bars():
     ours, theirs = run(3, [1.0], 0.2), run(3, [1.0], 0.2)
     assert "deleted" not in beside.show({"ours": [ours], "theirs": [theirs]})
     hooks = bench.costs([record("start", 0.5)])
-    ours.one_pod, theirs.one_pod = (bench.Comeback(1.0, s, 0, hooks) for s in (30.0, 20.0))
-    ours.all_pods, theirs.all_pods = (bench.Comeback(s, 9.0, 0, hooks) for s in (5.0, 10.0))
+    ours.one_pod, theirs.one_pod = (bench.Comeback(1.0, s, s, 0, hooks) for s in (30.0, 20.0))
+    ours.all_pods, theirs.all_pods = (bench.Comeback(s, 9.0, 9.0, 0, hooks) for s in (5.0, 10.0))
     text = beside.show({"ours": [ours], "theirs": [theirs]})
     assert line_of(text, "all pods deleted: no write").endswith("5 10 0.50 <= 1.00 met")
     assert line_of(text, "the primary's pod deleted: until").endswith("1.50 <= 1.00 not met")
@@ -193,6 +193,7 @@ def test_a_deployment_is_over_when_its_units_have_been_active_for_a_while():
     assert watch.taken_s(1.0) is None
     assert watch.see(["active idle"] * 2, 3.0 + bench.HOLD_S) == "done"
     assert (watch.taken_s(1.0), watch.stuck) == (2.0, 0)
+    assert watch.shown_s(1.0) == 1.0
 
 
 def test_waiting_for_update_status_is_counted_and_its_time_is_not():
