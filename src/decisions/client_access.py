@@ -182,11 +182,22 @@ def _client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
     assert credentials is not None
     user = credentials.relation_user(client.user)
     has_secret = redis_relation.USER in client.app_data
-    if user and client.is_able and not (has_secret and client.given == user.version):
+    if user and client.is_able and not (has_secret and _keeps(state, user, client.given)):
         yield ShareCredentials(client.id, user.name, user.version)
     if _may_connect(state, client):
         wanted = _application_data(state, client)
         yield from publish_app_data(c.CLIENT_RELATION, client, wanted)
+
+
+def _keeps(state: ClusterState, user: User, given: int) -> bool:
+    """Whether a client stays with its password: it is the latest, or not all accept that yet."""
+    if given == user.version:
+        return True
+    credentials = password_rotation.for_clients(state)
+    assert credentials is not None
+    is_valid = given == user.version - 1 and user.name in credentials.previous
+    may_be_refused = bool(state.credentials_written or password_rotation.awaited(state))
+    return is_valid and may_be_refused
 
 
 def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
@@ -334,13 +345,20 @@ def _replies(state: ClusterState) -> Iterator[Reply]:
                 continue
         users = {i: credentials.relation_user(client.user(i)) for i in requests}
         answers = tuple(
-            _answer(state, request, user.version)
+            _answer(state, request, _version(state, user, client.answers.get(i)))
             for i, request in requests.items()
             if (user := users[i]) and acl.has(user.rights[c.REDIS], request.resource)
         )
         if len(answers) == len(requests) and {a.id: a for a in answers} != client.answers:
             secrets = [(a.id, key) for a in answers for key in _outdated_secrets(client, a)]
             yield Reply(client.id, answers, tuple(secrets))
+
+
+def _version(state: ClusterState, user: User, published: Answer | None) -> int:
+    """Return the version of a user's password that its answer is to have."""
+    if published and _keeps(state, user, published.version):
+        return published.version
+    return user.version
 
 
 def _answer(state: ClusterState, request: Request, version: int) -> Answer:

@@ -13,8 +13,11 @@ through these states:
 
 Each unit brings its Redis and its Sentinel to the state in the secret, then publishes the serial.
 When all have, the leader writes the next state. So a node uses a password only after all accept
-it, and a password is dropped only after all nodes have stopped using it. The previous password of
-a relation's user stays until the client has taken the new one.
+it, and a password is dropped only after all nodes have stopped using it.
+
+No node logs in with the user of a relation, so its rotation begins with the second state. Its
+client gets the new password when all units have reached that, and the previous one stays until the
+client has taken it.
 """
 
 from collections.abc import Collection, Iterator, Mapping
@@ -248,20 +251,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         return
     serial = credentials.serial + 1
     if credentials.next:
-        replaced = {name: credentials[name] for name in credentials.next}
-        yield ChangeSecret(
-            replace(
-                credentials,
-                serial=serial,
-                passwords={**credentials.passwords, **credentials.next},
-                next={},
-                previous={**credentials.previous, **replaced},
-                relation_users=tuple(
-                    replace(user, version=user.version + 1) if user.name in replaced else user
-                    for user in credentials.relation_users
-                ),
-            )
-        )
+        yield ChangeSecret(_using(credentials, credentials.next))
     elif any(_is_unused(state, name) for name in credentials.previous):
         kept = {n: text for n, text in credentials.previous.items() if not _is_unused(state, n)}
         yield ChangeSecret(replace(credentials, serial=serial, previous=kept))
@@ -274,7 +264,25 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 def begin(credentials: Credentials, new: Mapping[str, str]) -> ChangeSecret:
     """Return the step that begins a rotation; no other one may be under way."""
+    if all(map(acl.is_relation_user, new)):
+        return ChangeSecret(_using(credentials, new))
     return ChangeSecret(replace(credentials, serial=credentials.serial + 1, next=dict(new)))
+
+
+def _using(credentials: Credentials, new: Mapping[str, str]) -> Credentials:
+    """Return the state in which these passwords are the current ones."""
+    serial = credentials.serial + 1
+    return replace(
+        credentials,
+        serial=serial,
+        passwords={**credentials.passwords, **new},
+        next={},
+        previous={**credentials.previous, **{name: credentials[name] for name in new}},
+        relation_users=tuple(
+            replace(user, version=user.version + 1, since=serial) if user.name in new else user
+            for user in credentials.relation_users
+        ),
+    )
 
 
 def with_relation_users(

@@ -324,6 +324,27 @@ def test_the_user_of_a_relation_gets_another_password_by_the_action(juju: Juju, 
     assert after.app_status == testing.ActiveStatus()
 
 
+def test_a_new_password_is_given_when_all_accept_it_and_takes_two_revisions(
+    juju: Juju, nodes: Nodes
+):
+    relate(juju)
+    settle(juju)
+    juju.related[SHOP].units[0]["user-version"] = "1"
+    serial = int(juju_password(juju, "serial"))
+    juju.action(0, "rotate-passwords", user="relation-11")
+    for unit in (0, 1, 0, 2):
+        juju.update_status(unit)
+        assert content(juju.client_secrets[0])["version"] == "1"
+    juju.update_status(0)
+    given = content(juju.client_secrets[0])
+    assert given["version"] == "2"
+    assert all(acl.digest(given["password"]) in nodes.known[p]["relation-11"] for p in EVERYWHERE)
+    juju.related[SHOP].units[0]["user-version"] = "2"
+    juju.client(0, "changed", SHOP, remote_unit=0)
+    assert settle(juju).app_status == testing.ActiveStatus()
+    assert int(juju_password(juju, "serial")) == serial + 2
+
+
 def test_there_must_be_such_a_relation(juju: Juju, nodes: Nodes):
     with pytest.raises(testing.ActionFailed) as failed:
         juju.action(0, "rotate-passwords", user="relation-11")

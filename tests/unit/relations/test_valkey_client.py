@@ -329,6 +329,18 @@ def test_both_passwords_are_right_until_nobody_has_the_old_revision(juju: Juju, 
     assert after.app_status == testing.ActiveStatus()
 
 
+def test_a_new_password_is_given_only_when_all_accept_it(juju: Juju, nodes: Nodes):
+    relate(juju, v1(REQUEST))
+    before = juju_password(juju, f"{USER}-password")
+    juju.action(0, "rotate-passwords", user=USER)
+    for unit in (0, 1, 0, 2):
+        juju.update_status(unit)
+        assert secrets(juju)[label("user")]["password"] == before
+    juju.update_status(0)
+    given = secrets(juju)[label("user")]["password"]
+    assert given != before and all(acl.digest(given) in nodes.known[p][USER] for p in EVERYWHERE)
+
+
 def test_the_next_rotation_ends_the_password_before_the_last(juju: Juju, nodes: Nodes):
     relate(juju, v1(REQUEST))
     seen = [juju_password(juju, f"{USER}-password")]
