@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+import constants as c
 import messages
 
 ROOT = Path(__file__).parents[2]
@@ -69,6 +70,19 @@ def test_events_that_another_one_follows_do_not_start_the_charm(packed: Path):
     for name in ("stop", "config-changed", "redis-peers-relation-changed", "redis-pebble-ready"):
         assert started(packed, f"hooks/{name}") == PATH
     assert started(packed, "actions/status") == PATH
+
+
+def test_what_the_charm_does_not_observe_does_not_start_it(packed: Path):
+    joined = (f"{name}-relation-joined" for name in (c.CLIENT_RELATION, c.VALKEY_RELATION))
+    checks = (f"{c.REDIS}-pebble-check-{word}" for word in ("failed", "recovered"))
+    for name in (*joined, *checks, "leader-settings-changed"):
+        assert started(packed, f"hooks/{name}") == ""
+
+
+def test_a_changed_secret_starts_the_charm_unless_it_is_that_of_its_passwords(packed: Path):
+    assert started(packed, "hooks/secret-changed", JUJU_SECRET_LABEL=c.SECRET_LABEL) == ""
+    assert started(packed, "hooks/secret-changed", JUJU_SECRET_LABEL="") == PATH
+    assert started(packed, "hooks/secret-remove", JUJU_SECRET_LABEL=c.SECRET_LABEL) == PATH
 
 
 def test_the_packages_for_traces_are_there_while_somebody_takes_them(packed: Path):
