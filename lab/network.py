@@ -1,11 +1,13 @@
 """The network of one model: a router between the pods and the clients, and the names.
 
-Each pod has a network namespace of its own with one address and one link, to a router that is a
-further namespace; the controller, and with it every client it starts, sits at another link of
-it. There is no way out. The router forwards by address, so a cut is a policy rule that drops
-packets: silently, in one direction or both, from everybody or from one pod only. An address that
-nobody has is silent as well. Only the addresses of Services need a packet filter in the kernel:
-the router translates them before it decides, so that a cut holds for them too.
+Each pod has a network namespace of its own with an address of each family and one link, to a
+router that is a further namespace; the controller, and with it every client it starts, sits at
+another link of it. There is no way out.
+
+The router forwards by address, so a cut is a policy rule in each family that drops packets:
+silently, in one direction or both, from everybody or from one pod only. An address that nobody has
+is silent as well. Only the addresses of Services need a packet filter in the kernel: the router
+translates them before it decides, so that a cut holds for them too.
 
 Source: man 8 ip-rule ("blackhole"); for the names, "DNS for Services and Pods",
 https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
@@ -13,6 +15,7 @@ https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
 
 from __future__ import annotations
 
+import ipaddress
 import itertools
 import os
 import re
@@ -20,22 +23,26 @@ import socket
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
 
 import dnslib
 
 from lab import sandbox
+from lab.families import FAMILIES, Family, family_of, in_family, socket_family
 from lab.kubernetes import netfilter
 from lab.programs import need
 
 _GATEWAY = "10.1.0.1"
 CLIENTS = "10.1.0.2"
-"""The address of whatever a model spawns outside its pods."""
+"""The address of whatever a model spawns outside its pods; with IPv6 it has the twin too."""
+_ROUTER_MAC, _POD_MAC = "02:00:00:00:00:01", "02:00:00:00:00:02"
 _FIRST_POD = 10
 _LAST_POD = 250 * 254
 _DNS_TTL_S = 5
+_RECORDS = {"ipv4": (dnslib.QTYPE.A, dnslib.A), "ipv6": (dnslib.QTYPE.AAAA, dnslib.AAAA)}
 
 Upstream = Literal["nxdomain", "silent", "wildcard"]
 
@@ -44,11 +51,31 @@ class NetworkError(Exception):
     """The kernel refused a change of the model's network; the text says which."""
 
 
+@dataclass(frozen=True)
+class _Rule:
+    """Which packets the router loses; None is any address."""
+
+    source: str | None
+    destination: str | None
+    family: Family
+
+    @classmethod
+    def between(cls, source: str | None, destination: str | None, family: Family) -> _Rule:
+        return cls(
+            source and in_family(source, family),
+            destination and in_family(destination, family),
+            family,
+        )
+
+    def __str__(self) -> str:
+        return f"from {self.source or 'all'} to {self.destination or 'all'} blackhole"
+
+
 class Network:
     """The model's network; there is one, made by the controller after ``sandbox.prepare``.
 
     Attributes:
-        address: the controller's address, where also the name server listens.
+        families: those of which a pod has an address; the first is the one that names it.
         namespace: that of the model's pods, the first label of what they search.
         cluster_domain: that of the cluster; the name server knows names below it.
         node_domain: what a pod searches after the cluster's domains, as its node does; or empty.
@@ -64,7 +91,8 @@ class Network:
 
     def __init__(self, model: str, cluster_domain: str = "cluster.local") -> None:
         """Make the router, the controller's link to it and the name server."""
-        self.address = CLIENTS
+        self.families: tuple[Family, ...] = ("ipv4",)
+        self._has_ipv6 = False
         self.namespace = model
         self.cluster_domain = cluster_domain
         self.node_domain = ""
@@ -82,32 +110,59 @@ class Network:
         self._cache: dict[tuple[str, int], tuple[float, tuple[str, ...] | None]] = {}
         # What pods have left behind, oldest first, and whose it was.
         self._left: list[tuple[str, str]] = []
-        self._rules: set[tuple[str | None, str | None]] = set()
+        # Each with a priority of its own: at the same one the kernel mistakes a rule for all
+        # addresses for one that names an address.
+        self._rules: dict[_Rule, int] = {}
         self._numbers = itertools.count(_FIRST_POD)
         self._ip_program = str(need("ip")["ip"])
-        self._router = _new_namespace(forward=True)
+        self._router = _new_namespace(forward=True, ipv6=False)
         self._filter = netfilter.Filter(self._in_router)
-        here = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+        self._here = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
         self._ip(self._router, "link set lo up", "route add blackhole default")
-        self._connect(here, "clients", self.address)
-        os.close(here)
+        self._connect(self._here, "clients", CLIENTS)
         self.use_names()
-        self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
-        self._socket.bind((self.address, 53))
-        threading.Thread(target=self._serve_names, name="dns", daemon=True).start()
+        self._start_name_server(CLIENTS)
+
+    @property
+    def address(self) -> str:
+        """The controller's address of the first family, where also the name server listens."""
+        return in_family(CLIENTS, self.families[0])
+
+    def use_families(self, families: tuple[Family, ...]) -> None:
+        """Give pods to come an address of each of these families; the clients always have IPv4.
+
+        Raises:
+            NetworkError: the kernel has no IPv6.
+        """
+        if "ipv6" in families and not self._has_ipv6:
+            if not Path("/proc/sys/net/ipv6").exists():
+                raise NetworkError("the kernel has no IPv6")
+            enabled = {"ipv6/conf/all/disable_ipv6": "0"}
+            _within(self._here, lambda: _set_kernel(enabled))
+            self._in_router(lambda: _set_kernel({**enabled, "ipv6/conf/all/forwarding": "1"}))
+            self._ip(self._router, "route add blackhole default", family="ipv6")
+            clients = in_family(CLIENTS, "ipv6")
+            self._give_address(self._here, "clients", clients)
+            self._start_name_server(clients)
+            self._has_ipv6 = True
+        self.families = families
+
+    def addresses_of(self, address: str) -> tuple[str, ...]:
+        """Return all addresses of the pod that has this one, in the order of the families."""
+        return tuple(in_family(address, family) for family in self.families)
 
     # Links.
 
     def new_pod(self, name: str = "") -> tuple[str, int]:
-        """Return the address of a new pod and its network namespace, an open file descriptor.
+        """Return the first address of a new pod and its network namespace, a file descriptor.
 
         The address has never been used before, but with ``reuse_addresses``: then it is the one
         that was left first by a pod of another name, if there is any.
         """
-        address = self._left_by_another(name) or self._new_address()
-        namespace = _new_namespace(forward=False)
-        self._connect(namespace, _link(address), address)
-        return address, namespace
+        addresses = self.addresses_of(self._left_by_another(name) or self._new_address())
+        namespace = _new_namespace(forward=False, ipv6="ipv6" in self.families)
+        self._connect(namespace, _link(addresses[0]), *addresses)
+        return addresses[0], namespace
 
     def _left_by_another(self, name: str) -> str | None:
         with self._lock:
@@ -135,24 +190,30 @@ class Network:
             self._left.append((address, name))
 
     def block(self, source: str | None, destination: str | None) -> None:
-        """Lose, from now on, every packet from one address to the other; None means any."""
+        """Lose, from now on, every packet from one to the other, in each family; None is any."""
         with self._lock:
-            if (source, destination) not in self._rules:
-                self._ip(self._router, f"rule add {_rule(source, destination)}")
-                self._rules.add((source, destination))
+            for family in self.families:
+                rule = _Rule.between(source, destination, family)
+                if rule not in self._rules:
+                    used = set(self._rules.values())
+                    free = next(each for each in itertools.count(100) if each not in used)
+                    self._ip(self._router, f"rule add priority {free} {rule}", family=family)
+                    self._rules[rule] = free
 
     def unblock(self, address: str) -> None:
         """Lift every ``block`` that names the address."""
         with self._lock:
-            lifted = {rule for rule in self._rules if address in rule}
-            if lifted:
-                self._ip(self._router, *(f"rule del {_rule(*rule)}" for rule in lifted))
-                self._rules -= lifted
+            for family in FAMILIES:
+                twin = in_family(address, family)
+                lifted = [rule for rule in self._rules if twin in (rule.source, rule.destination)]
+                commands = [f"rule del priority {self._rules.pop(rule)}" for rule in lifted]
+                if commands:
+                    self._ip(self._router, *commands, family=family)
 
     def blocked(self, source: str | None, destination: str | None) -> bool:
         """Tell whether exactly this ``block`` holds."""
         with self._lock:
-            return (source, destination) in self._rules
+            return _Rule.between(source, destination, self.families[0]) in self._rules
 
     def route(self, routes: netfilter.Routes) -> None:
         """Lead new connections to the addresses of Services where these routes say.
@@ -167,44 +228,51 @@ class Network:
 
     def answer_at(self, address: str) -> None:
         """Give the controller one more address, at which pods reach it."""
-        self._ip(self._router, f"route add {address}/32 dev clients")
-        here = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
-        self._ip(here, f"addr add {address}/32 dev eth0")
-        os.close(here)
+        family = family_of(address)
+        self._ip(self._router, *_reach(address, "clients", _POD_MAC), family=family)
+        # Deprecated, so that the clients' own connections do not come from it.
+        self._ip(self._here, f"{_own(address, 'eth0')} preferred_lft 0", family=family)
 
     def _in_router(self, work: Callable[[], None]) -> None:
-        def enter() -> None:
-            sandbox.setns(self._router, sandbox.CLONE_NEWNET)
-            work()
+        _within(self._router, work)
 
-        sandbox.in_thread(enter)
-
-    def _connect(self, namespace: int, link: str, address: str) -> None:
-        """Lay a link from the router to ``eth0`` of the namespace and give that the address."""
+    def _connect(self, namespace: int, link: str, *addresses: str) -> None:
+        """Lay a link from the router to ``eth0`` of the namespace and give that the addresses."""
+        peer = f"name eth0 address {_POD_MAC} netns /proc/self/fd/{namespace}"
         self._ip(
             self._router,
-            f"link add {link} type veth peer name eth0 netns /proc/self/fd/{namespace}",
-            f"addr add {_GATEWAY}/32 dev {link}",
+            f"link add {link} address {_ROUTER_MAC} type veth peer {peer}",
             f"link set {link} up",
-            f"route add {address}/32 dev {link}",
             keep=(namespace,),
+        )
+        self._ip(namespace, "link set lo up", "link set eth0 up")
+        for address in addresses:
+            self._give_address(namespace, link, address)
+
+    def _give_address(self, namespace: int, link: str, address: str) -> None:
+        family = family_of(address)
+        gateway = in_family(_GATEWAY, family)
+        self._ip(
+            self._router, _own(gateway, link), *_reach(address, link, _POD_MAC), family=family
         )
         self._ip(
             namespace,
-            "link set lo up",
-            f"addr add {address}/32 dev eth0",
-            "link set eth0 up",
-            f"route add {_GATEWAY}/32 dev eth0",
-            f"route add default via {_GATEWAY}",
+            _own(address, "eth0"),
+            *_reach(gateway, "eth0", _ROUTER_MAC),
+            f"route add default via {gateway}",
+            family=family,
         )
 
-    def _ip(self, namespace: int, *commands: str, keep: Iterable[int] = ()) -> None:
+    def _ip(
+        self, namespace: int, *commands: str, keep: Iterable[int] = (), family: Family = "ipv4"
+    ) -> None:
         """Run commands of ip(8) inside a network namespace, all in one process."""
+        options = ["-6"] if family == "ipv6" else []
 
         def run() -> subprocess.CompletedProcess[str]:
             sandbox.setns(namespace, sandbox.CLONE_NEWNET)
             return subprocess.run(
-                [self._ip_program, "-batch", "-"],
+                [self._ip_program, *options, "-batch", "-"],
                 input="\n".join(commands) + "\n",
                 capture_output=True,
                 text=True,
@@ -290,9 +358,14 @@ class Network:
             elif target.exists() and not target.samefile(mine):
                 sandbox.bind(mine, target)
 
-    def _serve_names(self) -> None:
+    def _start_name_server(self, address: str) -> None:
+        server = socket.socket(socket_family(address), socket.SOCK_DGRAM)
+        server.bind((address, 53))
+        threading.Thread(target=self._serve_names, args=(server,), name="dns", daemon=True).start()
+
+    def _serve_names(self, server: socket.socket) -> None:
         while True:
-            packet, sender = self._socket.recvfrom(4096)
+            packet, sender = server.recvfrom(4096)
             self.queries += 1
             try:
                 answer = self._answer(packet)
@@ -300,7 +373,7 @@ class Network:
                 # Whoever sends what is no question gets no answer.
                 continue
             if answer is not None and self.dns_mode != "silent":
-                self._socket.sendto(answer, sender)
+                server.sendto(answer, sender)
 
     def _answer(self, packet: bytes) -> bytes | None:
         """Return what answers a question; None: nothing ever does."""
@@ -311,17 +384,16 @@ class Network:
         if foreign and self.upstream == "silent" and self.resolve(name) is None:
             return None
         addresses = self._cached(name, question.q.qtype)
-        pointer = re.fullmatch(r"(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa", name)
-        if pointer and question.q.qtype == dnslib.QTYPE.PTR:
-            self._answer_pointer(reply, ".".join(reversed(pointer.groups())))
+        if _is_below(name, "arpa") and question.q.qtype == dnslib.QTYPE.PTR:
+            self._answer_pointer(reply, name)
         elif addresses is None:
             reply.header.rcode = dnslib.RCODE.NXDOMAIN
-        elif question.q.qtype in (dnslib.QTYPE.A, dnslib.QTYPE.ANY):
+        else:
             for address in addresses:
-                data = dnslib.A(address)
-                reply.add_answer(
-                    dnslib.RR(question.q.qname, dnslib.QTYPE.A, rdata=data, ttl=_DNS_TTL_S)
-                )
+                kind, record = _RECORDS[family_of(address)]
+                if question.q.qtype in (kind, dnslib.QTYPE.ANY):
+                    data = record(address)
+                    reply.add_answer(dnslib.RR(question.q.qname, kind, rdata=data, ttl=_DNS_TTL_S))
         return bytes(reply.pack())
 
     def _cached(self, name: str, kind: int) -> tuple[str, ...] | None:
@@ -338,10 +410,13 @@ class Network:
                 self._cache[name, kind] = (now + self.dns_cache_s, addresses)
         return addresses
 
-    def _answer_pointer(self, reply: dnslib.DNSRecord, address: str) -> None:
+    def _answer_pointer(self, reply: dnslib.DNSRecord, name: str) -> None:
+        def pointers(host: str) -> list[str]:
+            return [ipaddress.ip_address(at).reverse_pointer for at in self.resolve(host) or ()]
+
         with self._lock:
             hosts = list(self._names)
-        host = next((host for host in hosts if self.resolve(host) == (address,)), None)
+        host = next((host for host in hosts if pointers(host) == [name]), None)
         if host is None:
             reply.header.rcode = dnslib.RCODE.NXDOMAIN
             return
@@ -349,7 +424,7 @@ class Network:
         reply.add_answer(dnslib.RR(reply.q.qname, dnslib.QTYPE.PTR, rdata=data, ttl=_DNS_TTL_S))
 
 
-def _new_namespace(*, forward: bool) -> int:
+def _new_namespace(*, forward: bool, ipv6: bool) -> int:
     """Return an open file descriptor of a fresh network namespace."""
 
     def make() -> int:
@@ -358,16 +433,43 @@ def _new_namespace(*, forward: bool) -> int:
             "ipv4/ip_forward": str(int(forward)),
             "ipv4/conf/all/rp_filter": "0",
             "ipv4/conf/default/rp_filter": "0",
-            "ipv6/conf/default/disable_ipv6": "1",
+            "ipv6/conf/default/disable_ipv6": str(int(not ipv6)),
         }
-        for name, value in settings.items():
-            path = Path("/proc/sys/net", name)
-            # A kernel without IPv6 has no such settings.
-            if path.exists():
-                path.write_text(value)
+        _set_kernel(settings)
         return os.open("/proc/thread-self/ns/net", os.O_RDONLY)
 
     return sandbox.in_thread(make)
+
+
+def _within(namespace: int, work: Callable[[], None]) -> None:
+    def enter() -> None:
+        sandbox.setns(namespace, sandbox.CLONE_NEWNET)
+        work()
+
+    sandbox.in_thread(enter)
+
+
+def _set_kernel(settings: Mapping[str, str]) -> None:
+    """Change settings of the calling thread's network namespace."""
+    for name, value in settings.items():
+        path = Path("/proc/sys/net", name)
+        # A kernel without IPv6 has no such settings.
+        if path.exists():
+            path.write_text(value)
+
+
+def _own(address: str, link: str) -> str:
+    """Return the command that gives a link an address, which can be used at once."""
+    return f"addr add {address} dev {link}" + (" nodad" if family_of(address) == "ipv6" else "")
+
+
+def _reach(address: str, link: str, mac: str) -> tuple[str, ...]:
+    """Return the commands by which an address is reached at the other end of a link."""
+    route = f"route add {address} dev {link}"
+    if family_of(address) == "ipv4":
+        return (route,)
+    # IPv6 could not ask for the neighbour in the first seconds of a link.
+    return route, f"neigh add {address} lladdr {mac} dev {link} nud permanent"
 
 
 def _is_below(name: str, domain: str) -> bool:
@@ -376,9 +478,5 @@ def _is_below(name: str, domain: str) -> bool:
 
 def _link(address: str) -> str:
     """Return the name of the router's end of the link to a pod; at most 15 bytes."""
-    third, fourth = address.split(".")[2:]
+    third, fourth = in_family(address, "ipv4").split(".")[2:]
     return f"pod{third}-{fourth}"
-
-
-def _rule(source: str | None, destination: str | None) -> str:
-    return f"from {source or 'all'} to {destination or 'all'} priority 100 blackhole"

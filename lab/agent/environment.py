@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from lab.kubernetes.cluster import API_ADDRESS as KUBERNETES_ADDRESS
+from lab.families import with_port
 from lab.model import Action, Hook, Model, Unit
 from lab.pods import PYTHON_BIN
 
@@ -57,10 +57,10 @@ def of_kubernetes(model: Model) -> dict[str, str]:
     if model.settings.kube_api == "absent":
         return {}
     return {
-        "KUBERNETES_SERVICE_HOST": KUBERNETES_ADDRESS,
+        "KUBERNETES_SERVICE_HOST": model.kubernetes_address,
         "KUBERNETES_SERVICE_PORT": "443",
         "KUBERNETES_SERVICE_PORT_HTTPS": "443",
-        "KUBERNETES_PORT": f"tcp://{KUBERNETES_ADDRESS}:443",
+        "KUBERNETES_PORT": f"tcp://{with_port(model.kubernetes_address, 443)}",
     }
 
 

@@ -21,6 +21,11 @@ class Applications(Requests):
         """Change settings of the model."""
         with self.model.lock:
             settings = self.model.settings
+            families = values.get("ip_families", settings.ip_families)
+            if self.model.apps and families != settings.ip_families:
+                raise ModelError(
+                    "setting 'ip_families' cannot change in a model with applications"
+                )
             settings.update(values)
             network = self.controller.network
             network.namespace = settings.namespace or self.model.name
@@ -32,8 +37,9 @@ class Applications(Requests):
             network.dns_cache_s = settings.dns_cache_s
             network.dns_mode = settings.dns_mode
             network.reuse_addresses = settings.reuse_addresses
+            network.use_families(settings.families)
             network.use_names()
-            self.controller.cluster.look()
+            self.controller.cluster.follow_settings()
 
     def op_deploy(
         self,

@@ -19,6 +19,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
+from lab.families import socket_family
 from lab.kubernetes.objects import KINDS, ApiError, Object, Objects
 from lab.kubernetes.patches import MERGE, STRATEGIC, merged
 from lab.kubernetes.webhook import Webhook
@@ -30,11 +31,11 @@ _LIMIT_S = 10.0
 
 
 class Api:
-    """Answers at one address until the process ends.
+    """Answers at its addresses until the process ends.
 
     Args:
         objects: what there is.
-        address: where to listen.
+        address: where to listen first.
         certificate: a file with certificate and key.
         namespace: gives that of the model.
         account: gives the application that a token is of; None: of none.
@@ -64,12 +65,19 @@ class Api:
         self.changed = changed
         self._webhook = webhook or Webhook(lambda: "ok")
         self.requests: list[str] = []
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(certificate)
-        self._server = _Server((address, port), self, context)
-        self.port = self._server.server_port
+        self._context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self._context.load_cert_chain(certificate)
+        self.port = port
+        self.addresses: list[str] = []
+        self.listen(address)
+
+    def listen(self, address: str) -> None:
+        """Answer at one more address, at the same port."""
+        server = _Server((address, self.port), self, self._context)
+        self.port = server.server_port
+        self.addresses.append(address)
         threading.Thread(
-            target=self._server.serve_forever, kwargs={"poll_interval": 60}, daemon=True
+            target=server.serve_forever, kwargs={"poll_interval": 60}, daemon=True
         ).start()
 
     def answer(
@@ -151,6 +159,7 @@ class _Server(ThreadingHTTPServer):
     request_queue_size = 128
 
     def __init__(self, at: tuple[str, int], api: Api, context: ssl.SSLContext) -> None:
+        self.address_family = socket_family(at[0])
         super().__init__(at, _Handler)
         self.api = api
         self._context = context
@@ -158,7 +167,7 @@ class _Server(ThreadingHTTPServer):
     def server_bind(self) -> None:
         # That of HTTPServer asks for the name of the address, which nobody may answer.
         self.socket.bind(self.server_address)
-        self.server_name, self.server_port = self.socket.getsockname()
+        self.server_name, self.server_port = self.socket.getsockname()[:2]
 
     def finish_request(self, request: Any, client_address: Any) -> None:
         # In the thread of the request, so that nobody who says nothing holds up the others.

@@ -23,12 +23,13 @@ class Authority:
     api: str
 
 
-def make_authority(address: str, names: tuple[str, ...]) -> Authority:
-    """Return a new authority, and a certificate of it for the API at this address."""
+def make_authority(address: str, names: tuple[str, ...], *more: str) -> Authority:
+    """Return a new authority, and a certificate of it for the API at this address and ``more``."""
     key, own = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
     issuer = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "kubernetes")])
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "kube-apiserver")])
-    valid_at = [x509.IPAddress(ipaddress.ip_address(address)), *map(x509.DNSName, names)]
+    addresses = [x509.IPAddress(ipaddress.ip_address(each)) for each in (address, *more)]
+    valid_at = [*addresses, *map(x509.DNSName, names)]
     identifier = x509.SubjectKeyIdentifier.from_public_key(key.public_key())
     authority = (
         _builder(issuer, issuer, key.public_key())

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from lab import sandbox
+from lab.families import in_family
 from lab.kubernetes.api import PORT, Api
 from lab.kubernetes.authority import make_authority, write_account
 from lab.kubernetes.netfilter import Endpoint
@@ -20,7 +21,6 @@ from lab.kubernetes.webhook import Webhook
 from lab.model import Application, Model, Unit
 from lab.network import Network, NetworkError
 
-API_ADDRESS = "10.152.183.1"
 _LOOK_S = 1.0
 _PROBES = 16
 
@@ -54,7 +54,9 @@ class Cluster:
         self._network = network
         self._agents = agents
         self.objects = Objects(model.lock, model.next_service_address)
-        self._authority = make_authority(API_ADDRESS, ("kubernetes.default.svc",))
+        address = model.kubernetes_address
+        twin = in_family(address, "ipv6")
+        self._authority = make_authority(address, ("kubernetes.default.svc",), twin)
         self._tokens: dict[str, str] = {}
         self._owners: dict[str, Object] = {}
         self._named: dict[str, tuple[str, ...]] = {}
@@ -63,10 +65,10 @@ class Cluster:
         self._wake = threading.Event()
         certificate = sandbox.RUN / "kube-apiserver.pem"
         certificate.write_text(self._authority.api)
-        network.answer_at(API_ADDRESS)
+        network.answer_at(address)
         self.api = Api(
             self.objects,
-            API_ADDRESS,
+            address,
             certificate,
             namespace=lambda: self.namespace,
             account=self._account,
@@ -81,6 +83,14 @@ class Cluster:
     def namespace(self) -> str:
         """That of the model's objects."""
         return self._model.settings.namespace or self._model.name
+
+    def follow_settings(self) -> None:
+        """Let the API answer in the first family, and the routes be as the settings say."""
+        address = self._model.kubernetes_address
+        if address not in self.api.addresses:
+            self._network.answer_at(address)
+            self.api.listen(address)
+        self.look()
 
     # What Juju and the StatefulSet make.
 
@@ -171,7 +181,7 @@ class Cluster:
         self._wake.set()
 
     def _keep_routes(self) -> None:
-        before: tuple[Any, str] | None = None
+        before: tuple[Any, str, str] | None = None
         changed_s = 0.0
         while True:
             self._wake.wait()
@@ -180,17 +190,18 @@ class Cluster:
             time.sleep(max(settings.service_delay_s, earliest_s))
             self._wake.clear()
             routes, mode = self._routes(), self._model.settings.kube_api
-            if (routes, mode) == before:
+            api = self._model.kubernetes_address
+            if (routes, mode, api) == before:
                 continue
             changed_s = time.monotonic()
             try:
                 self._network.route(routes)
-                (self._network.block if mode == "silent" else self._unblock)(None, API_ADDRESS)
+                (self._network.block if mode == "silent" else self._unblock)(None, api)
             except NetworkError as e:
                 if before is None or before[0] != routes:
                     text = f"Services lead nowhere: {e}"
                     self._model.log.write("controller", "WARNING", "lab.kubernetes", text)
-            before = (routes, mode)
+            before = (routes, mode, api)
 
     def _unblock(self, _: None, address: str) -> None:
         self._network.unblock(address)
@@ -248,7 +259,7 @@ class Cluster:
                 self._network.drop_name(host)
                 del self._named[host]
             if self._model.settings.kube_api == "off":
-                routes[API_ADDRESS, PORT] = []
+                routes[self._model.kubernetes_address, PORT] = []
             return routes
 
     def _note_status(self, ready: Mapping[str, bool]) -> dict[str, str]:
@@ -257,11 +268,13 @@ class Cluster:
         for name in self.objects.of_kind("pods"):
             address = addresses.get(name, "")
             is_ready = "True" if address and ready.get(name) else "False"
-            status = {
+            status: Object = {
                 "phase": "Running" if address else "Pending",
                 "conditions": [{"type": "Ready", "status": is_ready}],
-                **({"podIP": address} if address else {}),
             }
+            if address:
+                status["podIP"] = address
+                status["podIPs"] = [{"ip": each} for each in self._network.addresses_of(address)]
             self.objects.set_status(name, status)
         return addresses
 

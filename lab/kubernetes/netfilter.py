@@ -16,6 +16,8 @@ import struct
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
+from lab.families import socket_family
+
 Endpoint = tuple[str, int]
 """An address and a TCP port."""
 Routes = Mapping[Endpoint, Sequence[Endpoint]]
@@ -28,7 +30,6 @@ _NEW_TABLE, _NEW_CHAIN, _NEW_RULE, _DELETE_RULE = 0, 3, 6, 8
 _REQUEST, _ACK, _CREATE, _APPEND = 0x1, 0x4, 0x400, 0x800
 _NESTED = 0x8000
 _ERROR = 2
-_IPV4 = 2
 _REGISTER = 1
 _ANSWER_S = 5.0
 _TABLE = "services"
@@ -63,6 +64,8 @@ class Filter:
 
     def __init__(self, within: Callable[[Callable[[], None]], None]) -> None:
         self._within = within
+        # Each has a table of its own, from its first route on.
+        self._families = {socket.AF_INET}
 
     def change(self, routes: Routes) -> None:
         """Let new connections take these routes and no others; connections that are stay.
@@ -70,42 +73,54 @@ class Filter:
         Raises:
             FilterError: the kernel cannot; the text says why.
         """
+        self._families |= {socket_family(address) for address, _ in routes}
         batch = _Batch()
-        batch.add(_NEW_TABLE, _text(1, _TABLE), flags=_CREATE)
-        for chain in _CHAINS:
-            hook = _attribute(1, _number(chain.hook)) + _attribute(
-                2, struct.pack(">i", chain.priority)
-            )
-            batch.add(
-                _NEW_CHAIN,
-                _text(1, _TABLE) + _text(3, chain.name) + _nested(4, hook) + _text(7, chain.kind),
-                flags=_CREATE,
-            )
-            # Without naming one it deletes all of the chain.
-            batch.add(_DELETE_RULE, _text(1, _TABLE) + _text(2, chain.name))
-        for service, endpoints in routes.items():
-            for index, endpoint in enumerate(endpoints):
-                left = len(endpoints) - index
-                batch.rule(
-                    _TO_ENDPOINTS, *_is_to(service), *_by_chance(left), *_translate(endpoint)
-                )
-            if not endpoints:
-                batch.rule(_REFUSED, *_is_to(service), _expression("reject", _TCP_RESET))
-        # The kernel follows connections for as long as there is a rule that needs it, so one that
-        # fits none stays.
-        addresses = {"0.0.0.0"} | {at for endpoints in routes.values() for at, _ in endpoints}
-        for address in sorted(addresses):
-            # A pod that is led back to itself would take its own address for a forged one.
-            batch.rule(
-                _HAIRPINS,
-                *_is_address(_SOURCE, address),
-                *_is_address(_DESTINATION, address),
-                _expression("masq", b""),
-            )
+        for family in self._families:
+            own = {at: to for at, to in routes.items() if socket_family(at[0]) == family}
+            _empty_table(batch, family)
+            _add_routes(batch, family, own)
         self._within(batch.send)
 
 
-_SOURCE, _DESTINATION = 12, 16
+def _empty_table(batch: _Batch, family: int) -> None:
+    batch.add(family, _NEW_TABLE, _text(1, _TABLE), flags=_CREATE)
+    for chain in _CHAINS:
+        priority = struct.pack(">i", chain.priority)
+        hook = _attribute(1, _number(chain.hook)) + _attribute(2, priority)
+        batch.add(
+            family,
+            _NEW_CHAIN,
+            _text(1, _TABLE) + _text(3, chain.name) + _nested(4, hook) + _text(7, chain.kind),
+            flags=_CREATE,
+        )
+        # Without naming one it deletes all of the chain.
+        batch.add(family, _DELETE_RULE, _text(1, _TABLE) + _text(2, chain.name))
+
+
+def _add_routes(batch: _Batch, family: int, routes: Routes) -> None:
+    for service, endpoints in routes.items():
+        for index, endpoint in enumerate(endpoints):
+            chance = _by_chance(len(endpoints) - index)
+            batch.rule(family, _TO_ENDPOINTS, *_is_to(service), *chance, *_translate(endpoint))
+        if not endpoints:
+            batch.rule(family, _REFUSED, *_is_to(service), _expression("reject", _TCP_RESET))
+    # The kernel follows connections for as long as there is a rule that needs it, so one that
+    # fits none stays.
+    nobody = "::" if family == socket.AF_INET6 else "0.0.0.0"
+    addresses = {nobody} | {at for endpoints in routes.values() for at, _ in endpoints}
+    for address in sorted(addresses):
+        # A pod that is led back to itself would take its own address for a forged one.
+        batch.rule(
+            family,
+            _HAIRPINS,
+            *_is_address(_SOURCE, address),
+            *_is_address(_DESTINATION, address),
+            _expression("masq", b""),
+        )
+
+
+_SOURCE = {socket.AF_INET: 12, socket.AF_INET6: 8}
+_DESTINATION = {socket.AF_INET: 16, socket.AF_INET6: 24}
 """Where an address is in the header of a packet."""
 _DESTINATION_PORT = 2
 
@@ -118,15 +133,15 @@ class _Batch:
         self._count = 0
         self._frame(_BATCH_BEGIN)
 
-    def add(self, kind: int, attributes: bytes, flags: int = 0) -> None:
+    def add(self, family: int, kind: int, attributes: bytes, flags: int = 0) -> None:
         self._count += 1
-        body = struct.pack(">BBH", _IPV4, 0, 0) + attributes
+        body = struct.pack(">BBH", family, 0, 0) + attributes
         self._message(_SUBSYSTEM | kind, flags | _ACK, body)
 
-    def rule(self, chain: _Chain, *expressions: bytes) -> None:
+    def rule(self, family: int, chain: _Chain, *expressions: bytes) -> None:
         listed = b"".join(_nested(1, expression) for expression in expressions)
         attributes = _text(1, _TABLE) + _text(2, chain.name) + _nested(4, listed)
-        self.add(_NEW_RULE, attributes, _CREATE | _APPEND)
+        self.add(family, _NEW_RULE, attributes, _CREATE | _APPEND)
 
     def send(self) -> None:
         """Give it to the kernel of the thread's network namespace.
@@ -202,9 +217,14 @@ def _equals(value: bytes) -> bytes:
     return _expression("cmp", _numbers(_REGISTER, 0) + data)
 
 
-def _is_address(place: int, address: str) -> tuple[bytes, bytes]:
-    load = _expression("payload", _numbers(_REGISTER, 1, place, 4))
-    return load, _equals(socket.inet_aton(address))
+def _packed(address: str) -> bytes:
+    return socket.inet_pton(socket_family(address), address)
+
+
+def _is_address(places: Mapping[socket.AddressFamily, int], address: str) -> tuple[bytes, bytes]:
+    packed = _packed(address)
+    place = places[socket_family(address)]
+    return _expression("payload", _numbers(_REGISTER, 1, place, len(packed))), _equals(packed)
 
 
 def _is_to(service: Endpoint) -> tuple[bytes, ...]:
@@ -234,9 +254,9 @@ def _translate(endpoint: Endpoint) -> tuple[bytes, ...]:
     first, second = _REGISTER, _REGISTER + 1
     registers = _attribute(3, _number(first)) + _attribute(5, _number(second))
     return (
-        _load(first, socket.inet_aton(address)),
+        _load(first, _packed(address)),
         _load(second, struct.pack(">H", port)),
-        _expression("nat", _numbers(1, _IPV4) + registers),
+        _expression("nat", _numbers(1, socket_family(address)) + registers),
     )
 
 

@@ -10,6 +10,7 @@ from dataclasses import asdict
 from typing import Any
 
 from lab import toolfaults
+from lab.families import in_family
 from lab.model.checks import checked_config, checked_params, minimum
 from lab.model.entities import Action, Application, HookRecord, Storage, Unit
 from lab.model.errors import ModelError, UnknownError
@@ -184,7 +185,16 @@ class Model:
         with self.lock:
             number = self._next_service
             self._next_service += 1
-            return f"10.152.{183 + number // 250}.{number % 250 + 1}"
+            return self._service_address(number)
+
+    @property
+    def kubernetes_address(self) -> str:
+        """Where pods reach the API of Kubernetes: the first address of Services."""
+        return self._service_address(0)
+
+    def _service_address(self, number: int) -> str:
+        address = f"10.152.{183 + number // 250}.{number % 250 + 1}"
+        return in_family(address, self.settings.families[0])
 
     def trust(self, app_name: str, trusted: bool) -> None:
         """Let an application do what it likes with the cluster, or no longer."""

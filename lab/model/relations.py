@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
+from lab.families import subnet_of
 from lab.model.entities import Application, Bag, Relation, Unit
 from lab.model.errors import ModelError, UnknownError
 from lab.packing import Endpoint
@@ -130,7 +131,7 @@ class Relations(dict[int, Relation]):
         """Give a unit the databag that it begins with."""
         # A unit that has the ordinal of a former one starts with a bag of its own.
         former = relation.bags.get(unit.name, Bag())
-        data = {"egress-subnets": f"{app.service_ip}/32", "ingress-address": app.service_ip}
+        data = {"egress-subnets": subnet_of(app.service_ip), "ingress-address": app.service_ip}
         if self._model.settings.juju_version.startswith("3."):
             data["private-address"] = app.service_ip
         relation.bags[unit.name] = Bag(data, former.version + 1)

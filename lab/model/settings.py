@@ -7,6 +7,7 @@ from dataclasses import dataclass, fields
 from typing import Any, Literal
 
 from lab import toolfaults
+from lab.families import CHOICES, Family
 from lab.model.checks import boolean
 from lab.model.errors import ModelError
 
@@ -52,6 +53,9 @@ class Settings:
         upstream: who answers for names that are not of the cluster: ``nxdomain`` has none,
             ``silent`` gives no answer, ``wildcard`` has the clients' address for every name
             below ``node_domain``.
+        ip_families: of which families a pod has an address: ``ipv4``, ``ipv6``, ``ipv4,ipv6`` or
+            ``ipv6,ipv4``. Names, Services and the API have the first only. It can be changed
+            while the model has no application.
         reuse_addresses: the next pod of another name gets the address of one that has ended.
             The field does that.
         storage_mb: size of each new volume; 0 for no limit of its own.
@@ -99,6 +103,7 @@ class Settings:
     cluster_domain: str = "cluster.local"
     node_domain: str = ""
     upstream: Literal["nxdomain", "silent", "wildcard"] = "nxdomain"
+    ip_families: str = "ipv4"
     reuse_addresses: bool = False
     storage_mb: int = 0
     new_volumes: bool = False
@@ -118,6 +123,11 @@ class Settings:
     service_pause_s: float = 0.0
     profile: str = "none"
 
+    @property
+    def families(self) -> tuple[Family, ...]:
+        """Those of ``ip_families``, in their order."""
+        return CHOICES[self.ip_families]
+
     def update(self, values: Mapping[str, Any]) -> None:
         """Take over new values; those of a profile first, so that the others may differ from it.
 
@@ -131,6 +141,7 @@ class Settings:
             "leavers": ("highest", "lowest"),
             "dns_mode": ("ok", "silent"),
             "upstream": ("nxdomain", "silent", "wildcard"),
+            "ip_families": tuple(CHOICES),
             "notices": ("root", "all"),
             "kube_api": ("ok", "off", "silent", "forbidden", "absent"),
             "model_operator": ("ok", "slow", "gone"),

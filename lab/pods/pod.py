@@ -34,7 +34,7 @@ class Pod:
     """A pod on a network. ``start`` it once; ``terminate`` or ``kill`` ends it for good.
 
     Attributes:
-        ip: its address; empty before ``start``.
+        ip: its address of the first family; empty before ``start``.
         agent_dir: /var/lib/juju/agents/UNIT-TAG, seen from the controller.
     """
 
@@ -387,8 +387,9 @@ class Pod:
     def _names(self) -> Names:
         local = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n"
         names = " ".join((*self.spec.hosts, self.spec.name))
+        own = "".join(f"{address}\t{names}\n" for address in self._network.addresses_of(self.ip))
         return Names(
-            f"{local}{self.ip}\t{names}\n",
+            local + own,
             f"{self.spec.name}\n",
             self._network.resolv_conf,
             self._network.nsswitch_conf,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from lab.families import subnet_of
 from lab.model import Relation, ToldRelation
 from lab.tools.scope import Cache, Family, Scope
 from lab.tools.words import ToolError, mapping, pairs, parse, show
@@ -127,7 +128,7 @@ class RelationTools(Family):
             "bind-addresses": [
                 {"mac-address": "", "interface-name": "", "addresses": [address]},
             ],
-            "egress-subnets": [f"{self.app.service_ip}/32"],
+            "egress-subnets": [subnet_of(self.app.service_ip)],
             "ingress-addresses": [self.app.service_ip],
         }
         if flags.on("bind-address") or flags.on("primary-address"):
