@@ -60,13 +60,22 @@ func dump(cluster *Cluster, words []string) error {
 		return err
 	}
 	var begin head
-	err = source.sync(io.MultiWriter(&begin, stored, checkerInput))
+	store := &storeWriter{to: stored}
+	progress := startProgress(source)
+	defer progress.end()
+	err = source.sync(io.MultiWriter(&begin, store, checkerInput, progress), volume.valkeyVersion())
 	checkerInput.Close()
 	checkErr := checker.Wait()
-	if checkErr != nil && (err == nil || errors.Is(err, syscall.EPIPE)) {
-		return fmt.Errorf("the copy is damaged: %s", lastLine(output.String()))
-	} else if err != nil {
-		return fmt.Errorf("the copy of %s was cut off, by Redis or by a store that is too slow: %w", source.host, err)
+	switch {
+	case store.err != nil:
+		return fmt.Errorf("the upload of the copy has ended early: %w", store.err)
+	case checkErr != nil && (err == nil || errors.Is(err, syscall.EPIPE)):
+		return fmt.Errorf("the copy is damaged: %s", checkerCause(output.String(), checkErr))
+	case err != nil && store.longestWait >= storeStall:
+		return fmt.Errorf("the store is too slow: it took nothing for %.0f s, and the copy of %s was cut off: %w",
+			store.longestWait.Seconds(), podOf(source.host), err)
+	case err != nil:
+		return fmt.Errorf("Redis of %s did not send a whole copy; see its log: %w", podOf(source.host), err)
 	}
 	if err := stored.Close(); err != nil {
 		return err
@@ -80,17 +89,21 @@ func dump(cluster *Cluster, words []string) error {
 	return json.NewEncoder(os.Stderr).Encode(found)
 }
 
-// measure prints the data size, from which the charm derives the part size of an upload, and the progress of a dump.
-func measure(cluster *Cluster, _ []string) error {
-	// Without a running dump the progress is 100: Redis has sent everything, but the end may still be in transit.
-	size, percent := 0, 100
-	for _, info := range askAll(cluster.Peers, func(host string) Info { return cluster.redis(host).info("default") }) {
-		size = max(size, info.number("used_memory"))
-		if info.isBeingDumped() {
-			percent = info.number("current_fork_perc")
-		}
-	}
-	return json.NewEncoder(os.Stdout).Encode(map[string]int{"bytes": size, "percent": percent})
+// A store that takes nothing for this long may be why Redis ends a copy. Redis waits for repl-timeout, which is longer.
+const storeStall = 5 * time.Second
+
+// storeWriter records how the store takes a copy, so that a failure is blamed on the right side.
+type storeWriter struct {
+	to          io.Writer
+	longestWait time.Duration
+	err         error
+}
+
+func (w *storeWriter) Write(block []byte) (written int, err error) {
+	begun := time.Now()
+	written, w.err = w.to.Write(block)
+	w.longestWait = max(w.longestWait, time.Since(begun))
+	return written, w.err
 }
 
 // backupKeys returns the keys from BACKUP_KEYS; the first encrypts new backups. An argument would be visible to other processes.
@@ -157,8 +170,8 @@ func (i Info) isBeingDumped() bool {
 	return false
 }
 
-// sync requests a full sync from the node and writes the RDB file.
-func (n Node) sync(to io.Writer) error {
+// sync requests a full sync from the node and writes the RDB file. valkeyVersion is that of the file's reader; "" for Redis.
+func (n Node) sync(to io.Writer, valkeyVersion string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), n.cluster.Limits.Patient)
 	defer cancel()
 	connection, err := n.dial(ctx)
@@ -183,7 +196,7 @@ func (n Node) sync(to io.Writer) error {
 			line, err := reader.ReadString('\n')
 			if line = strings.TrimSpace(line); err != nil || line != "" {
 				if strings.HasPrefix(line, "-") {
-					err = errors.New(line[1:])
+					err = errorReply(line[1:])
 				}
 				return line, err
 			}
@@ -197,6 +210,13 @@ func (n Node) sync(to io.Writer) error {
 		{"REPLCONF", "rdb-only", "1"},
 	} {
 		if _, err := send(words...); err != nil {
+			return err
+		}
+	}
+	if valkeyVersion != "" {
+		// Without it Valkey 9 sends the format of Valkey 7, and fails at a value which that format lacks. Servers that do not
+		// know the option have only one format.
+		if _, err := send("REPLCONF", "version", valkeyVersion); err != nil && !errors.As(err, new(errorReply)) {
 			return err
 		}
 	}
@@ -215,6 +235,11 @@ func (n Node) sync(to io.Writer) error {
 	_, err = io.CopyN(to, timed, length)
 	return err
 }
+
+// errorReply is the reply of a Redis that refuses a command.
+type errorReply string
+
+func (e errorReply) Error() string { return string(e) }
 
 // timeoutReader fails a read that receives nothing within limit.
 type timeoutReader struct {
@@ -257,9 +282,4 @@ type head []byte
 func (h *head) Write(text []byte) (int, error) {
 	*h = append(*h, text[:min(len(text), headBytes-len(*h))]...)
 	return len(text), nil
-}
-
-func lastLine(text string) string {
-	lines := strings.Split(strings.TrimSpace(text), "\n")
-	return lines[len(lines)-1]
 }

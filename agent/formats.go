@@ -11,9 +11,19 @@ import (
 // Origin identifies RDB data: the format, such as REDIS0012, and the server that wrote it.
 type Origin struct{ Format, Server string }
 
+// String names an origin in a message. Not every file says which server wrote it.
+func (o Origin) String() string {
+	if o.Server == "" {
+		return "format " + o.Format
+	}
+	return o.Server + ", " + o.Format
+}
+
 var (
 	header  = regexp.MustCompile(`^((?:REDIS|VALKEY)\d+)(?:\W+(\w+)-ver\W+([\w.]+))?`)
 	version = regexp.MustCompile(`^(\w+) .*?v=(\S+)`)
+	// Some causes begin with a place in the source of Redis.
+	checkerError = regexp.MustCompile(`--- RDB ERROR DETECTED ---\n\[offset (\d+)\] (?:Internal error in RDB reading .*? -> )?(.*)`)
 )
 
 // originOf parses the RDB header of a file. The result is empty if there is no header, as in a file of commands.
@@ -50,6 +60,23 @@ func (v *Volume) ownVersion() string {
 		return string(found[1]) + " " + string(found[2])
 	}
 	return ""
+}
+
+// valkeyVersion returns the server version of this image, such as "9.1.2", or "" if the server is not Valkey.
+func (v *Volume) valkeyVersion() string {
+	if number, isValkey := strings.CutPrefix(v.ownVersion(), "Valkey "); isValkey {
+		return number
+	}
+	return ""
+}
+
+// checkerCause returns why the RDB checker has failed. Its last lines are statistics; the cause follows a heading.
+func checkerCause(output string, exit error) string {
+	if found := checkerError.FindStringSubmatch(output); found != nil {
+		return fmt.Sprintf("%s, at byte %s", strings.TrimSpace(found[2]), found[1])
+	}
+	lines := strings.Split(strings.TrimSpace(output), "\n")
+	return strings.TrimSpace(fmt.Sprintf("%s (the checker ended with %v)", lines[len(lines)-1], exit))
 }
 
 // detectForeign records the origin of the data on the volume if this server cannot read them. Redis would exit at every start.

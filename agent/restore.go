@@ -16,13 +16,13 @@ import (
 // it makes Redis a primary again, with the backup or the old data, and lifts the write guard as after a start.
 
 const (
-	backupPort   = "6380"
+	backupPort   = 6380
 	incomingFile = dataDir + "restore-incoming"
 	// A primary that receives no byte of the backup for this long keeps its old data.
 	stallLimit = 5 * time.Second
 )
 
-// restore reads an RDB file from stdin or a local port, checks size, digest ("-": unknown) and content, and restores it.
+// restore reads a backup from stdin or a local port, checks size, digest ("-": unknown) and content, and restores it.
 func restore(cluster *Cluster, words []string) error {
 	size, err := strconv.ParseInt(words[0], 10, 64)
 	if err != nil {
@@ -35,14 +35,11 @@ func restore(cluster *Cluster, words []string) error {
 	defer from.Close()
 	port, err := cluster.openBackupPort()
 	if err != nil {
-		return fmt.Errorf("another restore may be in progress: %w", err)
+		return err
 	}
 	defer port.Close()
 	syscall.Umask(0o077)
 	defer os.Remove(incomingFile)
-	if err := checkSpace(size); err != nil {
-		return err
-	}
 	if err := receive(from, incomingFile, size, words[1]); err != nil {
 		return err
 	}
@@ -59,11 +56,15 @@ func restore(cluster *Cluster, words []string) error {
 
 // openBackupPort also acts as a lock: only one process per pod can work on a restore.
 func (c *Cluster) openBackupPort() (*net.TCPListener, error) {
-	address, err := net.ResolveTCPAddr("tcp", net.JoinHostPort(c.Host, backupPort))
-	if err != nil {
-		return nil, err
+	// A name may have an address of each family, and the primary may know either. So the port is open on all addresses of the
+	// pod, as that of Redis is, unless the host is itself an address.
+	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(c.Host), Port: backupPort})
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return nil, fmt.Errorf("another restore may be in progress: %w", err)
+	} else if err != nil {
+		return nil, fmt.Errorf("open the port for the primary: %w", err)
 	}
-	return net.ListenTCP("tcp", address)
+	return port, nil
 }
 
 // replaceData makes the primary sync from the backup. conclude determines later whether that succeeded.
@@ -97,12 +98,12 @@ func (c *Cluster) replaceData(port *net.TCPListener) error {
 	if _, err := primary.ask(
 		fmt.Sprintf("CLIENT PAUSE %d WRITE", c.PauseMS),
 		fmt.Sprintf("CONFIG SET %s %d", guardSetting, startGuard),
-		fmt.Sprintf("REPLICAOF %s %s", c.Host, backupPort),
+		fmt.Sprintf("REPLICAOF %s %d", c.Host, backupPort),
 	); err != nil {
 		return err
 	}
 	if err := source.serve(); err != nil {
-		return fmt.Errorf("the primary did not copy it from port %s: %w", backupPort, err)
+		return fmt.Errorf("the primary did not copy it from port %d: %w", backupPort, err)
 	}
 	if pollUntil(time.Duration(c.PauseMS)*time.Millisecond, poll, primary.isUnguarded) {
 		primary.ask("CLIENT UNPAUSE")
@@ -121,7 +122,7 @@ func (c *Cluster) servingPrimary() (Node, bool) {
 	return node, node.host != "" && node.isPrimary() && node.isUnguarded()
 }
 
-func (i Info) followsBackup() bool { return i["master_port"] == backupPort }
+func (i Info) followsBackup() bool { return i.number("master_port") == backupPort }
 
 // Transfer records how many bytes of a backup Redis has received, and when that number last grew.
 type Transfer struct {

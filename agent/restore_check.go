@@ -3,8 +3,6 @@ package main
 import (
 	"bufio"
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -16,79 +14,17 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-
-	"filippo.io/age"
 )
 
 // Checks that run before a restore changes any data.
 
-// Space that a restore leaves free on the volume.
-const spareBytes = 64 << 20
-
 var (
 	usedMemory = regexp.MustCompile(`used-mem = '(\d+)'`)
 	database   = regexp.MustCompile(`Selecting DB ID (\d+)`)
+	endOfData  = regexp.MustCompile(`(?m)^\[offset (\d+)\] \\o/ RDB looks OK`)
+	// "redis-cli --rdb -" leaves the marker that ends a transfer in its output. Charmed Valkey makes its backups so.
+	transferMarker = regexp.MustCompile(`^[0-9a-f]{40}$`)
 )
-
-// checkSpace counts a backup twice: each Redis stores the RDB file that it receives, then writes its append-only file.
-func checkSpace(size int64) error {
-	var volume syscall.Statfs_t
-	if err := syscall.Statfs(dataDir, &volume); err != nil {
-		return err
-	}
-	if free, needed := int64(volume.Bavail)*volume.Bsize, 2*size+spareBytes; free < needed {
-		return fmt.Errorf("the volume has %d MiB free, %d are needed", free>>20, needed>>20)
-	}
-	return nil
-}
-
-func receive(from io.Reader, path string, size int64, digest string) error {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	sum, received := sha256.New(), counter(0)
-	content, err := decrypted(io.TeeReader(from, io.MultiWriter(sum, &received)))
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(file, content)
-	if err = errors.Join(err, file.Sync()); err != nil {
-		return err
-	}
-	if int64(received) != size || digest != "-" && digest != hex.EncodeToString(sum.Sum(nil)) {
-		return fmt.Errorf("the backup has changed since it was made: %d of %d bytes, or another digest", received, size)
-	}
-	return nil
-}
-
-type counter int64
-
-func (c *counter) Write(block []byte) (int, error) {
-	*c += counter(len(block))
-	return len(block), nil
-}
-
-// decrypted returns the plain content of a backup, whether or not it is encrypted.
-func decrypted(from io.Reader) (io.Reader, error) {
-	const mark = "age-encryption.org/"
-	content := bufio.NewReader(from)
-	if begin, _ := content.Peek(len(mark)); string(begin) != mark {
-		return content, nil
-	}
-	keys, err := backupKeys()
-	if err != nil {
-		return nil, err
-	} else if len(keys) == 0 {
-		return nil, errors.New("it is encrypted: set the option backup-key")
-	}
-	opened, err := age.Decrypt(content, keys...)
-	if err != nil {
-		return nil, fmt.Errorf("the secret of backup-key does not decrypt it: %w", err)
-	}
-	return opened, nil
-}
 
 // canRestore reads the start of a backup and returns an error if restore would reject it.
 func canRestore(cluster *Cluster, words []string) error {
@@ -100,21 +36,17 @@ func canRestore(cluster *Cluster, words []string) error {
 	if exists(markFile) {
 		return errors.New("another restore is in progress")
 	}
-	content, err := decrypted(from)
+	_, origin, err := unwrap(from)
 	if err != nil {
 		return err
 	}
-	begin := make([]byte, headBytes)
-	read, _ := io.ReadFull(content, begin)
-	return cluster.checkOrigin(originIn(begin[:read]))
+	return cluster.checkOrigin(origin)
 }
 
 func (c *Cluster) checkOrigin(origin Origin) error {
 	volume := Volume{cluster: c}
-	if origin.Format == "" {
-		return errors.New("it is no RDB file")
-	} else if !volume.canRead(origin.Format) {
-		return fmt.Errorf("%s does not read the data of %s, %s", volume.ownVersion(), origin.Server, origin.Format)
+	if !volume.canRead(origin.Format) {
+		return fmt.Errorf("%s does not read the data of %s", cmp.Or(volume.ownVersion(), c.Server), origin)
 	}
 	return nil
 }
@@ -126,8 +58,13 @@ func (c *Cluster) checkBackup(path string) error {
 	}
 	volume := Volume{cluster: c}
 	output, err := exec.Command(volume.checker("rdb"), path).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("it is damaged: %s", lastLine(string(output)))
+	if errors.As(err, new(*exec.ExitError)) {
+		return fmt.Errorf("it is damaged: %s", checkerCause(string(output), err))
+	} else if err != nil {
+		return fmt.Errorf("it cannot be checked: %w", err)
+	}
+	if err := checkEnd(path, int64(maxMatch(endOfData, output))); err != nil {
+		return err
 	}
 	memory, databases := c.own().info("memory"), c.own().setting("databases")
 	if memory == nil || databases < 0 {
@@ -146,6 +83,28 @@ func (c *Cluster) checkBackup(path string) error {
 		return nil
 	}
 	return c.loadInHelper(path, databases)
+}
+
+// checkEnd returns an error if a file goes on after its RDB data. The checker and Redis would ignore the rest.
+func checkEnd(path string, end int64) error {
+	if end == 0 {
+		return errors.New("it cannot be checked: the checker of this image does not say where the data end")
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	rest, err := io.ReadAll(io.NewSectionReader(file, end, sampleBytes))
+	switch {
+	case err != nil:
+		return err
+	case len(rest) == 0 || transferMarker.Match(rest):
+		return nil
+	case commandsBegin.Match(rest):
+		return errAppendOnly
+	}
+	return fmt.Errorf("it is more than an RDB file: %d bytes follow the end of the data, at byte %d", size(path)-end, end)
 }
 
 func maxMatch(pattern *regexp.Regexp, text []byte) (most int) {

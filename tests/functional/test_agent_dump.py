@@ -6,15 +6,20 @@
 from __future__ import annotations
 
 import json
+import os
+import signal
 import subprocess
 from pathlib import Path
 from typing import Any
+
+import pytest
 
 import constants as c
 from tests.functional.agent import KEYS, Apart, fill, left_alone, start_alone
 from tests.functional.real import Node, RealCluster, patiently
 
 COPY = "copy.rdb"
+PART_BYTES = 4_000_000
 
 
 def copy(node: Node) -> tuple[int, str]:
@@ -69,19 +74,62 @@ def test_one_alone_is_copied_and_its_sentinel_finds_no_replica(apart: Apart):
     assert node.sentinel.view().replicas == ()
 
 
-def test_the_size_of_the_data_and_the_progress_of_a_copy_are_measured(apart: Apart):
-    def measured() -> dict[str, int]:
-        assert node.run(c.AGENT, "measure") == 0
-        return json.loads(node.log("run").splitlines()[-1])
+def measured(node: Node) -> dict[str, int]:
+    assert node.run(c.AGENT, "measure") == 0
+    return json.loads(node.log("run").splitlines()[-1])
 
+
+def test_the_size_of_the_data_and_the_progress_of_a_copy_are_measured(apart: Apart):
     node = start_alone(apart(1))
     fill(node)
-    assert measured()["bytes"] > 100 * KEYS
+    assert measured(node)["bytes"] > 100 * KEYS
     node.client().config_set("rdb-key-save-delay", 2000)
     process = node.spawn("sh", "-c", f"exec {c.AGENT} dump >/dev/null", log="dump")
-    patiently(lambda: 0 < measured()["percent"] < 100, "a part is copied")
+    patiently(lambda: 0 < measured(node)["percent"] < 100, "a part is copied")
     process.kill()
     process.wait()
+
+
+def test_the_progress_of_a_copy_of_few_large_values_rises_steadily(apart: Apart):
+    """Redis itself reports progress only after each 1024 keys."""
+    node = start_alone(apart(1))
+    for number in range(20):
+        node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
+    reader = f"head -c {PART_BYTES} >/dev/null; echo taken; read go <{c.CONFIG_DIR}/go"
+    os.mkfifo(node.inside(f"{c.CONFIG_DIR}/go"))
+    # Redis counts as copied until it has written all, so the last parts stay unread.
+    script = f"{c.AGENT} dump | for part in 1 2 3; do {reader}; done"
+    process = node.spawn("sh", "-c", script, log="dump")
+    percents = []
+    for part in (1, 2, 3):
+        patiently(lambda part=part: node.log("dump").count("taken") == part, "a part is taken")
+        percents.append(measured(node)["percent"])
+        node.inside(f"{c.CONFIG_DIR}/go").write_text("\n")
+    process.wait(timeout=60)
+    assert percents == pytest.approx([10, 20, 30], abs=5)
+
+
+def test_a_copy_that_redis_ends_is_not_blamed_on_the_store(apart: Apart):
+    node = start_alone(apart(1))
+    fill(node)
+    node.client().config_set("rdb-key-save-delay", 10000)
+    process = node.spawn("sh", "-c", f"exec {c.AGENT} dump >/dev/null", log="dump")
+    patiently(lambda: 0 < measured(node)["percent"] < 100, "a part is copied")
+    server = node.pid("redis")
+    (child,) = Path(f"/proc/{server}/task/{server}/children").read_text().split()
+    os.kill(int(child), signal.SIGKILL)
+    assert process.wait(timeout=60) == 1
+    assert "did not send a whole copy; see its log" in node.log("dump")
+
+
+def test_a_store_that_stands_still_is_named(apart: Apart):
+    node = start_alone(apart(1))
+    node.set(tend=0)
+    for number in range(20):
+        node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
+    node.client().config_set("repl-timeout", 2)
+    node.run("sh", "-c", f"{c.AGENT} dump | (head -c 1000; sleep 7; cat) >/dev/null")
+    assert node.log("run").startswith("the store is too slow: it took nothing for ")
 
 
 def test_there_is_one_copy_at_a_time(real: RealCluster):
@@ -106,8 +154,9 @@ def test_there_is_one_copy_at_a_time(real: RealCluster):
 def test_a_copy_that_the_checker_of_the_image_does_not_read_fails(real: RealCluster):
     node = left_alone(real)
     node.script("charm/shims/redis-check-rdb", "#!/bin/sh\necho Bad bytes\nexit 1\n")
+    ended = "(the checker ended with exit status 1)"
     try:
-        assert copy(node) == (1, "the copy is damaged: Bad bytes\n")
+        assert copy(node) == (1, f"the copy is damaged: Bad bytes {ended}\n")
     finally:
         node.inside("/charm/shims/redis-check-rdb").unlink()
 

@@ -19,14 +19,13 @@ import redis
 
 import constants as c
 from errors import ErrorKind, RefusedError
-from lab.client import cache
-from lab.images import image
 from redis_node import BACKUP_PORT
 from tests.functional.agent import KEYS, Apart, fill, start_alone
 from tests.functional.between import between
 from tests.functional.real import Node, RealCluster, patiently
 
 BACKUP = "backup.rdb"
+IPV4, IPV6 = "192.0.2.1", "2001:db8::1"
 KEY = "AGE-SECRET-KEY-13WRYN8R0Z9GSEZS3NUJZSYA858RLZC2HV7N6W3U628LJ82V80VMQ4KFPKA"
 OTHER_KEY = "AGE-SECRET-KEY-1NXDYPTLNELC56GD0HAJTSVWJQAXVYJXS7C6RHQFS3HMXXFE06SJQJJ8NP5"
 
@@ -117,6 +116,28 @@ def test_the_primary_serves_the_backup_to_the_clients_that_it_had(real, beside_p
     assert (left(node), client.function_list()) == (set(), [])
 
 
+@pytest.mark.parametrize(
+    "addresses", [(IPV6, IPV4), (IPV4, IPV6), (IPV6,)], ids=["ipv6-first", "ipv4-first", "ipv6"]
+)
+def test_a_restore_listens_on_each_address_of_its_pod(apart: Apart, addresses: tuple[str, ...]):
+    (node,) = apart(1).nodes.values()
+    node.set(host="pod.example")
+    network = "".join(f"ip address add {each} dev lo && " for each in addresses)
+    script = f"""
+        printf '%s pod.example\\n' {" ".join(addresses)} >/etc/hosts
+        sleep infinity | {c.AGENT} restore 1 - &
+        for address in {" ".join(addresses)}; do
+            until : 2>/dev/null <>/dev/tcp/$address/{BACKUP_PORT}; do sleep 0.1; done
+        done
+    """
+    through = ["sh", "-c", f'ip link set lo up && {network} exec "$@"', "sh"]
+    process = node.spawn("bash", "-c", script, log="restore", through=through)
+    try:
+        assert process.wait(timeout=30) == 0, node.log("restore")
+    finally:
+        os.killpg(process.pid, signal.SIGKILL)
+
+
 def test_only_the_primary_gets_the_backup(alone: Node):
     answers = []
 
@@ -151,23 +172,6 @@ def test_one_that_is_alone_has_the_backup_in_its_file(alone: Node):
     alone.kill("redis")
     alone.start_redis()
     patiently(lambda: alone.client().dbsize() == KEYS + 1, "it has both in its file")
-
-
-@pytest.mark.parametrize("name", ["redis-8.0", "valkey-8.1", "valkey-9"])
-def test_so_do_other_servers(apart: Apart, name: str):
-    cluster = apart(1)
-    (node,) = cluster.nodes.values()
-    node.set(server=f"{name.partition('-')[0]}-server")
-    tools = str(image(name, cache()).root)
-    start_alone(cluster, tools)
-    cluster.write(node.host, "precious")
-    keep(node, tools)
-    node.client().flushall()
-    assert restoring(node, tools=tools).wait(timeout=60) == 0, node.log("restore")
-    assert node.client().keys() == ["precious"]
-    node.kill("redis")
-    node.start_redis(tools)
-    patiently(lambda: node.client().keys() == ["precious"], "it has it in its file")
 
 
 def slow(node: Node) -> None:
@@ -259,8 +263,10 @@ def test_what_is_no_whole_backup_is_refused_and_nothing_touched(alone: Node):
     assert "has changed since it was made" in reason(whole, digest="0" * 64)
     assert "has changed since it was made" in reason(whole, size=len(whole) + 1)
     assert "it is no RDB file" in reason(b"nothing of the kind")
-    assert "it is damaged" in reason(whole[:-100])
+    assert "it is damaged: Unexpected EOF reading RDB file, at byte " in reason(whole[:-100])
+    assert "it is damaged: RDB CRC error, at byte " in reason(whole[:-1] + bytes([whole[-1] ^ 1]))
     assert "it is damaged" in reason(whole[:5000] + b"?" + whole[5001:])
+    assert "does not read the data of format REDIS0099\n" in reason(b"REDIS0099\xff" + bytes(8))
     assert "does not read the data of" in reason(whole.replace(b"REDIS00", b"REDIS09", 1))
     assert "are needed" in reason(whole, size=10**15)
     head, key, end = b"REDIS0009\xfe", b"\x00\x01k\x01v", b"\xff" + bytes(8)

@@ -21,7 +21,7 @@ TEST_KEY = "AGE-SECRET-KEY-13WRYN8R0Z9GSEZS3NUJZSYA858RLZC2HV7N6W3U628LJ82V80VMQ
 YEAR_2100 = 4102444800
 WRITES = (
     "SET text precious",
-    f"SET expiring 1 EXAT {YEAR_2100}",
+    f"SET expiring 1 PXAT {YEAR_2100 * 1000}",
     "RPUSH list a b",
     "HSET hash field value",
     "SADD set member",

@@ -1,0 +1,150 @@
+# Copyright 2026 Canonical Ltd.
+# See LICENSE file for licensing details.
+
+"""A file that an operator has put into the store is restored whole, or refused by its name."""
+
+from __future__ import annotations
+
+import bz2
+import gzip
+import io
+import lzma
+import os
+import subprocess
+import tarfile
+import zipfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+import constants as c
+from tests.functional.agent import KEYS, fill, start_alone
+from tests.functional.conftest import BLOCK
+from tests.functional.real import Node, RealCluster
+from tests.functional.test_agent_restore import BACKUP, can_restore, keep, left, restored
+from tests.unit.states import CREDENTIALS
+
+COMMANDS = b"*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n"
+APPEND_ONLY = "it is an append-only file"
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Node]:
+    cluster = RealCluster(tmp_path_factory.mktemp("files"), [f"{BLOCK}.21"])
+    try:
+        yield start_alone(cluster)
+    finally:
+        cluster.close()
+
+
+@pytest.fixture(scope="module")
+def dump(node: Node) -> bytes:
+    """Return an RDB file with ``KEYS`` keys."""
+    fill(node)
+    keep(node)
+    return backup(node).read_bytes()
+
+
+@pytest.fixture(autouse=True)
+def _old_data(node: Node, dump: bytes) -> None:
+    node.client().flushall()
+    node.client().set("old", 1)
+
+
+def backup(node: Node) -> Path:
+    return node.inside(f"{c.CONFIG_DIR}/{BACKUP}")
+
+
+def refusal(node: Node, content: bytes) -> str:
+    """Return why a file is not restored; the old data have to stay."""
+    backup(node).write_bytes(content)
+    code, said = restored(node)
+    assert (code, node.client().keys(), left(node)) == (1, ["old"], set()), said
+    return said
+
+
+def assert_restored(node: Node, content: bytes) -> None:
+    backup(node).write_bytes(content)
+    assert can_restore(node) == (0, "")
+    assert restored(node) == (0, "")
+    assert (node.client().dbsize(), node.client().exists("old")) == (KEYS, 0)
+
+
+def tarred(content: bytes) -> bytes:
+    packed, member = io.BytesIO(), tarfile.TarInfo("dump.rdb")
+    member.size = len(content)
+    with tarfile.open(fileobj=packed, mode="w") as archive:
+        archive.addfile(member, io.BytesIO(content))
+    return packed.getvalue()
+
+
+def zipped(content: bytes) -> bytes:
+    packed = io.BytesIO()
+    with zipfile.ZipFile(packed, "w") as archive:
+        archive.writestr("dump.rdb", content)
+    return packed.getvalue()
+
+
+def test_a_gzipped_dump_is_restored(node: Node, dump: bytes):
+    # Of two members, as parallel compressors write it.
+    assert_restored(node, gzip.compress(dump[:1000]) + gzip.compress(dump[1000:]))
+
+
+def test_what_redis_cli_prints_is_restored_with_the_marker_at_its_end(node: Node):
+    node.client().flushall()
+    fill(node)
+    environment = {**os.environ, "REDISCLI_AUTH": CREDENTIALS["default"]}
+    printed = subprocess.check_output(
+        ["redis-cli", "-h", node.host, "--rdb", "-"], env=environment
+    )
+    assert printed[-40:].isalnum()
+    node.client().set("old", 1)
+    assert_restored(node, printed)
+
+
+def test_a_file_that_goes_on_after_its_rdb_data_is_refused(node: Node, dump: bytes):
+    assert APPEND_ONLY in refusal(node, dump + COMMANDS)
+    assert APPEND_ONLY in refusal(node, dump + b"#TS:1700000000\r\n" + COMMANDS)
+    assert APPEND_ONLY in refusal(node, gzip.compress(dump + COMMANDS))
+    # Without a checksum, as with rdbchecksum no.
+    assert APPEND_ONLY in refusal(node, dump[:-8] + bytes(8) + COMMANDS)
+    for rest in (b"?", dump, b"a" * 40 + COMMANDS):
+        said = refusal(node, dump + rest)
+        assert f"{len(rest)} bytes follow the end of the data, at byte {len(dump)}" in said
+
+
+def test_another_kind_of_file_is_named_at_its_beginning(node: Node, dump: bytes):
+    manifest = node.inside(f"{c.STORAGE_DIR}/appendonlydir/appendonly.aof.manifest").read_bytes()
+    for content, name in (
+        (COMMANDS, APPEND_ONLY),
+        (manifest, "it is the manifest of an append-only file"),
+        (b'{"backup-id": "x"}', "it is JSON"),
+        (b"", "it is empty"),
+        (tarred(dump), "it is a tar archive"),
+        (gzip.compress(tarred(dump)), "it is a tar archive"),
+        (zipped(dump), "it is a zip archive"),
+        (bz2.compress(dump), "it is compressed with bzip2"),
+        (lzma.compress(dump), "it is compressed with xz"),
+    ):
+        said = refusal(node, content)
+        assert said.startswith(name)
+        assert can_restore(node) == (1, said)
+
+
+def test_a_damaged_gzip_file_is_refused(node: Node, dump: bytes):
+    packed = gzip.compress(dump)
+    for content in (packed[:5], packed[:-100], packed[:-8] + bytes(8), packed + b"?" * 20):
+        assert refusal(node, content).startswith("it is damaged or incomplete: ")
+
+
+def test_the_space_is_checked_for_what_a_file_unpacks_to(node: Node, dump: bytes):
+    packed = gzip.compress(dump + bytes(100 << 20), compresslevel=1)
+    backup(node).write_bytes(packed)
+    # The mounts of a process are its own.
+    small_volume = f"mount -t tmpfs -o size=80m tmpfs {c.STORAGE_DIR}"
+    restore = f"{c.AGENT} restore {len(packed)} - <{c.CONFIG_DIR}/{BACKUP}"
+    assert node.run("sh", "-c", f"{small_volume} && {restore}") == 1
+    assert "80 MiB free, which is enough for 8 MiB of data; unpacked it has more" in node.log(
+        "run"
+    )
