@@ -20,8 +20,9 @@ import jubilant
 import pytest
 import yaml
 
-from tests.integration.cluster import Cluster
+from tests.integration.cluster import APP, Cluster
 from tests.integration.engines import Engine, JubilantEngine, OperatorEngine
+from trials.authority import Authority
 
 ROOT = Path(__file__).parents[2]
 IMAGE = "redis-image"
@@ -52,8 +53,20 @@ def charm(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
 
 
 @pytest.fixture(scope="module")
-def resources(request: pytest.FixtureRequest) -> dict[str, str]:
-    """The resources to deploy with."""
+def authority() -> Authority:
+    """Signs the certificate of the units."""
+    return Authority("Integration")
+
+
+@pytest.fixture(scope="module")
+def tls_files(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
+    """The file resources. pytest-operator can attach none later that it has not deployed with."""
+    return authority.issue(APP).write(tmp_path_factory.mktemp("tls"))
+
+
+@pytest.fixture(scope="module")
+def image(request: pytest.FixtureRequest) -> dict[str, str]:
+    """The resource with the image."""
     metadata = yaml.safe_load((ROOT / "metadata.yaml").read_text())
     upstream = metadata["resources"][IMAGE]["upstream-source"]
     return {IMAGE: request.config.getoption(f"--{IMAGE}") or upstream}

@@ -48,10 +48,6 @@ class Engine(Protocol):
         """Refresh an application to a packed charm."""
         ...
 
-    def attach(self, app: str, name: str, file: Path) -> None:
-        """Give an application a file for a resource."""
-        ...
-
     def scale(self, app: str, units: int) -> None:
         """Change how many units there are."""
         ...
@@ -95,10 +91,6 @@ class JubilantEngine:
     def refresh(self, app: str, charm: Path, resources: Mapping[str, str]) -> None:
         """Refresh an application to a packed charm."""
         self._juju.refresh(app, path=charm, resources=dict(resources))
-
-    def attach(self, app: str, name: str, file: Path) -> None:
-        """Give an application a file for a resource."""
-        self._juju.cli("attach-resource", app, f"{name}={file}")
 
     def scale(self, app: str, units: int) -> None:
         """Change how many units there are."""
@@ -158,11 +150,6 @@ class OperatorEngine:
         """Refresh an application to a packed charm."""
         found = self._model.applications[app]
         self._wait(found.refresh(path=charm, resources=dict(resources)))
-
-    def attach(self, app: str, name: str, file: Path) -> None:
-        """Give an application a file for a resource."""
-        with file.open("rb") as content:
-            self._model.applications[app].attach_resource(name, str(file), content)
 
     def scale(self, app: str, units: int) -> None:
         """Change how many units there are."""

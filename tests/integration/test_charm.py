@@ -21,8 +21,10 @@ from trials.clients import wire
 KEY = "integration"
 
 
-def test_three_units_form_a_cluster(cluster: Cluster, charm: Path, resources: dict[str, str]):
-    cluster.engine.deploy(charm, APP, resources, 3)
+def test_three_units_form_a_cluster(
+    cluster: Cluster, charm: Path, image: dict[str, str], tls_files: dict[str, str]
+):
+    cluster.engine.deploy(charm, APP, image | tls_files, 3)
     cluster.wait_until_right(3)
 
 
@@ -115,17 +117,13 @@ def _accepts(cluster: Cluster, unit: str, access: wire.Access) -> bool:
     return True
 
 
-def test_a_refresh_keeps_the_data(cluster: Cluster, charm: Path, resources: dict[str, str]):
+def test_a_refresh_keeps_the_data(cluster: Cluster, charm: Path, image: dict[str, str]):
     cluster.write(KEY, "kept in a refresh")
-    cluster.rolled(lambda: cluster.engine.refresh(APP, charm, resources))
+    cluster.rolled(lambda: cluster.engine.refresh(APP, charm, image))
     assert cluster.read_everywhere(KEY) == {"kept in a refresh"}
 
 
-def test_tls_goes_on_and_off(cluster: Cluster, tmp_path: Path):
-    authority = Authority("Integration")
-    files = authority.issue(APP, *cluster.addresses().values()).write(tmp_path)
-    for name, file in files.items():
-        cluster.rolled(lambda name=name, file=file: cluster.engine.attach(APP, name, Path(file)))
+def test_tls_goes_on_and_off(cluster: Cluster, authority: Authority):
     cluster.trust(authority.pem)
     for wanted in (True, False):
         cluster.engine.config(APP, {"enable-tls": wanted})
