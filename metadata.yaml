@@ -45,7 +45,8 @@ resources:
   redis-image:
     type: oci-image
     description: Image with Redis 7.0 or newer, or with Valkey; see docs/reference/interface.md.
-    upstream-source: ghcr.io/canonical/charmed-redis:7.2.5-22.04-edge
+    # By its exact version: a Kubernetes node pulls a tag once, and keeps what it got.
+    upstream-source: redis:7.2.16
   cert-file:
     type: file
     filename: redis.crt

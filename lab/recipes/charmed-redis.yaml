@@ -1,4 +1,4 @@
-# The image that the charm names: Pebble services of its own, of which none is enabled, and a user
+# The image of the previous charm: Pebble services of its own, of which none is enabled, and a user
 # and a group with a number that no package gives. Redis and exporter are older ones than there.
 stands-for: [canonical/charmed-redis]
 suite: bookworm

@@ -23,6 +23,8 @@ from tests.lab.cluster import APP, LIMIT_S, PORTS, ROOT, Cluster
 
 UNIT = f"{APP}/0"
 IMAGES = {
+    # The lab's stand-in has an older Redis; the next one has the same series.
+    "redis:7.2.16": "7.0.",
     "redis:7.2": "7.2.",
     "redis:8": "8.0.",
     "valkey/valkey:8.1": "valkey 8.1.",
@@ -30,7 +32,7 @@ IMAGES = {
     # The lab's stand-in has an older Redis.
     "ghcr.io/canonical/charmed-redis:7.2.5-22.04-edge": "7.0.",
 }
-"""By each image of docs/how-to/image.md: how the version begins that Juju shows."""
+"""By each series of docs/how-to/image.md: how the version begins that Juju shows."""
 SENTINEL = "/scrape?target=redis://127.0.0.1:26379"
 """Where the job for Sentinel scrapes."""
 LAYER = Path("var/lib/pebble/default/layers/001-charmed-redis.yaml")
