@@ -14,6 +14,7 @@ import (
 
 const (
 	requestPipe = configDir + "requests"
+	alarmFile   = configDir + "alarm"
 	noticeKey   = "charmhub.io/redis-k8s/look-again"
 )
 
@@ -40,6 +41,36 @@ func sendNotice() {
 	command.Env = append(os.Environ(), "HOME=/tmp")
 	if err := command.Run(); err != nil {
 		logf("wake-charm", "Pebble takes no notice: %v", err)
+	}
+}
+
+// Alarm wakes the charm at a time that the charm has written to a file, so it outlives this process. It rings again and again
+// until a hook sets another time, because a hook may be cut off.
+type Alarm struct {
+	rang time.Time
+}
+
+const alarmRepeat = 30 * time.Second
+
+// rings returns whether a notice is due. The setting is in seconds since 1970; an empty one never rings.
+func (a *Alarm) rings(setting string, now time.Time) bool {
+	seconds, err := strconv.ParseInt(strings.TrimSpace(setting), 10, 64)
+	due := time.Unix(seconds, 0)
+	if err != nil || now.Before(due) || !a.rang.Before(due) && now.Sub(a.rang) < alarmRepeat {
+		return false
+	}
+	a.rang = now
+	return true
+}
+
+func ringAlarm() {
+	var alarm Alarm
+	for now := range time.Tick(time.Second) {
+		// Without the file, no alarm is set.
+		setting, _ := os.ReadFile(alarmFile)
+		if alarm.rings(string(setting), now) {
+			sendNotice()
+		}
 	}
 }
 
@@ -72,6 +103,7 @@ func wakeCharm([]string) error {
 		}
 		close(incoming)
 	}()
+	go ringAlarm()
 	var waker Waker
 	for {
 		var timer <-chan time.Time

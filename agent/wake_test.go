@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strconv"
 	"testing"
 	"time"
 )
@@ -49,4 +50,27 @@ func TestWakerSchedule(t *testing.T) {
 	// A "later" request does not postpone a pending notice.
 	expect(take(&waiting, "later"), 2*time.Second)
 	expect(take(&burst, "later"), 0)
+}
+
+func TestAlarmRingsUntilItIsSetAnew(t *testing.T) {
+	const start = 1_800_000_000
+	at := func(second int) string { return strconv.Itoa(start + second) }
+	var alarm Alarm
+	for _, step := range []struct {
+		second  int
+		setting string
+		rings   bool
+	}{
+		{0, "", false},
+		{9, at(10), false},
+		{10, at(10), true},
+		{39, at(10), false},
+		{40, at(10), true},
+		{45, at(45), true},
+		{100, "", false},
+	} {
+		if alarm.rings(step.setting, time.Unix(int64(start+step.second), 0)) != step.rings {
+			t.Errorf("wrong at %+v", step)
+		}
+	}
 }
