@@ -77,7 +77,9 @@ cancel-backup:
   additionalProperties: false
 
 list-backups:
-  description: List the backups in the related object store, the newest first. Runs on any unit.
+  description: |
+    List the backups in the related object store, the newest first, each with its application, size and
+    number of keys. Runs on any unit.
   params:
     output:
       type: string

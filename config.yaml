@@ -85,8 +85,8 @@ options:
     default: ""
     description: |
       When to store a backup, in the five fields of cron and in UTC, such as "0 2 * * *" for each night
-      at two. It begins within five minutes; a missed one is made up for. Needs a related object store.
-      Empty for no schedule.
+      at two; or @hourly, @daily, @weekly, @monthly or @yearly. It begins within a minute; a missed one is
+      made up for. Needs a related object store. Empty for no schedule.
   start-empty:
     type: boolean
     default: false

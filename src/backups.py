@@ -1,24 +1,28 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""The process that moves backups between Redis and an object store; what to do it reads as JSON.
+"""The process that moves backups between Redis and an object store; it reads a ``Request``.
 
 The store has two objects for each backup: an RDB file, named as the backup, and a manifest, which
 is written last. Only what has a manifest is listed. A third one, ``NAME.UNIT.unfinished``, marks a
 backup in progress. It distinguishes what a killed process has left from an operator's file.
+
+What this process logs, the hook that sees its end passes on to Juju's log.
 """
 
 import contextlib
 import hashlib
 import json
 import logging
-import re
+import os
 import signal
 import socket
 import sys
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+import traceback
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from concurrent import futures
+from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 from ops import pebble
@@ -26,9 +30,19 @@ from ops import pebble
 import constants as c
 import job
 import messages
+from backup_request import (
+    BACKUP_STATE,
+    RESTORE_STATE,
+    Manifest,
+    Origin,
+    Request,
+    name_at,
+    time_of,
+)
 from backup_store import MissingError, Store, StoreError
 from errors import AdapterError
-from job import JobError, JobState
+from job import JobError, JobState, Report, Work
+from schedule import Retention
 
 logger = logging.getLogger(__name__)
 
@@ -36,16 +50,31 @@ MANIFEST = ".json"
 """Ends the name of a manifest."""
 UNFINISHED = ".unfinished"
 """Ends the name of the mark."""
-_TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ")
-"""The name of a backup that the charm makes."""
+NO_DIGEST = "-"
+_SOCKET = f"/charm/containers/{c.REDIS}/pebble.socket"
 _BLOCK_BYTES = 1 << 20
 _START_LIMIT_S = 30.0
 """For the pod agent to begin."""
-_FIRST_S, _AGAIN_S = 10.0, 30.0
-"""When the status of the unit shows how far the work is: each time costs a hook."""
+_PROGRESS_PERIOD_S = 3.0
+_READS_AT_ONCE = 32
+_LIST_LIMIT_S = 40.0
+"""After that, backups are listed without what their manifests say."""
+_DAY_S = 24 * 3600
+
+
+class CancelledError(JobError):
+    """The operator has run ``cancel-backup``."""
 
 
 # The pod agent
+
+
+@dataclass(frozen=True)
+class Measure:
+    bytes: int
+    """Of memory that the data take."""
+    percent: int
+    """Of a copy in progress."""
 
 
 @contextlib.contextmanager
@@ -59,27 +88,27 @@ def _pebble_errors() -> Iterator[None]:
 class Agent:
     """The pod agent, in the container with Redis; it encrypts and decrypts by ``keys``."""
 
-    def __init__(self, socket: str, keys: str, restore_state: str):
-        self._client = pebble.Client(socket)
+    def __init__(self, keys: str):
+        self._client = pebble.Client(_SOCKET)
         self._keys = keys
-        self._restore_state = restore_state
 
     def notify(self) -> None:
+        """Wake the charm. If that fails, the alarm of ``backup_jobs`` does it."""
         with contextlib.suppress(pebble.Error, OSError):
             self._client.notify(pebble.NoticeType.CUSTOM, c.NOTICE_KEY)
 
-    def measure(self) -> dict[str, int]:
-        """Return the ``bytes`` of memory that the data take, and the ``percent`` of a copy."""
+    def measure(self) -> Measure:
         with _pebble_errors():
-            return json.loads(self._start("measure").wait_output()[0])
+            found = json.loads(self._start("measure").wait_output()[0])
+        return Measure(found["bytes"], found["percent"])
 
-    def note_restore(self, line: str) -> None:
-        """Note on the volume since when which backup is being restored; empty: none is."""
+    def note(self, path: str, line: str) -> None:
+        """Write a file on the volume; an empty line removes it."""
         with _pebble_errors():
             if line:
-                self._start("write", self._restore_state, stdin=line.encode()).wait_output()
+                self._start("write", path, stdin=line.encode()).wait_output()
             else:
-                self._client.remove_path(self._restore_state, recursive=True)
+                self._client.remove_path(path, recursive=True)
 
     def run(
         self, *words: str, stdin: Iterable[bytes] = (), end: Callable[[str], None]
@@ -137,35 +166,66 @@ def _exchange(connection: socket.socket, blocks: Iterable[bytes]) -> Iterator[by
             yield block
 
 
-@dataclass
-class Counted:
-    """Passes blocks on, with their size and digest, and reports the progress."""
+# Progress
 
-    blocks: Iterable[bytes]
-    text: str
-    notify: Callable[[], None]
-    percent: Callable[[int], int]
-    """How far the work is after so many bytes."""
-    size: int = 0
-    digest: Any = field(default_factory=hashlib.sha256)
+
+class Reporter:
+    """Keeps the report of this process, which hooks read."""
+
+    def __init__(self, request: Request):
+        self.report = Report(request.work, request.name, request.began_s)
+
+    def save(self, report: Report) -> None:
+        self.report = report
+        job.save(report)
+
+    def show(self, text: str) -> None:
+        self.save(replace(self.report, text=text))
+
+    def stored(self, manifest: Manifest) -> None:
+        size = manifest.bytes or 0
+        self.save(replace(self.report, stored=manifest.backup_id, stored_bytes=size))
+
+
+class Transfer:
+    """Passes blocks on, and keeps their size and digest.
+
+    Args:
+        blocks: the content of a file.
+        on_progress: gets the bytes so far and the rate in MB/s, every few seconds.
+    """
+
+    def __init__(self, blocks: Iterable[bytes], on_progress: Callable[[int, int], None]):
+        self._blocks, self._on_progress = blocks, on_progress
+        self.size = 0
+        self.digest = hashlib.sha256()
 
     def __iter__(self) -> Iterator[bytes]:
-        begun_s = time.monotonic()
-        due_s = begun_s + _FIRST_S
-        for block in self.blocks:
+        began_s = shown_s = time.monotonic()
+        for block in self._blocks:
             self.digest.update(block)
             self.size += len(block)
             now_s = time.monotonic()
-            if now_s >= due_s:
-                rate = round(self.size / 10**6 / (now_s - begun_s))
-                text = self.text.format(percent=self.percent(self.size), rate=rate)
-                job.report(JobState.RUNS, text)
-                self.notify()
-                due_s = now_s + _AGAIN_S
+            if now_s - shown_s >= _PROGRESS_PERIOD_S:
+                self._on_progress(self.size, round(self.size / 10**6 / (now_s - began_s)))
+                shown_s = now_s
             yield block
 
 
-# Backups
+def show_dump_progress(agent: Agent, reporter: Reporter, rate: int) -> None:
+    try:
+        percent = agent.measure().percent
+    except CancelledError:
+        raise
+    except JobError as e:
+        logger.info("The progress is not known: %s", e)
+        return
+    # Redis says 0 until it has a figure, and 100 while the end is on its way to the store.
+    if percent:
+        reporter.show(messages.BACKUP_RUNS.format(percent=min(percent, 99), rate=rate))
+
+
+# What the store has
 
 
 def listed(store: Store) -> list[str]:
@@ -174,85 +234,117 @@ def listed(store: Store) -> list[str]:
     return sorted((name for name in names if f"{name}{MANIFEST}" in names), reverse=True)
 
 
-def made(store: Store, about: Mapping[str, str], since: str = "") -> Iterator[dict[str, Any]]:
-    """Yield the manifests of the backups of this application since a time, the newest first."""
-    for name in listed(store):
-        if _TIME.fullmatch(name) and name >= since:
-            manifest = _parsed(store.read(f"{name}{MANIFEST}"))
-            if _is_own(manifest, about):
-                yield {**manifest, "backup-id": name}
+def _read(store: Store, file: str) -> Manifest:
+    return Manifest.decode(store.read(file).decode(errors="replace"))
 
 
-def _parsed(content: bytes) -> dict[str, Any]:
-    """Return what a manifest or a mark has; empty: it is damaged, or of another program."""
+def read_manifests(
+    store: Store, names: Sequence[str], limit_s: float | None = None
+) -> list[Manifest]:
+    """Return a manifest for each backup. One that was not read in time has only its name."""
+    pool = futures.ThreadPoolExecutor(_READS_AT_ONCE)
     try:
-        return dict(json.loads(content))
-    except (ValueError, TypeError):
-        return {}
+        reads = {name: pool.submit(_read, store, f"{name}{MANIFEST}") for name in names}
+        finished = futures.wait(reads.values(), limit_s).done
+    finally:
+        pool.shutdown(wait=False, cancel_futures=True)
+    manifests, problems = [], []
+    for name, read in reads.items():
+        manifest = Manifest()
+        try:
+            if read in finished:
+                manifest = read.result()
+            else:
+                problems.append(f"{name}: {messages.JOB_SLOW.format(seconds=limit_s)}")
+        except StoreError as e:
+            problems.append(f"{name}: {e}")
+        manifests.append(replace(manifest, backup_id=name))
+    if problems:
+        logger.warning("%d manifests were not read, such as of %s", len(problems), problems[0])
+    return manifests
 
 
-def _is_own(found: Mapping[str, Any], about: Mapping[str, str]) -> bool:
-    return found.get("deployment") == about["deployment"]
+def own_backups(store: Store, origin: Origin, since_s: float = 0) -> list[Manifest]:
+    """Return the backups of this application since a time, the newest first."""
+    since = name_at(since_s)
+    names = [name for name in listed(store) if time_of(name) is not None and name >= since]
+    return [each for each in read_manifests(store, names) if each.deployment == origin.deployment]
 
 
-def outdated(names: Sequence[str], keep: Mapping[str, Any]) -> list[str]:
-    """Return what not to keep of backups, the newest first. That one always stays.
-
-    ``keep`` has their ``number``, and ``since`` when; without one of these there is no limit.
-    """
-    kept = names[: keep.get("number")]
-    return [name for name in names[1:] if name not in kept or name < keep.get("since", "")]
+# Retention
 
 
-def delete_outdated(store: Store, about: Mapping[str, str], keep: Mapping[str, Any]) -> str:
+def outdated(names: Sequence[str], retention: Retention, now_s: float) -> list[str]:
+    """Return what not to keep of backups, the newest first. That one always stays."""
+    kept = set(names[: retention.number])
+    oldest = name_at(now_s - retention.days * _DAY_S) if retention.days else ""
+    return [name for name in names[1:] if name not in kept or name < oldest]
+
+
+def delete_outdated(store: Store, request: Request) -> str:
     """Delete backups of the schedule, but not the last one with keys; return why that failed."""
+    if request.retention == Retention():
+        return ""
     try:
-        found = [each for each in made(store, about) if each.get("made-by") == "schedule"]
-        with_keys = [each["backup-id"] for each in found if each.get("keys")]
-        for name in {*outdated([each["backup-id"] for each in found], keep)} - {*with_keys[:1]}:
-            store.delete(name)
-            store.delete(f"{name}{MANIFEST}")
+        own = own_backups(store, request.origin)
+        scheduled = [each for each in own if each.made_by == Work.SCHEDULE.value]
+        last_with_keys = next((each.backup_id for each in scheduled if each.keys), None)
+        names = [each.backup_id for each in scheduled]
+        for name in outdated(names, request.retention, request.began_s):
+            if name != last_with_keys:
+                store.delete(name)
+                store.delete(f"{name}{MANIFEST}")
+                logger.info("Deleted backup %s", name)
     except StoreError as e:
         return messages.NOT_DELETED.format(reason=e)
     return ""
 
 
-def create(store: Store, agent: Agent, name: str, about: Mapping[str, str]) -> None:
+# Backups
+
+
+def create(store: Store, agent: Agent, request: Request, reporter: Reporter) -> None:
+    name, origin = name_at(request.began_s), request.origin
     # A store that refuses does so before Redis is copied.
     marks = [each for each in store.names() if each.endswith(UNFINISHED)]
-    own = f".{about['unit'].replace('/', '-')}{UNFINISHED}"
+    own = f".{origin.unit.replace('/', '-')}{UNFINISHED}"
     # A unit makes one backup at a time, so these are leftovers. They may fill the store.
-    _remove_unfinished(store, about, [each for each in marks if each.endswith(own)])
-    expected_bytes, mark = agent.measure()["bytes"], name + own
+    _remove_unfinished(store, origin, [each for each in marks if each.endswith(own)])
+    expected_bytes, mark = agent.measure().bytes, name + own
     # Of two units that begin in the same second, at least one sees the mark of the other.
-    store.write(mark, json.dumps(dict(about)).encode())
+    store.write(mark, json.dumps(asdict(origin)).encode())
     if any(each.startswith(name) and each != mark for each in store.names()):
         store.delete(mark)
         raise JobError(messages.BACKUP_EXISTS)
-    found: dict[str, Any] = {}
-    dump = agent.run("dump", end=lambda said: found.update(json.loads(said)))
-    counted = Counted(
-        dump, messages.BACKUP_RUNS, agent.notify, lambda _: agent.measure()["percent"]
-    )
+    summary: list[str] = []
+    dump = agent.run("dump", end=summary.append)
+    transfer = Transfer(dump, lambda _, rate: show_dump_progress(agent, reporter, rate))
     try:
         # The store gets the end of the file only when the pod agent has checked it all.
-        store.write(name, counted, expected_bytes)
+        store.write(name, transfer, expected_bytes)
     except JobError:
-        _remove_unfinished(store, about, [mark])
+        _remove_unfinished(store, origin, [mark])
         raise
-    stored = {"bytes": counted.size, "sha256": counted.digest.hexdigest()}
-    manifest = {"backup-id": name, **stored, **found, **about}
-    store.write(f"{name}{MANIFEST}", json.dumps(manifest, indent=2).encode())
-    _remove_unfinished(store, about, [mark, *marks])
+    manifest = replace(
+        Manifest.decode(summary[0]),
+        **asdict(origin),
+        backup_id=name,
+        made_by=request.work.value,
+        bytes=transfer.size,
+        sha256=transfer.digest.hexdigest(),
+    )
+    store.write(f"{name}{MANIFEST}", manifest.encode().encode())
+    reporter.stored(manifest)
+    _remove_unfinished(store, origin, [mark, *marks])
 
 
-def _remove_unfinished(store: Store, about: Mapping[str, str], marks: Sequence[str]) -> None:
+def _remove_unfinished(store: Store, origin: Origin, marks: Sequence[str]) -> None:
     """Remove the marks of backups of this application, and files and parts without manifest."""
     try:
         names = set(store.names() if marks else ())
         for mark in dict.fromkeys(marks):
             name = mark.partition(".")[0]
-            if mark in names and _is_own(_parsed(store.read(mark)), about):
+            if mark in names and _read(store, mark).deployment == origin.deployment:
                 if name in names and f"{name}{MANIFEST}" not in names:
                     store.delete(name)
                 store.delete(mark)
@@ -262,86 +354,164 @@ def _remove_unfinished(store: Store, about: Mapping[str, str], marks: Sequence[s
         logger.warning("Not all of an unfinished backup was removed: %s", e)
 
 
-def restore(store: Store, agent: Agent, name: str, found: Mapping[str, Any]) -> None:
-    """Have the primary serve a backup; ``found`` has its size and its digest."""
-    size, content = found["bytes"], store.stream(name)
-    counted = Counted(content, messages.RESTORE_RUNS, agent.notify, lambda n: 100 * n // size)
-
-    def blocks() -> Iterator[bytes]:
-        yield from counted
-        # From now on the pod agent brings it to an end, with this process or without.
-        signal.signal(signal.SIGTERM, signal.SIG_IGN)
-        job.report(JobState.RUNS, messages.RESTORE_LOADS)
-
-    list(agent.run("restore", str(size), found["sha256"], stdin=blocks(), end=logger.info))
-
-
-def read_manifest(store: Store, name: str) -> dict[str, Any]:
-    """Return the size and the digest of a backup; of a file that somebody put there its size."""
+def _note_backup(agent: Agent, name: str) -> None:
+    """A full volume is no reason to do without a backup."""
     try:
-        found = _parsed(store.read(f"{name}{MANIFEST}"))
-    except MissingError:
-        return {"bytes": store.size(name), "sha256": "-"}
-    if not (isinstance(found.get("bytes"), int) and isinstance(found.get("sha256"), str)):
-        raise JobError(messages.BAD_MANIFEST.format(file=f"{name}{MANIFEST}"))
-    return found
+        agent.note(BACKUP_STATE, name)
+    except CancelledError:
+        raise
+    except JobError as e:
+        logger.warning("%s was not written: %s", BACKUP_STATE, e)
 
 
-def check(store: Store, agent: Agent, name: str) -> dict[str, Any]:
-    """Return ``read_manifest``; raise JobError where the beginning shows that a restore fails."""
+def back_up(store: Store, agent: Agent, request: Request, reporter: Reporter) -> None:
+    """Make a backup, unless the schedule finds one; then delete those that are outdated."""
+    if request.work is Work.SCHEDULE:
+        if found := own_backups(store, request.origin, request.due_s):
+            reporter.stored(found[0])
+            return
+    _note_backup(agent, request.name)
+    try:
+        create(store, agent, request, reporter)
+    except (StoreError, JobError):
+        # The store may be full.
+        if problem := delete_outdated(store, request):
+            logger.warning("%s", problem)
+        raise
+    _note_backup(agent, "")
+    reporter.save(replace(reporter.report, warning=delete_outdated(store, request)))
+
+
+# Restores
+
+
+def check(store: Store, agent: Agent, name: str) -> Manifest:
+    """Return the manifest of a backup; of a file that somebody put there, its size.
+
+    Raises:
+        JobError: the beginning of the file shows that a restore would fail.
+    """
     # A bucket that is missing fails here, with its own reason.
     if name not in store.names():
         raise JobError(messages.NO_SUCH_BACKUP)
-    list(agent.run("can-restore", stdin=[next(store.stream(name), b"")], end=logger.info))
-    return read_manifest(store, name)
+    list(agent.run("can-restore", stdin=[next(store.stream(name), b"")], end=_log))
+    try:
+        manifest = _read(store, f"{name}{MANIFEST}")
+    except MissingError:
+        return Manifest(bytes=store.size(name), sha256=NO_DIGEST)
+    if manifest.bytes is None or not manifest.sha256:
+        raise JobError(messages.BAD_MANIFEST.format(file=f"{name}{MANIFEST}"))
+    return manifest
+
+
+def restore(store: Store, agent: Agent, request: Request, reporter: Reporter) -> None:
+    """Have the primary serve a backup."""
+    manifest = check(store, agent, request.name)
+    size, warning = manifest.bytes or 0, ""
+    if manifest.deployment not in ("", request.origin.deployment):
+        warning = messages.FOREIGN_BACKUP.format(app=manifest.application, model=manifest.model)
+    reporter.save(replace(reporter.report, warning=warning, restores_keys=bool(manifest.keys)))
+    agent.note(RESTORE_STATE, f"{name_at(request.began_s)} {request.name}")
+    if request.saves:
+        create(store, agent, request, reporter)
+        reporter.show("")
+
+    def show_progress(done_bytes: int, rate: int) -> None:
+        percent = 100 * done_bytes // max(size, done_bytes)
+        reporter.show(messages.RESTORE_RUNS.format(percent=percent, rate=rate))
+
+    def blocks() -> Iterator[bytes]:
+        yield from Transfer(store.stream(request.name), show_progress)
+        # From now on the pod agent brings it to an end, with this process or without.
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        reporter.save(replace(reporter.report, state=JobState.LOADS, text=""))
+        agent.notify()
+
+    list(agent.run("restore", str(size), manifest.sha256, stdin=blocks(), end=_log))
+
+
+def _log(said: str) -> None:
+    if said.strip():
+        logger.info("The pod agent: %s", said.strip())
+
+
+# The process
 
 
 def cancel(*_: object) -> None:
-    raise JobError(messages.JOB_CANCELLED)
+    raise CancelledError(messages.JOB_CANCELLED)
 
 
-def _move(request: Mapping[str, Any]) -> None:
-    signal.signal(signal.SIGTERM, cancel)
-    agent = Agent(**request["agent"])
-    failed = messages.RESTORE_FAILED if request["work"] == "restore" else messages.BACKUP_FAILED
+def _open(request: Request) -> Store:
+    return Store(request.store.kind, request.store.info, request.store.proxies)
+
+
+def _without_secrets(text: str, request: Request) -> str:
+    """An error that nobody has foreseen may quote its input."""
+    info = request.store.info
+    secrets = f"{request.keys} {info.get('secret-key', '')} {info.get('access-key', '')}"
+    for word in sorted(secrets.split(), key=len, reverse=True):
+        # Short words are those of the JSON around a key.
+        if len(word) > 5:
+            text = text.replace(word, "***")
+    return text
+
+
+def _log_crash(error: BaseException, request: Request) -> str:
+    """Log the traceback; return the reason to show."""
+    logger.error("%s", _without_secrets("".join(traceback.format_exception(error)), request))
+    summary = " ".join(_without_secrets(f"{type(error).__name__}: {error}", request).split())
+    return messages.JOB_CRASHED.format(error=summary[:200])
+
+
+def run(request: Request, agent: Agent) -> None:
+    """Make or restore a backup, and report how that ends, whatever happens."""
+    reporter = Reporter(request)
     try:
-        job.report(JobState.DONE, moved(Store(**request["store"]), agent, request))
+        signal.signal(signal.SIGTERM, cancel)
+        if request.work is Work.RESTORE:
+            restore(_open(request), agent, request, reporter)
+        else:
+            back_up(_open(request), agent, request, reporter)
+        end = reporter.report.done()
+    except CancelledError:
+        end = reporter.report.cancelled()
     except AdapterError as e:
-        job.report(JobState.FAILED, failed.format(name=request["name"], reason=e))
-    finally:
-        agent.notify()
+        end = reporter.report.failed(e)
+    except BaseException as e:  # A panic of a compiled library is no Exception.
+        end = reporter.report.failed(_log_crash(e, request))
+    signal.signal(signal.SIGTERM, signal.SIG_IGN)
+    reporter.save(end)
+    agent.notify()
 
 
-def moved(store: Store, agent: Agent, request: Mapping[str, Any]) -> str:
-    """Make or restore a backup; return what to know afterwards."""
-    name, work = request["name"], request["work"]
-    about = {**request["about"], "made-by": work}
-    if work == "restore":
-        found = check(store, agent, name)
-        agent.note_restore(f"{request['saved_as']} {name}")
-        if request["saves"]:
-            create(store, agent, request["saved_as"], about)
-        restore(store, agent, name, found)
-        return messages.RESTORED.format(name=name)
-    if work == "schedule" and any(made(store, about, request["due"])):
-        return ""
-    agent.note_restore("")
+def print_list(request: Request) -> int:
+    """Print the manifests of all backups as a JSON list of texts; return the exit code."""
+    deadline_s = time.monotonic() + _LIST_LIMIT_S
     try:
-        create(store, agent, name, about)
-    finally:
-        # Also after a failure: the store may be full.
-        problem = delete_outdated(store, about, request["keep"]) if request.get("keep") else ""
-    return problem
-
-
-def main(request: Mapping[str, Any]) -> None:
-    if request["work"] != "list":
-        return _move(request)
-    try:
-        print(json.dumps(listed(Store(**request["store"]))))
+        store = _open(request)
+        names = listed(store)
+        manifests = read_manifests(store, names, max(0.0, deadline_s - time.monotonic()))
     except AdapterError as e:
-        sys.exit(str(e))
+        logger.error("%s", e)
+        return 1
+    except BaseException as e:
+        logger.error("%s", _log_crash(e, request))
+        return 1
+    print(json.dumps([each.encode() for each in manifests]), flush=True)
+    return 0
+
+
+def main() -> None:
+    logging.basicConfig(level=logging.INFO, format="%(message)s")
+    request, code = Request.decode(sys.stdin.read()), 0
+    if request.work is Work.LIST:
+        code = print_list(request)
+    else:
+        run(request, Agent(request.keys))
+    # An ordinary exit would wait for threads that still wait for the store.
+    os._exit(code)
 
 
 if __name__ == "__main__":
-    main(json.load(sys.stdin))
+    main()

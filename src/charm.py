@@ -15,6 +15,7 @@ from typing import cast
 
 import ops
 
+import backup_jobs
 import constants as c
 import reconciler
 import status
@@ -24,7 +25,7 @@ from collect import options_of
 from errors import WorkloadError
 from hook import Hook, Memory
 from relations import backup_storage, valkey_client
-from state import Departure, Routine, Stop
+from state import ClusterState, Departure, Routine, Stop, Trigger
 
 logger = logging.getLogger(__name__)
 
@@ -48,7 +49,7 @@ class RedisK8sCharm(ops.CharmBase):
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
             )
         self._actions = Actions(self, self._hook)
-        self._backup_actions = BackupActions(self, self._hook)
+        self._backup_actions = BackupActions(self, self._hook, self._reconcile)
 
         on = self.on
         framework.observe(on[c.PEER_RELATION].relation_changed, self._on_peers_changed)
@@ -66,6 +67,7 @@ class RedisK8sCharm(ops.CharmBase):
             on.leader_elected,
             on.config_changed,
             on.upgrade_charm,
+            on.update_status,
             on.secret_changed,
             on[c.STORAGE].storage_detaching,
             on[c.REDIS].pebble_ready,
@@ -80,7 +82,6 @@ class RedisK8sCharm(ops.CharmBase):
             framework.observe(event, self._on_event)
         framework.observe(on.install, self._open_ports)
         framework.observe(on.upgrade_charm, self._open_ports)
-        framework.observe(on.update_status, self._on_update_status)
         framework.observe(on.secret_remove, self._on_secret_remove)
         framework.observe(on.stop, self._on_stop)
         framework.observe(on.collect_unit_status, self._on_collect_unit_status)
@@ -102,7 +103,7 @@ class RedisK8sCharm(ops.CharmBase):
         # After a restart of Juju's unit agent the peer relation ends before `stop`, which could
         # then hand nothing over.
         is_last = self._hook.is_removed and not event.relation.units
-        reconciler.reconcile(self._hook, Stop() if is_last else Departure(host))
+        self._reconcile(Stop() if is_last else Departure(host))
 
     def _needs_certificate_library(self) -> bool:
         name = self._hook.context.dispatch_path.removeprefix("hooks/")
@@ -115,17 +116,25 @@ class RedisK8sCharm(ops.CharmBase):
 
     def _on_event(self, _: ops.EventBase) -> None:
         """Do whatever the state calls for; the event adds nothing to it."""
-        state = reconciler.reconcile(self._hook, Routine())
+        state = self._reconcile()
         if state.own_redis:
             self.unit.set_workload_version(state.own_redis.version)
+
+    def _reconcile(self, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
+        """Run the loop, and look after the backups that run beside it."""
+        backup_jobs.log_ends(self._hook)
+        state = reconciler.reconcile(self._hook, trigger)
+        if state.stopping:
+            return state
+        if backup_jobs.start_due(self._hook, state):
+            # The statuses and the metrics follow from the new report.
+            state = reconciler.reconcile(self._hook, trigger)
+        backup_jobs.set_alarm(self._hook, state)
+        return state
 
     def _open_ports(self, _: ops.EventBase) -> None:
         """Open the ports before any hook starts Redis; Juju applies them when the hook ends."""
         self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
-
-    def _on_update_status(self, event: ops.UpdateStatusEvent) -> None:
-        self._on_event(event)
-        backup_storage.start_due(self._hook)
 
     def _on_secret_remove(self, event: ops.SecretRemoveEvent) -> None:
         # Nobody reads this revision any more, so its passwords and keys leave Juju too.
@@ -146,17 +155,29 @@ class RedisK8sCharm(ops.CharmBase):
 
     def _on_stop(self, _: ops.StopEvent) -> None:
         if self.model.get_relation(c.PEER_RELATION):
-            reconciler.reconcile(self._hook, Stop())
+            self._reconcile(Stop())
+        if self._is_being_removed():
+            backup_jobs.log_abandoned()
 
-    # Actions leave the statuses as they are.
+    def _is_being_removed(self) -> bool:
+        units = self._hook.units
+        return units is not None and self.unit.name not in units.staying
+
+    def _has_left_peers(self) -> bool:
+        """Whether the peer relation is missing because it has ended, and not because it is due."""
+        return self._hook.peers.relation_id is None and self._is_being_removed()
+
+    # Actions that run no loop leave the statuses as they are.
 
     def _on_collect_unit_status(self, event: ops.CollectStatusEvent) -> None:
-        if self._hook.state:
+        if self._hook.state and self._has_left_peers():
+            event.add_status(status.LEAVING)
+        elif self._hook.state:
             for each in status.unit_statuses(self._hook.state):
                 event.add_status(each)
 
     def _on_collect_app_status(self, event: ops.CollectStatusEvent) -> None:
-        if self._hook.state:
+        if self._hook.state and not self._has_left_peers():
             for each in status.app_statuses(self._hook.state):
                 event.add_status(each)
 

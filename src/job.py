@@ -4,7 +4,8 @@
 """Work that takes longer than a hook: a process beside the hooks, one at a time on each unit.
 
 It holds a lock as long as it lives. So one that has died, by itself or with its pod, holds up
-nothing, whatever files it has left.
+nothing, whatever files it has left. The latest backup and the latest restore each have a report,
+and a file with what their process has printed.
 """
 
 import contextlib
@@ -16,34 +17,80 @@ import pathlib
 import signal
 import subprocess
 import sys
-from dataclasses import dataclass, field
-
-from tenacity import RetryError, Retrying, retry_if_result, stop_after_delay, wait_fixed
+import time
+from dataclasses import asdict, dataclass, replace
 
 import messages
 from errors import AdapterError
 
 FOLDER = pathlib.Path(__file__).parents[1] / "job"
 """In the charm's directory, which goes with the pod."""
-_PAUSE = wait_fixed(0.1)
-_LOCK, _REPORT = "lock", "report.json"
+RETRY_S = 3600.0
+"""After a backup that failed the schedule tries again this much later, or at its next time."""
+_PAUSE_S = 0.1
+_OUTPUT_LIMIT = 20_000
+_LOCK = "lock"
 
 
-class JobState(enum.Enum):
+class Work(str, enum.Enum):
+    """The values are stored in manifests."""
+
+    BACKUP = "create-backup"
+    SCHEDULE = "schedule"
+    RESTORE = "restore"
+    LIST = "list"
+
+
+class JobState(str, enum.Enum):
     RUNS = "runs"
+    LOADS = "loads"
+    """The pod agent has the file of a restore, and ends it with or without the process."""
     DONE = "done"
     FAILED = "failed"
+    CANCELLED = "cancelled"
 
 
 @dataclass(frozen=True)
-class JobView:
-    """How the latest work of this pod goes, or how it has ended."""
+class Report:
+    """How a backup or a restore goes, or how it has ended. Times are seconds since 1970."""
 
-    state: JobState
-    text: str
-    """What it does, or why it has failed; empty: nothing is known."""
-    since_s: float = field(default=0.0, compare=False)
-    """When it began, or has failed."""
+    work: Work
+    name: str
+    began_s: float
+    state: JobState = JobState.RUNS
+    text: str = ""
+    """For the status; empty: there is nothing to add to ``state``."""
+    ended_s: float = 0.0
+    retry_s: float | None = None
+    """From when on the schedule may try again."""
+    stored: str = ""
+    """The good backup that it has made, or that the schedule has found in place of a new one."""
+    stored_bytes: int = 0
+    restores_keys: bool = False
+    """The backup to restore is known to have keys."""
+    warning: str = ""
+    """What to know though it succeeds, such as that old backups were not deleted."""
+    is_logged: bool = False
+    """A hook has written its end to Juju's log."""
+
+    @property
+    def has_ended(self) -> bool:
+        return self.state not in (JobState.RUNS, JobState.LOADS)
+
+    def done(self) -> "Report":
+        restored = messages.RESTORED.format(name=self.name) if self.work is Work.RESTORE else ""
+        text = "; ".join(part for part in (restored, self.warning) if part)
+        return replace(self, state=JobState.DONE, text=text, ended_s=time.time())
+
+    def failed(self, reason: object, retry_after_s: float = RETRY_S) -> "Report":
+        form = messages.RESTORE_FAILED if self.work is Work.RESTORE else messages.BACKUP_FAILED
+        text, now_s = form.format(name=self.name, reason=reason), time.time()
+        return replace(
+            self, state=JobState.FAILED, text=text, ended_s=now_s, retry_s=now_s + retry_after_s
+        )
+
+    def cancelled(self) -> "Report":
+        return replace(self.failed(messages.JOB_CANCELLED), state=JobState.CANCELLED)
 
 
 class JobError(AdapterError):
@@ -56,8 +103,8 @@ def _environment() -> dict[str, str]:
     return {"PYTHONPATH": path, "PATH": os.environ.get("PATH", os.defpath)}
 
 
-def ask(module: str, request: object, limit_s: float) -> str:
-    """Run a module to its end, as a process that can be ended; return what it prints.
+def ask(module: str, request: str, limit_s: float) -> tuple[str, str]:
+    """Run a module to its end, as a process that can be ended; return its result and its log.
 
     Raises:
         JobError: it has failed, with the last line that it printed, or it takes too long.
@@ -65,7 +112,7 @@ def ask(module: str, request: object, limit_s: float) -> str:
     try:
         done = subprocess.run(
             [sys.executable, "-m", module],
-            input=json.dumps(request),
+            input=request,
             capture_output=True,
             text=True,
             timeout=limit_s,
@@ -75,11 +122,11 @@ def ask(module: str, request: object, limit_s: float) -> str:
         raise JobError(messages.JOB_SLOW.format(seconds=limit_s)) from None
     if done.returncode:
         raise JobError((done.stderr.strip().splitlines() or [messages.JOB_DIED])[-1])
-    return done.stdout
+    return done.stdout, done.stderr.strip()[-_OUTPUT_LIMIT:]
 
 
-def start(module: str, request: object) -> None:
-    """Start a module as a process that goes on after the hook; it reads the request as JSON.
+def start(module: str, request: str, report: Report) -> None:
+    """Start a module as a process that goes on after the hook; it reads the request as input.
 
     Raises:
         JobError: the one before still runs.
@@ -90,8 +137,8 @@ def start(module: str, request: object) -> None:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             raise JobError(messages.JOB_RUNS) from None
-        report(JobState.RUNS)
-        with (FOLDER / "log").open("wb") as log:
+        save(report)
+        with _file(report.work, ".log").open("wb") as log:
             process = subprocess.Popen(
                 [sys.executable, "-m", module],
                 stdin=subprocess.PIPE,
@@ -106,48 +153,64 @@ def start(module: str, request: object) -> None:
         lock.truncate(0)
         lock.write(str(process.pid))
     assert process.stdin
-    # By a pipe, since there are keys in it.
-    process.stdin.write(json.dumps(request).encode())
-    process.stdin.close()
+    # By a pipe, since there are keys in it. If the process has died, its output says why.
+    with contextlib.suppress(BrokenPipeError), process.stdin:
+        process.stdin.write(request.encode())
 
 
-def report(state: JobState, text: str = "") -> None:
-    """Note how the work of this process goes."""
-    fresh = FOLDER / "report.new"
-    fresh.write_text(json.dumps({"state": state.value, "text": text}))
-    fresh.replace(FOLDER / _REPORT)
+def _file(work: Work, suffix: str) -> pathlib.Path:
+    return FOLDER / f"{'restore' if work is Work.RESTORE else 'backup'}{suffix}"
 
 
-def view() -> JobView | None:
-    """Return how the latest work goes; None: there was none in this pod."""
-    runs = _runs()
-    if not (FOLDER / _REPORT).exists():
+def save(report: Report) -> None:
+    FOLDER.mkdir(mode=0o700, exist_ok=True)
+    fresh = _file(report.work, ".new")
+    fresh.write_text(json.dumps(asdict(report)))
+    fresh.replace(_file(report.work, ".json"))
+
+
+def latest(work: Work) -> Report | None:
+    """Return the report of the latest restore, or of the latest backup by whomever."""
+    try:
+        found = json.loads(_file(work, ".json").read_text())
+    except FileNotFoundError:
         return None
-    found = json.loads((FOLDER / _REPORT).read_text())
-    state, text = JobState(found["state"]), found["text"]
-    if state is JobState.RUNS and not runs:
-        state, text = JobState.FAILED, messages.JOB_DIED
-    changed = (FOLDER / _REPORT) if state is JobState.FAILED else (FOLDER / _LOCK)
-    return JobView(state, text, changed.stat().st_mtime)
+    return Report(work=Work(found.pop("work")), state=JobState(found.pop("state")), **found)
 
 
-def wait(limit_s: float) -> JobView | None:
-    """Return how the latest work has ended, or how it goes when the time is over."""
-    with contextlib.suppress(RetryError):
-        Retrying(retry=retry_if_result(bool), wait=_PAUSE, stop=stop_after_delay(limit_s))(_runs)
-    return view()
+def reports() -> tuple[Report, ...]:
+    """Return the reports of this pod, the oldest first."""
+    found = (latest(Work.BACKUP), latest(Work.RESTORE))
+    return tuple(sorted((each for each in found if each), key=lambda each: each.began_s))
+
+
+def take_output(work: Work) -> str:
+    """Return the end of what a process that is gone has printed, and forget it."""
+    file = _file(work, ".log")
+    if not file.exists():
+        return ""
+    text = file.read_text(errors="replace")
+    file.unlink()
+    return text.strip()[-_OUTPUT_LIMIT:]
+
+
+def wait(limit_s: float) -> None:
+    """Return when the process has ended, or the time is over."""
+    deadline_s = time.monotonic() + limit_s
+    while runs() and time.monotonic() < deadline_s:
+        time.sleep(_PAUSE_S)
 
 
 def cancel(by: signal.Signals = signal.SIGTERM) -> bool:
     """Tell the process to end; False: there is none."""
-    if not _runs():
+    if not runs():
         return False
     with contextlib.suppress(ProcessLookupError):
         os.kill(int((FOLDER / _LOCK).read_text()), by)
     return True
 
 
-def _runs() -> bool:
+def runs() -> bool:
     if not (FOLDER / _LOCK).exists():
         return False
     with (FOLDER / _LOCK).open() as lock:

@@ -9,13 +9,11 @@ import re
 import unicodedata
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta, timezone
 from typing import Any
-
-from cronsim import CronSim, CronSimError
 
 import constants as c
 import messages
+import schedule
 
 
 @dataclass(frozen=True)
@@ -145,43 +143,6 @@ def _host(text: str) -> str | None:
         return name if _DNS_NAME.fullmatch(name) else None
 
 
-def last_due(schedule: str, now: datetime) -> datetime:
-    """Return the latest time of a schedule in cron's fields.
-
-    Raises:
-        CronSimError: it is none.
-        StopIteration: it was never due.
-    """
-    # What is due in this minute counts.
-    minute = now.replace(second=0, microsecond=0) + timedelta(minutes=1)
-    return next(CronSim(schedule, minute, reverse=True))
-
-
-def kept(retention: str) -> dict[str, int] | None:
-    """Return the ``number`` of backups to keep, and for how many ``days``; absent: no limit.
-
-    None: the text is neither.
-    """
-    limits: dict[str, int] = {}
-    for part in re.split(r" ?[,;] ?| (?=\d)", retention.lower()) if retention else ():
-        found = re.fullmatch(r"([1-9]\d{0,4}) ?(d|days?|w|weeks?)?", part, re.ASCII)
-        kind = "days" if found and found[2] else "number"
-        if found is None or kind in limits:
-            return None
-        limits[kind] = int(found[1]) * (7 if "w" in found[0] else 1)
-    return limits
-
-
-def _schedule(text: str) -> str | None:
-    try:
-        if text:
-            last_due(text, datetime(2026, 1, 1, tzinfo=timezone.utc))
-    except (CronSimError, StopIteration):
-        return None
-    # The library takes a sixth one for seconds.
-    return text if len(text.split()) in (0, 5) else None
-
-
 def _primary_name(text: str) -> str | None:
     return text if not text or _PRIMARY_NAME.fullmatch(text) else None
 
@@ -221,10 +182,14 @@ _CHECKS: Mapping[str, tuple[_Check, str]] = {
         "names of applications, separated by commas, or none",
     ),
     "backup-retention": (
-        lambda text: None if kept(text) is None else text,
+        lambda text: None if schedule.parse_retention(text) is None else text,
         "nothing, or a number of backups, an age in days or weeks, or both, such as 7, 30d",
     ),
-    "backup-schedule": (_schedule, "nothing, or the five fields of cron, such as 0 2 * * *"),
+    "backup-schedule": (
+        lambda text: schedule.parse(text) if text else "",
+        "nothing, the five fields of cron, such as 0 2 * * *, or @hourly, @daily, @weekly, "
+        "@monthly or @yearly",
+    ),
     "certificate-extra-sans": (
         _each(_host),
         "names of hosts in ASCII and IP addresses, separated by commas",

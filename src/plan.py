@@ -16,7 +16,7 @@ from decisions import (
     tls_rollout,
     upgrade,
 )
-from relations import logs_and_dashboards, metrics
+from relations import backup_storage, logs_and_dashboards, metrics
 from state import ClusterState
 from steps import Requeue, Step
 
@@ -34,6 +34,7 @@ DECISIONS = (
     formation.own_sentinel_steps,
     upgrade.databases_unit_steps,
     client_access.unit_steps,
+    backup_storage.unit_steps,
     metrics.unit_steps,
     logs_and_dashboards.unit_steps,
     upgrade.unit_steps,

@@ -39,6 +39,7 @@ from state import ClusterState, Departure
 
 _WORDS_LIMIT = 120
 """Of what a service printed, so much is shown."""
+LEAVING = ops.MaintenanceStatus(messages.LEAVING)
 
 
 @dataclass(frozen=True)
@@ -189,7 +190,7 @@ def _no_link(state: ClusterState) -> str | None:
     return messages.NO_LINK.format(unit=state.unit(redis.primary_host))
 
 
-def _fenced(state: ClusterState) -> str | None:
+def _refuses_writes(state: ClusterState) -> str | None:
     redis = state.own_redis
     if redis is None or not redis.refuses_writes:
         return None
@@ -249,6 +250,40 @@ def _agreed_down(state: ClusterState) -> str | None:
         return messages.PRIMARY_IS_REPLICA.format(unit=state.unit(primary), other=other)
     known = [each for view in state.sentinels.values() for each in view.replicas]
     return health.why_primary_is_down(state, primary, known)
+
+
+# Planned work that looks like a fault
+
+
+def _primary_answers(state: ClusterState) -> bool:
+    sentinel = state.own_sentinel
+    primary = (sentinel.primary_host if sentinel else None) or state.recorded_primary or ""
+    return primary in state.redis or state.is_loading(primary)
+
+
+def _restores(state: ClusterState) -> bool:
+    """Whether a restore explains that the primary refuses writes and the replicas are behind."""
+    return backup_storage.loading(state) is not None and _primary_answers(state)
+
+
+def _switches_tls(state: ClusterState) -> bool:
+    """Whether a change of TLS explains that Sentinel restarts, and misses nodes that run."""
+    answers = len(state.sentinels.keys() & set(state.planned))
+    are_down = state.asked_all and answers + (state.own_sentinel is None) < state.quorum
+    return tls_rollout.is_switching(state) and _primary_answers(state) and not are_down
+
+
+def _unless(
+    text: Callable[[ClusterState], str | None], *causes: Callable[[ClusterState], bool]
+) -> Callable[[ClusterState], str | None]:
+    """Return a text that gives way to that of its cause."""
+    return lambda state: None if any(cause(state) for cause in causes) else text(state)
+
+
+def _tls_holds_up_sentinel(state: ClusterState) -> str | None:
+    effects = (_no_sentinel, _no_majority, _primary_down, _not_complete)
+    is_held_up = _switches_tls(state) and any(effect(state) for effect in effects)
+    return tls_rollout.changes(state) if is_held_up else None
 
 
 # Leaving
@@ -324,20 +359,22 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, password_rotation.not_given),
         Rule(ops.WaitingStatus, _no_primary),
         Rule(ops.WaitingStatus, tls_rollout.cannot_start),
-        Rule(ops.WaitingStatus, _no_sentinel),
-        Rule(ops.WaitingStatus, _no_majority),
+        Rule(ops.WaitingStatus, _unless(_no_sentinel, _switches_tls)),
+        Rule(ops.WaitingStatus, _unless(_no_majority, _switches_tls)),
         Rule(ops.WaitingStatus, _no_redis),
         Rule(ops.WaitingStatus, _not_let_in),
         Rule(ops.WaitingStatus, _failing_over),
         Rule(ops.WaitingStatus, _not_moved),
-        Rule(ops.WaitingStatus, _primary_down),
-        Rule(ops.WaitingStatus, _no_link),
+        Rule(ops.WaitingStatus, _unless(_primary_down, _restores, _switches_tls)),
+        Rule(ops.WaitingStatus, _unless(_no_link, _restores)),
         Rule(ops.WaitingStatus, recovery.not_rewritten),
-        Rule(ops.WaitingStatus, _fenced),
-        Rule(ops.WaitingStatus, _not_complete),
+        Rule(ops.WaitingStatus, _unless(_refuses_writes, _restores)),
+        Rule(ops.WaitingStatus, _unless(_not_complete, _switches_tls)),
         Rule(ops.WaitingStatus, tls_rollout.no_certificate),
     ),
     otherwise=(
+        Rule(ops.MaintenanceStatus, backup_storage.loading),
+        Rule(ops.MaintenanceStatus, _tls_holds_up_sentinel),
         Rule(
             ops.MaintenanceStatus,
             lambda state: messages.LOADING if state.is_loading(state.host) else None,
@@ -365,6 +402,8 @@ LEAVING_UNIT_RULES = Rules(
     otherwise=(Rule(ops.MaintenanceStatus, lambda _: messages.LEAVING),),
 )
 """Of what goes: whatever else is missing there is no trouble any more."""
+STOPPING_UNIT_RULES = Rules((Rule(ops.MaintenanceStatus, lambda _: messages.STOPPING),))
+"""Of a unit that stays while its pod goes: its containers end at the same time as its hooks."""
 NO_UNITS_RULES = Rules((Rule(ops.WaitingStatus, lambda _: messages.NO_UNITS),))
 """Of an application whose last units leave: what they say of it stays when they are gone."""
 APP_RULES = Rules(
@@ -377,12 +416,14 @@ APP_RULES = Rules(
         Rule(ops.WaitingStatus, _no_agreement),
         Rule(ops.WaitingStatus, _any_fails_over),
         Rule(ops.WaitingStatus, _not_moved),
-        Rule(ops.WaitingStatus, _agreed_down),
+        Rule(ops.WaitingStatus, _unless(_agreed_down, _restores)),
     ),
     otherwise=(
         Rule(ops.BlockedStatus, client_access.refused_clients),
         Rule(ops.BlockedStatus, client_access.refused_request),
         Rule(ops.BlockedStatus, backup_storage.problem),
+        Rule(ops.WaitingStatus, backup_storage.store_awaited),
+        Rule(ops.MaintenanceStatus, backup_storage.loading),
         Rule(ops.MaintenanceStatus, _rotating),
         Rule(ops.MaintenanceStatus, tls_rollout.changes),
         Rule(ops.BlockedStatus, upgrade.only_copy),
@@ -401,7 +442,9 @@ APP_RULES = Rules(
 
 def unit_statuses(state: ClusterState) -> Iterator[ops.StatusBase]:
     """Yield the statuses of this unit that hold; active when none does, with what to know."""
-    return (LEAVING_UNIT_RULES if state.is_leaving else UNIT_RULES).statuses(state)
+    if state.is_leaving:
+        return LEAVING_UNIT_RULES.statuses(state)
+    return (STOPPING_UNIT_RULES if state.stopping else UNIT_RULES).statuses(state)
 
 
 def app_statuses(state: ClusterState) -> Iterator[ops.StatusBase]:

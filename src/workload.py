@@ -183,6 +183,15 @@ class Workload:
             return container.pull(path, encoding=None).read().decode(errors="replace").strip()
         return ""
 
+    def exists(self, path: str) -> bool:
+        with self._pebble() as container:
+            return container.exists(path)
+
+    def remove(self, path: str) -> None:
+        """Remove a file, if it is there. Pebble removes a link, and not its target."""
+        with self._pebble() as container:
+            container.remove_path(path, recursive=True)
+
     def has_sentinel_conf(self, owner_mark: str) -> bool:
         """Whether the volume holds the ``sentinel.conf`` of this unit and this application."""
         with self._pebble() as container:
@@ -215,6 +224,13 @@ class Workload:
         """
         when = ["again" if again else "later"] if units is None else ["here", str(units)]
         self._run_agent("wake-later", *when)
+
+    def set_alarm(self, time_s: int | None) -> None:
+        """Have the pod agent wake the charm from a time on, until the alarm is set anew."""
+        text = "" if time_s is None else str(time_s)
+        if self.report(c.ALARM) != text:
+            with self._pebble() as container:
+                container.push(c.ALARM, text, permissions=0o600)
 
     def hand_over(self, source: str, target: str) -> None:
         """Make the replica ``target`` the primary; after a RefusedError the source goes on."""

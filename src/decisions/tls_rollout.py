@@ -103,6 +103,14 @@ def is_changing(state: ClusterState) -> bool:
     return state.tls.active and bool(changing(state))
 
 
+def is_switching(state: ClusterState) -> bool:
+    """Whether a node has yet to leave the other mode. A new unit has not been in that."""
+    other = Mode.PLAIN if state.tls.wanted else Mode.TLS
+    records = [record for host, record in state.tls.records.items() if host in state.planned]
+    modes = {_mode(node) for record in records for node in (record.redis, record.sentinel)}
+    return state.tls.active and other in modes
+
+
 def changing(state: ClusterState) -> frozenset[str]:
     """Return the hosts that have yet to publish that both nodes serve what is wanted."""
     wanted = wants(state)

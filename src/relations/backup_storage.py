@@ -1,30 +1,30 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""Where backups go, by the relation with one integrator of object stores; and when they are due.
+"""Where backups go, by the relation with one integrator of object stores; and what hooks see.
 
 Source: https://github.com/canonical/object-storage-integrator
 """
 
-import contextlib
 import logging
 import os
 import re
+import time
+from collections.abc import Iterator
 from dataclasses import dataclass
-from datetime import datetime, timedelta, timezone
-from typing import Any
 
-import object_storage
 import ops
 
 import constants as c
 import job
 import messages
-import options
+from backup_request import RESTORE_STATE as RESTORE_STATE
+from backup_request import Origin, Request, StoreSettings
 from errors import AdapterError
 from hook import Hook
-from job import JobError, JobState, JobView
+from job import JobError, JobState, Report, Work
 from state import ClusterState
+from steps import SetUnitData, Step
 
 logger = logging.getLogger(__name__)
 
@@ -35,24 +35,37 @@ NEEDED = {
     "azure": {"container", "storage-account", "secret-key"},
     "gcs": {"bucket", "secret-key"},
 }
-
-RESTORE_STATE = f"{c.STORAGE_DIR}/restore-state"
-"""When which backup began to be restored, and how that went: see agent/restore_outcome.go."""
-RETRY_S = 3600.0
-"""After a backup that failed the schedule waits for so long."""
+RESTORED_SHOWN_S, NOT_RESTORED_SHOWN_S = 120.0, 3600.0
+"""For how long the status shows how a restore has ended. The data move on; the log keeps it."""
 _KEY = re.compile("AGE-SECRET-KEY-1[0-9A-Z]{58}")
+
+
+class StoreAwaitedError(JobError):
+    """The related integrator has not answered yet."""
 
 
 @dataclass(frozen=True)
 class BackupsView:
+    is_wanted: bool = False
+    """A store is related, or there is a schedule."""
     problem: str | None = None
-    """Why nothing can be stored; None also where nobody wants that."""
-    job: JobView | None = None
+    """Why nothing can be stored until the operator acts."""
+    is_store_awaited: bool = False
+    reports: tuple[Report, ...] = ()
+    """Of this pod, the oldest first."""
+    restoring: frozenset[str] = frozenset()
+    """The hosts that have published that Redis loads their backup."""
+    now_s: float = 0.0
 
 
 def observe(hook: Hook) -> None:
     """Have the libraries ask the related integrators, and observe their events."""
     related = [name for name in KINDS if hook.relations(name)]
+    if not related:
+        return
+    # Only an application with a store needs it.
+    import object_storage
+
     make = {
         "s3": object_storage.S3Requirer,
         "azure": object_storage.AzureStorageRequirer,
@@ -61,44 +74,45 @@ def observe(hook: Hook) -> None:
     hook.stores = {KINDS[name]: make[KINDS[name]](hook.charm, name) for name in related}
 
 
+def now_s() -> float:
+    return time.time()
+
+
 def collect(hook: Hook, state: ClusterState) -> ClusterState:
-    problem = None
-    if hook.stores or state.config.accepted["backup-schedule"]:
+    is_wanted = bool(hook.stores or state.config.accepted["backup-schedule"])
+    problem, is_store_awaited = None, False
+    # Only the leader shows it, and reading secrets takes time.
+    if is_wanted and state.is_leader:
         try:
-            request(hook)
+            request(hook, Work.BACKUP)
+        except StoreAwaitedError:
+            is_store_awaited = True
         except AdapterError as e:
             problem = str(e)
-    return state.having(BackupsView(problem, _latest_work(hook)))
+    restoring = frozenset(hook.peers.unit_data(c.RESTORING_KEY))
+    view = BackupsView(is_wanted, problem, is_store_awaited, job.reports(), restoring, now_s())
+    return state.having(view)
 
 
-def _latest_work(hook: Hook) -> JobView | None:
-    """The pod agent ends a restore also without our process or its pod, and notes how."""
-    view, noted = job.view(), ""
-    if hook.stores and (view is None or view.state is not JobState.RUNS):
-        with contextlib.suppress(AdapterError):
-            noted = hook.redis.report(RESTORE_STATE)
-    line, _, end = noted[:500].partition("\n")
-    begun, _, name = line.partition(" ")
-    is_old = begun < name_at(now() - timedelta(days=1))
-    reported = view.text if view and view.text != messages.JOB_DIED else ""
-    if is_old or (reported and name not in reported):
-        return view
-    if end == "loads":
-        return JobView(JobState.RUNS, messages.RESTORE_LOADS)
-    if end == "serves":
-        return JobView(JobState.DONE, messages.RESTORED.format(name=name))
-    if not reported:
-        reason = end or messages.JOB_UNFINISHED
-        return JobView(JobState.FAILED, messages.RESTORE_FAILED.format(name=name, reason=reason))
-    return view
-
-
-def request(hook: Hook, **work: Any) -> dict[str, Any]:
-    """Return what the process ``backups`` reads: its work, the store, and the keys of backups.
+def request(hook: Hook, work: Work) -> Request:
+    """Return a request for the process ``backups`` with the store and the keys of backups.
 
     Raises:
         AdapterError: nothing can be stored; the text says what to do.
     """
+    model = hook.model
+    origin = Origin(
+        application=model.app.name,
+        model=model.name,
+        unit=model.unit.name,
+        revision=hook.version,
+        # An application that is deployed again has the same names, and another peer relation.
+        deployment=f"{model.uuid}/{hook.peers.relation_id}",
+    )
+    return Request(work, _store(hook), origin, _keys(hook))
+
+
+def _store(hook: Hook) -> StoreSettings:
     if not hook.stores:
         raise JobError(messages.NO_STORE)
     if len(hook.stores) > 1:
@@ -108,25 +122,16 @@ def request(hook: Hook, **work: Any) -> dict[str, Any]:
         # Not get_storage_connection_info, which makes numbers of a key 12345678 or a path 1.10.
         info = next(iter(library.fetch_relation_data().values()), {})
     except ops.ModelError as e:
-        logger.info("Juju does not return the keys of the store: %s", e)
+        logger.warning("Juju does not return the keys of the store: %s", e)
         info = {}
-    if not all(info.get(key) for key in NEEDED[kind]):
+    given = {key for key in NEEDED[kind] if info.get(key)}
+    if not given:
+        raise StoreAwaitedError(messages.STORE_AWAITED)
+    if given != NEEDED[kind]:
         raise JobError(messages.BAD_STORE)
     names = {each: f"JUJU_CHARM_{each.upper()}_PROXY" for each in ("http", "https", "no")}
     proxies = {each: url for each, name in names.items() if (url := os.environ.get(name))}
-    store = {"kind": kind, "info": dict(info), "proxies": proxies}
-    model = hook.model
-    about = {
-        "application": model.app.name,
-        "model": model.name,
-        "unit": model.unit.name,
-        "revision": hook.version,
-        # An application that is deployed again has the same names, and another peer relation.
-        "deployment": f"{model.uuid}/{hook.peers.relation_id}",
-    }
-    socket = f"/charm/containers/{c.REDIS}/pebble.socket"
-    agent = {"socket": socket, "keys": _keys(hook), "restore_state": RESTORE_STATE}
-    return {"store": store, "agent": agent, "about": about, **work}
+    return StoreSettings(kind, dict(info), proxies)
 
 
 def _keys(hook: Hook) -> str:
@@ -141,38 +146,15 @@ def _keys(hook: Hook) -> str:
     return "\n".join(keys)
 
 
-def now() -> datetime:
-    return datetime.now(timezone.utc)
+def unit_steps(state: ClusterState) -> Iterator[Step]:
+    """Tell the other units that Redis loads a backup: clients are refused there too."""
+    loads = _loads_own_backup(state)
+    if loads != (state.host in state.part(BackupsView).restoring):
+        yield SetUnitData(c.RESTORING_KEY, "true" if loads else "")
 
 
-def name_at(time: datetime) -> str:
-    """Return the name of a backup that begins at a time."""
-    return f"{time:%Y-%m-%dT%H:%M:%SZ}"
-
-
-def start_due(hook: Hook) -> None:
-    """Have the leader start a process that makes a backup, if the store has none since it was due.
-
-    The process asks the store, since a hook does not wait for it.
-    """
-    state, time = hook.state, now()
-    if state is None or not (state.is_leader and state.config.accepted["backup-schedule"]):
-        return
-    due = options.last_due(state.config.accepted["backup-schedule"], time)
-    latest = job.view()
-    if running(state):
-        return
-    if latest is not None:
-        failed = latest.state is JobState.FAILED
-        if latest.since_s >= (time.timestamp() - RETRY_S if failed else due.timestamp()):
-            return
-    keep: dict[str, Any] = options.kept(state.config.accepted["backup-retention"]) or {}
-    if "days" in keep:
-        keep["since"] = name_at(time - timedelta(days=keep["days"]))
-    work = {"work": "schedule", "name": name_at(time), "due": name_at(due), "keep": keep}
-    # Another one runs, or the status shows why nothing can be stored.
-    with contextlib.suppress(AdapterError):
-        job.start("backups", request(hook, **work))
+def _loads_own_backup(state: ClusterState) -> bool:
+    return any(each.state is JobState.LOADS for each in state.part(BackupsView).reports)
 
 
 # What the statuses show
@@ -182,15 +164,47 @@ def problem(state: ClusterState) -> str | None:
     return state.part(BackupsView).problem
 
 
+def store_awaited(state: ClusterState) -> str | None:
+    return messages.STORE_AWAITED if state.part(BackupsView).is_store_awaited else None
+
+
+def loading(state: ClusterState) -> str | None:
+    """Show a restore of any unit, from when it concerns clients."""
+    others = state.part(BackupsView).restoring.intersection(state.planned) - {state.host}
+    return messages.RESTORE_LOADS if others or _loads_own_backup(state) else None
+
+
 def running(state: ClusterState) -> str | None:
-    """Return what is stored now."""
-    view = state.part(BackupsView).job
-    if view is None or view.state is not JobState.RUNS:
-        return None
-    return view.text or messages.BACKUP_BEGINS
+    """Show what this unit stores or fetches."""
+    for report in state.part(BackupsView).reports:
+        if report.state is JobState.RUNS:
+            return progress(report)
+    return None
+
+
+def progress(report: Report) -> str:
+    begins = messages.RESTORE_BEGINS if report.work is Work.RESTORE else messages.BACKUP_BEGINS
+    return report.text or begins
+
+
+def shown_until_s(report: Report) -> float:
+    """Return until when the status shows the end of a job. That of a backup stays."""
+    if report.work is not Work.RESTORE:
+        return float("inf")
+    is_restored = report.state is JobState.DONE
+    return report.ended_s + (RESTORED_SHOWN_S if is_restored else NOT_RESTORED_SHOWN_S)
 
 
 def ended(state: ClusterState) -> str | None:
-    """Return why the latest backup has failed, or what was restored."""
-    view = state.part(BackupsView).job
-    return view.text or None if view and view.state is not JobState.RUNS else None
+    """Show why the latest backup or restore has failed, or what was just restored."""
+    view = state.part(BackupsView)
+    if not view.is_wanted:
+        return None
+    is_empty = state.own_redis is not None and not state.own_redis.has_keys
+    for report in reversed(view.reports):
+        is_routine = report.work is Work.SCHEDULE and not report.text
+        was_flushed = report.state is JobState.DONE and report.restores_keys and is_empty
+        is_current = report.has_ended and view.now_s < shown_until_s(report)
+        if is_current and not (is_routine or was_flushed):
+            return report.text or None
+    return None

@@ -13,17 +13,21 @@ import json
 import logging
 import pathlib
 import re
-from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Iterator
+from dataclasses import asdict, dataclass, replace
 from typing import Any
 
 import yaml
 
 import constants as c
+import schedule
 from access import PLAIN, Mode, ServedCertificate
+from backup_request import time_of
 from decisions import tls_rollout
 from errors import WorkloadError
 from hook import Hook
+from job import JobState, Report, Work
+from relations.backup_storage import BackupsView
 from state import ClusterState
 from steps import RelationView, SetAppData, SetUnitData, Step, publish_app_data, publish_unit_data
 
@@ -39,6 +43,35 @@ KIND_LABEL = "kind"
 
 
 @dataclass(frozen=True)
+class BackupRecord:
+    """When the last good and the last failed backup began, in seconds since 1970; 0: none."""
+
+    made_s: int = 0
+    size_bytes: int = 0
+    failed_s: int = 0
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def decode(cls, text: str) -> "BackupRecord":
+        found = json.loads(text or "{}")
+        return cls(found.get("made_s", 0), found.get("size_bytes", 0), found.get("failed_s", 0))
+
+    @classmethod
+    def of(cls, report: Report) -> "BackupRecord":
+        has_failed = report.state is JobState.FAILED and report.work is not Work.RESTORE
+        failed_s = int(report.began_s) if has_failed else 0
+        return cls(time_of(report.stored) or 0, report.stored_bytes, failed_s)
+
+    @classmethod
+    def latest(cls, records: Iterable["BackupRecord"]) -> "BackupRecord":
+        found = [cls(), *records]
+        good = max(found, key=lambda each: each.made_s)
+        return replace(good, failed_s=max(each.failed_s for each in found))
+
+
+@dataclass(frozen=True)
 class MetricsView:
     collectors: tuple[RelationView, ...] = ()
     led: str = ""
@@ -47,16 +80,25 @@ class MetricsView:
     """The same of all units that have published it."""
     last_failover: str = ""
     """The latest that is recorded."""
+    backups: tuple[BackupRecord, ...] = ()
+    """What the units have published."""
+    last_backup: BackupRecord = BackupRecord()
+    """What the leader has recorded. It outlives pods and units."""
 
 
 def collect(hook: Hook, state: ClusterState) -> ClusterState:
     collectors = hook.published(c.METRICS_RELATION)
     if not collectors:
         return state
-    failovers = tuple(hook.peers.unit_data(c.FAILOVER_KEY).values())
-    return state.having(
-        MetricsView(collectors, "", failovers, hook.peers.app_data(c.FAILOVER_KEY))
+    peers = hook.peers
+    view = MetricsView(
+        collectors,
+        failovers=tuple(peers.unit_data(c.FAILOVER_KEY).values()),
+        last_failover=peers.app_data(c.FAILOVER_KEY),
+        backups=tuple(map(BackupRecord.decode, peers.unit_data(c.BACKUP_KEY).values())),
+        last_backup=BackupRecord.decode(peers.app_data(c.BACKUP_KEY)),
     )
+    return state.having(view)
 
 
 def collect_failover(hook: Hook, state: ClusterState) -> ClusterState:
@@ -72,12 +114,26 @@ def collect_failover(hook: Hook, state: ClusterState) -> ClusterState:
     return state.having(replace(view, led=led))
 
 
+def _published_backup(state: ClusterState) -> BackupRecord:
+    view = state.part(MetricsView)
+    return BackupRecord.latest([view.last_backup, *view.backups])
+
+
+def _latest_backup(state: ClusterState) -> BackupRecord:
+    """Add the jobs of this pod that have ended: each change costs a hook on every unit."""
+    own = [BackupRecord.of(each) for each in state.part(BackupsView).reports if each.has_ended]
+    return BackupRecord.latest([_published_backup(state), *own])
+
+
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     if state.is_leaving or state.stopping:
         return
     view = state.part(MetricsView)
     if view.led and view.led not in view.failovers:
         yield SetUnitData(c.FAILOVER_KEY, view.led)
+    backup = _latest_backup(state)
+    if view.collectors and not state.is_leader and backup != _published_backup(state):
+        yield SetUnitData(c.BACKUP_KEY, backup.encode())
     wanted = {
         # Not the address: Juju may still give that of an earlier pod.
         "prometheus_scrape_unit_address": state.host,
@@ -96,6 +152,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     latest = max(view.failovers, default="")
     if latest > view.last_failover:
         yield SetAppData(c.FAILOVER_KEY, latest)
+    if (backup := _latest_backup(state)) != view.last_backup:
+        yield SetAppData(c.BACKUP_KEY, backup.encode())
     wanted = application_data(state)
     for each in view.collectors:
         yield from publish_app_data(c.METRICS_RELATION, each, wanted)
@@ -122,6 +180,7 @@ def recorded_facts(state: ClusterState) -> dict[str, Any]:
         if record and record.redis_expires:
             name = "redis_certificate_expiry_timestamp_seconds"
             found.append((name, state.unit(host), int(record.redis_expires)))
+    found += [(name, None, value) for name, value in _backup_facts(state)]
     common = {**_labels(state), KIND_LABEL: c.REDIS}
     return {
         "name": _group_name(state, "Facts"),
@@ -134,6 +193,20 @@ def recorded_facts(state: ClusterState) -> dict[str, Any]:
             for name, unit, value in found
         ],
     }
+
+
+def _backup_facts(state: ClusterState) -> Iterator[tuple[str, int]]:
+    if not state.part(BackupsView).is_wanted:
+        return
+    backup = _latest_backup(state)
+    yield "redis_last_backup_failed", int(backup.failed_s > backup.made_s)
+    if backup.made_s:
+        yield "redis_last_backup_timestamp_seconds", backup.made_s
+        yield "redis_last_backup_size_bytes", backup.size_bytes
+    if cron := state.config.accepted.get("backup-schedule"):
+        # It passes by itself, so the alert needs no hook. The first backup is due at once.
+        due_s = schedule.next_due_s(cron, backup.made_s) if backup.made_s else 0
+        yield "redis_next_backup_timestamp_seconds", due_s
 
 
 def _labels(state: ClusterState) -> dict[str, str]:

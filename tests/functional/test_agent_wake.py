@@ -34,6 +34,17 @@ def test_a_notice_for_this_pod_comes_when_it_is_right(real: RealCluster):
         assert len(node.notices) == notices + 2
 
 
+def test_an_alarm_rings_also_after_the_service_has_restarted(apart: Apart):
+    (node,) = apart(1).nodes.values()
+    with waking(node):
+        node.inside(c.ALARM).write_text(str(int(time.time()) + 3600))
+        time.sleep(1.5)
+    assert node.notices == []
+    node.inside(c.ALARM).write_text(str(int(time.time())))
+    with waking(node):
+        patiently(lambda: node.notices == [NOTICE], "the charm is told")
+
+
 def test_no_request_is_dropped_while_the_service_is_restarted(apart: Apart):
     (node,) = apart(1).nodes.values()
     with waking(node):

@@ -52,6 +52,10 @@ def steady(value: float = 0) -> str:
 def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
     """Return the samples of units of which nothing is wrong."""
     found = {series("redis_planned_units", ""): steady(len(units))}
+    found[series("redis_last_backup_failed", "")] = steady()
+    # A backup every 20 minutes, which takes a quarter of an hour.
+    due = (str((minute + 5) // 20 * 1200) for minute in range(MINUTES + 1))
+    found[series("redis_next_backup_timestamp_seconds", "")] = " ".join(due)
     for unit in units:
         leads = unit == "0"
         found |= {
@@ -143,6 +147,8 @@ FAULTS: dict[str, Mapping[str, str]] = {
         series("redis_rejected_connections_total", "0"): GROWS,
     },
     "RedisForkSlow": {series("redis_latest_fork_seconds", "0"): after("0.01", "2")},
+    "RedisBackupFailed": {series("redis_last_backup_failed", ""): after("0", "1")},
+    "RedisBackupOverdue": {series("redis_next_backup_timestamp_seconds", ""): steady(-60)},
     "SentinelDown": {series("redis_up", "2", kind="sentinel"): after("1", "0")},
     "SentinelNoQuorum": {series("redis_sentinel_master_ckquorum_status", "2"): after("1", "0")},
     "SentinelMissesNodes": {series("redis_sentinel_master_ok_slaves", "2"): after("2", "1")},
@@ -159,6 +165,10 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
     "a rewrite that fails": (
         "RedisCannotPersist",
         {series("redis_aof_last_bgrewrite_status", "1"): after("1", "0")},
+    ),
+    "no first backup": (
+        "RedisBackupOverdue",
+        {series("redis_next_backup_timestamp_seconds", ""): steady(-DAY_S)},
     ),
     "many clients": (
         "RedisConnectionsNearlyFull",

@@ -18,6 +18,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import asdict, replace
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -28,8 +29,10 @@ import pytest
 
 import backups
 import job
+from backup_request import Manifest, Origin, Request, StoreSettings, name_at, time_of
 from backup_store import PART_BYTES, MissingError, Store, StoreError, signed
-from job import JobError
+from job import JobError, Report, Work
+from schedule import Retention
 from tests.functional.conftest import BLOCK
 from trials import object_store
 from trials.authority import Authority
@@ -39,8 +42,9 @@ NAME = "2026-07-20T12:30:00Z"
 OLDER = "2026-07-19T12:30:00Z"
 LATER = "2026-07-21T12:30:00Z"
 DATA = [bytes([number]) * 300_000 for number in range(256)]
-ABOUT = {"application": "redis-k8s", "unit": "redis-k8s/0", "deployment": "prod/1"}
-OTHER_UNIT = {**ABOUT, "unit": "redis-k8s/1"}
+ABOUT = Origin("redis-k8s", "prod", "redis-k8s/0", deployment="prod/1")
+OTHER_UNIT = replace(ABOUT, unit="redis-k8s/1")
+OTHER_APP = replace(ABOUT, deployment="prod/2")
 
 
 HOST = f"{BLOCK}.41"
@@ -78,35 +82,47 @@ class Agent:
             raise JobError(self._reason)
         end(json.dumps({"keys": self._keys}))
 
-    def measure(self) -> dict[str, int]:
-        return {"bytes": 0, "percent": 0}
+    def measure(self) -> backups.Measure:
+        return backups.Measure(0, 0)
 
     def notify(self) -> None: ...
 
-    def note_restore(self, line) -> None: ...
+    def note(self, path: str, line: str) -> None: ...
+
+
+def request_at(name: str, work: Work, origin: Origin = ABOUT, **more: Any) -> Request:
+    """The store comes as an argument of its own."""
+    return Request(work, StoreSettings("s3", {}, {}), origin, began_s=time_of(name), **more)
+
+
+def create(store: Store, agent: Any, name: str, origin: Origin) -> None:
+    request = request_at(name, Work.BACKUP, origin)
+    backups.create(store, agent, request, backups.Reporter(request))
 
 
 def test_a_backup_is_listed_with_all_that_it_has(store: Store):
     assert backups.listed(store) == []
     assert sum(map(len, DATA)) > 4 * PART_BYTES
     for name in (OLDER, NAME):
-        backups.create(store, Agent(DATA), name, ABOUT)  # type: ignore[arg-type]
+        create(store, Agent(DATA), name, ABOUT)
     assert backups.listed(store) == [NAME, OLDER]
     assert b"".join(store.stream(NAME)) == b"".join(DATA)
-    manifest = json.loads(store.read(f"{NAME}.json"))
-    assert manifest == {
-        "backup-id": NAME,
-        "bytes": sum(map(len, DATA)),
-        "sha256": hashlib.sha256(b"".join(DATA)).hexdigest(),
-        "keys": 5,
-        **ABOUT,
-    }
+    assert backups.read_manifests(store, [NAME]) == [
+        Manifest(
+            **asdict(ABOUT),
+            backup_id=NAME,
+            made_by="create-backup",
+            bytes=sum(map(len, DATA)),
+            sha256=hashlib.sha256(b"".join(DATA)).hexdigest(),
+            keys=5,
+        )
+    ]
 
 
 def test_of_a_copy_that_fails_at_its_end_nothing_stays(store: Store):
     agent = Agent(DATA, "the copy is damaged")
     with pytest.raises(JobError, match="^the copy is damaged$"):
-        backups.create(store, agent, NAME, ABOUT)  # type: ignore[arg-type]
+        create(store, agent, NAME, ABOUT)
     assert store.names() == []
 
 
@@ -128,10 +144,10 @@ def test_the_next_backup_removes_what_a_killed_one_has_left_and_nothing_else(
 
     with monkeypatch.context() as patch, pytest.raises(SystemExit):
         patch.setattr(store, "write", dies)
-        backups.create(store, Agent([b"x"]), NAME, ABOUT)
+        create(store, Agent([b"x"]), NAME, ABOUT)
     assert NAME in store.names()
     store.write(OLDER, b"of charmed Valkey, which writes no manifest")
-    backups.create(store, Agent([b"x"]), LATER, about)
+    create(store, Agent([b"x"]), LATER, about)
     assert set(store.names()) == {OLDER, LATER, f"{LATER}.json"}
 
 
@@ -157,43 +173,50 @@ def test_the_next_backup_aborts_the_upload_of_a_killed_one_and_no_other(info):
         with build_opener(ProxyHandler({})).open(request) as answer:
             return sorted(re.findall("way/(.*?)</Key>", answer.read().decode()))
 
-    store.write(f"{NAME}.redis-k8s-1{backups.UNFINISHED}", json.dumps(ABOUT).encode())
+    store.write(f"{NAME}.redis-k8s-1{backups.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
     for name in (NAME, f"{NAME}.other"):
         command = [sys.executable, "-c", KILLED, json.dumps(where), name]
         subprocess.run(command, cwd=Path(backups.__file__).parent, check=True)
     assert uploads() == [NAME, f"{NAME}.other"]
-    backups.create(store, Agent([b"x"]), LATER, ABOUT)
+    create(store, Agent([b"x"]), LATER, ABOUT)
     assert uploads() == [f"{NAME}.other"]
     assert set(store.names()) == {LATER, f"{LATER}.json"}
 
 
 def test_a_backup_never_replaces_another(store):
-    backups.create(store, Agent([b"first"]), NAME, ABOUT)
+    create(store, Agent([b"first"]), NAME, ABOUT)
     with pytest.raises(JobError, match="in the same second"):
-        backups.create(store, Agent([b"second"]), NAME, ABOUT)
+        create(store, Agent([b"second"]), NAME, ABOUT)
     assert store.read(NAME) == b"first"
 
 
 def test_a_unit_that_begins_in_the_same_second_leaves_the_first_one_alone(store):
     def blocks() -> Iterator[bytes]:
         with pytest.raises(JobError, match="in the same second"):
-            pool.submit(backups.create, store, Agent([b"second"]), NAME, OTHER_UNIT).result()
+            pool.submit(create, store, Agent([b"second"]), NAME, OTHER_UNIT).result()
         yield b"first"
 
     with ThreadPoolExecutor() as pool:
-        backups.create(store, Agent(blocks()), NAME, ABOUT)
+        create(store, Agent(blocks()), NAME, ABOUT)
     assert (store.read(NAME), set(store.names())) == (b"first", {NAME, f"{NAME}.json"})
 
 
-def scheduled(store: Store, name: str, agent: Agent, about=ABOUT, number: int = 1) -> str:
-    keep = {"number": number}
-    request = {"work": "schedule", "name": name, "about": about, "due": name, "keep": keep}
-    return backups.moved(store, agent, request)
+def scheduled(
+    store: Store, name: str, agent: Any, about=ABOUT, due: str = "", number=1, days=None
+) -> Report:
+    retention = Retention(number, days)
+    request = request_at(
+        name, Work.SCHEDULE, about, due_s=time_of(due or name), retention=retention
+    )
+    reporter = backups.Reporter(request)
+    backups.back_up(store, agent, request, reporter)
+    assert reporter.report.warning == ""
+    return reporter.report
 
 
 def test_an_application_that_is_deployed_again_deletes_no_backup_of_the_lost_one(store):
     scheduled(store, OLDER, Agent([b"x"]))
-    scheduled(store, NAME, Agent([b"x"]), {**ABOUT, "deployment": "prod/2"})
+    scheduled(store, NAME, Agent([b"x"]), OTHER_APP)
     assert backups.listed(store) == [NAME, OLDER]
 
 
@@ -208,7 +231,7 @@ def test_a_backup_that_fails_makes_room_for_the_next(store):
     for name in (OLDER, NAME):
         scheduled(store, name, Agent([b"x"]), number=2)
     killed = "2026-07-20T13:00:00Z"
-    store.write(f"{killed}.redis-k8s-0{backups.UNFINISHED}", json.dumps(ABOUT).encode())
+    store.write(f"{killed}.redis-k8s-0{backups.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
     store.write(killed, b"x")
     with pytest.raises(JobError, match="full"):
         scheduled(store, LATER, Agent([b"x"], "full"))
@@ -219,44 +242,38 @@ def test_a_backup_that_fails_makes_room_for_the_next(store):
 def test_a_damaged_manifest_is_named_and_stops_no_other_backup(store, content):
     store.write(OLDER, b"x")
     store.write(f"{OLDER}.json", content)
-    request = {"work": "schedule", "name": NAME, "about": ABOUT, "due": "", "keep": {"number": 1}}
-    assert backups.moved(store, Agent([b"x"]), request) == ""
+    scheduled(store, NAME, Agent([b"x"]), due=OLDER)
     assert backups.listed(store) == [NAME, OLDER]
     with pytest.raises(JobError, match=f"^{OLDER}.json is damaged"):
         backups.check(store, Restoring([]), OLDER)
 
 
 def test_the_backups_of_this_application_are_known_by_their_manifests(store: Store):
-    def found(since: str) -> list[str]:
-        return [each["backup-id"] for each in backups.made(store, ABOUT, since)]
+    def found(since_s: int) -> list[str]:
+        return [each.backup_id for each in backups.own_backups(store, ABOUT, since_s)]
 
     for name in (OLDER, NAME):
-        backups.create(store, Agent([b"x"]), name, ABOUT)  # type: ignore[arg-type]
-    other = {**ABOUT, "deployment": "prod/2"}
-    backups.create(store, Agent([b"x"]), "2026-07-21T12:30:00Z", other)  # type: ignore[arg-type]
+        create(store, Agent([b"x"]), name, ABOUT)
+    other = OTHER_APP
+    create(store, Agent([b"x"]), "2026-07-21T12:30:00Z", other)
     for by_hand in ("dump.rdb", "dump.rdb.json"):
         store.write(by_hand, b"put there by hand")
-    assert found("") == [NAME, OLDER]
-    assert found(NAME) == [NAME]
-    assert found("2026-07-20T12:30:01Z") == []
+    assert found(0) == [NAME, OLDER]
+    assert found(time_of(NAME)) == [NAME]
+    assert found(time_of(NAME) + 1) == []
 
 
 def test_what_the_schedule_no_longer_keeps_is_deleted(store: Store):
-    def run(work: str, day: int, **more: Any) -> str:
-        name = f"2026-07-{day:02}T02:03:04Z"
-        request = {"work": work, "name": name, "about": ABOUT, **more}
-        assert backups.moved(store, Agent([b"x"]), request) == ""  # type: ignore[arg-type]
-        return name
-
+    by_hand, *names, skipped, last = (f"2026-07-{day:02}T02:03:04Z" for day in range(1, 10))
     store.write("dump.rdb", b"put there by hand")
-    by_hand = run("create-backup", 1)
-    names = [
-        run("schedule", day, due=f"2026-07-{day:02}", keep={"number": 3}) for day in range(2, 8)
-    ]
+    create(store, Agent([b"x"]), by_hand, ABOUT)
+    for name in names:
+        assert scheduled(store, name, Agent([b"x"]), number=3).stored == name
     # One is there since it was due, so nothing is made.
-    run("schedule", 8, due="2026-07-07", keep={"number": 1})
+    found = scheduled(store, skipped, Agent([b"other"]), due=names[-1])
+    assert (found.stored, found.stored_bytes) == (names[-1], 1)
     assert backups.listed(store) == [*names[:-4:-1], by_hand]
-    last = run("schedule", 9, due="2026-07-09", keep={"since": "2026-08-01"})
+    scheduled(store, last, Agent([b"x"]), number=None, days=1)
     assert set(store.names()) == {
         "dump.rdb",
         *(f"{n}{e}" for n in (by_hand, last) for e in ("", ".json")),
@@ -300,13 +317,18 @@ def test_a_proxy_is_used_but_for_hosts_without_one(info: dict[str, Any], store: 
 
 
 def test_a_list_is_asked_for_by_a_process(info: dict[str, Any], store: Store):
-    backups.create(store, Agent([b"x"]), NAME, ABOUT)  # type: ignore[arg-type]
-    where = {"kind": "s3", "info": {**info, "path": store.path}, "proxies": {}}
-    request = {"work": "list", "store": where}
-    assert json.loads(job.ask("backups", request, 30)) == [NAME]
-    where["info"] |= {"secret-key": "another"}
-    with pytest.raises(JobError, match=r": SignatureDoesNotMatch$"):
-        job.ask("backups", request, 30)
+    create(store, Agent([b"x"]), NAME, ABOUT)
+    where = {**info, "path": store.path}
+    (manifest,) = ask_for_list(where)
+    assert (manifest.backup_id, manifest.application, manifest.keys) == (NAME, "redis-k8s", 5)
+    with pytest.raises(JobError, match="SignatureDoesNotMatch"):
+        ask_for_list({**where, "secret-key": "another"})
+
+
+def ask_for_list(info: dict[str, Any]) -> list[Manifest]:
+    request = Request(Work.LIST, StoreSettings("s3", info, {}), ABOUT)
+    printed, _ = job.ask("backups", request.encode(), 60)
+    return [Manifest.decode(each) for each in json.loads(printed)]
 
 
 def test_a_backup_that_is_cancelled_ends_and_nothing_stays(store: Store):
@@ -320,7 +342,7 @@ def test_a_backup_that_is_cancelled_ends_and_nothing_stays(store: Store):
     before = signal.signal(signal.SIGTERM, backups.cancel)
     try:
         with pytest.raises(JobError, match="^it was cancelled$"):
-            backups.create(store, Agent(blocks()), NAME, ABOUT)  # type: ignore[arg-type]
+            create(store, Agent(blocks()), NAME, ABOUT)
     finally:
         signal.signal(signal.SIGTERM, before)
     assert store.names() == []
@@ -338,13 +360,24 @@ class Restoring(Agent):
             self.restored = (*words[1:], b"".join(stdin))
 
 
-def restore(store: Store, agent: Agent, name: str, saved_as: str, saves: bool = True) -> None:
-    request = {"name": name, "saved_as": saved_as, "saves": saves, "about": ABOUT}
+def restore(store: Store, agent: Any, name: str, saved_as: str, saves: bool = True) -> Report:
+    request = request_at(saved_as, Work.RESTORE, restores=name, saves=saves)
+    reporter = backups.Reporter(request)
     before = signal.getsignal(signal.SIGTERM)
     try:
-        backups.moved(store, agent, {"work": "restore", **request})
+        backups.restore(store, agent, request, reporter)
     finally:
         signal.signal(signal.SIGTERM, before)
+    return reporter.report
+
+
+def test_the_backup_of_another_application_is_restored_with_a_warning(store):
+    create(store, Agent([b"x"]), OLDER, Origin("shop", "test", "shop/0", deployment="test/4"))
+    create(store, Agent([b"x"]), NAME, OTHER_UNIT)
+    store.write("dump.rdb", b"put there by hand")
+    names = (OLDER, NAME, "dump.rdb")
+    warnings = [restore(store, Restoring([]), name, LATER, saves=False).warning for name in names]
+    assert warnings == ["the backup is of another application: shop in model test", "", ""]
 
 
 def test_a_missing_backup_and_a_missing_bucket_are_told_apart(info, store):
@@ -366,7 +399,7 @@ def test_keys_that_may_only_read_restore_where_nothing_is_to_be_saved(info, stor
 
 
 def test_a_restore_saves_what_is_there_and_passes_the_backup_on(store: Store):
-    backups.create(store, Agent(DATA), OLDER, ABOUT)  # type: ignore[arg-type]
+    create(store, Agent(DATA), OLDER, ABOUT)
     store.write("dump.rdb", b"put there by hand")
     agent = Restoring([b"what is there"])
     whole = b"".join(DATA)
@@ -423,7 +456,7 @@ def test_a_store_that_fails_each_tenth_request_has_all_in_the_end(
         threading.Thread(target=server.serve_forever, daemon=True).start()
         address = f"http://{HOST}:{server.server_port}"
         through = Store("s3", {**info, "path": store.path, "endpoint": address}, {})
-        backups.create(through, Agent(DATA), NAME, ABOUT)  # type: ignore[arg-type]
+        create(through, Agent(DATA), NAME, ABOUT)
         assert next(Unreliable.count) > 15
         assert b"".join(through.stream(NAME)) == b"".join(DATA)
         assert next(Unreliable.count) > 35
@@ -437,9 +470,38 @@ def test_a_proxy_leads_to_a_store_that_has_no_address_here(info, store, monkeypa
     with ThreadingHTTPServer((HOST, 0), Unreliable) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         through = Store("s3", where, {"http": f"http://{HOST}:{server.server_port}"})
-        backups.create(through, Agent([b"x"]), NAME, ABOUT)
+        create(through, Agent([b"x"]), NAME, ABOUT)
         server.shutdown()
     assert backups.listed(store) == [NAME]
+
+
+class Slow(Unreliable):
+    """Takes a tenth of a second for each manifest: a thousand in turn outlast the action."""
+
+    count = itertools.repeat(1)
+
+    def do_GET(self) -> None:
+        time.sleep(0.1)
+        super().do_GET()
+
+
+class Crowded(ThreadingHTTPServer):
+    request_queue_size = 128
+
+
+@pytest.mark.long
+def test_a_slow_store_lists_a_thousand_backups_with_their_details(info, store, monkeypatch):
+    names = [name_at(time_of(NAME) - hour * 3600) for hour in range(1000)]
+    files = [name + ending for name in names for ending in ("", ".json")]
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda file: store.write(file, b'{"keys": 3}'), files))
+    monkeypatch.setattr(Slow, "store", info["endpoint"].partition("//")[2])
+    with Crowded((HOST, 0), Slow) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        address = f"http://{HOST}:{server.server_port}"
+        found = ask_for_list({**info, "path": store.path, "endpoint": address})
+        server.shutdown()
+    assert [(each.backup_id, each.keys) for each in found] == [(name, 3) for name in names]
 
 
 class Full(Unreliable):
@@ -470,8 +532,8 @@ def test_a_store_that_fails_in_the_middle_is_named(info, store, monkeypatch, van
         address = f"http://{HOST}:{server.server_port}"
         through = Store("s3", {**info, "path": store.path, "endpoint": address}, {})
         with pytest.raises(StoreError, match=f"^{address}: {reason}"):
-            backups.create(through, Agent(DATA), NAME, ABOUT)
+            create(through, Agent(DATA), NAME, ABOUT)
         server.shutdown()
     assert backups.listed(store) == []
-    backups.create(store, Agent([b"x"]), LATER, ABOUT)
+    create(store, Agent([b"x"]), LATER, ABOUT)
     assert set(store.names()) == {LATER, f"{LATER}.json"}

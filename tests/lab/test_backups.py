@@ -13,7 +13,7 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 
-from relations.backup_storage import RESTORE_STATE
+from backup_request import RESTORE_STATE, name_at
 from tests.functional.test_agent_restore import KEY, OTHER_KEY
 from tests.lab.cluster import APP, Cluster
 from tests.lab.security.secured import Secured
@@ -47,6 +47,11 @@ def done(cluster: Cluster, unit: str, action: str, **params: str) -> dict[str, s
     return result.results
 
 
+def logged(cluster: Cluster, *words: str) -> list[str]:
+    """Return the lines of Juju's log that have all of some words."""
+    return [line for line in cluster.model.log() if all(each in line for each in words)]
+
+
 @pytest.mark.long
 def test_a_backup_is_made_on_any_unit(cluster: Cluster):
     primary, replicas = cluster.primary(), cluster.replicas()
@@ -72,6 +77,8 @@ def test_wrong_keys_fail_the_action_and_are_shown(cluster: Cluster):
     assert result.status == "failed"
     assert "SignatureDoesNotMatch" in result.message
     cluster.until(lambda: cluster.shows(unit, "active", "SignatureDoesNotMatch"))
+    cluster.tick(unit)
+    assert len(logged(cluster, "WARNING", result.message)) == 1
     cluster.model.config(object_store.APP, {"info": right})
     cluster.model.wait_idle(60, hold_s=0.5)
     done(cluster, unit, "create-backup")
@@ -91,6 +98,44 @@ def test_a_backup_that_is_cancelled_is_not_listed(cluster: Cluster):
     busy = "rdb_bgsave_in_progress:1"
     cluster.until(lambda: [busy] * (busy in cluster.ask(unit, "redis", "INFO persistence")))
     assert results["backup-id"] not in listed(cluster)
+
+
+@pytest.mark.long
+def test_a_killed_backup_is_logged_without_any_event(cluster: Cluster):
+    unit = cluster.replicas()[0]
+    cluster.ask(cluster.primary(), "redis", *(f"SET slow:{number} 1" for number in range(30)))
+    cluster.ask(unit, "redis", "CONFIG SET rdb-key-save-delay 1000000")
+    name = done(cluster, unit, "create-backup")["backup-id"]
+    cluster.model.exec(unit, "charm", ["sh", "-c", f"kill -KILL $(cat {lock_of(unit)})"])
+    cluster.ask(unit, "redis", "CONFIG SET rdb-key-save-delay 0")
+    cluster.until(lambda: cluster.shows(unit, "active", "its process was killed"))
+    assert len(logged(cluster, "WARNING", f"Backup {name} failed")) == 1
+    busy = "rdb_bgsave_in_progress:1"
+    cluster.until(lambda: [busy] * (busy in cluster.ask(unit, "redis", "INFO persistence")))
+
+
+def lock_of(unit: str) -> str:
+    return f"/var/lib/juju/agents/unit-{unit.replace('/', '-')}/charm/job/lock"
+
+
+@pytest.mark.long
+@pytest.mark.timeout(600)
+def test_the_schedule_needs_no_event_of_juju(cluster: Cluster):
+    def next_minute() -> None:
+        due = name_at(time.time() + 60)[:16]
+        cluster.until(lambda: [] if logged(cluster, due, "finished:") else [due], limit_s=150)
+
+    cluster.model.config(APP, {"backup-schedule": "* * * * *"})
+    cluster.model.wait_idle(60, hold_s=1.0)
+    cluster.model.kill_process(cluster.leader(), "redis", "wake-charm")
+    next_minute()
+    lost = cluster.leader()
+    cluster.model.kill_pod(lost, graceful=True)
+    cluster.model.elect(next(unit for unit in cluster.units() if unit != lost))
+    cluster.settle()
+    next_minute()
+    cluster.model.config(APP, {"backup-schedule": ""})
+    cluster.settle()
 
 
 def listed(cluster: Cluster) -> list[str]:
@@ -139,8 +184,8 @@ def pass_night(cluster: Cluster, night: int) -> None:
     leader = cluster.leader()
     cluster.model.settings({"days_ahead": night})
     cluster.tick(leader)
-    lock = f"/var/lib/juju/agents/unit-{leader.replace('/', '-')}/charm/job/lock"
-    assert cluster.model.exec(leader, "charm", ["flock", "--shared", lock, "true"]).returncode == 0
+    waits = ["flock", "--shared", lock_of(leader), "true"]
+    assert cluster.model.exec(leader, "charm", waits).returncode == 0
 
 
 def encrypt(cluster: Cluster, name: str, key: str) -> None:
@@ -195,12 +240,38 @@ def test_what_somebody_deletes_comes_back(cluster: Cluster):
     )
     assert cluster.primary() == primary
     assert lost_of_backup(cluster, asked_s) == {}
+    assert len(logged(cluster, f"Backup {backup} finished")) == 1
+    assert len(logged(cluster, f"Backup {backup} was restored")) == 1
 
     # And back again.
     done(cluster, cluster.leader(), "restore", **{"backup-id": results["saved-as"]})
     cluster.until(
         lambda: [unit for unit in cluster.units() if keys(cluster, unit) != {"order:new"}]
     )
+
+
+@pytest.mark.long
+def test_no_unit_is_active_while_the_primary_loads_a_backup(cluster: Cluster):
+    primary, leader = cluster.primary(), cluster.leader()
+    cluster.ask(
+        primary, "redis", "FLUSHALL", *(f"SET slow:{n} {'x' * 2000}{n}" for n in range(60))
+    )
+    backup = done(cluster, leader, "create-backup")["backup-id"]
+    cluster.until(lambda: [] if backup in listed(cluster) else ["it is not listed"])
+    slow = "key-load-delay 500000 loading-process-events-interval-bytes 1024"
+    assert cluster.ask(primary, "redis", f"CONFIG SET {slow}") == ["OK"]
+    done(cluster, leader, "restore", **{"backup-id": backup})
+
+    def others() -> list[str]:
+        units = (APP, *cluster.units())
+        return [
+            text for u in units for text in cluster.shows(u, "maintenance", "checks and loads")
+        ]
+
+    cluster.until(others)
+    cluster.ask(primary, "redis", "CONFIG SET key-load-delay 0")
+    cluster.until(lambda: cluster.shows(leader, "active", f"{backup} was restored"))
+    cluster.until(lambda: cluster.wrong(3))
 
 
 @pytest.mark.long
@@ -238,7 +309,7 @@ def test_a_new_application_with_a_newer_server_restores_it(cluster: Cluster):
     model.wait(lambda status: shown(status)["current"] == "active", 120, "the new application")
     model.wait_idle(60, hold_s=1.0)
     password = done(cluster, unit, "get-initial-admin-password")["redis-password"]
-    done(cluster, unit, "restore", **{"backup-id": backup})
+    assert APP in done(cluster, unit, "restore", **{"backup-id": backup})["warning"]
     model.wait(lambda status: "was restored" in shown(status)["message"], 120, "the restore")
     found = model.exec(unit, "redis", ["valkey-cli", "-a", password, "GET", "order:moved"])
     assert found.stdout.strip() == "paid"

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+import job
 import plan
 from state import ClusterState
 from steps import Step
@@ -27,6 +28,11 @@ def _directories_in_memory(monkeypatch: pytest.MonkeyPatch) -> None:
     """ops.testing makes and removes a few for each hook, which takes long while a disk is busy."""
     if os.access("/dev/shm", os.W_OK):
         monkeypatch.setattr(tempfile, "tempdir", "/dev/shm")
+
+
+@pytest.fixture(autouse=True)
+def _own_job_folder(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(job, "FOLDER", tmp_path / "job")
 
 
 @pytest.fixture

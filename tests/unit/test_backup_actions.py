@@ -6,11 +6,14 @@
 from __future__ import annotations
 
 import json
+import logging
 import signal
+import subprocess
+import sys
 from contextlib import nullcontext
-from dataclasses import dataclass
-from datetime import datetime, timezone
+from dataclasses import dataclass, replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -19,22 +22,28 @@ from ops import testing
 import constants as c
 import job
 import messages
-from job import JobError, JobState, JobView
+from backup_actions import RESULT_LIMIT_BYTES
+from backup_request import (
+    BACKUP_STATE,
+    RESTORE_STATE,
+    Manifest,
+    Request,
+    StoreSettings,
+    name_at,
+    time_of,
+)
+from job import JobError, JobState, Report, Work
 from relations import backup_storage
-from relations.backup_storage import RESTORE_STATE
+from schedule import Retention
 from tests.unit.charmed import Deploy
-from tests.unit.juju import CHARM, Juju, Related, host
+from tests.unit.juju import CHARM, MODEL, Juju, Related, host
 
 S3 = {"bucket": "backups", "endpoint": "http://store:9000", "path": "redis"}
 KEYS = {"access-key": "who", "secret-key": "the key"}
 """Integrators of the first version publish them with the rest."""
 STORE = 31
 NAMES = ["2026-07-20T12:30:00Z", "2026-07-19T12:30:00Z"]
-
-
-@pytest.fixture(autouse=True)
-def _own_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(job, "FOLDER", tmp_path / "job")
+NOW_S = time_of("2026-07-20T02:03:04Z")
 
 
 @dataclass
@@ -77,56 +86,41 @@ def test_missing_keys_and_two_integrators_are_shown(juju: Juju):
     assert app_status(juju) == testing.BlockedStatus(messages.MANY_STORES)
 
 
-def test_the_unit_shows_a_backup_and_why_one_has_failed(stored: Juju, monkeypatch: Any):
-    def shows(state: JobState, text: str) -> Any:
-        monkeypatch.setattr(job, "view", lambda: JobView(state, text))
-        return stored.update_status(1).unit_status
-
-    begun = testing.MaintenanceStatus("Creating database backup...")
-    assert shows(JobState.RUNS, "") == begun
-    assert shows(JobState.RUNS, "5 MB") == testing.MaintenanceStatus("5 MB")
-    assert shows(JobState.FAILED, "no rights") == testing.ActiveStatus("no rights")
-    assert shows(JobState.DONE, "") == testing.ActiveStatus()
+def test_an_integrator_that_has_not_answered_is_waited_for(juju: Juju):
+    relate(juju)
+    after = juju.client(0, "created", STORE)
+    assert after.app_status == testing.WaitingStatus(messages.STORE_AWAITED)
 
 
-DIED = JobView(JobState.FAILED, messages.JOB_DIED)
-NO_PEBBLE = JobView(JobState.FAILED, "Backup a.rdb was not restored: no Pebble")
-
-
-@pytest.mark.parametrize(
-    ("process", "noted", "shown"),
-    [
-        (None, "a.rdb", "Backup a.rdb was not restored: it did not finish"),
-        (None, "a.rdb\nserves", "Backup a.rdb was restored"),
-        (DIED, "a.rdb\nloads", messages.RESTORE_LOADS),
-        (DIED, "a.rdb\nno memory", "Backup a.rdb was not restored: no memory"),
-        # The schedule has found that no backup is due.
-        (JobView(JobState.DONE, ""), "a.rdb\nserves", "Backup a.rdb was restored"),
-        (DIED, "", messages.JOB_DIED),
-        (NO_PEBBLE, "a.rdb", NO_PEBBLE.text),
-        (NO_PEBBLE, "a.rdb\nserves", "Backup a.rdb was restored"),
-        (NO_PEBBLE, "earlier\nserves", NO_PEBBLE.text),
-    ],
-)
-def test_a_restore_that_lost_its_process_shows_which_data_serve(
-    stored: Juju, monkeypatch, process, noted, shown
-):
-    monkeypatch.setattr(job, "view", lambda: process)
-    stored.path(1, c.REDIS, RESTORE_STATE).write_text(noted and f"{NAMES[1]} {noted}")
-    monkeypatch.setattr(backup_storage, "now", lambda: NOW)
-    assert stored.update_status(1).unit_status.message == shown
-    monkeypatch.setattr(backup_storage, "now", lambda: NOW.replace(day=21))
-    assert stored.update_status(1).unit_status.message == (process.text if process else "")
+def test_without_a_store_or_a_schedule_their_packages_are_not_imported():
+    lines = "import sys, charm; print({'object_storage', 'obstore', 'cronsim'} & {*sys.modules})"
+    printed = subprocess.check_output([sys.executable, "-c", lines], cwd=Path(job.__file__).parent)
+    assert printed == b"set()\n"
 
 
 class Jobs:
-    """In place of processes: what was started, and how it goes."""
+    """In place of processes and the clock, in one pod: what was started, and how it goes."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch):
-        self.started: list[dict[str, Any]] = []
-        self.goes = JobView(JobState.DONE, "")
-        monkeypatch.setattr(job, "start", lambda _, request: self.started.append(request))
-        monkeypatch.setattr(job, "wait", lambda _: self.goes)
+        self.started: list[Request] = []
+        self.runs = False
+        self.ends = lambda report: replace(report, stored=report.name, stored_bytes=7).done()
+        """What becomes of a report while an action waits; None: the job goes on."""
+        self.now_s = NOW_S
+        monkeypatch.setattr(backup_storage, "now_s", lambda: self.now_s)
+        monkeypatch.setattr(job, "time", SimpleNamespace(time=lambda: self.now_s))
+        monkeypatch.setattr(job, "start", self._start)
+        monkeypatch.setattr(job, "runs", lambda: self.runs)
+        monkeypatch.setattr(job, "wait", lambda _: self.ends and self.end(self.ends))
+
+    def _start(self, _: str, request: str, report: Report) -> None:
+        self.started.append(Request.decode(request))
+        job.save(report)
+        self.runs = True
+
+    def end(self, change=None) -> None:
+        job.save((change or self.ends)(job.reports()[-1]))
+        self.runs = False
 
 
 @pytest.fixture
@@ -134,33 +128,145 @@ def jobs(monkeypatch: pytest.MonkeyPatch) -> Jobs:
     return Jobs(monkeypatch)
 
 
-def test_a_backup_is_made_beside_the_hooks(stored: Juju, jobs: Jobs, monkeypatch: Any):
+@pytest.fixture
+def logged(caplog: pytest.LogCaptureFixture):
+    """Return what lists the level and the text of each line on jobs."""
+    caplog.set_level(logging.INFO)
+    return lambda: [(r.levelname, r.message) for r in caplog.records if r.name == "backup_jobs"]
+
+
+def alarm_in_s(juju: Juju, jobs: Jobs, number: int = 0) -> int | None:
+    file = juju.path(number, c.REDIS, c.ALARM)
+    return int(file.read_text()) - jobs.now_s if file.exists() and file.read_text() else None
+
+
+NAME = name_at(NOW_S)
+TRACEBACK = "Traceback (most recent call last):\nMemoryError"
+
+
+def test_a_backup_is_made_beside_the_hooks(stored: Juju, jobs: Jobs, monkeypatch: Any, logged):
     monkeypatch.setenv("JUJU_CHARM_HTTP_PROXY", "http://proxy:3128")
-    results = stored.action(1, "create-backup")
+    assert stored.action(1, "create-backup") == {"backup-id": NAME, "backup-status": "finished"}
     (request,) = jobs.started
-    assert results == {"backup-id": request["name"], "backup-status": "finished"}
-    assert request["store"] == {
-        "kind": "s3",
-        "info": {**S3, **KEYS},
-        "proxies": {"http": "http://proxy:3128"},
-    }
-    assert request["about"]["unit"] == "redis-k8s/1"
-    assert request["about"]["revision"] == CHARM
-    jobs.goes = JobView(JobState.RUNS, "")
-    assert stored.action(1, "create-backup")["backup-status"] == "running"
+    assert request.store == StoreSettings("s3", {**S3, **KEYS}, {"http": "http://proxy:3128"})
+    assert (request.origin.unit, request.origin.revision) == ("redis-k8s/1", CHARM)
+    assert stored.update_status(1).unit_status == testing.ActiveStatus()
+    assert logged() == [
+        ("INFO", f"Backup {NAME} started by create-backup"),
+        ("INFO", f"Backup {NAME} finished: 7 bytes"),
+    ]
+    assert alarm_in_s(stored, jobs, 1) is None
 
 
-def test_a_backup_that_fails_at_once_fails_the_action(stored: Juju, jobs: Jobs, monkeypatch: Any):
-    jobs.goes = JobView(JobState.FAILED, "Backup X failed: no such bucket")
-    with pytest.raises(testing.ActionFailed, match="no such bucket"):
-        stored.action(1, "create-backup")
-
-    def refuse(*_: object) -> None:
-        raise JobError(messages.JOB_RUNS)
-
-    monkeypatch.setattr(job, "start", refuse)
+def test_a_backup_that_goes_on_is_shown_and_watched(stored: Juju, jobs: Jobs):
+    jobs.ends = None
+    after = stored.run(1, lambda on, _: on.action("create-backup"))
+    assert stored.context(1).action_results["backup-status"] == "running"
+    assert after.unit_status == testing.MaintenanceStatus("Creating database backup...")
+    assert alarm_in_s(stored, jobs, 1) == 10
     with pytest.raises(testing.ActionFailed, match=messages.JOB_RUNS):
         stored.action(1, "create-backup")
+    job.save(replace(job.latest(Work.BACKUP), text="5 MB"))
+    jobs.now_s += 600
+    assert stored.update_status(1).unit_status == testing.MaintenanceStatus("5 MB")
+    assert alarm_in_s(stored, jobs, 1) == 60
+
+
+def test_a_failure_fails_the_action_and_is_logged_once(stored: Juju, jobs: Jobs, logged):
+    jobs.ends = lambda report: report.failed("no such bucket")
+    text = f"Backup {NAME} failed: no such bucket"
+    with pytest.raises(testing.ActionFailed, match=text) as failed:
+        stored.action(1, "create-backup")
+    assert failed.value.state.unit_status == testing.ActiveStatus(text)
+    assert stored.update_status(1).unit_status == testing.ActiveStatus(text)
+    assert logged()[1:] == [("WARNING", text)]
+
+
+def test_a_process_that_has_died_is_logged_once_with_its_output(stored: Juju, jobs: Jobs, logged):
+    job.save(Report(Work.SCHEDULE, NAME, NOW_S))
+    (job.FOLDER / "backup.log").write_text(TRACEBACK)
+    text = f"Backup {NAME} failed: {messages.JOB_DIED}"
+    for _ in range(2):
+        assert stored.update_status(1).unit_status == testing.ActiveStatus(text)
+    assert logged() == [("ERROR", f"{text}\n{TRACEBACK}")]
+
+
+def test_a_backup_that_was_lost_with_its_pod_is_logged_by_the_next(stored, jobs, logged):
+    stored.path(1, c.REDIS, BACKUP_STATE).write_text(NAME)
+    stored.update_status(1)
+    new_pod()
+    stored.update_status(1)
+    assert logged() == [("WARNING", f"Backup {NAME} failed: it did not finish")]
+
+
+def new_pod() -> None:
+    for file in job.FOLDER.iterdir():
+        file.unlink()
+
+
+RESTORE = Report(Work.RESTORE, "a.rdb", NOW_S)
+NO_PEBBLE = RESTORE.failed("no Pebble")
+RESTORED = "Backup a.rdb was restored"
+
+
+@pytest.mark.parametrize(
+    ("process", "noted", "shown"),
+    [
+        (None, f"{NAME} a.rdb", "Backup a.rdb was not restored: it did not finish"),
+        (None, f"{NAME} a.rdb\nserves", RESTORED),
+        (None, f"{NAME} a.rdb\nloads", messages.RESTORE_LOADS),
+        (None, "2026-07-18T12:30:00Z a.rdb\nserves", ""),
+        (RESTORE, f"{NAME} a.rdb\nloads", messages.RESTORE_LOADS),
+        (RESTORE, f"{NAME} a.rdb\nno memory", "Backup a.rdb was not restored: no memory"),
+        (RESTORE, "", f"Backup a.rdb was not restored: {messages.JOB_DIED}"),
+        (NO_PEBBLE, f"{NAME} a.rdb", NO_PEBBLE.text),
+        (NO_PEBBLE, f"{NAME} a.rdb\nserves", RESTORED),
+        # An earlier restore of the same backup.
+        (NO_PEBBLE, f"{NAMES[1]} a.rdb\nserves", NO_PEBBLE.text),
+    ],
+)
+def test_a_restore_that_lost_its_process_shows_which_data_serve(
+    stored: Juju, jobs: Jobs, process, noted, shown
+):
+    if process:
+        job.save(replace(process, ended_s=NOW_S))
+    stored.path(1, c.REDIS, RESTORE_STATE).write_text(noted)
+    for _ in range(2):
+        assert stored.update_status(1).unit_status.message == shown
+
+
+@pytest.mark.parametrize("then", ["time passes", "new pod", "later failure"])
+def test_that_a_backup_was_restored_is_shown_only_while_it_is_news(stored, jobs, then):
+    job.save(RESTORE.done())
+    stored.path(0, c.REDIS, RESTORE_STATE).write_text(f"{NAME} a.rdb\nserves")
+    assert stored.update_status(0).unit_status.message == RESTORED
+    if then == "later failure":
+        jobs.ends = lambda report: report.failed("it is damaged")
+        with pytest.raises(testing.ActionFailed) as failed:
+            stored.action(0, "restore", **{"backup-id": "b.rdb"})
+        assert failed.value.state.unit_status.message == failed.value.message
+        return
+    if then == "new pod":
+        new_pod()
+    else:
+        jobs.now_s += alarm_in_s(stored, jobs)
+    assert stored.update_status(0).unit_status == testing.ActiveStatus()
+    assert alarm_in_s(stored, jobs) is None
+
+
+def test_all_units_show_that_redis_loads_a_backup(stored: Juju, jobs: Jobs):
+    loads = testing.MaintenanceStatus(messages.RESTORE_LOADS)
+    job.save(replace(RESTORE, state=JobState.LOADS))
+    jobs.runs = True
+    after = stored.update_status(0)
+    assert after.unit_status == after.app_status == loads
+    jobs.end(Report.done)
+    with pytest.MonkeyPatch.context() as other_pod:
+        other_pod.setattr(job, "FOLDER", job.FOLDER / "other")
+        assert stored.changed(1, by=0).unit_status == loads
+    assert stored.update_status(0).app_status == testing.ActiveStatus()
+    new_pod()
+    assert stored.changed(1, by=0).unit_status == testing.ActiveStatus()
 
 
 @pytest.mark.parametrize("action", ["create-backup", "list-backups"])
@@ -173,51 +279,109 @@ def test_without_a_store_the_actions_say_what_to_do(juju: Juju, jobs: Jobs, acti
     assert jobs.started == []
 
 
-NOW = datetime(2026, 7, 20, 2, 3, 4, tzinfo=timezone.utc)
-
-
 @pytest.fixture
-def at_two(stored: Juju, monkeypatch: pytest.MonkeyPatch) -> Juju:
-    """Return the application at NOW, with a schedule that was due then."""
-    monkeypatch.setattr(backup_storage, "now", lambda: NOW)
+def at_two(stored: Juju, jobs: Jobs) -> Juju:
+    """Return the application with a schedule that was due three minutes ago."""
     stored.config["backup-schedule"] = "0 2 * * *"
     return stored
 
 
-def test_the_leader_starts_a_backup_that_is_due(at_two: Juju, jobs: Jobs):
+def test_the_leader_starts_a_backup_that_is_due_in_any_hook(at_two: Juju, jobs: Jobs):
     at_two.config["backup-retention"] = "7, 30d"
     at_two.update_status(1)
-    assert jobs.started == []
-    at_two.update_status(0)
+    assert (jobs.started, alarm_in_s(at_two, jobs, 1)) == ([], None)
+    after = at_two.changed(0, by=1)
+    assert after.unit_status == testing.MaintenanceStatus(messages.BACKUP_BEGINS)
     (request,) = jobs.started
-    assert request["work"] == "schedule"
-    assert (request["due"], request["name"]) == ("2026-07-20T02:00:00Z", "2026-07-20T02:03:04Z")
-    assert request["keep"] == {"number": 7, "days": 30, "since": "2026-06-20T02:03:04Z"}
+    assert (request.work, request.name) == (Work.SCHEDULE, NAME)
+    assert name_at(request.due_s) == "2026-07-20T02:00:00Z"
+    assert request.retention == Retention(7, 30)
 
 
 @pytest.mark.parametrize(
-    ("state", "minutes", "starts"),
+    ("cron", "fails", "again"),
     [
-        (JobState.DONE, 2, False),
-        (JobState.RUNS, 2, False),
-        (JobState.DONE, 4, True),
-        (JobState.FAILED, 59, False),
-        (JobState.FAILED, 61, True),
+        ("0 2 * * *", False, "2026-07-21T02:00:00Z"),
+        ("0 2 * * *", True, "2026-07-20T03:03:04Z"),
+        ("*/2 * * * *", False, "2026-07-20T02:04:00Z"),
+        ("*/2 * * * *", True, "2026-07-20T02:04:00Z"),
     ],
 )
-def test_a_backup_is_started_once_and_after_a_failure_hourly(
-    at_two: Juju, jobs: Jobs, monkeypatch: Any, state: JobState, minutes: int, starts: bool
-):
-    since_s = NOW.timestamp() - 60 * minutes
-    monkeypatch.setattr(job, "view", lambda: JobView(state, "", since_s))
+def test_the_alarm_is_set_for_the_next_backup(at_two: Juju, jobs: Jobs, cron, fails, again):
+    at_two.config["backup-schedule"] = cron
     at_two.update_status(0)
-    assert bool(jobs.started) == starts
+    jobs.end((lambda report: report.failed("no")) if fails else None)
+    at_two.update_status(0)
+    jobs.now_s += alarm_in_s(at_two, jobs) - 1
+    at_two.update_status(0)
+    jobs.now_s += 1
+    at_two.update_status(0)
+    assert [request.name for request in jobs.started] == [NAME, again]
 
 
-def test_a_schedule_without_a_store_is_shown(juju: Juju, jobs: Jobs):
+def test_a_unit_that_is_leader_no_more_has_no_alarm(at_two: Juju, jobs: Jobs):
+    at_two.update_status(0)
+    jobs.end()
+    at_two.leader = 1
+    at_two.update_status(0)
+    assert alarm_in_s(at_two, jobs) is None
+
+
+def test_a_due_backup_waits_for_a_redis_to_copy(at_two: Juju, jobs: Jobs):
+    for number in range(3):
+        at_two.cluster.kill(host(number), c.REDIS)
+    at_two.update_status(0)
+    assert (jobs.started, alarm_in_s(at_two, jobs)) == ([], 30)
+
+
+def test_a_schedule_without_a_store_is_logged_once_and_made_up_for(juju, jobs, logged):
     juju.config["backup-schedule"] = "0 2 * * *"
-    assert app_status(juju) == testing.BlockedStatus(messages.NO_STORE)
+    for _ in range(2):
+        assert app_status(juju) == testing.BlockedStatus(messages.NO_STORE)
+    assert logged() == [("WARNING", f"Backup {NAME} failed: {messages.NO_STORE}")]
+    relate(juju)
+    juju.update_status(0)
     assert jobs.started == []
+    relate(juju, **S3, **KEYS)
+    juju.update_status(0)
+    assert len(jobs.started) == 1
+
+
+COLLECTOR = 41
+
+
+def facts(juju: Juju) -> dict[str, str]:
+    """Return what the leader has Prometheus record of backups."""
+    juju.update_status(juju.leader)
+    rules = json.loads(juju.related[COLLECTOR].told["alert_rules"])["groups"][-1]["rules"]
+    return {r["record"]: r["expr"][7:-1] for r in rules if "backup" in r["record"]}
+
+
+def test_the_metrics_of_backups_outlive_pods_units_and_leaders(stored: Juju, jobs: Jobs):
+    relate(stored, c.METRICS_RELATION, COLLECTOR)
+    assert facts(stored) == {"redis_last_backup_failed": "0"}
+    stored.action(1, "create-backup")
+    new_pod()
+    good = {
+        "redis_last_backup_failed": "0",
+        "redis_last_backup_timestamp_seconds": str(NOW_S),
+        "redis_last_backup_size_bytes": "7",
+    }
+    assert facts(stored) == good
+    jobs.now_s += 60
+    jobs.ends = lambda report: report.failed("no")
+    with pytest.raises(testing.ActionFailed):
+        stored.action(0, "create-backup")
+    stored.update_status(0)
+    new_pod()
+    stored.unit_data[1], stored.leader = {}, 2
+    assert facts(stored) == {**good, "redis_last_backup_failed": "1"}
+    stored.config["backup-schedule"] = "@daily"
+    due = facts(stored)["redis_next_backup_timestamp_seconds"]
+    assert name_at(int(due)) == "2026-07-21T00:00:00Z"
+    later = name_at(jobs.now_s + 1)
+    jobs.end(lambda report: replace(report, stored=later).done())
+    assert facts(stored)["redis_last_backup_failed"] == "0"
 
 
 RETIRED, *AGE_KEYS = ["AGE-SECRET-KEY-1" + letter * 58 for letter in "RAB"]
@@ -233,7 +397,7 @@ def test_the_keys_of_the_operator_go_to_the_process(stored: Juju, jobs: Jobs):
     stored.action(1, "create-backup")
     give_key(stored, "# created: today\n# {}\n{}\n{}\n".format(RETIRED, *AGE_KEYS))
     stored.action(1, "create-backup")
-    assert [request["agent"]["keys"] for request in jobs.started] == ["", "\n".join(AGE_KEYS)]
+    assert [request.keys for request in jobs.started] == ["", "\n".join(AGE_KEYS)]
 
 
 def test_without_its_key_nothing_is_stored(stored: Juju, jobs: Jobs):
@@ -255,43 +419,78 @@ def test_nothing_is_cancelled_where_nothing_runs(juju: Juju):
 
 
 @pytest.mark.parametrize(
-    ("goes", "is_late"),
+    ("state", "is_late"),
     [
-        (JobView(JobState.FAILED, "it was cancelled"), False),
-        (JobView(JobState.RUNS, "it waits for the store"), False),
-        (JobView(JobState.RUNS, messages.RESTORE_LOADS), True),
-        (JobView(JobState.DONE, ""), True),
+        (JobState.CANCELLED, False),
+        # It waits for the store.
+        (JobState.RUNS, False),
+        (JobState.LOADS, True),
+        (JobState.DONE, True),
     ],
 )
-def test_a_cancellation_ends_the_process_or_fails(stored, jobs, monkeypatch, goes, is_late):
+def test_a_cancellation_ends_the_process_or_fails(stored, jobs, monkeypatch, state, is_late):
     sent = []
     monkeypatch.setattr(job, "cancel", lambda by=signal.SIGTERM: sent.append(by) or True)
-    jobs.goes = goes
+    jobs.ends = None
+    job.save(replace(RESTORE, state=state))
     with pytest.raises(testing.ActionFailed, match="Too late") if is_late else nullcontext():
         stored.action(0, "cancel-backup")
     assert (signal.SIGKILL in sent) != is_late
+    assert (job.latest(Work.RESTORE).state is JobState.CANCELLED) != is_late
 
 
 def test_what_looks_like_a_number_stays_text(juju: Juju, jobs: Jobs):
     info = {"bucket": "2026", "path": "1.10", "access-key": "true", "secret-key": "12345678"}
     relate(juju, **info)
     juju.action(0, "create-backup")
-    assert jobs.started[0]["store"]["info"] == info
+    assert jobs.started[0].store.info == info
+
+
+OWN = Manifest("redis-k8s", MODEL, backup_id=NAMES[0], bytes=48_200_000, keys=120433)
+
+
+def store_has(monkeypatch: pytest.MonkeyPatch, *manifests: Manifest) -> None:
+    printed = json.dumps([each.encode() for each in manifests])
+    monkeypatch.setattr(job, "ask", lambda *_: (printed, ""))
 
 
 def test_the_list_is_a_table_or_json(stored: Juju, monkeypatch: Any):
-    found = list(NAMES)
-    monkeypatch.setattr(job, "ask", lambda *_: json.dumps(found))
+    other = Manifest("shop", "prod", backup_id=NAMES[1], bytes=90, keys=0)
+    store_has(monkeypatch, OWN, other, Manifest(backup_id="damaged"))
     assert stored.action(2, "list-backups")["backups"].splitlines() == [
-        "backup-id            | backup-status",
-        "------------------------------------",
-        "2026-07-20T12:30:00Z | finished",
-        "2026-07-19T12:30:00Z | finished",
+        "backup-id            | backup-status | application | size    | keys",
+        "-------------------------------------------------------------------",
+        "2026-07-20T12:30:00Z | finished      | redis-k8s   | 48.2 MB | 120433",
+        "2026-07-19T12:30:00Z | finished      | prod.shop   | 90 B    | 0",
+        "damaged              | finished",
     ]
     as_json = json.loads(stored.action(2, "list-backups", output="json")["backups"])
-    assert as_json == [{"backup-id": name, "backup-status": "finished"} for name in NAMES]
-    found.clear()
+    assert [each.pop("backup-status") for each in as_json] == ["finished"] * 3
+    assert as_json == [
+        {"backup-id": NAMES[0], "application": "redis-k8s", "size": 48_200_000, "keys": 120433},
+        {"backup-id": NAMES[1], "application": "shop", "model": "prod", "size": 90, "keys": 0},
+        {"backup-id": "damaged"},
+    ]
+    store_has(monkeypatch)
     assert stored.action(2, "list-backups") == {"backups": "No backups found."}
+
+
+@pytest.mark.parametrize("output", ["table", "json"])
+@pytest.mark.parametrize("count", [1000, 1900, 9000])
+def test_a_long_list_fits_the_result_of_an_action(stored, monkeypatch, output, count):
+    store_has(monkeypatch, *[OWN] * count)
+    results = stored.action(2, "list-backups", output=output)
+    text = results["backups"]
+    assert len(text) <= RESULT_LIMIT_BYTES
+    assert (text.count("finished") == count) == (count < 9000)
+    assert ("warning" in results) == (text.count("120433") < count) == (count > 1000)
+
+
+def test_a_restore_of_another_application_says_so(stored: Juju, jobs: Jobs, logged):
+    jobs.ends = lambda report: replace(report, warning="it is of shop").done()
+    assert stored.action(0, "restore", **{"backup-id": "a.rdb"})["warning"] == "it is of shop"
+    assert stored.update_status(0).unit_status.message == f"{RESTORED}; it is of shop"
+    assert logged()[-1] == ("WARNING", f"{RESTORED}; it is of shop")
 
 
 def test_a_list_that_cannot_be_had_fails(stored: Juju, monkeypatch: Any):
@@ -308,8 +507,8 @@ def test_a_restore_runs_on_the_leader_and_leaves_the_primary_where_it_is(stored:
         stored.action(1, "restore", **{"backup-id": NAMES[0]})
     results = stored.action(0, "restore", **{"backup-id": NAMES[0]})
     (request,) = jobs.started
-    assert results == {"restore": f"initiated for {NAMES[0]}", "saved-as": request["saved_as"]}
-    assert (request["work"], request["name"]) == ("restore", NAMES[0])
+    assert results == {"restore": f"initiated for {NAMES[0]}", "saved-as": NAME}
+    assert (request.work, request.name) == (Work.RESTORE, NAMES[0])
     assert stored.cluster.primary == host(0)
 
 
@@ -322,7 +521,7 @@ def test_one_alone_restores_as_the_primary(deploy: Deploy, jobs: Jobs):
 
 def test_a_restore_may_leave_the_present_data_unsaved(stored: Juju, jobs: Jobs):
     results = stored.action(0, "restore", **{"backup-id": NAMES[0], "skip-backup": True})
-    assert (results["saved-as"], jobs.started[0]["saves"]) == ("none", False)
+    assert (results["saved-as"], jobs.started[0].saves) == ("none", False)
 
 
 def test_nothing_is_restored_during_a_refresh(stored: Juju, jobs: Jobs):

@@ -5,9 +5,9 @@
 
 from __future__ import annotations
 
+import json
 import os
 import signal
-import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -15,67 +15,77 @@ import pytest
 
 import job
 import messages
-from job import JobError, JobState, JobView
+from job import JobError, JobState, Report, Work
 
 BEGIN = """
 import json, pathlib, signal, sys, time
 import job
 request = json.load(sys.stdin)
 job.FOLDER = pathlib.Path(request["folder"])
+report = job.latest(job.Work.BACKUP)
 """
+BEGUN = Report(Work.BACKUP, "first", 1.0)
 Start = Callable[[str], None]
 
 
 @pytest.fixture
 def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
     """Return what starts the lines of a program."""
-    monkeypatch.setattr(job, "FOLDER", tmp_path / "job")
     monkeypatch.syspath_prepend(tmp_path)
 
     def begin(lines: str) -> None:
         (tmp_path / "the_work.py").write_text(BEGIN + lines)
-        job.start("the_work", {"folder": str(job.FOLDER), "key": "secret"})
+        job.start("the_work", json.dumps({"folder": str(job.FOLDER), "key": "secret"}), BEGUN)
 
     yield begin
     job.cancel()
     job.wait(10)
 
 
+def ended() -> Report:
+    job.wait(30)
+    assert not job.runs()
+    return job.latest(Work.BACKUP)
+
+
 def test_before_the_first_one_there_is_nothing_to_see(start: Start):
-    assert job.view() is None
+    assert job.reports() == ()
     assert not job.cancel()
 
 
-def test_it_says_how_it_goes_and_how_it_has_ended(start: Start):
+def test_it_says_how_it_has_ended(start: Start):
     start(
-        "job.report(job.JobState.RUNS, 'half')\n"
         "while not (job.FOLDER / 'go').exists(): time.sleep(0.01)\n"
-        "job.report(job.JobState.FAILED, 'no space')\n"
+        "job.save(report.failed('no space'))\n"
     )
-    while job.view() == JobView(JobState.RUNS, ""):
-        time.sleep(0.01)
-    assert job.view() == JobView(JobState.RUNS, "half")
+    assert (job.runs(), job.reports()) == (True, (BEGUN,))
     (job.FOLDER / "go").touch()
-    assert job.wait(10) == JobView(JobState.FAILED, "no space")
+    assert (ended().state, ended().text) == (JobState.FAILED, "Backup first failed: no space")
 
 
 def test_there_is_one_at_a_time(start: Start):
     start("time.sleep(30)")
     with pytest.raises(JobError, match=f"^{messages.JOB_RUNS}$"):
         start("pass")
-    assert job.view() == JobView(JobState.RUNS, "")
     assert job.cancel()
     job.wait(10)
-    start("job.report(job.JobState.DONE)")
-    assert job.wait(10) == JobView(JobState.DONE, "")
+    start("job.save(report.done())")
+    assert ended().state is JobState.DONE
 
 
 def test_one_that_was_killed_holds_up_nothing(start: Start):
     start("time.sleep(30)")
     os.kill(int((job.FOLDER / "lock").read_text()), signal.SIGKILL)
-    assert job.wait(10) == JobView(JobState.FAILED, messages.JOB_DIED)
-    start("job.report(job.JobState.DONE)")
-    assert job.wait(10) == JobView(JobState.DONE, "")
+    assert ended() == BEGUN
+    start("job.save(report.done())")
+    assert ended().state is JobState.DONE
+
+
+def test_one_that_crashes_leaves_its_traceback_once(start: Start):
+    start("import no_such_module")
+    ended()
+    assert "ModuleNotFoundError" in job.take_output(Work.BACKUP)
+    assert job.take_output(Work.BACKUP) == ""
 
 
 def test_it_is_in_no_group_that_ends_with_the_hook(start: Start):
@@ -97,10 +107,10 @@ def test_a_short_one_is_waited_for(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     monkeypatch.syspath_prepend(tmp_path)
     lines = "import json, sys, time\nfound = json.load(sys.stdin)\n"
     (tmp_path / "the_question.py").write_text(f"{lines}print(found['what'])")
-    assert job.ask("the_question", {"what": "this"}, 10) == "this\n"
+    assert job.ask("the_question", '{"what": "this"}', 10) == ("this\n", "")
     (tmp_path / "the_question.py").write_text(f"{lines}sys.exit('no such thing')")
     with pytest.raises(JobError, match="^no such thing$"):
-        job.ask("the_question", {}, 10)
+        job.ask("the_question", "{}", 10)
     (tmp_path / "the_question.py").write_text(f"{lines}time.sleep(30)")
     with pytest.raises(JobError, match="no answer within"):
-        job.ask("the_question", {}, 0.5)
+        job.ask("the_question", "{}", 0.5)

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
 
@@ -84,6 +83,7 @@ def test_every_option_is_checked_by_juju_or_here():
         ("client-output-buffer-limit-pubsub", "0 1K 007", "0 1024 7"),
         ("client-output-buffer-limit-pubsub", "pubsub 32mb 8mb 60", "33554432 8388608 60"),
         ("client-output-buffer-limit-pubsub", "32 MB, 8 MB, 60s", "33554432 8388608 60"),
+        ("backup-schedule", "@Daily\n", "0 0 * * *"),
         ("backup-schedule", " 0  2 * * MON-FRI\n", "0 2 * * MON-FRI"),
         ("backup-schedule", "\u201c*/5 * * * *\u201d", "*/5 * * * *"),
         *(
@@ -142,6 +142,7 @@ WRONG = [
     ("backup-retention", "7 months"),
     ("backup-retention", "seven"),
     ("backup-schedule", "daily"),
+    ("backup-schedule", "@reboot"),
     ("backup-schedule", "0 2 * *"),
     ("backup-schedule", "0 0 2 * * *"),
     ("backup-schedule", "0 25 * * *"),
@@ -216,31 +217,3 @@ def test_the_number_of_databases_can_be_raised_and_not_lowered():
     assert found.problem == (
         'databases cannot be "8": set it to 16 or more, since there may be data in all of them'
     )
-
-
-@pytest.mark.parametrize(
-    ("schedule", "due"),
-    [
-        ("0 2 * * *", "2026-07-20 02:00"),
-        ("30 12 * * *", "2026-07-20 12:30"),
-        ("31 12 * * *", "2026-07-19 12:31"),
-        ("0 0 * * sun", "2026-07-19 00:00"),
-        ("0 0 29 2 *", "2024-02-29 00:00"),
-    ],
-)
-def test_a_schedule_was_due_at_its_latest_time(schedule: str, due: str):
-    now = datetime(2026, 7, 20, 12, 30, 5, 7, tzinfo=timezone.utc)
-    assert f"{options.last_due(schedule, now):%Y-%m-%d %H:%M}" == due
-
-
-@pytest.mark.parametrize(
-    ("retention", "kept"),
-    [
-        ("", {}),
-        ("7", {"number": 7}),
-        ("7, 30d", {"number": 7, "days": 30}),
-        ("4 Weeks 10", {"number": 10, "days": 28}),
-    ],
-)
-def test_a_retention_is_a_number_and_an_age(retention: str, kept: dict[str, int]):
-    assert options.kept(retention) == kept

@@ -21,7 +21,7 @@ from acl import User, digest
 from decisions import password_rotation
 from decisions.upgrade import RolloutView
 from errors import ErrorKind
-from job import JobState, JobView
+from job import JobState, Report, Work
 from options import Config
 from relations.backup_storage import BackupsView
 from relations.redis_relation import Client, ClientsView
@@ -34,10 +34,12 @@ from state import (
     Image,
     KnownReplica,
     Logins,
+    Stop,
     Switchover,
     UnsupportedData,
 )
 from tests.unit import reference
+from tests.unit.juju import Juju
 from tests.unit.states import (
     APP,
     CREDENTIALS,
@@ -138,18 +140,41 @@ def logins_of(kind: str, **changed: str) -> Logins:
     return replace(logins, accepted={**logins.accepted, **by_hand})
 
 
+def with_job(state: ClusterState, report: Report) -> ClusterState:
+    return state.having(BackupsView(is_wanted=True, reports=(report,)))
+
+
+def restoring(state: ClusterState) -> ClusterState:
+    return state.having(BackupsView(restoring=frozenset({H2})))
+
+
+def switching(state: ClusterState) -> ClusterState:
+    """Return a state in which only the Sentinel of the last unit still speaks plain text."""
+    records = dict.fromkeys(state.planned, TlsRecord(Mode.TLS, redis=CERT, sentinel=CERT))
+    records[H2] = TlsRecord(Mode.TLS, redis=CERT, sentinel=PLAIN)
+    return replace(state, tls=TlsView(wanted=True, active=True, records=records))
+
+
+RESTORE = Report(Work.RESTORE, "dump.rdb", 0.0)
 UNIT_CASES: list[tuple[str, str, ClusterState]] = [
+    ("maintenance", "Creating database backup...", with_job(REPLICA, Report(Work.BACKUP, "a", 0))),
+    ("maintenance", "Restoring a backup...", with_job(REPLICA, RESTORE)),
+    ("maintenance", messages.RESTORE_LOADS, restoring(REPLICA)),
     (
         "maintenance",
-        "Creating database backup...",
-        at_rest().having(BackupsView(job=JobView(JobState.RUNS, ""))),
+        messages.RESTORE_LOADS,
+        with_job(REPLICA, replace(RESTORE, state=JobState.LOADS)),
+    ),
+    ("active", "Backup dump.rdb was restored", with_job(at_rest(), RESTORE.done())),
+    (
+        "maintenance",
+        "Turning TLS on: waiting for redis-k8s/2",
+        switching(own_sentinel(has_majority=False)),
     ),
     (
-        "active",
-        "Backup dump.rdb was restored",
-        at_rest().having(
-            BackupsView(job=JobView(JobState.DONE, messages.RESTORED.format(name="dump.rdb")))
-        ),
+        "maintenance",
+        "The pod is stopping",
+        replace(REPLICA, trigger=Stop(), redis_container=ContainerView()),
     ),
     (
         "blocked",
@@ -549,6 +574,8 @@ FORUM = Client(2, "forum", can={"forum/0": False})
 OLD_CLIENT = replace(at_rest(), clients=ClientsView((FORUM,)))
 LET_IN = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"forum"})))
 APP_CASES: list[tuple[str, str, ClusterState]] = [
+    ("waiting", messages.STORE_AWAITED, at_rest().having(BackupsView(is_store_awaited=True))),
+    ("maintenance", messages.RESTORE_LOADS, restoring(refuses(at_rest(), ErrorKind.LOADING))),
     ("blocked", "The primary could not be moved: NOGOODSLAVE", DEPARTS),
     (
         "waiting",
@@ -671,7 +698,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         "Missing or invalid backup storage credentials",
-        at_rest().having(BackupsView(messages.BAD_STORE)),
+        at_rest().having(BackupsView(problem=messages.BAD_STORE)),
     ),
     ("active", "Redis is open without a password for forum", LET_IN),
     # What is wrong with Redis itself comes first.
@@ -851,6 +878,37 @@ def test_a_change_that_goes_on_does_not_hide(
     found = of_app(trouble(progress(at_rest())))
     assert (found.name, words in found.message) == ("waiting", True), found
     assert of_app(progress(at_rest())).name == "maintenance"
+
+
+def test_a_restore_explains_what_it_causes_but_not_a_lost_primary():
+    behind = with_redis(own_sentinel(primary_down_ms=1), h1=replica(H0, link_up=False))
+    assert of_unit(restoring(behind)).message == messages.RESTORE_LOADS
+    assert "is down" in of_unit(restoring(down(REPLICA))).message
+    # The word of a unit that was removed does not count.
+    assert of_unit(restoring(PAIR)) == ops.ActiveStatus()
+
+
+def test_a_restore_is_not_shown_once_its_keys_are_gone():
+    restored = with_job(REPLICA, replace(RESTORE, restores_keys=True).done())
+    assert "was restored" in of_unit(with_redis(restored, h1=replica(H0, has_keys=True))).message
+    assert of_unit(with_redis(restored, h1=replica(H0, has_keys=False))) == ops.ActiveStatus()
+
+
+def test_a_change_of_tls_explains_what_it_causes_but_not_lost_units():
+    for effect in (with_sentinels(REPLICA, h1=None), own_sentinel(primary_down_ms=1)):
+        assert of_unit(switching(effect)).message.startswith("Turning TLS on")
+    assert of_unit(switching(REPLICA)) == ops.ActiveStatus()
+    assert "Waiting for majority" in of_unit(switching(silent(no_majority(at_rest())))).message
+    assert "is down" in of_unit(switching(down(REPLICA))).message
+    # A new application with TLS changes nothing.
+    assert "Waiting for majority" in of_unit(turning(no_majority(REPLICA))).message
+
+
+def test_a_removed_unit_does_not_wait_for_the_peer_relation_that_has_ended(juju: Juju):
+    juju.dying.add(0)
+    after = juju.run(0, lambda on, _: on.update_status(), relations=set())
+    assert after.unit_status == ops.MaintenanceStatus("Leaving")
+    assert after.app_status.message != messages.NO_PEERS
 
 
 def test_where_a_unit_leaves_only_that_is_told():

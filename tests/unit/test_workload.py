@@ -51,6 +51,9 @@ CALLS: dict[str, Callable[[Workload], Any]] = {
     "sentinel_serves": lambda w: w.sentinel_serves(),
     "restart": lambda w: w.restart("sentinel"),
     "drop_sentinel_state": lambda w: w.drop_sentinel_state(),
+    "exists": lambda w: w.exists("/file"),
+    "remove": lambda w: w.remove("/file"),
+    "set_alarm": lambda w: w.set_alarm(1),
     "notify_later": lambda w: w.notify_later(),
 }
 

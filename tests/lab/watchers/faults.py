@@ -253,6 +253,14 @@ def _renew(cluster: Secured) -> None:
     follow_renewal(cluster, before, has_new_authority=False)
 
 
+def _schedule_backups_without_a_store(cluster: Cluster) -> None:
+    cluster.model.config(APP, {"backup-schedule": "@daily"})
+
+
+def _schedule_no_backups(cluster: Cluster) -> None:
+    cluster.model.config(APP, {"backup-schedule": ""})
+
+
 def _leave(cluster: Cluster) -> None:
     cluster.model.remove_unit(APP, len(cluster.units()))
 
@@ -314,6 +322,12 @@ FAULTS = (
     Fault("a Sentinel is gone", ("SentinelDown",), _sentinel_ends, _sentinel_returns),
     Fault("a Sentinel stands still for 3 s", ("SentinelTilt",), _stand_still),
     Fault("an exporter freezes", ("HostDown",), _freeze_an_exporter, _thaw),
+    Fault(
+        "backups are due, and there is no store",
+        ("RedisBackupFailed", "RedisBackupOverdue"),
+        _schedule_backups_without_a_store,
+        _schedule_no_backups,
+    ),
     Fault("no unit is left", ("HostMetricsMissing",), _leave, _come_back),
     Fault(
         "certificates that last for 6 days",

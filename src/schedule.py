@@ -1,0 +1,80 @@
+# Copyright 2026 Canonical Ltd.
+# See LICENSE file for licensing details.
+
+"""When backups are due, and which of them are kept. Times are seconds since 1970."""
+
+import re
+from dataclasses import dataclass
+from datetime import datetime, timezone
+
+_NICKNAMES = {
+    "@hourly": "0 * * * *",
+    "@daily": "0 0 * * *",
+    "@midnight": "0 0 * * *",
+    "@weekly": "0 0 * * 0",
+    "@monthly": "0 0 1 * *",
+    "@yearly": "0 0 1 1 *",
+    "@annually": "0 0 1 1 *",
+}
+_LIMIT = re.compile(r"(?P<count>[1-9]\d{0,4}) ?(?P<unit>d|days?|w|weeks?)?", re.ASCII)
+_BETWEEN_LIMITS = re.compile(r" ?[,;] ?| (?=\d)")
+
+
+def parse(text: str) -> str | None:
+    """Return a schedule in the five fields of cron; None: it is invalid, or never due."""
+    fields = _NICKNAMES.get(text.lower(), text)
+    # cronsim takes a sixth field for seconds.
+    if len(fields.split()) != 5:
+        return None
+    try:
+        next_due_s(fields, 0)
+    except ValueError:
+        return None
+    return fields
+
+
+def last_due_s(schedule: str, now_s: float) -> int:
+    """Return the latest time of a schedule, the current minute included."""
+    return _search(schedule, now_s // 60 * 60 + 60, backwards=True)
+
+
+def next_due_s(schedule: str, after_s: float) -> int:
+    return _search(schedule, after_s, backwards=False)
+
+
+def _search(schedule: str, from_s: float, backwards: bool) -> int:
+    # Only an application with a schedule needs it.
+    from cronsim import CronSim, CronSimError
+
+    start = datetime.fromtimestamp(int(from_s), timezone.utc)
+    try:
+        return int(next(CronSim(schedule, start, reverse=backwards)).timestamp())
+    except (CronSimError, StopIteration) as e:
+        raise ValueError(f"{schedule} is no schedule") from e
+
+
+@dataclass(frozen=True)
+class Retention:
+    """How many backups to keep, and for how long; None: no such limit."""
+
+    number: int | None = None
+    days: int | None = None
+
+
+def parse_retention(text: str) -> Retention | None:
+    """Read a number, an age, or both, such as ``7, 30d``; None: the text is none of these."""
+    if not text:
+        return Retention()
+    number = days = None
+    for part in _BETWEEN_LIMITS.split(text.lower()):
+        found = _LIMIT.fullmatch(part)
+        if found is None:
+            return None
+        count, unit = int(found["count"]), found["unit"]
+        if unit is None and number is None:
+            number = count
+        elif unit is not None and days is None:
+            days = 7 * count if unit.startswith("w") else count
+        else:
+            return None
+    return Retention(number, days)
