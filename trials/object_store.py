@@ -72,6 +72,7 @@ def running(
             "-s3.port.lance=0",
             "-s3.autoCreateBucket=false",
             "-master.volumeSizeLimitMB=64",
+            "-master.telemetry=false",
             # It is alone, and may lead at once.
             "-master.heartbeatInterval=50ms",
             "-master.electionTimeout=100ms",
