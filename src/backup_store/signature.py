@@ -1,0 +1,60 @@
+# Copyright 2026 Canonical Ltd.
+# See LICENSE file for licensing details.
+
+"""AWS Signature Version 4, with which S3 takes requests."""
+
+import hashlib
+import hmac
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from urllib.parse import quote, urlencode
+
+_ALGORITHM = "AWS4-HMAC-SHA256"
+
+
+@dataclass(frozen=True)
+class Request:
+    method: str
+    path: str
+    """Quoted."""
+    query: Mapping[str, str]
+    headers: Mapping[str, str]
+    """With ``host``; the names are in lower case."""
+    body: bytes = field(default=b"", repr=False)
+
+    @property
+    def query_string(self) -> str:
+        return urlencode(sorted(self.query.items()), quote_via=quote)
+
+    @property
+    def target(self) -> str:
+        return f"{self.path}?{self.query_string}" if self.query else self.path
+
+
+def signed_headers(
+    request: Request, access_key: str, secret_key: str, region: str, now_utc: datetime
+) -> dict[str, str]:
+    """Return the headers of a request together with those that sign it."""
+    time = f"{now_utc:%Y%m%dT%H%M%SZ}"
+    body_digest = hashlib.sha256(request.body).hexdigest()
+    headers = {**request.headers, "x-amz-content-sha256": body_digest, "x-amz-date": time}
+
+    names = ";".join(sorted(headers))
+    lines = "".join(f"{name}:{headers[name]}\n" for name in sorted(headers))
+    canonical = [request.method, request.path, request.query_string, lines, names, body_digest]
+    request_digest = hashlib.sha256("\n".join(canonical).encode()).hexdigest()
+
+    scope_parts = [f"{now_utc:%Y%m%d}", region, "s3", "aws4_request"]
+    key = f"AWS4{secret_key}".encode()
+    for part in scope_parts:
+        key = hmac.digest(key, part.encode(), "sha256")
+
+    scope = "/".join(scope_parts)
+    text = "\n".join([_ALGORITHM, time, scope, request_digest])
+    signature = hmac.digest(key, text.encode(), "sha256").hex()
+    headers["authorization"] = (
+        f"{_ALGORITHM} Credential={access_key}/{scope}, "
+        f"SignedHeaders={names}, Signature={signature}"
+    )
+    return headers

@@ -1,0 +1,423 @@
+# Copyright 2026 Canonical Ltd.
+# See LICENSE file for licensing details.
+
+"""The store against servers on loopback: a fake that fails on demand, and SeaweedFS."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import json
+import socket
+import subprocess
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from obstore.store import S3Store
+
+from backup_store import PART_BYTES, MissingError, Store, StoreError, transport
+from tests.functional.conftest import BLOCK
+from tests.functional.fake_store import BUCKET, HANG_UP, FakeStore, Reply, refusal
+from trials import object_store
+from trials.authority import Authority
+
+NAME = "2026-07-20T12:30:00Z"
+BLOCKS = [bytes([number]) * 1_000_000 for number in range(12)]
+ACCESS_KEY, SECRET_KEY = "the-access-key", "dGhlLXNlY3JldA=="
+HOST = f"{BLOCK}.42"
+AUTHORITY = Authority("of the store")
+all_kinds = pytest.mark.parametrize("kind", ["s3", "azure", "gcs"])
+
+
+@pytest.fixture
+def closed():
+    """Yield a store that does not listen yet."""
+    with FakeStore() as server:
+        yield server
+
+
+@pytest.fixture
+def fake(closed):
+    with closed.listening():
+        yield closed
+
+
+def store_at(server, kind="s3", retry_s=0.0, proxies=None, **changes) -> Store:
+    info = {"endpoint": server.endpoint, "path": "redis", "secret-key": SECRET_KEY}
+    if kind == "s3":
+        info |= {"bucket": BUCKET, "access-key": ACCESS_KEY}
+    elif kind == "azure":
+        info |= {"container": BUCKET, "storage-account": "shop"}
+    else:
+        key_file = {"private_key": "", "private_key_id": "1", "client_email": ""}
+        key_file |= {"gcs_base_url": server.endpoint, "disable_oauth": True}
+        info |= {"bucket": BUCKET, "secret-key": json.dumps(key_file)}
+    info |= {name.replace("_", "-"): value for name, value in changes.items()}
+    return Store(kind, info, proxies or {}, retry_s)
+
+
+def failure(call, *arguments) -> str:
+    with pytest.raises(StoreError) as raised:
+        call(*arguments)
+    return str(raised.value)
+
+
+# Certificates
+
+
+def use_self_signed(server, folder) -> str:
+    """Give a server what ``openssl req -x509`` makes, which is marked as an authority."""
+    words = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=store"
+    words += " -keyout key -out cert -addext subjectAltName=IP:127.0.0.1"
+    subprocess.run(["openssl", *words.split()], cwd=folder, check=True, capture_output=True)
+    server.use_tls(folder / "cert", folder / "key")
+    return (folder / "cert").read_text()
+
+
+def use_issued(server, folder, issued) -> None:
+    files = issued.write(folder)
+    server.use_tls(files["cert-file"], files["key-file"])
+
+
+def test_a_self_signed_certificate_in_the_chain_is_trusted(fake, tmp_path):
+    certificate = use_self_signed(fake, tmp_path)
+    store = store_at(fake, tls_ca_chain=json.dumps([certificate]))
+    store.write(NAME, iter(BLOCKS))
+    assert b"".join(store.stream(NAME)) == b"".join(BLOCKS)
+
+
+@pytest.mark.parametrize("given", ["cert", "ca"])
+def test_a_chain_without_its_root_is_trusted(fake, tmp_path, given):
+    issued = Authority("intermediate", above=AUTHORITY).issue("127.0.0.1")
+    use_issued(fake, tmp_path, issued)
+    assert store_at(fake, tls_ca_chain=getattr(issued, given)).names() == []
+
+
+@all_kinds
+@pytest.mark.parametrize(
+    ("issued", "causes"),
+    [
+        (Authority("another").issue("127.0.0.1"), ["local issuer", "UnknownIssuer"]),
+        (AUTHORITY.issue("127.0.0.2"), ["mismatch", "NotValidForName"]),
+        (AUTHORITY.issue("127.0.0.1", days=-1, starts=-2), ["expired", "Expired"]),
+    ],
+    ids=["issuer", "name", "expired"],
+)
+def test_a_wrong_certificate_fails_at_once_with_its_cause(fake, tmp_path, kind, issued, causes):
+    use_issued(fake, tmp_path, issued)
+    text = failure(store_at(fake, kind, retry_s=60, tls_ca_chain=AUTHORITY.pem).names)
+    assert text.startswith(f"{fake.endpoint}: its certificate is not accepted: ")
+    assert any(cause in text for cause in causes), text
+    assert fake.connections == 1
+
+
+def test_a_store_without_tls_is_told_from_a_wrong_certificate(fake):
+    store = store_at(fake, endpoint=fake.endpoint.removeprefix("http://"))
+    assert failure(store.names).endswith("it has no TLS; begin endpoint with http://")
+
+
+# Causes
+
+
+@all_kinds
+def test_a_closed_port_is_named(closed, kind):
+    assert failure(store_at(closed, kind).names) == f"{closed.endpoint}: Connection refused"
+
+
+@all_kinds
+def test_a_store_that_stays_silent_is_named(closed, kind, monkeypatch):
+    monkeypatch.setattr(transport, "SILENCE_S", 0.2)
+    closed.server_activate()
+    assert failure(store_at(closed, kind).names).startswith(f"{closed.endpoint}: timed out")
+
+
+def test_an_unknown_name_is_named_with_the_style_that_made_it(closed, monkeypatch):
+    def resolve(*_):
+        raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
+
+    monkeypatch.setattr(socket, "getaddrinfo", resolve)
+    store = store_at(closed, endpoint="store.invalid", s3_uri_style="host")
+    assert failure(store.names) == (
+        "https://backups.store.invalid (s3-uri-style=host): "
+        "the host name does not resolve: Name or service not known"
+    )
+
+
+@all_kinds
+@pytest.mark.parametrize(
+    ("status", "code"), [(403, "AccessDenied"), (507, "StorageFull"), (404, "NoSuchBucket")]
+)
+def test_a_refusal_fails_at_once_with_the_words_of_the_store(fake, kind, status, code):
+    fake.intercept = lambda _: refusal(status, code, "Not for <you>,\n  not today.")
+    store = store_at(fake, kind, retry_s=60)
+    calls = [store.read, store.size, store.delete, lambda name: store.write(name, b"")]
+    for call in calls:
+        assert failure(call, NAME).startswith(f"{fake.endpoint}: {code}: Not for <you>, not today")
+    assert len(fake.asked) == len(calls)
+
+
+OTHER_REGION = "<Region>eu-west-1</Region>"
+NO_REGION = "(no region is set, so us-east-1 was used)"
+
+
+@pytest.mark.parametrize(
+    ("region", "reply", "end"),
+    [
+        (
+            "",
+            refusal(400, "AuthorizationHeaderMalformed", "wrong region", OTHER_REGION),
+            f"wrong region; set region=eu-west-1 {NO_REGION}",
+        ),
+        (
+            "eu-west-2",
+            Reply(301, headers={"x-amz-bucket-region": "eu-west-1", "Location": "/there"}),
+            "HTTP 301; set region=eu-west-1",
+        ),
+        ("", refusal(400, "InvalidRegion"), f"InvalidRegion; check region {NO_REGION}"),
+        ("", refusal(403, "SignatureDoesNotMatch"), f"check secret-key and region {NO_REGION}"),
+        ("", refusal(403, "RequestTimeTooSkewed"), "clock of the Kubernetes node or of the store"),
+        ("", refusal(403, "Denied", f"{ACCESS_KEY}, {SECRET_KEY}"), "Denied: ***, ***"),
+        ("", Reply(502, "<html><h1>Bad Gateway</h1></html>"), "HTTP 502: Bad Gateway"),
+        ("", Reply(404, "page not found"), "HTTP 404: page not found; check endpoint"),
+        ("", Reply(200, "<html>Console</html>"), "no ListBucketResult of S3; check endpoint"),
+        ("", Reply(200, "cut", {"Content-Length": "9"}), "ended before the whole answer"),
+    ],
+)
+def test_a_failure_names_what_to_change(fake, region, reply, end):
+    fake.intercept = lambda _: reply
+    assert failure(store_at(fake, region=region).names).endswith(end)
+    assert len(fake.asked) == 1
+
+
+@pytest.mark.parametrize("has_tls", [False, True])
+def test_a_quota_is_named_though_the_store_does_not_read_the_part(fake, tmp_path, has_tls):
+    chain = use_self_signed(fake, tmp_path) if has_tls else ""
+    full = refusal(403, "QuotaExceeded", "The bucket has 5 MB")
+    fake.intercept = lambda asked: full if asked.query.get("partNumber") == "2" else None
+    text = failure(store_at(fake, tls_ca_chain=chain).write, NAME, iter(BLOCKS))
+    assert text == f"{fake.endpoint}: QuotaExceeded: The bucket has 5 MB"
+    assert (fake.objects, fake.uploads) == ({}, {})
+
+
+def test_an_upload_that_fails_after_the_status_200_is_no_success(fake):
+    def intercept(asked):
+        is_completion = asked.method == "POST" and "uploadId" in asked.query
+        return refusal(200, "InternalError", "Disk lost") if is_completion else None
+
+    fake.intercept = intercept
+    assert failure(store_at(fake).write, NAME, iter(BLOCKS)).endswith("InternalError: Disk lost")
+    assert (fake.objects, fake.uploads) == ({}, {})
+
+
+def test_an_error_of_the_content_is_passed_on_and_nothing_stays(fake):
+    def blocks():
+        yield from BLOCKS
+        raise OSError("of the content")
+
+    with pytest.raises(OSError, match="^of the content$"):
+        store_at(fake).write(NAME, blocks())
+    assert (fake.objects, fake.uploads) == ({}, {})
+
+
+# Retries
+
+
+@all_kinds
+def test_retries_last_for_their_time_and_what_follows_gets_one_try(fake, kind):
+    fake.intercept = lambda _: refusal(503, "SlowDown", "Reduce your rate")
+    store, begun_s = store_at(fake, kind, retry_s=0.5), time.monotonic()
+    assert failure(store.names) == f"{fake.endpoint}: SlowDown: Reduce your rate"
+    assert time.monotonic() - begun_s >= 0.5
+    fake.asked.clear()
+    failure(store.delete, NAME)
+    assert len(fake.asked) == 1
+
+
+@pytest.mark.parametrize("kind", ["azure", "gcs"])
+def test_obstore_repeats_a_stream_for_the_same_time(fake, kind):
+    fake.intercept = lambda _: refusal(503, "ServerBusy", "Try later")
+    store, begun_s = store_at(fake, kind, retry_s=0.5), time.monotonic()
+    assert failure(store.write, NAME, iter([b""])) == f"{fake.endpoint}: ServerBusy: Try later"
+    assert time.monotonic() - begun_s >= 0.5
+    assert {asked.path for asked in fake.asked} == {f"/{BUCKET}/redis/{NAME}"}
+
+
+def test_a_store_that_is_away_for_five_seconds_is_waited_for(closed):
+    closed.objects[f"redis/{NAME}"] = b"x"
+    stores = [store_at(closed, kind, retry_s=60) for kind in ("s3", "azure", "gcs")]
+    with ThreadPoolExecutor(len(stores)) as pool:
+        lists = [pool.submit(store.names) for store in stores]
+        time.sleep(5)
+        with closed.listening():
+            assert [each.result() for each in lists] == [[NAME]] * len(stores)
+
+
+@pytest.mark.parametrize("reply", [HANG_UP, Reply(429), refusal(400, "RequestTimeout")])
+def test_each_request_of_an_upload_and_a_download_is_repeated(fake, reply):
+    seen = set()
+
+    def fail_once(asked):
+        request = (asked.method, str(asked.query), asked.headers["Range"])
+        is_new = request not in seen
+        seen.add(request)
+        return reply if is_new else None
+
+    fake.intercept = fail_once
+    store = store_at(fake, retry_s=60)
+    store.write(NAME, iter(BLOCKS))
+    assert b"".join(store.stream(NAME)) == b"".join(BLOCKS)
+    assert len(fake.asked) == 2 * len(seen)
+
+
+# Stores that differ, and buckets that are shared
+
+
+@pytest.mark.parametrize("size", [0, 1, PART_BYTES, 2 * PART_BYTES + 1])
+def test_a_store_with_object_lock_and_without_bulk_delete_works(fake, size):
+    store = store_at(fake)
+    store.write(NAME, iter([bytes(size)]))
+    assert (store.size(NAME), b"".join(store.stream(NAME))) == (size, bytes(size))
+    store.delete(NAME)
+    assert fake.objects == {}
+
+
+@all_kinds
+def test_an_object_is_read_and_a_missing_one_is_told_apart(fake, kind):
+    fake.objects[f"redis/{NAME}"] = b"content"
+    store = store_at(fake, kind)
+    assert (store.read(NAME), [*store.stream(NAME)]) == (b"content", [b"content"])
+    for call in (store.read, store.size):
+        with pytest.raises(MissingError):
+            call("another")
+
+
+@all_kinds
+def test_only_the_own_level_is_listed(fake, kind):
+    foreign = ["redis/", "redis/other/a", "redis/other//b", "redis-2/c", "redis", "/d", "e//f"]
+    fake.objects = dict.fromkeys([f"redis/{NAME}", *foreign], b"x")
+    assert store_at(fake, kind).names() == [NAME]
+
+
+@pytest.mark.parametrize("encodes_keys", [True, False])
+@pytest.mark.parametrize("path", ["", "redis/"])
+def test_no_odd_key_stops_a_list(fake, path, encodes_keys):
+    plain = [NAME, "a b+c%20&<é>", "&#x1;", ".", ".."]
+    odd = ["/a", "a//b", "../c", "\x01", "\x02", "\x03/d", "line\nend"]
+    fake.objects = {path + name: b"x" for name in plain + odd}
+    fake.encodes_keys = encodes_keys
+    assert set(store_at(fake, path=path).names()) >= set(plain)
+
+
+@pytest.mark.parametrize("kind", ["azure", "gcs"])
+def test_a_key_that_obstore_cannot_list_is_named(fake, kind):
+    fake.objects["redis//a"] = b"x"
+    text = failure(store_at(fake, kind).names)
+    assert "redis//" in text
+    assert text.endswith("rename it, or choose another path")
+
+
+# Proxies
+
+
+def test_a_proxy_gets_its_login_and_the_bucket_in_the_host(fake):
+    proxies = {"http": fake.endpoint.replace("//", "//me:p%40ss@")}
+    store = store_at(fake, proxies=proxies, endpoint="http://store.invalid", s3_uri_style="host")
+    store.write(NAME, b"x")
+    (asked,) = fake.asked
+    assert (asked.headers["Host"], asked.path) == ("backups.store.invalid", f"/redis/{NAME}")
+    assert asked.headers["Proxy-Authorization"] == f"Basic {base64.b64encode(b'me:p@ss').decode()}"
+
+
+def test_a_proxy_that_refuses_is_named_without_its_login(fake):
+    fake.intercept = lambda _: Reply(407)
+    proxies = {"https": fake.endpoint.replace("//", "//me:secret@")}
+    assert failure(store_at(fake, "s3", 60, proxies, endpoint="store.invalid").names) == (
+        f"https://store.invalid by the proxy 127.0.0.1:{fake.server_port}: "
+        "Tunnel connection failed: 407 Proxy Authentication Required"
+    )
+
+
+def test_tls_goes_through_the_tunnel_of_a_proxy(fake, tmp_path):
+    def copy(source, target):
+        with contextlib.suppress(OSError):
+            while block := source.recv(1 << 16):
+                target.sendall(block)
+
+    def tunnel():
+        with proxy.accept()[0] as client, socket.create_connection(fake.server_address) as server:
+            heads.append(client.recv(1 << 16))
+            client.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
+            threading.Thread(target=copy, args=[client, server], daemon=True).start()
+            copy(server, client)
+
+    heads = []
+    use_issued(fake, tmp_path, AUTHORITY.issue("store.invalid"))
+    with socket.create_server(("127.0.0.1", 0)) as proxy:
+        threading.Thread(target=tunnel, daemon=True).start()
+        proxies = {"https": f"127.0.0.1:{proxy.getsockname()[1]}"}
+        store = store_at(
+            fake, "s3", 0, proxies, endpoint="store.invalid", tls_ca_chain=AUTHORITY.pem
+        )
+        assert store.names() == []
+    assert heads[0].startswith(b"CONNECT store.invalid:443 ")
+
+
+# A real store, which checks signatures
+
+
+@pytest.fixture(scope="module")
+def real(tmp_path_factory):
+    with object_store.running(tmp_path_factory.mktemp("store"), subprocess.Popen, HOST) as info:
+        yield info
+
+
+@pytest.mark.parametrize("path", ["", "plain/below", "a b/é+%41#?*~[x]&="])
+def test_keys_are_those_that_obstore_wrote_in_the_first_release(real, path):
+    released = S3Store(
+        real["bucket"],
+        prefix=path or None,
+        endpoint=real["endpoint"],
+        access_key_id=real["access-key"],
+        secret_access_key=real["secret-key"],
+        client_options={"allow_http": True},
+    )
+    released.put(NAME, b"old")
+    released.put("empty", b"")
+    store = Store("s3", {**real, "path": path}, {})
+    assert (store.names(), store.read(NAME), store.size("empty")) == ([NAME, "empty"], b"old", 0)
+    store.write("new", iter(BLOCKS))
+    assert bytes(released.get("new").bytes()) == b"".join(BLOCKS)
+    for name in store.names():
+        store.delete(name)
+    assert store.names() == []
+
+
+def test_an_object_is_read_in_parts_with_the_keys_of_a_reader(real):
+    Store("s3", real, {}).write(NAME, iter(BLOCKS))
+    reader = Store("s3", real | object_store.READ_KEYS, {})
+    assert b"".join(reader.stream(NAME)) == b"".join(BLOCKS)
+    assert failure(reader.delete, NAME) == f"{real['endpoint']}: AccessDenied: Access Denied"
+
+
+def test_settings_as_typed_reach_the_same_objects(real):
+    typed = {name: f" {value}\r\n" for name, value in real.items()}
+    typed |= {"bucket": "s3://backups/", "path": "/as//typed/\n", "s3-uri-style": "Host"}
+    Store("s3", typed, {}).write(NAME, b"x")
+    assert Store("s3", {**real, "path": "as/typed"}, {}).names() == [NAME]
+
+
+@pytest.mark.parametrize(
+    ("setting", "cause"),
+    [
+        ("secret-key", "SignatureDoesNotMatch: The request signature"),
+        ("access-key", "InvalidAccessKeyId: The access key ID"),
+        ("bucket", "NoSuchBucket: The specified bucket does not exist"),
+    ],
+)
+def test_a_real_store_names_the_wrong_setting(real, setting, cause):
+    store = Store("s3", {**real, setting: "another"}, {})
+    for text in (failure(store.names), failure(store.write, NAME, iter(BLOCKS))):
+        assert text.startswith(f"{real['endpoint']}: {cause}")
+        assert f"check {setting}" in text
