@@ -12,6 +12,7 @@ import contextlib
 import enum
 import fcntl
 import json
+import logging
 import os
 import pathlib
 import signal
@@ -22,6 +23,8 @@ from dataclasses import asdict, dataclass, replace
 
 import messages
 from errors import AdapterError
+
+logger = logging.getLogger(__name__)
 
 FOLDER = pathlib.Path(__file__).parents[1] / "job"
 """In the charm's directory, which goes with the pod."""
@@ -121,7 +124,10 @@ def ask(module: str, request: str, limit_s: float) -> tuple[str, str]:
     except subprocess.TimeoutExpired:
         raise JobError(messages.JOB_SLOW.format(seconds=limit_s)) from None
     if done.returncode:
-        raise JobError((done.stderr.strip().splitlines() or [messages.JOB_DIED])[-1])
+        before, _, last = done.stderr.strip().rpartition("\n")
+        if before:
+            logger.warning("%s", before[-_OUTPUT_LIMIT:])
+        raise JobError(last or messages.JOB_DIED)
     return done.stdout, done.stderr.strip()[-_OUTPUT_LIMIT:]
 
 

@@ -170,8 +170,11 @@ def store_awaited(state: ClusterState) -> str | None:
 
 def loading(state: ClusterState) -> str | None:
     """Show a restore of any unit, from when it concerns clients."""
-    others = state.part(BackupsView).restoring.intersection(state.planned) - {state.host}
-    return messages.RESTORE_LOADS if others or _loads_own_backup(state) else None
+    replicas = state.own_sentinel.replicas if state.own_sentinel else ()
+    # A unit that is down cannot publish that its restore has ended.
+    others = set(state.planned) - {state.host} - {each.host for each in replicas if each.down}
+    is_elsewhere = not others.isdisjoint(state.part(BackupsView).restoring)
+    return messages.RESTORE_LOADS if is_elsewhere or _loads_own_backup(state) else None
 
 
 def running(state: ClusterState) -> str | None:

@@ -103,7 +103,7 @@ def test_no_file_and_no_argument_has_its_keys(start: Start):
     assert job.FOLDER.stat().st_mode & 0o777 == 0o700
 
 
-def test_a_short_one_is_waited_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_a_short_one_is_waited_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog):
     monkeypatch.syspath_prepend(tmp_path)
     lines = "import json, sys, time\nfound = json.load(sys.stdin)\n"
     (tmp_path / "the_question.py").write_text(f"{lines}print(found['what'])")
@@ -111,6 +111,10 @@ def test_a_short_one_is_waited_for(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     (tmp_path / "the_question.py").write_text(f"{lines}sys.exit('no such thing')")
     with pytest.raises(JobError, match="^no such thing$"):
         job.ask("the_question", "{}", 10)
+    (tmp_path / "the_question.py").write_text(f"{lines}found['missing']")
+    with pytest.raises(JobError, match="^KeyError"):
+        job.ask("the_question", "{}", 10)
+    assert "Traceback" in caplog.text
     (tmp_path / "the_question.py").write_text(f"{lines}time.sleep(30)")
     with pytest.raises(JobError, match="no answer within"):
         job.ask("the_question", "{}", 0.5)

@@ -884,8 +884,12 @@ def test_a_restore_explains_what_it_causes_but_not_a_lost_primary():
     behind = with_redis(own_sentinel(primary_down_ms=1), h1=replica(H0, link_up=False))
     assert of_unit(restoring(behind)).message == messages.RESTORE_LOADS
     assert "is down" in of_unit(restoring(down(REPLICA))).message
-    # The word of a unit that was removed does not count.
+    # The word of a unit that was removed, or is down, does not count.
     assert of_unit(restoring(PAIR)) == ops.ActiveStatus()
+    replicas = tuple(
+        replace(each, down=each.host == H2) for each in REPLICA.sentinels[H1].replicas
+    )
+    assert of_unit(restoring(own_sentinel(replicas=replicas))) == ops.ActiveStatus()
 
 
 def test_a_restore_is_not_shown_once_its_keys_are_gone():
