@@ -28,7 +28,8 @@ logger = logging.getLogger(__name__)
 
 WAIT_S = 10.0
 """How long an action waits for a backup: nothing else happens on the unit meanwhile."""
-ASK_LIMIT_S = 60.0
+ASK_LIMIT_S = 100.0
+"""Longer than the retries of a store, so that their cause is shown."""
 FINISHED = "finished"
 RESULT_LIMIT_BYTES = 130_000
 """A result is one argument of action-set, and Linux allows 128 KiB for that."""

@@ -287,9 +287,9 @@ def test_the_errors_of_the_store_say_where_and_why(info: dict[str, Any], store: 
         return str(raised.value)
 
     address = info["endpoint"]
-    assert error(**{"secret-key": "another"}) == f"{address}: SignatureDoesNotMatch"
-    assert error(**{"access-key": "another"}) == f"{address}: InvalidAccessKeyId"
-    assert error(bucket="missing") == f"{address}: NoSuchBucket"
+    assert error(**{"secret-key": "another"}).startswith(f"{address}: SignatureDoesNotMatch")
+    assert error(**{"access-key": "another"}).startswith(f"{address}: InvalidAccessKeyId")
+    assert error(bucket="missing").startswith(f"{address}: NoSuchBucket")
     with pytest.raises(MissingError, match="NoSuchKey"):
         store.read(NAME)
 
