@@ -47,7 +47,7 @@ type HostEntry struct {
 const denied = "no"
 
 func keepNames(cluster *Cluster, _ []string) error {
-	names, ownAddress := cluster.readHosts()
+	names, ownAddresses := cluster.readHosts()
 	// An earlier run may have been killed in the middle of reconnectToPrimary.
 	go cluster.resetReplTimeout()
 	stopped := make(chan os.Signal, 1)
@@ -55,7 +55,7 @@ func keepNames(cluster *Cluster, _ []string) error {
 	for isStopped := false; !isStopped || cluster.isRedisStopping(); {
 		cluster = cluster.reload()
 		before := names
-		names = cluster.resolveNames(before, ownAddress)
+		names = cluster.resolveNames(before, ownAddresses)
 		if err := writeHosts(names); err != nil {
 			logf("names", "%v", err)
 		}
@@ -81,7 +81,7 @@ func keepNames(cluster *Cluster, _ []string) error {
 }
 
 // resolveNames looks up all peers, and former peers that Sentinel still monitors.
-func (c *Cluster) resolveNames(before map[string]HostEntry, ownAddress string) map[string]HostEntry {
+func (c *Cluster) resolveNames(before map[string]HostEntry, ownAddresses []string) map[string]HostEntry {
 	hosts := c.others(c.Host)
 	for host := range before {
 		if !slices.Contains(hosts, host) && host != c.Host && c.isMonitored(host) {
@@ -93,7 +93,7 @@ func (c *Cluster) resolveNames(before map[string]HostEntry, ownAddress string) m
 	for i, answer := range askAll(all, lookUp) {
 		answers[all[i]] = answer
 	}
-	return decideNames(c.Host, ownAddress, hosts, before, answers)
+	return decideNames(c.Host, ownAddresses, hosts, before, answers)
 }
 
 // isMonitored returns whether the local Sentinel still lists a host. No reply counts as yes.
@@ -105,7 +105,7 @@ func (c *Cluster) isMonitored(host string) bool {
 // decideNames returns the new entries. Kubernetes reuses addresses, and for a while the DNS returns the same address for the old
 // and the new pod. A shared address goes to this pod, or else to the peer that got it last. A Sentinel that reaches one node
 // under two names counts its vote twice, and may count itself as a peer.
-func decideNames(ownHost, ownAddress string, hosts []string, before map[string]HostEntry,
+func decideNames(ownHost string, ownAddresses, hosts []string, before map[string]HostEntry,
 	answers map[string]string) map[string]HostEntry {
 	// A DNS server that has just started denies every name.
 	isServing := false
@@ -127,8 +127,8 @@ func decideNames(ownHost, ownAddress string, hosts []string, before map[string]H
 			owner[at] = host
 		}
 	}
-	if ownAddress != "" {
-		owner[ownAddress] = ownHost
+	for _, address := range ownAddresses {
+		owner[address] = ownHost
 	}
 	names := map[string]HostEntry{}
 	for _, host := range hosts {
@@ -202,8 +202,9 @@ func (c *Cluster) peerAddress(host string) string {
 	return names[host].Address
 }
 
-// readHosts returns the entries that writeHosts has written, and the address that Kubernetes has written for this pod.
-func (c *Cluster) readHosts() (names map[string]HostEntry, ownAddress string) {
+// readHosts returns the entries that writeHosts has written, and the addresses that Kubernetes has written for this
+// pod: one, or two in a dual-stack cluster.
+func (c *Cluster) readHosts() (names map[string]HostEntry, ownAddresses []string) {
 	names = map[string]HostEntry{}
 	text, _ := os.ReadFile(hostsFile)
 	for line := range strings.Lines(string(text)) {
@@ -212,10 +213,10 @@ func (c *Cluster) readHosts() (names map[string]HostEntry, ownAddress string) {
 		} else if strings.Contains(line, hostsMark) {
 			names[words[1]] = HostEntry{Address: words[0], LastAnswer: words[0]}
 		} else if slices.Contains(words[1:], c.Host) {
-			ownAddress = words[0]
+			ownAddresses = append(ownAddresses, words[0])
 		}
 	}
-	return names, ownAddress
+	return names, ownAddresses
 }
 
 // writeHosts writes the entries after the other lines of /etc/hosts. Kubernetes mounts the file into all containers of the pod,

@@ -36,10 +36,13 @@ def _answer(packet: bytes, names: dict[str, list[str] | str]) -> bytes | None:
         reply.header.rcode = dnslib.RCODE.SERVFAIL
     elif found is None:
         reply.header.rcode = dnslib.RCODE.NXDOMAIN
-    elif question.q.qtype == dnslib.QTYPE.A:
+    else:
         for address in found:
-            data = dnslib.A(address)
-            reply.add_answer(dnslib.RR(question.q.qname, dnslib.QTYPE.A, rdata=data))
+            kind, data = ("AAAA", dnslib.AAAA) if ":" in address else ("A", dnslib.A)
+            if dnslib.QTYPE[question.q.qtype] == kind:
+                reply.add_answer(
+                    dnslib.RR(question.q.qname, question.q.qtype, rdata=data(address))
+                )
     return bytes(reply.pack())
 
 

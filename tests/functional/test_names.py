@@ -222,6 +222,13 @@ def test_an_address_that_is_this_pods_own_is_no_peers(keeper: Keeper):
     keeper.until(FOLLOWED_S, one="10.1.0.11")
 
 
+@pytest.mark.parametrize("own", [("fd00::10", "10.1.0.10"), ("10.1.0.10", "fd00::10")])
+def test_both_addresses_of_a_dual_stack_pod_are_its_own(keeper: Keeper, own: tuple[str, str]):
+    keeper.change(one=[own[0]], two=["fd00::12"])
+    keeper.start(before="\n".join(f"{address}\t{OWN}" for address in own))
+    keeper.stays(1.5, one=NOWHERE[ONE], two="fd00::12")
+
+
 @pytest.mark.long
 def test_an_address_belongs_to_the_last_that_came_by_it(keeper: Keeper):
     keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
