@@ -16,7 +16,10 @@ from lab import images
 ROOT = Path(__file__).parents[2]
 METADATA = yaml.safe_load((ROOT / "metadata.yaml").read_text())
 DEFAULT = METADATA["resources"]["redis-image"]["upstream-source"]
-PAGES = ("README.md", "docs/how-to/deploy.md", "docs/how-to/image.md")
+PAGES = (
+    "README.md",
+    *(f"docs/how-to/{name}.md" for name in ("deploy", "image", "storage", "use-tls")),
+)
 
 
 def test_it_is_an_official_image_by_its_exact_version():
