@@ -2,11 +2,13 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -16,7 +18,8 @@ const (
 	liveDir = configDir + "live/"
 	dataDir = "/var/lib/redis/"
 
-	eligible    = 100
+	// replica-priority. Sentinel prefers the lowest number but 0, so it prefers a unit to an outside replica, which has 100.
+	eligible    = 1
 	notEligible = 0
 
 	// min-replicas-to-write of a primary that restarted, was cut off or hands over, and of a primary that Sentinel is replacing.
@@ -128,9 +131,15 @@ func (c *Cluster) isPlanned() bool { return slices.Contains(c.Peers, c.Host) }
 
 func (c *Cluster) isAlone() bool { return slices.Equal(c.Peers, []string{c.Host}) }
 
-// isRedisStopping returns whether the local Redis is delaying its exit in a stopping pod. It waits up to a second for that.
-func (c *Cluster) isRedisStopping() bool {
-	return pollUntil(time.Second, 100*time.Millisecond, c.own().isStopping)
+// isRedisStopping returns whether the local Redis is delaying its exit in a stopping pod. It waits up to a second for that,
+// unless Redis has exited.
+func (c *Cluster) isRedisStopping() (isStopping bool) {
+	pollUntil(time.Second, 100*time.Millisecond, func() bool {
+		_, err := c.own().ask("PING")
+		isStopping = c.own().isStopping()
+		return isStopping || errors.Is(err, syscall.ECONNREFUSED)
+	})
+	return isStopping
 }
 
 func without(hosts []string, some ...string) []string {

@@ -100,32 +100,16 @@ func onSwitch(c *Cluster, words []string) error {
 	if oldPrimary == c.Host && c.askSentinel(c.Local).Advertised == primary {
 		// With two primaries, the acknowledged writes of one are lost. A hook would demote the old primary much later.
 		c.Limits.Answer *= 2
-		if own.isPrimary() {
+		if own.isPrimary() && c.isUnit(primary) {
 			own.stepDown(primary)
+		} else if own.isPrimary() {
+			// It stays eligible: the outside Redis is about to be replaced, and this one has the most data.
+			own.demote(primary)
 		}
 		if own.isReplica() {
 			own.ask("CLIENT UNPAUSE")
 		}
 	}
 	wake("now")
-	if oldPrimary == c.Host && strings.Contains(c.Host, ".svc.") {
-		c.closeClientsAfterSwitch()
-	}
 	return nil
-}
-
-// closeClientsAfterSwitch closes client connections once the primary Service routes to the new primary. Until then clients would
-// reconnect to this pod, and for a second the Service may route to both pods.
-func (c *Cluster) closeClientsAfterSwitch() {
-	service, streak := c.redis(c.serviceHost()), 0
-	switched := pollUntil(30*time.Second, 300*time.Millisecond, func() bool {
-		streak++
-		if !service.isPrimary() {
-			streak = 0
-		}
-		return streak >= 6
-	})
-	if switched && c.own().isReplica() {
-		c.own().closeClients()
-	}
 }

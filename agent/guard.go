@@ -75,7 +75,7 @@ func (c *Cluster) lowerGuard(primary string, number, limit int, hosts []string) 
 
 // stayingReplicas returns the online replicas of a primary, except leaving and replicas whose pods are stopping.
 func (c *Cluster) stayingReplicas(primary string, leaving string) []string {
-	online := without(c.redis(primary).info("replication").onlineReplicas(), leaving)
+	online := without(c.onlineUnits(c.redis(primary).info("replication")), leaving)
 	stopping := askAll(online, func(host string) bool { return c.redis(host).isStopping() })
 	var staying []string
 	for i, host := range online {

@@ -136,11 +136,11 @@ func (h *Handover) tryTarget(target, executor string) error {
 		// The guard of the target dates from before a scale-down.
 		c.redis(target).setGuard(c.MinReplicas)
 	}
-	if !h.waitForSentinel(executor, target, func(s Sentinel) bool { return s.promotesOnly(target) }) {
+	if !h.waitForSentinel(executor, target, func(s Sentinel) bool { return c.promotesOnly(s, target) }) {
 		return fmt.Errorf("the Sentinel of %s does not report %s as the only eligible replica", executor, target)
 	}
 	h.node.set(pingSetting, noPing)
-	isReady := func(s Sentinel) bool { return h.isSteady(s) && s.promotesOnly(target) }
+	isReady := func(s Sentinel) bool { return h.isSteady(s) && c.promotesOnly(s, target) }
 	isDue := func(s Sentinel) bool {
 		known, _ := s.replica(target)
 		return isReady(s) && minInfoAgeMS <= known.InfoAgeMS && known.InfoAgeMS <= maxInfoAgeMS
@@ -164,6 +164,10 @@ func (h *Handover) tryTarget(target, executor string) error {
 	// Check again: a replica that has just started may have become eligible meanwhile, and may lack writes that the target has.
 	if !isReady(c.askSentinel(executor)) {
 		return h.abort("the Sentinel of %s reports another state", executor)
+	}
+	// Pods that are deleted together get their signals a moment apart.
+	if c.redis(target).isStopping() {
+		return h.abort("the pod of %s is stopping", target)
 	}
 	answer := c.failOver(executor)
 	logf("handover", "the Sentinel of %s was asked to fail over to %s: %s", executor, target, answer)

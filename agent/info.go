@@ -59,17 +59,35 @@ func (i Info) isAOFComplete(persistence string) bool {
 	return persistence == "none" || i["aof_enabled"] == "1" && !rewrites
 }
 
-// onlineReplicas returns the hosts of the replicas that this Redis lists as online, that is, past their full sync.
-func (i Info) onlineReplicas() (hosts []string) {
-	for name, value := range i {
-		number, is := strings.CutPrefix(name, "slave")
-		if _, err := strconv.Atoi(number); !is || err != nil || !strings.Contains(value, ",state=online,") {
-			continue
+// replicas returns the fields of each replica that this Redis lists: ip, port, state, offset and lag.
+func (i Info) replicas() (replicas []Info) {
+	for number := range i.number("connected_slaves") {
+		replica := Info{}
+		for field := range strings.SplitSeq(i["slave"+strconv.Itoa(number)], ",") {
+			name, value, _ := strings.Cut(field, "=")
+			replica[name] = value
 		}
-		host, _, _ := strings.Cut(strings.TrimPrefix(value, "ip="), ",")
-		hosts = append(hosts, host)
+		replicas = append(replicas, replica)
+	}
+	return replicas
+}
+
+// isOnline returns whether a replica in the list of its primary is past its full sync.
+func (i Info) isOnline() bool { return i["state"] == "online" }
+
+// onlineReplicas returns the hosts of the online replicas, units or not.
+func (i Info) onlineReplicas() (hosts []string) {
+	for _, replica := range i.replicas() {
+		if replica.isOnline() {
+			hosts = append(hosts, replica["ip"])
+		}
 	}
 	return hosts
+}
+
+// acceptsWrites returns whether this Redis is a primary whose write guard is met. Redis counts good replicas only with a guard.
+func (i Info) acceptsWrites(guard int) bool {
+	return i.isPrimary() && (guard <= 0 || i.number("min_slaves_good_slaves") >= guard)
 }
 
 func parseClients(list string) (clients []map[string]string) {

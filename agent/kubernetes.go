@@ -20,6 +20,11 @@ import (
 const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount/"
 	nameLabel         = "app.kubernetes.io/name"
+
+	// Short, so that an API that comes back is found soon.
+	connectTimeout = 2 * time.Second
+	// Kubernetes waits up to 10 s for Juju's admission webhook, and drops a change whose client has given up by then.
+	requestTimeout = 15 * time.Second
 )
 
 var errForbidden = errors.New("no access to Kubernetes")
@@ -56,7 +61,11 @@ func openKubernetes(app string) (*Kubernetes, error) {
 		return nil, fmt.Errorf("%w: no service account", errForbidden)
 	}
 	address := net.JoinHostPort(host, cmp.Or(os.Getenv("KUBERNETES_SERVICE_PORT"), "443"))
-	client := http.Client{Timeout: 2 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	client := http.Client{Timeout: requestTimeout, Transport: &http.Transport{
+		DialContext:         (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		TLSHandshakeTimeout: connectTimeout,
+		TLSClientConfig:     &tls.Config{RootCAs: roots},
+	}}
 	return &Kubernetes{app, fmt.Sprintf("https://%s/api/v1/namespaces/%s/", address, namespace), token, client}, nil
 }
 

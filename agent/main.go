@@ -27,23 +27,22 @@ Sentinel running until the Redis of this pod has exited.`, withCluster(runSentin
 without losing a write.`, withCluster(handOver)},
 	{"allow-promotion", "HOST", `Makes the Redis on HOST eligible for promotion although it has not been in sync.
 This is a last resort.`, withCluster(allowPromotion)},
-	{"follow-primary", "HOST [leader]", `Labels the pod of HOST as primary, and any former primary and this pod
-as replica. With "leader", it also makes the application's Service select the primary, and creates APP-primary and
-APP-replicas if permitted. Prints the result as JSON.`, withCluster(followPrimary)},
 	{"dump", "[PORT]", `Writes all data as an RDB file to stdout, or to PORT of this pod, and checks the file. The source
 is a replica if there is one. The first key in BACKUP_KEYS, if any, encrypts the file. Prints a JSON summary to
 stderr at the end.`, withCluster(dump)},
 	{"measure", "", `Prints as JSON the bytes of memory that the data use, and the percent done of a "dump".`, withCluster(measure)},
 	{"restore", "BYTES DIGEST [PORT]", `Reads an RDB file of BYTES bytes from stdin, or from PORT of this pod, and
 replaces all data of the primary with it. DIGEST is the file's SHA-256, or "-" if unknown. The file may be encrypted
-with any key in BACKUP_KEYS.`, withCluster(restore)},
+with any key in BACKUP_KEYS, and compressed with gzip.`, withCluster(restore)},
 	{"can-restore", "[PORT]", `Reads the first megabyte of a backup from stdin, or from PORT of this pod, and fails if
 that part shows that "restore" would reject the backup.`, withCluster(canRestore)},
 	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
 	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, withCluster(keepNames)},
+	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
+it. Creates APP-primary and APP-replicas if permitted.`, withCluster(keepService)},
 	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withCluster(serveMetrics)},
-	{"wake-charm", "", `Sends the charm a Pebble notice when another command requests one, and moves the label that the
-primary Service selects. Runs as root, because some Juju versions read only root's notices.`, wakeCharm},
+	{"wake-charm", "", `Sends the charm a Pebble notice when another command requests one. Runs as root, because
+some Juju versions read only root's notices.`, wakeCharm},
 	{"wake-later", "WHEN [UNITS]", `Asks "wake-charm" for a delayed notice. WHEN is "later" (after a pause),
 "again" (after a pause as long as the last hook took) or "here" (once this pod is in sync and its Sentinel
 counts UNITS units).`, func(words []string) error {

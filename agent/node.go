@@ -55,6 +55,9 @@ func (n Node) connect(limit time.Duration, name string) *redis.Client {
 
 func (n Node) dial(ctx context.Context) (net.Conn, error) {
 	n.cluster = n.cluster.reload()
+	if !n.cluster.isUnit(n.host) && n.host != n.cluster.Local && n.host != n.cluster.serviceHost() {
+		return nil, fmt.Errorf("%s is no unit, and gets no password", n.host)
+	}
 	isPlain := n.cluster.TLS == "plain" || n.cluster.TLS == "never" || n.cluster.TLS == "either" && !n.speaksTLS(ctx)
 	connection, err := n.dialTCP(ctx)
 	if err != nil || isPlain {

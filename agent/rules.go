@@ -92,10 +92,13 @@ func canTakeOver(host string, info Info, source string, sentinels []Sentinel) bo
 		func(s Sentinel) bool { return s.Host == host && s.isSteady(source) && s.Epoch == latest })
 }
 
-// promotesOnly returns whether a Sentinel would promote the target, and no other replica.
-func (s Sentinel) promotesOnly(target string) bool {
+// promotesOnly returns whether a Sentinel would promote the target, and no other replica. Every other unit has to be ineligible.
+// The agent cannot do that to an outsider, which has to rank after the target.
+func (c *Cluster) promotesOnly(s Sentinel, target string) bool {
 	mayPromote := func(r KnownReplica) bool { return r.Priority != notEligible && r.isUp() }
 	known, is := s.replica(target)
-	return is && mayPromote(known) &&
-		!slices.ContainsFunc(s.Replicas, func(r KnownReplica) bool { return r.Host != target && mayPromote(r) })
+	competes := func(r KnownReplica) bool {
+		return r.Host != target && mayPromote(r) && (c.isUnit(r.Host) || r.Priority <= known.Priority)
+	}
+	return is && mayPromote(known) && !slices.ContainsFunc(s.Replicas, competes)
 }

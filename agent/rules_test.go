@@ -133,9 +133,12 @@ func TestPromotesOnly(t *testing.T) {
 		"both are eligible":          {reports(c, a, withReplica(b, 100), withReplica(c, 100)), false},
 		"the target is not eligible": {reports(c, a, withReplica(b, 0)), false},
 		"the target is disconnected": {reports(c, a, withReplica(b, 100, "disconnected")), false},
+		"an outsider ranks after it": {reports(c, a, withReplica(b, 1), withReplica("10.0.0.9", 100)), true},
+		"an outsider ranks with it":  {reports(c, a, withReplica(b, 1), withReplica("10.0.0.9", 1)), false},
+		"a unit ranks after it":      {reports(c, a, withReplica(b, 1), withReplica(c, 100)), false},
 		"the target is unknown":      {reports(c, a), false},
 	} {
-		if found := test.sentinel.promotesOnly(b); found != test.wanted {
+		if found := threeUnits.promotesOnly(test.sentinel, b); found != test.wanted {
 			t.Errorf("%s: %t", name, found)
 		}
 	}

@@ -50,7 +50,7 @@ func runSentinel(cluster *Cluster, _ []string) error {
 	}
 	// While the local Redis delays its exit, clients still need Sentinel, and Sentinel records which replicas have withdrawn.
 	for cluster.isRedisStopping() {
-		time.Sleep(300 * time.Millisecond)
+		time.Sleep(shortPause)
 	}
 	sentinel.stop()
 	return nil

@@ -5,6 +5,23 @@ import (
 	"testing"
 )
 
+func podsWith(roles map[string]string, noWebhook string) map[string]Object {
+	pods := map[string]Object{}
+	for name, role := range roles {
+		var pod Object
+		pod.Metadata.Labels = map[string]string{roleLabel: role, noWebhookLabel: noWebhook}
+		pods[name] = pod
+	}
+	return pods
+}
+
+func TestPodsOfAnEarlierRevisionAreExemptedFromTheWebhook(t *testing.T) {
+	pods := podsWith(map[string]string{a: "replica", b: "primary", c: "replica"}, "")
+	if found := newRoles(pods, b, a); !maps.Equal(found, map[string]string{a: "replica", b: "primary"}) {
+		t.Error(found)
+	}
+}
+
 func TestTheLabelGoesToThePrimary(t *testing.T) {
 	type roles = map[string]string
 	moved := roles{a: "replica", b: "primary"}
@@ -17,7 +34,7 @@ func TestTheLabelGoesToThePrimary(t *testing.T) {
 		"others have it too":       {roles{a: "primary", b: "primary", c: "primary"}, roles{a: "replica", c: "replica"}},
 		"this pod has no label":    {roles{a: "", b: "primary", c: ""}, roles{a: "replica"}},
 	} {
-		if found := newRoles(test.before, b, a); !maps.Equal(found, test.wanted) {
+		if found := newRoles(podsWith(test.before, "true"), b, a); !maps.Equal(found, test.wanted) {
 			t.Errorf("%s: %v", name, found)
 		}
 	}

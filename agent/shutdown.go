@@ -12,10 +12,11 @@ type Shutdown struct {
 	*Cluster
 	server *Process
 	since  time.Time
+	served time.Time // when this Redis was last seen as a replica, or as a primary that accepts writes
 }
 
 func shutDown(cluster *Cluster, server *Process) {
-	s := Shutdown{cluster.reload(), server, time.Now()}
+	s := Shutdown{cluster.reload(), server, time.Now(), time.Now()}
 	// Stop Redis cleanly before Pebble kills the service.
 	end := time.AfterFunc(s.Limits.Stay+time.Second, server.stop)
 	defer end.Stop()
@@ -58,7 +59,19 @@ func (s *Shutdown) mayWait() bool {
 	if s.own().isPrimary() {
 		limit = s.Limits.StayAsPrimary
 	}
-	return s.server.isRunning() && s.isPlanned() && len(s.Peers) > 1 && time.Since(s.since) < limit
+	return s.server.isRunning() && s.isPlanned() && len(s.Peers) > 1 && time.Since(s.since) < limit && !s.waitsInVain()
+}
+
+// waitsInVain returns whether this is a primary that refuses writes. Its wait would serve nobody and only delay its next pod,
+// which has the same data. Without persistence the next pod has none.
+func (s *Shutdown) waitsInVain() bool {
+	// A replica that stops lowers the write guard, which takes a moment.
+	const patience = time.Second
+	info := s.own().info("replication")
+	if !info.isPrimary() || info.acceptsWrites(s.own().guard()) {
+		s.served = time.Now()
+	}
+	return s.Persistence != "none" && time.Since(s.served) > patience
 }
 
 // mayExit returns whether the peers have the data, and this node is a replica or has a handover candidate. A replica becomes

@@ -59,6 +59,7 @@ func runRedis(cluster *Cluster, _ []string) error {
 		wakesCharm = true
 		go watch.run()
 		go limitClients(redis, cluster.RedisPort)
+		go closeRefusedWriters(redis, start.cluster)
 		go maintainAOF(redis)
 		select {
 		case <-stopped:

@@ -119,9 +119,6 @@ func wakeCharm([]string) error {
 			if !isOpen {
 				return errors.New("no more requests can be read")
 			}
-			if words == "now" {
-				moveLabel()
-			}
 			waker.schedule(strings.Fields(words), time.Now())
 		case <-timer:
 			waker.checkPod()

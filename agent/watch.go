@@ -30,6 +30,8 @@ type Watch struct {
 	hasClosedLinks      bool      // the replicas are silent, and their links were closed once
 	reachedSince        time.Time // since when most Sentinels get replies from Redis
 	lastFailoverRequest time.Time
+	lastFailoverAnswer  string
+	outsiders           []string // the outside replicas that were last reported
 	relaxed             bool
 	noPrimarySince      time.Time
 	behindSince         time.Time // since when Redis is out of sync with a serving primary
@@ -55,9 +57,6 @@ func (w *Watch) run() {
 			os.Remove(liveDir + "ended")
 			if w.wakesCharm {
 				wake("now")
-			} else if w.cluster.own().isPrimary() {
-				// A new pod has no role label, and its first hook may already be over.
-				go moveLabel()
 			}
 		}
 		if serves {
@@ -97,6 +96,10 @@ func (w *Watch) step() (pause time.Duration, serves bool) {
 		}
 	case info.isPrimary():
 		return w.stepPrimary(info)
+	case info.isReplica() && !w.cluster.isUnit(info["master_host"]):
+		w.hasLoaded.Store(true)
+		w.tendReplica(info)
+		w.leaveOutsider(info)
 	case info.isReplica():
 		w.hasLoaded.Store(true)
 		if w.tendReplica(info) {

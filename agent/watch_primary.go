@@ -26,6 +26,7 @@ func (w *Watch) stepPrimary(info Info) (pause time.Duration, serves bool) {
 	}
 	w.guardIfVolumeFails()
 	mayBeCutOff := w.guardIfCutOff()
+	w.guardIfOutsidersCount(info)
 	w.cluster.own().dropSilentHolders()
 	if w.role.guarded {
 		// Leave the guard raised while a handover holds the lock, because it relies on the guard. A restore holds the lock
@@ -110,7 +111,7 @@ func (w *Watch) isAccepted() bool {
 // reply may be promotable.
 func (w *Watch) allowWrites() {
 	c := w.cluster
-	online := c.own().info("replication").onlineReplicas()
+	online := c.onlineUnits(c.own().info("replication"))
 	lacking := without(c.others(c.Host), online...)
 	if len(online) >= c.MinReplicas {
 		askAll(lacking, w.withdrawReplica)
@@ -147,7 +148,7 @@ func (w *Watch) tendPrimary(info Info) {
 	c, own := w.cluster, w.cluster.own()
 	own.setPriority(eligible)
 	own.set(pingSetting, defaultPing)
-	switch guard, online := own.guard(), len(info.onlineReplicas()); {
+	switch guard, online := own.guard(), len(c.onlineUnits(info)); {
 	case guard < 0:
 		return
 	case guard >= startGuard:
@@ -160,6 +161,7 @@ func (w *Watch) tendPrimary(info Info) {
 	case guard > online:
 		c.relaxOwnGuard()
 	}
+	w.reportOutsiders(info)
 	w.followSuccessor()
 }
 

@@ -20,7 +20,8 @@ func (w *Watch) tendReplica(info Info) bool {
 	} else if !w.ensureAOF(info) {
 		return false
 	}
-	isEligible := info.number("slave_priority") == eligible
+	priority := info.number("slave_priority")
+	isEligible := priority != notEligible
 	if info["master_link_status"] != "up" {
 		w.withdrawIfBehind(primary, isEligible)
 		return false
@@ -29,7 +30,8 @@ func (w *Watch) tendReplica(info Info) bool {
 	if !w.cluster.isPlanned() {
 		return !isEligible || w.cluster.own().setPriority(notEligible)
 	}
-	if isEligible {
+	// A unit of an earlier revision may have given it another number.
+	if priority == eligible {
 		if guard := w.cluster.own().guard(); guard >= 0 && guard != w.cluster.MinReplicas {
 			// The guard takes effect as soon as this replica is promoted.
 			w.cluster.own().setGuard(w.cluster.MinReplicas)
@@ -65,7 +67,7 @@ func (w *Watch) withdrawIfBehind(primary string, isEligible bool) {
 // It returns whether that is confirmed and this replica is among them.
 func (w *Watch) raisePrimaryGuard(primary string) bool {
 	info := w.cluster.redis(primary).info("replication")
-	online := info.onlineReplicas()
+	online := w.cluster.onlineUnits(info)
 	return info.isPrimary() && slices.Contains(online, w.cluster.Host) &&
 		w.cluster.redis(primary).raiseGuard(min(len(online), w.cluster.MinReplicas))
 }

@@ -201,7 +201,8 @@ def _results(state: ClusterState) -> dict[str, str]:
             results["primary-unit"] = state.unit(redis.primary_host)
             results["link"] = "up" if redis.link_up else "down"
         else:
-            results["replicas-in-sync"] = str(redis.connected_replicas)
+            outside = sum(not state.is_unit(host) for host in redis.replicas)
+            results["replicas-in-sync"] = str(max(0, redis.connected_replicas - outside))
             # The name that older scripts read.
             results["replicas-in-step"] = results["replicas-in-sync"]
     if sentinel is not None:

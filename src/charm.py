@@ -38,7 +38,7 @@ class RedisK8sCharm(ops.CharmBase):
 
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
-        self._memory.set_default(removed="", service={}, given={}, granted={})
+        self._memory.set_default(removed="", given={}, granted={})
         self._hook = Hook(self, cast(Memory, self._memory))
         if self._needs_certificate_library():
             extra = options_of(self._hook)[0]["certificate-extra-sans"]

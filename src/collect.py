@@ -7,6 +7,7 @@ import logging
 import os
 import re
 import shutil
+import time
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -35,6 +36,7 @@ from state import (
     RedisView,
     Routine,
     SentinelView,
+    ServiceView,
     Stop,
     Trigger,
     UnsupportedData,
@@ -72,7 +74,7 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
         state = replace(state, own_empty=not _read(hook.redis.data_time, 1.0))
     if is_held_up(state) and state.own_redis is None:
         state = _with_reasons(hook, state)
-    return metrics.collect_failover(hook, state)
+    return metrics.collect_failover(hook, _with_reports(hook, state))
 
 
 def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
@@ -339,6 +341,16 @@ def _with_reasons(hook: Hook, state: ClusterState) -> ClusterState:
         whose, theirs, own = found.groups()
         primary = None if whose == "volume" else whose
         state = replace(state, own_unsupported_data=UnsupportedData(primary, theirs, own))
+    return state
+
+
+def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
+    """Add what the pod agent reports of the primary Service, and of ``REPLICAOF`` by hand."""
+    if c.SERVICE_KEEPER in state.sentinel_container.running:
+        state = replace(state, service=_read(hook.sentinel.service_report, ServiceView()))
+    undone = _read(hook.redis.undone_replicaof, None) if state.own_redis else None
+    if undone and time.time() < undone.time.timestamp() + c.REPLICAOF_SHOWN_S:
+        state = replace(state, own_replicaof=undone)
     return state
 
 

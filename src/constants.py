@@ -71,6 +71,8 @@ MEMORY_MARK = "MEMORY_LIMIT"
 """Variable of WAKE_SERVICE: memory limit of the container in bytes; empty: none."""
 NAMES_SERVICE = "names"
 """Keeps the addresses of the peers in /etc/hosts."""
+SERVICE_KEEPER = "primary-service"
+"""Keeps the labels of the pods, by which the primary Service routes."""
 DATA_CHECK = "data"
 """Readiness check in the container redis: its Redis has the data."""
 WAKE_SERVICE = "wake"
@@ -128,6 +130,10 @@ AGENT = "/opt/redis-k8s/pod-agent"
 """The program of ``agent/``, which does what cannot wait for a hook."""
 TLS_DIR = f"{CONFIG_DIR}/tls"
 """Certificates with their keys, and authorities, by digest."""
+SERVICE_REPORT = f"{CONFIG_DIR}/service.json"
+"""Where the primary Service leads: ``ServiceReport`` in agent/service.go."""
+REPLICAOF_REPORT = f"{LIVE_DIR}/replicaof.json"
+"""The last ``REPLICAOF`` by hand on the primary: ``UndoneReplicaOf`` in agent/outsiders.go."""
 SENTINEL_SERVES = f"{LIVE_DIR}/sentinel-serves"
 """The certificate that Sentinel was started with."""
 EMPTY_PRIMARY_PERMIT = f"{LIVE_DIR}/may-start-empty"
@@ -191,7 +197,7 @@ DEFAULT_MEMORY_PERCENT = 60
 """The default of ``maxmemory``."""
 
 # Sentinel.
-ELIGIBLE = 100
+ELIGIBLE = 1
 NOT_ELIGIBLE = 0
 """``replica-priority`` of a replica that may be promoted, and of one that may not."""
 DOWN_AFTER_LIMITS_MS = (1000, 60000)
@@ -211,5 +217,7 @@ CLIENTS_ROOM = 1000
 """Connections above the option ``maxclients``, for replicas, Sentinels, the charm and probes."""
 OWN_USERS = (OPERATOR_USER, REPLICATION_USER, SENTINEL_USER, PEERS_USER, EXPORTER_USER)
 
+REPLICAOF_SHOWN_S = 3600
+"""How long the status tells of a ``REPLICAOF`` by hand."""
 RECENT_S = 400
 """How long a slow write counts: more than the period of update-status."""

@@ -15,7 +15,7 @@ from ops import hookcmds
 import constants as c
 from acl import Credentials
 from peers import Hosts, Peers, UnitPlan, planned_units
-from state import ClusterState, Image, ServiceView
+from state import ClusterState, Image
 from steps import RelationView
 from workload import Workload
 
@@ -27,8 +27,6 @@ class Memory(Protocol):
 
     removed: str
     """The secret revision that was removed last."""
-    service: dict[str, int]
-    """Whether the primary Service ``selects`` the label; ``failures`` to mend it, in a row."""
     given: dict[str, str]
     """``ClusterState.given``."""
     granted: dict[str, float]
@@ -61,8 +59,6 @@ class Hook:
         self.sentinel = Workload(charm.unit.get_container(c.SENTINEL))
         self.images: dict[str, Image] = {}
         """By container."""
-        self.service: dict[str, ServiceView] = {}
-        """By the primary for which it was mended last."""
         self.stores: dict[str, Any] = {}
         """By kind: the libraries of the relations with object stores."""
 

@@ -153,6 +153,9 @@ UNITS_REFUSE = (
 )
 PRIMARY_REFUSES = "The primary {unit} refuses the charm: see its own status ({reply})"
 PRIMARY_IS_REPLICA = "The Sentinels name {unit} as primary, but it is a replica of {other}"
+OUTSIDE_PRIMARY = (
+    "The Sentinels promoted {host}, which is not a unit: waiting for a unit to take over"
+)
 NO_LINK = "Waiting for the replica to be in sync with {unit}"
 FENCED = "Primary refuses writes: {synced} of {needed} required replicas in sync"
 UNHEARD = "Primary refuses writes: most Sentinels have not reached it yet"
@@ -187,7 +190,17 @@ OPEN_STILL = (
 )
 EXPIRES_SOON = "The certificate of {unit} expires on {date}"
 SERVICE_STALE = (
-    "The Service {app} may lead to a replica: the charm could not update it in Kubernetes"
+    "The Service {app} may lead to a replica: the charm could not update it in Kubernetes "
+    "({reason})"
+)
+OUTSIDE_REPLICA = (
+    "{hosts} replicates from the primary and is not a unit: stop it, or keep its "
+    "replica-priority at 0"
+)
+REPLICAOF_UNDONE = "REPLICAOF {address} on the primary was undone at {time} UTC; no data changed"
+REPLICAOF_COPIED = (
+    "REPLICAOF {address} on the primary replaced all data, and was undone at {time} UTC: later "
+    "writes there are not copied"
 )
 WAY_BACK = "Refresh to {new}: rollback to {old} is safe while {unit} is the primary"
 NO_WAY_BACK = (
@@ -232,7 +245,7 @@ PASSWORDS_NOT_MADE = "The leader has not created the passwords yet; try again in
 
 WHY_NO_PASSWORDS = "Juju did not return the passwords"
 WHY_UNITS_UNKNOWN = "Juju did not return the list of units"
-WHY_NO_KUBERNETES = "Kubernetes does not answer"
+WHY_NO_KUBERNETES = "the primary Service does not lead to the primary yet"
 WHY_FIRST_RECORD = "the leader is recording the first primary"
 WHY_ROTATING = "the passwords are being changed"
 WHY_NO_ANSWER = "Redis or Sentinel does not answer"

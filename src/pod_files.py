@@ -133,6 +133,8 @@ def sentinel_layer(state: ClusterState, image: Image) -> LayerDict:
         c.SENTINEL: _service("Sentinel", "run-sentinel", image.user, image.group),
         # The file that it writes belongs to root, and so does all that it reads.
         c.NAMES_SERVICE: _service("Addresses of the peers in /etc/hosts", "keep-names"),
+        # Only root is sure to read the token of the service account.
+        c.SERVICE_KEEPER: _service("Labels for the primary Service", "keep-service"),
     }
     return _layer(state, image, services)
 

@@ -21,7 +21,6 @@ from ops import hookcmds
 import constants as c
 import messages
 import plan
-import primary_service
 import status
 from collect import collect
 from decisions import redis_config
@@ -208,8 +207,7 @@ class HookDriver:
 
     def collect(self, trigger: Trigger) -> ClusterState:
         with tracer.start_as_current_span("look"):
-            # Clients find a new primary before anything else is done.
-            return primary_service.follow(self._hook, collect(self._hook, trigger))
+            return collect(self._hook, trigger)
 
     def apply(self, steps: tuple[Step, ...], state: ClusterState) -> bool:
         """Execute the steps; return False once this unit has shut down."""

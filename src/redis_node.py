@@ -190,8 +190,18 @@ def replicas_in_sync(info: Mapping[str, Any]) -> int:
     """
     if "min_slaves_good_slaves" in info:
         return int(info["min_slaves_good_slaves"])
+    return sum(each.get("state") == "online" for each in _listed_replicas(info))
+
+
+def _listed_replicas(info: Mapping[str, Any]) -> list[Mapping[str, Any]]:
     replicas = (info.get(f"slave{number}") for number in range(int(info["connected_slaves"])))
-    return sum(isinstance(each, dict) and each.get("state") == "online" for each in replicas)
+    return [each for each in replicas if isinstance(each, dict)]
+
+
+def _replica_hosts(info: Mapping[str, Any]) -> frozenset[str]:
+    # A backup copies the data like a replica, and announces no valid port.
+    listed = _listed_replicas(info)
+    return frozenset(str(each["ip"]) for each in listed if 0 < int(each["port"]) < 2**16)
 
 
 def _slow_write_ms(latest: Iterable[Any], now_s: int) -> int:
@@ -254,6 +264,7 @@ class RedisNode:
             history=str(info.get("master_replid", "")),
             priority=int(info.get("slave_priority", -1)),
             connected_replicas=replicas_in_sync(info),
+            replicas=_replica_hosts(info),
             handover_claims=handover_claims,
             persists=info.get("aof_last_write_status", "ok") == "ok",
             has_log=info.get("aof_enabled", 1) == 1,

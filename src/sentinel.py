@@ -102,8 +102,9 @@ class Sentinel:
 
             def known_again() -> bool:
                 state = flat(ask(client, "SENTINEL", "MASTER", self._name))
-                known = int(state["num-slaves"]), int(state["num-other-sentinels"])
-                return known == (replicas, others)
+                # Replicas outside the application count too.
+                has_replicas = int(state["num-slaves"]) >= replicas
+                return has_replicas and int(state["num-other-sentinels"]) == others
 
             poll = tenacity.Retrying(
                 retry=tenacity.retry_if_not_result(bool),

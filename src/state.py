@@ -9,6 +9,7 @@ A node is known by its host, the DNS name of its unit: addresses change, names s
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 from typing import Any, TypeVar, cast
 
 import constants as c
@@ -77,12 +78,25 @@ class UnsupportedData:
 
 @dataclass(frozen=True)
 class ServiceView:
-    waits: bool = False
-    """Kubernetes gave no answer, and is to be asked again soon."""
-    leads: bool | None = None
-    """The Service of the application leads to the primary; None: unknown. Leader only."""
-    stale: bool = False
-    """The Service selects the label, and Kubernetes does not let the charm move it."""
+    """The primary Service, as the pod agent of this unit reports it."""
+
+    leads_to: str = ""
+    """The host to which it was last seen to lead; empty: none since this pod has started."""
+    error: str = ""
+    """Why it does not lead to the current primary; empty: it does, or will in a moment."""
+    forbidden: bool = False
+    """Kubernetes denies access."""
+
+
+@dataclass(frozen=True)
+class UndoneReplicaOf:
+    """An operator's ``REPLICAOF`` on the primary, which the pod agent has undone."""
+
+    time: datetime
+    """In UTC."""
+    address: str
+    copied: bool
+    """The data of the Redis at that address have replaced those of the application."""
 
 
 P = TypeVar("P")
@@ -144,6 +158,8 @@ class RedisView:
     """``replica-priority``; 0: Sentinel must not promote it."""
     connected_replicas: int = 0
     """Of a primary: replicas in sync that acknowledge within the allowed lag."""
+    replicas: frozenset[str] = frozenset()
+    """The hosts of all replicas that are connected to it, units or not."""
     handover_claims: int = 0
     """How many processes hold the handover lock on it."""
     persists: bool = True
@@ -301,6 +317,8 @@ class ClusterState:
     own_damage: AofDamage | None = None
     own_unsupported_data: UnsupportedData | None = None
     own_legacy_data: LegacyData | None = None
+    own_replicaof: UndoneReplicaOf | None = None
+    """None: there was none lately."""
 
     # What the units published of their data
     data_times: Mapping[str, float] = field(default_factory=dict)
@@ -375,6 +393,11 @@ class ClusterState:
             return "none"
         found = re.fullmatch(rf"{re.escape(self.app)}-(\d+)(\..*)?", host)
         return f"{self.app}/{found[1]}" if found else host
+
+    def is_unit(self, host: str) -> bool:
+        """Whether a host is of a unit of this application, also of one that was removed."""
+        number = re.compile(r"-\d+(?=\.|$)")
+        return host in self.planned or number.sub("", host) == number.sub("", self.host)
 
     def units(self, hosts: Iterable[str | None]) -> str:
         names = {self.unit(host) for host in hosts}

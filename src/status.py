@@ -24,7 +24,9 @@ import plan
 from decisions import (
     client_access,
     health,
+    outsiders,
     password_rotation,
+    primary_service,
     recovery,
     redis_config,
     tls_rollout,
@@ -211,7 +213,7 @@ def _not_complete(state: ClusterState) -> str | None:
             named=state.unit(sentinel.primary_host),
             recorded=state.unit(state.recorded_primary),
         )
-    replicas = {each.host for each in sentinel.replicas}
+    replicas = health.known_units(state, sentinel)
     right_others = set(state.planned) - {state.host}
     right_replicas = set(state.planned) - {sentinel.primary_host}
     stale = (sentinel.others - right_others) | (replicas - right_replicas)
@@ -362,6 +364,7 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, _unless(_no_sentinel, _switches_tls)),
         Rule(ops.WaitingStatus, _unless(_no_majority, _switches_tls)),
         Rule(ops.WaitingStatus, _no_redis),
+        Rule(ops.WaitingStatus, outsiders.promoted_status),
         Rule(ops.WaitingStatus, _not_let_in),
         Rule(ops.WaitingStatus, _failing_over),
         Rule(ops.WaitingStatus, _not_moved),
@@ -386,9 +389,8 @@ UNIT_RULES = Rules(
         backup_storage.ended,
         redis_config.crowded,
         recovery.slow,
-        lambda state: (
-            messages.SERVICE_STALE.format(app=state.app) if state.service.stale else None
-        ),
+        primary_service.stale_note,
+        outsiders.replicaof_note,
         redis_config.by_hand,
     ),
 )
@@ -416,6 +418,7 @@ APP_RULES = Rules(
         Rule(ops.WaitingStatus, _no_agreement),
         Rule(ops.WaitingStatus, _any_fails_over),
         Rule(ops.WaitingStatus, _not_moved),
+        Rule(ops.WaitingStatus, outsiders.promoted_status),
         Rule(ops.WaitingStatus, _unless(_agreed_down, _restores)),
     ),
     otherwise=(
@@ -434,6 +437,7 @@ APP_RULES = Rules(
         upgrade.status,
         _expires_soon,
         client_access.is_open,
+        outsiders.replicas_note,
         redis_config.has_no_limit,
     ),
 )

@@ -14,6 +14,7 @@ import logging
 import pathlib
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
+from datetime import datetime, timezone
 from typing import Any
 
 import ops
@@ -22,7 +23,7 @@ from ops import pebble
 import constants as c
 from access import ServedCertificate, parse
 from errors import RefusedError, WorkloadError
-from state import ContainerView, Image
+from state import ContainerView, Image, ServiceView, UndoneReplicaOf
 
 logger = logging.getLogger(__name__)
 
@@ -241,10 +242,25 @@ class Workload:
             except pebble.ExecError as e:
                 raise RefusedError(str(e.stderr).strip()) from None
 
-    def follow_primary(self, host: str, is_leader: bool) -> dict[str, Any]:
-        """Mend the labels of pods and the Services; return ``Service`` of agent/service.go."""
-        words = (host, "leader") if is_leader else (host,)
-        return json.loads(self._run_agent("follow-primary", *words))
+    def service_report(self) -> ServiceView:
+        """Return what the pod agent knows of the primary Service."""
+        text = self.report(c.SERVICE_REPORT)
+        if not text:
+            return ServiceView()
+        found = json.loads(text)
+        return ServiceView(found["leadsTo"], found["error"], found["forbidden"])
+
+    def undone_replicaof(self) -> UndoneReplicaOf | None:
+        text = self.report(c.REPLICAOF_REPORT)
+        if not text:
+            return None
+        try:
+            found = json.loads(text)
+            time = datetime.fromtimestamp(found["time"], timezone.utc)
+            return UndoneReplicaOf(time, found["address"], bool(found["copied"]))
+        except (ValueError, KeyError, TypeError, OverflowError) as e:
+            # The user of Redis can write this file.
+            raise WorkloadError(f"{c.REPLICAOF_REPORT} is damaged: {e!r}") from e
 
     def allow_promotion(self, host: str) -> None:
         self._run_agent("allow-promotion", host)

@@ -16,7 +16,7 @@ import acl
 import constants as c
 import messages
 from acl import ADMIN_APART, AnonymousAccess, User, digest, is_valkey_user
-from decisions import password_rotation, tls_rollout
+from decisions import password_rotation, primary_service, tls_rollout
 from decisions.health import primary_of
 from decisions.password_rotation import ChangeRelationUsers, RenewPasswords
 from relations import redis_relation, valkey_client
@@ -74,10 +74,6 @@ def _primary_data(state: ClusterState) -> dict[str, str] | None:
     }
 
 
-def service_host(state: ClusterState) -> str:
-    return f"{state.app}.{state.host.split('.', 2)[2]}" if state.host.count(".") > 1 else state.app
-
-
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     found = _primary_data(state)
     if found is None or state.is_leaving or state.stopping:
@@ -101,9 +97,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         return
     if state.credentials is None or not state.credentials_committed:
         return
-    leads, name = state.service.leads, service_host(state)
-    if leads is not None and state.clients.name != (name if leads else ""):
-        yield SetAppData(c.NAME_KEY, name if leads else "")
+    yield from primary_service.leader_steps(state)
     yield from _record_steps(state)
     yield from _user_steps(state)
     if primary_of(state) is None:

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 import constants as c
 import messages
 import steps as s
-from decisions import health
+from decisions import health, outsiders
 from decisions.health import down_ms, error_reply, is_primary, knows_latest_epoch
 from state import ClusterState, Departure
 
@@ -64,6 +64,8 @@ def _primary_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     """Act on the primary that most Sentinels name."""
     if state.failing_over:
         yield s.Requeue(messages.WHY_FAILING_OVER)
+    elif not state.is_unit(primary):
+        yield from _outside_primary_steps(state)
     elif primary not in state.planned:
         if state.units_known:
             yield from replace_steps(state, primary)
@@ -76,9 +78,23 @@ def _primary_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         yield from reset_steps(state, primary)
 
 
+def _outside_primary_steps(state: ClusterState) -> Iterator[s.Step]:
+    """Make a unit eligible if none is. Its pod agent then has the outside Redis replaced."""
+    silent = [host for host in state.planned if host not in state.redis]
+    last = state.recorded_primary
+    if best_replica(state) is not None:
+        yield s.Requeue(messages.WHY_FAILING_OVER)
+    elif silent:
+        yield s.Requeue(messages.WHY_DATA_UNKNOWN.format(units=state.units(silent)))
+    elif last in state.planned and (state.redis[last].has_keys or len(state.planned) == 1):
+        yield s.AllowPromotion(last)
+    else:
+        yield from _promote_newest_data(state)
+
+
 def _record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
     agreed = state.agreed_primary
-    if agreed is not None and agreed != state.recorded_primary:
+    if agreed is not None and state.is_unit(agreed) and agreed != state.recorded_primary:
         # While both say that they are primary, the one that the majority names is.
         if is_primary(state, agreed) or not is_primary(state, state.recorded_primary):
             yield s.SetAppData(c.PRIMARY_KEY, agreed)
@@ -91,7 +107,9 @@ def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     if not state.units_known:
         return
     known = {h: {r.host for r in v.replicas} | v.others for h, v in state.sentinels.items()}
-    stale = {h: left for h in state.planned if (left := known.get(h, set()) - {*state.planned})}
+    # Sentinel would find an outside replica again at once.
+    present = {*state.planned, *outsiders.outside_replicas(state)}
+    stale = {h: left for h in state.planned if (left := known.get(h, set()) - present)}
     if not stale:
         return
     # That Sentinel cannot fail over until it has found all nodes again, so never two at a time and

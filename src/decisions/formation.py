@@ -129,8 +129,6 @@ def _has_stale_primary(state: ClusterState, sentinel: SentinelView, agreed: str)
 
 def patience_steps(state: ClusterState) -> Iterator[s.Step]:
     """Run the hook again while this unit waits for something that causes no event."""
-    if state.service.waits:
-        yield s.Requeue(messages.WHY_NO_KUBERNETES)
     if state.stopping or state.is_leaving or state.recorded_primary is None:
         return
     if c.REDIS not in state.redis_container.running:

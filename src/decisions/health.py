@@ -121,8 +121,13 @@ def knows_all_units(state: ClusterState, view: SentinelView, host: str) -> bool:
     return (
         view.quorum == state.quorum
         and set(view.others) == others
-        and {r.host for r in view.replicas} == set(state.planned) - {view.primary_host}
+        and known_units(state, view) == set(state.planned) - {view.primary_host}
     )
+
+
+def known_units(state: ClusterState, view: SentinelView) -> set[str]:
+    """Return the hosts of the units that a Sentinel lists as replicas."""
+    return {each.host for each in view.replicas if state.is_unit(each.host)}
 
 
 def needs_restart(state: ClusterState) -> tuple[str, ...]:

@@ -137,7 +137,7 @@ class Answers(Processes):
             "connected_slaves": in_step,
             "master_repl_offset": node.offset,
             "used_memory": 1_000_000,
-            **{f"slave{number}": {"state": "online"} for number in range(in_step)},
+            **{f"slave{number}": {"state": "online", "port": 0} for number in range(in_step)},
         }
         if node.primary is not None:
             info |= {

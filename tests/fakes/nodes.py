@@ -54,7 +54,7 @@ class FakeRedis:
 class Known:
     """A replica as a Sentinel knows it."""
 
-    priority: int = 100
+    priority: int = ELIGIBLE
     linked: bool = True
     info_at: float = -99.0
     ok_at: float = 0.0

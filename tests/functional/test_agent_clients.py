@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
+import redis
 
 import constants as c
 from tests.functional.real import CREDENTIALS, Node, RealCluster, patiently
@@ -108,3 +109,24 @@ def test_clients_leave_room_in_a_sentinel_too(apart):
             patiently(lambda: first.info()["connected_clients"] < 2 * MOST, "the newest go")
             patiently(lambda: node.sentinel.view() is not None, "the charm gets in")
             assert first.client_id() == number
+
+
+def test_a_replica_closes_connections_that_write_and_keeps_those_that_read(real: RealCluster):
+    node = real.nodes[real.replicas[0]]
+    writes = {
+        "command": lambda client: client.set("k", 1),
+        "script": lambda client: client.eval("return redis.call('set', 'k', 1)", 0),
+        "transaction": lambda client: client.pipeline().set("k", 1).execute(),
+    }
+    with node.client() as reader:
+        reader_id = reader.client_id()
+        for name, write in writes.items():
+            with node.client() as writer:
+                writer_id = str(writer.client_id())
+                with pytest.raises(redis.ResponseError, match="read only"):
+                    write(writer)
+                patiently(
+                    lambda closed=writer_id: all(e["id"] != closed for e in reader.client_list()),
+                    f"the connection with the {name} is closed",
+                )
+        assert reader.client_id() == reader_id

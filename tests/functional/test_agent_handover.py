@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import signal
 import subprocess
@@ -296,6 +297,31 @@ def test_with_nobody_in_sync_the_primary_stays_to_its_end(real: RealCluster):
     assert "still the primary" in node.log("redis")
 
 
+def test_a_primary_that_refuses_writes_does_not_delay_its_stop(real: RealCluster):
+    node = left_alone(real)
+    node.set(stay=2 * PATIENCE_S, stayAsPrimary=2 * PATIENCE_S)
+    # They may be behind a cut, so the write guard stays.
+    for host in real.replicas:
+        real.nodes[host].freeze("redis")
+    assert end(node) == 0
+    assert "still the primary" in node.log("redis")
+
+
+def test_no_handover_to_a_replica_whose_pod_begins_to_stop_meanwhile(real: RealCluster):
+    source = real.nodes[real.primary]
+    target, other = (real.nodes[host] for host in real.replicas)
+    with target.client() as client, client.pubsub() as stopping:
+        process = source.spawn(c.AGENT, "hand-over", source.host, target.host, log="stopping")
+        patiently(lambda: other.redis.view().priority == c.NOT_ELIGIBLE, "the target is chosen")
+        os.kill(process.pid, signal.SIGSTOP)
+        stopping.subscribe(c.STAY_CHANNEL)
+        assert stopping.get_message(timeout=PATIENCE_S)
+        os.kill(process.pid, signal.SIGCONT)
+        assert process.wait(timeout=PATIENCE_S) == 1
+    assert f"the pod of {target.host} is stopping" in source.log("stopping")
+    assert real.primary == source.host
+
+
 def test_another_handover_is_waited_for_and_not_disturbed(real: RealCluster):
     node = real.nodes[real.primary]
     before = node.log("redis").count(ASKED)
@@ -398,7 +424,7 @@ def test_a_replica_that_hangs_up_since_it_is_told_to_follow_is_readmitted(real: 
     cut: list[Command] = []
 
     def cuts(command: Command) -> str | None:
-        if command.words == "CONFIG SET replica-priority 100" and not cut:
+        if command.words == f"CONFIG SET replica-priority {c.ELIGIBLE}" and not cut:
             cut.append(command)
             return ""
         return None
@@ -466,7 +492,7 @@ def test_the_order_of_a_handover(real: RealCluster):
         "old: CONFIG SET min-replicas-to-write 1",
         "old: CLIENT UNPAUSE",
         f"old: CONFIG SET {c.PING_SETTING} {c.PING_S}",
-        "other: CONFIG SET replica-priority 100",
+        f"other: CONFIG SET replica-priority {c.ELIGIBLE}",
     }
 
 

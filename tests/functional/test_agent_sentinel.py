@@ -67,7 +67,7 @@ def test_who_follows_already_stays_eligible(real: RealCluster):
     )
     assert hand_over(old, target) == 0
     patiently(lambda: real.named == {target}, "all Sentinels name the target")
-    assert old.redis.view().priority == 100
+    assert old.redis.view().priority == c.ELIGIBLE
 
 
 def test_sentinels_that_are_all_new_replace_a_primary_that_is_gone(real: RealCluster):

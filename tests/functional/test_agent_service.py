@@ -1,12 +1,14 @@
 # Copyright 2026 Canonical Ltd.
 # See LICENSE file for licensing details.
 
-"""The pod agent mends labels and Services, by an API over real HTTPS."""
+"""The pod agent keeps labels and Services, by a real Sentinel and an API over real HTTPS."""
 
 from __future__ import annotations
 
 import json
-import socket
+import os
+import signal
+import subprocess
 import threading
 from collections.abc import Iterator
 from pathlib import Path
@@ -17,16 +19,20 @@ import constants as c
 from lab.kubernetes.api import Api
 from lab.kubernetes.authority import make_authority, write_account
 from lab.kubernetes.objects import NAME_LABEL, Objects
-from tests.functional.real import Node
+from lab.kubernetes.webhook import Webhook
+from redis_node import connect
+from tests.functional.agent import NOTICE
+from tests.functional.conftest import BLOCK
+from tests.functional.real import ACCESS, PATIENCE_S, Node, patiently
 
 APP, NAMESPACE, ADDRESS = "redis-k8s", "demo", "127.0.0.1"
-HOSTS = tuple(f"{APP}-{number}.{APP}-endpoints" for number in range(3))
-LEADS = {"selects": True, "leads": True, "error": "", "forbidden": False}
+HOSTS = tuple(f"{APP}-{number}.{APP}-endpoints.demo" for number in range(3))
+ADDRESSES = {host: f"{BLOCK}.{31 + number}" for number, host in enumerate(HOSTS)}
 OWNER = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": APP, "uid": "1-2"}
 
 
 class Server:
-    """An API with the pods and the Service of one application."""
+    """An API with two pods and the Service of one application, and the first of these pods."""
 
     def __init__(self, folder: Path):
         self.token = "secret"
@@ -34,7 +40,9 @@ class Server:
         self.objects = Objects(threading.RLock(), lambda: "10.152.183.99")
         authority = make_authority(ADDRESS, ())
         self.account = folder / "run/secrets/kubernetes.io/serviceaccount"
-        self.node = Node(folder, HOSTS[0], HOSTS)
+        self.node = Node(folder, HOSTS[0], HOSTS[:1])
+        self.model_operator = "ok"
+        self._processes: list[subprocess.Popen[bytes]] = []
         write_account(self.account, "secret", NAMESPACE, authority)
         certificate = folder / "api.pem"
         certificate.write_text(authority.api)
@@ -46,6 +54,7 @@ class Server:
             account=lambda token: APP if token == self.token else None,
             is_trusted=lambda _: self.trusted,
             changed=lambda: None,
+            webhook=Webhook(lambda: self.model_operator),
             port=0,
         )
         for number in range(2):
@@ -67,12 +76,45 @@ class Server:
         name, labels = f"{app}-{number}", {NAME_LABEL: app}
         self.objects.make("pods", NAMESPACE, name, labels, OWNER, spec={}, status={})
 
-    def follow(self, primary: int, *words: str, port: int = 0) -> dict:
-        """Run the command in the first pod."""
-        env = f"KUBERNETES_SERVICE_HOST={ADDRESS} KUBERNETES_SERVICE_PORT={port or self.api.port}"
-        command = (c.AGENT, "follow-primary", HOSTS[primary], *words)
-        assert self.node.run("env", *env.split(), *command) == 0
-        return json.loads(self.node.log("run").splitlines()[-1])
+    def start(self) -> None:
+        """Start a Sentinel that names the first pod, and the agent's loop."""
+        self.node.write_sentinel_conf(HOSTS[0])
+        self._spawn("redis-server", c.SENTINEL_CONF, "--sentinel", log="sentinel")
+        env = f"KUBERNETES_SERVICE_HOST={ADDRESS} KUBERNETES_SERVICE_PORT={self.api.port}"
+        self._spawn("env", *env.split(), c.AGENT, "keep-service", log="service")
+
+    def _spawn(self, *argv: str, log: str) -> None:
+        names = "".join(f"{address} {host} # redis-k8s\n" for host, address in ADDRESSES.items())
+        with_names = 'printf "%s" "$0" >>/etc/hosts; exec "$@"'
+        self._processes.append(self.node.spawn("sh", "-c", with_names, names, *argv, log=log))
+
+    def stop(self) -> None:
+        for process in self._processes:
+            if process.poll() is None:
+                os.killpg(process.pid, signal.SIGKILL)
+                process.wait()
+
+    def end_loop(self) -> int:
+        self._processes[-1].terminate()
+        return self._processes[-1].wait(timeout=PATIENCE_S)
+
+    def name_primary(self, number: int) -> None:
+        with connect(ADDRESSES[HOSTS[0]], c.SENTINEL_PORT, ACCESS) as client:
+            client.execute_command("SENTINEL", "REMOVE", APP)
+            client.execute_command("SENTINEL", "MONITOR", APP, HOSTS[number], c.REDIS_PORT, 1)
+
+    @property
+    def report(self) -> dict:
+        path = self.node.inside(c.SERVICE_REPORT)
+        return json.loads(path.read_text()) if path.exists() else {}
+
+    def until_it_leads_to(self, number: int) -> None:
+        wanted = {"leadsTo": HOSTS[number], "error": "", "forbidden": False}
+        patiently(lambda: self.report == wanted, f"it leads to pod {number}")
+
+    def until_it_fails(self) -> dict:
+        patiently(lambda: bool(self.report.get("error")), "it reports a failure")
+        return self.report
 
     @property
     def roles(self) -> list[str | None]:
@@ -84,81 +126,114 @@ class Server:
 
 
 @pytest.fixture
-def server(tmp_path: Path) -> Server:
-    return Server(tmp_path)
+def server(tmp_path: Path) -> Iterator[Server]:
+    made = Server(tmp_path)
+    yield made
+    made.stop()
 
 
-@pytest.fixture
-def silent() -> Iterator[int]:
-    """A port at which somebody takes connections and says nothing."""
-    with socket.create_server((ADDRESS, 0)) as listener:
-        yield listener.getsockname()[1]
-
-
-def test_any_unit_moves_the_label_and_leaves_the_service_alone(server: Server):
-    assert server.follow(0)["error"] == ""
+def test_label_and_service_follow_the_primary_without_a_hook(server: Server):
+    server.start()
+    server.until_it_leads_to(0)
     assert server.roles == ["primary", None, None]
-    server.follow(1)
-    assert server.roles == ["replica", "primary", None]
-    assert server.selector() == {NAME_LABEL: APP}
-
-
-def test_the_leader_has_the_service_select_a_primary_whose_pod_is_there(server: Server):
-    assert server.follow(2, "leader") == {**LEADS, "selects": False, "leads": False}
-    assert server.selector() == {NAME_LABEL: APP}
-    assert server.follow(1, "leader") == LEADS
     assert server.selector() == {NAME_LABEL: APP, "role": "primary"}
-    assert server.follow(2, "leader") == {**LEADS, "leads": False}
+    server.name_primary(1)
+    server.until_it_leads_to(1)
+    assert server.roles == ["replica", "primary", None]
+    assert server.node.notices == []
+    assert server.end_loop() == 0
 
 
-def test_services_are_made_with_trust_and_nothing_is_changed_twice(server: Server):
+def test_a_primary_whose_pod_is_missing_is_labelled_when_it_comes(server: Server):
+    server.start()
+    server.until_it_leads_to(0)
+    server.name_primary(2)
+    patiently(lambda: server.roles[0] == "replica", "the old primary gets no more clients")
+    server.pod(2, APP)
+    server.until_it_leads_to(2)
+    assert server.objects.get("pods", f"{APP}-2")["metadata"]["labels"]["role"] == "primary"
+
+
+def test_a_label_that_somebody_removes_comes_back(server: Server):
+    server.start()
+    server.until_it_leads_to(0)
+    changes = [each for each in server.api.requests if each.startswith("PATCH")]
+    del server.objects.of_kind("pods")[f"{APP}-0"]["metadata"]["labels"]["role"]
+    patiently(lambda: server.roles[0] == "primary", "the label is back")
+    patiently(lambda: "services" in server.api.requests[-1], "the comparison is over")
+    assert sum(each.startswith("PATCH") for each in server.api.requests) == len(changes) + 1
+
+
+def test_a_slow_webhook_is_waited_for_and_then_skipped(server: Server):
+    server.model_operator = "slow"
+    server.start()
+    server.until_it_leads_to(0)
+    labels = server.objects.get("pods", f"{APP}-0")["metadata"]["labels"]
+    assert labels["model.juju.is/disable-webhook"] == "true"
+    assert "cannot be led" not in server.node.log("service")
+
+
+def test_services_are_made_with_trust(server: Server):
     server.trusted = True
-    assert server.follow(0, "leader") == LEADS
+    server.start()
+    patiently(lambda: len(server.objects.of_kind("services")) == 3, "there are two more")
     made = server.objects.get("services", f"{APP}-replicas")
     assert made["metadata"]["ownerReferences"] == [OWNER]
     assert made["spec"]["ports"][0]["port"] == 6379
     assert server.selector(f"{APP}-replicas") == {NAME_LABEL: APP, "role": "replica"}
     assert server.selector(f"{APP}-primary") == {NAME_LABEL: APP, "role": "primary"}
-    server.api.requests.clear()
-    assert server.follow(0, "leader") == LEADS
-    assert ["GET" in str(each) for each in server.api.requests] == [True, True]
 
 
 def test_only_the_service_of_the_replicas_waits_for_ready_pods(server: Server):
     server.trusted = True
     # The second time they are there, as an earlier revision has left them.
     for _ in range(2):
-        assert server.follow(0, "leader") == LEADS
+        server.node.inside(c.SERVICE_REPORT).unlink(missing_ok=True)
+        server.start()
+        server.until_it_leads_to(0)
+        patiently(lambda: len(server.objects.of_kind("services")) == 3, "there are two more")
+        server.stop()
         services = server.objects.of_kind("services")
         flags = {
             n: each["spec"].pop("publishNotReadyAddresses", False) for n, each in services.items()
         }
         assert flags == {APP: True, f"{APP}-primary": True, f"{APP}-replicas": False}
-        assert "publishNotReadyAddresses" not in server.objects.get("services", APP)["spec"]
 
 
-def test_a_refusal_is_reported_as_such_without_the_token(server: Server):
+def test_a_refusal_is_logged_once_and_tried_until_it_ends(server: Server):
+    server.start()
+    server.until_it_leads_to(0)
     server.trusted = None
-    found = server.follow(0)
-    assert found["forbidden"] and "403" in found["error"]
+    server.name_primary(1)
+    found = server.until_it_fails()
+    assert found["forbidden"] and "403" in found["error"] and found["leadsTo"] == HOSTS[0]
+    before = len(server.api.requests)
+    patiently(lambda: len(server.api.requests) > before + 1, "it tries again")
+    assert server.node.log("service").count("cannot be led") == 1
+    server.trusted = False
+    server.until_it_leads_to(1)
+    patiently(lambda: server.node.notices == [NOTICE, NOTICE], "the charm hears of both")
+
+
+def test_a_refused_token_is_not_shown(server: Server):
     server.token = "another"
-    found = server.follow(0)
-    assert found["forbidden"] and "401" in found["error"] and "secret" not in found["error"]
+    server.start()
+    found = server.until_it_fails()
+    assert found["forbidden"] and "401" in found["error"]
+    assert "secret" not in found["error"] + server.node.log("service")
 
 
 def test_what_has_not_the_clusters_certificate_gets_no_token(server: Server):
     write_account(server.account, "secret", NAMESPACE, make_authority(ADDRESS, ()))
-    assert "failed to verify certificate" in server.follow(0)["error"]
+    server.start()
+    found = server.until_it_fails()
+    assert "certificate" in found["error"] and not found["forbidden"]
     assert server.api.requests == []
-
-
-def test_no_answer_is_an_error_that_may_pass(server: Server, silent: int):
-    found = server.follow(0, "leader", port=silent)
-    assert "exceeded" in found["error"] and not found["forbidden"]
 
 
 @pytest.mark.parametrize("missing", ["token", "namespace", "ca.crt"])
 def test_without_an_account_there_is_no_api(server: Server, missing: str):
     (server.account / missing).unlink()
-    found = server.follow(0)
+    server.start()
+    found = server.until_it_fails()
     assert found["forbidden"] and "no service account" in found["error"]

@@ -145,7 +145,7 @@ def test_a_named_primary_with_data_comes_back_as_primary(real: RealCluster):
     assert "kept" in real.keys(node.host)
     assert real.primary == node.host
     # A restarted primary may be promoted again later.
-    assert node.redis.view(["replica-priority"]).settings == {"replica-priority": "100"}
+    assert node.redis.view(["replica-priority"]).settings == {"replica-priority": str(c.ELIGIBLE)}
 
 
 @pytest.mark.parametrize("size", [1, 3])
@@ -175,7 +175,7 @@ def test_a_snapshot_alone_is_data_too(apart: Apart, size: int):
         return True
 
     patiently(is_written, "it serves")
-    wanted = {"appendonly": "yes", "replica-priority": "100"}
+    wanted = {"appendonly": "yes", "replica-priority": str(c.ELIGIBLE)}
     for each in cluster.nodes.values():
         patiently(lambda each=each: each.redis.view(wanted).settings == wanted, "it is fit")
     for each in cluster.nodes.values():
@@ -370,9 +370,9 @@ def test_who_has_not_copied_a_primary_that_came_back_may_not_be_promoted(real: R
     node.start_redis()
     patiently(lambda: real.redis(late).view().priority == 0, "it is not eligible")
     patiently(lambda: real.write(node.host, "after") is None, "a write is taken")
-    assert real.redis(prompt).view().priority == 100
+    assert real.redis(prompt).view().priority == c.ELIGIBLE
     real.nodes[late].client().replicaof(node.host, c.REDIS_PORT)
-    patiently(lambda: real.redis(late).view().priority == 100, "it is eligible again")
+    patiently(lambda: real.redis(late).view().priority == c.ELIGIBLE, "it is eligible again")
     assert "after" in real.keys(late)
 
 

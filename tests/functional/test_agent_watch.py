@@ -38,7 +38,7 @@ def test_a_replica_is_eligible_only_after_it_was_in_sync(real: RealCluster):
     assert (view.link_up, view.priority) == (False, 0)
     primary.thaw()
     patiently(lambda: node.redis.view().link_up, "it is in sync")
-    patiently(lambda: node.redis.view().priority == 100, "it is eligible")
+    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "it is eligible")
     patiently(lambda: NOTICE in node.notices, "the charm is told")
 
 

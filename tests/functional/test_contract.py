@@ -15,7 +15,7 @@ import redis
 
 import options
 from access import Access
-from constants import REDIS_PORT, REPLICATION_USER, SENTINEL_PERIODS_MS
+from constants import ELIGIBLE, REDIS_PORT, REPLICATION_USER, SENTINEL_PERIODS_MS
 from decisions.redis_config import FAILOVER_TIMEOUT_MS, due, wanted
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
 from redis_node import RedisNode, ask_all
@@ -74,7 +74,7 @@ def test_a_primary_without_a_fence_still_counts_its_replicas(cluster: AnyCluster
 def test_a_replica_shows_whom_it_follows(cluster: AnyCluster):
     view = cluster.redis(cluster.replicas[0]).view()
     assert (view.role, view.primary_host, view.link_up) == ("replica", cluster.primary, True)
-    assert view.priority == 100
+    assert view.priority == ELIGIBLE
     assert view.settings == {}
 
 
@@ -299,7 +299,7 @@ def test_a_sentinel_shows_all_it_knows(cluster: AnyCluster):
     assert view.quorum == 2
     assert view.others == set(cluster.hosts) - {host}
     assert {r.host for r in view.replicas} == set(cluster.replicas)
-    assert all((r.priority, r.link_up, r.down) == (100, True, False) for r in view.replicas)
+    assert all((r.priority, r.link_up, r.down) == (ELIGIBLE, True, False) for r in view.replicas)
     assert (view.failing_over, view.primary_down_ms, view.has_majority) == (False, 0, True)
     assert not view.in_tilt
     assert view.options == {

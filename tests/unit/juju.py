@@ -28,6 +28,7 @@ import reconciler
 import workload
 from errors import WorkloadError
 from options import Config
+from state import ServiceView
 from tests.fakes import Cluster
 from tests.unit.secret_tools import SecretTools
 from workload import File
@@ -142,10 +143,9 @@ class Juju:
         self._related: set[str] = set()
         for number in range(size):
             self.cluster.add(host(number))
-        self.service: dict[str, Any] = {"error": "no service account", "forbidden": True}
+        self.service = ServiceView(error="no service account", forbidden=True)
         """What the pod agent reports of the primary Service."""
-        self.followed: list[tuple[str, bool]] = []
-        monkeypatch.setattr(workload.Workload, "follow_primary", self._follow_primary)
+        monkeypatch.setattr(workload.Workload, "service_report", lambda _: self.service)
         monkeypatch.setattr(reconciler, "time", self.cluster)
         monkeypatch.setattr(peers, "_RESOLV_CONF", tmp_path / "resolv.conf")
         (tmp_path / "resolv.conf").write_text(f"search {MODEL}.svc.cluster.local cluster.local\n")
@@ -375,10 +375,6 @@ class Juju:
         if c.WAKE_SERVICE not in active:
             raise WorkloadError("nobody listens")
         self.asked_again = True
-
-    def _follow_primary(self, primary: str, is_leader: bool) -> dict[str, Any]:
-        self.followed.append((primary, is_leader))
-        return self.service
 
     def _sentinel_conf(self) -> str:
         return self.file(self._number, c.SENTINEL, c.SENTINEL_CONF)

@@ -73,10 +73,9 @@ class Cut(Exception):  # noqa: N818
 class Application:
     """Three units. What a hook does to nodes is done; the rest counts when it succeeds."""
 
-    def __init__(self, open_to: frozenset[str] = frozenset(), leads: bool | None = True):
+    def __init__(self, open_to: frozenset[str] = frozenset()):
         self.kept = Kept()
         self.open_to = open_to
-        self.leads = leads
         self.tls = False
         self.leader = H0
         self.nodes = {h: self._started() for h in HOSTS}
@@ -170,7 +169,7 @@ class Application:
             redis_logins=nodes[c.REDIS],
             sentinel_logins=nodes[c.SENTINEL],
             config=replace(seen.config, tls=self.tls),
-            service=ServiceView(leads=self.leads),
+            service=ServiceView(leads_to=H0),
             clients=ClientsView(related, name=kept.name, open_to=self.open_to, taken=taken),
         )
 

@@ -253,7 +253,7 @@ class Application:
             redis, watcher = state.own_redis, state.own_sentinel
             if redis is None or not (redis.is_primary or redis.link_up):
                 wrong.append(f"{host} does not serve: {redis}")
-            elif redis.settings["replica-priority"] != "100":
+            elif redis.settings["replica-priority"] != str(c.ELIGIBLE):
                 wrong.append(f"{host} is not eligible")
             elif redis.settings["min-replicas-to-write"] != fence:
                 wrong.append(f"{host} has a wrong fence")

@@ -161,6 +161,11 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ("maintenance", "Restoring a backup...", with_job(REPLICA, RESTORE)),
     ("maintenance", messages.RESTORE_LOADS, restoring(REPLICA)),
     (
+        "waiting",
+        "The Sentinels promoted 10.0.0.9, which is not a unit: waiting for a unit to take over",
+        all_sentinels(at_rest(), primary_host="10.0.0.9"),
+    ),
+    (
         "maintenance",
         messages.RESTORE_LOADS,
         with_job(REPLICA, replace(RESTORE, state=JobState.LOADS)),
@@ -576,6 +581,11 @@ LET_IN = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"f
 APP_CASES: list[tuple[str, str, ClusterState]] = [
     ("waiting", messages.STORE_AWAITED, at_rest().having(BackupsView(is_store_awaited=True))),
     ("maintenance", messages.RESTORE_LOADS, restoring(refuses(at_rest(), ErrorKind.LOADING))),
+    (
+        "waiting",
+        "The Sentinels promoted 10.0.0.9, which is not a unit: waiting for a unit to take over",
+        all_sentinels(at_rest(), primary_host="10.0.0.9"),
+    ),
     ("blocked", "The primary could not be moved: NOGOODSLAVE", DEPARTS),
     (
         "waiting",

@@ -436,14 +436,14 @@ def test_a_relation_that_ends_while_its_user_is_handed_over_ends(
 
 
 class Client:
-    """A writer that knows the Service's name."""
+    """A writer that knows the Service's name, and keeps its connection after an error reply."""
 
     def __init__(self, cluster: Cluster, folder: Path):
         self._cluster = cluster
         self._process: WriterProcess = named(
-            cluster.model, cluster.access, folder, f"{folder.name}-", period_s=0.01
+            cluster.model, cluster.access, folder, f"{folder.name}-", period_s=0.01, client="keep"
         )
-        self._log = WriteLog(folder / "name")
+        self._log = WriteLog(folder / "keep")
         cluster.until(self.not_served)
 
     def not_served(self, since_s: float = 0.0) -> list[str]:
@@ -514,6 +514,18 @@ def test_the_one_name_leads_to_the_primary_whatever_happens_to_it(
     leads_to_the_primary(trio, client, trouble)
 
 
+def test_the_service_follows_a_switchover_without_the_model_operator(
+    pair: Cluster, client: Client
+):
+    pair.until(lambda: wrong_roles(pair))
+    pair.model.settings({"model_operator": "gone"})
+    since_s = time.monotonic()
+    leads_to_the_primary(pair, client, move)
+    pair.model.settings({"model_operator": "ok"})
+    # The webhook would hold up each change for 10 s.
+    assert client.gap_s(since_s) < 10
+
+
 def test_a_hook_at_rest_changes_nothing_in_kubernetes(pair: Cluster):
     pair.until(lambda: wrong_roles(pair))
     pair.model.wait_idle(60, hold_s=0.5)
@@ -524,24 +536,28 @@ def test_a_hook_at_rest_changes_nothing_in_kubernetes(pair: Cluster):
 
 
 @pytest.mark.long
-def test_a_stale_label_leads_no_writer_to_a_node_that_would_lose_what_it_takes(
-    trio: Cluster, client: Client
+@pytest.mark.parametrize("outage", ["silent", "off"])
+def test_after_an_outage_of_kubernetes_the_service_follows_without_a_hook(
+    trio: Cluster, client: Client, outage: str
 ):
     trio.until(lambda: wrong_roles(trio))
     old = trio.primary()
     hooks = len(trio.model.hooks())
-    trio.model.settings({"kube_api": "silent"})
+    trio.model.settings({"kube_api": outage})
     # Not frozen: what a primary acknowledges that has stood still no label and no fence undoes.
     trio.switch_to(trio.replicas()[0])
     # It keeps the label, which nobody can move, and is a replica now.
     trio.settle()
     settled_s = time.monotonic()
-    time.sleep(1.0)
+    trio.until(lambda: trio.shows(old, "active", "may lead to a replica"))
     assert role_of(trio, old) == "primary"
     assert client.acknowledged(settled_s, time.monotonic()) == 0
     client.check()
     trio.model.settings({"kube_api": "ok"})
-    trio.until(lambda: client.not_served(settled_s) + wrong_roles(trio), tick=True)
+    back_s = time.monotonic()
+    trio.until(lambda: client.not_served(settled_s) + wrong_roles(trio))
+    print(f"{outage}: {client.gap_s(back_s):.2f} s from the return of the API to the next write")
+    assert client.gap_s(back_s) < GAP_S
     client.check()
     assert {hook.rc for hook in trio.model.hooks(hooks)} == {0}
 
@@ -579,8 +595,8 @@ def test_without_kubernetes_everything_else_serves_as_before(tmp_path: Path, mod
     try:
         cluster.form(1)
         cluster.settle(1)
-        told = [line for line in cluster.model.log() if "does not follow the primary" in line]
-        assert len(told) == 1
+        logs = ["/charm/bin/pebble", "logs", "-n", "all", "primary-service"]
+        assert cluster.model.exec(f"{APP}/0", "sentinel", logs).stdout.count("cannot be led") == 1
         assert "role" not in cluster.model.objects("services")[APP]["spec"]["selector"]
         assert {hook.rc for hook in cluster.model.hooks()} == {0}
     finally:

@@ -17,7 +17,7 @@ import plan
 import status
 from access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
 from acl import ADMIN_APART, NO_PASSWORD, AnonymousAccess, Credentials, User, digest
-from decisions import client_access, password_rotation
+from decisions import client_access, password_rotation, primary_service
 from decisions.client_access import (
     RevokeSecret,
     ShareCredentials,
@@ -73,7 +73,7 @@ def related(
         at_rest(host=host, is_leader=is_leader),
         credentials=credentials,
         serials=reached if serials is None else serials,
-        service=ServiceView(leads=True),
+        service=ServiceView(leads_to=H0),
         clients=view,
     )
     return replace(state, **changes)  # type: ignore[arg-type]
@@ -117,9 +117,7 @@ def test_while_nobody_is_sure_who_is_primary_what_was_said_stays():
     said = replace(SERVED, unit_data={**SAID, redis_relation.HOST: H0})
     state = related(said, name="")
     assert list(client_access.unit_steps(with_redis(state, h0=None))) == []
-    assert list(client_access.leader_steps(with_redis(state, h0=None))) == [
-        SetAppData(c.NAME_KEY, NAME)
-    ]
+    assert list(client_access.leader_steps(with_redis(state, h0=None))) == []
 
 
 def test_a_unit_that_leaves_or_stops_says_nothing():
@@ -130,32 +128,34 @@ def test_a_unit_that_leaves_or_stops_says_nothing():
 
 
 @pytest.mark.parametrize(
-    ("leads", "name", "steps"),
+    ("report", "name", "steps"),
     [
-        (True, "", (SetAppData(c.NAME_KEY, NAME),)),
-        (True, NAME, ()),
-        (False, NAME, (SetAppData(c.NAME_KEY, ""),)),
-        (False, "", ()),
+        (ServiceView(H0), "", (SetAppData(c.NAME_KEY, NAME),)),
+        (ServiceView(H0), NAME, ()),
+        (ServiceView(H1, "timeout"), NAME, (SetAppData(c.NAME_KEY, ""),)),
+        (ServiceView("", "403", forbidden=True), NAME, (SetAppData(c.NAME_KEY, ""),)),
+        (ServiceView(H1, "timeout"), "", ()),
         # A leader that does not know takes nothing back.
-        (None, NAME, ()),
-        (None, "", ()),
+        (ServiceView(H1), NAME, ()),
+        (ServiceView("", "timeout"), NAME, ()),
+        (ServiceView(), NAME, ()),
     ],
 )
-def test_the_leader_records_whether_the_one_name_leads_there(leads, name, steps):
+def test_the_leader_records_whether_the_service_leads_to_the_primary(report, name, steps):
     host, since = (NAME, {}) if name else (H0, {redis_relation.EPOCH: "1"})
     client = replace(
         SERVED,
         unit_data={**SAID, redis_relation.HOST: host, **since},
         app_data={**SERVED.app_data, redis_relation.LEADER_HOST: host, **since},
     )
-    state = related(client, name=name, service=ServiceView(leads=leads))
+    state = related(client, name=name, service=report)
     assert tuple(client_access.leader_steps(state)) == steps
 
 
 def test_the_name_has_the_domain_of_the_hosts():
     host = "redis-k8s-0.redis-k8s-endpoints.demo.svc.cluster.local"
     assert (
-        client_access.service_host(ClusterState(app=APP, host=host))
+        primary_service.service_host(ClusterState(app=APP, host=host))
         == "redis-k8s.demo.svc.cluster.local"
     )
 

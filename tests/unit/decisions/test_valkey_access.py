@@ -80,7 +80,7 @@ def related_to(
         redis={h: replace(each, version="7.0.15") for h, each in base.redis.items()},
         credentials=credentials,
         serials=reached if serials is None else serials,
-        service=ServiceView(leads=True),
+        service=ServiceView(leads_to=H0),
         clients=ClientsView(valkey=clients, name=name),
     )
     return replace(state, **changes)  # type: ignore[arg-type]
@@ -106,7 +106,7 @@ def test_a_request_is_answered_once_all_nodes_know_its_user():
 
 def test_where_the_service_does_not_lead_it_is_the_primarys_own_host():
     (reply,) = client_access.leader_steps(
-        related_to(SERVED, name="", service=ServiceView(leads=False))
+        related_to(SERVED, name="", service=ServiceView(H1, "timeout"))
     )
     assert isinstance(reply, Reply)
     assert reply.answers[0].values[valkey_client.ENDPOINTS] == f"{H0}:6379"

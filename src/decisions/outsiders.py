@@ -1,0 +1,34 @@
+# Copyright 2026 Canonical Ltd.
+# See LICENSE file for licensing details.
+
+"""What the charm knows and shows of a Redis that is no unit. agent/outsiders.go has the rules."""
+
+import messages
+from state import ClusterState
+
+
+def outside_replicas(state: ClusterState) -> frozenset[str]:
+    """Return the hosts that replicate from a primary of this application and are no units."""
+    hosts = (host for view in state.redis.values() if view.is_primary for host in view.replicas)
+    return frozenset(host for host in hosts if not state.is_unit(host))
+
+
+def replicas_note(state: ClusterState) -> str | None:
+    hosts = ", ".join(sorted(outside_replicas(state)))
+    return messages.OUTSIDE_REPLICA.format(hosts=hosts) if hosts else None
+
+
+def promoted_status(state: ClusterState) -> str | None:
+    sentinel = state.own_sentinel
+    named = state.agreed_primary or (sentinel and sentinel.primary_host)
+    if not named or state.is_unit(named):
+        return None
+    return messages.OUTSIDE_PRIMARY.format(host=named)
+
+
+def replicaof_note(state: ClusterState) -> str | None:
+    undone = state.own_replicaof
+    if undone is None:
+        return None
+    text = messages.REPLICAOF_COPIED if undone.copied else messages.REPLICAOF_UNDONE
+    return text.format(address=undone.address, time=f"{undone.time:%H:%M:%S}")

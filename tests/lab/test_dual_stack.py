@@ -1,0 +1,46 @@
+# Copyright 2026 Canonical Ltd.
+# See LICENSE file for licensing details.
+
+"""The charm in a cluster whose pods have an IPv6 address first, or no other."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from tests.lab.cluster import APP, Cluster
+from trials import object_store
+from trials.clients import checker
+from trials.clients.checker import WriteLog
+from trials.writers import named
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("families", ["ipv6,ipv4", "ipv4,ipv6", "ipv6"])
+def test_failover_service_and_restore_work(
+    make_cluster: Callable[..., Cluster], tmp_path: Path, families: str
+):
+    cluster = make_cluster(3, ip_families=families, reuse_addresses=True)
+    writer = named(cluster.model, cluster.access, tmp_path, client="keep")
+    try:
+        cluster.model.kill_pod(cluster.primary(), hold_s=4)
+        cluster.settle()
+        log = WriteLog(writer.log)
+        before = len(checker.acknowledged(log.read()))
+        cluster.until(
+            lambda: [] if len(checker.acknowledged(log.read())) > before else ["no write"]
+        )
+    finally:
+        writer.stop()
+    with object_store.related(cluster.model, APP, tmp_path):
+        cluster.model.wait_idle(60, hold_s=1.0)
+        leader = cluster.leader()
+        cluster.ask(cluster.primary(), "redis", "SET colour blue")
+        backup = cluster.model.run(leader, "create-backup").results["backup-id"]
+        cluster.until(lambda: cluster.shows(leader, "active", ""))
+        cluster.ask(cluster.primary(), "redis", "SET colour red")
+        assert cluster.model.run(leader, "restore", {"backup-id": backup}).status == "completed"
+        cluster.until(lambda: cluster.showed(leader, "active", "was restored") + cluster.wrong(3))
+        assert cluster.ask(cluster.primary(), "redis", "GET colour") == ["blue"]

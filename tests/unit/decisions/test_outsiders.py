@@ -1,0 +1,102 @@
+# Copyright 2026 Canonical Ltd.
+# See LICENSE file for licensing details.
+
+"""A Redis that is no unit: as a replica, as the primary, and as the target of REPLICAOF."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from datetime import datetime
+
+import ops
+import pytest
+
+import constants as c
+import plan
+import status
+from state import ClusterState, KnownReplica, UndoneReplicaOf
+from steps import AllowPromotion, Requeue, ResetSentinel
+from tests.unit.states import (
+    H0,
+    H1,
+    H2,
+    all_sentinels,
+    at_rest,
+    replica,
+    with_redis,
+)
+
+OUTSIDE = "10.0.0.9"
+
+
+def known(state: ClusterState) -> ClusterState:
+    extra = KnownReplica(OUTSIDE, priority=100, link_up=True, down=False)
+    views = {h: replace(v, replicas=(*v.replicas, extra)) for h, v in state.sentinels.items()}
+    return replace(state, sentinels=views)
+
+
+def promoted(priority: int, has_keys: bool = True) -> ClusterState:
+    follower = replica(OUTSIDE, link_up=False, priority=priority, has_keys=has_keys)
+    state = with_redis(at_rest(of=H1), h0=follower, h1=follower, h2=follower)
+    return all_sentinels(state, primary_host=OUTSIDE)
+
+
+def actions(state: ClusterState) -> list[object]:
+    return [step for step in plan.next_steps(state) if not isinstance(step, Requeue)]
+
+
+@pytest.mark.parametrize(
+    ("host", "is_unit"),
+    [
+        ("cache-7.cache-endpoints.shop.svc.cluster.local", True),
+        ("cache-0.cache-endpoints.forum.svc.cluster.local", False),
+        ("cache-b-0.cache-b-endpoints.shop.svc.cluster.local", False),
+        (OUTSIDE, False),
+    ],
+)
+def test_a_unit_is_known_by_its_host(host: str, is_unit: bool):
+    state = ClusterState("cache", "cache-0.cache-endpoints.shop.svc.cluster.local")
+    assert state.is_unit(host) == is_unit
+
+
+def test_an_outside_replica_is_named_and_changes_nothing():
+    state = known(at_rest())
+    state = with_redis(state, h0=replace(state.redis[H0], replicas=frozenset({H1, H2, OUTSIDE})))
+    assert plan.next_steps(state) == ()
+    assert list(status.unit_statuses(state)) == [ops.ActiveStatus()]
+    (shown,) = status.app_statuses(state)
+    assert shown == ops.ActiveStatus(
+        f"{OUTSIDE} replicates from the primary and is not a unit: stop it, or keep its "
+        "replica-priority at 0"
+    )
+
+
+def test_the_sentinels_forget_an_outside_replica_that_has_gone():
+    assert actions(known(at_rest())) == [ResetSentinel(H0, replicas=2, others=2)]
+
+
+def test_a_promoted_outsider_is_not_recorded_and_is_left_to_an_eligible_unit():
+    state = promoted(c.ELIGIBLE)
+    assert actions(state) == []
+    for statuses in (status.unit_statuses(state), status.app_statuses(state)):
+        assert f"promoted {OUTSIDE}, which is not a unit" in next(statuses).message
+
+
+def test_without_an_eligible_unit_the_last_primary_takes_over_from_an_outsider():
+    state = promoted(c.NOT_ELIGIBLE)
+    assert actions(state) == [AllowPromotion(H1)]
+    assert actions(with_redis(state, h1=None)) == []
+
+
+def test_a_last_primary_that_has_lost_its_data_does_not_take_over_from_an_outsider():
+    state = promoted(c.NOT_ELIGIBLE)
+    state = with_redis(state, h1=replace(state.redis[H1], has_keys=False))
+    assert actions(replace(state, data_times={H0: 1.0, H2: 2.0})) == [AllowPromotion(H2)]
+
+
+@pytest.mark.parametrize(("copied", "words"), [(True, "replaced all data"), (False, "no data")])
+def test_the_status_tells_of_replicaof_by_hand(copied: bool, words: str):
+    undone = UndoneReplicaOf(datetime(2026, 7, 20, 1), f"{OUTSIDE}:6379", copied)
+    (shown,) = status.unit_statuses(replace(at_rest(), own_replicaof=undone))
+    assert f"REPLICAOF {OUTSIDE}:6379" in shown.message
+    assert words in shown.message and "01:00:00 UTC" in shown.message
