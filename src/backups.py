@@ -57,6 +57,8 @@ _START_LIMIT_S = 30.0
 """For the pod agent to begin."""
 _PROGRESS_PERIOD_S = 3.0
 _READS_AT_ONCE = 32
+_LIST_RETRY_S = 5.0
+"""An action waits for the list, and has to show the cause before its own time is over."""
 _LIST_LIMIT_S = 40.0
 """After that, backups are listed without what their manifests say."""
 _DAY_S = 24 * 3600
@@ -489,7 +491,8 @@ def print_list(request: Request) -> int:
     """Print the manifests of all backups as a JSON list of texts; return the exit code."""
     deadline_s = time.monotonic() + _LIST_LIMIT_S
     try:
-        store = _open(request)
+        settings = request.store
+        store = Store(settings.kind, settings.info, settings.proxies, _LIST_RETRY_S)
         names = listed(store)
         manifests = read_manifests(store, names, max(0.0, deadline_s - time.monotonic()))
     except AdapterError as e:

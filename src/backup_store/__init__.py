@@ -8,10 +8,8 @@ docs/reference/object-stores.md has the settings, and each failure with its reme
 
 import contextlib
 from collections.abc import Iterable, Iterator, Mapping
-from datetime import datetime, timezone
-from urllib import parse, request
 
-from backup_store import settings, signature
+from backup_store import settings
 from backup_store.azure_gcs import AzureOrGcsBucket
 from backup_store.failures import RETRY_S, MissingError, Retries, StoreError
 from backup_store.s3 import S3Bucket
@@ -87,14 +85,3 @@ class Store:
 def part_bytes(expected_bytes: int) -> int:
     """Return a size of parts with which an object may be twice as large as expected."""
     return max(PART_BYTES, 2 * expected_bytes // _MOST_PARTS + 1)
-
-
-def signed(method: str, address: str, config: Mapping[str, str]) -> request.Request:
-    """Return a signed request to S3 without a body, for a test that looks into a store."""
-    url = parse.urlsplit(address)
-    query = dict(parse.parse_qsl(url.query, keep_blank_values=True))
-    unsigned = signature.Request(method, url.path, query, {"host": url.netloc})
-    keys = config["access_key_id"], config["secret_access_key"]
-    now = datetime.now(timezone.utc)
-    headers = signature.signed_headers(unsigned, *keys, config["region"], now)
-    return request.Request(address, headers=headers, method=method)

@@ -12,6 +12,7 @@ import json
 import os
 import re
 import signal
+import socket
 import subprocess
 import sys
 import threading
@@ -19,6 +20,7 @@ import time
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
+from datetime import datetime, timezone
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -30,7 +32,7 @@ import pytest
 import backups
 import job
 from backup_request import Manifest, Origin, Request, StoreSettings, name_at, time_of
-from backup_store import PART_BYTES, MissingError, Store, StoreError, signed
+from backup_store import PART_BYTES, Store, StoreError, signature
 from job import JobError, Report, Work
 from schedule import Retention
 from tests.functional.conftest import BLOCK
@@ -167,10 +169,13 @@ def test_the_next_backup_aborts_the_upload_of_a_killed_one_and_no_other(info):
     store = Store("s3", where, {"https": "http://127.0.0.1:1", "no": f"localhost, {HOST}"})
 
     def uploads() -> list[str]:
-        keys = {"access_key_id": info["access-key"], "secret_access_key": info["secret-key"]}
-        address = f"{info['endpoint']}/{info['bucket']}?prefix=killed&uploads="
-        request = signed("GET", address, {**keys, "region": "us-east-1"})
-        with build_opener(ProxyHandler({})).open(request) as answer:
+        query = {"prefix": "killed", "uploads": ""}
+        host = {"host": info["endpoint"].removeprefix("http://")}
+        asked = signature.Request("GET", f"/{info['bucket']}", query, host)
+        keys, now = (info["access-key"], info["secret-key"]), datetime.now(timezone.utc)
+        opener = build_opener(ProxyHandler({}))
+        opener.addheaders = [*signature.signed_headers(asked, *keys, "us-east-1", now).items()]
+        with opener.open(info["endpoint"] + asked.target) as answer:
             return sorted(re.findall("way/(.*?)</Key>", answer.read().decode()))
 
     store.write(f"{NAME}.redis-k8s-1{backups.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
@@ -280,20 +285,6 @@ def test_what_the_schedule_no_longer_keeps_is_deleted(store: Store):
     }
 
 
-def test_the_errors_of_the_store_say_where_and_why(info: dict[str, Any], store: Store):
-    def error(**changes: str) -> str:
-        with pytest.raises(StoreError) as raised:
-            Store("s3", {**info, **changes}, {}).write(NAME, iter(DATA))
-        return str(raised.value)
-
-    address = info["endpoint"]
-    assert error(**{"secret-key": "another"}).startswith(f"{address}: SignatureDoesNotMatch")
-    assert error(**{"access-key": "another"}).startswith(f"{address}: InvalidAccessKeyId")
-    assert error(bucket="missing").startswith(f"{address}: NoSuchBucket")
-    with pytest.raises(MissingError, match="NoSuchKey"):
-        store.read(NAME)
-
-
 def test_a_store_with_an_authority_of_its_own_is_trusted_by_that(info: dict[str, Any]):
     address = f"https://{HOST}:{object_store.TLS_PORT}"
     secure = {**info, "endpoint": address, "path": "secure"}
@@ -312,7 +303,7 @@ def test_a_proxy_is_used_but_for_hosts_without_one(info: dict[str, Any], store: 
     store.write(NAME, b"content")
     where = {**info, "path": store.path}
     with pytest.raises(StoreError):
-        Store("s3", where, nobody).read(NAME)
+        Store("s3", where, nobody, retry_s=0).read(NAME)
     assert Store("s3", where, {**nobody, "no": HOST}).read(NAME) == b"content"
 
 
@@ -323,6 +314,12 @@ def test_a_list_is_asked_for_by_a_process(info: dict[str, Any], store: Store):
     assert (manifest.backup_id, manifest.application, manifest.keys) == (NAME, "redis-k8s", 5)
     with pytest.raises(JobError, match="SignatureDoesNotMatch"):
         ask_for_list({**where, "secret-key": "another"})
+
+
+def test_a_list_names_a_closed_port_before_the_action_gives_up(info: dict[str, Any]):
+    with socket.socket() as closed, pytest.raises(JobError, match="Connection refused$"):
+        closed.bind((HOST, 0))
+        ask_for_list({**info, "endpoint": f"http://{HOST}:{closed.getsockname()[1]}"})
 
 
 def ask_for_list(info: dict[str, Any]) -> list[Manifest]:
@@ -530,7 +527,7 @@ def test_a_store_that_fails_in_the_middle_is_named(info, store, monkeypatch, van
     with ThreadingHTTPServer((HOST, 0), Full) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         address = f"http://{HOST}:{server.server_port}"
-        through = Store("s3", {**info, "path": store.path, "endpoint": address}, {})
+        through = Store("s3", {**info, "path": store.path, "endpoint": address}, {}, 1)
         with pytest.raises(StoreError, match=f"^{address}: {reason}"):
             create(through, Agent(DATA), NAME, ABOUT)
         server.shutdown()

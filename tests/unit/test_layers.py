@@ -31,7 +31,7 @@ OWNERS = {
     "cryptography": {"relations/certificates.py"},
     "charmlibs": {"relations/certificates.py"},
     "yaml": {"relations/metrics.py"},
-    "obstore": {"backup_store.py"},
+    "obstore": {"backup_store/azure_gcs.py"},
     "object_storage": {"relations/backup_storage.py"},
 }
 """By package: who speaks to it."""
