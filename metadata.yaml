@@ -11,9 +11,6 @@ description: |
 
   It is for people who run applications on Kubernetes with Juju and need a Redis that keeps serving
   when a process, a pod or a node fails.
-source: https://github.com/canonical/redis-k8s-operator
-issues: https://github.com/canonical/redis-k8s-operator/issues
-docs: https://discourse.charmhub.io/t/redis-docs-index/4571
 
 # Why these: docs/reference/juju-versions.md
 assumes:

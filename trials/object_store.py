@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """A real S3 server, SeaweedFS, that runs for a trial, and a charm that gives its keys."""

@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """What the charm knows and shows of a Redis that is no unit. agent/outsiders.go has the rules."""

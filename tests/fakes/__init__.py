@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """An in-memory cluster of Redis and Sentinel nodes that stands behind redis-py's ``Redis`` class.

@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """The copy of all data for a backup: from whom it is, and that it is whole."""

@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """Whether a pod has the data: its check, and a pod that is stopped while others lack them."""

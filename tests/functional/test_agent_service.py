@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """The pod agent keeps labels and Services, by a real Sentinel and an API over real HTTPS."""

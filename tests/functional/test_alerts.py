@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """Each alert rule fires for what it is for, alone, and none in normal life: by promtool."""
@@ -249,12 +249,12 @@ def test_an_alert_says_what_is_wrong_and_what_to_do(alert: str):
     rule = prometheus.rules()[alert]
     assert rule["labels"]["severity"] in ("info", "warning", "critical")
     notes = rule["annotations"]
-    assert set(notes) == {"summary", "description", "runbook_url"}
+    assert set(notes) == {"summary", "description", "runbook"}
     anchors = {
         re.sub(r"[^\w -]", "", line.lstrip("# ").lower()).replace(" ", "-")
         for line in PAGE.read_text().splitlines()
         if line.startswith("#")
     }
-    page, _, anchor = notes["runbook_url"].partition("#")
-    assert page.endswith("/docs/how-to/diagnose.md")
+    page, _, anchor = notes["runbook"].partition("#")
+    assert page == "docs/how-to/diagnose.md"
     assert anchor in anchors

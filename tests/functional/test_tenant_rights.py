@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """What a user with a prefix may do on a real Redis and a real Sentinel, and whose keys it sees."""

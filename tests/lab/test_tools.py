@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """Hook tools that fail: Juju runs the hook again, nothing is lost, and in the end all is right."""

@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """Cuts what an application does after each of its steps: what comes next finishes it.

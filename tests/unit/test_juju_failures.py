@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """What the charm does where Juju gives no answer; any other hook tool that fails ends the hook."""

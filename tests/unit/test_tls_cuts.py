@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """TLS is turned on, its certificates change, and it is turned off again, cut after every step.

@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """The history of all clients, judged after the manner of Jepsen: pure, with no clock and no Redis.

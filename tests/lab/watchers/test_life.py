@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """Normal life, with TLS, under a Prometheus with the rules as they are: no alarm, no hole.

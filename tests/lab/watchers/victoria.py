@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """VictoriaLogs, a server that takes logs as Loki does; its versions are in ``victoria-logs``."""

@@ -1,4 +1,4 @@
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """A Redis that is no unit: as a replica, as the primary, and as the target of REPLICAOF."""

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """A charm that gives the keys of a store, as s3-integrator does."""

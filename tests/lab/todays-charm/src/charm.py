@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """A stand-in for the charm of today: the same in each hook, in words of its own. See README.md."""

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-# Copyright 2026 Canonical Ltd.
+# Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
 """A charm that costs next to nothing, so that its relations are what is waited for."""
