@@ -193,6 +193,17 @@ func writeAtomic(path, text string) error {
 	return os.Rename(path+".new", path)
 }
 
+// writeReport replaces a file with a value in JSON, for the charm.
+func writeReport(path string, report any) {
+	text, err := json.Marshal(report)
+	if err == nil {
+		err = writeAtomic(path, string(text))
+	}
+	if err != nil {
+		logf("report", "%s cannot be written for the charm: %v", path, err)
+	}
+}
+
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -20,6 +19,14 @@ type Damage struct {
 	reason       string
 }
 
+// DamageReport describes a Damage to the charm.
+type DamageReport struct {
+	Bytes  int64  `json:"bytes"`
+	Total  int64  `json:"total"`
+	File   string `json:"file"`
+	Reason string `json:"reason"`
+}
+
 var (
 	loadError = regexp.MustCompile(`(?i)bad file format|unexpected (end of file|eof)|short read|error in rdb reading` +
 		`|reading the append only file|fatal aof manifest|unable to obtain the aof|append log file .* exist` +
@@ -31,7 +38,7 @@ var (
 )
 
 // recordDamage finds in the output of Redis which file it failed to load, and measures the damage. A file that Redis rejects
-// counts as damaged even if the checker accepts it. The charm reads the result as "BYTES TOTAL FILE WHY".
+// counts as damaged even if the checker accepts it.
 func (v *Volume) recordDamage(lines []string) {
 	first := slices.IndexFunc(lines, loadError.MatchString)
 	if first < 0 {
@@ -48,7 +55,7 @@ func (v *Volume) recordDamage(lines []string) {
 	}
 	file, bytes := filepath.Base(path), cmp.Or(bytes, total)
 	v.damage = &Damage{bytes, total, reason}
-	writeAtomic(liveDir+"damaged", fmt.Sprintf("%d %d %s %s\n", bytes, total, file, reason))
+	writeReport(liveDir+"damaged", DamageReport{bytes, total, file, reason})
 	logf(startTopic, "%s is damaged: %d of %d bytes", file, bytes, total)
 	wake("now")
 }

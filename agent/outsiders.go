@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"net"
 	"slices"
 	"strings"
@@ -145,12 +144,6 @@ func (w *Watch) undoReplicaOf(address string) {
 	undone := UndoneReplicaOf{time.Now().Unix(), address, parseInfo(before)["master_link_down_since_seconds"] != "-1"}
 	w.aofComplete = false
 	logf(outsiderTopic, "REPLICAOF %s was run on the primary, and is undone; its data have replaced these: %t", address, undone.Copied)
-	text, err := json.Marshal(undone)
-	if err == nil {
-		err = writeAtomic(replicaOfFile, string(text))
-	}
-	if err != nil {
-		logf(outsiderTopic, "the report for the charm cannot be written: %v", err)
-	}
+	writeReport(replicaOfFile, undone)
 	wake("now")
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -139,13 +138,7 @@ func (k *ServiceKeeper) publish(report ServiceReport) {
 	if k.report = report; report == before {
 		return
 	}
-	text, err := json.Marshal(report)
-	if err == nil {
-		err = writeAtomic(serviceReportFile, string(text))
-	}
-	if err != nil {
-		logf("primary Service", "the report for the charm cannot be written: %v", err)
-	}
+	writeReport(serviceReportFile, report)
 	if (report.Error == "") != (before.Error == "") {
 		wake("now")
 	}

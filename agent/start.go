@@ -18,9 +18,10 @@ const startTopic = "guarded start"
 type Start struct {
 	cluster     *Cluster
 	volume      Volume
-	crashed     *Process // the previous Redis of this pod, if it exited before it served
-	isSlow      bool     // the data load slowly, whatever their size
-	yieldReason string   // why a replica should replace this node, if possible; empty: no reason
+	crashed     *Process         // the previous Redis of this pod, if it exited before it served
+	isSlow      bool             // the data load slowly, whatever their size
+	yieldReason string           // why a replica should replace this node, if possible; empty: no reason
+	unreadable  UnreadableReport // the last one
 }
 
 // Role is the configuration with which Redis starts.
@@ -238,6 +239,7 @@ func (s *Start) writeConf(role Role) bool {
 		logf(startTopic, "Redis cannot be configured: %v", err)
 	}
 	os.Remove(liveDir + "unread")
+	s.unreadable = UnreadableReport{}
 	return err == nil
 }
 
@@ -287,13 +289,22 @@ func (s *Start) askFailover(hosts []string) bool {
 	return false
 }
 
+// UnreadableReport tells the charm that this server cannot read some data.
+type UnreadableReport struct {
+	Source string `json:"source"` // "volume", or the host of the primary
+	Format string `json:"format"`
+	Theirs string `json:"theirs"` // the server that wrote the data
+	Own    string `json:"own"`    // the server of this image
+}
+
 // reportUnreadable reports to the charm, once, that this server cannot read the data of source: "volume" or a host.
 func (s *Start) reportUnreadable(source string, theirs Origin) {
-	text := fmt.Sprintf("%s %s %s %s\n", source, theirs.Format, theirs.Server, s.volume.ownVersion())
-	if before, _ := os.ReadFile(liveDir + "unread"); string(before) == text {
+	report := UnreadableReport{source, theirs.Format, theirs.Server, s.volume.ownVersion()}
+	if report == s.unreadable {
 		return
 	}
-	writeAtomic(liveDir+"unread", text)
-	logf(startTopic, "%s does not read the data of %s, %s %s", s.volume.ownVersion(), source, theirs.Format, theirs.Server)
+	s.unreadable = report
+	writeReport(liveDir+"unread", report)
+	logf(startTopic, "%s does not read the data of %s, %s %s", report.Own, source, theirs.Format, theirs.Server)
 	wake("now")
 }

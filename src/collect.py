@@ -5,7 +5,6 @@
 
 import logging
 import os
-import re
 import shutil
 import time
 from collections.abc import Callable
@@ -13,6 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TypeVar
 
+import agent_reports
 import collect_relations
 import constants as c
 import migration
@@ -29,7 +29,6 @@ from options import Config
 from peers import UnitPlan
 from relations import backup_storage, logs_and_dashboards, metrics
 from state import (
-    AofDamage,
     ClusterState,
     ContainerView,
     LegacyData,
@@ -39,7 +38,6 @@ from state import (
     ServiceView,
     Stop,
     Trigger,
-    UnsupportedData,
 )
 
 logger = logging.getLogger(__name__)
@@ -234,11 +232,6 @@ def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
     )
 
 
-_SERVER = r"((?:Redis|Valkey) [\w.]{1,20})"
-_UNREAD = re.compile(rf"([\w.-]+) \w+ {_SERVER} {_SERVER}")
-"""The host that has the data, their format, the server that wrote them, that of the image."""
-_DAMAGE = re.compile(r"(\d+) (\d+) ([\w.-]+) ([ -~]{,200}).*")
-"""Damaged bytes, all bytes, the file, and the error of Redis."""
 _OLDER_S = 2.0
 """A snapshot that is older than the append-only file by more than this is not of its end."""
 
@@ -333,15 +326,11 @@ def _with_reasons(hook: Hook, state: ClusterState) -> ClusterState:
 
     ended = " ".join(report(c.ENDED).split())[:200] or None
     state = replace(state, redis_container=replace(state.redis_container, ended=ended))
-    # The files belong to the user of Redis, and may be half written.
-    if found := _DAMAGE.fullmatch(report(c.DAMAGED)):
-        damaged, total, file, why = found.groups()
-        state = replace(state, own_damage=AofDamage(int(damaged), int(total), file, why))
-    if found := _UNREAD.fullmatch(report(c.UNREAD)):
-        whose, theirs, own = found.groups()
-        primary = None if whose == "volume" else whose
-        state = replace(state, own_unsupported_data=UnsupportedData(primary, theirs, own))
-    return state
+    return replace(
+        state,
+        own_damage=_read(lambda: agent_reports.damage(report(c.DAMAGED)), None),
+        own_unsupported_data=_read(lambda: agent_reports.unsupported_data(report(c.UNREAD)), None),
+    )
 
 
 def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:

@@ -14,12 +14,12 @@ import logging
 import pathlib
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
 from typing import Any
 
 import ops
 from ops import pebble
 
+import agent_reports
 import constants as c
 from access import ServedCertificate, parse
 from errors import RefusedError, WorkloadError
@@ -243,24 +243,10 @@ class Workload:
                 raise RefusedError(str(e.stderr).strip()) from None
 
     def service_report(self) -> ServiceView:
-        """Return what the pod agent knows of the primary Service."""
-        text = self.report(c.SERVICE_REPORT)
-        if not text:
-            return ServiceView()
-        found = json.loads(text)
-        return ServiceView(found["leadsTo"], found["error"], found["forbidden"])
+        return agent_reports.service(self.report(c.SERVICE_REPORT))
 
     def undone_replicaof(self) -> UndoneReplicaOf | None:
-        text = self.report(c.REPLICAOF_REPORT)
-        if not text:
-            return None
-        try:
-            found = json.loads(text)
-            time = datetime.fromtimestamp(found["time"], timezone.utc)
-            return UndoneReplicaOf(time, found["address"], bool(found["copied"]))
-        except (ValueError, KeyError, TypeError, OverflowError) as e:
-            # The user of Redis can write this file.
-            raise WorkloadError(f"{c.REPLICAOF_REPORT} is damaged: {e!r}") from e
+        return agent_reports.undone_replicaof(self.report(c.REPLICAOF_REPORT))
 
     def allow_promotion(self, host: str) -> None:
         self._run_agent("allow-promotion", host)

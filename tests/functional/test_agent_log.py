@@ -11,11 +11,13 @@ import subprocess
 import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
+from dataclasses import astuple
 from pathlib import Path
 
 import pytest
 import redis
 
+import agent_reports
 import constants as c
 from tests.functional.agent import Apart, asks_for, claim, left_alone, start_alone
 from tests.functional.real import Node, RealCluster, patiently
@@ -65,6 +67,10 @@ def full_and_guarded(primary: Node) -> Iterator[None]:
         patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
         patiently(lambda: asks_for(primary) == int(c.START_GUARD), "the write guard is raised")
         yield
+
+
+def damage_of(node: Node):
+    return agent_reports.damage(node.inside(c.DAMAGED).read_text())
 
 
 def test_what_is_acknowledged_while_the_disk_is_busy_outlives_the_process(apart: Apart):
@@ -166,9 +172,9 @@ def test_the_file_that_redis_refuses_is_named(apart: Apart, part, damage):
     path.write_bytes(damage(path.read_bytes()))
     node.start_redis()
     patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
-    damaged, total, name = node.inside(c.DAMAGED).read_text().split()[:3]
+    damaged, total, name = astuple(damage_of(node))[:3]
     assert name == path.name
-    assert damaged == ("512" if part == "*.incr.aof" else total)
+    assert damaged == (512 if part == "*.incr.aof" else total)
 
 
 @pytest.mark.parametrize("has_snapshot", [False, True])
@@ -184,7 +190,7 @@ def test_a_lost_manifest_is_damage_and_the_data_stay(apart: Apart, has_snapshot:
     manifest.unlink()
     node.start_redis()
     patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
-    assert node.inside(c.DAMAGED).read_text().split()[2] == manifest.name
+    assert damage_of(node).file == manifest.name
     node.kill("redis")
     manifest.write_bytes(listed)
     node.start_redis()
@@ -203,5 +209,5 @@ def test_a_damaged_command_is_found_by_its_name(apart: Apart, name: bytes):
     path.write_bytes(content.replace(b"SET", name))
     node.start_redis()
     patiently(node.inside(c.DAMAGED).exists, "the damage is reported")
-    damaged = int(node.inside(c.DAMAGED).read_bytes().split()[0])
+    damaged = damage_of(node).bytes
     assert damaged == len(content) - content.rindex(b"*3")

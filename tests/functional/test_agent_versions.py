@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import base64
+import json
 from pathlib import Path
 
 import pytest
@@ -47,7 +48,9 @@ def put(node: Node, files: dict[str, bytes]) -> dict[Path, bytes]:
 def said(node: Node) -> str:
     """Return what the charm is told, but for the version of this machine."""
     note = node.inside(c.UNREAD)
-    return note.read_text().rpartition(" Redis ")[0] if note.exists() else ""
+    if not note.exists():
+        return ""
+    return "{source} {format} {theirs}".format_map(json.loads(note.read_text()))
 
 
 @pytest.mark.parametrize("files", [LOG, {c.SNAPSHOT: BASE}], ids=["log", "snapshot"])
@@ -122,6 +125,6 @@ def test_valkey_8_follows_no_valkey_9_though_it_could_read_its_own_files(apart: 
             patiently(lambda: new.redis.view().is_primary, "the newer one serves")
     refused = f"{new.host} VALKEY080 Valkey 9."
     patiently(lambda: old.inside(c.UNREAD).exists(), "the older one has decided")
-    assert old.inside(c.UNREAD).read_text().startswith(refused)
+    assert said(old).startswith(refused)
     assert not answers(old)
     assert {path: path.read_bytes() for path in there} == there

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from types import SimpleNamespace
 from typing import Any, cast
 
@@ -16,18 +17,22 @@ from state import UnsupportedData
 from tests.unit.states import H1, at_rest
 
 
+def unreadable(source: str, theirs: str, own: str) -> str:
+    return json.dumps({"source": source, "format": "REDIS0012", "theirs": theirs, "own": own})
+
+
 @pytest.mark.parametrize(
     ("note", "found"),
     [
         ("", None),
-        ("volume REDIS0012 Redis 8.0.2", None),
-        ("volume REDIS0012 Redis 8.0.2 Redis <script>", None),
+        ('{"source": "volume"', None),
+        (unreadable("volume", "Redis 8.0.2", "Redis <script>"), None),
         (
-            "volume REDIS0012 Redis 8.0.2 Redis 7.0.15",
+            unreadable("volume", "Redis 8.0.2", "Redis 7.0.15"),
             UnsupportedData(None, "Redis 8.0.2", "Redis 7.0.15"),
         ),
         (
-            f"{H1} VALKEY080 Valkey 9.1.2 Redis 8.0.2",
+            unreadable(H1, "Valkey 9.1.2", "Redis 8.0.2"),
             UnsupportedData(H1, "Valkey 9.1.2", "Redis 8.0.2"),
         ),
     ],
