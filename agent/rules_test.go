@@ -1,7 +1,9 @@
 package main
 
 import (
-	"maps"
+	"encoding/json"
+	"os"
+	"strconv"
 	"testing"
 )
 
@@ -100,25 +102,50 @@ func TestNeededReplicas(t *testing.T) {
 	}
 }
 
+// The charm is tested by the same cases.
 func TestCanTakeOver(t *testing.T) {
-	steady := []Sentinel{reports(a, a), reports(b, a)}
-	for name, test := range map[string]struct {
-		change    Info
-		sentinels []Sentinel
-		wanted    bool
-	}{
-		"in sync":                         {nil, steady, true},
-		"link down":                       {Info{"master_link_status": "down"}, steady, false},
-		"follows another":                 {Info{"master_host": c}, steady, false},
-		"not eligible":                    {Info{"slave_priority": "0"}, steady, false},
-		"its Sentinel is silent":          {nil, steady[:1], false},
-		"its Sentinel misses the primary": {nil, []Sentinel{reports(b, a, flags("s_down", "master"))}, false},
-		"its Sentinel has an old epoch":   {nil, []Sentinel{reports(a, a, epoch(1)), reports(b, a)}, false},
-	} {
-		info := Info{"role": "slave", "master_host": a, "master_link_status": "up", "slave_priority": "100"}
-		maps.Copy(info, test.change)
-		if found := canTakeOver(b, info, a, test.sentinels); found != test.wanted {
-			t.Errorf("%s: %t", name, found)
+	var contract struct {
+		Source, Host string
+		Cases        []struct {
+			Name    string
+			Replica *struct {
+				Role, Primary string
+				LinkUp        bool `json:"link_up"`
+				Priority      int
+				Stopping      bool
+			}
+			Sentinels []struct {
+				Host, Primary string
+				Flags         []string
+				Epoch         int
+			}
+			Verdict string
+		}
+	}
+	text, err := os.ReadFile("../tests/contract/take_over.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := json.Unmarshal(text, &contract); err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range contract.Cases {
+		var info Info
+		if r := test.Replica; r != nil {
+			info = Info{
+				"role":               map[string]string{"primary": "master", "replica": "slave"}[r.Role],
+				"master_host":        r.Primary,
+				"master_link_status": map[bool]string{true: "up", false: "down"}[r.LinkUp],
+				"slave_priority":     strconv.Itoa(r.Priority),
+			}
+		}
+		var sentinels []Sentinel
+		for _, s := range test.Sentinels {
+			sentinels = append(sentinels, reports(s.Host, s.Primary, flags(s.Flags...), epoch(s.Epoch)))
+		}
+		found := canTakeOver(contract.Host, info, contract.Source, sentinels) && !test.Replica.Stopping
+		if found != (test.Verdict == "fit") {
+			t.Errorf("%s: %t", test.Name, found)
 		}
 	}
 }
