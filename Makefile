@@ -22,7 +22,7 @@ GO := CGO_ENABLED=0 GOFLAGS=-trimpath go
 PYTEST := $(BIN)/python -m pytest
 UNIT := tests/unit
 FUNCTIONAL := tests/functional
-LAB := tests/lab lab/tests trials/tests
+LAB := tests/lab lab/selftests trials/selftests
 SCRIPTS := dispatch src/wrong-python scripts/setup .ci/run
 SHFMT := $(BIN)/shfmt -i 4 -ci
 # scripts/setup makes it where there is a Python 3.12.
@@ -78,7 +78,7 @@ security: $(setup_done)
 
 # How soon each kind of application is served and goes on, ten times; nothing else may run.
 clients: $(setup_done)
-	CLIENT_ROUNDS=10 $(PYTEST) tests/lab/clients/test_rounds.py -s
+	CLIENT_ROUNDS=10 $(PYTEST) tests/lab/clients/test_timings.py -s
 
 # From each version to the next, taken back on the way and done to the end, ten times under writes.
 versions: $(setup_done)
@@ -91,12 +91,12 @@ backups: $(setup_done)
 # Faults under a real Prometheus: which alert each raises, and the seconds until it is pending, fires,
 # and has cleared; with the periods of the rules shortened.
 alerts: $(setup_done)
-	$(PYTEST) tests/lab/watchers/test_alerts.py -s
+	$(PYTEST) tests/lab/observability/test_alerts.py -s
 
 # Growing, shrinking, a switchover, new passwords, a new authority and a refresh within so many minutes,
 # under a real Prometheus with the rules as they are: none may fire. PICTURE=FILE draws the dashboard.
 life: $(setup_done)
-	LIFE_MINUTES=$(or $(MINUTES),60) LIFE_PICTURE=$(PICTURE) $(PYTEST) tests/lab/watchers/test_life.py -s
+	LIFE_MINUTES=$(or $(MINUTES),60) LIFE_PICTURE=$(PICTURE) $(PYTEST) tests/lab/observability/test_normal_operation.py -s
 
 format: $(setup_done)
 	$(BIN)/ruff check --fix .

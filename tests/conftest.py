@@ -14,6 +14,14 @@ import pytest
 # Nobody takes traces of the charm here, so ops is not to find the packages for that.
 sys.modules["ops_tracing"] = None  # type: ignore[assignment]
 
+pytest.register_assert_rewrite(
+    "tests.functional.helpers",
+    "tests.lab.helpers",
+    "tests.lab.clients.helpers",
+    "tests.lab.observability.helpers",
+    "tests.lab.security.helpers",
+)
+
 LAB = "tests/lab/"
 UNIT = "tests/unit/"
 

@@ -25,7 +25,7 @@ from typing import Any
 from lab.client import Model, cache
 from lab.model import HookRecord
 from lab.packing import pack, read_meta
-from trials import beside, waiting
+from trials import comparison, waiting
 from trials.clients import checker, table, topology
 from trials.clients.writer import WriterProcess
 
@@ -552,7 +552,7 @@ def main() -> int:
     }
     options.json.write_text(json.dumps(report, indent=1) + "\n")
     if options.beside:
-        print(beside.show(results))
+        print(comparison.show(results))
     else:
         print(show(results))
         for name, runs in results.items():

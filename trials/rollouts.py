@@ -20,7 +20,7 @@ SAID_LIMIT_S = 300.0
 """For a unit to say that its Redis ends at once."""
 STILL_S = 15.0
 """So long a rollout is to stand still; the kubelet looks every 5 s."""
-_LEFT_OUT = shutil.ignore_patterns(".*", "build", "tests", "trials", "__pycache__")
+_LEFT_OUT = shutil.ignore_patterns(".*", "build", "tests", "selftests", "trials", "__pycache__")
 
 
 @contextmanager

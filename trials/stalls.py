@@ -22,8 +22,8 @@ from tempfile import TemporaryDirectory
 from trials import standstills, trial
 from trials.clients import table
 from trials.cluster import APP, Cluster, ClusterError
-from trials.lone import Lone, Silence
 from trials.scene import Scene, TrialError
+from trials.standalone import Silence, Standalone
 from trials.waiting import until
 
 UNITS = 3
@@ -42,12 +42,12 @@ CLUSTERED: dict[str, Callable[[Scene], None]] = {
 }
 
 
-def populate(node: Lone, keys: int, value_bytes: int) -> None:
+def populate(node: Standalone, keys: int, value_bytes: int) -> None:
     """Give it that many keys."""
     node.ask("DEBUG", "POPULATE", str(keys), "key", str(value_bytes))
 
 
-def fill_set(node: Lone, members: int) -> None:
+def fill_set(node: Standalone, members: int) -> None:
     """Give it one set with that many members."""
     script = "for n = ARGV[1], ARGV[2] do redis.call('SADD', 'set', 'member:' .. n) end"
     for first in range(0, members, MILLION):
@@ -55,10 +55,10 @@ def fill_set(node: Lone, members: int) -> None:
 
 
 @contextmanager
-def started(lazy: bool = True) -> Iterator[Lone]:
+def started(lazy: bool = True) -> Iterator[Standalone]:
     """Yield a Redis without data."""
     with TemporaryDirectory() as folder:
-        node = Lone(Path(folder), lazy)
+        node = Standalone(Path(folder), lazy)
         try:
             yield node
         finally:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from lab.agent import Agent
 from lab.controller.requests import Requests
 from lab.images import Image
 from lab.model import Application, ModelError
 from lab.packing import read_meta
+from lab.unit_agent import Agent
 
 READY_POLL_S = 1.0
 

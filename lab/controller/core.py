@@ -10,11 +10,11 @@ from collections.abc import Callable, Iterable
 from datetime import datetime, timezone
 from pathlib import Path
 
-from lab.agent import Agent
-from lab.kubernetes.cluster import Cluster
+from lab.kubernetes.namespace import Cluster
 from lab.model import Model, Storage, Unit
 from lab.network import Network
 from lab.pods import Disk, Volume
+from lab.unit_agent import Agent
 
 
 class Controller:

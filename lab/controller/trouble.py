@@ -9,10 +9,10 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from lab.agent import SYSTEM_PATH
 from lab.controller.requests import Requests
 from lab.model import ModelError
 from lab.pods import Disk, Pod
+from lab.unit_agent import SYSTEM_PATH
 
 FILL_CHUNK = 1 << 20
 LEADS_S = 30.0

@@ -4,7 +4,7 @@
 """An in-memory cluster of Redis and Sentinel nodes that stands behind redis-py's ``Redis`` class.
 
 It answers the commands that the adapters use, as Redis 7.0 does, and has a clock of its own that
-only a sleep moves. ``tests/functional/test_contract.py`` runs the same tests on it and on real
+only a sleep moves. ``tests/functional/test_adapters.py`` runs the same tests on it and on real
 processes, so what it says can be believed.
 """
 

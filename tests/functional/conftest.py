@@ -3,39 +3,19 @@
 
 from __future__ import annotations
 
-import socket
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 
-import constants as c
 import workload
 from lab.programs import program
 from tests.fakes import Cluster
-from tests.functional.real import ROOT, RealCluster
-
-
-def _own_addresses() -> tuple[socket.socket, str]:
-    """Return a block of loopback addresses that no other run of these tests uses.
-
-    The block is held by a bound socket, so the kernel frees it when this process ends.
-    """
-    for number in range(255):
-        holder = socket.socket()
-        try:
-            holder.bind((f"127.0.{number}.1", c.SENTINEL_PORT))
-        except OSError:
-            holder.close()
-        else:
-            return holder, f"127.0.{number}"
-    raise RuntimeError("all blocks of loopback addresses are in use")
-
-
-_HOLDER, BLOCK = _own_addresses()
-HOSTS = tuple(f"{BLOCK}.{number}" for number in (11, 12, 13))
-STRANGER = f"{BLOCK}.14"
-NOBODY = f"{BLOCK}.19"
+from tests.functional.helpers.addresses import (
+    BLOCK,
+    HOSTS,
+)
+from tests.functional.helpers.real_cluster import ROOT, RealCluster
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -44,7 +24,7 @@ def pytest_runtest_makereport(item: pytest.Item):
     outcome = yield
     report = outcome.get_result()
     if report.failed and isinstance(item, pytest.Function):
-        for fixture in ("shared_cluster", "real", "cluster"):
+        for fixture in ("shared_cluster", "real_cluster", "cluster"):
             cluster = item.funcargs.get(fixture)
             if isinstance(cluster, RealCluster):
                 for node in cluster.nodes.values():
@@ -74,7 +54,7 @@ def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RealClu
 
 
 @pytest.fixture
-def real(shared_cluster: RealCluster) -> RealCluster:
+def real_cluster(shared_cluster: RealCluster) -> RealCluster:
     """Return three real nodes at rest."""
     shared_cluster.settle()
     return shared_cluster
@@ -87,11 +67,11 @@ def cluster(
     """Return three nodes at rest: once of the fake, once of the real thing."""
     if request.param == "fake":
         return Cluster(HOSTS).form().install(monkeypatch)
-    return request.getfixturevalue("real")
+    return request.getfixturevalue("real_cluster")
 
 
 @pytest.fixture
-def apart(tmp_path: Path) -> Iterator[Callable[..., RealCluster]]:
+def make_cluster(tmp_path: Path) -> Iterator[Callable[..., RealCluster]]:
     """Return a maker of a real cluster of its own, of which nothing runs yet.
 
     It uses other addresses than the shared one, which may run beside it.

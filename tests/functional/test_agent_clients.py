@@ -15,7 +15,7 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.real import CREDENTIALS, Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
 
 MOST = 100
 """How many connections clients may have here."""
@@ -24,16 +24,16 @@ CROWD = 1500
 
 
 @pytest.fixture
-def few(real: RealCluster) -> Iterator[RealCluster]:
+def few(real_cluster: RealCluster) -> Iterator[RealCluster]:
     """Return nodes whose clients may have few connections."""
     setting = {"maxclients": str(MOST + c.CLIENTS_ROOM)}
-    before = {host: node.config for host, node in real.nodes.items()}
-    for node in real.nodes.values():
+    before = {host: node.config for host, node in real_cluster.nodes.items()}
+    for node in real_cluster.nodes.values():
         node.config = replace(node.config, settings=tuple(setting.items()))
         node.write_files()
         node.redis.set(setting)
-    yield real
-    for host, node in real.nodes.items():
+    yield real_cluster
+    for host, node in real_cluster.nodes.items():
         node.config = before[host]
         node.write_files()
         node.redis.set({"maxclients": "10000"})
@@ -82,7 +82,7 @@ def connections(node: Node) -> int:
         return int(client.info("clients")["connected_clients"])
 
 
-def test_a_primary_that_starts_again_in_a_crowd_takes_writes(few: RealCluster):
+def test_restarted_primary_takes_writes_although_clients_fill_its_connections(few: RealCluster):
     node = few.nodes[few.primary]
     with node.client() as first, crowd(node.host):
         number = first.client_id()
@@ -95,8 +95,8 @@ def test_a_primary_that_starts_again_in_a_crowd_takes_writes(few: RealCluster):
             writer.go_on()
 
 
-def test_clients_leave_room_in_a_sentinel_too(apart):
-    (node,) = apart(1).nodes.values()
+def test_clients_cannot_take_all_connections_of_a_sentinel(make_cluster):
+    (node,) = make_cluster(1).nodes.values()
     base = node.inside(c.SENTINEL_BASE)
     usual = f"maxclients {10000 + c.CLIENTS_ROOM}"
     base.write_text(base.read_text().replace(usual, f"maxclients {MOST + c.CLIENTS_ROOM}"))
@@ -111,8 +111,10 @@ def test_clients_leave_room_in_a_sentinel_too(apart):
             assert first.client_id() == number
 
 
-def test_a_replica_closes_connections_that_write_and_keeps_those_that_read(real: RealCluster):
-    node = real.nodes[real.replicas[0]]
+def test_a_replica_closes_connections_that_write_and_keeps_those_that_read(
+    real_cluster: RealCluster,
+):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
     writes = {
         "command": lambda client: client.set("k", 1),
         "script": lambda client: client.eval("return redis.call('set', 'k', 1)", 0),

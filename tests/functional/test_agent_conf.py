@@ -13,12 +13,12 @@ import redis
 from redis.exceptions import NoPermissionError
 
 import constants as c
-from tests.functional.agent import LOOK_UPS
-from tests.functional.real import CREDENTIALS, ONCE, RealCluster, patiently
+from tests.functional.helpers.pod_agent import LOOK_UPS
+from tests.functional.helpers.real_cluster import CREDENTIALS, ONCE, RealCluster, patiently
 
 
-def test_redis_can_rewrite_its_configuration_and_the_charms_file_stays(real: RealCluster):
-    node = real.nodes[real.replicas[0]]
+def test_redis_can_rewrite_its_configuration_and_the_charms_file_stays(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
     before = node.inside(c.REDIS_CONF).read_text()
     node.client().config_set("maxmemory-samples", 7)
     node.client().config_rewrite()
@@ -32,10 +32,10 @@ def client(
     return redis.Redis(host, port, username=user, password=password, retry=ONCE)
 
 
-def test_nobody_gets_in_without_a_password(real: RealCluster):
+def test_login_without_a_password_is_refused(real_cluster: RealCluster):
     for port in (c.REDIS_PORT, c.SENTINEL_PORT):
         with pytest.raises(redis.AuthenticationError):
-            client(real.hosts[0], port).execute_command("PING")
+            client(real_cluster.hosts[0], port).execute_command("PING")
 
 
 @pytest.mark.parametrize(
@@ -49,36 +49,36 @@ def test_nobody_gets_in_without_a_password(real: RealCluster):
         (c.EXPORTER_USER, CREDENTIALS["exporter"], ["CONFIG", "SET", "maxmemory", "1"]),
     ],
 )
-def test_users_of_the_machinery_have_no_right_to_data_and_settings(
-    real: RealCluster, user, password, command
+def test_system_users_cannot_access_data_or_settings(
+    real_cluster: RealCluster, user, password, command
 ):
     with pytest.raises(NoPermissionError):
-        client(real.primary, c.REDIS_PORT, user, password).execute_command(*command)
+        client(real_cluster.primary, c.REDIS_PORT, user, password).execute_command(*command)
 
 
-def test_a_sentinel_may_not_command_another(real: RealCluster):
-    peer = client(real.hosts[0], c.SENTINEL_PORT, c.PEERS_USER, CREDENTIALS["peers"])
+def test_a_sentinel_may_not_command_another(real_cluster: RealCluster):
+    peer = client(real_cluster.hosts[0], c.SENTINEL_PORT, c.PEERS_USER, CREDENTIALS["peers"])
     with pytest.raises(NoPermissionError):
         peer.execute_command("SENTINEL", "RESET", "redis-k8s")
 
 
-def test_users_have_all_the_rights_that_a_failover_takes(real: RealCluster):
-    for node in real.nodes.values():
+def test_users_have_all_the_rights_that_a_failover_takes(real_cluster: RealCluster):
+    for node in real_cluster.nodes.values():
         for port in (c.REDIS_PORT, c.SENTINEL_PORT):
             node.client(port).acl_log_reset()
-    real.kill(real.primary, "redis")
-    real.settle()
+    real_cluster.kill(real_cluster.primary, "redis")
+    real_cluster.settle()
     denied = [
         (node.host, port, entry)
-        for node in real.nodes.values()
+        for node in real_cluster.nodes.values()
         for port in (c.REDIS_PORT, c.SENTINEL_PORT)
         for entry in node.client(port).acl_log()
     ]
     assert denied == []
 
 
-def test_redis_asks_below_no_domain_of_the_node(real: RealCluster):
-    node = real.nodes[real.replicas[0]]
+def test_redis_does_not_use_the_dns_search_domains_of_the_node(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("redis")
     # Redis writes over its own environment.
     noting = 'env >/charm/environment\nPATH="${PATH#*:}" exec redis-server "$@"'
@@ -89,7 +89,7 @@ def test_redis_asks_below_no_domain_of_the_node(real: RealCluster):
     node.inside("/charm/shims/redis-server").unlink()
 
 
-def test_no_password_is_among_the_arguments_of_a_program(real: RealCluster):
+def test_no_password_is_among_the_arguments_of_a_program(real_cluster: RealCluster):
     for path in Path("/proc").glob("[0-9]*/cmdline"):
         with contextlib.suppress(OSError):
             arguments = path.read_bytes()

@@ -12,7 +12,7 @@ import pytest
 from redis.exceptions import MasterDownError
 
 import constants as c
-from tests.functional.agent import (
+from tests.functional.helpers.pod_agent import (
     KEYS,
     answers,
     fill,
@@ -22,18 +22,18 @@ from tests.functional.agent import (
     slow_to_load,
     soon_loaded,
 )
-from tests.functional.real import CREDENTIALS, Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
 
 LOADED = "DB loaded from"
 
 
 @pytest.fixture
-def node(real: RealCluster) -> Iterator[Node]:
+def node(real_cluster: RealCluster) -> Iterator[Node]:
     """Yield a replica that has had data, whose Redis is gone, and whose data count as many."""
-    left_alone(real)
-    real.write(real.primary, "precious")
-    node = real.nodes[real.replicas[0]]
-    patiently(lambda: "precious" in real.keys(node.host), "it is replicated")
+    left_alone(real_cluster)
+    real_cluster.write(real_cluster.primary, "precious")
+    node = real_cluster.nodes[real_cluster.replicas[0]]
+    patiently(lambda: "precious" in real_cluster.keys(node.host), "it is replicated")
     node.kill("redis")
     forget_log(node)
     node.set(largeBytes=1, source=0.5)
@@ -41,59 +41,63 @@ def node(real: RealCluster) -> Iterator[Node]:
     node.kill("redis")
 
 
-def test_much_data_are_copied_without_loading_the_old_ones_first(real: RealCluster, node: Node):
-    real.write(real.primary, "later")
+def test_replica_with_a_large_dataset_syncs_without_loading_its_own_file(
+    real_cluster: RealCluster, node: Node
+):
+    real_cluster.write(real_cluster.primary, "later")
     node.start_redis()
-    says(node, f"replica of {real.primary}, by its copy alone")
+    says(node, f"replica of {real_cluster.primary}, by its copy alone")
     patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "it may take over")
     assert LOADED not in node.log("redis")
-    assert real.keys(node.host) == real.keys(real.primary)
+    assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
     assert node.redis.view().is_logged
     with node.client() as client:
         assert client.config_get("replica-serve-stale-data")["replica-serve-stale-data"] == "yes"
     # What it has copied is on its volume now.
-    real.nodes[real.primary].freeze("redis")
+    real_cluster.nodes[real_cluster.primary].freeze("redis")
     try:
         node.kill("redis")
         node.start_redis()
-        patiently(lambda: {"precious", "later"} <= real.keys(node.host), "it has loaded them")
+        patiently(
+            lambda: {"precious", "later"} <= real_cluster.keys(node.host), "it has loaded them"
+        )
     finally:
-        real.nodes[real.primary].thaw()
+        real_cluster.nodes[real_cluster.primary].thaw()
 
 
-def test_a_replica_whose_redis_ended_over_its_data_copies_them(real: RealCluster):
+def test_replica_that_crashed_on_its_data_does_a_full_sync(real_cluster: RealCluster):
     """Whatever Redis said: here nobody can read that."""
-    primary, node = left_alone(real), real.nodes[real.replicas[0]]
-    real.write(primary.host, "precious")
-    patiently(lambda: "precious" in real.keys(node.host), "it is replicated")
+    primary, node = left_alone(real_cluster), real_cluster.nodes[real_cluster.replicas[0]]
+    real_cluster.write(primary.host, "precious")
+    patiently(lambda: "precious" in real_cluster.keys(node.host), "it is replicated")
     node.kill("redis")
     (part,) = node.inside(f"{c.STORAGE_DIR}/appendonlydir").glob("*.incr.aof")
     part.write_bytes(b"*1\r\n$3\r\nSXT\r\n")
     node.start_redis()
     patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "it may take over")
-    assert real.keys(node.host) == real.keys(primary.host)
+    assert real_cluster.keys(node.host) == real_cluster.keys(primary.host)
     assert node.redis.view().is_logged
 
 
-def test_a_copy_that_is_complete_counts_though_the_primary_has_gone(real: RealCluster):
-    primary, node = left_alone(real), real.nodes[real.replicas[0]]
+def test_completed_sync_counts_although_the_primary_is_gone(real_cluster: RealCluster):
+    primary, node = left_alone(real_cluster), real_cluster.nodes[real_cluster.replicas[0]]
     fill(primary)
-    patiently(lambda: len(real.keys(node.host)) > KEYS, "it is replicated")
+    patiently(lambda: len(real_cluster.keys(node.host)) > KEYS, "it is replicated")
     slow_to_load(node)
     node.kill("redis")
     forget_log(node)
-    real.write(primary.host, "later")
+    real_cluster.write(primary.host, "later")
     node.set(largeBytes=1, source=0.5)
     node.start_redis()
     says(node, "Loading DB in memory")
-    real.leave_settings()
-    for host in real.replicas:
+    real_cluster.leave_settings()
+    for host in real_cluster.replicas:
         if host != node.host:
-            real.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
+            real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
     primary.kill("redis")
     soon_loaded(node)
     patiently(lambda: node.redis.view().is_logged, "what it has copied is on its volume")
-    assert "later" in real.keys(node.host)
+    assert "later" in real_cluster.keys(node.host)
     assert "starting anew" not in node.log("redis")
 
 
@@ -106,12 +110,12 @@ def without_copy(node: Node) -> None:
     patiently(lambda: answers(node), "it runs")
 
 
-def has_loaded(real: RealCluster, node: Node) -> None:
+def has_loaded(real_cluster: RealCluster, node: Node) -> None:
     """See that it comes back with the data of its volume."""
-    patiently(lambda: "precious" in real.keys(node.host), "it has loaded its own data")
+    patiently(lambda: "precious" in real_cluster.keys(node.host), "it has loaded its own data")
 
 
-def test_until_it_has_the_copy_it_gives_no_wrong_answer(node: Node):
+def test_replica_gives_no_wrong_answer_before_its_sync_completes(node: Node):
     without_copy(node)
     with node.client() as client, pytest.raises(MasterDownError):
         client.get("precious")
@@ -121,24 +125,24 @@ def test_until_it_has_the_copy_it_gives_no_wrong_answer(node: Node):
     assert (view.has_log, view.has_keys, view.priority) == (False, False, c.NOT_ELIGIBLE)
 
 
-def test_where_nobody_is_left_to_copy_it_loads_what_it_has(real: RealCluster, node: Node):
+def test_replica_loads_its_own_file_if_no_primary_is_left(real_cluster: RealCluster, node: Node):
     without_copy(node)
-    real.leave_settings()
-    for host in real.hosts:
-        if host not in (real.primary, node.host):
-            real.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
-    real.nodes[real.primary].kill("redis")
+    real_cluster.leave_settings()
+    for host in real_cluster.hosts:
+        if host not in (real_cluster.primary, node.host):
+            real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
+    real_cluster.nodes[real_cluster.primary].kill("redis")
     says(node, "finds no primary to copy")
-    has_loaded(real, node)
+    has_loaded(real_cluster, node)
 
 
-def test_one_that_is_promoted_by_hand_loads_what_it_has(real: RealCluster, node: Node):
+def test_manually_promoted_replica_loads_its_own_file(real_cluster: RealCluster, node: Node):
     without_copy(node)
     with node.client() as client:
         client.replicaof("NO", "ONE")
     says(node, "was promoted")
-    real.nodes[real.primary].freeze("redis")
+    real_cluster.nodes[real_cluster.primary].freeze("redis")
     try:
-        has_loaded(real, node)
+        has_loaded(real_cluster, node)
     finally:
-        real.nodes[real.primary].thaw()
+        real_cluster.nodes[real_cluster.primary].thaw()

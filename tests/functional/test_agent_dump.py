@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 
 import constants as c
-from tests.functional.agent import KEYS, Apart, fill, left_alone, start_alone
-from tests.functional.real import Node, RealCluster, patiently
+from tests.functional.helpers.pod_agent import KEYS, Apart, fill, left_alone, start_alone
+from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
 
 COPY = "copy.rdb"
 PART_BYTES = 4_000_000
@@ -39,28 +39,33 @@ def checked(path: Path) -> str:
     return subprocess.check_output(["redis-check-rdb", str(path)], text=True)
 
 
-def copies_made(real: RealCluster, host: str) -> int:
-    with real.nodes[host].client() as client:
+def copies_made(real_cluster: RealCluster, host: str) -> int:
+    with real_cluster.nodes[host].client() as client:
         return int(client.info("stats")["sync_full"])
 
 
-def test_a_copy_is_made_of_a_replica_on_every_unit(real: RealCluster):
-    node = left_alone(real)
+def test_dump_is_taken_from_a_replica_on_every_unit(real_cluster: RealCluster):
+    node = left_alone(real_cluster)
     fill(node)
-    patiently(lambda: all(real.keys(h) == real.keys(node.host) for h in real.hosts), "all have it")
-    before = copies_made(real, node.host)
-    for each in real.nodes.values():
+    patiently(
+        lambda: all(
+            real_cluster.keys(h) == real_cluster.keys(node.host) for h in real_cluster.hosts
+        ),
+        "all have it",
+    )
+    before = copies_made(real_cluster, node.host)
+    for each in real_cluster.nodes.values():
         report = found(each)
-        assert report["host"] in real.replicas
+        assert report["host"] in real_cluster.replicas
         assert (report["host"] == each.host) == (each is not node)
-        assert report["keys"] == len(real.keys(node.host)) >= KEYS
+        assert report["keys"] == len(real_cluster.keys(node.host)) >= KEYS
         assert report["server"].startswith("Redis ")
         assert f"{report['keys']} keys read" in checked(each.inside(c.STORAGE_DIR) / COPY)
-    assert copies_made(real, node.host) == before
+    assert copies_made(real_cluster, node.host) == before
 
 
-def test_one_alone_is_copied_and_its_sentinel_finds_no_replica(apart: Apart):
-    cluster = apart(1)
+def test_single_unit_is_dumped_and_its_sentinel_discovers_no_replica(make_cluster: Apart):
+    cluster = make_cluster(1)
     node = start_alone(cluster)
     with node.client() as client:
         # Sentinel asks the primary for its replicas once a second, and would see this copy.
@@ -79,8 +84,8 @@ def measured(node: Node) -> dict[str, int]:
     return json.loads(node.log("run").splitlines()[-1])
 
 
-def test_the_size_of_the_data_and_the_progress_of_a_copy_are_measured(apart: Apart):
-    node = start_alone(apart(1))
+def test_dump_reports_data_size_and_progress(make_cluster: Apart):
+    node = start_alone(make_cluster(1))
     fill(node)
     assert measured(node)["bytes"] > 100 * KEYS
     node.client().config_set("rdb-key-save-delay", 2000)
@@ -90,9 +95,9 @@ def test_the_size_of_the_data_and_the_progress_of_a_copy_are_measured(apart: Apa
     process.wait()
 
 
-def test_the_progress_of_a_copy_of_few_large_values_rises_steadily(apart: Apart):
+def test_dump_progress_rises_steadily_with_few_large_values(make_cluster: Apart):
     """Redis itself reports progress only after each 1024 keys."""
-    node = start_alone(apart(1))
+    node = start_alone(make_cluster(1))
     for number in range(20):
         node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
     reader = f"head -c {PART_BYTES} >/dev/null; echo taken; read go <{c.CONFIG_DIR}/go"
@@ -109,8 +114,8 @@ def test_the_progress_of_a_copy_of_few_large_values_rises_steadily(apart: Apart)
     assert percents == pytest.approx([10, 20, 30], abs=5)
 
 
-def test_a_copy_that_redis_ends_is_not_blamed_on_the_store(apart: Apart):
-    node = start_alone(apart(1))
+def test_dump_aborted_by_redis_is_not_blamed_on_the_store(make_cluster: Apart):
+    node = start_alone(make_cluster(1))
     fill(node)
     node.client().config_set("rdb-key-save-delay", 10000)
     process = node.spawn("sh", "-c", f"exec {c.AGENT} dump >/dev/null", log="dump")
@@ -122,8 +127,8 @@ def test_a_copy_that_redis_ends_is_not_blamed_on_the_store(apart: Apart):
     assert "did not send a whole copy; see its log" in node.log("dump")
 
 
-def test_a_store_that_stands_still_is_named(apart: Apart):
-    node = start_alone(apart(1))
+def test_stalled_store_is_named_in_the_error(make_cluster: Apart):
+    node = start_alone(make_cluster(1))
     node.set(tend=0)
     for number in range(20):
         node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
@@ -132,17 +137,22 @@ def test_a_store_that_stands_still_is_named(apart: Apart):
     assert node.log("run").startswith("the store is too slow: it took nothing for ")
 
 
-def test_there_is_one_copy_at_a_time(real: RealCluster):
-    node = left_alone(real)
+def test_only_one_dump_runs_at_a_time(real_cluster: RealCluster):
+    node = left_alone(real_cluster)
     fill(node)
-    patiently(lambda: all(real.keys(h) == real.keys(node.host) for h in real.hosts), "all have it")
-    slow = [real.nodes[host].client() for host in real.replicas]
+    patiently(
+        lambda: all(
+            real_cluster.keys(h) == real_cluster.keys(node.host) for h in real_cluster.hosts
+        ),
+        "all have it",
+    )
+    slow = [real_cluster.nodes[host].client() for host in real_cluster.replicas]
     for client in slow:
         client.config_set("rdb-key-save-delay", 500)
     process = node.spawn("sh", "-c", f"{c.AGENT} dump >/dev/null", log="slow")
     try:
         patiently(lambda: any("slave0" in each.info("replication") for each in slow), "it begins")
-        for each in real.nodes.values():
+        for each in real_cluster.nodes.values():
             assert copy(each) == (1, "another backup is in progress\n")
     finally:
         for client in slow:
@@ -151,8 +161,8 @@ def test_there_is_one_copy_at_a_time(real: RealCluster):
     found(node)
 
 
-def test_a_copy_that_the_checker_of_the_image_does_not_read_fails(real: RealCluster):
-    node = left_alone(real)
+def test_dump_fails_if_the_rdb_checker_of_the_image_rejects_it(real_cluster: RealCluster):
+    node = left_alone(real_cluster)
     node.script("charm/shims/redis-check-rdb", "#!/bin/sh\necho Bad bytes\nexit 1\n")
     ended = "(the checker ended with exit status 1)"
     try:
@@ -161,13 +171,13 @@ def test_a_copy_that_the_checker_of_the_image_does_not_read_fails(real: RealClus
         node.inside("/charm/shims/redis-check-rdb").unlink()
 
 
-def test_without_a_redis_that_has_the_data_there_is_no_copy(apart: Apart):
-    cluster = apart(1)
+def test_dump_fails_if_no_redis_has_the_data(make_cluster: Apart):
+    cluster = make_cluster(1)
     assert copy(*cluster.nodes.values()) == (1, "no Redis has the data now\n")
 
 
-def test_the_primary_is_not_copied_while_its_replica_catches_up(apart: Apart):
-    cluster = apart(2)
+def test_primary_is_not_dumped_while_its_replica_catches_up(make_cluster: Apart):
+    cluster = make_cluster(2)
     cluster.form()
     primary, replica = cluster.nodes.values()
     replica.client().config_set("masterauth", "wrong")

@@ -17,45 +17,58 @@ import pytest
 import constants as c
 from constants import SENTINEL_PERIODS_MS
 from errors import RefusedError
-from tests.functional.agent import asks_for, claim, forget_log, hand_over, left_alone
-from tests.functional.between import Command, between
-from tests.functional.real import CREDENTIALS, PATIENCE_S, Node, RealCluster, patiently
+from tests.functional.helpers.pod_agent import (
+    asks_for,
+    claim,
+    end,
+    forget_log,
+    hand_over,
+    left_alone,
+)
+from tests.functional.helpers.proxy import Command, proxy_for
+from tests.functional.helpers.real_cluster import (
+    CREDENTIALS,
+    PATIENCE_S,
+    Node,
+    RealCluster,
+    patiently,
+)
 
 ASKED = "was asked to fail over"
 
 
 @pytest.fixture(autouse=True)
-def _new_logs(real: RealCluster) -> None:
-    for node in real.nodes.values():
+def _new_logs(real_cluster: RealCluster) -> None:
+    for node in real_cluster.nodes.values():
         forget_log(node)
 
 
-def end(node: Node) -> int:
-    """Stop the service of Redis as Pebble does; return its exit code."""
-    return node.stop().wait(timeout=PATIENCE_S)
-
-
-def settled_on(real: RealCluster, *left: str) -> str:
+def settled_on(real_cluster: RealCluster, *left: str) -> str:
     """Return the primary that all name once one is named that was not primary before."""
-    patiently(lambda: len(real.named) == 1 and not real.named & {*left}, "all name another")
-    return real.primary
+    patiently(
+        lambda: len(real_cluster.named) == 1 and not real_cluster.named & {*left},
+        "all name another",
+    )
+    return real_cluster.primary
 
 
-def test_a_primary_whose_pod_is_stopped_hands_over_and_loses_nothing(real: RealCluster):
-    node = real.nodes[real.primary]
-    with real.writer() as writer:
+def test_a_primary_whose_pod_is_stopped_hands_over_and_loses_nothing(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.primary]
+    with real_cluster.writer() as writer:
         assert end(node) == 0
         # The new primary may be the next to die.
-        views = [real.redis(host).view() for host in real.hosts if host != node.host]
+        views = [
+            real_cluster.redis(host).view() for host in real_cluster.hosts if host != node.host
+        ]
         assert {view.priority for view in views if view.primary_host} == {c.ELIGIBLE}
-        new = settled_on(real, node.host)
+        new = settled_on(real_cluster, node.host)
         writer.go_on()
-    assert writer.acknowledged <= real.keys(new)
+    assert writer.acknowledged <= real_cluster.keys(new)
 
 
-def test_a_pause_that_ends_before_the_switch_is_seen_loses_nothing(real: RealCluster):
+def test_a_pause_that_ends_before_the_switch_is_seen_loses_nothing(real_cluster: RealCluster):
     """A machine on which each question takes so long that the pause is not renewed in time."""
-    node = real.nodes[real.primary]
+    node = real_cluster.nodes[real_cluster.primary]
     guard = asks_for(node)
     is_asked = threading.Event()
 
@@ -73,41 +86,45 @@ def test_a_pause_that_ends_before_the_switch_is_seen_loses_nothing(real: RealClu
         node.client().client_unpause()
 
     meddler = threading.Thread(target=end_the_pause)
-    with between(node, real.hosts, slow), real.writer() as writer:
+    with proxy_for(node, real_cluster.hosts, slow), real_cluster.writer() as writer:
         meddler.start()
         assert hand_over(node) == 0, node.log("hand-over")
         meddler.join()
-        settled_on(real, node.host)
+        settled_on(real_cluster, node.host)
         writer.go_on()
     assert writer.lost() == set()
     assert asks_for(node) == guard
 
 
-def test_a_handover_that_is_given_up_takes_the_fence_back(real: RealCluster):
-    node = real.nodes[real.primary]
+def test_aborted_handover_lowers_the_write_guard_again(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.primary]
     guard = asks_for(node)
 
     def refuses(command: Command) -> str | None:
         is_order = "SENTINEL FAILOVER" in command.words
         return "-NOGOODSLAVE No suitable replica to promote" if is_order else None
 
-    with between(node, real.hosts, refuses) as proxy:
+    with proxy_for(node, real_cluster.hosts, refuses) as proxy:
         assert hand_over(node) == 1
     assert f"CONFIG SET min-replicas-to-write {c.START_GUARD}" in proxy.words(node.host)
     assert asks_for(node) == guard
-    real.write(node.host, "taken at once")
+    real_cluster.write(node.host, "taken at once")
     # Each of them has the data, and this node may go.
-    assert {real.redis(host).view().priority for host in real.replicas} == {c.ELIGIBLE}
+    assert {real_cluster.redis(host).view().priority for host in real_cluster.replicas} == {
+        c.ELIGIBLE
+    }
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("goes", ["target", "executor", "target without a word"])
-def test_where_another_pod_goes_too_the_one_that_is_left_takes_over(real: RealCluster, goes: str):
+def test_remaining_replica_takes_over_if_another_pod_stops_too(
+    real_cluster: RealCluster, goes: str
+):
     """A drain stops one pod a second after the other."""
-    node = real.nodes[real.primary]
-    first, last = sorted(real.replicas)
+    node = real_cluster.nodes[real_cluster.primary]
+    first, last = sorted(real_cluster.replicas)
     away, left = (last, first) if goes == "executor" else (first, last)
-    stop = real.freeze if goes == "target without a word" else real.kill
+    stop = real_cluster.freeze if goes == "target without a word" else real_cluster.kill
     is_chosen = threading.Event()
 
     def waits(command: Command) -> str | None:
@@ -117,31 +134,31 @@ def test_where_another_pod_goes_too_the_one_that_is_left_takes_over(real: RealCl
                 stop(away)
         return None
 
-    with between(node, real.hosts, waits), real.writer() as writer:
+    with proxy_for(node, real_cluster.hosts, waits), real_cluster.writer() as writer:
         begun = time.monotonic()
         assert end(node) == 0
         assert time.monotonic() - begun < c.PEBBLE_KILL_DELAY_S
-        assert real.redis(left).view().is_primary, node.log("redis")
-    assert writer.acknowledged <= real.keys(left)
+        assert real_cluster.redis(left).view().is_primary, node.log("redis")
+    assert writer.acknowledged <= real_cluster.keys(left)
 
 
-def test_one_that_becomes_fit_a_moment_later_is_waited_for(real: RealCluster):
+def test_handover_waits_for_a_replica_that_is_about_to_be_eligible(real_cluster: RealCluster):
     """It has the data before it may be promoted: what it copied goes to its file first."""
-    node = real.nodes[real.primary]
-    real.leave_settings()
-    for host in real.replicas:
-        real.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
+    node = real_cluster.nodes[real_cluster.primary]
+    real_cluster.leave_settings()
+    for host in real_cluster.replicas:
+        real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
     process = node.stop()
     patiently(lambda: "waiting for the others" in node.log("redis"), "it waits")
-    for host in real.replicas:
-        real.redis(host).set({"replica-priority": str(c.ELIGIBLE)})
+    for host in real_cluster.replicas:
+        real_cluster.redis(host).set({"replica-priority": str(c.ELIGIBLE)})
     assert process.wait(timeout=PATIENCE_S) == 0
-    settled_on(real, node.host)
+    settled_on(real_cluster, node.host)
     assert ASKED in node.log("redis")
 
 
-def test_who_claims_the_handover_in_the_same_moment_is_waited_for(real: RealCluster):
-    node = real.nodes[real.primary]
+def test_handover_waits_for_a_simultaneous_claim_of_the_lock(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.primary]
     is_about, may_claim = threading.Event(), threading.Event()
 
     def waits(command: Command) -> str | None:
@@ -150,7 +167,7 @@ def test_who_claims_the_handover_in_the_same_moment_is_waited_for(real: RealClus
             assert may_claim.wait(PATIENCE_S)
         return None
 
-    with between(node, real.hosts, waits) as proxy:
+    with proxy_for(node, real_cluster.hosts, waits) as proxy:
         process = node.stop()
         assert is_about.wait(PATIENCE_S)
         with claim(node):
@@ -160,16 +177,16 @@ def test_who_claims_the_handover_in_the_same_moment_is_waited_for(real: RealClus
             # It would have handed over by then.
             time.sleep(2.0)
             assert ASKED not in node.log("redis")
-            node.client().replicaof(real.replicas[0], c.REDIS_PORT)
+            node.client().replicaof(real_cluster.replicas[0], c.REDIS_PORT)
             assert process.wait(timeout=PATIENCE_S) == 0
     assert ASKED not in node.log("redis")
 
 
-def test_a_pod_hands_over_by_no_sentinel_that_has_lost_its_state(real: RealCluster):
-    real.sentinel(real.replicas[0]).force_failover()
-    real.settle()
-    node = real.nodes[real.primary]
-    first, last = sorted(real.replicas)
+def test_handover_uses_no_sentinel_that_has_lost_its_state(real_cluster: RealCluster):
+    real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
+    real_cluster.settle()
+    node = real_cluster.nodes[real_cluster.primary]
+    first, last = sorted(real_cluster.replicas)
 
     def forgets(command: Command, answer: bytes) -> bytes:
         # The others tell such a Sentinel within two seconds; this is the moment before.
@@ -177,24 +194,24 @@ def test_a_pod_hands_over_by_no_sentinel_that_has_lost_its_state(real: RealClust
             return answer
         return re.sub(rb"config-epoch\r\n\$\d+\r\n\d+", rb"config-epoch\r\n$1\r\n0", answer)
 
-    with between(node, real.hosts, edit=forgets):
+    with proxy_for(node, real_cluster.hosts, edit=forgets):
         assert hand_over(node) == 0
     assert f"the Sentinel of {first} {ASKED} to {first}: OK" in node.log("hand-over")
 
 
-def test_a_replica_whose_pod_is_stopped_has_nothing_to_hand_over(real: RealCluster):
-    node = real.nodes[real.replicas[0]]
+def test_a_replica_whose_pod_is_stopped_has_nothing_to_hand_over(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
     before = node.log("redis").count("handover:")
     assert end(node) == 0
-    assert real.primary != node.host
+    assert real_cluster.primary != node.host
     assert node.log("redis").count("handover:") == before
 
 
-def test_the_last_replica_that_goes_leaves_a_primary_that_takes_writes(real: RealCluster):
+def test_primary_takes_writes_after_its_last_replica_stops(real_cluster: RealCluster):
     """As in the rollout of a revision whose Redis ends at once."""
-    primary = left_alone(real)
-    last, broken = (real.nodes[host] for host in real.replicas)
-    with real.writer() as writer:
+    primary = left_alone(real_cluster)
+    last, broken = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    with real_cluster.writer() as writer:
         broken.kill("redis")
         last.set(stay=0)
         assert end(last) == 0
@@ -209,11 +226,11 @@ def test_the_last_replica_that_goes_leaves_a_primary_that_takes_writes(real: Rea
     assert writer.lost() == set()
 
 
-def test_replicas_that_go_together_leave_a_primary_that_takes_writes(real: RealCluster):
+def test_primary_takes_writes_after_all_replicas_stop_together(real_cluster: RealCluster):
     """As when two nodes are drained at once, or all pods are deleted."""
-    primary = left_alone(real)
-    replicas = [real.nodes[host] for host in real.replicas]
-    with real.writer() as writer:
+    primary = left_alone(real_cluster)
+    replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
+    with real_cluster.writer() as writer:
         for process in [replica.stop() for replica in replicas]:
             assert process.wait(timeout=PATIENCE_S) == 0
         for replica in replicas:
@@ -226,12 +243,12 @@ def test_replicas_that_go_together_leave_a_primary_that_takes_writes(real: RealC
         writer.go_on()
 
 
-def test_a_primary_whose_successors_go_too_serves_until_one_is_back(real: RealCluster):
-    primary = left_alone(real)
+def test_stopping_primary_serves_until_a_stopped_replica_is_back(real_cluster: RealCluster):
+    primary = left_alone(real_cluster)
     # However busy the machine is.
     primary.set(stay=PATIENCE_S, stayAsPrimary=PATIENCE_S)
-    replicas = [real.nodes[host] for host in real.replicas]
-    with real.writer() as writer:
+    replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
+    with real_cluster.writer() as writer:
         processes = [replica.stop() for replica in replicas]
         process = primary.stop()
         for each in processes:
@@ -247,7 +264,7 @@ def test_a_primary_whose_successors_go_too_serves_until_one_is_back(real: RealCl
         patiently(lambda: replicas[0].redis.view().is_primary, "the one that is back takes over")
         writer.go_on()
     assert process.wait(timeout=PATIENCE_S) == 0
-    assert settled_on(real, primary.host) == replicas[0].host
+    assert settled_on(real_cluster, primary.host) == replicas[0].host
     assert writer.lost() == set()
 
 
@@ -258,9 +275,9 @@ def pubsub_ids(node: Node) -> set[int]:
 
 
 @pytest.mark.parametrize("by", ["agent", "sentinel"])
-def test_a_planned_move_closes_the_connections_of_clients(real: RealCluster, by: str):
+def test_a_planned_move_closes_the_connections_of_clients(real_cluster: RealCluster, by: str):
     """Who only publishes or subscribes would go on at the old primary, and notice nothing."""
-    node, target = real.nodes[real.primary], real.replicas[0]
+    node, target = real_cluster.nodes[real_cluster.primary], real_cluster.replicas[0]
     with node.client() as publisher, node.client().pubsub() as subscriber:
         subscriber.subscribe("news")
         assert subscriber.get_message(timeout=PATIENCE_S)
@@ -268,28 +285,30 @@ def test_a_planned_move_closes_the_connections_of_clients(real: RealCluster, by:
         if by == "agent":
             assert hand_over(node) == 0
         else:
-            real.sentinel(target).force_failover()
+            real_cluster.sentinel(target).force_failover()
         patiently(lambda: not node.redis.view().is_primary, "it follows")
         patiently(
             lambda: not before & {publisher.client_id(), *pubsub_ids(node)}, "all are closed"
         )
 
 
-def test_a_primary_whose_replica_may_yet_replace_it_goes_on_asking_for_one(real: RealCluster):
+def test_write_guard_stays_while_a_replica_could_still_be_promoted(
+    real_cluster: RealCluster,
+):
     """One that stands still, or is cut off, may be promoted by a majority that it finds."""
-    primary = left_alone(real)
-    last, still = (real.nodes[host] for host in real.replicas)
+    primary = left_alone(real_cluster)
+    last, still = (real_cluster.nodes[host] for host in real_cluster.replicas)
     still.freeze("redis")
     last.set(stay=0)
     assert end(last) == 0
     assert asks_for(primary) == 1
 
 
-def test_with_nobody_in_sync_the_primary_stays_to_its_end(real: RealCluster):
-    node = real.nodes[real.primary]
-    real.hurry()
-    for host in real.replicas:
-        real.kill(host, "redis")
+def test_stopping_primary_keeps_its_role_if_no_replica_is_in_sync(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.primary]
+    real_cluster.hurry()
+    for host in real_cluster.replicas:
+        real_cluster.kill(host, "redis")
     assert hand_over(node) == 1
     assert "no replica can take over" in node.log("hand-over")
     node.set(stayAsPrimary=0)
@@ -297,19 +316,19 @@ def test_with_nobody_in_sync_the_primary_stays_to_its_end(real: RealCluster):
     assert "still the primary" in node.log("redis")
 
 
-def test_a_primary_that_refuses_writes_does_not_delay_its_stop(real: RealCluster):
-    node = left_alone(real)
+def test_a_primary_that_refuses_writes_does_not_delay_its_stop(real_cluster: RealCluster):
+    node = left_alone(real_cluster)
     node.set(stay=2 * PATIENCE_S, stayAsPrimary=2 * PATIENCE_S)
     # They may be behind a cut, so the write guard stays.
-    for host in real.replicas:
-        real.nodes[host].freeze("redis")
+    for host in real_cluster.replicas:
+        real_cluster.nodes[host].freeze("redis")
     assert end(node) == 0
     assert "still the primary" in node.log("redis")
 
 
-def test_no_handover_to_a_replica_whose_pod_begins_to_stop_meanwhile(real: RealCluster):
-    source = real.nodes[real.primary]
-    target, other = (real.nodes[host] for host in real.replicas)
+def test_no_handover_to_a_replica_whose_pod_begins_to_stop_meanwhile(real_cluster: RealCluster):
+    source = real_cluster.nodes[real_cluster.primary]
+    target, other = (real_cluster.nodes[host] for host in real_cluster.replicas)
     with target.client() as client, client.pubsub() as stopping:
         process = source.spawn(c.AGENT, "hand-over", source.host, target.host, log="stopping")
         patiently(lambda: other.redis.view().priority == c.NOT_ELIGIBLE, "the target is chosen")
@@ -319,22 +338,22 @@ def test_no_handover_to_a_replica_whose_pod_begins_to_stop_meanwhile(real: RealC
         os.kill(process.pid, signal.SIGCONT)
         assert process.wait(timeout=PATIENCE_S) == 1
     assert f"the pod of {target.host} is stopping" in source.log("stopping")
-    assert real.primary == source.host
+    assert real_cluster.primary == source.host
 
 
-def test_another_handover_is_waited_for_and_not_disturbed(real: RealCluster):
-    node = real.nodes[real.primary]
+def test_another_handover_is_waited_for_and_not_disturbed(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.primary]
     before = node.log("redis").count(ASKED)
     with claim(node):
         assert hand_over(node) == 1
         process = node.stop()
-        node.client().replicaof(real.replicas[0], c.REDIS_PORT)
+        node.client().replicaof(real_cluster.replicas[0], c.REDIS_PORT)
         assert process.wait(timeout=PATIENCE_S) == 0
     assert node.log("redis").count(ASKED) == before
 
 
-def test_a_claim_of_one_who_died_over_it_is_not_waited_for(real: RealCluster):
-    node = real.nodes[real.primary]
+def test_lock_of_a_dead_agent_is_not_waited_for(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.primary]
     node.set(claim=1)
     with claim(node):
         # Redis counts its age in whole seconds.
@@ -342,33 +361,33 @@ def test_a_claim_of_one_who_died_over_it_is_not_waited_for(real: RealCluster):
         assert hand_over(node) == 0
 
 
-def test_clients_are_not_held_for_a_replica_that_is_gone(real: RealCluster):
-    node, (target, gone) = real.nodes[real.primary], real.replicas
-    real.kill(gone, "redis")
-    real.leave_settings()
-    with between(node, real.hosts) as proxy, real.writer() as writer:
+def test_clients_are_not_paused_for_a_replica_that_is_gone(real_cluster: RealCluster):
+    node, (target, gone) = real_cluster.nodes[real_cluster.primary], real_cluster.replicas
+    real_cluster.kill(gone, "redis")
+    real_cluster.leave_settings()
+    with proxy_for(node, real_cluster.hosts) as proxy, real_cluster.writer() as writer:
         assert hand_over(node, target) == 0
         writer.go_on()
     words = [each.words for each in proxy.commands]
     held = words.index(next(each for each in words if "CLIENT PAUSE" in each))
-    asked = proxy.commands[held : words.index(f"SENTINEL FAILOVER {real.app}")]
+    asked = proxy.commands[held : words.index(f"SENTINEL FAILOVER {real_cluster.app}")]
     assert [each for each in asked if (each.host, each.port) == (gone, c.REDIS_PORT)] == []
-    assert settled_on(real, node.host) == target
+    assert settled_on(real_cluster, node.host) == target
     assert writer.lost() == set()
 
 
-def test_one_that_becomes_eligible_in_the_pause_is_not_promoted_without_the_data(
-    real: RealCluster,
+def test_replica_that_becomes_eligible_in_the_pause_is_not_promoted_without_the_data(
+    real_cluster: RealCluster,
 ):
     """It has just started, lacks what the target has, and Sentinel would prefer it."""
-    node = real.nodes[real.primary]
-    lagging, target = sorted(real.replicas)
+    node = real_cluster.nodes[real_cluster.primary]
+    lagging, target = sorted(real_cluster.replicas)
     # Its link does not come back, so it has nothing of what is written from now on.
-    late = real.nodes[lagging].client()
+    late = real_cluster.nodes[lagging].client()
     late.config_set("masterauth", "wrong")
     late.client_kill_filter(_type="master")
-    patiently(lambda: not real.redis(lagging).view().link_up, "its link is down")
-    watcher = real.sentinel(target)
+    patiently(lambda: not real_cluster.redis(lagging).view().link_up, "its link is down")
+    watcher = real_cluster.sentinel(target)
     watcher.set_option("info-period", "100")
     is_done = False
 
@@ -383,16 +402,16 @@ def test_one_that_becomes_eligible_in_the_pause_is_not_promoted_without_the_data
             patiently(is_known, "the Sentinel that is to fail over knows")
         return None
 
-    real.leave_settings()
+    real_cluster.leave_settings()
     node.set(offsets=5)
     try:
-        with between(node, real.hosts, interferes), real.writer() as writer:
+        with proxy_for(node, real_cluster.hosts, interferes), real_cluster.writer() as writer:
             node.set(answer=PATIENCE_S, pauseMS=10000)
             assert hand_over(node) == 1
             writer.go_on()
         assert is_done
         assert "reports another state" in node.log("hand-over")
-        assert real.primary != lagging
+        assert real_cluster.primary != lagging
         assert writer.lost() == set()
     finally:
         late.config_set("masterauth", CREDENTIALS["replication"])
@@ -400,9 +419,9 @@ def test_one_that_becomes_eligible_in_the_pause_is_not_promoted_without_the_data
 
 
 @pytest.mark.long
-def test_a_target_of_which_nothing_is_known_has_not_caught_up(real: RealCluster):
+def test_target_with_an_unknown_offset_does_not_count_as_caught_up(real_cluster: RealCluster):
     """Two nodes that do not answer have no offset in common."""
-    node = real.nodes[real.primary]
+    node = real_cluster.nodes[real_cluster.primary]
     is_paused = False
 
     def silent(command: Command) -> str | None:
@@ -410,17 +429,19 @@ def test_a_target_of_which_nothing_is_known_has_not_caught_up(real: RealCluster)
         is_paused = is_paused or "CLIENT PAUSE" in command.words
         return "" if is_paused and command.words == "INFO replication" else None
 
-    with between(node, real.hosts, silent):
+    with proxy_for(node, real_cluster.hosts, silent):
         assert hand_over(node) == 1
     assert "did not catch up" in node.log("hand-over")
     assert ASKED not in node.log("hand-over")
     assert node.redis.view().is_primary
-    real.write(node.host, "taken at once")
+    real_cluster.write(node.host, "taken at once")
 
 
 @pytest.mark.long
-def test_a_replica_that_hangs_up_since_it_is_told_to_follow_is_readmitted(real: RealCluster):
-    node = real.nodes[real.primary]
+def test_replica_that_disconnects_on_replicaof_is_made_eligible_again(
+    real_cluster: RealCluster,
+):
+    node = real_cluster.nodes[real_cluster.primary]
     cut: list[Command] = []
 
     def cuts(command: Command) -> str | None:
@@ -429,46 +450,50 @@ def test_a_replica_that_hangs_up_since_it_is_told_to_follow_is_readmitted(real: 
             return ""
         return None
 
-    with between(node, real.hosts, cuts):
+    with proxy_for(node, real_cluster.hosts, cuts):
         assert hand_over(node) == 0
     assert cut
-    others = [host for host in real.hosts if real.redis(host).view().primary_host]
-    assert {real.redis(h).view().priority for h in others if h != node.host} == {c.ELIGIBLE}
+    others = [host for host in real_cluster.hosts if real_cluster.redis(host).view().primary_host]
+    assert {real_cluster.redis(h).view().priority for h in others if h != node.host} == {
+        c.ELIGIBLE
+    }
 
 
-def copies(real: RealCluster) -> int:
+def copies(real_cluster: RealCluster) -> int:
     """Return how often any Redis has sent all its data to another."""
-    return sum(int(node.client().info("stats")["sync_full"]) for node in real.nodes.values())
+    return sum(
+        int(node.client().info("stats")["sync_full"]) for node in real_cluster.nodes.values()
+    )
 
 
-def test_nobody_copies_all_data_again_after_a_planned_move(real: RealCluster):
+def test_planned_handover_causes_no_full_sync(real_cluster: RealCluster):
     """A PING of the old primary, after the other is promoted, would be data that this one lacks.
 
     Here the old one follows a second later, so that there would be one for certain.
     """
-    node = real.nodes[real.primary]
-    before = copies(real)
+    node = real_cluster.nodes[real_cluster.primary]
+    before = copies(real_cluster)
 
     def slow(command: Command) -> str | None:
         if "REPLICAOF" in command.words:
             time.sleep(1.3)
         return None
 
-    with between(node, real.hosts, slow):
+    with proxy_for(node, real_cluster.hosts, slow):
         node.set(answer=5)
         assert hand_over(node) == 0
     assert node.redis.view([c.PING_SETTING]).settings == {c.PING_SETTING: c.PING_S}
-    real.settle()
-    assert real.primary != node.host
-    assert copies(real) == before
+    real_cluster.settle()
+    assert real_cluster.primary != node.host
+    assert copies(real_cluster) == before
 
 
-def test_the_order_of_a_handover(real: RealCluster):
-    node = real.nodes[real.primary]
-    target, other = sorted(real.replicas)
+def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.primary]
+    target, other = sorted(real_cluster.replicas)
     names = {node.host: "old", target: "new", other: "other"}
-    real.leave_settings()
-    with between(node, real.hosts) as proxy:
+    real_cluster.leave_settings()
+    with proxy_for(node, real_cluster.hosts) as proxy:
         assert hand_over(node) == 0
     orders = re.compile("PAUSE|REPLICAOF|FAILOVER|CONFIG SET|CLIENT KILL")
     done: list[str] = []
@@ -496,24 +521,26 @@ def test_the_order_of_a_handover(real: RealCluster):
     }
 
 
-def test_a_handover_to_a_named_target_makes_the_other_replica_eligible_again(real: RealCluster):
-    node, (target, other) = real.nodes[real.primary], real.replicas
-    real.leave_settings()
+def test_a_handover_to_a_named_target_makes_the_other_replica_eligible_again(
+    real_cluster: RealCluster,
+):
+    node, (target, other) = real_cluster.nodes[real_cluster.primary], real_cluster.replicas
+    real_cluster.leave_settings()
     assert hand_over(node, target) == 0
-    assert real.redis(other).view().priority == c.ELIGIBLE
+    assert real_cluster.redis(other).view().priority == c.ELIGIBLE
 
 
-def test_two_handovers_at_once_move_the_primary_once_and_lose_nothing(real: RealCluster):
-    source, target = real.primary, real.replicas[0]
+def test_two_handovers_at_once_move_the_primary_once_and_lose_nothing(real_cluster: RealCluster):
+    source, target = real_cluster.primary, real_cluster.replicas[0]
     problems: list[str] = []
 
     def attempt() -> None:
         try:
-            real.hand_over(source, target)
+            real_cluster.hand_over(source, target)
         except RefusedError as e:
             problems.append(str(e))
 
-    with real.writer() as writer:
+    with real_cluster.writer() as writer:
         attempts = [threading.Thread(target=attempt) for _ in range(2)]
         for each in attempts:
             each.start()
@@ -521,16 +548,16 @@ def test_two_handovers_at_once_move_the_primary_once_and_lose_nothing(real: Real
             each.join()
         if len(problems) == 2:
             # Both gave way; either may come again.
-            real.hand_over(source, target)
-        assert settled_on(real, source) == target
+            real_cluster.hand_over(source, target)
+        assert settled_on(real_cluster, source) == target
         writer.go_on()
     assert problems and writer.lost() == set()
 
 
 @pytest.mark.parametrize("at", ["CLIENT PAUSE", "SENTINEL FAILOVER"])
-def test_whoever_dies_over_a_handover_leaves_a_primary_that_serves(real: RealCluster, at: str):
+def test_crash_during_a_handover_leaves_a_primary_that_serves(real_cluster: RealCluster, at: str):
     """In the pause, or when a Sentinel has its order already."""
-    node = real.nodes[real.primary]
+    node = real_cluster.nodes[real_cluster.primary]
     processes: list[subprocess.Popen[bytes]] = []
 
     def dies(command: Command) -> str | None:
@@ -540,22 +567,25 @@ def test_whoever_dies_over_a_handover_leaves_a_primary_that_serves(real: RealClu
             threading.Timer(0.01, processes[0].kill).start()
         return None
 
-    with between(node, real.hosts, dies), real.writer() as writer:
+    with proxy_for(node, real_cluster.hosts, dies), real_cluster.writer() as writer:
         processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
         assert processes[0].wait(timeout=PATIENCE_S) != 0
         patiently(
-            lambda: len(real.named) == 1 and real.redis(real.primary).view().is_primary,
+            lambda: (
+                len(real_cluster.named) == 1
+                and real_cluster.redis(real_cluster.primary).view().is_primary
+            ),
             "all name one",
         )
         writer.go_on()
     assert writer.lost() == set()
-    primary = real.nodes[real.primary]
+    primary = real_cluster.nodes[real_cluster.primary]
     patiently(lambda: asks_for(primary) <= 1, "it asks for no more replicas than before")
 
 
-def test_a_pod_that_is_lost_during_its_handover_does_not_keep_the_lock(real: RealCluster):
+def test_a_pod_that_is_lost_during_its_handover_does_not_keep_the_lock(real_cluster: RealCluster):
     """Its connections stay open. If it was only frozen, it goes on later."""
-    node = real.nodes[real.primary]
+    node = real_cluster.nodes[real_cluster.primary]
     node.set(claim=3600)
     processes: list[subprocess.Popen[bytes]] = []
     frozen = threading.Event()
@@ -565,7 +595,7 @@ def test_a_pod_that_is_lost_during_its_handover_does_not_keep_the_lock(real: Rea
             processes[0].send_signal(signal.SIGSTOP)
             frozen.set()
 
-    with between(node, real.hosts, freezes), real.writer() as writer:
+    with proxy_for(node, real_cluster.hosts, freezes), real_cluster.writer() as writer:
         processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
         try:
             assert frozen.wait(PATIENCE_S)
@@ -578,22 +608,25 @@ def test_a_pod_that_is_lost_during_its_handover_does_not_keep_the_lock(real: Rea
     assert writer.lost() == set()
 
 
-def test_a_new_primary_that_dies_at_once_is_replaced(real: RealCluster):
-    source, target = real.primary, real.replicas[0]
-    real.hand_over(source, target)
-    before = {host: len(real.nodes[host].log("sentinel")) for host in real.hosts}
-    real.kill(target)
-    patiently(lambda: target not in real.named_by_others(target), "another is primary")
+def test_a_new_primary_that_dies_at_once_is_replaced(real_cluster: RealCluster):
+    source, target = real_cluster.primary, real_cluster.replicas[0]
+    real_cluster.hand_over(source, target)
+    before = {host: len(real_cluster.nodes[host].log("sentinel")) for host in real_cluster.hosts}
+    real_cluster.kill(target)
+    patiently(lambda: target not in real_cluster.named_by_others(target), "another is primary")
     for host, length in before.items():
-        assert "-failover-abort-no-good-slave" not in real.nodes[host].log("sentinel")[length:]
+        assert (
+            "-failover-abort-no-good-slave"
+            not in real_cluster.nodes[host].log("sentinel")[length:]
+        )
 
 
-def test_a_replica_that_has_just_started_is_passed_over(real: RealCluster):
-    primary = real.nodes[real.primary]
-    new, older = (real.nodes[host] for host in real.replicas)
+def test_replica_that_has_just_started_is_not_chosen(real_cluster: RealCluster):
+    primary = real_cluster.nodes[real_cluster.primary]
+    new, older = (real_cluster.nodes[host] for host in real_cluster.replicas)
     patiently(lambda: older.redis.view().uptime_s >= 20, "one has run for a while")
     new.kill("redis")
-    real.settle()
+    real_cluster.settle()
     primary.set(ready=older.redis.view().uptime_s)
     assert hand_over(primary) == 0
-    patiently(lambda: real.primary == older.host, "the older one is primary")
+    patiently(lambda: real_cluster.primary == older.host, "the older one is primary")

@@ -19,8 +19,8 @@ import redis
 
 import agent_reports
 import constants as c
-from tests.functional.agent import Apart, asks_for, claim, left_alone, start_alone
-from tests.functional.real import Node, RealCluster, patiently
+from tests.functional.helpers.pod_agent import Apart, asks_for, claim, left_alone, start_alone
+from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
 
 
 @contextlib.contextmanager
@@ -73,8 +73,8 @@ def damage_of(node: Node):
     return agent_reports.damage(node.inside(c.DAMAGED).read_text())
 
 
-def test_what_is_acknowledged_while_the_disk_is_busy_outlives_the_process(apart: Apart):
-    node = start_alone(apart(1))
+def test_writes_acknowledged_while_the_disk_is_busy_survive_a_crash(make_cluster: Apart):
+    node = start_alone(make_cluster(1))
     client = node.client()
     acknowledged = 0
     with disk(node, "delay_enter=5000000"):
@@ -88,30 +88,32 @@ def test_what_is_acknowledged_while_the_disk_is_busy_outlives_the_process(apart:
     assert client.get("count") == str(acknowledged)
 
 
-def test_a_disk_that_does_not_keep_the_log_stops_the_writes(apart: Apart):
-    node = start_alone(apart(1))
+def test_writes_are_refused_if_the_aof_cannot_be_written(make_cluster: Apart):
+    node = start_alone(make_cluster(1))
     client = node.client()
     with disk(node, "error=EIO"), disk(node, "error=EIO", agent=True):
         patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
     assert "could not be kept" in node.log("redis")
 
 
-def test_a_primary_whose_volume_was_full_waits_for_the_sentinels(real: RealCluster):
+def test_a_primary_whose_volume_was_full_waits_for_the_sentinels(real_cluster: RealCluster):
     """They count its errors as silence, so they may be replacing it when it has space again."""
-    primary = left_alone(real)
+    primary = left_alone(real_cluster)
     client = primary.client()
     with full_and_guarded(primary):
-        for node in real.nodes.values():
+        for node in real_cluster.nodes.values():
             node.kill("sentinel")
     patiently(client.ping, "Redis writes its file again")
     assert refusal(client) == "NOREPLICAS"
-    real.start_sentinels()
+    real_cluster.start_sentinels()
     patiently(lambda: not refusal(client), "it takes writes when the Sentinels have an answer")
 
 
-def test_a_volume_that_recovers_during_a_handover_leaves_the_guard_raised(real: RealCluster):
+def test_a_volume_that_recovers_during_a_handover_leaves_the_guard_raised(
+    real_cluster: RealCluster,
+):
     """The handover relies on the guard where its pause ends early."""
-    primary = left_alone(real)
+    primary = left_alone(real_cluster)
     client = primary.client()
     with claim(primary):
         with full_and_guarded(primary):
@@ -122,17 +124,19 @@ def test_a_volume_that_recovers_during_a_handover_leaves_the_guard_raised(real: 
     patiently(lambda: not refusal(client), "it takes writes after the handover")
 
 
-def test_a_primary_whose_volume_is_full_takes_writes_without_persistence(real: RealCluster):
+def test_a_primary_whose_volume_is_full_takes_writes_without_persistence(
+    real_cluster: RealCluster,
+):
     """Redis then goes on reporting the last failure of its file in INFO."""
-    primary = left_alone(real)
+    primary = left_alone(real_cluster)
     client = primary.client()
     with full_and_guarded(primary):
         primary.set(persistence="none")
         patiently(lambda: not refusal(client), "it takes writes")
 
 
-def test_a_single_unit_takes_writes_as_soon_as_its_volume_has_space(apart: Apart):
-    node = start_alone(apart(1))
+def test_a_single_unit_takes_writes_as_soon_as_its_volume_has_space(make_cluster: Apart):
+    node = start_alone(make_cluster(1))
     client = node.client()
     with full_volume(node):
         patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
@@ -142,8 +146,8 @@ def test_a_single_unit_takes_writes_as_soon_as_its_volume_has_space(apart: Apart
     assert refusal(client) == ""
 
 
-def test_the_log_is_kept_through_a_rewrite(apart: Apart):
-    cluster = apart(1)
+def test_aof_stays_complete_through_a_rewrite(make_cluster: Apart):
+    cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     client = start_alone(cluster).client()
     for _ in range(3):
@@ -164,8 +168,8 @@ def test_the_log_is_kept_through_a_rewrite(apart: Apart):
     ],
     ids=["short base", "checksum of the base", "end"],
 )
-def test_the_file_that_redis_refuses_is_named(apart: Apart, part, damage):
-    node = start_alone(apart(1))
+def test_the_file_that_redis_refuses_is_named(make_cluster: Apart, part, damage):
+    node = start_alone(make_cluster(1))
     node.client().set("key", "value")
     node.kill("redis")
     (path,) = node.inside(f"{c.STORAGE_DIR}/appendonlydir").glob(part)
@@ -178,9 +182,11 @@ def test_the_file_that_redis_refuses_is_named(apart: Apart, part, damage):
 
 
 @pytest.mark.parametrize("has_snapshot", [False, True])
-def test_a_lost_manifest_is_damage_and_the_data_stay(apart: Apart, has_snapshot: bool):
+def test_lost_manifest_is_reported_as_damage_and_the_files_stay(
+    make_cluster: Apart, has_snapshot: bool
+):
     """Redis would start empty, or with an old snapshot, and overwrite the parts."""
-    node = start_alone(apart(1))
+    node = start_alone(make_cluster(1))
     if has_snapshot:
         node.client().save()
     node.client().set("key", "value")
@@ -199,8 +205,8 @@ def test_a_lost_manifest_is_damage_and_the_data_stay(apart: Apart, has_snapshot:
 
 
 @pytest.mark.parametrize("name", [b"SXT", b"\x01ET", b"S\xffT"])
-def test_a_damaged_command_is_found_by_its_name(apart: Apart, name: bytes):
-    node = start_alone(apart(1))
+def test_a_damaged_command_is_found_by_its_name(make_cluster: Apart, name: bytes):
+    node = start_alone(make_cluster(1))
     node.client().incr("before")
     node.client().set("key", "value")
     node.kill("redis")

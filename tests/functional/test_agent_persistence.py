@@ -7,18 +7,10 @@ from __future__ import annotations
 
 import os
 import signal
-from dataclasses import replace
 
 import constants as c
-from tests.functional.agent import Apart, forget_log, says, start_alone
-from tests.functional.real import Node, RealCluster, patiently
-
-
-def persist(cluster: RealCluster, how: str) -> None:
-    """Have the charm's files say what is on the volumes."""
-    for node in cluster.nodes.values():
-        node.config = replace(node.config, persistence=how)
-        node.write_files()
+from tests.functional.helpers.pod_agent import Apart, forget_log, persist, says, start_alone
+from tests.functional.helpers.real_cluster import Node, patiently
 
 
 def begin_again(node: Node) -> None:
@@ -27,8 +19,8 @@ def begin_again(node: Node) -> None:
     node.start_redis()
 
 
-def test_a_primary_that_comes_back_empty_does_not_wipe_its_replicas(apart: Apart):
-    cluster = apart(3)
+def test_a_primary_that_comes_back_empty_does_not_wipe_its_replicas(make_cluster: Apart):
+    cluster = make_cluster(3)
     persist(cluster, "none")
     cluster.form()
     old = cluster.nodes[cluster.primary]
@@ -46,8 +38,10 @@ def test_a_primary_that_comes_back_empty_does_not_wipe_its_replicas(apart: Apart
         assert "kept" in cluster.keys(host)
 
 
-def test_a_former_replica_whose_redis_dies_does_not_come_back_with_its_first_copy(apart: Apart):
-    cluster = apart(3)
+def test_a_former_replica_whose_redis_dies_does_not_come_back_with_its_first_copy(
+    make_cluster: Apart,
+):
+    cluster = make_cluster(3)
     persist(cluster, "none")
     cluster.form()
     node = cluster.nodes[cluster.replicas[0]]
@@ -62,8 +56,8 @@ def test_a_former_replica_whose_redis_dies_does_not_come_back_with_its_first_cop
     assert all("kept" in cluster.keys(host) for host in cluster.hosts)
 
 
-def test_what_redis_went_on_without_does_not_come_back(apart: Apart):
-    cluster = apart(1)
+def test_stale_files_are_not_loaded_after_running_without_persistence(make_cluster: Apart):
+    cluster = make_cluster(1)
     node = start_alone(cluster)
 
     def is_logged(wanted: bool) -> bool:
@@ -86,9 +80,9 @@ def test_what_redis_went_on_without_does_not_come_back(apart: Apart):
     patiently(lambda: cluster.keys(node.host) == {"first", "second"}, "all is there")
 
 
-def test_what_is_on_the_volume_is_loaded_before_it_is_given_up(apart: Apart):
+def test_data_on_the_volume_are_loaded_before_persistence_is_turned_off(make_cluster: Apart):
     """The option has changed while nothing ran."""
-    cluster = apart(1)
+    cluster = make_cluster(1)
     node = start_alone(cluster)
     cluster.write(node.host, "before")
     node.kill("redis")

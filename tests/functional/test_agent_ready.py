@@ -10,9 +10,14 @@ import subprocess
 import pytest
 
 import constants as c
-from tests.functional.agent import claim, forget_log
-from tests.functional.real import CREDENTIALS, PATIENCE_S, Node, RealCluster, patiently
-from tests.functional.test_agent_handover import end
+from tests.functional.helpers.pod_agent import claim, end, forget_log
+from tests.functional.helpers.real_cluster import (
+    CREDENTIALS,
+    PATIENCE_S,
+    Node,
+    RealCluster,
+    patiently,
+)
 
 STAYS = "waiting for the others to have the data"
 
@@ -30,23 +35,23 @@ def stop_and_stay(node: Node) -> subprocess.Popen[bytes]:
     return process
 
 
-def test_who_has_the_data_is_ready(real: RealCluster):
-    assert all(is_ready(node) for node in real.nodes.values())
+def test_unit_is_ready_once_it_has_the_data(real_cluster: RealCluster):
+    assert all(is_ready(node) for node in real_cluster.nodes.values())
 
 
-def test_a_redis_that_is_down_or_loads_is_not_ready(real: RealCluster):
-    node = real.nodes[real.replicas[0]]
+def test_a_redis_that_is_down_or_loads_is_not_ready(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
     filled = node.inside(c.REDIS_CONF)
-    real.nodes[real.primary].client().eval(
+    real_cluster.nodes[real_cluster.primary].client().eval(
         "for n = 1, 2000 do redis.call('SET', 'filler:' .. n, n) end", 0
     )
-    real.settle()
+    real_cluster.settle()
     node.kill("redis")
     assert not is_ready(node)
     text = filled.read_text()
     filled.write_text(f"{text}\nkey-load-delay 5000\nloading-process-events-interval-bytes 1024\n")
     try:
-        real.start(node.host)
+        real_cluster.start(node.host)
         loads = node.client()
         patiently(lambda: loads.info("persistence")["loading"] == 1, "it loads")
         assert not is_ready(node)
@@ -56,8 +61,8 @@ def test_a_redis_that_is_down_or_loads_is_not_ready(real: RealCluster):
     patiently(lambda: is_ready(node), "it has the data")
 
 
-def test_a_replica_that_has_lost_its_primary_is_as_ready_as_before(real: RealCluster):
-    first, second = (real.nodes[host] for host in real.replicas)
+def test_replica_keeps_its_readiness_when_it_loses_its_primary(real_cluster: RealCluster):
+    first, second = (real_cluster.nodes[host] for host in real_cluster.replicas)
     assert is_ready(first)
     for node in (first, second):
         client = node.client()
@@ -72,7 +77,7 @@ def test_a_replica_that_has_lost_its_primary_is_as_ready_as_before(real: RealClu
         text = conf.read_text()
         conf.write_text(text.replace(CREDENTIALS["replication"], "wrong"))
         try:
-            real.start(second.host)
+            real_cluster.start(second.host)
             patiently(lambda: not second.redis.view().is_primary, "it is a replica")
             assert not is_ready(second)
         finally:
@@ -83,47 +88,53 @@ def test_a_replica_that_has_lost_its_primary_is_as_ready_as_before(real: RealClu
     patiently(lambda: is_ready(first) and is_ready(second), "both are in sync")
 
 
-def test_a_pod_that_is_stopped_stays_until_the_others_have_the_data(real: RealCluster):
-    stopped, coming = (real.nodes[host] for host in real.replicas)
+def test_stopping_pod_waits_until_the_others_have_the_data(real_cluster: RealCluster):
+    stopped, coming = (real_cluster.nodes[host] for host in real_cluster.replicas)
     coming.kill("redis")
     process = stop_and_stay(stopped)
     assert stopped.redis.view().link_up
-    real.start(coming.host)
+    real_cluster.start(coming.host)
     assert process.wait(timeout=PATIENCE_S) == 0
     assert is_ready(coming)
 
 
-def test_a_primary_that_is_stopped_moves_to_the_one_that_it_has_waited_for(real: RealCluster):
-    node = real.nodes[real.primary]
-    for host in real.replicas:
-        real.kill(host, "redis")
+def test_stopping_primary_hands_over_to_the_replica_that_it_waited_for(
+    real_cluster: RealCluster,
+):
+    node = real_cluster.nodes[real_cluster.primary]
+    for host in real_cluster.replicas:
+        real_cluster.kill(host, "redis")
     process = stop_and_stay(node)
-    for host in real.replicas:
-        real.start(host)
+    for host in real_cluster.replicas:
+        real_cluster.start(host)
     assert process.wait(timeout=PATIENCE_S) == 0
-    assert any(real.redis(host).view().is_primary for host in real.hosts if host != node.host)
+    assert any(
+        real_cluster.redis(host).view().is_primary
+        for host in real_cluster.hosts
+        if host != node.host
+    )
 
 
-def test_a_pod_stays_no_longer_than_it_may(real: RealCluster):
-    stopped, away = (real.nodes[host] for host in real.replicas)
+def test_stopping_pod_waits_no_longer_than_its_limit(real_cluster: RealCluster):
+    stopped, away = (real_cluster.nodes[host] for host in real_cluster.replicas)
     stopped.set(stay=0.5)
     away.kill("redis")
     assert end(stopped) == 0
     assert "not all others have the data" in stopped.log("redis")
 
 
-def test_a_unit_that_leaves_waits_for_nobody(real: RealCluster):
-    leaving, away = (real.nodes[host] for host in real.replicas)
+def test_departing_unit_does_not_wait_for_other_pods(real_cluster: RealCluster):
+    leaving, away = (real_cluster.nodes[host] for host in real_cluster.replicas)
     away.kill("redis")
-    leaving.write_files(planned=tuple(host for host in real.hosts if host != leaving.host))
+    leaving.write_files(planned=tuple(host for host in real_cluster.hosts if host != leaving.host))
     forget_log(leaving)
     assert end(leaving) == 0
     assert STAYS not in leaving.log("redis")
 
 
 @pytest.mark.long
-def test_that_a_pod_stays_is_no_claim_on_a_handover(real: RealCluster):
-    stopped, coming = (real.nodes[host] for host in real.replicas)
+def test_waiting_pod_does_not_hold_the_handover_lock(real_cluster: RealCluster):
+    stopped, coming = (real_cluster.nodes[host] for host in real_cluster.replicas)
     coming.kill("redis")
     process = stop_and_stay(stopped)
     held = stopped.client()
@@ -131,5 +142,5 @@ def test_that_a_pod_stays_is_no_claim_on_a_handover(real: RealCluster):
     with claim(stopped):
         assert stopped.redis.view().handover_claims == 1
     assert stopped.redis.view().handover_claims == 0
-    real.start(coming.host)
+    real_cluster.start(coming.host)
     assert process.wait(timeout=PATIENCE_S) == 0

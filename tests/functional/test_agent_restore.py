@@ -6,11 +6,9 @@
 from __future__ import annotations
 
 import contextlib
-import hashlib
 import os
 import signal
 import socket
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -20,52 +18,29 @@ import redis
 import constants as c
 from errors import ErrorKind, RefusedError
 from redis_node import BACKUP_PORT
-from tests.functional.agent import KEYS, Apart, fill, start_alone
-from tests.functional.between import between
-from tests.functional.real import Node, RealCluster, patiently
+from tests.functional.helpers.pod_agent import KEYS, Apart, fill, start_alone
+from tests.functional.helpers.proxy import proxy_for
+from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
+from tests.functional.helpers.restore import (
+    BACKUP,
+    KEY,
+    OTHER_KEY,
+    can_restore,
+    keep,
+    left,
+    loads,
+    restored,
+    restoring,
+    slow,
+)
 
-BACKUP = "backup.rdb"
 IPV4, IPV6 = "192.0.2.1", "2001:db8::1"
-KEY = "AGE-SECRET-KEY-13WRYN8R0Z9GSEZS3NUJZSYA858RLZC2HV7N6W3U628LJ82V80VMQ4KFPKA"
-OTHER_KEY = "AGE-SECRET-KEY-1NXDYPTLNELC56GD0HAJTSVWJQAXVYJXS7C6RHQFS3HMXXFE06SJQJJ8NP5"
-
-
-def keep(node: Node, tools: str = "", keys: str = "") -> None:
-    """Have the pod agent copy all data, where ``restoring`` finds them."""
-    command = f"BACKUP_KEYS='{keys}' {c.AGENT} dump >{c.CONFIG_DIR}/{BACKUP}"
-    process = node.spawn("sh", "-c", command, log="dump", tools=tools)
-    assert process.wait(timeout=60) == 0, node.log("dump")
-
-
-def restoring(
-    node: Node, size: int | None = None, digest: str = "", tools: str = "", keys: str = ""
-) -> subprocess.Popen[bytes]:
-    """Have the pod agent of a node restore what ``keep`` has left."""
-    backup = node.directory / "etc" / BACKUP
-    (node.directory / "restore.log").unlink(missing_ok=True)
-    digest = digest or hashlib.sha256(backup.read_bytes()).hexdigest()
-    words = f"{c.AGENT} restore {size or backup.stat().st_size} {digest}"
-    return node.spawn(
-        *("sh", "-c", f"export BACKUP_KEYS='{keys}'; exec {words} <{c.CONFIG_DIR}/{BACKUP}"),
-        log="restore",
-        tools=tools,
-    )
-
-
-def restored(node: Node) -> tuple[int, str]:
-    return restoring(node).wait(timeout=60), node.log("restore")
-
-
-def left(node: Node) -> set[str]:
-    """Return what is on the volume that is only there during a restore."""
-    names = {path.name for path in node.inside(c.STORAGE_DIR).iterdir()}
-    return {name for name in names if name in ("restore-mark", "restore-incoming")}
 
 
 @pytest.fixture
-def alone(apart: Apart) -> Node:
+def alone(make_cluster: Apart) -> Node:
     """Return a Redis that has data and no replica, with a backup from before the last write."""
-    cluster = apart(1)
+    cluster = make_cluster(1)
     node = start_alone(cluster)
     fill(node)
     keep(node)
@@ -89,38 +64,42 @@ def write_until_restored(client: redis.Redis) -> list[str]:
 
 
 @pytest.mark.parametrize("beside_primary", [True, False])
-def test_the_primary_serves_the_backup_to_the_clients_that_it_had(real, beside_primary):
-    primary = real.nodes[real.primary]
-    node = primary if beside_primary else real.nodes[real.replicas[0]]
+def test_primary_serves_the_restored_data_to_its_existing_clients(real_cluster, beside_primary):
+    primary = real_cluster.nodes[real_cluster.primary]
+    node = primary if beside_primary else real_cluster.nodes[real_cluster.replicas[0]]
     client = primary.client()
     client.flushall()
     fill(primary)
-    wanted = real.keys(primary.host)
-    patiently(lambda: all(real.keys(h) == wanted for h in real.hosts), "it is replicated")
+    wanted = real_cluster.keys(primary.host)
+    patiently(
+        lambda: all(real_cluster.keys(h) == wanted for h in real_cluster.hosts), "it is replicated"
+    )
     keep(node)
     client.flushall()
     client.set("later", 1)
-    clients = [each.client() for each in real.nodes.values()]
+    clients = [each.client() for each in real_cluster.nodes.values()]
     before = [(each.client_id(), each.acl_list()) for each in clients]
     with client.pubsub() as subscriber, ThreadPoolExecutor() as pool:
         subscriber.subscribe("news")
         written = pool.submit(write_until_restored, primary.client())
         assert restored(node) == (0, "")
         assert client.publish("news", "restored") == 1
-    patiently(real.is_at_rest, "all are as before")
-    assert real.primary == primary.host
+    patiently(real_cluster.is_at_rest, "all are as before")
+    assert real_cluster.primary == primary.host
     assert [(each.client_id(), each.acl_list()) for each in clients] == before
     assert written.result() == [str(number) for number in range(1, 21)]
     patiently(lambda: all(each.get("count") == "20" for each in clients), "all have each write")
-    assert all(real.keys(host) == {*wanted, "count"} for host in real.hosts)
+    assert all(real_cluster.keys(host) == {*wanted, "count"} for host in real_cluster.hosts)
     assert (left(node), client.function_list()) == (set(), [])
 
 
 @pytest.mark.parametrize(
     "addresses", [(IPV6, IPV4), (IPV4, IPV6), (IPV6,)], ids=["ipv6-first", "ipv4-first", "ipv6"]
 )
-def test_a_restore_listens_on_each_address_of_its_pod(apart: Apart, addresses: tuple[str, ...]):
-    (node,) = apart(1).nodes.values()
+def test_a_restore_listens_on_each_address_of_its_pod(
+    make_cluster: Apart, addresses: tuple[str, ...]
+):
+    (node,) = make_cluster(1).nodes.values()
     node.set(host="pod.example")
     network = "".join(f"ip address add {each} dev lo && " for each in addresses)
     script = f"""
@@ -147,7 +126,7 @@ def test_only_the_primary_gets_the_backup(alone: Node):
             stranger.sendall(b"*2\r\n$4\r\nAUTH\r\n$2\r\nno\r\n*1\r\n$5\r\nPSYNC\r\n")
             answers.append(stranger.makefile("rb"))
 
-    with between(alone, [alone.host], comes_first):
+    with proxy_for(alone, [alone.host], comes_first):
         assert restored(alone) == (0, "")
     assert answers[0].read() == b"+OK\r\n"
 
@@ -160,7 +139,7 @@ def test_a_redis_whose_memory_is_full_is_restored(alone: Node):
     assert (client.dbsize(), client.info("memory")["maxmemory"]) == (KEYS, 10_000_000)
 
 
-def test_one_that_is_alone_has_the_backup_in_its_file(alone: Node):
+def test_single_unit_persists_the_restored_data(alone: Node):
     assert restored(alone) == (0, "")
     assert alone.client().dbsize() == KEYS
     assert left(alone) == set()
@@ -174,17 +153,10 @@ def test_one_that_is_alone_has_the_backup_in_its_file(alone: Node):
     patiently(lambda: alone.client().dbsize() == KEYS + 1, "it has both in its file")
 
 
-def slow(node: Node) -> None:
-    """Have its Redis need 20 s for the backup."""
-    node.client().config_set("key-load-delay", 5000, "loading-process-events-interval-bytes", 1024)
-
-
-def loads(node: Node) -> None:
-    patiently(lambda: node.client().info("persistence")["loading"], "it loads the backup")
-
-
 @pytest.mark.parametrize("with_agent", [True, False])
-def test_alone_and_killed_while_it_loads_it_has_its_data_again(alone: Node, with_agent: bool):
+def test_single_unit_killed_during_a_restore_returns_with_its_old_data(
+    alone: Node, with_agent: bool
+):
     slow(alone)
     process = restoring(alone)
     loads(alone)
@@ -200,7 +172,7 @@ def test_alone_and_killed_while_it_loads_it_has_its_data_again(alone: Node, with
     assert not alone.inside(c.DAMAGED).exists()
 
 
-def test_a_primary_that_cannot_write_the_backup_to_its_file_has_its_data_again(alone: Node):
+def test_primary_that_cannot_persist_the_backup_returns_to_its_old_data(alone: Node):
     client, server = alone.client(), alone.pid("redis")
     client.config_set("rdb-key-save-delay", 10000)
     process = restoring(alone)
@@ -216,7 +188,7 @@ def test_a_primary_that_cannot_write_the_backup_to_its_file_has_its_data_again(a
     assert alone.client().keys() == ["later"]
 
 
-def test_a_primary_that_gets_half_a_backup_goes_on_with_its_data(alone: Node):
+def test_primary_keeps_its_data_if_the_backup_is_truncated(alone: Node):
     client = alone.client()
     connection = client.client_id()
     client.function_load(
@@ -236,20 +208,20 @@ def test_a_primary_that_gets_half_a_backup_goes_on_with_its_data(alone: Node):
     assert (client.client_id(), sorted(client.keys())) == (connection, ["after", "later"])
 
 
-def test_nothing_is_restored_while_a_silent_replica_could_be_promoted(real: RealCluster):
-    node, silent = real.nodes[real.primary], real.replicas[0]
+def test_nothing_is_restored_while_a_silent_replica_could_be_promoted(real_cluster: RealCluster):
+    node, silent = real_cluster.nodes[real_cluster.primary], real_cluster.replicas[0]
     keep(node)
-    real.write(node.host, "later")
-    real.freeze(silent)
+    real_cluster.write(node.host, "later")
+    real_cluster.freeze(silent)
     code, said = restored(node)
     assert code == 1
     assert "does not answer as a replica" in said
-    assert "later" in real.keys(node.host)
-    real.thaw(silent)
-    patiently(real.is_at_rest, "all are as before")
+    assert "later" in real_cluster.keys(node.host)
+    real_cluster.thaw(silent)
+    patiently(real_cluster.is_at_rest, "all are as before")
 
 
-def test_what_is_no_whole_backup_is_refused_and_nothing_touched(alone: Node):
+def test_invalid_backup_is_refused_and_the_data_are_untouched(alone: Node):
     backup = alone.directory / "etc" / BACKUP
     whole = backup.read_bytes()
     run = alone.client().info("server")["run_id"]
@@ -279,7 +251,7 @@ def test_what_is_no_whole_backup_is_refused_and_nothing_touched(alone: Node):
     assert alone.client().keys() == ["later"]
 
 
-def test_without_memory_for_a_helper_a_file_that_ends_redis_leaves_the_old_data(alone: Node):
+def test_file_that_crashes_redis_leaves_the_old_data_without_memory_for_a_trial_load(alone: Node):
     twice = b"REDIS0009\xfe\x00" + 2 * b"\x00\x01k\x01v" + b"\xff" + bytes(8)
     (alone.directory / "etc" / BACKUP).write_bytes(twice)
     # The root of a node is its own.
@@ -290,16 +262,7 @@ def test_without_memory_for_a_helper_a_file_that_ends_redis_leaves_the_old_data(
     assert alone.client().keys() == ["later"]
 
 
-def can_restore(node: Node, keys: str = "") -> tuple[int, str]:
-    """Have the pod agent look at the beginning of what ``keep`` has left."""
-    (node.directory / "can.log").unlink(missing_ok=True)
-    command = (
-        f"head -c 1000000 {c.CONFIG_DIR}/{BACKUP} | BACKUP_KEYS='{keys}' {c.AGENT} can-restore"
-    )
-    return node.spawn("sh", "-c", command, log="can").wait(timeout=60), node.log("can")
-
-
-def test_what_cannot_be_restored_shows_at_its_beginning(alone: Node):
+def test_unrestorable_backup_is_detected_from_its_header(alone: Node):
     backup = alone.directory / "etc" / BACKUP
     whole = backup.read_bytes()
     assert can_restore(alone) == (0, "")
@@ -309,7 +272,7 @@ def test_what_cannot_be_restored_shows_at_its_beginning(alone: Node):
     assert "does not read the data of" in can_restore(alone)[1]
 
 
-def test_an_encrypted_backup_is_restored_by_its_key_alone(alone: Node):
+def test_encrypted_backup_is_restored_only_with_its_key(alone: Node):
     backup = alone.directory / "etc" / BACKUP
     plain = backup.read_bytes()
     fill(alone)

@@ -11,11 +11,10 @@ import pytest
 
 import constants as c
 from relations.backup_storage import RESTORE_STATE
-from tests.functional.agent import fill, soon_loaded
-from tests.functional.between import between
-from tests.functional.real import PATIENCE_S, patiently
-from tests.functional.test_agent_persistence import persist
-from tests.functional.test_agent_restore import keep, left, loads, restoring, slow
+from tests.functional.helpers.pod_agent import fill, persist, soon_loaded
+from tests.functional.helpers.proxy import proxy_for
+from tests.functional.helpers.real_cluster import PATIENCE_S, patiently
+from tests.functional.helpers.restore import keep, left, loads, restoring, slow
 
 pytestmark = pytest.mark.long
 
@@ -63,8 +62,8 @@ class Restore:
 
 
 @pytest.fixture
-def restore(apart):
-    made = Restore(apart(3))
+def restore(make_cluster):
+    made = Restore(make_cluster(3))
     with made.cluster.writer() as writer:
         yield made, writer
 
@@ -82,7 +81,9 @@ def restore(apart):
         "REPLICAOF",
     ],
 )
-def test_cut_off_before_a_command_all_keep_the_old_data(restore, words, victim):
+def test_all_nodes_keep_the_old_data_if_the_restore_is_killed_before_a_command(
+    restore, words, victim
+):
     restore, writer = restore
     first, is_cut = threading.Lock(), threading.Event()
 
@@ -93,7 +94,7 @@ def test_cut_off_before_a_command_all_keep_the_old_data(restore, words, victim):
         is_cut.set()
         return ""
 
-    with between(restore.own, restore.cluster.hosts, cuts):
+    with proxy_for(restore.own, restore.cluster.hosts, cuts):
         restore.begin()
         assert is_cut.wait(PATIENCE_S), restore.own.log("restore")
     restore.ends_with("old", writer)
@@ -103,7 +104,7 @@ def test_cut_off_before_a_command_all_keep_the_old_data(restore, words, victim):
     ("victims", "serves"),
     [("own", "backup"), ("other", "backup"), ("primary", "old"), ("own primary other", "old")],
 )
-def test_killed_while_the_primary_loads_and_counts_as_down(restore, victims, serves):
+def test_pod_is_killed_while_the_primary_loads_and_counts_as_down(restore, victims, serves):
     restore, writer = restore
     slow(restore.primary)
     restore.begin()
@@ -116,7 +117,7 @@ def test_killed_while_the_primary_loads_and_counts_as_down(restore, victims, ser
     assert restore.cluster.primary == restore.primary.host
 
 
-def test_killed_before_the_backup_is_in_its_file_the_primary_has_the_old_data(restore):
+def test_primary_keeps_the_old_data_if_killed_before_the_backup_is_persisted(restore):
     restore, writer = restore
     client = restore.primary.client()
     client.config_set("rdb-key-save-delay", 10000)
@@ -128,7 +129,7 @@ def test_killed_before_the_backup_is_in_its_file_the_primary_has_the_old_data(re
 
 
 @pytest.mark.parametrize("victims", ["primary", "own primary other"])
-def test_killed_after_the_first_write_all_have_the_backup(restore, victims):
+def test_all_nodes_have_the_backup_if_killed_after_the_first_write(restore, victims):
     restore, writer = restore
     client = restore.primary.client()
     for replica in (restore.own, restore.other):
@@ -144,8 +145,8 @@ def test_killed_after_the_first_write_all_have_the_backup(restore, victims):
 
 
 @pytest.mark.parametrize(("victim", "serves"), [("own", "backup"), ("primary", "old")])
-def test_so_it_is_without_persistence(apart, victim, serves):
-    cluster = apart(3)
+def test_interrupted_restore_without_persistence(make_cluster, victim, serves):
+    cluster = make_cluster(3)
     persist(cluster, "none")
     restore = Restore(cluster)
     slow(restore.primary)
@@ -161,8 +162,8 @@ def test_so_it_is_without_persistence(apart, victim, serves):
         restore.ends_with(serves, writer)
 
 
-def test_of_two_nodes_the_primary_goes_on_without_the_one_that_restores(apart):
-    cluster = apart(2)
+def test_primary_of_two_nodes_goes_on_if_the_restoring_pod_is_killed(make_cluster):
+    cluster = make_cluster(2)
     cluster.form()
     primary, own = cluster.nodes.values()
     fill(primary)
@@ -177,7 +178,7 @@ def test_of_two_nodes_the_primary_goes_on_without_the_one_that_restores(apart):
     patiently(lambda: primary.client().set("after", 1), "it takes writes")
 
 
-def test_a_lost_mark_does_not_make_a_cut_restore_a_finished_one(restore):
+def test_interrupted_restore_does_not_count_as_finished_if_its_marker_is_lost(restore):
     restore, writer = restore
     is_cut = threading.Event()
 
@@ -187,7 +188,7 @@ def test_a_lost_mark_does_not_make_a_cut_restore_a_finished_one(restore):
             is_cut.set()
             return ""
 
-    with between(restore.own, restore.cluster.hosts, cuts):
+    with proxy_for(restore.own, restore.cluster.hosts, cuts):
         restore.begin()
         assert is_cut.wait(PATIENCE_S), restore.own.log("restore")
     patiently(lambda: restore.primary.client().function_flush(), "a client removes the mark")

@@ -19,10 +19,10 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from tests.functional.agent import KEYS, fill, start_alone
-from tests.functional.conftest import BLOCK
-from tests.functional.real import Node, RealCluster
-from tests.functional.test_agent_restore import BACKUP, can_restore, keep, left, restored
+from tests.functional.helpers.addresses import BLOCK
+from tests.functional.helpers.pod_agent import KEYS, fill, start_alone
+from tests.functional.helpers.real_cluster import Node, RealCluster
+from tests.functional.helpers.restore import BACKUP, can_restore, keep, left, restored
 from tests.unit.states import CREDENTIALS
 
 COMMANDS = b"*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n"
@@ -91,7 +91,7 @@ def test_a_gzipped_dump_is_restored(node: Node, dump: bytes):
     assert_restored(node, gzip.compress(dump[:1000]) + gzip.compress(dump[1000:]))
 
 
-def test_what_redis_cli_prints_is_restored_with_the_marker_at_its_end(node: Node):
+def test_output_of_redis_cli_rdb_is_restored_despite_its_eof_marker(node: Node):
     node.client().flushall()
     fill(node)
     environment = {**os.environ, "REDISCLI_AUTH": CREDENTIALS["default"]}
@@ -103,7 +103,7 @@ def test_what_redis_cli_prints_is_restored_with_the_marker_at_its_end(node: Node
     assert_restored(node, printed)
 
 
-def test_a_file_that_goes_on_after_its_rdb_data_is_refused(node: Node, dump: bytes):
+def test_file_with_trailing_bytes_after_the_rdb_data_is_refused(node: Node, dump: bytes):
     assert APPEND_ONLY in refusal(node, dump + COMMANDS)
     assert APPEND_ONLY in refusal(node, dump + b"#TS:1700000000\r\n" + COMMANDS)
     assert APPEND_ONLY in refusal(node, gzip.compress(dump + COMMANDS))
@@ -114,7 +114,7 @@ def test_a_file_that_goes_on_after_its_rdb_data_is_refused(node: Node, dump: byt
         assert f"{len(rest)} bytes follow the end of the data, at byte {len(dump)}" in said
 
 
-def test_another_kind_of_file_is_named_at_its_beginning(node: Node, dump: bytes):
+def test_file_of_another_type_is_identified_from_its_header(node: Node, dump: bytes):
     manifest = node.inside(f"{c.STORAGE_DIR}/appendonlydir/appendonly.aof.manifest").read_bytes()
     for content, name in (
         (COMMANDS, APPEND_ONLY),
@@ -138,7 +138,7 @@ def test_a_damaged_gzip_file_is_refused(node: Node, dump: bytes):
         assert refusal(node, content).startswith("it is damaged or incomplete: ")
 
 
-def test_the_space_is_checked_for_what_a_file_unpacks_to(node: Node, dump: bytes):
+def test_free_space_is_checked_against_the_uncompressed_size(node: Node, dump: bytes):
     packed = gzip.compress(dump + bytes(100 << 20), compresslevel=1)
     backup(node).write_bytes(packed)
     # The mounts of a process are its own.

@@ -10,9 +10,9 @@ import redis
 
 from lab.client import cache
 from lab.images import image
-from tests.functional.agent import Apart, start_alone
-from tests.functional.real import patiently
-from tests.functional.test_agent_restore import BACKUP, keep, restoring
+from tests.functional.helpers.pod_agent import Apart, start_alone
+from tests.functional.helpers.real_cluster import patiently
+from tests.functional.helpers.restore import BACKUP, keep, restoring
 
 LATER = 4102444800
 MANY = range(1000)
@@ -73,8 +73,8 @@ def write_each_type(client: redis.Redis) -> list[str]:
 
 
 @pytest.mark.parametrize("name", IMAGES)
-def test_each_type_of_data_is_saved_and_restored(apart: Apart, name: str):
-    cluster = apart(1)
+def test_each_type_of_data_is_saved_and_restored(make_cluster: Apart, name: str):
+    cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
     tools = str(image(name, cache()).root)

@@ -12,8 +12,16 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.agent import start_alone
-from tests.functional.real import ACCESS, APP, CREDENTIALS, ONCE, Node, RealCluster, patiently
+from tests.functional.helpers.pod_agent import start_alone
+from tests.functional.helpers.real_cluster import (
+    ACCESS,
+    APP,
+    CREDENTIALS,
+    ONCE,
+    Node,
+    RealCluster,
+    patiently,
+)
 
 ID = "0123456789abcdef0123456789abcdef01234567"
 OTHER_ID = ID[::-1]
@@ -43,8 +51,8 @@ DAMAGES: dict[str, Callable[[bytes], bytes]] = {
 
 
 @pytest.fixture
-def node(apart: Callable[..., RealCluster]) -> Node:
-    (node,) = apart(1).nodes.values()
+def node(make_cluster: Callable[..., RealCluster]) -> Node:
+    (node,) = make_cluster(1).nodes.values()
     node.write_sentinel_conf(PRIMARY)
     conf = node.inside(c.SENTINEL_CONF)
     conf.write_text(conf.read_text() + OPEN + OWN)
@@ -58,7 +66,7 @@ def start(node: Node) -> None:
         redis.Redis(node.host, c.SENTINEL_PORT, retry=ONCE).ping()
 
 
-def test_a_sentinel_keeps_what_it_knows_and_has_the_users_of_the_charm(node: Node):
+def test_sentinel_keeps_its_state_and_has_the_users_of_the_charm(node: Node):
     start(node)
     view = node.sentinel.view()
     assert (view.primary_host, view.config_epoch) == (PRIMARY, 7)
@@ -86,7 +94,7 @@ def test_how_long_a_starting_sentinel_waits_for_the_primary(
 
 
 @pytest.mark.parametrize("damage", DAMAGES)
-def test_a_sentinel_starts_with_a_password_whatever_became_of_its_file(node: Node, damage: str):
+def test_sentinel_requires_a_password_even_if_its_file_is_damaged(node: Node, damage: str):
     conf = node.inside(c.SENTINEL_CONF)
     conf.write_bytes(DAMAGES[damage](conf.read_bytes()))
     if damage in ("gone", "a directory"):
@@ -109,8 +117,8 @@ def test_a_line_that_sentinel_refuses_is_dropped_and_the_rest_stays(node: Node):
     assert (view.primary_host, view.config_epoch, view.others) == (PRIMARY, 7, {REPLICA})
 
 
-def test_a_sentinel_stays_for_its_redis_also_after_a_change_of_passwords(apart):
-    node = start_alone(apart(1))
+def test_stopping_sentinel_waits_for_its_redis_also_after_a_password_change(make_cluster):
+    node = start_alone(make_cluster(1))
     node.kill("sentinel")
     node.set(password="that-of-its-start")
     process = node.spawn(c.AGENT, "run-sentinel", log="sentinel")

@@ -21,9 +21,9 @@ from lab.kubernetes.authority import make_authority, write_account
 from lab.kubernetes.objects import NAME_LABEL, Objects
 from lab.kubernetes.webhook import Webhook
 from redis_node import connect
-from tests.functional.agent import NOTICE
-from tests.functional.conftest import BLOCK
-from tests.functional.real import ACCESS, PATIENCE_S, Node, patiently
+from tests.functional.helpers.addresses import BLOCK
+from tests.functional.helpers.pod_agent import NOTICE
+from tests.functional.helpers.real_cluster import ACCESS, PATIENCE_S, Node, patiently
 
 APP, NAMESPACE, ADDRESS = "redis-k8s", "demo", "127.0.0.1"
 HOSTS = tuple(f"{APP}-{number}.{APP}-endpoints.demo" for number in range(3))
@@ -144,7 +144,7 @@ def test_label_and_service_follow_the_primary_without_a_hook(server: Server):
     assert server.end_loop() == 0
 
 
-def test_a_primary_whose_pod_is_missing_is_labelled_when_it_comes(server: Server):
+def test_primary_pod_is_labelled_once_it_exists(server: Server):
     server.start()
     server.until_it_leads_to(0)
     server.name_primary(2)
@@ -223,7 +223,7 @@ def test_a_refused_token_is_not_shown(server: Server):
     assert "secret" not in found["error"] + server.node.log("service")
 
 
-def test_what_has_not_the_clusters_certificate_gets_no_token(server: Server):
+def test_token_is_not_sent_to_a_server_without_the_cluster_certificate(server: Server):
     write_account(server.account, "secret", NAMESPACE, make_authority(ADDRESS, ()))
     server.start()
     found = server.until_it_fails()
@@ -232,7 +232,7 @@ def test_what_has_not_the_clusters_certificate_gets_no_token(server: Server):
 
 
 @pytest.mark.parametrize("missing", ["token", "namespace", "ca.crt"])
-def test_without_an_account_there_is_no_api(server: Server, missing: str):
+def test_api_is_not_used_without_a_service_account(server: Server, missing: str):
     (server.account / missing).unlink()
     server.start()
     found = server.until_it_fails()

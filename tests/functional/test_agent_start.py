@@ -12,7 +12,8 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.agent import (
+from tests.functional.helpers.addresses import UNUSED_HOST
+from tests.functional.helpers.pod_agent import (
     Apart,
     answers,
     asks_for,
@@ -21,13 +22,12 @@ from tests.functional.agent import (
     says,
     started_as,
 )
-from tests.functional.between import Command, between
-from tests.functional.conftest import NOBODY
-from tests.functional.real import Node, RealCluster, patiently
+from tests.functional.helpers.proxy import Command, proxy_for
+from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
 
 
-def test_the_first_primary_starts_empty_by_permit_and_the_permit_is_used_up(apart: Apart):
-    cluster = apart(3)
+def test_the_first_primary_starts_empty_by_permit_and_the_permit_is_used_up(make_cluster: Apart):
+    cluster = make_cluster(3)
     cluster.form()
     first = cluster.nodes[cluster.hosts[0]]
     assert cluster.primary == first.host
@@ -35,22 +35,22 @@ def test_the_first_primary_starts_empty_by_permit_and_the_permit_is_used_up(apar
     assert not first.inside(c.EMPTY_PRIMARY_PERMIT).exists()
 
 
-def test_without_a_permit_no_empty_node_becomes_primary(apart: Apart):
-    cluster = apart(1)
+def test_without_a_permit_no_empty_node_becomes_primary(make_cluster: Apart):
+    cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     cluster.start_sentinels()
     node.start_redis()
     says(node, "waiting: this node is empty and must not be primary")
     # A few turns later it still waits.
-    with between(node, cluster.hosts, sentinels_only=True) as proxy:
+    with proxy_for(node, cluster.hosts, sentinels_only=True) as proxy:
         patiently(lambda: len(proxy.commands) > 12, "it asks again and again")
     assert not answers(node)
     node.inside(c.EMPTY_PRIMARY_PERMIT).touch()
     patiently(lambda: node.redis.view().is_primary, "the permit is seen")
 
 
-def test_with_no_majority_it_waits_and_goes_on_when_there_is_one(apart: Apart):
-    cluster = apart(3)
+def test_start_waits_for_a_majority_of_sentinels(make_cluster: Apart):
+    cluster = make_cluster(3)
     first, second, _ = cluster.nodes.values()
     first.write_sentinel_conf(first.host)
     first.start_sentinel()
@@ -62,8 +62,8 @@ def test_with_no_majority_it_waits_and_goes_on_when_there_is_one(apart: Apart):
     says(second, f"replica of {first.host}")
 
 
-def test_it_reads_again_who_the_peers_are(apart: Apart):
-    cluster = apart(3)
+def test_waiting_start_rereads_the_list_of_peers(make_cluster: Apart):
+    cluster = make_cluster(3)
     first = next(iter(cluster.nodes.values()))
     first.write_sentinel_conf(first.host, planned=(first.host,))
     first.start_sentinel()
@@ -81,8 +81,8 @@ def test_it_reads_again_who_the_peers_are(apart: Apart):
     patiently(lambda: first.redis.view().is_primary, "the smaller application is seen")
 
 
-def test_half_an_answer_of_a_sentinel_that_comes_up_names_nobody(real: RealCluster):
-    node = real.nodes[real.replicas[0]]
+def test_partial_reply_of_a_starting_sentinel_names_no_primary(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("redis")
     forget_log(node)
     is_up = False
@@ -91,23 +91,23 @@ def test_half_an_answer_of_a_sentinel_that_comes_up_names_nobody(real: RealClust
         # The port opens after the first of three questions.
         return None if is_up or "REPLICAS" not in command.words else ""
 
-    with between(node, real.hosts, rule, sentinels_only=True):
+    with proxy_for(node, real_cluster.hosts, rule, sentinels_only=True):
         node.start_redis()
         says(node, "guarded start: ")
         assert started_as(node).startswith("waiting: no majority of the Sentinels")
         assert not answers(node)
         is_up = True
-        says(node, f"replica of {real.primary}")
+        says(node, f"replica of {real_cluster.primary}")
 
 
 @pytest.mark.parametrize(
     ("named", "becomes"), [(0, "primary, named by a majority, with its data"), (1, "replica of ")]
 )
-def test_one_that_stays_believes_a_unit_that_leaves_and_knows_more(
-    apart: Apart, named: int, becomes: str
+def test_remaining_unit_trusts_the_newer_sentinel_of_a_departing_unit(
+    make_cluster: Apart, named: int, becomes: str
 ):
     """Its own Sentinel has been down, and is all that is planned, so a majority."""
-    stays, leaves = apart(2).nodes.values()
+    stays, leaves = make_cluster(2).nodes.values()
     stays.write_sentinel_conf(stays.host, planned=(stays.host,))
     stays.start_sentinel()
     stays.write_files(planned=(stays.host,), leaving=frozenset({leaves.host}))
@@ -131,9 +131,9 @@ def test_one_that_stays_believes_a_unit_that_leaves_and_knows_more(
     says(stays, becomes)
 
 
-def test_a_named_primary_with_data_comes_back_as_primary(real: RealCluster):
-    node = left_alone(real)
-    real.write(node.host, "kept")
+def test_a_named_primary_with_data_comes_back_as_primary(real_cluster: RealCluster):
+    node = left_alone(real_cluster)
+    real_cluster.write(node.host, "kept")
     node.kill("redis")
     left = [node.inside(f"{c.STORAGE_DIR}/{d}temp-1.rdb") for d in ("", "appendonlydir/")]
     for file in left:
@@ -142,16 +142,16 @@ def test_a_named_primary_with_data_comes_back_as_primary(real: RealCluster):
     patiently(lambda: node.redis.view().is_primary, "it is primary again")
     assert not any(file.exists() for file in left)
     assert "named by a majority, with its data" in started_as(node)
-    assert "kept" in real.keys(node.host)
-    assert real.primary == node.host
+    assert "kept" in real_cluster.keys(node.host)
+    assert real_cluster.primary == node.host
     # A restarted primary may be promoted again later.
     assert node.redis.view(["replica-priority"]).settings == {"replica-priority": str(c.ELIGIBLE)}
 
 
 @pytest.mark.parametrize("size", [1, 3])
-def test_a_snapshot_alone_is_data_too(apart: Apart, size: int):
+def test_rdb_file_without_an_aof_counts_as_data(make_cluster: Apart, size: int):
     """Redis passes it over where it is to write an append-only file."""
-    cluster = apart(size)
+    cluster = make_cluster(size)
     cluster.start_sentinels()
     node = cluster.nodes[cluster.hosts[0]]
     node.inside(c.EMPTY_PRIMARY_PERMIT).touch()
@@ -187,12 +187,12 @@ def test_a_snapshot_alone_is_data_too(apart: Apart, size: int):
     patiently(lambda: cluster.keys(node.host) == {"restored", "later"}, "all is there")
 
 
-def test_a_primary_that_comes_back_takes_no_write_before_most_sentinels_hear_it(
-    real: RealCluster,
+def test_restarted_primary_takes_no_write_before_most_sentinels_reach_it(
+    real_cluster: RealCluster,
 ):
     """Those that do not may count its silence to the end, and fail over from it."""
-    node = real.nodes[real.primary]
-    sentinels = [real.sentinel(host) for host in real.hosts]
+    node = real_cluster.nodes[real_cluster.primary]
+    sentinels = [real_cluster.sentinel(host) for host in real_cluster.hosts]
     before = [sentinel.view().options for sentinel in sentinels]
     deaf = {"ping-period": "60000", "down-after-milliseconds": "60000"}
     for sentinel in sentinels:
@@ -203,7 +203,7 @@ def test_a_primary_that_comes_back_takes_no_write_before_most_sentinels_hear_it(
     patiently(lambda: node.redis.view().is_primary, "it is primary again")
     patiently(lambda: node.redis.view().connected_replicas == 2, "its replicas are back")
     with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
-        real.write(node.host, "early")
+        real_cluster.write(node.host, "early")
     for sentinel, options in zip(sentinels, before, strict=True):
         for name in deaf:
             sentinel.set_option(name, options[name])
@@ -213,21 +213,25 @@ def test_a_primary_that_comes_back_takes_no_write_before_most_sentinels_hear_it(
         ),
         "it is heard",
     )
-    real.write(node.host, "late")
+    real_cluster.write(node.host, "late")
 
 
-def test_a_primary_that_comes_back_takes_no_write_while_one_sentinel_takes_it_for_down(
-    real: RealCluster,
+def test_restarted_primary_takes_no_write_while_a_sentinel_reports_it_down(
+    real_cluster: RealCluster,
 ):
     """That one remembers for a while that the others agreed, and they will vote for it."""
-    node = real.nodes[real.primary]
-    locked_out = real.sentinel(real.replicas[0])
+    node = real_cluster.nodes[real_cluster.primary]
+    locked_out = real_cluster.sentinel(real_cluster.replicas[0])
     # With nobody to promote, it comes back at once and not by a failover.
-    real.leave_settings()
-    for host in real.replicas:
-        real.redis(host).set({"replica-priority": "0"})
+    real_cluster.leave_settings()
+    for host in real_cluster.replicas:
+        real_cluster.redis(host).set({"replica-priority": "0"})
     patiently(
-        lambda: all(r.priority == 0 for h in real.hosts for r in real.sentinel(h).view().replicas),
+        lambda: all(
+            r.priority == 0
+            for h in real_cluster.hosts
+            for r in real_cluster.sentinel(h).view().replicas
+        ),
         "all Sentinels know",
     )
     locked_out.set_option("auth-pass", "wrong")
@@ -240,18 +244,20 @@ def test_a_primary_that_comes_back_takes_no_write_while_one_sentinel_takes_it_fo
     # The other two have heard it many times by then.
     while time.monotonic() < begun + 2:
         with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
-            real.write(node.host, "early")
+            real_cluster.write(node.host, "early")
     assert node.state.credentials
     locked_out.set_option("auth-pass", node.state.credentials["sentinel"])
     fence = ["min-replicas-to-write"]
     patiently(lambda: node.redis.view(fence).settings[fence[0]] == "1", "it is heard by all")
-    real.write(node.host, "late")
+    real_cluster.write(node.host, "late")
 
 
-def test_a_named_but_empty_node_has_a_peer_promoted_and_follows_it(real: RealCluster):
-    node = left_alone(real)
-    real.write(node.host, "precious")
-    patiently(lambda: "precious" in real.keys(real.replicas[0]), "it is replicated")
+def test_a_named_but_empty_node_has_a_peer_promoted_and_follows_it(real_cluster: RealCluster):
+    node = left_alone(real_cluster)
+    real_cluster.write(node.host, "precious")
+    patiently(
+        lambda: "precious" in real_cluster.keys(real_cluster.replicas[0]), "it is replicated"
+    )
     node.kill("redis")
     node.wipe()
     forget_log(node)
@@ -260,18 +266,21 @@ def test_a_named_but_empty_node_has_a_peer_promoted_and_follows_it(real: RealClu
     says(node, "was asked to fail over: OK")
     assert "guarded start: primary" not in node.log("redis")
     patiently(lambda: node.redis.view().link_up, "it is in sync")
-    assert "precious" in real.keys(node.host)
-    patiently(lambda: node.host not in real.named, "another is primary")
-    assert "precious" in real.keys(real.primary)
+    assert "precious" in real_cluster.keys(node.host)
+    patiently(lambda: node.host not in real_cluster.named, "another is primary")
+    assert "precious" in real_cluster.keys(real_cluster.primary)
 
 
-def test_a_killed_primary_with_much_data_is_replaced_by_one_that_has_them_already(
-    real: RealCluster,
+def test_killed_primary_with_a_large_dataset_is_replaced_by_a_synced_replica(
+    real_cluster: RealCluster,
 ):
     """It would take no write before it has loaded all, and a replica has copied them."""
-    node = left_alone(real)
-    real.write(node.host, "much")
-    patiently(lambda: all("much" in real.keys(h) for h in real.replicas), "it is replicated")
+    node = left_alone(real_cluster)
+    real_cluster.write(node.host, "much")
+    patiently(
+        lambda: all("much" in real_cluster.keys(h) for h in real_cluster.replicas),
+        "it is replicated",
+    )
     node.kill("redis")
     forget_log(node)
     node.set(largeBytes=1)
@@ -282,53 +291,56 @@ def test_a_killed_primary_with_much_data_is_replaced_by_one_that_has_them_alread
     finally:
         node.write_files()
     assert "guarded start: primary" not in node.log("redis")
-    patiently(lambda: node.host not in real.named, "all name another")
-    assert "much" in real.keys(real.primary)
+    patiently(lambda: node.host not in real_cluster.named, "all name another")
+    assert "much" in real_cluster.keys(real_cluster.primary)
 
 
-def test_a_primary_whose_redis_ends_before_it_serves_is_replaced_before_anybody_misses_it(
-    real: RealCluster,
+def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
+    real_cluster: RealCluster,
 ):
-    node = left_alone(real)
-    real.write(node.host, "precious")
-    patiently(lambda: all("precious" in real.keys(h) for h in real.replicas), "it is replicated")
+    node = left_alone(real_cluster)
+    real_cluster.write(node.host, "precious")
+    patiently(
+        lambda: all("precious" in real_cluster.keys(h) for h in real_cluster.replicas),
+        "it is replicated",
+    )
     node.kill("redis")
     forget_log(node)
     node.set(server="/bin/false")
     try:
         node.start_redis()
         says(node, "whose Redis ended before it served")
-        patiently(lambda: node.host not in real.named, "another is primary")
+        patiently(lambda: node.host not in real_cluster.named, "another is primary")
     finally:
         # What it runs now may still have that for its server.
         node.kill("redis")
         node.write_files()
-    assert "precious" in real.keys(real.primary)
+    assert "precious" in real_cluster.keys(real_cluster.primary)
 
 
-def test_a_sentinel_without_its_state_is_not_asked_to_fail_over(real: RealCluster):
+def test_a_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: RealCluster):
     """What it numbers from 0 the others take back, with all that was written meanwhile."""
-    real.sentinel(real.replicas[0]).force_failover()
-    real.settle()
-    node = real.nodes[real.primary]
-    first, second = sorted(real.replicas)
+    real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
+    real_cluster.settle()
+    node = real_cluster.nodes[real_cluster.primary]
+    first, second = sorted(real_cluster.replicas)
     # However long the machine takes here, they do not fail over by themselves, nor tell the first
     # one which failover was the latest.
     for host in (node.host, second):
-        real.sentinel(host).set_option("down-after-milliseconds", "600000")
-        greets_every(real.nodes[host], 600000)
+        real_cluster.sentinel(host).set_option("down-after-milliseconds", "600000")
+        greets_every(real_cluster.nodes[host], 600000)
     try:
         node.kill("redis")
         node.wipe()
         forget_log(node)
-        real.kill(first, "sentinel")
-        real.nodes[first].write_sentinel_conf(node.host, initialised=True)
-        real.nodes[first].start_sentinel()
+        real_cluster.kill(first, "sentinel")
+        real_cluster.nodes[first].write_sentinel_conf(node.host, initialised=True)
+        real_cluster.nodes[first].start_sentinel()
         node.start_redis()
         says(node, f"{second} was asked to fail over: OK")
     finally:
         for host in (node.host, second):
-            greets_every(real.nodes[host], 2000)
+            greets_every(real_cluster.nodes[host], 2000)
     patiently(lambda: node.redis.view().link_up, "it is in sync")
     assert f"{first} was asked" not in node.log("redis")
 
@@ -339,16 +351,21 @@ def greets_every(node: Node, period_ms: int) -> None:
         sentinel.execute_command("SENTINEL", "DEBUG", "publish-period", period_ms)
 
 
-def test_a_primary_that_comes_back_with_nobody_to_replace_it_takes_writes(real: RealCluster):
+def test_restarted_primary_takes_writes_if_no_replica_can_replace_it(
+    real_cluster: RealCluster,
+):
     """As when all pods start anew: with much data the others copy for long."""
-    node, others = real.nodes[real.primary], [real.nodes[host] for host in real.replicas]
+    node, others = (
+        real_cluster.nodes[real_cluster.primary],
+        [real_cluster.nodes[host] for host in real_cluster.replicas],
+    )
     for each in (node, *others):
         each.kill("redis")
     node.start_redis()
 
     def writes() -> bool:
         with contextlib.suppress(redis.RedisError):
-            real.write(node.host, "alone")
+            real_cluster.write(node.host, "alone")
             return True
         return False
 
@@ -356,36 +373,40 @@ def test_a_primary_that_comes_back_with_nobody_to_replace_it_takes_writes(real: 
     assert asks_for(node) == 0
     for each in others:
         each.start_redis()
-    real.settle()
-    assert real.primary == node.host and asks_for(node) == 1
-    assert all("alone" in real.keys(each.host) for each in others)
+    real_cluster.settle()
+    assert real_cluster.primary == node.host and asks_for(node) == 1
+    assert all("alone" in real_cluster.keys(each.host) for each in others)
 
 
-def test_who_has_not_copied_a_primary_that_came_back_may_not_be_promoted(real: RealCluster):
-    """Its offset counts on from the process before, so Sentinel would prefer it."""
-    node = left_alone(real)
-    prompt, late = real.replicas
-    node.kill("redis")
-    real.nodes[late].client().replicaof(NOBODY, c.REDIS_PORT)
-    node.start_redis()
-    patiently(lambda: real.redis(late).view().priority == 0, "it is not eligible")
-    patiently(lambda: real.write(node.host, "after") is None, "a write is taken")
-    assert real.redis(prompt).view().priority == c.ELIGIBLE
-    real.nodes[late].client().replicaof(node.host, c.REDIS_PORT)
-    patiently(lambda: real.redis(late).view().priority == c.ELIGIBLE, "it is eligible again")
-    assert "after" in real.keys(late)
-
-
-def test_with_nobody_to_replace_it_a_primary_that_was_missed_comes_back_at_once(
-    real: RealCluster,
+def test_replica_is_not_eligible_until_it_has_synced_with_the_restarted_primary(
+    real_cluster: RealCluster,
 ):
-    node = real.nodes[real.primary]
-    real.leave_settings()
-    for host in real.replicas:
-        real.redis(host).set({"replica-priority": "0"})
+    """Its offset counts on from the process before, so Sentinel would prefer it."""
+    node = left_alone(real_cluster)
+    prompt, late = real_cluster.replicas
+    node.kill("redis")
+    real_cluster.nodes[late].client().replicaof(UNUSED_HOST, c.REDIS_PORT)
+    node.start_redis()
+    patiently(lambda: real_cluster.redis(late).view().priority == 0, "it is not eligible")
+    patiently(lambda: real_cluster.write(node.host, "after") is None, "a write is taken")
+    assert real_cluster.redis(prompt).view().priority == c.ELIGIBLE
+    real_cluster.nodes[late].client().replicaof(node.host, c.REDIS_PORT)
+    patiently(
+        lambda: real_cluster.redis(late).view().priority == c.ELIGIBLE, "it is eligible again"
+    )
+    assert "after" in real_cluster.keys(late)
+
+
+def test_primary_reported_down_returns_at_once_if_no_replica_can_replace_it(
+    real_cluster: RealCluster,
+):
+    node = real_cluster.nodes[real_cluster.primary]
+    real_cluster.leave_settings()
+    for host in real_cluster.replicas:
+        real_cluster.redis(host).set({"replica-priority": "0"})
 
     def is_missed() -> bool:
-        views = [real.sentinel(host).view() for host in real.hosts]
+        views = [real_cluster.sentinel(host).view() for host in real_cluster.hosts]
         nobody = all(r.priority == 0 for view in views for r in view.replicas)
         return nobody and all(view.primary_down_ms for view in views)
 
@@ -400,22 +421,22 @@ def test_with_nobody_to_replace_it_a_primary_that_was_missed_comes_back_at_once(
     assert "named by a majority, with its data" in started_as(node)
 
 
-def test_a_node_that_others_replaced_comes_back_as_a_replica_with_its_extra_data_gone(
-    real: RealCluster,
+def test_replaced_primary_returns_as_a_replica_and_drops_its_extra_writes(
+    real_cluster: RealCluster,
 ):
-    node = real.nodes[real.primary]
+    node = real_cluster.nodes[real_cluster.primary]
     node.kill("redis")
-    patiently(lambda: node.host not in real.named, "another is primary")
+    patiently(lambda: node.host not in real_cluster.named, "another is primary")
     node.start_redis()
     patiently(lambda: node.redis.view().link_up, "it is in sync")
-    assert started_as(node) == f"replica of {real.primary}"
+    assert started_as(node) == f"replica of {real_cluster.primary}"
 
 
-def test_while_a_failover_is_under_way_it_waits_for_its_end(real: RealCluster):
-    node, (target, other) = real.nodes[real.primary], real.replicas
-    real.leave_settings()
-    real.redis(other).set({"replica-priority": "0"})
-    watcher = real.sentinel(other)
+def test_start_waits_for_a_running_failover_to_end(real_cluster: RealCluster):
+    node, (target, other) = real_cluster.nodes[real_cluster.primary], real_cluster.replicas
+    real_cluster.leave_settings()
+    real_cluster.redis(other).set({"replica-priority": "0"})
+    watcher = real_cluster.sentinel(other)
 
     def only_the_target_is_eligible() -> bool:
         known = {r.host: r.priority for r in watcher.view().replicas}
@@ -423,52 +444,57 @@ def test_while_a_failover_is_under_way_it_waits_for_its_end(real: RealCluster):
 
     patiently(only_the_target_is_eligible, "its Sentinel knows who is eligible")
     # The failover cannot end while its target is frozen.
-    real.nodes[target].freeze("redis")
+    real_cluster.nodes[target].freeze("redis")
     watcher.force_failover()
     node.kill("redis")
     forget_log(node)
     node.start_redis()
     says(node, "waiting: ")
     assert not answers(node)
-    real.nodes[target].thaw()
+    real_cluster.nodes[target].thaw()
     patiently(lambda: not node.redis.view().is_primary, "it follows the new primary")
     assert started_as(node) == f"replica of {target}"
 
 
-def kill_until_noticed(real: RealCluster, node: Node) -> None:
+def kill_until_noticed(real_cluster: RealCluster, node: Node) -> None:
     node.kill("redis")
     patiently(
-        lambda: all(real.sentinel(h).view().primary_down_ms for h in real.hosts), "it is noticed"
+        lambda: all(real_cluster.sentinel(h).view().primary_down_ms for h in real_cluster.hosts),
+        "it is noticed",
     )
     forget_log(node)
 
 
-def test_a_primary_whose_absence_was_noticed_waits_until_no_failover_can_come(real: RealCluster):
-    node = real.nodes[real.primary]
+def test_primary_reported_down_waits_until_no_failover_can_start(
+    real_cluster: RealCluster,
+):
+    node = real_cluster.nodes[real_cluster.primary]
     node.set(noticed=5)
     # All notice, and never are they enough to fail over.
-    for host in real.hosts:
-        real.sentinel(host).set_option("quorum", "4")
-    kill_until_noticed(real, node)
+    for host in real_cluster.hosts:
+        real_cluster.sentinel(host).set_option("quorum", "4")
+    kill_until_noticed(real_cluster, node)
     node.start_redis()
     says(node, "waiting: the Sentinels have noticed the absence of this node")
     assert not answers(node)
     patiently(lambda: node.redis.view().is_primary, "when none has come for long it goes on")
 
 
-def test_a_primary_whose_absence_was_noticed_goes_on_with_nobody_to_promote(real: RealCluster):
-    node = real.nodes[real.primary]
-    real.hurry()
-    real.leave_settings()
-    for host in real.replicas:
-        real.redis(host).set({"replica-priority": "0"})
+def test_primary_reported_down_resumes_if_no_replica_can_be_promoted(
+    real_cluster: RealCluster,
+):
+    node = real_cluster.nodes[real_cluster.primary]
+    real_cluster.hurry()
+    real_cluster.leave_settings()
+    for host in real_cluster.replicas:
+        real_cluster.redis(host).set({"replica-priority": "0"})
 
     def nobody_is_eligible() -> bool:
-        views = [real.sentinel(h).view() for h in real.hosts]
+        views = [real_cluster.sentinel(h).view() for h in real_cluster.hosts]
         return not any(r.priority for v in views for r in v.replicas)
 
     patiently(nobody_is_eligible, "the Sentinels know that nobody is eligible")
-    kill_until_noticed(real, node)
+    kill_until_noticed(real_cluster, node)
     node.start_redis()
     # At once, or after the failover that finds nobody; that one lasts a tenth of a second.
     patiently(lambda: node.redis.view().is_primary, "with nobody to promote it goes on")

@@ -14,9 +14,9 @@ import pytest
 import constants as c
 from lab.client import cache
 from lab.images import image
-from tests.functional.agent import NOTICE, Apart, answers, forget_log, says
-from tests.functional.between import Command, between
-from tests.functional.real import Node, RealCluster, patiently
+from tests.functional.helpers.pod_agent import NOTICE, Apart, answers, forget_log, says
+from tests.functional.helpers.proxy import Command, proxy_for
+from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
 
 BASE = base64.b64decode(
     "UkVESVMwMDEy+glyZWRpcy12ZXIFOC4wLjL6CnJlZGlzLWJpdHPAQPoFY3RpbWXCiJAka/oIdXNlZC1tZW3COEAL"
@@ -55,9 +55,9 @@ def said(node: Node) -> str:
 
 @pytest.mark.parametrize("files", [LOG, {c.SNAPSHOT: BASE}], ids=["log", "snapshot"])
 def test_data_that_this_server_does_not_read_are_refused_untouched(
-    apart: Apart, files: dict[str, bytes]
+    make_cluster: Apart, files: dict[str, bytes]
 ):
-    (node,) = apart(1).nodes.values()
+    (node,) = make_cluster(1).nodes.values()
     node.write_sentinel_conf(node.host)
     node.start_sentinel()
     there = put(node, files)
@@ -69,23 +69,25 @@ def test_data_that_this_server_does_not_read_are_refused_untouched(
     assert "Can't handle RDB format" not in node.log("redis")
 
 
-def test_a_replica_sets_them_aside_and_copies_from_a_primary_that_it_can_read(real: RealCluster):
-    node = real.nodes[real.replicas[0]]
-    real.write(real.primary, "kept")
+def test_replica_sets_unreadable_data_aside_and_syncs_from_a_compatible_primary(
+    real_cluster: RealCluster,
+):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
+    real_cluster.write(real_cluster.primary, "kept")
     node.kill("redis")
     put(node, LOG)
     node.start_redis()
     patiently(lambda: node.redis.view().link_up, "it is in sync")
-    assert "kept" in real.keys(node.host)
-    assert real.keys(node.host) == real.keys(real.primary)
+    assert "kept" in real_cluster.keys(node.host)
+    assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
     aside = node.inside(f"{c.STORAGE_DIR}/other-version/appendonlydir")
     assert {path.name: path.read_bytes() for path in aside.iterdir()} == LOG
     assert not node.inside(c.UNREAD).exists()
 
 
-def test_a_replica_does_not_follow_a_primary_that_it_cannot_read(real: RealCluster):
+def test_a_replica_does_not_follow_a_primary_that_it_cannot_read(real_cluster: RealCluster):
     """It would try for ever, and lose what it has in memory each time."""
-    node = real.nodes[real.replicas[0]]
+    node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("redis")
     forget_log(node)
     is_newer = True
@@ -98,21 +100,22 @@ def test_a_replica_does_not_follow_a_primary_that_it_cannot_read(real: RealClust
             return b"$19\r\nredis_version:8.0.2\r\n"
         return answer
 
-    with between(node, real.hosts, edit=newer):
+    with proxy_for(node, real_cluster.hosts, edit=newer):
         node.start_redis()
         patiently(
-            lambda: said(node) == f"{real.primary} REDIS0012 Redis 8.0.2", "it is not followed"
+            lambda: said(node) == f"{real_cluster.primary} REDIS0012 Redis 8.0.2",
+            "it is not followed",
         )
         assert not answers(node)
         is_newer = False
-    says(node, f"replica of {real.primary}")
+    says(node, f"replica of {real_cluster.primary}")
     patiently(lambda: node.redis.view().link_up, "it follows as soon as it can")
     assert not node.inside(c.UNREAD).exists()
 
 
-def test_valkey_8_follows_no_valkey_9_though_it_could_read_its_own_files(apart: Apart):
+def test_valkey_8_follows_no_valkey_9_though_it_could_read_its_own_files(make_cluster: Apart):
     """That would send it data that it reads, and then commands that it does not know."""
-    cluster = apart(2)
+    cluster = make_cluster(2)
     old, new = cluster.nodes.values()
     cluster.start_sentinels(new.host)
     new.inside(c.EMPTY_PRIMARY_PERMIT).touch()

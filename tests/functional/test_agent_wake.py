@@ -12,12 +12,12 @@ from collections.abc import Callable
 from pathlib import Path
 
 import constants as c
-from tests.functional.agent import NOTICE, Apart, waking
-from tests.functional.real import RealCluster, patiently
+from tests.functional.helpers.pod_agent import NOTICE, Apart, waking
+from tests.functional.helpers.real_cluster import RealCluster, patiently
 
 
-def test_a_notice_for_this_pod_comes_when_it_is_right(real: RealCluster):
-    node = next(iter(real.nodes.values()))
+def test_notice_requested_for_this_pod_is_sent_when_it_is_healthy(real_cluster: RealCluster):
+    node = next(iter(real_cluster.nodes.values()))
     with waking(node):
         notices = len(node.notices)
 
@@ -29,13 +29,13 @@ def test_a_notice_for_this_pod_comes_when_it_is_right(real: RealCluster):
             return time.monotonic() - began_s
 
         # One unit too many is planned: it has not come yet.
-        assert took_s(len(real.nodes) + 1) > 6
-        assert took_s(len(real.nodes)) < 6
+        assert took_s(len(real_cluster.nodes) + 1) > 6
+        assert took_s(len(real_cluster.nodes)) < 6
         assert len(node.notices) == notices + 2
 
 
-def test_an_alarm_rings_also_after_the_service_has_restarted(apart: Apart):
-    (node,) = apart(1).nodes.values()
+def test_scheduled_notice_survives_a_restart_of_the_service(make_cluster: Apart):
+    (node,) = make_cluster(1).nodes.values()
     with waking(node):
         node.inside(c.ALARM).write_text(str(int(time.time()) + 3600))
         time.sleep(1.5)
@@ -45,8 +45,8 @@ def test_an_alarm_rings_also_after_the_service_has_restarted(apart: Apart):
         patiently(lambda: node.notices == [NOTICE], "the charm is told")
 
 
-def test_no_request_is_dropped_while_the_service_is_restarted(apart: Apart):
-    (node,) = apart(1).nodes.values()
+def test_no_request_is_dropped_while_the_service_is_restarted(make_cluster: Apart):
+    (node,) = make_cluster(1).nodes.values()
     with waking(node):
         pass
     assert node.run(c.AGENT, "+failover-end", f"master redis-k8s {node.host} 6379") == 0
@@ -54,9 +54,9 @@ def test_no_request_is_dropped_while_the_service_is_restarted(apart: Apart):
     assert node.run(c.AGENT, "wake-later", "later") == 1
 
 
-def test_a_sentinel_that_started_again_wakes_the_charm(real: RealCluster):
+def test_a_sentinel_that_started_again_wakes_the_charm(real_cluster: RealCluster):
     """It has forgotten its periods over that, and nobody else need have noticed."""
-    node = real.nodes[real.replicas[0]]
+    node = real_cluster.nodes[real_cluster.replicas[0]]
     node.kill("sentinel")
     before = len(node.notices)
     node.start_sentinel(c.AGENT, "run-sentinel")
@@ -68,8 +68,10 @@ def test_a_sentinel_that_started_again_wakes_the_charm(real: RealCluster):
     patiently(lambda: len(node.notices) > before, "the charm is told")
 
 
-def test_addresses_are_kept_while_the_dns_says_nothing_and_dropped_with_their_unit(apart: Apart):
-    cluster = apart(2)
+def test_addresses_are_kept_while_the_dns_says_nothing_and_dropped_with_their_unit(
+    make_cluster: Apart,
+):
+    cluster = make_cluster(2)
     node = next(iter(cluster.nodes.values()))
     node.planned = (node.host, "peer.invalid")
     node.write_files()

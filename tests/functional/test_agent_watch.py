@@ -9,7 +9,7 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.agent import (
+from tests.functional.helpers.pod_agent import (
     KEYS,
     NOTICE,
     Apart,
@@ -23,12 +23,12 @@ from tests.functional.agent import (
     soon_loaded,
     start_alone,
 )
-from tests.functional.real import PATIENCE_S, RealCluster, patiently
+from tests.functional.helpers.real_cluster import PATIENCE_S, RealCluster, patiently
 
 
-def test_a_replica_is_eligible_only_after_it_was_in_sync(real: RealCluster):
-    primary = left_alone(real)
-    node = real.nodes[real.replicas[0]]
+def test_a_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealCluster):
+    primary = left_alone(real_cluster)
+    node = real_cluster.nodes[real_cluster.replicas[0]]
     primary.freeze("redis")
     node.kill("redis")
     node.start_redis()
@@ -42,15 +42,15 @@ def test_a_replica_is_eligible_only_after_it_was_in_sync(real: RealCluster):
     patiently(lambda: NOTICE in node.notices, "the charm is told")
 
 
-def test_the_charm_is_told_when_a_primary_serves(real: RealCluster):
-    node = real.nodes[real.primary]
+def test_the_charm_is_told_when_a_primary_serves(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.primary]
     node.kill("redis")
     node.start_redis()
     patiently(lambda: NOTICE in node.notices, "the charm is told")
 
 
-def test_a_replica_takes_over_from_a_primary_that_takes_long_to_load(real: RealCluster):
-    old = real.nodes[real.primary]
+def test_a_replica_takes_over_from_a_primary_that_takes_long_to_load(real_cluster: RealCluster):
+    old = real_cluster.nodes[real_cluster.primary]
     forget_log(old)
     fill(old)
     with old.client() as client:
@@ -59,13 +59,15 @@ def test_a_replica_takes_over_from_a_primary_that_takes_long_to_load(real: RealC
     slow_to_load(old)
     old.kill("redis")
     old.start_redis()
-    patiently(lambda: real.named_by_others(old.host).isdisjoint({old.host}), "another is named")
+    patiently(
+        lambda: real_cluster.named_by_others(old.host).isdisjoint({old.host}), "another is named"
+    )
     assert "it takes long to load" in old.log("redis")
     # Long before it has loaded data that it would copy all the same.
     says(old, "another node is primary")
     assert "DB loaded from" not in old.log("redis")
-    patiently(lambda: len(real.named) == 1, "all agree")
-    new = real.nodes[real.primary]
+    patiently(lambda: len(real_cluster.named) == 1, "all agree")
+    new = real_cluster.nodes[real_cluster.primary]
     assert new.host != old.host
     with new.client() as client:
         assert client.get("last") == "acknowledged"
@@ -75,24 +77,26 @@ def test_a_replica_takes_over_from_a_primary_that_takes_long_to_load(real: RealC
     patiently(lambda: old.redis.view().link_up, "it is in sync")
 
 
-def test_a_primary_that_loads_soon_stays_the_primary(real: RealCluster):
-    old = left_alone(real)
+def test_a_primary_that_loads_soon_stays_the_primary(real_cluster: RealCluster):
+    old = left_alone(real_cluster)
     forget_log(old)
     old.kill("redis")
     old.start_redis()
     patiently(lambda: NOTICE in old.notices, "the charm is told")
-    assert real.primary == old.host
+    assert real_cluster.primary == old.host
     assert "it takes long to load" not in old.log("redis")
 
 
-def test_with_nobody_to_take_over_it_goes_on_loading_and_is_the_primary(real: RealCluster):
-    old = real.nodes[real.primary]
+def test_slowly_loading_primary_keeps_its_role_if_no_replica_can_take_over(
+    real_cluster: RealCluster,
+):
+    old = real_cluster.nodes[real_cluster.primary]
     fill(old)
     slow_to_load(old)
-    real.leave_settings()
-    for host in real.replicas:
-        real.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
-    patiently(lambda: all_ineligible(real), "the Sentinels know")
+    real_cluster.leave_settings()
+    for host in real_cluster.replicas:
+        real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
+    patiently(lambda: all_ineligible(real_cluster), "the Sentinels know")
     forget_log(old)
     old.kill("redis")
     old.start_redis()
@@ -100,18 +104,21 @@ def test_with_nobody_to_take_over_it_goes_on_loading_and_is_the_primary(real: Re
     soon_loaded(old)
     # What the Sentinels saw of its absence is told as well.
     patiently(lambda: old.redis.view().is_primary and asks_for(old) <= 1, "it serves")
-    assert real.primary == old.host
+    assert real_cluster.primary == old.host
     assert old.redis.view().is_primary
 
 
-def all_ineligible(real: RealCluster) -> bool:
-    views = [real.sentinel(host).view() for host in real.hosts]
+def all_ineligible(real_cluster: RealCluster) -> bool:
+    views = [real_cluster.sentinel(host).view() for host in real_cluster.hosts]
     return all(r.priority == c.NOT_ELIGIBLE for view in views for r in view.replicas)
 
 
-def test_a_replica_that_was_away_goes_on_where_it_was(real: RealCluster):
+def test_returning_replica_resumes_with_a_partial_sync(real_cluster: RealCluster):
     """Three megabytes later; with the usual backlog of one it would copy all anew."""
-    away, primary = real.nodes[real.replicas[0]], real.nodes[real.primary]
+    away, primary = (
+        real_cluster.nodes[real_cluster.replicas[0]],
+        real_cluster.nodes[real_cluster.primary],
+    )
     with primary.client() as client:
         before = client.info("stats")
         away.freeze("redis")
@@ -129,8 +136,11 @@ def test_a_replica_that_was_away_goes_on_where_it_was(real: RealCluster):
     assert after["sync_partial_ok"] >= before["sync_partial_ok"] + 2
 
 
-def test_what_a_cut_off_handover_has_left_is_taken_back(real: RealCluster):
-    primary, replica = real.nodes[real.primary], real.nodes[real.replicas[0]]
+def test_settings_left_by_an_interrupted_handover_are_reverted(real_cluster: RealCluster):
+    primary, replica = (
+        real_cluster.nodes[real_cluster.primary],
+        real_cluster.nodes[real_cluster.replicas[0]],
+    )
     replica.redis.set({"replica-priority": "0"})
     primary.redis.set({"min-replicas-to-write": c.START_GUARD, c.PING_SETTING: "1000000000"})
     patiently(lambda: replica.redis.view().priority == c.ELIGIBLE, "it may be promoted again")
@@ -139,28 +149,35 @@ def test_what_a_cut_off_handover_has_left_is_taken_back(real: RealCluster):
     patiently(lambda: primary.redis.view(usual).settings == usual, "it pings its replicas")
 
 
-def test_a_unit_that_leaves_is_not_promoted_and_the_guard_follows_the_number(real: RealCluster):
-    primary, leaver = real.nodes[real.primary], real.nodes[real.replicas[0]]
-    stay = tuple(host for host in real.hosts if host != leaver.host)
-    for node in real.nodes.values():
+def test_departing_unit_is_not_promoted_and_the_guard_follows_the_unit_count(
+    real_cluster: RealCluster,
+):
+    primary, leaver = (
+        real_cluster.nodes[real_cluster.primary],
+        real_cluster.nodes[real_cluster.replicas[0]],
+    )
+    stay = tuple(host for host in real_cluster.hosts if host != leaver.host)
+    for node in real_cluster.nodes.values():
         node.write_files(planned=stay, leaving=frozenset({leaver.host}))
     patiently(lambda: leaver.redis.view().link_up, "it is in sync")
     patiently(lambda: asks_for(primary) == 0, "two need not wait for each other")
     patiently(lambda: leaver.redis.view().priority == c.NOT_ELIGIBLE, "it is not promoted")
 
 
-def test_a_second_primary_follows_the_one_that_is_named(real: RealCluster):
-    node = real.nodes[real.replicas[0]]
+def test_second_primary_follows_the_one_that_the_sentinels_name(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
     forget_log(node)
     node.client().replicaof("NO", "ONE")
-    says(node, f"{real.primary} is the primary; this Redis follows it")
-    patiently(lambda: node.redis.view().primary_host == real.primary, "it follows")
+    says(node, f"{real_cluster.primary} is the primary; this Redis follows it")
+    patiently(lambda: node.redis.view().primary_host == real_cluster.primary, "it follows")
 
 
-def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(real: RealCluster):
+def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(
+    real_cluster: RealCluster,
+):
     """As after a standstill; Sentinel itself would demote it 8 s later."""
-    node = left_alone(real)
-    second = real.nodes[real.replicas[0]]
+    node = left_alone(real_cluster)
+    second = real_cluster.nodes[real_cluster.replicas[0]]
     forget_log(second)
     with second.client().pipeline() as both:
         both.config_set("min-replicas-to-write", c.FAILOVER_GUARD)
@@ -170,20 +187,20 @@ def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(real: R
     patiently(lambda: asks_for(second) == 1, "it would take writes if it were promoted")
 
 
-def test_a_primary_that_is_replaced_during_a_script_is_killed(real: RealCluster):
+def test_a_primary_that_is_replaced_during_a_script_is_killed(real_cluster: RealCluster):
     """It cannot be demoted, and would acknowledge the script and further writes at its end."""
-    old = real.nodes[real.primary]
+    old = real_cluster.nodes[real_cluster.primary]
     client = old.client(timeout_s=PATIENCE_S)
     client.config_set("busy-reply-threshold", 500)
     with pytest.raises(redis.ConnectionError):
         client.eval("redis.call('set', 'in the script', 1) while true do end", 0)
     says(old, "this Redis is stalled, and is killed")
     patiently(lambda: old.redis.view().link_up, "it follows the new primary")
-    assert "in the script" not in real.keys(old.host)
+    assert "in the script" not in real_cluster.keys(old.host)
 
 
-def test_a_replaced_primary_that_stands_still_acknowledges_nothing_more(real: RealCluster):
-    old = real.nodes[real.primary]
+def test_stalled_primary_acknowledges_no_write_once_it_is_replaced(real_cluster: RealCluster):
+    old = real_cluster.nodes[real_cluster.primary]
     client = old.client(timeout_s=PATIENCE_S)
     client.ping()
     old.freeze("redis")
@@ -192,18 +209,18 @@ def test_a_replaced_primary_that_stands_still_acknowledges_nothing_more(real: Re
     patiently(lambda: old.redis.view().link_up, "it follows the new primary")
 
 
-def test_a_long_script_on_a_replica_runs_to_its_end(real: RealCluster):
-    client = real.nodes[real.replicas[0]].client(timeout_s=PATIENCE_S)
+def test_a_long_script_on_a_replica_runs_to_its_end(real_cluster: RealCluster):
+    client = real_cluster.nodes[real_cluster.replicas[0]].client(timeout_s=PATIENCE_S)
     client.config_set("busy-reply-threshold", 50)
     waits = "local began = redis.call('time')[1] while redis.call('time')[1] - began < 2 do end"
     assert client.eval(f"{waits} return 'done'", 0) == "done"
     client.config_set("busy-reply-threshold", 5000)
 
 
-def test_a_replaced_primary_that_loads_its_copy_slowly_is_not_restarted(real: RealCluster):
-    primary = left_alone(real)
+def test_a_replaced_primary_that_loads_its_copy_slowly_is_not_restarted(real_cluster: RealCluster):
+    primary = left_alone(real_cluster)
     fill(primary)
-    second = real.nodes[real.replicas[0]]
+    second = real_cluster.nodes[real_cluster.replicas[0]]
     before = second.pid("redis")
     forget_log(second)
     with second.client().pipeline(transaction=False) as at_once:
@@ -221,8 +238,10 @@ def test_a_replaced_primary_that_loads_its_copy_slowly_is_not_restarted(real: Re
     assert second.pid("redis") == before
 
 
-def test_a_redis_that_refuses_to_end_over_its_first_log_ends_afterwards(apart: Apart):
-    node = start_alone(apart(1))
+def test_redis_that_refuses_shutdown_during_its_first_aof_write_stops_afterwards(
+    make_cluster: Apart,
+):
+    node = start_alone(make_cluster(1))
     fill(node)
     with node.client().pipeline(transaction=False) as at_once:
         at_once.config_set("rdb-key-save-delay", 1000)

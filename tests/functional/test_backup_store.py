@@ -18,8 +18,8 @@ import pytest
 from obstore.store import S3Store
 
 from backup_store import PART_BYTES, MissingError, Store, StoreError, transport
-from tests.functional.conftest import BLOCK
-from tests.functional.fake_store import BUCKET, HANG_UP, FakeStore, Reply, refusal
+from tests.functional.helpers.addresses import BLOCK
+from tests.functional.helpers.fake_store import BUCKET, HANG_UP, FakeStore, Reply, refusal
 from trials import object_store
 from trials.authority import Authority
 
@@ -368,24 +368,24 @@ def test_tls_goes_through_the_tunnel_of_a_proxy(fake, tmp_path):
 
 
 @pytest.fixture(scope="module")
-def real(tmp_path_factory):
+def real_cluster(tmp_path_factory):
     with object_store.running(tmp_path_factory.mktemp("store"), subprocess.Popen, HOST) as info:
         yield info
 
 
 @pytest.mark.parametrize("path", ["", "plain/below", "a b/é+%41#?*~[x]&="])
-def test_keys_are_those_that_obstore_wrote_in_the_first_release(real, path):
+def test_keys_are_those_that_obstore_wrote_in_the_first_release(real_cluster, path):
     released = S3Store(
-        real["bucket"],
+        real_cluster["bucket"],
         prefix=path or None,
-        endpoint=real["endpoint"],
-        access_key_id=real["access-key"],
-        secret_access_key=real["secret-key"],
+        endpoint=real_cluster["endpoint"],
+        access_key_id=real_cluster["access-key"],
+        secret_access_key=real_cluster["secret-key"],
         client_options={"allow_http": True},
     )
     released.put(NAME, b"old")
     released.put("empty", b"")
-    store = Store("s3", {**real, "path": path}, {})
+    store = Store("s3", {**real_cluster, "path": path}, {})
     assert (store.names(), store.read(NAME), store.size("empty")) == ([NAME, "empty"], b"old", 0)
     store.write("new", iter(BLOCKS))
     assert bytes(released.get("new").bytes()) == b"".join(BLOCKS)
@@ -394,18 +394,20 @@ def test_keys_are_those_that_obstore_wrote_in_the_first_release(real, path):
     assert store.names() == []
 
 
-def test_an_object_is_read_in_parts_with_the_keys_of_a_reader(real):
-    Store("s3", real, {}).write(NAME, iter(BLOCKS))
-    reader = Store("s3", real | object_store.READ_KEYS, {})
+def test_an_object_is_read_in_parts_with_the_keys_of_a_reader(real_cluster):
+    Store("s3", real_cluster, {}).write(NAME, iter(BLOCKS))
+    reader = Store("s3", real_cluster | object_store.READ_KEYS, {})
     assert b"".join(reader.stream(NAME)) == b"".join(BLOCKS)
-    assert failure(reader.delete, NAME) == f"{real['endpoint']}: AccessDenied: Access Denied"
+    assert (
+        failure(reader.delete, NAME) == f"{real_cluster['endpoint']}: AccessDenied: Access Denied"
+    )
 
 
-def test_settings_as_typed_reach_the_same_objects(real):
-    typed = {name: f" {value}\r\n" for name, value in real.items()}
+def test_settings_as_typed_reach_the_same_objects(real_cluster):
+    typed = {name: f" {value}\r\n" for name, value in real_cluster.items()}
     typed |= {"bucket": "s3://backups/", "path": "/as//typed/\n", "s3-uri-style": "Host"}
     Store("s3", typed, {}).write(NAME, b"x")
-    assert Store("s3", {**real, "path": "as/typed"}, {}).names() == [NAME]
+    assert Store("s3", {**real_cluster, "path": "as/typed"}, {}).names() == [NAME]
 
 
 @pytest.mark.parametrize(
@@ -416,8 +418,8 @@ def test_settings_as_typed_reach_the_same_objects(real):
         ("bucket", "NoSuchBucket: The specified bucket does not exist"),
     ],
 )
-def test_a_real_store_names_the_wrong_setting(real, setting, cause):
-    store = Store("s3", {**real, setting: "another"}, {})
+def test_a_real_store_names_the_wrong_setting(real_cluster, setting, cause):
+    store = Store("s3", {**real_cluster, setting: "another"}, {})
     for text in (failure(store.names), failure(store.write, NAME, iter(BLOCKS))):
-        assert text.startswith(f"{real['endpoint']}: {cause}")
+        assert text.startswith(f"{real_cluster['endpoint']}: {cause}")
         assert f"check {setting}" in text

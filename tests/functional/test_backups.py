@@ -35,7 +35,7 @@ from backup_request import Manifest, Origin, Request, StoreSettings, name_at, ti
 from backup_store import PART_BYTES, Store, StoreError, signature
 from job import JobError, Report, Work
 from schedule import Retention
-from tests.functional.conftest import BLOCK
+from tests.functional.helpers.addresses import BLOCK
 from trials import object_store
 from trials.authority import Authority
 

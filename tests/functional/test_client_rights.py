@@ -17,9 +17,9 @@ import constants as c
 import passwords
 from acl import NO_PASSWORD, AnonymousAccess, User
 from decisions import password_rotation
-from tests.functional import client_commands as commands
-from tests.functional.agent import claim, hand_over
-from tests.functional.real import (
+from tests.functional.helpers import client_commands as commands
+from tests.functional.helpers.pod_agent import claim, hand_over
+from tests.functional.helpers.real_cluster import (
     ACCESS,
     APP,
     CREDENTIALS,
@@ -33,9 +33,9 @@ USER, PASSWORD = "relation-1", "client-pw"
 
 
 @pytest.fixture
-def user(real: RealCluster) -> Iterator[str]:
+def user(real_cluster: RealCluster) -> Iterator[str]:
     """A user as a relation brings it, on every node."""
-    clients = [n.client(port) for n in real.nodes.values() for port in (6379, 26379)]
+    clients = [n.client(port) for n in real_cluster.nodes.values() for port in (6379, 26379)]
     for client in clients:
         kind = c.REDIS if client.get_connection_kwargs()["port"] == 6379 else c.SENTINEL
         rules = acl.RULES[kind].split()
@@ -70,31 +70,31 @@ def dry_run(node: redis.Redis, command: str) -> str:
     return str(node.execute_command("ACL DRYRUN", USER, *command.split()))
 
 
-def test_on_redis_it_may_do_all_that_disturbs_nobody(real: RealCluster, user: str):
-    node = real.nodes[real.primary].client()
+def test_on_redis_it_may_do_all_that_disturbs_nobody(real_cluster: RealCluster, user: str):
+    node = real_cluster.nodes[real_cluster.primary].client()
     for command in (*commands.REDIS_ALLOWED, *commands.REDIS_WITH_ALL_KEYS):
         assert dry_run(node, command) == "OK", command
     for command in commands.REDIS_DENIED:
         assert dry_run(node, command) != "OK", command
 
 
-def test_on_sentinel_it_may_ask_where_everybody_is(real: RealCluster, user: str):
-    node = real.nodes[real.primary].client(c.SENTINEL_PORT)
+def test_on_sentinel_it_may_ask_where_everybody_is(real_cluster: RealCluster, user: str):
+    node = real_cluster.nodes[real_cluster.primary].client(c.SENTINEL_PORT)
     for command in commands.SENTINEL_ALLOWED:
         assert dry_run(node, command) == "OK", command
     for command in commands.SENTINEL_DENIED:
         assert dry_run(node, command) != "OK", command
-    client = login(real.primary, c.SENTINEL_PORT)
+    client = login(real_cluster.primary, c.SENTINEL_PORT)
     named: Any = client.execute_command("SENTINEL GET-MASTER-ADDR-BY-NAME", APP)
-    assert named[0] == real.primary
+    assert named[0] == real_cluster.primary
     # Nothing of this has a password in it.
     told = str(client.execute_command("SENTINEL MASTERS"))
     told += str(client.execute_command("SENTINEL REPLICAS", APP))
     assert not any(CREDENTIALS[name] in told for name in CREDENTIALS.passwords)
 
 
-def test_a_script_may_do_no_more_than_who_runs_it(real: RealCluster, user: str):
-    client = login(real.primary)
+def test_a_script_may_do_no_more_than_who_runs_it(real_cluster: RealCluster, user: str):
+    client = login(real_cluster.primary)
     assert client.eval("return redis.call('set', KEYS[1], 'x')", 1, "key") == "OK"
     for inner in (
         "'publish', '__sentinel__:hello', 'x'",
@@ -106,8 +106,8 @@ def test_a_script_may_do_no_more_than_who_runs_it(real: RealCluster, user: str):
     assert client.get("key") == "x"
 
 
-def test_what_clients_of_today_use_works(real: RealCluster, user: str):
-    client = login(real.primary)
+def test_what_clients_of_today_use_works(real_cluster: RealCluster, user: str):
+    client = login(real_cluster.primary)
     with client.pipeline(transaction=True) as pipe:
         pipe.set("a", 1)
         pipe.incr("a")
@@ -128,8 +128,8 @@ def test_what_clients_of_today_use_works(real: RealCluster, user: str):
     assert client.info("replication")["role"] == "master"
 
 
-def test_caches_and_job_queues_work(real: RealCluster, user: str):
-    client = login(real.primary)
+def test_caches_and_job_queues_work(real_cluster: RealCluster, user: str):
+    client = login(real_cluster.primary)
     client.client_setname("worker")
     # A worker of rq looks for its own address so.
     assert "worker" in [each["name"] for each in client.client_list()]
@@ -141,8 +141,8 @@ def test_caches_and_job_queues_work(real: RealCluster, user: str):
     assert client.flushdb() and not client.keys("*")
 
 
-def test_a_client_cannot_block_a_handover(real: RealCluster, user: str):
-    primary = real.primary
+def test_a_client_cannot_block_a_handover(real_cluster: RealCluster, user: str):
+    primary = real_cluster.primary
     client = login(primary)
     hidden = client.pubsub()
     # The one way in which a client hears that channel.
@@ -150,27 +150,27 @@ def test_a_client_cannot_block_a_handover(real: RealCluster, user: str):
     hidden.psubscribe(c.HANDOVER_CHANNEL)
     with pytest.raises(NoPermissionError):
         client.execute_command("SUBSCRIBE", c.HANDOVER_CHANNEL)
-    assert real.redis(primary).view().handover_claims == 0
-    with claim(real.nodes[primary]):
-        assert real.redis(primary).view().handover_claims == 1
+    assert real_cluster.redis(primary).view().handover_claims == 0
+    with claim(real_cluster.nodes[primary]):
+        assert real_cluster.redis(primary).view().handover_claims == 1
     hidden.close()
 
 
-def test_even_who_may_hear_all_channels_blocks_no_handover(real: RealCluster, user: str):
-    primary = real.primary
-    everywhere = [node.client() for node in real.nodes.values()]
+def test_even_who_may_hear_all_channels_blocks_no_handover(real_cluster: RealCluster, user: str):
+    primary = real_cluster.primary
+    everywhere = [node.client() for node in real_cluster.nodes.values()]
     for node in everywhere:
         node.execute_command("ACL", "SETUSER", USER, "&*")
     listeners = [login(primary).pubsub() for _ in range(3)]
     for listener in listeners:
         listener.subscribe(c.HANDOVER_CHANNEL)
         listener.get_message(timeout=PATIENCE_S)
-    assert real.nodes[primary].client().pubsub_numsub(c.HANDOVER_CHANNEL)[0][1] == 3
-    assert real.redis(primary).view().handover_claims == 0
+    assert real_cluster.nodes[primary].client().pubsub_numsub(c.HANDOVER_CHANNEL)[0][1] == 3
+    assert real_cluster.redis(primary).view().handover_claims == 0
     # The pod agent counts in the same way.
-    node = real.nodes[primary]
+    node = real_cluster.nodes[primary]
     with claim(node):
-        assert real.redis(primary).view().handover_claims == 1
+        assert real_cluster.redis(primary).view().handover_claims == 1
         assert hand_over(node) == 1
         assert "another handover" in node.log("hand-over")
     assert hand_over(node) == 0
@@ -178,8 +178,8 @@ def test_even_who_may_hear_all_channels_blocks_no_handover(real: RealCluster, us
         listener.close()
 
 
-def test_a_removed_user_is_thrown_out_everywhere(real: RealCluster, user: str):
-    for host in real.hosts:
+def test_a_removed_user_is_thrown_out_everywhere(real_cluster: RealCluster, user: str):
+    for host in real_cluster.hosts:
         for kind, port in ((c.REDIS, c.REDIS_PORT), (c.SENTINEL, c.SENTINEL_PORT)):
             client = login(host, port)
             assert client.ping()
@@ -190,7 +190,7 @@ def test_a_removed_user_is_thrown_out_everywhere(real: RealCluster, user: str):
                 connection.read_response()
             with pytest.raises(redis.AuthenticationError):
                 login(host, port).ping()
-    patiently(real.is_at_rest, "it is at rest")
+    patiently(real_cluster.is_at_rest, "it is at rest")
 
 
 def as_anybody(host: str, password: str | None = None) -> redis.Redis:
@@ -199,8 +199,10 @@ def as_anybody(host: str, password: str | None = None) -> redis.Redis:
     )
 
 
-def test_default_is_opened_with_narrowed_rights_and_closed_on_all_who_came_in(real: RealCluster):
-    host = real.primary
+def test_default_is_opened_with_narrowed_rights_and_closed_on_all_who_came_in(
+    real_cluster: RealCluster,
+):
+    host = real_cluster.primary
     opened = password_rotation.with_relation_users(
         CREDENTIALS, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
     )
@@ -243,10 +245,12 @@ def test_default_is_opened_with_narrowed_rights_and_closed_on_all_who_came_in(re
     passwords.remove_user(host, c.REDIS, "admin", ACCESS)
 
 
-def test_a_user_is_brought_to_the_nodes_of_others_as_it_is_in_their_files(real: RealCluster):
+def test_a_user_is_brought_to_the_nodes_of_others_as_it_is_in_their_files(
+    real_cluster: RealCluster,
+):
     user = User(USER, by="an application", rights=acl.RULES)
     credentials = password_rotation.with_relation_users(CREDENTIALS, {user: PASSWORD}, gone=())
-    host = real.replicas[0]
+    host = real_cluster.replicas[0]
     for kind, port in ((c.REDIS, c.REDIS_PORT), (c.SENTINEL, c.SENTINEL_PORT)):
         (entry,) = [e for e in credentials.acl(kind) if e.name == USER]
         for _ in range(2):
@@ -255,4 +259,4 @@ def test_a_user_is_brought_to_the_nodes_of_others_as_it_is_in_their_files(real: 
         wanted = password_rotation.expected(credentials, kind).accepted
         assert passwords.read(host, kind, ACCESS).accepted == wanted
         passwords.remove_user(host, kind, USER, ACCESS)
-    assert USER not in real.nodes[host].inside(c.SENTINEL_CONF).read_text()
+    assert USER not in real_cluster.nodes[host].inside(c.SENTINEL_CONF).read_text()

@@ -20,9 +20,9 @@ from lab.client import cache
 from lab.images import image
 from redis_node import RedisNode, connect
 from state import ClusterState
-from tests.functional import client_commands as commands
-from tests.functional.conftest import BLOCK
-from tests.functional.real import CREDENTIALS, IMAGE, patiently
+from tests.functional.helpers import client_commands as commands
+from tests.functional.helpers.addresses import BLOCK
+from tests.functional.helpers.real_cluster import CREDENTIALS, IMAGE, patiently
 
 HOST = f"{BLOCK}.15"
 ACCESS = Access("redis-k8s", "pw")

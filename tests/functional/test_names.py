@@ -19,9 +19,9 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from tests.functional import nameserver
-from tests.functional.agent import LOOK_UPS
-from tests.functional.real import PATIENCE_S, Node, RealCluster, patiently
+from tests.functional.helpers import nameserver
+from tests.functional.helpers.pod_agent import LOOK_UPS
+from tests.functional.helpers.real_cluster import PATIENCE_S, Node, RealCluster, patiently
 
 DOMAIN = "redis-k8s-endpoints.demo.svc.cluster.local"
 OWN, ONE, TWO = (f"redis-k8s-{number}.{DOMAIN}" for number in range(3))
@@ -149,15 +149,15 @@ class Keeper:
 
 
 @pytest.fixture
-def keeper(apart: Callable[..., RealCluster]) -> Iterator[Keeper]:
+def keeper(make_cluster: Callable[..., RealCluster]) -> Iterator[Keeper]:
     """Return the service of a node of three, not yet started."""
-    (node,) = apart(1).nodes.values()
+    (node,) = make_cluster(1).nodes.values()
     keeper = Keeper(node)
     yield keeper
     keeper.stop()
 
 
-def test_one_name_that_is_not_there_stops_no_other(keeper: Keeper):
+def test_missing_name_does_not_block_other_names(keeper: Keeper):
     """It is not asked below the node's domain, where nobody answers."""
     keeper.change(one=["10.1.0.11"], two=None, node="silent")
     keeper.start()
@@ -166,7 +166,7 @@ def test_one_name_that_is_not_there_stops_no_other(keeper: Keeper):
     keeper.until(FOLLOWED_S, one="10.1.0.21")
 
 
-def test_one_name_that_gets_no_answer_stops_no_other(keeper: Keeper):
+def test_unanswered_lookup_does_not_block_other_names(keeper: Keeper):
     keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
     keeper.start()
     keeper.until(one="10.1.0.11", two="10.1.0.12")
@@ -174,20 +174,20 @@ def test_one_name_that_gets_no_answer_stops_no_other(keeper: Keeper):
     keeper.until(FOLLOWED_S, one="10.1.0.21", two="10.1.0.12")
 
 
-def test_a_name_in_the_nodes_domain_is_nobodys(keeper: Keeper):
+def test_match_in_the_search_domain_of_the_node_is_ignored(keeper: Keeper):
     keeper.change(one=["10.1.0.11"], two=None, node=["10.9.9.9"])
     keeper.start()
     keeper.stays(3, one="10.1.0.11", two=NOWHERE[TWO])
 
 
-def test_who_has_never_been_there_leads_nowhere_until_it_comes(keeper: Keeper):
+def test_new_peer_gets_an_unreachable_address_until_its_name_resolves(keeper: Keeper):
     keeper.start()
     keeper.until(one=NOWHERE[ONE], two=NOWHERE[TWO])
     keeper.change(two=["10.1.0.12"])
     keeper.until(FOLLOWED_S, one=NOWHERE[ONE], two="10.1.0.12")
 
 
-def test_a_name_that_is_gone_leads_nowhere_after_some_seconds(keeper: Keeper):
+def test_removed_name_gets_an_unreachable_address_after_some_seconds(keeper: Keeper):
     keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
     keeper.start()
     keeper.until(one="10.1.0.11", two="10.1.0.12")
@@ -200,7 +200,7 @@ def test_a_name_that_is_gone_leads_nowhere_after_some_seconds(keeper: Keeper):
     keeper.until(FOLLOWED_S, one="10.1.0.21", two="10.1.0.12")
 
 
-def test_a_name_that_has_just_come_may_be_denied_for_a_while(keeper: Keeper):
+def test_new_name_keeps_its_address_through_brief_negative_answers(keeper: Keeper):
     """One of several name servers repeats what it said when another has named it already."""
     keeper.change(one=None, two=["10.1.0.12"])
     keeper.start()
@@ -213,7 +213,7 @@ def test_a_name_that_has_just_come_may_be_denied_for_a_while(keeper: Keeper):
     keeper.stays(3, one="10.1.0.11", two="10.1.0.12")
 
 
-def test_an_address_that_is_this_pods_own_is_no_peers(keeper: Keeper):
+def test_own_address_is_never_given_to_a_peer(keeper: Keeper):
     """It had one before, and the name server still says so."""
     keeper.change(one=["10.1.0.10"], two=["10.1.0.12"])
     keeper.start()
@@ -230,7 +230,7 @@ def test_both_addresses_of_a_dual_stack_pod_are_its_own(keeper: Keeper, own: tup
 
 
 @pytest.mark.long
-def test_an_address_belongs_to_the_last_that_came_by_it(keeper: Keeper):
+def test_reused_address_belongs_to_its_latest_owner(keeper: Keeper):
     keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
     keeper.start()
     keeper.until(one="10.1.0.11", two="10.1.0.12")
@@ -247,7 +247,7 @@ def test_an_address_belongs_to_the_last_that_came_by_it(keeper: Keeper):
 
 @pytest.mark.long
 @pytest.mark.parametrize("trouble", ["silent", "failing"])
-def test_while_the_name_server_has_trouble_the_last_addresses_stay(keeper: Keeper, trouble: str):
+def test_last_addresses_stay_while_the_name_server_fails(keeper: Keeper, trouble: str):
     keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
     keeper.start()
     keeper.until(one="10.1.0.11", two="10.1.0.12")
@@ -258,7 +258,7 @@ def test_while_the_name_server_has_trouble_the_last_addresses_stay(keeper: Keepe
     keeper.until(one="10.1.0.11", two="10.1.0.12")
 
 
-def test_a_name_without_a_line_is_asked_of_the_cluster_alone(keeper: Keeper):
+def test_name_without_a_hosts_entry_is_looked_up_in_the_cluster_only(keeper: Keeper):
     """With the environment that the pod agent gives to Redis and Sentinel."""
     keeper.change(node="silent")
     look = f"env {' '.join(shlex.quote(each) for each in LOOK_UPS)} timeout 3 getent ahosts"
@@ -267,7 +267,7 @@ def test_a_name_without_a_line_is_asked_of_the_cluster_alone(keeper: Keeper):
     assert keeper.said("looked") == "2\n"
 
 
-def test_a_connection_to_nowhere_is_refused_at_once_on_any_network():
+def test_connection_to_the_unreachable_address_is_refused_at_once():
     """Not by the network, which may have those addresses or lose the packets: by the kernel."""
     for address in NOWHERE.values():
         with socket.socket() as client:
@@ -276,7 +276,7 @@ def test_a_connection_to_nowhere_is_refused_at_once_on_any_network():
                 client.connect((address, c.REDIS_PORT))
 
 
-def test_what_others_have_in_the_file_comes_first_and_stays(keeper: Keeper):
+def test_foreign_hosts_entries_come_first_and_stay(keeper: Keeper):
     gone = f"10.9.9.9 redis-k8s-7.{DOMAIN} {MARK}"
     keeper.change(one=["10.1.0.11"])
     keeper.start(before=f"{gone}\n{OF_KUBERNETES}\n# of a user\n")
@@ -291,7 +291,7 @@ def test_what_others_have_in_the_file_comes_first_and_stays(keeper: Keeper):
     ]
 
 
-def test_on_a_full_disk_nobody_loses_a_line(keeper: Keeper):
+def test_no_hosts_entry_is_lost_on_a_full_disk(keeper: Keeper):
     """A file that was emptied first may find no room any more."""
     refused = "-e trace=write -P /etc/hosts -e inject=write:error=ENOSPC"
     keeper.change(one=["10.1.0.11"])
@@ -318,14 +318,14 @@ def test_on_a_full_disk_addresses_are_still_followed(keeper: Keeper):
         assert keeper.lines[:2] == OF_KUBERNETES.splitlines()
 
 
-def test_where_the_pod_is_told_to_end_it_ends_soon(keeper: Keeper):
+def test_service_exits_soon_when_the_pod_is_stopped(keeper: Keeper):
     keeper.start()
     keeper.until(one=NOWHERE[ONE])
     keeper.terminate()
     patiently(lambda: keeper.has_ended, "it has ended", 10.0)
 
 
-def test_while_the_redis_of_a_pod_that_is_stopped_stays_its_names_are_kept(keeper: Keeper):
+def test_names_are_kept_up_while_the_redis_of_a_stopping_pod_runs(keeper: Keeper):
     """The pod that it stays for comes with another address."""
     keeper.change(one=["10.1.0.11"])
     keeper.start()

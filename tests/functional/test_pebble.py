@@ -15,8 +15,15 @@ import constants as c
 import pod_files
 from access import PLAIN, Material, ServedCertificate, TlsView, digest
 from errors import WorkloadError
-from tests.functional.container import DEBIAN, OTHER_ID, ROOT_ID, USER_ID, Container, container
-from tests.functional.real import patiently
+from tests.functional.helpers.container import (
+    DEBIAN,
+    OTHER_ID,
+    ROOT_ID,
+    USER_ID,
+    Container,
+    container,
+)
+from tests.functional.helpers.real_cluster import patiently
 from tests.unit.states import CREDENTIALS, H0, at_rest
 from workload import Workload
 

@@ -17,8 +17,8 @@ import constants as c
 import passwords
 from acl import User
 from decisions import password_rotation
-from tests.functional import client_commands as commands
-from tests.functional.real import (
+from tests.functional.helpers import client_commands as commands
+from tests.functional.helpers.real_cluster import (
     ACCESS,
     APP,
     CREDENTIALS,
@@ -36,7 +36,7 @@ ODD = {"relation-3-r": "redis-k8s", "relation-3-u": "_", "relation-3-own": "__se
 
 
 @pytest.fixture
-def users(real: RealCluster) -> Iterator[None]:
+def users(real_cluster: RealCluster) -> Iterator[None]:
     """Users as requests bring them, on every node."""
     relation_users = {
         User(name, by="an application", rights=acl.rules(prefix)): PASSWORD
@@ -44,16 +44,16 @@ def users(real: RealCluster) -> Iterator[None]:
     }
     credentials = password_rotation.with_relation_users(CREDENTIALS, relation_users, gone=())
     names = {user.name for user in relation_users}
-    for host in real.hosts:
+    for host in real_cluster.hosts:
         for kind in (c.REDIS, c.SENTINEL):
             entries = [entry for entry in credentials.acl(kind) if entry.name in names]
             passwords.set_users(host, kind, entries, ACCESS)
     yield
-    for host in real.hosts:
+    for host in real_cluster.hosts:
         for kind in (c.REDIS, c.SENTINEL):
             for name in names:
                 passwords.remove_user(host, kind, name, ACCESS)
-    patiently(real.is_at_rest, "it is at rest")
+    patiently(real_cluster.is_at_rest, "it is at rest")
 
 
 def login(host: str, user: str = USER, port: int = c.REDIS_PORT) -> redis.Redis:
@@ -77,8 +77,10 @@ def on_own(command: str) -> str:
     return " ".join(f"shop:{w}" if w in ("key", "news") else w for w in command.split())
 
 
-def test_with_its_own_keys_it_may_do_all_that_disturbs_nobody(real: RealCluster, users: None):
-    node = real.nodes[real.primary].client()
+def test_with_its_own_keys_it_may_do_all_that_disturbs_nobody(
+    real_cluster: RealCluster, users: None
+):
+    node = real_cluster.nodes[real_cluster.primary].client()
     foreign = ("SUBSCRIBE redis", "SUBSCRIBE redis-k8", "SUBSCRIBE __key", "PUBLISH redis:")
     for command in commands.REDIS_ALLOWED:
         if not command.startswith((*foreign, "PSUBSCRIBE")):
@@ -88,8 +90,8 @@ def test_with_its_own_keys_it_may_do_all_that_disturbs_nobody(real: RealCluster,
     assert dry_run(node, "PSUBSCRIBE shop:*") == "OK"
 
 
-def test_keys_and_channels_of_others_are_closed_to_it(real: RealCluster, users: None):
-    node = real.nodes[real.primary].client()
+def test_keys_and_channels_of_others_are_closed_to_it(real_cluster: RealCluster, users: None):
+    node = real_cluster.nodes[real_cluster.primary].client()
     for command in (
         *("GET forum:a", "SET forum:a x", "DEL forum:a", "GET a", "EVAL x 1 forum:a"),
         *("SORT forum:a", "SORT shop:a STORE forum:b"),
@@ -99,7 +101,7 @@ def test_keys_and_channels_of_others_are_closed_to_it(real: RealCluster, users: 
     ):
         assert dry_run(node, command) != "OK", command
     assert dry_run(node, "GET forum:a", OTHER) == "OK"
-    shop, forum = login(real.primary), login(real.primary, OTHER)
+    shop, forum = login(real_cluster.primary), login(real_cluster.primary, OTHER)
     assert shop.set("shop:a", "mine") and forum.set("forum:a", "theirs")
     with pytest.raises(NoPermissionError):
         shop.get("forum:a")
@@ -127,8 +129,10 @@ def test_keys_and_channels_of_others_are_closed_to_it(real: RealCluster, users: 
 
 
 @pytest.mark.parametrize("user", ODD)
-def test_no_prefix_opens_a_channel_of_the_clusters_own(real: RealCluster, users: None, user: str):
-    node = real.nodes[real.primary].client()
+def test_no_prefix_opens_a_channel_of_the_clusters_own(
+    real_cluster: RealCluster, users: None, user: str
+):
+    node = real_cluster.nodes[real_cluster.primary].client()
     for channel in (c.HANDOVER_CHANNEL, "__sentinel__:hello"):
         for command in ("SUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE"):
             assert dry_run(node, f"{command} {channel}", user) != "OK", command
@@ -140,33 +144,33 @@ def test_no_prefix_opens_a_channel_of_the_clusters_own(real: RealCluster, users:
     assert opens is (user != "relation-3-own")
 
 
-def test_on_sentinel_it_may_ask_where_everybody_is(real: RealCluster, users: None):
-    node = real.nodes[real.primary].client(c.SENTINEL_PORT)
+def test_on_sentinel_it_may_ask_where_everybody_is(real_cluster: RealCluster, users: None):
+    node = real_cluster.nodes[real_cluster.primary].client(c.SENTINEL_PORT)
     for command in commands.SENTINEL_ALLOWED:
         assert dry_run(node, command) == "OK", command
     for command in commands.SENTINEL_DENIED:
         assert dry_run(node, command) != "OK", command
-    client = login(real.primary, port=c.SENTINEL_PORT)
+    client = login(real_cluster.primary, port=c.SENTINEL_PORT)
     named: Any = client.execute_command("SENTINEL GET-MASTER-ADDR-BY-NAME", APP)
-    assert named[0] == real.primary
+    assert named[0] == real_cluster.primary
 
 
-def test_a_node_that_starts_has_it_as_in_the_charms_file(real: RealCluster, users: None):
+def test_a_node_that_starts_has_it_as_in_the_charms_file(real_cluster: RealCluster, users: None):
     """What the file says in one line is what the orders make of it."""
-    listed: Any = real.nodes[real.primary].client().execute_command("ACL LIST")
+    listed: Any = real_cluster.nodes[real_cluster.primary].client().execute_command("ACL LIST")
     (rule,) = [r for r in listed if r.split()[1] == USER]
     words = rule.split()
     assert "~shop:*" in words and "&shop:*" in words and "&*" not in words and "~*" not in words
     # By one who is removed everything is lost at once.
-    client = login(real.primary)
+    client = login(real_cluster.primary)
     connection = client.connection_pool.get_connection()
-    passwords.remove_user(real.primary, c.REDIS, USER, ACCESS)
+    passwords.remove_user(real_cluster.primary, c.REDIS, USER, ACCESS)
     with pytest.raises(redis.ConnectionError):
         connection.send_command("PING")
         connection.read_response()
     with pytest.raises(redis.AuthenticationError):
-        login(real.primary).ping()
+        login(real_cluster.primary).ping()
     user = User(USER, by="an application", rights=acl.rules(PREFIXES[USER]))
     credentials = password_rotation.with_relation_users(CREDENTIALS, {user: PASSWORD}, gone=())
     (entry,) = [each for each in credentials.acl(c.REDIS) if each.name == USER]
-    passwords.set_users(real.primary, c.REDIS, [entry], ACCESS)
+    passwords.set_users(real_cluster.primary, c.REDIS, [entry], ACCESS)

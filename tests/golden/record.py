@@ -32,7 +32,7 @@ import yaml
 from lab import Model
 from lab.packing import read_meta
 from tests.golden import backups
-from tests.lab.clients import shops, tenants
+from tests.lab.clients.helpers import shops, tenants
 from trials import object_store
 from trials.authority import Authority
 
@@ -198,7 +198,7 @@ def observed(it: Scenario) -> None:
     it.deploy()
     endpoints = ("metrics-endpoint", "grafana-dashboard", "logging", "charm-tracing")
     it.relate(
-        LAB / "watchers/watcher-charm",
+        LAB / "observability/watcher-charm",
         "watcher",
         *(f"{name}:{name}" for name in endpoints),
         logs="http://logs.example.com/loki/api/v1/push",

@@ -20,8 +20,8 @@ import jubilant
 import pytest
 import yaml
 
-from tests.integration.cluster import APP, Cluster
-from tests.integration.engines import Engine, JubilantEngine, OperatorEngine
+from tests.integration.helpers.deployment import APP, Deployment
+from tests.integration.helpers.engines import Engine, JubilantEngine, OperatorEngine
 from trials.authority import Authority
 
 ROOT = Path(__file__).parents[2]
@@ -91,5 +91,5 @@ def engine(request: pytest.FixtureRequest) -> Iterator[Engine]:
 
 
 @pytest.fixture(scope="module")
-def cluster(engine: Engine, request: pytest.FixtureRequest) -> Cluster:
-    return Cluster(engine, shlex.split(request.config.getoption("--kubectl")))
+def cluster(engine: Engine, request: pytest.FixtureRequest) -> Deployment:
+    return Deployment(engine, shlex.split(request.config.getoption("--kubectl")))

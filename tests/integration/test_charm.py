@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 import redis
 
-from tests.integration.cluster import APP, Cluster
+from tests.integration.helpers.deployment import APP, Deployment
 from trials.authority import Authority
 from trials.clients import wire
 
@@ -22,18 +22,18 @@ KEY = "integration"
 
 
 def test_three_units_form_a_cluster(
-    cluster: Cluster, charm: Path, image: dict[str, str], tls_files: dict[str, str]
+    cluster: Deployment, charm: Path, image: dict[str, str], tls_files: dict[str, str]
 ):
     cluster.engine.deploy(charm, APP, image | tls_files, 3)
     cluster.wait_until_right(3)
 
 
-def test_what_is_written_to_the_primary_is_read_from_every_unit(cluster: Cluster):
+def test_what_is_written_to_the_primary_is_read_from_every_unit(cluster: Deployment):
     cluster.write(KEY, "replicated")
     assert cluster.read_everywhere(KEY) == {"replicated"}
 
 
-def test_a_replica_refuses_writes(cluster: Cluster):
+def test_a_replica_refuses_writes(cluster: Deployment):
     primary = cluster.primary()
     for unit in cluster.addresses():
         if unit != primary:
@@ -41,14 +41,14 @@ def test_a_replica_refuses_writes(cluster: Cluster):
                 cluster.client(unit).set(KEY, "no")
 
 
-def test_every_unit_tells_the_same_passwords(cluster: Cluster):
+def test_every_unit_tells_the_same_passwords(cluster: Deployment):
     for action in ("get-initial-admin-password", "get-sentinel-password"):
         told = [dict(cluster.run(unit, action)) for unit in cluster.addresses()]
         assert told.count(told[0]) == 3
 
 
 @pytest.mark.parametrize("port", [wire.REDIS_PORT, wire.SENTINEL_PORT])
-def test_nobody_gets_in_without_the_password(cluster: Cluster, port: int):
+def test_nobody_gets_in_without_the_password(cluster: Deployment, port: int):
     for address in cluster.addresses().values():
         with pytest.raises(redis.AuthenticationError):
             wire.connect(address, port, None).ping()
@@ -56,12 +56,12 @@ def test_nobody_gets_in_without_the_password(cluster: Cluster, port: int):
             wire.connect(address, port, "wrong").ping()
 
 
-def test_check_service_says_that_redis_runs(cluster: Cluster):
+def test_check_service_says_that_redis_runs(cluster: Deployment):
     for unit in cluster.addresses():
         assert cluster.run(unit, "check-service")["result"] == "Service is running"
 
 
-def test_a_deleted_pod_comes_back_as_a_replica(cluster: Cluster):
+def test_a_deleted_pod_comes_back_as_a_replica(cluster: Deployment):
     cluster.write(KEY, "kept when a pod goes")
     gone = cluster.primary()
     cluster.delete_pod(gone)
@@ -71,7 +71,7 @@ def test_a_deleted_pod_comes_back_as_a_replica(cluster: Cluster):
     assert cluster.read_everywhere(KEY) == {"kept when a pod goes"}
 
 
-def test_units_that_come_after_a_failover_follow_the_new_primary(cluster: Cluster):
+def test_units_that_come_after_a_failover_follow_the_new_primary(cluster: Deployment):
     primary = cluster.primary()
     cluster.engine.scale(APP, 5)
     cluster.wait_until_right(5)
@@ -79,7 +79,7 @@ def test_units_that_come_after_a_failover_follow_the_new_primary(cluster: Cluste
     assert cluster.read_everywhere(KEY) == {"kept when a pod goes"}
 
 
-def test_removing_the_unit_of_the_primary_keeps_the_data(cluster: Cluster):
+def test_removing_the_unit_of_the_primary_keeps_the_data(cluster: Deployment):
     cluster.run(cluster.leader(), "switchover", unit=f"{APP}/4")
     assert cluster.primary() == f"{APP}/4"
     cluster.write(KEY, "kept when the primary's unit goes")
@@ -88,7 +88,7 @@ def test_removing_the_unit_of_the_primary_keeps_the_data(cluster: Cluster):
     assert cluster.read_everywhere(KEY) == {"kept when the primary's unit goes"}
 
 
-def test_a_rotation_gives_other_passwords_and_keeps_the_data(cluster: Cluster):
+def test_a_rotation_gives_other_passwords_and_keeps_the_data(cluster: Deployment):
     before = cluster.access()
     cluster.run(cluster.leader(), "rotate-passwords")
 
@@ -108,7 +108,7 @@ def test_a_rotation_gives_other_passwords_and_keeps_the_data(cluster: Cluster):
     cluster.until(accepted)
 
 
-def _accepts(cluster: Cluster, unit: str, access: wire.Access) -> bool:
+def _accepts(cluster: Deployment, unit: str, access: wire.Access) -> bool:
     address = cluster.addresses()[unit]
     try:
         wire.connect(address, wire.REDIS_PORT, access.redis_password).ping()
@@ -117,13 +117,13 @@ def _accepts(cluster: Cluster, unit: str, access: wire.Access) -> bool:
     return True
 
 
-def test_a_refresh_keeps_the_data(cluster: Cluster, charm: Path, image: dict[str, str]):
+def test_a_refresh_keeps_the_data(cluster: Deployment, charm: Path, image: dict[str, str]):
     cluster.write(KEY, "kept in a refresh")
     cluster.rolled(lambda: cluster.engine.refresh(APP, charm, image))
     assert cluster.read_everywhere(KEY) == {"kept in a refresh"}
 
 
-def test_tls_goes_on_and_off(cluster: Cluster, authority: Authority):
+def test_tls_goes_on_and_off(cluster: Deployment, authority: Authority):
     cluster.trust(authority.pem)
     for wanted in (True, False):
         cluster.engine.config(APP, {"enable-tls": wanted})
@@ -132,7 +132,7 @@ def test_tls_goes_on_and_off(cluster: Cluster, authority: Authority):
         assert cluster.read_everywhere(KEY) == {"kept in a refresh"}
 
 
-def test_from_no_unit_at_all_there_come_three_that_serve(cluster: Cluster):
+def test_from_no_unit_at_all_there_come_three_that_serve(cluster: Deployment):
     # Juju 4 gives them new volumes. Without data nobody begins who has not been told so.
     cluster.engine.config(APP, {"start-empty": True})
     cluster.engine.scale(APP, 0)

@@ -11,9 +11,8 @@ from typing import Any
 
 import pytest
 
-from tests.lab.cluster import Cluster
-
-FAILED = pytest.StashKey[bool]()
+from tests.lab.helpers.lab_cluster import Cluster
+from tests.lab.helpers.shared_cluster import FAILED, SharedCluster, healthy_cluster
 
 
 @pytest.hookimpl(wrapper=True)
@@ -38,75 +37,31 @@ def lab_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         yield
 
 
-class Shared:
-    """One formed cluster for the tests of a module; a new one after a test that failed."""
-
-    def __init__(self, make: Callable[[], Cluster]):
-        self._make = make
-        self._cluster: Cluster | None = None
-        self._is_formed = False
-
-    def get(self, units: int) -> Cluster:
-        if self._cluster is None or not self._is_formed:
-            # One that did not get right has stayed, for the report on the test that wanted it.
-            self.drop()
-            self._cluster = self._make()
-            self._cluster.form(units)
-            self._is_formed = True
-        if len(self._cluster.units()) != units:
-            self._cluster.restore(units)
-        return self._cluster
-
-    def drop(self) -> None:
-        self._is_formed = False
-        if self._cluster is not None:
-            cluster, self._cluster = self._cluster, None
-            cluster.destroy()
-
-
 @pytest.fixture(scope="module")
 def shared(tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest):
     """The cluster of this module, made when the first test wants it."""
     name = request.module.__name__.rsplit("test_", 1)[1].replace("_", "-")
     settings = getattr(request.module, "SETTINGS", {})
     config = getattr(request.module, "CONFIG", {})
-    found = Shared(lambda: Cluster(name, tmp_path_factory.mktemp(name), config, **settings))
+    found = SharedCluster(lambda: Cluster(name, tmp_path_factory.mktemp(name), config, **settings))
     yield found
     found.drop()
 
 
-def kept_right(shared: Shared, request: pytest.FixtureRequest, units: int) -> Iterator[Cluster]:
-    """Yield so many units, right before the test and by themselves right again after it."""
-    if request.session.stash.get(FAILED, False):
-        shared.drop()
-        request.session.stash[FAILED] = False
-    cluster = shared.get(units)
-    yield cluster
-    if request.node.stash.get(FAILED, False):
-        request.session.stash[FAILED] = True
-        return
-    try:
-        cluster.settle()
-        cluster.model.wait_idle(60, hold_s=0.3)
-    except BaseException:
-        request.session.stash[FAILED] = True
-        raise
-
-
 @pytest.fixture
-def pair(shared: Shared, request: pytest.FixtureRequest) -> Iterator[Cluster]:
+def pair(shared: SharedCluster, request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """Two units: half the hooks of three, for whatever needs no failover."""
-    yield from kept_right(shared, request, 2)
+    yield from healthy_cluster(shared, request, 2)
 
 
 @pytest.fixture
-def trio(shared: Shared, request: pytest.FixtureRequest) -> Iterator[Cluster]:
+def trio(shared: SharedCluster, request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """Three units, so that a majority is left when one is lost."""
-    yield from kept_right(shared, request, 3)
+    yield from healthy_cluster(shared, request, 3)
 
 
 @pytest.fixture
-def asked_for(request: pytest.FixtureRequest) -> Cluster:
+def pair_or_trio(request: pytest.FixtureRequest) -> Cluster:
     """The units that the test names, for what else it uses."""
     return request.getfixturevalue("pair" if "pair" in request.fixturenames else "trio")
 

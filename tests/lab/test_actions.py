@@ -13,7 +13,7 @@ import pytest
 
 from constants import DOWN_AFTER_LIMITS_MS
 from lab import LabError
-from tests.lab.cluster import APP, PORTS, Cluster, cli
+from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster, cli
 from trials.clients import checker, wire
 from trials.cluster import ClusterError
 

@@ -14,15 +14,15 @@ from datetime import datetime, timedelta, timezone
 import pytest
 
 from backup_request import RESTORE_STATE, name_at
-from tests.functional.test_agent_restore import KEY, OTHER_KEY
-from tests.lab.cluster import APP, Cluster
-from tests.lab.security.secured import Secured
-from tests.lab.security.test_tls import switch
-from tests.lab.test_damaged_log import SHORT_BASE, sh
+from tests.functional.helpers.restore import KEY, OTHER_KEY
+from tests.lab.helpers.backups import done, listed, lost_of_backup
+from tests.lab.helpers.damage import SHORT_BASE, sh
+from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.security.helpers.tls import switch
+from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import cluster as trials_cluster
 from trials import object_store
 from trials.authority import Authority
-from trials.clients import checker
 from trials.filling import fill_mb
 
 
@@ -38,13 +38,6 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
             yield made
     finally:
         made.destroy()
-
-
-def done(cluster: Cluster, unit: str, action: str, **params: str) -> dict[str, str]:
-    """Run an action and return its results."""
-    result = cluster.model.run(unit, action, params)
-    assert result.status == "completed", result
-    return result.results
 
 
 def logged(cluster: Cluster, *words: str) -> list[str]:
@@ -138,11 +131,6 @@ def test_the_schedule_needs_no_event_of_juju(cluster: Cluster):
     cluster.settle()
 
 
-def listed(cluster: Cluster) -> list[str]:
-    found = done(cluster, cluster.leader(), "list-backups", output="json")["backups"]
-    return [each["backup-id"] for each in json.loads(found)]
-
-
 @pytest.mark.long
 def test_of_a_month_of_nights_the_last_seven_are_kept(cluster: Cluster):
     by_hand = done(cluster, cluster.leader(), "create-backup")["backup-id"]
@@ -197,17 +185,6 @@ def encrypt(cluster: Cluster, name: str, key: str) -> None:
 
 def keys(cluster: Cluster, unit: str) -> set[str]:
     return set(filter(None, cluster.ask(unit, "redis", "KEYS order:*")))
-
-
-def lost_of_backup(cluster: Cluster, backup_s: float) -> dict[str, set[int]]:
-    """Return what the clients have lost but for what is newer than the restored backup."""
-    written, stored = cluster.writers.written(), cluster.writers.stored(cluster.access)
-    found = {
-        mode: set(checker.lost(writes, stored[cluster.writers.keys[mode]]))
-        - checker.newer_than(writes, stored[cluster.writers.keys[mode]], backup_s)
-        for mode, writes in written.items()
-    }
-    return {mode: numbers for mode, numbers in found.items() if numbers}
 
 
 def test_what_somebody_deletes_comes_back(cluster: Cluster):
@@ -318,7 +295,7 @@ def test_a_new_application_with_a_newer_server_restores_it(cluster: Cluster):
 @pytest.mark.long
 def test_with_tls_it_is_restored_too_and_no_redis_is_restarted(tmp_path):
     authority = Authority("of the units")
-    cluster = Secured("restore-tls", tmp_path)
+    cluster = TlsCluster("restore-tls", tmp_path)
     try:
         cluster.form(3, authority.issue("whatever").write(tmp_path))
         with object_store.related(cluster.model, APP, tmp_path):

@@ -14,7 +14,7 @@ import pytest
 from lab import bases
 from lab.client import cache
 from lab.packing import pack
-from tests.lab.cluster import APP, ROOT, Cluster
+from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 
 DEPLOYED, PACKED = "ubuntu@22.04", "ubuntu@24.04"
 UNITS = 3

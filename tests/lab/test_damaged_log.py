@@ -9,13 +9,12 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.lab.helpers.damage import KILL, LOG, SHORT_BASE, sh
 from trials.cluster import ROOT, Cluster
 from trials.waiting import until
 
 REPLICA_LIMIT_S = 15.0
 LIMIT_S = 300.0
-LOG = "cd /var/lib/redis/appendonlydir; part=$(ls *.incr.aof | tail -n 1)"
-KILL = "/charm/bin/pebble signal KILL redis"
 ZEROS = f"{LOG}; head -c 512 /dev/zero >>$part; {KILL}"
 """What a file system leaves of a file whose length it had written, but not its content."""
 HOLE = f"""{LOG}; size=$(wc -c <$part); half=$((size / 2))
@@ -26,7 +25,6 @@ at=$(head -c $at $part | grep -abo SET | tail -n 1 | cut -d: -f1)
 printf X | dd of=$part bs=1 seek=$((at + 1)) conv=notrunc; {KILL}"""
 """One letter in the name of a command: Redis ends over it, and its checker finds nothing."""
 PUT_BACK = """LC_ALL=C sed -n '2,${/^\\*[0-9]*\\r$/,$p}' *.end >whole"""
-SHORT_BASE = f"{LOG}; base=$(ls *.base.rdb); head -c 40 $base >../cut; cat ../cut >$base; {KILL}"
 
 
 @pytest.fixture
@@ -36,12 +34,6 @@ def cluster() -> Iterator[Cluster]:
         yield cluster
     finally:
         cluster.destroy()
-
-
-def sh(cluster: Cluster, unit: str, script: str) -> str:
-    done = cluster.model.exec(unit, "redis", ["sh", "-c", script])
-    assert done.returncode == 0, done.stderr
-    return done.stdout
 
 
 def is_right(cluster: Cluster, units: int, limit_s: float = LIMIT_S) -> None:

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.cluster import APP, Cluster
+from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials import object_store
 from trials.clients import checker
 from trials.clients.checker import WriteLog

@@ -16,7 +16,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from tests.lab.cluster import APP, PORTS, Cluster
+from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster
 from trials.clients import wire
 
 SETTINGS = {"storage_mb": 64, "lease_s": 4.0}

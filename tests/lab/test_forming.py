@@ -14,7 +14,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.lab.cluster import APP, PORTS, Cluster, cli, holders
+from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster, cli, holders
 
 MEANT = re.compile(r"\S*action-set( (redis-password|sentinel-password|username)=\S+)+ ")
 """The two results that are passwords; Juju takes the results of actions as arguments only."""

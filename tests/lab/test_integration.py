@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from lab import Model, sandbox
-from tests.lab.cluster import ROOT
+from tests.lab.helpers.lab_cluster import ROOT
 
 LIMIT_S = 2400
 PLUGINS = ("pytest_asyncio.plugin", "pytest_operator.plugin")

@@ -14,8 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.cluster import APP, Cluster
-from tests.lab.test_backups import done, listed, lost_of_backup
+from tests.lab.helpers.backups import done, listed, lost_of_backup
+from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials import object_store
 from trials.authority import Authority
 from trials.clients import checker

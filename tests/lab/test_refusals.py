@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.lab.clients.shops import Shop, charm
-from tests.lab.cluster import APP, Cluster, cli
+from tests.lab.clients.helpers.shops import Shop, charm
+from tests.lab.helpers.lab_cluster import APP, Cluster, cli
 
 pytestmark = pytest.mark.long
 

@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.lab.cluster import APP, PORTS, Cluster
+from tests.lab.helpers.lab_cluster import APP, PORTS, Cluster
 
 Make = Callable[..., Cluster]
 

@@ -14,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.cluster import APP, Cluster
+from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials.clients import checker
 from trials.cluster import TROUBLE
 

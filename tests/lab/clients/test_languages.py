@@ -12,12 +12,12 @@ from typing import Any
 
 import pytest
 
-from tests.lab.clients import programs
-from tests.lab.clients.programs import LANGUAGES, Program
-from tests.lab.clients.shops import Shop, charm
-from tests.lab.cluster import APP
-from tests.lab.security.checks import turn_on
-from tests.lab.security.secured import Secured
+from tests.lab.clients.helpers import programs
+from tests.lab.clients.helpers.programs import LANGUAGES, Program
+from tests.lab.clients.helpers.shops import Shop, charm
+from tests.lab.helpers.lab_cluster import APP
+from tests.lab.security.helpers.checks import turn_on
+from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
 from trials.clients import checker
 
@@ -38,7 +38,7 @@ def shop(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iter
     folder = tmp_path_factory.mktemp("languages")
     domain = "languages.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
-    cluster = Secured("languages", folder)
+    cluster = TlsCluster("languages", folder)
     cluster.form(3, resources=authority.issue(f"{APP}.{domain}", *names).write(folder))
     made = Shop(cluster, "shop", charm(folder))
     made.integrate()
@@ -52,7 +52,7 @@ def shop(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iter
 def given(shop: Shop, authority: Authority, request: pytest.FixtureRequest) -> dict[str, Any]:
     """What it was given by the relation, in plain text and with TLS."""
     cluster = shop.cluster
-    assert isinstance(cluster, Secured)
+    assert isinstance(cluster, TlsCluster)
     if request.param == "tls":
         turn_on(cluster, authority.pem)
         cluster.until(lambda: [] if shop.given()["ca"] else ["it has no authority"])

@@ -14,26 +14,35 @@ from pathlib import Path
 
 import pytest
 
-from lab import LabError
-from tests.lab.clients.shops import BEFORE, MORE_GAP_S, OPTION, SERVED_S, Shop, bar, charm
-from tests.lab.cluster import APP, ROOT, Cluster
-from tests.lab.security.checks import turn_on
-from tests.lab.security.secured import Secured
-from tests.lab.test_tools import made_to_fail
+from tests.lab.clients.helpers.relations import (
+    ENDPOINTS,
+    change_password,
+    comes_and_goes_while_tools_fail,
+    end,
+    goes_on_through,
+    is_open,
+    kill,
+    left,
+    lose,
+    move,
+    refresh,
+    replace_leader,
+    users,
+)
+from tests.lab.clients.helpers.shops import BEFORE, OPTION, SERVED_S, Shop, bar, charm
+from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from tests.lab.security.helpers.checks import turn_on
+from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
-from trials.clients import checker, wire
+from trials.clients import checker
 from trials.clients.checker import WriteLog
 from trials.clients.writer import WriterProcess
-from trials.cluster import ClusterError
 from trials.writers import named
 
 SETTINGS = {"service_delay_s": 0.1}
 MANY = Path(__file__).parent / "many-charm"
 GAP_S = 30.0
 """Many times what it takes on a machine that does nothing else."""
-TOOLS = {"relation-set", *(f"secret-{each}" for each in ("add", "set", "grant", "remove"))}
-"""The hook tools by which an application gets its user, and loses it."""
-ENDPOINTS = "one two three four five six seven eight nine ten".split()
 
 
 @pytest.fixture(scope="module")
@@ -42,75 +51,21 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture
-def shop(asked_for: Cluster, folder: Path) -> Iterator[Shop]:
+def shop(pair_or_trio: Cluster, folder: Path) -> Iterator[Shop]:
     """An application with the library of now, not related yet."""
-    made = Shop(asked_for, "shop", charm(folder))
+    made = Shop(pair_or_trio, "shop", charm(folder))
     yield made
-    end(asked_for, made)
+    end(pair_or_trio, made)
 
 
 @pytest.fixture
-def old(asked_for: Cluster, folder: Path) -> Iterator[Shop]:
+def old(pair_or_trio: Cluster, folder: Path) -> Iterator[Shop]:
     """An application with the library of before, not related yet."""
-    made = Shop(asked_for, "forum", charm(folder, BEFORE))
+    made = Shop(pair_or_trio, "forum", charm(folder, BEFORE))
     yield made
     made.remove()
-    asked_for.model.config(APP, {OPTION: ""})
-    asked_for.until(lambda: is_open(asked_for) + made.there())
-
-
-def end(cluster: Cluster, shop: Shop) -> None:
-    """Remove an application, and wait until nothing is left of it."""
-    shop.remove()
-    cluster.until(lambda: left(cluster) + shop.there())
-
-
-def rules_of(cluster: Cluster, unit: str, kind: str) -> list[str]:
-    """Return the rule of each user of a node, asked as who may do so with an open door too."""
-    secrets = cluster.model.secrets(APP).values()
-    (secret,) = [each for each in secrets if each["label"] == "credentials"]
-    password = secret["revisions"][str(secret["latest"])]["operator-password"]
-    rules = cluster.ask(unit, kind, "ACL LIST", user="operator", password=password)
-    assert any(rule.startswith("user operator on ") for rule in rules), rules
-    return rules
-
-
-def users(cluster: Cluster) -> dict[tuple[str, str], list[str]]:
-    """Return the rules of each user of each node, but for those of the charm's table."""
-    own = {"default", "operator", "replication", "sentinel", "peers", "exporter"}
-    # The administrator has a name of its own from the first open door on.
-    own |= {"admin"}
-    found: dict[tuple[str, str], list[str]] = {}
-    for unit in cluster.units():
-        for kind in ("redis", "sentinel"):
-            rules = rules_of(cluster, unit, kind)
-            found[unit, kind] = [rule for rule in rules if rule.split()[1] not in own]
-    return found
-
-
-def left(cluster: Cluster) -> list[str]:
-    """Return what of clients is left on nodes and in Juju, or which node does not say."""
-    try:
-        present = users(cluster)
-    except (ClusterError, LabError) as e:
-        return [str(e)]
-    found = [f"{place}: {rules}" for place, rules in present.items() for rules in rules]
-    secrets = cluster.model.secrets(APP).values()
-    return found + [str(each["label"]) for each in secrets if "relation-" in str(each["label"])]
-
-
-def is_open(cluster: Cluster) -> list[str]:
-    """Return the units that let somebody in without a password, or which node does not say."""
-    try:
-        return [
-            unit
-            for unit in cluster.units()
-            for kind in ("redis", "sentinel")
-            if any(" nopass " in rule for rule in rules_of(cluster, unit, kind))
-        ]
-    except (ClusterError, LabError) as e:
-        # As the door is closed, whoever came in by it is thrown out.
-        return [str(e)]
+    pair_or_trio.model.config(APP, {OPTION: ""})
+    pair_or_trio.until(lambda: is_open(pair_or_trio) + made.there())
 
 
 @pytest.mark.long
@@ -150,38 +105,6 @@ def test_it_writes_soon_after_integrate_and_is_shut_out_after_the_end(pair: Clus
     assert is_open(pair) == []
 
 
-def change_password(cluster: Cluster, shop: Shop, by_itself: bool = False) -> None:
-    """Give the user of an application another password; it goes on writing, and loses nothing."""
-    before, since_s = shop.given()["url"], time.monotonic()
-    user = before.partition("//")[2].partition(":")[0]
-
-    def refused() -> list[str]:
-        """Ask until no unit is still taking what the relation has brought."""
-        if by_itself:
-            result = cluster.model.run(shop.unit, "replace-password")
-        else:
-            result = cluster.model.run(cluster.leader(), "rotate-passwords", {"user": user})
-        assert result.status == "completed" or "try again" in result.message, result
-        return [] if result.status == "completed" else [result.message]
-
-    cluster.until(refused)
-    cluster.until(lambda: [] if shop.given()["url"] != before else ["it has the old one"])
-    changed_s = time.monotonic()
-    cluster.settle()
-    cluster.until(lambda: shop.not_served(changed_s))
-    assert shop.errors(since_s) == set()
-    assert shop.lost() == []
-
-    def not_one() -> list[str]:
-        """Say where there is not one user with one password."""
-        found = users(cluster).items()
-        return [
-            f"{node}: {rules}" for node, rules in found if [r.count(" #") for r in rules] != [1]
-        ]
-
-    cluster.until(not_one)
-
-
 @pytest.mark.long
 def test_a_new_password_breaks_nothing_and_ends_the_old_one(trio: Cluster, shop: Shop):
     shop.integrate()
@@ -191,40 +114,8 @@ def test_a_new_password_breaks_nothing_and_ends_the_old_one(trio: Cluster, shop:
     change_password(trio, shop, by_itself=True)
 
 
-def kill(cluster: Cluster) -> None:
-    cluster.model.kill_process(cluster.primary(), "redis", wire.SERVER)
-
-
-def move(cluster: Cluster) -> None:
-    cluster.switch_to(cluster.replicas()[0])
-
-
 def delete(cluster: Cluster) -> None:
     cluster.model.kill_pod(cluster.primary(), graceful=True)
-
-
-def lose(cluster: Cluster) -> None:
-    cluster.model.kill_pod(cluster.primary(), hold_s=6)
-
-
-def refresh(cluster: Cluster) -> None:
-    cluster.model.refresh(APP, ROOT)
-
-
-def goes_on_through(cluster: Cluster, shop: Shop, trouble: Callable[[Cluster], None]) -> None:
-    """Move the role of the primary while an application writes by the one name."""
-    told, since_s = len(shop.told()), time.monotonic()
-    trouble(cluster)
-    cluster.settle()
-    cluster.until(lambda: shop.not_served(time.monotonic() - 1))
-    follows = cluster.logs["follow"].read()
-    own_s = checker.longest_gap_s(follows, since_s, time.monotonic())
-    gap_s = shop.gap_s(since_s)
-    print(f"{trouble.__name__}: {gap_s:.2f} s, a client of Sentinel {own_s:.2f} s")
-    assert gap_s < own_s + bar(MORE_GAP_S)
-    assert shop.lost() == []
-    # The name stays, so nothing was told and nothing was started anew.
-    assert len(shop.told()) == told
 
 
 @pytest.mark.long
@@ -297,8 +188,8 @@ def test_an_old_library_that_is_let_in_writes_soon_and_through_a_refresh(trio: C
 NO_TLS = "forum uses an old redis library without TLS support"
 
 
-class Encrypted(Secured):
-    """As `Secured`; one of its clients is shut out by TLS, and the status says so."""
+class Encrypted(TlsCluster):
+    """As `TlsCluster`; one of its clients is shut out by TLS, and the status says so."""
 
     refuses = NO_TLS
 
@@ -372,14 +263,6 @@ def test_many_come_and_go_at_once_and_the_leader_dies_in_between(trio: Cluster, 
     assert "relation-" not in str(secret["revisions"][str(secret["latest"])])
 
 
-def replace_leader(cluster: Cluster) -> None:
-    """Kill the leader's pod in the middle of what it does, and have another lead."""
-    leader = cluster.leader()
-    time.sleep(1.5)
-    cluster.model.kill_pod(leader)
-    cluster.model.elect(next(unit for unit in sorted(cluster.units()) if unit != leader))
-
-
 @pytest.mark.long
 @pytest.mark.timeout(600)
 def test_hook_tools_that_fail_once_stop_no_relation(
@@ -387,18 +270,6 @@ def test_hook_tools_that_fail_once_stop_no_relation(
 ):
     cluster = make_cluster(1)
     comes_and_goes_while_tools_fail(cluster, Shop(cluster, "shop", charm(folder)), left)
-
-
-def comes_and_goes_while_tools_fail(
-    cluster: Cluster, shop: Shop, remains: Callable[[Cluster], list[str]]
-) -> None:
-    """Each of TOOLS fails once: the charm tries again, or Juju repeats the hook."""
-    cluster.model.settings({"tool_faults": ",".join(f"{name}@{APP}:1" for name in TOOLS)})
-    shop.integrate()
-    cluster.until(shop.not_served)
-    shop.part()
-    cluster.until(lambda: remains(cluster))
-    assert made_to_fail(cluster) == TOOLS
 
 
 @pytest.mark.long
@@ -471,8 +342,8 @@ class Client:
 
 
 @pytest.fixture
-def client(asked_for: Cluster, tmp_path: Path) -> Iterator[Client]:
-    made = Client(asked_for, tmp_path)
+def client(pair_or_trio: Cluster, tmp_path: Path) -> Iterator[Client]:
+    made = Client(pair_or_trio, tmp_path)
     yield made
     made.stop()
 

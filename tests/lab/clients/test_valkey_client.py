@@ -9,18 +9,16 @@ import json
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 import messages
 from lab import LabError
-from tests.lab.clients.shops import HERE, SERVED_S, bar
-from tests.lab.clients.tenants import FORMS, Tenant
-from tests.lab.clients.test_redis_relation import (
+from tests.lab.clients.helpers.relations import (
     ENDPOINTS,
     change_password,
     comes_and_goes_while_tools_fail,
+    given,
     goes_on_through,
     kill,
     lose,
@@ -29,14 +27,15 @@ from tests.lab.clients.test_redis_relation import (
     replace_leader,
     users,
 )
-from tests.lab.cluster import APP, Cluster
-from tests.lab.security.checks import turn_on
-from tests.lab.security.secured import Secured
+from tests.lab.clients.helpers.shops import HERE, SERVED_S, bar
+from tests.lab.clients.helpers.tenants import FORMS, Tenant
+from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.security.helpers.checks import turn_on
+from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
 from trials.cluster import ClusterError
 
 SETTINGS = {"service_delay_s": 0.1}
-LABEL = "valkey-client."
 
 
 @pytest.fixture(scope="module")
@@ -45,18 +44,14 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture(params=["v1", pytest.param("v0", marks=pytest.mark.long)])
-def tenant(asked_for: Cluster, folder: Path, request: pytest.FixtureRequest) -> Iterator[Tenant]:
+def tenant(
+    pair_or_trio: Cluster, folder: Path, request: pytest.FixtureRequest
+) -> Iterator[Tenant]:
     """An application that asks in one of the forms, not related yet."""
-    made = Tenant(asked_for, f"tenant-{request.param}", folder, request.param)
+    made = Tenant(pair_or_trio, f"tenant-{request.param}", folder, request.param)
     yield made
     made.remove()
-    asked_for.until(lambda: left(asked_for) + made.there())
-
-
-def given(cluster: Cluster) -> dict[str, dict[str, Any]]:
-    """Return the secrets that tenants have been given, by their labels."""
-    secrets = cluster.model.secrets(APP).values()
-    return {str(s["label"]): s for s in secrets if str(s["label"]).startswith(LABEL)}
+    pair_or_trio.until(lambda: left(pair_or_trio) + made.there())
 
 
 def left(cluster: Cluster) -> list[str]:
@@ -164,7 +159,7 @@ def test_a_request_that_makes_no_sense_fails_no_hook_and_ends_no_user(trio: Clus
 def test_their_programs_go_on_when_tls_is_turned_on(tmp_path: Path):
     authority, domain = Authority("tenants"), "tenants-tls.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
-    cluster = Secured("tenants-tls", tmp_path, service_delay_s=0.1)
+    cluster = TlsCluster("tenants-tls", tmp_path, service_delay_s=0.1)
     try:
         cluster.form(3, resources=authority.issue(f"{APP}.{domain}", *names).write(tmp_path))
         tenants = [Tenant(cluster, f"tenant-{form}", tmp_path, form) for form in FORMS]
@@ -190,7 +185,7 @@ def test_their_programs_go_on_when_tls_is_turned_on(tmp_path: Path):
 @pytest.mark.timeout(900)
 def test_ten_come_and_go_at_once_with_tls(tmp_path: Path):
     authority = Authority("tenants")
-    cluster = Secured("tenants", tmp_path, service_delay_s=0.1)
+    cluster = TlsCluster("tenants", tmp_path, service_delay_s=0.1)
     try:
         cluster.form(3, resources=authority.issue("redis").write(tmp_path))
         turn_on(cluster, authority.pem)

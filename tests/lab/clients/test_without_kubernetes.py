@@ -11,11 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.clients.shops import BEFORE, NOW, OPTION, TOLD_S, Shop, bar, charm
-from tests.lab.clients.tenants import FORMS, Tenant
-from tests.lab.clients.test_redis_relation import left
-from tests.lab.clients.test_valkey_client import given
-from tests.lab.cluster import APP, Cluster
+from tests.lab.clients.helpers.relations import given, left
+from tests.lab.clients.helpers.shops import BEFORE, NOW, OPTION, TOLD_S, Shop, bar, charm
+from tests.lab.clients.helpers.tenants import FORMS, Tenant
+from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials.clients import checker
 
 SETTINGS = {"kube_api": "forbidden"}

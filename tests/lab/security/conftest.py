@@ -9,25 +9,25 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.lab.cluster import Cluster
-from tests.lab.conftest import Shared, kept_right
-from tests.lab.security.rounds import UNITS
-from tests.lab.security.secured import Secured
+from tests.lab.helpers.lab_cluster import Cluster
+from tests.lab.helpers.shared_cluster import SharedCluster, healthy_cluster
+from tests.lab.security.helpers.rounds import UNITS
+from tests.lab.security.helpers.tls_cluster import TlsCluster
 
 
 @pytest.fixture(scope="module")
 def shared(
     tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest
-) -> Iterator[Shared]:
+) -> Iterator[SharedCluster]:
     """The cluster of this module, made when the first test wants it."""
     name = "sec-" + request.module.__name__.rsplit("test_", 1)[1].replace("_", "-")
-    kind = getattr(request.module, "CLUSTER", Secured)
-    found = Shared(lambda: kind(name, tmp_path_factory.mktemp(name)))
+    kind = getattr(request.module, "CLUSTER", TlsCluster)
+    found = SharedCluster(lambda: kind(name, tmp_path_factory.mktemp(name)))
     yield found
     found.drop()
 
 
 @pytest.fixture
-def steady(shared: Shared, request: pytest.FixtureRequest) -> Iterator[Cluster]:
+def steady(shared: SharedCluster, request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """As many units as this run has, right before the test and after it."""
-    yield from kept_right(shared, request, UNITS)
+    yield from healthy_cluster(shared, request, UNITS)

@@ -15,13 +15,10 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 
-from tests.lab.cluster import APP, PORTS
-from tests.lab.security.authority import authorities, follow_renewal, go_to_tls, served
-from tests.lab.security.checks import longest_gap_s, metrics, refused, secret, speaks
-from tests.lab.security.rotation import all_change_and_nobody_is_refused
-from tests.lab.security.rounds import ROUNDS, UNITS, bar, disturb
-from tests.lab.security.secured import Secured
-from tests.lab.security.stranger import (
+from tests.lab.helpers.lab_cluster import APP, PORTS
+from tests.lab.security.helpers.authority import authorities, follow_renewal, go_to_tls, served
+from tests.lab.security.helpers.checks import longest_gap_s, metrics, refused, secret, speaks
+from tests.lab.security.helpers.leaks import (
     answers,
     inside,
     leaks,
@@ -30,18 +27,21 @@ from tests.lab.security.stranger import (
     unexpected_ports,
     values,
 )
-from tests.lab.security.visited import WATCHERS, Visited
+from tests.lab.security.helpers.related_cluster import OBSERVABILITY, RelatedCluster
+from tests.lab.security.helpers.rotation import all_change_and_nobody_is_refused
+from tests.lab.security.helpers.rounds import ROUNDS, UNITS, bar, disturb
+from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
 from trials.columns import RedisColumns
 
-CLUSTER = Visited
+CLUSTER = RelatedCluster
 """Of all tests here."""
 TLS_ALERT = 0x15
 STRICT_S = {"issue": 0.2, "authority": 1.0}
 
 
 @pytest.fixture
-def related(steady: Visited) -> Visited:
+def related(steady: RelatedCluster) -> RelatedCluster:
     """The same cluster with TLS, which stays on; the certificates come from an authority."""
     if not steady.access.ca:
         go_to_tls(steady)
@@ -50,7 +50,7 @@ def related(steady: Visited) -> Visited:
 
 
 @pytest.mark.long
-def test_no_user_is_without_a_password_while_applications_come(steady: Visited):
+def test_no_user_is_without_a_password_while_applications_come(steady: RelatedCluster):
     for node, rules in steady.rules.items():
         names = {rule.split()[1] for rule in rules if rule}
         # One has come by each kind of relation: relation-N, and relation-N-one.
@@ -58,7 +58,7 @@ def test_no_user_is_without_a_password_while_applications_come(steady: Visited):
         assert [rule for rule in rules if " nopass " in rule] == [], node
 
 
-def test_all_passwords_change_and_nothing_secret_lies_about(steady: Secured, tmp_path: Path):
+def test_all_passwords_change_and_nothing_secret_lies_about(steady: TlsCluster, tmp_path: Path):
     before = values(steady)
     # Of the users that applications have got as well.
     assert len([name for name in before if name.endswith(" password")]) == 2
@@ -70,7 +70,7 @@ def test_all_passwords_change_and_nothing_secret_lies_about(steady: Secured, tmp
     assert refused(steady) == []
 
 
-def test_the_search_finds_what_is_there(steady: Secured):
+def test_the_search_finds_what_is_there(steady: TlsCluster):
     unit = next(iter(steady.units()))
     steady.model.exec(unit, "redis", ["sh", "-c", "echo planted-value >/tmp/p; chmod 644 /tmp/p"])
     found = inside(steady, unit, "redis", {"planted": "planted-value"})
@@ -79,12 +79,12 @@ def test_the_search_finds_what_is_there(steady: Secured):
 
 
 @pytest.mark.timeout(400)
-def test_no_port_lets_a_stranger_in(steady: Secured):
+def test_no_port_lets_a_stranger_in(steady: TlsCluster):
     assert unexpected_ports(steady) == []
     assert not_refused(answers(steady, authority=None)) == []
 
 
-def test_a_user_without_password_is_found(steady: Secured):
+def test_a_user_without_password_is_found(steady: TlsCluster):
     unit, status = next(iter(steady.units().items()))
     for kind, port in PORTS.items():
         steady.ask(unit, kind, "ACL SETUSER anybody on nopass +ping")
@@ -94,7 +94,7 @@ def test_a_user_without_password_is_found(steady: Secured):
         assert found == [(repr(question), "+OK\r\n+PONG\r\n")]
 
 
-def test_the_exporter_gives_its_password_to_nobody(steady: Secured):
+def test_the_exporter_gives_its_password_to_nobody(steady: TlsCluster):
     """Whoever asks it to scrape another address must not get its login there."""
     program = r"""
 import json, socket, sys, threading, urllib.request
@@ -130,11 +130,13 @@ print(json.dumps(got))
 
 @pytest.mark.long
 @pytest.mark.timeout(400)
-def test_those_who_watch_bring_no_stranger_and_learn_no_secret(steady: Visited):
-    steady.relate(WATCHERS)
+def test_those_who_watch_bring_no_stranger_and_learn_no_secret(steady: RelatedCluster):
+    steady.relate(OBSERVABILITY)
     steady.settle()
     steady.model.wait_idle(60, hold_s=1.0)
-    assert {name.partition(":")[0] for name in steady.model.databags(APP)} >= dict(WATCHERS).keys()
+    assert {name.partition(":")[0] for name in steady.model.databags(APP)} >= dict(
+        OBSERVABILITY
+    ).keys()
     assert leaks(steady, values(steady)) == []
     assert unexpected_ports(steady) == []
     assert not_refused(answers(steady, authority=None)) == []
@@ -142,7 +144,7 @@ def test_those_who_watch_bring_no_stranger_and_learn_no_secret(steady: Visited):
 
 @pytest.mark.long
 @pytest.mark.timeout(400)
-def test_no_user_lacks_a_right_in_the_life_of_an_application(steady: Secured):
+def test_no_user_lacks_a_right_in_the_life_of_an_application(steady: TlsCluster):
     """A right that lacks leaves an entry in ACL LOG, for as long as that process runs."""
 
     def settled(units: int) -> None:
@@ -170,7 +172,7 @@ def test_no_user_lacks_a_right_in_the_life_of_an_application(steady: Secured):
     settled(UNITS)
 
 
-def test_each_unit_has_a_certificate_with_its_names(related: Secured):
+def test_each_unit_has_a_certificate_with_its_names(related: TlsCluster):
     table = json.loads(related.model.run(related.leader(), "status").results["json"])
     ends = {row["unit"]: row["certificate-end"] for row in table}
     for unit in related.units():
@@ -189,7 +191,7 @@ def test_each_unit_has_a_certificate_with_its_names(related: Secured):
     assert refused(related) == []
 
 
-def test_the_status_of_the_lab_follows_tls_and_runs_no_action(related: Secured):
+def test_the_status_of_the_lab_follows_tls_and_runs_no_action(related: TlsCluster):
     since = len(related.model.hooks())
     shown = RedisColumns(related.model)
     columns = shown.of(related.model.status())
@@ -201,7 +203,7 @@ def test_the_status_of_the_lab_follows_tls_and_runs_no_action(related: Secured):
 
 
 @pytest.mark.timeout(400)
-def test_no_port_lets_a_stranger_in_and_none_speaks_plain_text(related: Secured):
+def test_no_port_lets_a_stranger_in_and_none_speaks_plain_text(related: TlsCluster):
     assert unexpected_ports(related) == []
     for question, reply in answers(related, authority=None, attempts=[["PING"]]):
         # An alert of TLS, or nothing.
@@ -215,7 +217,7 @@ def test_no_port_lets_a_stranger_in_and_none_speaks_plain_text(related: Secured)
     assert not_refused(answers(related, authorities(related))) == []
 
 
-def test_nothing_secret_lies_about_with_tls(related: Secured):
+def test_nothing_secret_lies_about_with_tls(related: TlsCluster):
     wanted = values(related)
     assert len([name for name in wanted if "private-key" in name]) == len(related.units())
     assert leaks(related, wanted) == []
@@ -226,7 +228,7 @@ def test_nothing_secret_lies_about_with_tls(related: Secured):
 @pytest.mark.parametrize("number", range(ROUNDS))
 @pytest.mark.parametrize("change", ["issue", "authority"])
 def test_new_certificates_and_a_new_authority_break_nothing(
-    related: Secured, change: str, number: int
+    related: TlsCluster, change: str, number: int
 ):
     before, primary, old = served(related), related.primary(), authorities(related)
     started_s = time.monotonic()

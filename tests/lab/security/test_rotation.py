@@ -9,28 +9,30 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.cluster import APP
-from tests.lab.security.checks import refused, secret
-from tests.lab.security.rotation import (
+from tests.lab.helpers.lab_cluster import APP
+from tests.lab.security.helpers.checks import refused, secret
+from tests.lab.security.helpers.rotation import (
     USERS,
     all_change_and_nobody_is_refused,
     not_settled,
     passwords,
     rotate,
 )
-from tests.lab.security.rounds import ROUNDS
-from tests.lab.security.secured import Secured
+from tests.lab.security.helpers.rounds import ROUNDS
+from tests.lab.security.helpers.tls_cluster import TlsCluster
 
 
 # `make test` has the same rotation in test_leaks.py.
 @pytest.mark.long
 @pytest.mark.parametrize("number", range(ROUNDS))
-def test_all_passwords_change_and_nobody_is_refused(steady: Secured, tmp_path: Path, number: int):
+def test_all_passwords_change_and_nobody_is_refused(
+    steady: TlsCluster, tmp_path: Path, number: int
+):
     all_change_and_nobody_is_refused(steady, tmp_path, number)
 
 
 @pytest.mark.long
-def test_the_new_passwords_hold_after_a_failover_and_a_new_pod(trio: Secured):
+def test_the_new_passwords_hold_after_a_failover_and_a_new_pod(trio: TlsCluster):
     serial = rotate(trio)
     trio.until(lambda: not_settled(trio, serial))
     trio.follow_passwords()
@@ -40,7 +42,7 @@ def test_the_new_passwords_hold_after_a_failover_and_a_new_pod(trio: Secured):
 
 
 @pytest.mark.long
-def test_one_user_can_be_chosen(trio: Secured):
+def test_one_user_can_be_chosen(trio: TlsCluster):
     before = passwords(trio)
     serial = rotate(trio, user="replication")
     trio.until(lambda: not_settled(trio, serial))
@@ -49,7 +51,7 @@ def test_one_user_can_be_chosen(trio: Secured):
 
 
 @pytest.mark.long
-def test_a_leader_that_dies_in_the_middle_is_followed_by_another(trio: Secured):
+def test_a_leader_that_dies_in_the_middle_is_followed_by_another(trio: TlsCluster):
     before = passwords(trio)
     serial = rotate(trio)
     leader = trio.leader()
@@ -64,7 +66,7 @@ def test_a_leader_that_dies_in_the_middle_is_followed_by_another(trio: Secured):
 
 
 @pytest.mark.long
-def test_the_operator_can_choose_and_choose_wrong(trio: Secured):
+def test_the_operator_can_choose_and_choose_wrong(trio: TlsCluster):
     leader = trio.leader()
     chosen = "chosen-by-the-operator"
     model = trio.model

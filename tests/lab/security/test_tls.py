@@ -7,22 +7,19 @@ from __future__ import annotations
 
 import functools
 import json
-import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from tests.lab.cluster import APP
-from tests.lab.security.checks import longest_gap_s, metrics, refused, speaks, tls_not
-from tests.lab.security.rounds import ROUNDS, disturb
-from tests.lab.security.secured import Secured
+from tests.lab.helpers.lab_cluster import APP
+from tests.lab.security.helpers.checks import metrics, refused, speaks
+from tests.lab.security.helpers.rounds import ROUNDS
+from tests.lab.security.helpers.tls import SWITCH_LIMIT_S, UNITS, switch
+from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
 
 SWITCH_GAP_S = 3.0
-UNITS = 3
-SWITCH_LIMIT_S = 240.0
-"""For a busy machine: it takes a dozen hooks of each unit."""
 
 
 @pytest.fixture(scope="module")
@@ -31,10 +28,10 @@ def authority() -> Authority:
 
 
 @pytest.fixture(scope="module")
-def filed(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
+def filed(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Iterator[TlsCluster]:
     """Three units with the certificate files, in plain text."""
     folder = tmp_path_factory.mktemp("files")
-    cluster = Secured("sec-files", folder)
+    cluster = TlsCluster("sec-files", folder)
     files = authority.issue("whatever").write(folder)
     # As some editors write it, with a comment.
     path = Path(files["ca-cert-file"])
@@ -44,27 +41,10 @@ def filed(authority: Authority, tmp_path_factory: pytest.TempPathFactory) -> Ite
     cluster.destroy()
 
 
-def switch(cluster: Secured, on: bool, authority: Authority, number: int) -> tuple[float, bool]:
-    """Turn TLS on or off.
-
-    Returns:
-        The longest time without a write meanwhile, in seconds, and whether a pod was killed.
-    """
-    cluster.use_tls(authority.pem, either=True)
-    started_s = time.monotonic()
-    cluster.model.config(APP, {"enable-tls": on})
-    killed = disturb(cluster, number)
-    cluster.until(lambda: tls_not(cluster, "tls" if on else "plain"), limit_s=SWITCH_LIMIT_S)
-    cluster.settle(UNITS)
-    gap_s = longest_gap_s(cluster, started_s)
-    cluster.use_tls(authority.pem if on else "")
-    return gap_s, killed
-
-
 @pytest.mark.long
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize("number", range(ROUNDS))
-def test_tls_goes_on_and_off_under_load(filed: Secured, authority: Authority, number: int):
+def test_tls_goes_on_and_off_under_load(filed: TlsCluster, authority: Authority, number: int):
     if filed.access.ca:
         switch(filed, False, authority, -1)
     primary = filed.primary()
@@ -86,7 +66,7 @@ def test_tls_goes_on_and_off_under_load(filed: Secured, authority: Authority, nu
 
 
 @pytest.mark.long
-def test_a_new_pod_comes_back_with_tls(filed: Secured):
+def test_a_new_pod_comes_back_with_tls(filed: TlsCluster):
     filed.model.kill_pod(filed.primary())
     filed.settle(UNITS)
     assert refused(filed) == []
@@ -95,7 +75,7 @@ def test_a_new_pod_comes_back_with_tls(filed: Secured):
 @pytest.mark.long
 @pytest.mark.timeout(600)
 def test_files_are_renewed_one_by_one_while_the_service_goes_on(
-    filed: Secured, authority: Authority, tmp_path: Path
+    filed: TlsCluster, authority: Authority, tmp_path: Path
 ):
     """Each attach rolls all pods, and between the two the files do not fit each other."""
     newer = authority.issue("newer").write(tmp_path)

@@ -1,0 +1,157 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the tests of the pod agent share."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import secrets
+import signal
+import subprocess
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from typing import Any
+
+import constants as c
+from redis_node import connect
+from tests.functional.helpers.real_cluster import (
+    ACCESS,
+    PATIENCE_S,
+    Node,
+    RealCluster,
+    patiently,
+)
+
+NOTICE = f"notify {c.NOTICE_KEY}"
+Apart = Callable[..., RealCluster]
+LOOK_UPS = ("LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1")
+"""How Redis and Sentinel look names up."""
+KEYS = 4000
+"""How many ``fill`` writes."""
+
+
+def started_as(node: Node) -> str:
+    """Return what the latest guarded start has said so far."""
+    return node.log("redis").rsplit("guarded start: ", 1)[-1].splitlines()[0]
+
+
+def says(node: Node, text: str) -> None:
+    patiently(lambda: text in node.log("redis"), f"the guarded start says: {text}")
+
+
+def forget_log(node: Node) -> None:
+    path = node.directory / "redis.log"
+    if path.exists():
+        # Whoever writes to it goes on at its end.
+        os.truncate(path, 0)
+
+
+def start_alone(cluster: RealCluster, tools: str = "") -> Node:
+    """Start the only node of an application as its primary; ``tools``: see ``Node.spawn``."""
+    (node,) = cluster.nodes.values()
+    cluster.start_sentinels()
+    node.inside(c.EMPTY_PRIMARY_PERMIT).touch()
+    node.start_redis(tools)
+    patiently(lambda: node.redis.view().is_primary, "it is primary")
+    return node
+
+
+def left_alone(real_cluster: RealCluster) -> Node:
+    """Return the primary, which no Sentinel misses until ``settle``, however slow the machine."""
+    for host in real_cluster.hosts:
+        real_cluster.sentinel(host).set_option("down-after-milliseconds", "600000")
+    return real_cluster.nodes[real_cluster.primary]
+
+
+def hand_over(node: Node, *target: str) -> int:
+    """Order a handover from a node, as the charm does; return the exit code."""
+    (node.directory / "hand-over.log").unlink(missing_ok=True)
+    process = node.spawn(c.AGENT, "hand-over", node.host, *target, log="hand-over")
+    return process.wait(timeout=PATIENCE_S)
+
+
+@contextlib.contextmanager
+def claim(node: Node) -> Iterator[None]:
+    """Hold the handover lock, as whoever moves the role of that primary."""
+    with connect(node.host, c.REDIS_PORT, ACCESS) as client, client.pubsub() as held:
+        held.subscribe(c.HANDOVER_CHANNEL)
+        assert held.get_message(timeout=PATIENCE_S)
+        yield
+
+
+@contextlib.contextmanager
+def waking(node: Node) -> Iterator[subprocess.Popen[bytes]]:
+    """Run the service that sends the charm notices."""
+
+    def listens() -> bool:
+        try:
+            os.close(os.open(node.inside(f"{c.CONFIG_DIR}/requests"), os.O_WRONLY | os.O_NONBLOCK))
+        except OSError:
+            return False
+        return True
+
+    process = node.spawn(c.AGENT, "wake-charm", log="wake")
+    try:
+        patiently(listens, "it listens")
+        yield process
+    finally:
+        os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
+
+
+def is_up(node: Node) -> bool:
+    return node.redis.view() is not None
+
+
+def answers(node: Node) -> bool:
+    try:
+        return is_up(node)
+    except Exception:
+        return False
+
+
+def asks_for(node: Node) -> int:
+    """Return how many replicas a primary must see to take a write."""
+    return node.redis.view(["min-replicas-to-write"]).write_guard
+
+
+def fill(node: Node) -> None:
+    with node.client() as client, client.pipeline(transaction=False) as batch:
+        for number in range(KEYS):
+            batch.set(f"filler:{number}", secrets.token_hex(50))
+        batch.execute()
+
+
+def slow_to_load(node: Node) -> None:
+    """Have the Redis of a node need 20 s for its data, from its next start on."""
+    with node.client() as client:
+        client.bgrewriteaof()
+        patiently(lambda: has_rewritten(client.info("persistence")), "all is in its base file")
+    conf = node.inside(c.REDIS_CONF)
+    slow = "key-load-delay 5000\nloading-process-events-interval-bytes 1024\n"
+    conf.write_text(conf.read_text() + slow)
+
+
+def soon_loaded(node: Node) -> None:
+    """Let the rest of the data take no longer than usual, and what is copied later too."""
+    with node.client() as client:
+        client.config_set("key-load-delay", 0)
+
+
+def has_rewritten(info: dict[str, Any]) -> bool:
+    under_way = info["aof_rewrite_in_progress"] or info["aof_rewrite_scheduled"]
+    return not under_way and info["aof_base_size"] > 50 * KEYS
+
+
+def end(node: Node) -> int:
+    """Stop the service of Redis as Pebble does; return its exit code."""
+    return node.stop().wait(timeout=PATIENCE_S)
+
+
+def persist(cluster: RealCluster, how: str) -> None:
+    """Have the charm's files say what is on the volumes."""
+    for node in cluster.nodes.values():
+        node.config = replace(node.config, persistence=how)
+        node.write_files()

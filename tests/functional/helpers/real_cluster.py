@@ -1,0 +1,602 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Real Redis and Sentinel processes, each node on its own loopback address.
+
+A node sees the fixed paths of the workload containers (``/etc/redis-k8s``, ``/var/lib/redis``,
+``/charm/bin/pebble``) in a mount namespace of its own, so the pod agent runs as it is and nothing
+is written to the host. Two things differ from a pod: the servers listen at the node's address, not
+at ``127.0.0.1``, as ``cluster.json`` says; and Pebble's ``notify`` writes into a file.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import shutil
+import signal
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import redis
+from redis.backoff import NoBackoff
+from redis.retry import Retry
+
+import constants as c
+import pod_files
+from access import Access
+from constants import ELIGIBLE, SENTINEL_PERIODS_MS
+from decisions.redis_config import FAILOVER_TIMEOUT_MS
+from errors import RedisClientError, RefusedError
+from lab.programs import program
+from options import Config
+from redis_node import RedisNode
+from sentinel import Sentinel
+from state import ClusterState, Image
+from tests.unit.states import CREDENTIALS
+
+APP = "redis-k8s"
+ACCESS = Access(APP, CREDENTIALS["operator"])
+IMAGE = Image(server="redis-server", user="redis", group="redis")
+ROOT = Path(__file__).parents[3]
+DOWN_AFTER_MS = 2000
+PATIENCE_S = 120.0
+"""How long a busy machine may take for what normally takes seconds."""
+ONCE = Retry(NoBackoff(), 0)
+"""For clients: by default redis-py tries a refused password again, for up to 20 seconds."""
+
+_ENTER = """
+set -e
+root=$1 node=$2 path=$3 tools=$4 agent=$5
+shift 5
+mount -t tmpfs tmpfs "$root"
+for entry in dev proc bin sbin lib lib32 lib64 usr; do
+    from=$tools/$entry
+    case $entry in dev|proc) from=/$entry ;; esac
+    if [ -L "$from" ]; then cp -a "$from" "$root/$entry"
+    elif [ -d "$from" ]; then mkdir "$root/$entry"; mount --rbind "$from" "$root/$entry"
+    fi
+done
+cd "$root"
+mkdir -p etc/redis-k8s opt/redis-k8s charm tmp var/lib/redis
+for entry in passwd group hosts nsswitch.conf resolv.conf ld.so.cache alternatives; do
+    [ ! -e "/etc/$entry" ] || cp -a "/etc/$entry" "$root/etc/"
+done
+mount --bind "$node/etc" "$root/etc/redis-k8s"
+mount --bind "$node/charm" "$root/charm"
+mount --bind "$node/data" "$root/var/lib/redis"
+mount --bind "$agent" "$root/opt/redis-k8s"
+[ ! -d "$node/run" ] || cp -a "$node/run" "$root/var/"
+PATH="$PATH:/usr/sbin:/sbin"
+exec chroot "$root" /usr/bin/env -i PATH="$path" "$@"
+"""
+_PEBBLE = """#!/bin/sh
+echo "$@" >>/charm/notices
+"""
+
+
+def patiently(condition: Callable[[], bool], what: str, within_s: float = PATIENCE_S) -> None:
+    """Return when a condition holds; a node that does not answer counts as not yet."""
+    deadline = time.monotonic() + within_s
+    while True:
+        error: Exception | None = None
+        try:
+            if condition():
+                return
+        except (RedisClientError, redis.RedisError) as e:
+            error = e
+        if time.monotonic() > deadline:
+            raise AssertionError(f"not within {within_s} s: {what} ({error})") from error
+        time.sleep(0.05)
+
+
+def _is_dead(process: Path) -> bool:
+    """Whether a process has ended and waits for its parent."""
+    with contextlib.suppress(OSError):
+        return ") Z " in (process / "stat").read_text()
+    return True
+
+
+class Node:
+    """One Redis and one Sentinel, as in a pod."""
+
+    def __init__(self, directory: Path, host: str, planned: tuple[str, ...]):
+        self.host = host
+        self.planned = planned
+        self.directory = directory
+        self.config = Config(down_after_ms=DOWN_AFTER_MS)
+        self._processes: dict[str, subprocess.Popen[bytes]] = {}
+        for name in ("etc/live", "data/sentinel", "charm/bin", "charm/shims", "root"):
+            (directory / name).mkdir(parents=True)
+        self.script("charm/bin/pebble", _PEBBLE)
+        self.write_files()
+
+    @property
+    def state(self) -> ClusterState:
+        return ClusterState(
+            app=APP,
+            host=self.host,
+            planned=self.planned,
+            credentials=CREDENTIALS,
+            config=self.config,
+        )
+
+    def script(self, name: str, text: str) -> None:
+        path = self.directory / name
+        path.write_text(text)
+        path.chmod(0o755)
+
+    def write_files(self, **changes: object) -> None:
+        """Write what the charm would write; the addresses to listen on are the node's own."""
+        cluster_state = replace(self.state, **changes)  # type: ignore[arg-type]
+        files = (
+            *pod_files.sentinel_files(cluster_state, IMAGE),
+            *pod_files.redis_files(cluster_state, IMAGE),
+        )
+        for file in {file.path: file for file in files}.values():
+            path = self.inside(file.path)
+            text = self._bound(file.text)
+            if file.path == c.CLUSTER_JSON:
+                limits = {"tend": 2 * 10**8, "ready": 0}
+                text = json.dumps({**json.loads(text), "local": self.host, "limits": limits})
+            # As Pebble does, in one moment.
+            fresh = path.with_name(f".{path.name}")
+            fresh.write_text(text)
+            fresh.chmod(file.mode)
+            fresh.replace(path)
+
+    def set(self, **values: object) -> None:
+        """Let the pod agent read other values, until the files are written anew.
+
+        Args:
+            values: fields of ``Cluster`` or ``Limits``, see agent/cluster.go; times in seconds.
+        """
+        path = self.inside(c.CLUSTER_JSON)
+        cluster = json.loads(path.read_text())
+        for name, value in values.items():
+            if name in cluster:
+                cluster[name] = value
+            else:
+                limit = value if name == "largeBytes" else round(float(str(value)) * 10**9)
+                cluster.setdefault("limits", {})[name] = limit
+        fresh = path.with_name(".cluster.json")
+        fresh.write_text(json.dumps(cluster))
+        fresh.replace(path)
+
+    def write_sentinel_conf(self, primary: str, **changes: object) -> None:
+        cluster_state = replace(self.state, **changes)  # type: ignore[arg-type]
+        conf = pod_files.sentinel_conf(cluster_state, primary)
+        self.inside(conf.path).write_text(self._bound(conf.text))
+
+    def _bound(self, text: str) -> str:
+        return text.replace("bind * -::*", f"bind {self.host}")
+
+    def inside(self, path: str) -> Path:
+        """Return where a path of the workload containers lies outside."""
+        for prefix, name in (
+            (c.CONFIG_DIR, "etc"),
+            (c.STORAGE_DIR, "data"),
+            ("/charm", "charm"),
+        ):
+            if path.startswith(prefix):
+                return self.directory / name / path.removeprefix(prefix).lstrip("/")
+        raise ValueError(path)
+
+    def spawn(
+        self, *argv: str, log: str, through: Sequence[str] = (), tools: str = ""
+    ) -> subprocess.Popen[bytes]:
+        """Start a program with the node's files; its output goes to a log of that name.
+
+        Args:
+            argv: the program.
+            log: what its log is called.
+            through: words of a program on the host that starts the rest in a network of its own.
+            tools: the root of an image whose programs it finds, in place of the machine's.
+        """
+        namespaces = ["--mount"] if os.geteuid() == 0 else ["--mount", "--map-root-user"]
+        path = "/charm/shims:/usr/local/bin:/usr/bin:/bin"
+        agent = str(program(ROOT / "agent", "pod-agent").parent)
+        network = ["--net", *through] if through else []
+        with (self.directory / f"{log}.log").open("ab") as output:
+            return subprocess.Popen(
+                ["unshare", *namespaces, *network, "sh", "-c", _ENTER, "sh",
+                 str(self.directory / "root"), str(self.directory), path, tools, agent, *argv],
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True,
+            )  # fmt: skip
+
+    def run(self, *argv: str) -> int:
+        """Run a program with the node's files to its end; return its exit code."""
+        return self.spawn(*argv, log="run").wait(timeout=PATIENCE_S)
+
+    def start_redis(self, tools: str = "") -> None:
+        """Start Redis as its Pebble service does: through the guarded start; see ``spawn``."""
+        self._start("redis", c.AGENT, "run-redis", tools=tools)
+
+    def start_sentinel(self, *argv: str) -> None:
+        """Start Sentinel, by default from its file as it is."""
+        self._start("sentinel", *(argv or ("redis-server", c.SENTINEL_CONF, "--sentinel")))
+
+    def _start(self, name: str, *argv: str, tools: str = "") -> None:
+        if not self.runs(name):
+            self._processes[name] = self.spawn(*argv, log=name, tools=tools)
+
+    def runs(self, name: str) -> bool:
+        process = self._processes.get(name)
+        return process is not None and process.poll() is None
+
+    def pid(self, name: str) -> int:
+        """Return the process of the server that runs under that name."""
+        pid = self._processes[name].pid
+        # Any thread of the pod agent may have started the server; Sentinel has other children.
+        for children in Path(f"/proc/{pid}/task").glob("*/children"):
+            with contextlib.suppress(OSError):
+                for child in children.read_text().split():
+                    if "-server" in Path(f"/proc/{child}/comm").read_text():
+                        return int(child)
+        return pid
+
+    def handles(self, event: str) -> bool:
+        """Whether the pod agent runs for an event of Sentinel."""
+        pid = self.pid("sentinel")
+        for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+            with contextlib.suppress(OSError):
+                if event in Path(f"/proc/{child}/cmdline").read_text().split("\0"):
+                    return True
+        return False
+
+    @property
+    def agent_pid(self) -> int:
+        """The pod agent that has started Redis."""
+        return self._processes["redis"].pid
+
+    def wipe(self) -> None:
+        """Empty Redis' part of the volume."""
+        for path in self.inside(c.STORAGE_DIR).iterdir():
+            if path.name == "appendonlydir":
+                shutil.rmtree(path)
+            elif path.is_file():
+                path.unlink()
+
+    def stop(self) -> subprocess.Popen[bytes]:
+        """Tell the service of Redis to end, as Pebble does; return its process."""
+        process = self._processes["redis"]
+        os.killpg(process.pid, signal.SIGTERM)
+        return process
+
+    def kill(self, *names: str) -> None:
+        """End processes at once, as a crash would, and wait until they are gone."""
+        for name in names or tuple(self._processes):
+            if name not in self._processes:
+                continue
+            with contextlib.suppress(OSError):
+                server = Path(f"/proc/{self.pid(name)}")
+                # The scripts of Sentinel too.
+                os.killpg(self._processes[name].pid, signal.SIGKILL)
+                patiently(lambda at=server: not at.exists() or _is_dead(at), "the server is gone")
+            self._processes.pop(name).wait()
+
+    def freeze(self, *names: str) -> None:
+        """Stop processes where they stand: connections stay open, nothing answers."""
+        self._signal(signal.SIGSTOP, names)
+
+    def thaw(self) -> None:
+        self._signal(signal.SIGCONT, ())
+
+    def _signal(self, number: signal.Signals, names: tuple[str, ...]) -> None:
+        for name, process in self._processes.items():
+            if process.poll() is None and (name in names or not names):
+                os.kill(self.pid(name), number)
+
+    def log(self, name: str) -> str:
+        path = self.directory / f"{name}.log"
+        return path.read_text() if path.exists() else ""
+
+    @property
+    def notices(self) -> list[str]:
+        path = self.directory / "charm/notices"
+        return path.read_text().splitlines() if path.exists() else []
+
+    @property
+    def redis(self) -> RedisNode:
+        return RedisNode(self.host, ACCESS)
+
+    @property
+    def sentinel(self) -> Sentinel:
+        return Sentinel(self.host, ACCESS)
+
+    def client(self, port: int = c.REDIS_PORT, timeout_s: float = 5.0) -> redis.Redis:
+        """Return a client as an application has one, without the charm's adapters."""
+        password = (
+            CREDENTIALS["default"] if port == c.REDIS_PORT else CREDENTIALS["sentinel-default"]
+        )
+        return redis.Redis(
+            self.host,
+            port,
+            password=password,
+            decode_responses=True,
+            socket_timeout=timeout_s,
+            retry=ONCE,
+        )
+
+
+class RealCluster:
+    """Nodes that form one application; the same words as ``fakes.Cluster``."""
+
+    app = APP
+    access = ACCESS
+    watcher_password = CREDENTIALS["sentinel"]
+
+    def __init__(self, directory: Path, hosts: Iterable[str]):
+        self._directory = directory
+        self.hosts = tuple(hosts)
+        self.nodes = {h: Node(directory / h, h, self.hosts) for h in self.hosts}
+
+    # Processes
+
+    def form(self) -> None:
+        """Start all as on the first day, the first host as the first primary."""
+        self.start_sentinels()
+        first = self.nodes[self.hosts[0]]
+        first.inside(c.EMPTY_PRIMARY_PERMIT).touch()
+        for node in self.nodes.values():
+            node.start_redis()
+        self.settle()
+
+    def start_sentinels(self, primary: str | None = None) -> None:
+        for node in self.nodes.values():
+            if not node.inside(c.SENTINEL_CONF).exists():
+                node.write_sentinel_conf(primary or self.hosts[0])
+            node.start_sentinel()
+        for node in self.nodes.values():
+            self.quicken(node)
+
+    def quicken(self, node: Node) -> None:
+        """Give a Sentinel the periods that the charm gives it."""
+
+        def is_set() -> bool:
+            for name, value in SENTINEL_PERIODS_MS.items():
+                node.sentinel.set_option(name, value)
+            return True
+
+        patiently(is_set, f"Sentinel of {node.host} answers")
+
+    def start(self, host: str) -> None:
+        """Start what of a node does not run."""
+        node = self.nodes[host]
+        if not node.runs("sentinel"):
+            node.start_sentinel()
+            self.quicken(node)
+        node.start_redis()
+
+    def kill(self, host: str, *names: str) -> None:
+        self.nodes[host].kill(*names)
+
+    def freeze(self, host: str) -> None:
+        self.nodes[host].freeze()
+
+    def thaw(self, host: str) -> None:
+        self.nodes[host].thaw()
+
+    def add_stranger(self, host: str) -> None:
+        """Add a replica with its Sentinel that is not among the hosts of the application."""
+        node = Node(self._directory / host, host, self.hosts)
+        primary = self.primary
+        node.write_sentinel_conf(primary)
+        self.nodes[host] = node
+        self.start(host)
+
+    def remove_stranger(self, host: str) -> None:
+        self.nodes.pop(host).kill()
+
+    def close(self) -> None:
+        for node in self.nodes.values():
+            node.kill()
+
+    def leave_settings(self) -> None:
+        """Have the pod agents leave the settings as a test sets them, until all is settled."""
+        for node in self.nodes.values():
+            node.set(tend=0)
+        # They look at their files five times a second.
+        time.sleep(0.5)
+
+    def hurry(self) -> None:
+        """Have the Sentinels give up sooner what cannot be done, until all is settled again."""
+        for host in self.hosts:
+            self.sentinel(host).set_option("failover-timeout", "2000")
+
+    def hand_over(self, source: str, target: str) -> None:
+        """Have the pod agent of a node move the primary role; raises RefusedError."""
+        node = self.nodes[source]
+        (node.directory / "hand-over.log").unlink(missing_ok=True)
+        process = node.spawn(c.AGENT, "hand-over", source, target, log="hand-over")
+        if process.wait(timeout=PATIENCE_S):
+            raise RefusedError(node.log("hand-over"))
+
+    # What it is
+
+    def redis(self, host: str) -> RedisNode:
+        return RedisNode(host, self.access)
+
+    def sentinel(self, host: str) -> Sentinel:
+        return Sentinel(host, self.access)
+
+    @property
+    def named(self) -> set[str | None]:
+        """The hosts that the Sentinels name as primary: one when they agree."""
+        return {self.sentinel(h).view().primary_host for h in self.hosts}
+
+    def named_by_others(self, host: str) -> set[str | None]:
+        """Return whom the Sentinels but that of one host name."""
+        return {self.sentinel(h).view().primary_host for h in self.hosts if h != host}
+
+    @property
+    def primary(self) -> str:
+        """The host that all Sentinels name. They learn of a failover one after the other."""
+        named: set[str | None] = set()
+
+        def agree() -> bool:
+            nonlocal named
+            named = self.named
+            return len(named) == 1
+
+        patiently(agree, "all Sentinels name the same primary")
+        return str(named.pop())
+
+    @property
+    def replicas(self) -> list[str]:
+        primary = self.primary
+        return [h for h in self.hosts if h != primary]
+
+    def keys(self, host: str) -> set[str]:
+        return {str(key) for key in self.nodes[host].client().keys()}
+
+    def write(self, host: str, key: str) -> None:
+        """Write a key; raises redis.RedisError when the node does not take it."""
+        self.nodes[host].client(timeout_s=0.5).set(key, "1")
+
+    def eventually(self, condition: Callable[[], bool], what: str) -> None:
+        patiently(condition, what)
+
+    def is_at_rest(self) -> bool:
+        """Whether all run, agree, are linked and eligible, and know each other exactly."""
+        views = {h: self.sentinel(h).view() for h in self.hosts}
+        primaries = {v.primary_host for v in views.values()}
+        if len(primaries) != 1:
+            return False
+        (primary,) = primaries
+        nodes = {h: self.redis(h).view(["replica-priority"]) for h in self.hosts}
+        return all(
+            nodes[h].settings["replica-priority"] == str(ELIGIBLE)
+            and (
+                nodes[h].is_primary
+                if h == primary
+                else nodes[h].link_up and nodes[h].primary_host == primary
+            )
+            and view.has_majority
+            and not view.failing_over
+            and not view.primary_down_ms
+            and view.others == set(self.hosts) - {h}
+            and {r.host for r in view.replicas} == set(self.hosts) - {primary}
+            and all(r.priority == ELIGIBLE and r.link_up and not r.down for r in view.replicas)
+            for h, view in views.items()
+        )
+
+    def settle(self) -> None:
+        """Bring all to rest again, whatever a test has left behind."""
+        for host in list(self.nodes):
+            if host not in self.hosts:
+                self.remove_stranger(host)
+        for host in self.hosts:
+            self.nodes[host].write_files()
+            self.thaw(host)
+            self._renew_sentinel(host)
+            self.start(host)
+            (self.nodes[host].directory / "charm/notices").unlink(missing_ok=True)
+
+        def repair() -> bool:
+            for host in self.hosts:
+                sentinel = self.sentinel(host)
+                view = sentinel.view()
+                node = self.redis(host)
+                state = node.view()
+                if node.view(["min-replicas-to-write"]).write_guard > 2:
+                    return False  # The pod agent has not let it take writes yet.
+                if state.is_primary or state.link_up:
+                    # A charm would take back what a handover that was cut short has left.
+                    node.set({"replica-priority": str(ELIGIBLE), "min-replicas-to-write": "1"})
+                else:
+                    node.set({"masterauth": CREDENTIALS["replication"]})
+                if view.quorum != 2:
+                    sentinel.set_option("quorum", "2")
+                if view.options["failover-timeout"] != FAILOVER_TIMEOUT_MS:
+                    sentinel.set_option("failover-timeout", FAILOVER_TIMEOUT_MS)
+                if view.options["down-after-milliseconds"] != str(DOWN_AFTER_MS):
+                    sentinel.set_option("down-after-milliseconds", str(DOWN_AFTER_MS))
+                if view.options["info-period"] != SENTINEL_PERIODS_MS["info-period"]:
+                    self.quicken(self.nodes[host])
+                    return False
+                strangers = ({r.host for r in view.replicas} | view.others) - set(self.hosts)
+                if strangers and not view.failing_over:
+                    sentinel.reset(2, 2, PATIENCE_S)
+            return self.is_at_rest()
+
+        patiently(repair, "all nodes are at rest")
+
+    def _renew_sentinel(self, host: str) -> None:
+        """Give a Sentinel its scripts back: REMOVE takes them, and only the file gives them."""
+        node = self.nodes[host]
+        if c.AGENT not in node.inside(c.SENTINEL_CONF).read_text():
+            primary = next(h for h in self.hosts if self.redis(h).view().is_primary)
+            node.kill("sentinel")
+            node.write_sentinel_conf(primary)
+
+    # Writers
+
+    @contextlib.contextmanager
+    def writer(self) -> Iterator[Writer]:
+        """Write without pause, in the background, to whoever the Sentinels name."""
+        writer = Writer(self)
+        writer.start()
+        try:
+            yield writer
+        finally:
+            writer.stop()
+
+
+class Writer:
+    """Numbers its writes and remembers those that were acknowledged."""
+
+    def __init__(self, cluster: RealCluster):
+        self._cluster = cluster
+        self._ended = threading.Event()
+        self._thread = threading.Thread(target=self._run, daemon=True)
+        self._prefix = f"w{time.monotonic_ns()}"
+        self.acknowledged: set[str] = set()
+
+    def start(self) -> None:
+        self._thread.start()
+        self.go_on()
+
+    def stop(self) -> None:
+        self._ended.set()
+        self._thread.join()
+
+    def go_on(self, count: int = 20) -> None:
+        """Return when so many more writes were acknowledged."""
+        aim = len(self.acknowledged) + count
+        patiently(lambda: len(self.acknowledged) >= aim, "the writer goes on")
+
+    def lost(self) -> set[str]:
+        """Return the acknowledged writes that the present primary does not have."""
+        return self.acknowledged - self._cluster.keys(self._cluster.primary)
+
+    def _run(self) -> None:
+        number = 0
+        client: redis.Redis | None = None
+        while not self._ended.is_set():
+            number += 1
+            key = f"{self._prefix}-{number}"
+            try:
+                client = client or self._find()
+                client.set(key, "1")
+                self.acknowledged.add(key)
+                # Without a pause it would keep a whole processor from everybody else.
+                self._ended.wait(0.001)
+            except redis.RedisError:
+                client = None
+                self._ended.wait(0.02)
+
+    def _find(self) -> redis.Redis:
+        for node in list(self._cluster.nodes.values()):
+            with contextlib.suppress(redis.RedisError), node.client(c.SENTINEL_PORT, 0.5) as asked:
+                answer: Any = asked.execute_command(
+                    "SENTINEL", "GET-MASTER-ADDR-BY-NAME", self._cluster.app
+                )
+                return self._cluster.nodes[answer[0]].client(timeout_s=0.5)
+        raise redis.ConnectionError("no Sentinel answers")

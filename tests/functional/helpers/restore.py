@@ -1,0 +1,66 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Backups made and restored by the pod agent, and the keys that encrypt them."""
+
+from __future__ import annotations
+
+import hashlib
+import subprocess
+
+import constants as c
+from tests.functional.helpers.real_cluster import Node, patiently
+
+BACKUP = "backup.rdb"
+KEY = "AGE-SECRET-KEY-13WRYN8R0Z9GSEZS3NUJZSYA858RLZC2HV7N6W3U628LJ82V80VMQ4KFPKA"
+OTHER_KEY = "AGE-SECRET-KEY-1NXDYPTLNELC56GD0HAJTSVWJQAXVYJXS7C6RHQFS3HMXXFE06SJQJJ8NP5"
+
+
+def keep(node: Node, tools: str = "", keys: str = "") -> None:
+    """Have the pod agent copy all data, where ``restoring`` finds them."""
+    command = f"BACKUP_KEYS='{keys}' {c.AGENT} dump >{c.CONFIG_DIR}/{BACKUP}"
+    process = node.spawn("sh", "-c", command, log="dump", tools=tools)
+    assert process.wait(timeout=60) == 0, node.log("dump")
+
+
+def restoring(
+    node: Node, size: int | None = None, digest: str = "", tools: str = "", keys: str = ""
+) -> subprocess.Popen[bytes]:
+    """Have the pod agent of a node restore what ``keep`` has left."""
+    backup = node.directory / "etc" / BACKUP
+    (node.directory / "restore.log").unlink(missing_ok=True)
+    digest = digest or hashlib.sha256(backup.read_bytes()).hexdigest()
+    words = f"{c.AGENT} restore {size or backup.stat().st_size} {digest}"
+    return node.spawn(
+        *("sh", "-c", f"export BACKUP_KEYS='{keys}'; exec {words} <{c.CONFIG_DIR}/{BACKUP}"),
+        log="restore",
+        tools=tools,
+    )
+
+
+def restored(node: Node) -> tuple[int, str]:
+    return restoring(node).wait(timeout=60), node.log("restore")
+
+
+def left(node: Node) -> set[str]:
+    """Return what is on the volume that is only there during a restore."""
+    names = {path.name for path in node.inside(c.STORAGE_DIR).iterdir()}
+    return {name for name in names if name in ("restore-mark", "restore-incoming")}
+
+
+def slow(node: Node) -> None:
+    """Have its Redis need 20 s for the backup."""
+    node.client().config_set("key-load-delay", 5000, "loading-process-events-interval-bytes", 1024)
+
+
+def loads(node: Node) -> None:
+    patiently(lambda: node.client().info("persistence")["loading"], "it loads the backup")
+
+
+def can_restore(node: Node, keys: str = "") -> tuple[int, str]:
+    """Have the pod agent look at the beginning of what ``keep`` has left."""
+    (node.directory / "can.log").unlink(missing_ok=True)
+    command = (
+        f"head -c 1000000 {c.CONFIG_DIR}/{BACKUP} | BACKUP_KEYS='{keys}' {c.AGENT} can-restore"
+    )
+    return node.spawn("sh", "-c", command, log="can").wait(timeout=60), node.log("can")

@@ -1,0 +1,501 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the adapters promise, on real Redis and Sentinel and on the fake that unit tests use."""
+
+from __future__ import annotations
+
+import os
+import signal
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+import redis
+
+import options
+from access import Access
+from constants import ELIGIBLE, REDIS_PORT, REPLICATION_USER, SENTINEL_PERIODS_MS
+from decisions.redis_config import FAILOVER_TIMEOUT_MS, due, wanted
+from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
+from redis_node import RedisNode, ask_all
+from sentinel import Sentinel
+from state import ClusterState
+from tests.fakes import Cluster
+from tests.functional.helpers.addresses import OUTSIDER, UNUSED_HOST
+from tests.functional.helpers.charm_options import DEFAULTS
+from tests.functional.helpers.pod_agent import claim
+from tests.functional.helpers.real_cluster import CREDENTIALS, RealCluster, patiently
+
+AnyCluster = Cluster | RealCluster
+
+
+def move(cluster: AnyCluster, target: str) -> None:
+    cluster.hand_over(cluster.primary, target)
+    cluster.eventually(lambda: cluster.named == {target}, "all Sentinels name the target")
+
+
+def make_eligible(cluster: AnyCluster, target: str | None) -> None:
+    """Make one replica, or none, eligible, and wait until all Sentinels have seen it."""
+    cluster.leave_settings()
+    wanted = {h: 100 if h == target else 0 for h in cluster.replicas}
+    for host, priority in wanted.items():
+        cluster.redis(host).set({"replica-priority": str(priority)})
+
+    def is_seen() -> bool:
+        views = [cluster.sentinel(h).view() for h in cluster.hosts]
+        return all({r.host: r.priority for r in v.replicas} == wanted for v in views)
+
+    cluster.eventually(is_seen, "the Sentinels know who is eligible")
+
+
+# One Redis
+
+
+def test_a_primary_shows_its_role_and_the_replicas_in_step(cluster: AnyCluster):
+    if isinstance(cluster, RealCluster):
+        # This machine's disk may have been slow before.
+        cluster.nodes[cluster.primary].client().latency_reset()
+    view = cluster.redis(cluster.primary).view(["min-replicas-to-write"])
+    assert (view.role, view.primary_host, view.link_up) == ("primary", None, False)
+    assert view.connected_replicas == 2
+    assert view.settings == {"min-replicas-to-write": "1"}
+    assert view.persists
+    assert view.slow_write_ms == 0
+    assert view.version == "7.0.15" or isinstance(cluster, RealCluster)
+
+
+def test_a_primary_without_a_fence_still_counts_its_replicas(cluster: AnyCluster):
+    cluster.leave_settings()
+    cluster.redis(cluster.primary).set({"min-replicas-to-write": "0"})
+    assert cluster.redis(cluster.primary).view().connected_replicas == 2
+
+
+def test_a_replica_shows_whom_it_follows(cluster: AnyCluster):
+    view = cluster.redis(cluster.replicas[0]).view()
+    assert (view.role, view.primary_host, view.link_up) == ("replica", cluster.primary, True)
+    assert view.priority == ELIGIBLE
+    assert view.settings == {}
+
+
+def test_a_replica_in_step_reaches_the_offset_of_its_primary(cluster: AnyCluster):
+    before = cluster.redis(cluster.primary).view().offset_bytes
+    cluster.write(cluster.primary, "one-more")
+    assert cluster.redis(cluster.primary).view().offset_bytes > before
+
+    def is_level() -> bool:
+        views = [cluster.redis(h).view() for h in (cluster.primary, cluster.replicas[0])]
+        return views[0].offset_bytes == views[1].offset_bytes
+
+    cluster.eventually(is_level, "the offsets are equal")
+    assert "one-more" in cluster.keys(cluster.replicas[0])
+
+
+def test_only_who_has_copied_the_primary_counts_what_the_others_count(real_cluster: RealCluster):
+    replica, other = real_cluster.replicas
+    histories = {real_cluster.redis(host).view().history for host in real_cluster.hosts}
+    assert len(histories) == 1 and "" not in histories
+    node = real_cluster.nodes[replica]
+    with node.client() as client:
+        client.config_set("masterauth", "wrong")
+    node.client().replicaof(real_cluster.primary, REDIS_PORT)
+    assert node.redis.view().history in histories, "it has what it had"
+    # In one step: the pod agent would demote a second primary, and close this connection.
+    with node.client().pipeline() as both:
+        both.replicaof("NO", "ONE").replicaof(real_cluster.primary, REDIS_PORT).execute()
+    assert node.redis.view().history not in histories, "it may have taken writes of its own"
+    assert real_cluster.redis(other).view().history in histories
+
+
+def test_a_replica_whose_primary_is_gone_shows_that_its_link_is_down(cluster: AnyCluster):
+    replica = cluster.replicas[0]
+    cluster.kill(cluster.primary, "redis")
+    cluster.eventually(lambda: not cluster.redis(replica).view().link_up, "the link is down")
+
+
+def test_a_replica_shows_that_it_failed_to_rewrite_its_file(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.replicas[0]]
+    real_cluster.write(real_cluster.primary, "copied")
+    patiently(lambda: "copied" in real_cluster.keys(node.host), "there is something to write")
+    with node.client() as client:
+        pid = client.info()["process_id"]
+
+        def end_the_writer() -> bool:
+            children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+            for child in children:
+                os.kill(int(child), signal.SIGKILL)
+            return bool(children)
+
+        client.config_set("rdb-key-save-delay", 60_000_000)
+        client.config_set("appendonly", "no")
+        client.config_set("appendonly", "yes")
+        patiently(end_the_writer, "it writes the file")
+        patiently(lambda: node.redis.view().rewrite_failed, "it has noticed")
+        assert node.redis.view().rewrites_log
+        client.config_set("rdb-key-save-delay", 0)
+        end_the_writer()
+        patiently(lambda: node.redis.view().is_logged, "it has tried again")
+    assert not node.redis.view().rewrite_failed
+
+
+def test_a_changed_setting_shows(cluster: AnyCluster):
+    cluster.leave_settings()
+    host = cluster.replicas[0]
+    cluster.redis(host).set({"replica-priority": "0"})
+    assert cluster.redis(host).view(["replica-priority"]).settings == {"replica-priority": "0"}
+    assert cluster.redis(host).view().priority == 0
+
+
+@pytest.mark.parametrize(
+    ("name", "value"), [("replica-priority", "high"), ("no-such-setting", "1")]
+)
+def test_a_setting_that_redis_does_not_take_is_refused(cluster: AnyCluster, name, value):
+    with pytest.raises(RefusedError, match=cluster.primary):
+        cluster.redis(cluster.primary).set({name: value})
+
+
+def test_each_option_is_taken_and_shows_as_it_was_wanted(cluster: AnyCluster):
+    host = cluster.primary
+    others = {
+        "maxmemory": "64M",
+        "maxmemory-policy": "allkeys-lfu",
+        "persistence": "durable",
+        "maxclients": 2000,
+        "notify-keyspace-events": "xEKg$lshzted",
+        "client-output-buffer-limit-pubsub": "64M 16M 30",
+        "timeout": 3600,
+        "tcp-keepalive": 60,
+        "slowlog-log-slower-than": -1,
+    }
+    for changed in (others, {"notify-keyspace-events": "Kx"}, {}):
+        accepted, problem = options.accept({**DEFAULTS, **changed})
+        assert problem is None
+        config = options.config(accepted, None)
+        state = ClusterState("redis-k8s", host, config=config)
+        cluster.redis(host).set(wanted(state))
+        view = cluster.redis(host).view(wanted(state))
+        assert due(replace(state, redis={host: view})) == {}
+        assert view.settings.keys() == wanted(state).keys()
+
+
+def test_writes_to_a_replica_are_refused(cluster: AnyCluster):
+    with pytest.raises(redis.ReadOnlyError):
+        cluster.write(cluster.replicas[0], "stray")
+
+
+def test_a_fenced_primary_refuses_writes_and_says_so(cluster: AnyCluster):
+    cluster.leave_settings()
+    primary = cluster.primary
+    cluster.redis(primary).set({"min-replicas-to-write": "3"})
+    assert cluster.redis(primary).view(["min-replicas-to-write"]).refuses_writes
+    with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
+        cluster.write(primary, "fenced")
+    cluster.redis(primary).set({"min-replicas-to-write": "1"})
+    assert not cluster.redis(primary).view(["min-replicas-to-write"]).refuses_writes
+
+
+# Nodes that do not answer
+
+
+def test_a_wrong_password_is_refused(cluster: AnyCluster):
+    host = cluster.primary
+    with pytest.raises(RefusedError, match=f"{host}:6379 refused") as caught:
+        RedisNode(host, Access(cluster.app, "wrong-pw")).view()
+    assert "wrong-pw" not in str(caught.value)
+    assert caught.value.refusal is ErrorKind.LOGIN
+    with pytest.raises(RefusedError, match=f"{host}:26379 refused"):
+        Sentinel(host, Access(cluster.app, "wrong-pw")).view()
+
+
+def test_a_missing_right_is_a_refused_login(real_cluster: RealCluster):
+    replication = Access(real_cluster.app, CREDENTIALS["replication"], user=REPLICATION_USER)
+    with pytest.raises(RefusedError) as caught:
+        RedisNode(real_cluster.primary, replication).view()
+    assert caught.value.refusal is ErrorKind.LOGIN
+
+
+def test_what_a_node_replies_in_the_place_of_an_answer_is_kept(real_cluster: RealCluster):
+    host = real_cluster.primary
+    node = real_cluster.nodes[host].client()
+    with pytest.raises(RefusedError) as wrong:
+        RedisNode(host, Access(real_cluster.app, "wrong-pw")).view()
+    assert wrong.value.reply.startswith("WRONGPASS invalid username-password pair")
+    node.config_set("maxclients", 1)
+    try:
+        # Whenever the connection is closed, the reply comes before.
+        for _ in range(20):
+            with pytest.raises(RefusedError) as full:
+                real_cluster.redis(host).view()
+            assert full.value.refusal is ErrorKind.CLIENTS
+            assert full.value.reply == "max number of clients reached"
+    finally:
+        node.config_set("maxclients", 10000)
+
+
+def test_a_redis_that_runs_a_script_says_so(real_cluster: RealCluster):
+    host = real_cluster.replicas[0]
+    node = real_cluster.nodes[host].client(timeout_s=0.5)
+    node.config_set("busy-reply-threshold", 50)
+    try:
+        with pytest.raises(redis.TimeoutError):
+            node.eval("while true do end", 0)
+        with pytest.raises(RefusedError) as busy:
+            real_cluster.redis(host).view()
+        assert busy.value.refusal is ErrorKind.OTHER
+        assert busy.value.reply.startswith("BUSY Redis is busy") and "SCRIPT KILL" in str(
+            busy.value
+        )
+    finally:
+        node.script_kill()
+        patiently(lambda: not is_busy(node), "the script has ended")
+        node.config_set("busy-reply-threshold", 5000)
+
+
+def is_busy(node: redis.Redis) -> bool:
+    try:
+        return not node.ping()
+    except redis.ResponseError:
+        return True
+
+
+def test_a_node_that_is_not_there_is_unreachable(cluster: AnyCluster):
+    with pytest.raises(UnreachableError, match=f"{UNUSED_HOST}:6379"):
+        cluster.redis(UNUSED_HOST).view()
+    with pytest.raises(UnreachableError, match=f"{UNUSED_HOST}:26379"):
+        cluster.sentinel(UNUSED_HOST).view()
+
+
+def test_a_process_that_ended_is_unreachable(cluster: AnyCluster):
+    host = cluster.replicas[0]
+    cluster.kill(host)
+    with pytest.raises(UnreachableError, match=host):
+        cluster.redis(host).view()
+    with pytest.raises(UnreachableError, match=host):
+        cluster.sentinel(host).view()
+
+
+def test_a_name_that_does_not_resolve_is_unreachable(cluster: AnyCluster):
+    with pytest.raises(UnreachableError, match="redis-k8s-9.invalid"):
+        cluster.redis("redis-k8s-9.invalid").view()
+
+
+def test_a_frozen_node_is_unreachable_and_does_not_hold_up_the_others(cluster: AnyCluster):
+    frozen = cluster.replicas[0]
+    cluster.freeze(frozen)
+    answers = ask_all(cluster.hosts, lambda host: cluster.redis(host).view())
+    cluster.thaw(frozen)
+    assert isinstance(answers[frozen], UnreachableError)
+    others = [answers[h] for h in cluster.hosts if h != frozen]
+    assert not any(isinstance(answer, RedisClientError) for answer in others)
+
+
+# One Sentinel
+
+
+def test_a_sentinel_shows_all_it_knows(cluster: AnyCluster):
+    host = cluster.hosts[0]
+    view = cluster.sentinel(host).view()
+    assert view.primary_host == cluster.primary
+    assert view.quorum == 2
+    assert view.others == set(cluster.hosts) - {host}
+    assert {r.host for r in view.replicas} == set(cluster.replicas)
+    assert all((r.priority, r.link_up, r.down) == (ELIGIBLE, True, False) for r in view.replicas)
+    assert (view.failing_over, view.primary_down_ms, view.has_majority) == (False, 0, True)
+    assert not view.in_tilt
+    assert view.options == {
+        "down-after-milliseconds": "2000",
+        "failover-timeout": FAILOVER_TIMEOUT_MS,
+        "parallel-syncs": "9",
+        **SENTINEL_PERIODS_MS,
+    }
+
+
+@pytest.mark.parametrize(
+    ("name", "value"), [("down-after-milliseconds", "2500"), ("info-period", "900")]
+)
+def test_a_changed_option_shows(cluster: AnyCluster, name, value):
+    watcher = cluster.sentinel(cluster.hosts[0])
+    before = watcher.view().options[name]
+    watcher.set_option(name, value)
+    assert watcher.view().options[name] == value
+    watcher.set_option(name, before)
+
+
+def test_a_changed_quorum_shows(cluster: AnyCluster):
+    watcher = cluster.sentinel(cluster.hosts[0])
+    watcher.set_option("quorum", "3")
+    assert watcher.view().quorum == 3
+
+
+@pytest.mark.parametrize(("name", "value"), [("quorum", "0"), ("no-such-option", "1")])
+def test_an_option_that_sentinel_does_not_take_is_refused(cluster: AnyCluster, name, value):
+    with pytest.raises(RefusedError, match=cluster.hosts[0]):
+        cluster.sentinel(cluster.hosts[0]).set_option(name, value)
+
+
+def test_a_quorum_out_of_reach_is_no_majority(cluster: AnyCluster):
+    watcher = cluster.sentinel(cluster.hosts[0])
+    watcher.set_option("quorum", "4")
+    assert not watcher.view().has_majority
+
+
+def test_a_sentinel_can_stop_watching(cluster: AnyCluster):
+    watcher = cluster.sentinel(cluster.replicas[0])
+    watcher.unwatch()
+    assert watcher.view().primary_host is None
+    watcher.unwatch()  # twice is no error
+    cluster.settle()
+
+
+def test_a_sentinel_sees_that_a_replica_went_down(cluster: AnyCluster):
+    replica, watcher = cluster.replicas[0], cluster.sentinel(cluster.primary)
+    cluster.kill(replica, "redis")
+
+    def is_seen() -> bool:
+        return [r.host for r in watcher.view().replicas if r.down] == [replica]
+
+    cluster.eventually(is_seen, "the Sentinel thinks the replica down")
+
+
+def test_without_a_majority_nothing_fails_over_and_the_time_is_counted(cluster: AnyCluster):
+    primary, (left, gone) = cluster.primary, cluster.replicas
+    cluster.kill(gone)
+    cluster.kill(primary)
+    watcher = cluster.sentinel(left)
+    cluster.eventually(lambda: watcher.view().primary_down_ms > 1000, "the primary is down")
+    view = watcher.view()
+    assert (view.primary_host, view.has_majority) == (primary, False)
+    assert not cluster.redis(left).view().is_primary
+
+
+def test_a_forced_failover_needs_no_majority(cluster: AnyCluster):
+    primary, (left, gone) = cluster.primary, cluster.replicas
+    cluster.kill(gone)
+    cluster.kill(primary)
+    watcher = cluster.sentinel(left)
+    cluster.eventually(lambda: watcher.view().primary_down_ms > 0, "the primary is down")
+
+    def force() -> bool:
+        """Refused for as long as it tries by itself, by what others said of the one before."""
+        watcher.force_failover()
+        return True
+
+    cluster.eventually(force, "it fails over")
+    cluster.eventually(lambda: cluster.redis(left).view().is_primary, "the replica is promoted")
+    cluster.eventually(lambda: watcher.view().primary_host == left, "its Sentinel names it")
+
+
+def test_a_failover_with_nobody_to_promote_is_refused(cluster: AnyCluster):
+    make_eligible(cluster, None)
+    with pytest.raises(RefusedError, match="NOGOODSLAVE"):
+        cluster.sentinel(cluster.hosts[0]).force_failover()
+
+
+def test_a_dead_primary_is_replaced_and_comes_back_as_a_replica(cluster: AnyCluster):
+    old = cluster.primary
+    cluster.write(old, "before-the-crash")
+    cluster.eventually(
+        lambda: "before-the-crash" in cluster.keys(cluster.hosts[1]), "it is replicated"
+    )
+    cluster.kill(old, "redis")
+    cluster.eventually(lambda: old not in cluster.named, "all Sentinels name another")
+    cluster.start(old)
+    cluster.settle()
+    assert not cluster.redis(old).view().is_primary
+    assert "before-the-crash" in cluster.keys(old)
+
+
+def test_a_departed_node_is_remembered_until_it_is_forgotten(cluster: AnyCluster):
+    cluster.add_stranger(OUTSIDER)
+    watcher = cluster.sentinel(cluster.primary)
+
+    def knows_it() -> bool:
+        view = watcher.view()
+        return OUTSIDER in view.others and OUTSIDER in {r.host for r in view.replicas}
+
+    cluster.eventually(knows_it, "the fourth node is known")
+    cluster.remove_stranger(OUTSIDER)
+    with pytest.raises(UnreachableError):
+        cluster.redis(OUTSIDER).view()
+    assert knows_it()
+    watcher.reset(replicas=2, others=2, budget_s=10.0)
+    view = watcher.view()
+    assert view.others == set(cluster.hosts) - {cluster.primary}
+    assert {r.host for r in view.replicas} == set(cluster.replicas)
+
+
+def test_forgetting_says_when_not_all_are_known_again(cluster: AnyCluster):
+    with pytest.raises(UnreachableError, match="not all nodes are known again"):
+        cluster.sentinel(cluster.primary).reset(replicas=3, others=2, budget_s=0.3)
+
+
+# Handover
+
+
+def test_a_handover_under_a_writer_loses_nothing(cluster: AnyCluster):
+    source, target = cluster.primary, cluster.replicas[0]
+    with cluster.writer() as writer:
+        move(cluster, target)
+        writer.go_on()
+    assert cluster.primary == target
+    assert not cluster.redis(source).view().is_primary
+    assert writer.lost() == set()
+
+
+def test_two_handovers_in_a_row_lose_nothing(cluster: AnyCluster):
+    first = cluster.primary
+    with cluster.writer() as writer:
+        move(cluster, cluster.replicas[0])
+        cluster.settle()
+        move(cluster, first)
+        writer.go_on()
+    assert writer.lost() == set()
+
+
+def test_after_a_handover_all_come_to_rest(cluster: AnyCluster):
+    target = cluster.replicas[-1]
+    move(cluster, target)
+    cluster.settle()
+    assert cluster.primary == target
+
+
+def is_writable(cluster: AnyCluster, host: str) -> bool:
+    cluster.write(host, "is-writable")
+    return True
+
+
+def test_a_handover_with_nobody_eligible_leaves_all_as_it_was(cluster: AnyCluster):
+    source, target = cluster.primary, cluster.replicas[0]
+    make_eligible(cluster, None)
+    with pytest.raises(RefusedError, match="no replica can take over"):
+        cluster.hand_over(source, target)
+    assert is_writable(cluster, source)
+    assert cluster.primary == source
+    make_eligible(cluster, target)
+    move(cluster, target)
+
+
+def test_a_handover_from_a_node_that_is_not_primary_is_refused(cluster: AnyCluster):
+    source, target = cluster.replicas
+    with pytest.raises(RefusedError, match="no replica can take over"):
+        cluster.hand_over(source, target)
+    assert is_writable(cluster, cluster.primary)
+
+
+def test_a_handover_during_a_failover_is_refused_and_does_not_disturb_it(cluster: AnyCluster):
+    source, target = cluster.primary, cluster.replicas[0]
+    make_eligible(cluster, target)
+    with cluster.writer() as writer:
+        cluster.sentinel(target).force_failover()
+        with pytest.raises(RefusedError):
+            cluster.hand_over(source, target)
+        cluster.eventually(lambda: cluster.named == {target}, "the failover went on")
+        writer.go_on()
+
+
+def test_who_moves_the_role_of_a_primary_shows_until_it_ends(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.primary]
+    assert node.redis.view().handover_claims == 0
+    with claim(node):
+        assert node.redis.view().handover_claims == 1
+    patiently(lambda: node.redis.view().handover_claims == 0, "it has ended")

@@ -1,0 +1,62 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""VictoriaLogs, a server that takes logs as Loki does; its versions are in ``victoria-logs``."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from lab import programs
+from trials import servers
+from trials.servers import Spawn
+
+MODULE = Path(__file__).parents[1] / "victoria-logs"
+NAME = "victoria-logs"
+PACKAGE = f"github.com/VictoriaMetrics/VictoriaLogs/app/{NAME}"
+PORT = 9428
+
+
+class VictoriaLogs:
+    """One that runs.
+
+    Args:
+        spawn: starts a process where it can be reached.
+        host: on which it answers there.
+    """
+
+    def __init__(self, spawn: Spawn, host: str):
+        self._spawn = spawn
+        self._address = f"http://{host}:{PORT}"
+        self.push_url = f"{self._address}/insert/loki/api/v1/push"
+
+    def query(self, expression: str) -> list[dict[str, str]]:
+        """Return what it finds, by an expression in LogsQL: of a line its ``_msg`` and labels.
+
+        Raises:
+            servers.NoAnswerError: it gives no answer.
+        """
+        found = servers.ask(self._spawn, f"{self._address}/select/logsql/query", query=expression)
+        return [json.loads(line) for line in found.splitlines() if line]
+
+
+@contextmanager
+def running(folder: Path, spawn: Spawn, host: str) -> Iterator[VictoriaLogs]:
+    """Run one until the block ends; the first time it is built, which takes minutes.
+
+    Args:
+        folder: for its files.
+        spawn: starts a process where those who send can reach it.
+        host: on which it listens there.
+    """
+    command = [
+        str(programs.built(MODULE, {NAME: PACKAGE}) / NAME),
+        f"-storageDataPath={folder}/data",
+        f"-httpListenAddr={host}:{PORT}",
+    ]
+    found = VictoriaLogs(spawn, host)
+    with servers.running(spawn, command, folder / "log", lambda: found.query("* | limit 1")):
+        yield found

@@ -1,0 +1,43 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""From the charm at 2635fe8, whose pods stop before the others have the data, to this one."""
+
+from __future__ import annotations
+
+import tarfile
+import time
+from pathlib import Path
+
+import pytest
+
+from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from trials.clients import checker
+
+CHARM = Path(__file__).parent / "charm-2635fe8.tar.xz"
+IMAGE = {"redis-image": "redis-8.0"}
+"""That charm also starts the Pebble services of an image; this one has none."""
+GAP_S = 3.0
+"""A handover on a busy machine. Without the additional unit it is 4 to 5 s."""
+
+
+@pytest.mark.long
+def test_an_additional_unit_keeps_writes_going(tmp_path: Path):
+    with tarfile.open(CHARM) as archive:
+        archive.extractall(tmp_path / "charm")
+    cluster = Cluster("old-revision", tmp_path, profile="field")
+    cluster.charm = tmp_path / "charm"
+    try:
+        cluster.form(3, IMAGE)
+        cluster.model.add_unit(APP, 1)
+        cluster.settle(4)
+        started_s = time.monotonic()
+        cluster.model.refresh(APP, ROOT)
+        cluster.settle(4)
+        ended_s = time.monotonic()
+        for mode, log in cluster.logs.items():
+            assert checker.longest_gap_s(log.read(), started_s, ended_s) < GAP_S, mode
+        cluster.model.remove_unit(APP, 1)
+        cluster.settle(3)
+    finally:
+        cluster.destroy()

@@ -1,0 +1,237 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the demo and the benchmark make of their figures, with plain values."""
+
+from collections import Counter
+from collections.abc import Sequence
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+from lab.model import HookRecord
+from trials import bench, comparison, demo, faults
+from trials.clients import chart, table
+from trials.trial import Trial
+
+SVG = "{http://www.w3.org/2000/svg}"
+GOOD = chart.Step("kill the primary's <pod>", 2.0, 5.0, ("0.60 s", "0"))
+CHART = chart.Chart(
+    title="Writes & gaps",
+    subtitle="two",
+    unit="writes per second",
+    rates=[(0.5, 200.0), (1.5, 180.0), (2.5, 0.0), (3.5, 190.0)],
+    gaps=[(2.0, 3.0)],
+    columns=("longest write gap", "lost"),
+    steps=[GOOD, chart.Step("grow", 6.0, 9.0, ("0.04 s", "3"), good=False)],
+    end_s=10.0,
+)
+
+
+def texts(svg: str) -> list[str]:
+    return [element.text or "" for element in ElementTree.fromstring(svg).iter(f"{SVG}text")]
+
+
+def test_the_picture_is_xml_with_all_texts_in_it():
+    shown = texts(chart.draw(CHART))
+    assert {"Writes & gaps", "kill the primary's <pod>", "0.60 s", "lost", "grow"} <= set(shown)
+
+
+def test_the_picture_marks_gaps_and_wrong_steps():
+    root = ElementTree.fromstring(chart.draw(CHART))
+    gaps = [r for r in root.iter(f"{SVG}rect") if r.get("fill") == chart.BAD]
+    wrong = [c for c in root.iter(f"{SVG}circle") if c.get("fill") == chart.BAD]
+    assert len(gaps) == len(CHART.gaps)
+    # On the axis and in the table.
+    assert len(wrong) == 2
+
+
+def test_everything_stays_inside_the_picture():
+    root = ElementTree.fromstring(chart.draw(CHART))
+    height = float(root.get("height", "0"))
+    for element in root.iter(f"{SVG}text"):
+        assert 0 <= float(element.get("x", "-1")) <= chart.WIDTH
+        assert 0 <= float(element.get("y", "-1")) <= height
+
+
+def test_a_picture_without_a_single_write_is_a_picture():
+    empty = chart.Chart("t", "s", "u", rates=[], gaps=[], columns=(), steps=[], end_s=0.0)
+    assert "t" in texts(chart.draw(empty))
+
+
+def test_a_table_is_aligned():
+    text = table.render(("step", "gap"), [("kill", "1 s"), ("a longer one", "10.5 s")])
+    assert text.splitlines() == [
+        "step             gap",
+        "------------  ------",
+        "kill             1 s",
+        "a longer one  10.5 s",
+    ]
+
+
+def test_a_step_that_never_settled_says_so():
+    gaps_s = {"follow": 0.615, "hold": 7.0, "name": 0.9, "keep": 2.6}
+    step = demo.Step("kill", 1.0, gaps_s=gaps_s, lost=Counter(follow=2, keep=1))
+    assert step.cells() == ("0.61 s", "0.90 s", "2.60 s", "2 / 0 / 0 / 1", "0", "never")
+
+
+def test_what_a_step_deletes_is_not_lost():
+    deleted = Counter(follow=700, hold=5)
+    step = demo.Step("FLUSHALL", 1.0, settled_s=2.0, lost=Counter(hold=1), deleted=deleted)
+    assert step.cells()[3:] == ("0 / 1 / 0 / 0", "705", "2.0 s")
+
+
+def test_the_clients_of_the_service_stand_side_by_side_in_the_matrix():
+    trials = [
+        Trial("freeze", number, 3, gap_name_s=name_s, gap_keep_s=keep_s, lost_keep=1)
+        for number, (name_s, keep_s) in enumerate([(0.9, 2.6), (0.7, 3.3), (0.8, 2.8)])
+    ]
+    assert "name 0.90 s, keep 2.60 s, lost 0 / 0 / 0 / 1" in trials[0].line()
+    text = faults.summary(trials, 1.0)
+    assert "name s worst keep s worst lost follow hold name keep" in line_of(text, "fault")
+    assert "0.80 0.90 2.80 3.30 0 0 0 3" in line_of(text, "freeze")
+
+
+def record(name: str, cpu_s: float, rc: int = 0) -> HookRecord:
+    return HookRecord(
+        0, "a/0", name, rc, 0.0, cpu_s * 2, cpu_s, {"config-get": 2, "status-set": 1}
+    )
+
+
+def run(
+    units: int, cpu_s: Sequence[float], rest_s: float, active_s: float | None = 1.0
+) -> bench.Run:
+    return bench.Run(
+        units=units,
+        active_s=active_s,
+        stuck=0,
+        deploy=bench.costs([record("start", cpu) for cpu in cpu_s]),
+        rest=bench.costs([record("update-status", rest_s)]),
+        look=bench.costs([record("update-status", rest_s * 2)]),
+        states={},
+    )
+
+
+def test_costs_are_added_up_by_hook_and_by_tool():
+    found = bench.costs([record("start", 0.5), record("start", 1.0, rc=1), record("stop", 2.0)])
+    assert (found.total.hooks, found.total.failed, found.total.cpu_s) == (3, 1, 3.5)
+    assert found.total.tools == 9
+    assert (found.by_hook["start"].hooks, found.by_hook["start"].wall_s) == (2, 3.0)
+    assert found.by_tool == {"config-get": 6, "status-set": 3}
+
+
+def test_growth_is_counted_for_each_unit():
+    runs = [run(3, [1.0] * 6, 0.2), run(9, [1.0] * 27, 0.3)]
+    assert bench.growth(runs) == pytest.approx({"deploy": 1.5, "rest": 1.5})
+    assert bench.growth(runs[:1]) == {}
+
+
+def test_two_charms_stand_side_by_side():
+    text = bench.show({"ours": [run(3, [1.0], 0.2)], "theirs": [run(3, [2.0], 0.2)]})
+    assert "ours / theirs" in text.splitlines()[0]
+    line = next(line for line in text.splitlines() if "CPU of all hooks" in line)
+    assert line.split()[-3:] == ["1", "2", "0.50"]
+
+
+def test_a_deployment_that_never_came_up_shows():
+    nothing = bench.costs([])
+    never = bench.Run(3, None, 0, nothing, nothing, nothing, {"a/0": "blocked idle"})
+    assert "never" in bench.show({"ours": [never]})
+
+
+def line_of(text: str, label: str) -> str:
+    """Return a line of a table, with one space between its words."""
+    line = next(line for line in text.splitlines() if line.startswith(label))
+    return " ".join(line.split())
+
+
+def test_beside_another_charm_the_medians_their_ratio_and_the_bar_are_shown():
+    ours = [run(3, [cpu], 0.2, active_s) for cpu, active_s in ((1, 5), (2, 6), (9, 7))]
+    theirs = [run(3, [cpu], 0.4, active_s) for cpu, active_s in ((4, 8), (4, 8), (4, 9))]
+    text = comparison.show({"ours": ours, "theirs": theirs})
+    assert "3 units, 3 turns each" in text.splitlines()[0]
+    shown = line_of(text, "deploy: CPU of all hooks")
+    assert shown.endswith("s 2 (1 to 9) 4 0.50")
+    assert line_of(text, "deploy: until active").endswith("0.75 <= 1.00 met")
+    assert line_of(text, "at rest: CPU").endswith("ms 200 400 0.50")
+    assert line_of(text, "after an action: CPU").endswith("ms 400 800 0.50")
+    # By hook and by tool.
+    assert line_of(text, "start").split()[1:] == ["1.0", "4000.0", "3.0", "1.0", "4000.0", "3.0"]
+    assert line_of(text, "config-get").split()[1:] == ["2.0"] * 6
+
+
+def test_beside_another_charm_deleted_pods_have_their_bars():
+    ours, theirs = run(3, [1.0], 0.2), run(3, [1.0], 0.2)
+    assert "deleted" not in comparison.show({"ours": [ours], "theirs": [theirs]})
+    hooks = bench.costs([record("start", 0.5)])
+    ours.one_pod, theirs.one_pod = (bench.Comeback(1.0, s, s, 0, hooks) for s in (30.0, 20.0))
+    ours.all_pods, theirs.all_pods = (bench.Comeback(s, 9.0, 9.0, 0, hooks) for s in (5.0, 10.0))
+    text = comparison.show({"ours": [ours], "theirs": [theirs]})
+    assert line_of(text, "all pods deleted: no write").endswith("5 10 0.50 <= 1.00 met")
+    assert line_of(text, "the primary's pod deleted: until").endswith("1.50 <= 1.00 not met")
+
+
+def test_no_bar_is_met_by_a_charm_that_came_up_in_two_turns_of_three():
+    ours = [run(3, [1.0], 0.2, active_s) for active_s in (1.0, None, 1.0)]
+    text = comparison.show({"ours": ours, "theirs": [run(3, [1.0], 0.2, 9.0)] * 3})
+    assert "none in 1 of 3" in line_of(text, "deploy: until active")
+    assert line_of(text, "deploy: until active").endswith("- <= 1.00 not met")
+
+
+def test_a_charm_without_the_action_has_no_figures_after_it():
+    bare = run(3, [1.0], 0.2)
+    bare.look = bench.costs([])
+    assert "none in 1 of 1" in line_of(
+        comparison.show({"a": [bare], "b": [bare]}), "after an action"
+    )
+
+
+def test_a_deployment_is_over_when_its_units_have_been_active_for_a_while():
+    watch = bench.Watch(2)
+    assert watch.see(["active idle"], 1.0) == ""
+    assert watch.see(["active idle", "active executing"], 2.0) == ""
+    assert watch.see(["active idle"] * 2, 3.0) == ""
+    assert watch.taken_s(1.0) is None
+    assert watch.see(["active idle"] * 2, 3.0 + bench.HOLD_S) == "done"
+    assert (watch.taken_s(1.0), watch.stuck) == (2.0, 0)
+    assert watch.shown_s(1.0) == 1.0
+
+
+def test_waiting_for_update_status_is_counted_and_its_time_is_not():
+    watch = bench.Watch(1)
+    assert watch.see(["waiting executing"], 10.0) == ""
+    assert watch.see(["waiting idle"], 11.0) == ""
+    late_s = 11.0 + bench.STUCK_S
+    assert watch.see(["waiting idle"], late_s - 1) == ""
+    assert watch.see(["waiting idle"], late_s) == "stuck"
+    assert watch.see(["waiting executing"], late_s) == ""
+    assert watch.see(["active idle"], late_s + 1) == ""
+    assert watch.see(["active idle"], late_s + 1 + bench.HOLD_S) == "done"
+    assert (watch.taken_s(10.0), watch.stuck) == (2.0, 1)
+
+
+def test_charms_of_the_same_directory_name_are_told_apart():
+    # Two revisions of one charm, say.
+    names = bench.names_of([Path("old/charm"), Path("new/charm")])
+    assert len(set(names)) == 2
+
+
+@pytest.mark.parametrize(
+    ("fault", "gap_s", "down_after_s", "target"),
+    [
+        ("kill-pod", 2.4, 1.2, "2.5"),
+        ("kill-pod", 2.6, 1.2, "2.5 missed"),
+        ("kill-pod", 2.6, 3.0, "4.3"),
+        ("kill-process", 1.3, 3.0, "1.2 missed"),
+        ("switchover", 0.5, 3.0, "0.6 / 1.5"),
+        ("freeze", 9.0, 3.0, ""),
+    ],
+)
+def test_what_the_sentinels_have_to_notice_may_take_as_much_longer(
+    fault: str, gap_s: float, down_after_s: float, target: str
+):
+    found = faults.summary([Trial(fault, 1, 3, gap_s=gap_s, settled_s=1.0)], down_after_s)
+    cells = [cell.strip() for cell in found.splitlines()[-1].split("  ") if cell.strip()]
+    assert cells[:5] == [fault, "3", "1", f"{gap_s:.2f}", f"{gap_s:.2f}"]
+    assert cells[5] == (target or "-")
