@@ -41,7 +41,7 @@ def test_an_answer_is_given_again_for_as_long_as_it_is_cached() -> None:
 
 
 @sandboxed
-def test_a_pod_asks_below_the_domain_of_its_node_too() -> None:
+def test_pod_also_searches_the_domain_of_its_node() -> None:
     network = Network("m", "k8s.example")
     network.namespace, network.node_domain = "ns", "node.example"
     pod = make_pod(network)
@@ -86,13 +86,13 @@ def test_an_address_is_given_out_again_but_not_to_the_pod_that_left_it() -> None
     assert [third.ip, fourth.ip, fifth.ip] == [left[1], left[0], last]
 
 
-def test_names_are_of_the_namespace_and_the_domain_that_the_settings_say() -> None:
+def test_names_use_the_configured_namespace_and_domain() -> None:
     assert Model("m").service("app") == "app.m.svc.cluster.local"
     settings = Settings(namespace="controller-m", cluster_domain="k8s.example")
     assert Model("m", settings).service("app") == "app.controller-m.svc.k8s.example"
 
 
-def test_what_is_true_or_false_can_be_said_on_the_command_line() -> None:
+def test_boolean_settings_can_be_given_on_the_command_line() -> None:
     settings = Settings()
     settings.update({"reuse_addresses": "true"})
     assert settings.reuse_addresses is True

@@ -91,7 +91,9 @@ def until_answers(model: Model, host: str, expected: str) -> None:
     model.wait(lambda _: answer(model, host, limit_s=1) == expected, 60, f"{host}: {expected}")
 
 
-def test_a_pod_has_each_family_and_its_name_the_first(model: Model, families: str):
+def test_pod_has_an_address_of_each_family_and_its_name_resolves_to_the_first(
+    model: Model, families: str
+):
     addresses, unit = addresses_of(model, "probe-0"), unit_of(model, "probe/0")
     assert tuple(map(family_of, addresses)) == CHOICES[families]
     assert unit["address"] == addresses[0]
@@ -119,7 +121,7 @@ def test_a_service_and_the_api_are_of_the_first_family(model: Model, families: s
     assert [answer(model, SERVICE, unit) for unit in ("probe/0", "probe/1")] == ["probe-1"] * 2
 
 
-def test_a_cut_holds_for_each_family(model: Model):
+def test_partition_applies_to_each_address_family(model: Model):
     addresses = addresses_of(model, "probe-0")
     model.cut("probe/0", ["probe/1"])
     assert {answer(model, at, "probe/1", 0.3) for at in addresses} == {SILENT}
@@ -146,13 +148,13 @@ def test_the_api_may_be_off_or_silent(model: Model):
     assert api(model, "GET", "/pods")[0] == 200
 
 
-def test_the_families_stay_once_there_is_an_application(model: Model, families: str):
+def test_address_families_cannot_change_once_an_application_exists(model: Model, families: str):
     model.settings({"ip_families": families})
     with pytest.raises(LabError, match="ip_families.*cannot change"):
         model.settings({"ip_families": "ipv4"})
 
 
-def test_an_address_and_its_twin_lead_to_each_other():
+def test_ipv4_and_ipv6_addresses_of_a_pod_map_to_each_other():
     assert (
         in_family("10.1.0.11", "ipv6") == in_family("fd00:10::a01:b", "ipv6") == "fd00:10::a01:b"
     )

@@ -100,12 +100,12 @@ def test_a_container_that_died_starts_from_its_image_again(model: Model):
     assert services(model, "two")["redis"] == ["disabled", "inactive"]
 
 
-def test_the_charm_hears_which_image_it_is(model: Model):
+def test_charm_is_told_its_image(model: Model):
     found = model.run("probe/0", "sh", {"command": "cat $(resource-get one-image)"}).results
     assert found["out"] == "registrypath: charmed-redis\n"
 
 
-def test_a_directory_is_an_image_and_need_hold_nothing(model: Model, tmp_path: Path):
+def test_any_directory_can_serve_as_an_image(model: Model, tmp_path: Path):
     (tmp_path / "etc").mkdir()
     (tmp_path / "etc/passwd").write_text("app:x:1234:1234::/:/none\n")
     layers = tmp_path / "var/lib/pebble/default/layers"
@@ -126,7 +126,7 @@ def test_a_directory_is_an_image_and_need_hold_nothing(model: Model, tmp_path: P
     assert "v=7.0." in sh(model, "one", "redis-server --version")
 
 
-def test_a_name_that_is_no_image_is_refused_before_anything_starts():
+def test_unknown_image_is_refused_before_anything_starts():
     model = Model("none")
     with pytest.raises(images.ImageError, match=r"no image 'nothing': .* charmed-redis, "):
         model.deploy(PROBE, resources={"one-image": "nothing"})
@@ -150,7 +150,7 @@ def test_a_name_that_is_no_image_is_refused_before_anything_starts():
         ("redis:6", None),
     ],
 )
-def test_an_upstream_source_has_the_image_that_stands_for_it(reference: str, name: str | None):
+def test_upstream_source_maps_to_an_image_of_the_lab(reference: str, name: str | None):
     assert images.standing_for(reference) == name
 
 
@@ -161,9 +161,7 @@ def test_every_recipe_can_be_read():
         images.recipe("../recipes/redis-8.0")
 
 
-def test_those_who_want_one_image_at_once_make_it_once(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-):
+def test_concurrent_requests_build_an_image_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
     making = itertools.count()
 
     def slowly(wanted: images.Recipe, scratch: Path, limited: bool) -> dict:
@@ -181,9 +179,7 @@ def test_those_who_want_one_image_at_once_make_it_once(
     assert found[0].env == {"A": "b"}
 
 
-def test_what_fails_while_an_image_is_made_leaves_nothing(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-):
+def test_failed_image_build_leaves_no_files(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
     monkeypatch.setenv(images.MIRROR, f"file://{tmp_path}/nowhere")
     with pytest.raises(images.ImageError, match="charmed-redis could not be made"):
         images.image("charmed-redis", tmp_path / "cache")

@@ -322,7 +322,7 @@ result = "asked nothing"
 """
 
 
-def test_a_tool_that_is_killed_before_it_has_asked_is_no_bad_call(shared: Model):
+def test_hook_tool_killed_before_its_request_is_not_reported_as_an_error(shared: Model):
     before = len(shared.log())
     assert python(shared, "probe/0", CALL_CUT_OFF) == "asked nothing"
     assert sh(shared, "probe/0", "is-leader") != ""

@@ -190,7 +190,7 @@ def test_a_frozen_pod_runs_nothing_until_it_is_thawed(shared: Model):
     "departed",
     ["early", *(pytest.param(name, marks=pytest.mark.long) for name in ("late", "never"))],
 )
-def test_removing_units_by_each_switch(model: Model, departed: str):
+def test_units_are_removed_under_each_setting(model: Model, departed: str):
     model.deploy(PROBE, units=3, settings={"departed": departed, "leavers": "lowest"})
     model.wait_idle(IDLE_S)
     sh(model, "probe/0", "echo old > /srv/data/file")
@@ -272,7 +272,7 @@ def test_a_refresh_rolls_the_pods_from_the_top(model: Model, tmp_path: Path):
 
 
 @pytest.mark.long
-def test_two_applications_are_related_and_parted(model: Model):
+def test_relation_between_two_applications_is_added_and_removed(model: Model):
     model.deploy(PROBE, app="probe")
     model.deploy(PROBE, app="other")
     model.wait_idle(IDLE_S)
@@ -352,7 +352,7 @@ def test_a_disk_that_loses_its_power_has_what_was_written_to_it(model: Model):
     assert model.exec("probe/0", "one", read).stdout == "kept\n"
 
 
-def test_a_process_beside_a_unit_is_cut_off_with_it(model: Model):
+def test_process_in_the_network_of_a_unit_is_partitioned_with_it(model: Model):
     model.deploy(PROBE, units=2)
     model.wait_idle(IDLE_S)
     units = model.status()["applications"]["probe"]["units"]
@@ -381,7 +381,7 @@ def test_a_process_beside_a_unit_is_cut_off_with_it(model: Model):
     assert reach(other) == own
 
 
-def test_what_containers_print_outlives_their_pods(model: Model):
+def test_container_logs_outlive_their_pods(model: Model):
     model.deploy(PROBE)
     model.wait_idle(IDLE_S)
     log = model.dir / "logs" / "probe-0" / "one.log"
@@ -429,7 +429,7 @@ def test_destroy_ends_what_its_own_process_has_spawned(model: Model):
     assert sandbox.leftovers(model.dir) == []
 
 
-def test_the_command_line_takes_what_the_guides_write(
+def test_command_line_accepts_the_commands_of_the_guides(
     shared: Model, capsys: pytest.CaptureFixture[str]
 ):
     def out(*argv: str, rc: int = 0) -> str:

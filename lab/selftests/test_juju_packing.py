@@ -85,16 +85,14 @@ def test_dispatch_is_what_charmcraft_writes(source: Path, tmp_path: Path):
     assert written.stat().st_mode == expected.stat().st_mode
 
 
-def test_an_entry_point_that_cannot_be_executed_fails_as_in_the_field(
-    source: Path, tmp_path: Path
-):
+def test_entry_point_that_is_not_executable_fails_as_on_juju(source: Path, tmp_path: Path):
     (source / "src/charm.py").chmod(0o644)
     pack(source, tmp_path / "out", tmp_path / "cache")
     done = subprocess.run([tmp_path / "out/dispatch"], cwd=tmp_path / "out", check=False)
     assert done.returncode == 126
 
 
-def test_what_prime_does_not_name_is_not_packed(source: Path, tmp_path: Path):
+def test_files_that_prime_does_not_list_are_not_packed(source: Path, tmp_path: Path):
     declared = yaml.safe_load((source / "charmcraft.yaml").read_text(encoding="utf-8"))
     declared["parts"]["charm"] = {"plugin": "charm", "prime": ["src", "docs"]}
     (source / "charmcraft.yaml").write_text(yaml.safe_dump(declared), encoding="utf-8")
@@ -149,7 +147,7 @@ def test_a_pod_gets_each_file_synced_with_its_mode_and_a_new_time(
     assert (unpacked / "src/charm.py").stat().st_mtime >= archive_of(packed).stat().st_mtime
 
 
-def test_packages_that_were_compiled_by_time_are_compiled_again_in_each_pod(tmp_path: Path):
+def test_packages_with_timestamp_based_bytecode_are_recompiled_in_each_pod(tmp_path: Path):
     packages = python_packages("markupsafe==3.0.4\n", tmp_path)
     (module,) = packages.glob("markupsafe/__init__.py")
     compiled = Path(importlib.util.cache_from_source(str(module)))
@@ -182,14 +180,14 @@ def test_a_packed_charm_names_its_base(tmp_path: Path):
     assert bases.base_of(tmp_path) == "ubuntu@24.04"
 
 
-def test_a_charmcraft_yaml_that_has_it_all_is_split(source: Path, tmp_path: Path):
+def test_unified_charmcraft_yaml_is_split(source: Path, tmp_path: Path):
     pack(source, tmp_path / "out", tmp_path / "cache")
     metadata = yaml.safe_load((tmp_path / "out/metadata.yaml").read_text(encoding="utf-8"))
     assert "parts" not in metadata and "config" not in metadata
     assert read_meta(tmp_path / "out") == read_meta(source)
 
 
-def test_what_the_metadata_say(source: Path):
+def test_metadata_are_read(source: Path):
     meta = read_meta(source)
     assert list(meta.containers) == ["a", "b"]
     assert meta.containers["a"][0].location == "/s"
@@ -227,7 +225,7 @@ def test_packages_that_cannot_be_installed_are_named(source: Path, tmp_path: Pat
     assert not (tmp_path / "out").exists()
 
 
-def test_what_is_no_charm_is_refused(tmp_path: Path):
+def test_directory_without_a_charm_is_refused(tmp_path: Path):
     (tmp_path / "file").touch()
     (tmp_path / "metadata.yaml").write_text("[", encoding="utf-8")
     for wrong in (tmp_path / "absent", tmp_path / "file"):

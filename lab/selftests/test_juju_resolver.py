@@ -211,7 +211,7 @@ def test_a_leaving_unit_detaches_departs_stops_and_is_removed():
     ("departed", "while_dying", "after_death"),
     [("early", 1, 0), ("late", 0, 1), ("never", 0, 0)],
 )
-def test_the_others_hear_of_a_departure(departed: str, while_dying: int, after_death: int):
+def test_remaining_units_get_relation_departed(departed: str, while_dying: int, after_death: int):
     world = World(Settings(departed=departed))
     world.deploy(2)
     world.since()
@@ -227,7 +227,7 @@ def test_the_others_hear_of_a_departure(departed: str, while_dying: int, after_d
     assert (set(told.members) == {"probe/1"}) == (departed == "never")
 
 
-def test_a_new_unit_hears_nothing_of_one_that_left_unnoticed():
+def test_new_unit_gets_no_event_for_a_unit_that_left_unannounced():
     world = World(Settings(departed="never"))
     world.deploy(3)
     (leaver,) = world.model.choose_leavers("probe", 1)
@@ -402,7 +402,7 @@ def test_a_leader_that_is_gone_keeps_its_lease_and_then_another_is_elected():
     assert world.ran == [] and not world.model.leases.is_leader(world.unit(0))
 
 
-def test_a_leader_that_is_back_in_time_keeps_the_leadership_and_hears_nothing():
+def test_leader_that_returns_within_its_lease_stays_leader_without_an_event():
     world = World()
     world.deploy(2)
     world.since()

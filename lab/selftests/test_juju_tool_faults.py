@@ -38,17 +38,17 @@ CALLS = [
         ("*@a:always", [True, True, True, True, True, False]),
     ],
 )
-def test_which_calls_fail(rules, fails):
+def test_rule_selects_the_calls_that_fail(rules, fails):
     assert failing(rules, CALLS) == fails
 
 
 @pytest.mark.parametrize("text", ["goal-state", "goal-state:often", "goal-state:0", "x:every="])
-def test_a_rule_that_says_nothing_is_refused(text):
+def test_invalid_rule_is_refused(text):
     with pytest.raises(ModelError, match="expected TOOL:N"):
         Model("m").settings.update({"tool_faults": text})
 
 
-def test_goal_state_fails_with_what_juju_says():
+def test_goal_state_fails_with_the_error_text_of_juju():
     faults = ToolFaults()
     faults.use("goal-state:always,config-get:always")
     assert faults.error("goal-state", "a") == 'unit "a/9" not found'

@@ -203,7 +203,7 @@ def test_relation_set_is_seen_by_others_only_after_the_commit(world: World):
     assert bag.get("n") == "1" and "k" not in bag
 
 
-def test_what_a_failed_hook_wrote_is_gone(world: World):
+def test_writes_of_a_failed_hook_are_discarded(world: World):
     context = world.context()
     call(context, "relation-set", "-r", "0", "k=v")
     call(context, "secret-add", "key=v")
@@ -219,7 +219,7 @@ def test_what_a_failed_hook_wrote_is_gone(world: World):
     assert call(fresh, "status-get") == "blocked\n"
 
 
-def test_the_app_databag_is_the_leaders_to_write(world: World):
+def test_only_the_leader_writes_the_application_databag(world: World):
     follower = world.context("probe/1")
     found = refused(follower, "relation-set", "-r", "0", "--app", "--file", "-", stdin="{a: b}")
     assert found == (1, "cannot write relation settings")
@@ -425,7 +425,7 @@ def set_secret(world: World, secret: str, value: str) -> None:
     context.commit()
 
 
-def test_an_application_secret_is_the_leaders_to_manage_and_the_peers_to_read(world: World):
+def test_leader_manages_an_application_secret_and_peers_read_it(world: World):
     secret = add_secret(world)
     follower = world.context("probe/1")
     assert call(follower, "secret-get", J, "--label", "mine") == {"key": "one\n"}
@@ -540,7 +540,7 @@ def test_a_grant_to_a_relation_that_ends_is_refused_when_the_hook_is_over(world:
     assert "key" not in call(world.context(), "relation-get", J, "-r", "2", "-", "probe/0")
 
 
-def test_a_unit_secret_is_its_units_alone(world: World):
+def test_unit_secret_is_private_to_its_unit(world: World):
     secret = add_secret(world, "unit", "probe/1")
     assert call(world.context("probe/1"), "secret-info-get", J, secret)[secret]["owner"] == "unit"
     assert refused(world.context("probe/0"), "secret-get", J, secret)[1] == "permission denied"

@@ -96,7 +96,7 @@ def test_an_untrusted_application_sees_its_namespace(kube: Model):
 
 
 @pytest.mark.long
-def test_what_is_not_allowed_or_not_there_is_refused(kube: Model):
+def test_forbidden_and_unknown_resources_are_refused(kube: Model):
     asked = len(kube.api_requests())
     assert api(kube, "GET", "/pods/probe-9")[0] == 404
     for method, path in (
@@ -119,7 +119,7 @@ def test_what_is_not_allowed_or_not_there_is_refused(kube: Model):
 
 
 @pytest.mark.long
-def test_a_patch_that_makes_nonsense_changes_nothing(kube: Model):
+def test_invalid_patch_changes_nothing(kube: Model):
     before = kube.objects("pods")["probe-0"], kube.objects("services")["probe"]
     for path, patch, code in (
         ("/pods/probe-0", {"metadata": {"labels": {"role": "two words"}}}, 422),

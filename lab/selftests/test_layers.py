@@ -34,7 +34,7 @@ def imported(path: Path) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("path", [path for path in CODE if path.suffix == ".py"], ids=name)
-def test_the_lab_imports_nothing_of_what_stands_beside_it(path: Path):
+def test_lab_imports_no_other_package_of_the_project(path: Path):
     beside = {
         entry.stem
         for folder in (ROOT, ROOT / "src")
@@ -46,7 +46,7 @@ def test_the_lab_imports_nothing_of_what_stands_beside_it(path: Path):
 
 
 @pytest.mark.parametrize("path", CODE, ids=name)
-def test_the_lab_does_not_speak_of_what_is_tried_in_it(path: Path):
+def test_lab_does_not_mention_redis_or_the_trials(path: Path):
     text = path.read_text().lower()
     assert [word for word in ("redis", "sentinel", "valkey", "trials") if word in text] == []
 

@@ -135,7 +135,7 @@ def test_a_cut_can_be_one_way() -> None:
 
 
 @sandboxed
-def test_there_is_no_way_out() -> None:
+def test_pods_cannot_reach_the_outside_network() -> None:
     pod = make_pod(Network("m"))
     pod.start()
     assert gets_no_answer(pod, "1.1.1.1", 80)

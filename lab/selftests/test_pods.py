@@ -137,7 +137,7 @@ def test_a_container_restart_keeps_the_empty_dir_and_nothing_else() -> None:
 
 
 @sandboxed
-def test_the_death_of_process_1_is_told_and_a_wanted_one_is_not() -> None:
+def test_only_an_unexpected_exit_of_process_1_is_reported() -> None:
     pod = make_pod(Network("m"))
     deaths: list[tuple[str, int]] = []
     pod.on_death(lambda name, code: deaths.append((name, code)))
@@ -272,7 +272,7 @@ def test_a_pod_with_a_dead_container_ends_as_any_other() -> None:
 
 
 @sandboxed
-def test_what_does_not_end_in_time_is_killed() -> None:
+def test_process_is_killed_after_the_grace_period() -> None:
     pod = make_pod(Network("m"))
     pod.start()
     layer = SERVICE.replace('trap "echo bye > /charm/container/bye; exit 0" TERM', 'trap "" TERM')

@@ -36,7 +36,7 @@ def metadata() -> dict:
 # The profile.
 
 
-def test_a_profile_sets_its_group_and_what_is_given_beside_it_wins():
+def test_explicit_settings_override_those_of_a_profile():
     settings = Settings()
     settings.update({"storage_mb": "64", "profile": "field", "lease_s": 9})
     assert settings.pod_start_s == PROFILES["field"]["pod_start_s"]
@@ -87,7 +87,7 @@ def test_a_pod_counts_as_ready_before_its_first_hook(model: Model, tmp_path: Pat
 
 
 @pytest.mark.long
-def test_no_pod_goes_before_all_above_it_are_ready(model: Model, tmp_path: Path):
+def test_rollout_replaces_a_pod_only_when_all_higher_ones_are_ready(model: Model, tmp_path: Path):
     model.deploy(PROBE, units=3, settings={"probe_s": 1, "pod_start_s": 2})
     model.wait_idle(IDLE_S)
     on_hooks(model, upgrade_charm="sleep 6")
@@ -100,7 +100,7 @@ def test_no_pod_goes_before_all_above_it_are_ready(model: Model, tmp_path: Path)
 
 
 @pytest.mark.long
-def test_a_container_that_takes_too_much_loses_its_processes_and_files(model: Model):
+def test_container_over_its_memory_limit_loses_its_processes_and_files(model: Model):
     model.deploy(PROBE)
     model.wait_idle(IDLE_S)
     model.exec("probe/0", "one", ["sh", "-c", "echo x >/file; sleep 600 >/dev/null 2>&1 &"])

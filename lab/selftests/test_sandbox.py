@@ -123,7 +123,7 @@ def test_destroy_leaves_nothing_whatever_has_crashed(tmp_path: Path, victim: str
     sandbox.destroy(model_dir)
 
 
-def test_a_lost_record_does_not_save_the_model(tmp_path: Path) -> None:
+def test_model_is_destroyed_even_without_its_record(tmp_path: Path) -> None:
     model_dir = tmp_path / "model"
     start_idle(model_dir)
     (model_dir / "controller.json").write_text('{"pid": 1, "start_ticks": 1}')

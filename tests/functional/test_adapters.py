@@ -52,7 +52,7 @@ def make_eligible(cluster: AnyCluster, target: str | None) -> None:
 # One Redis
 
 
-def test_a_primary_shows_its_role_and_the_replicas_in_step(cluster: AnyCluster):
+def test_primary_reports_its_role_and_its_synced_replicas(cluster: AnyCluster):
     if isinstance(cluster, RealCluster):
         # This machine's disk may have been slow before.
         cluster.nodes[cluster.primary].client().latency_reset()
@@ -65,20 +65,20 @@ def test_a_primary_shows_its_role_and_the_replicas_in_step(cluster: AnyCluster):
     assert view.version == "7.0.15" or isinstance(cluster, RealCluster)
 
 
-def test_a_primary_without_a_fence_still_counts_its_replicas(cluster: AnyCluster):
+def test_primary_without_a_write_guard_still_counts_its_replicas(cluster: AnyCluster):
     cluster.leave_settings()
     cluster.redis(cluster.primary).set({"min-replicas-to-write": "0"})
     assert cluster.redis(cluster.primary).view().connected_replicas == 2
 
 
-def test_a_replica_shows_whom_it_follows(cluster: AnyCluster):
+def test_replica_reports_its_primary(cluster: AnyCluster):
     view = cluster.redis(cluster.replicas[0]).view()
     assert (view.role, view.primary_host, view.link_up) == ("replica", cluster.primary, True)
     assert view.priority == ELIGIBLE
     assert view.settings == {}
 
 
-def test_a_replica_in_step_reaches_the_offset_of_its_primary(cluster: AnyCluster):
+def test_synced_replica_reaches_the_offset_of_its_primary(cluster: AnyCluster):
     before = cluster.redis(cluster.primary).view().offset_bytes
     cluster.write(cluster.primary, "one-more")
     assert cluster.redis(cluster.primary).view().offset_bytes > before
@@ -91,7 +91,7 @@ def test_a_replica_in_step_reaches_the_offset_of_its_primary(cluster: AnyCluster
     assert "one-more" in cluster.keys(cluster.replicas[0])
 
 
-def test_only_who_has_copied_the_primary_counts_what_the_others_count(real_cluster: RealCluster):
+def test_offsets_are_comparable_only_after_a_sync_with_the_primary(real_cluster: RealCluster):
     replica, other = real_cluster.replicas
     histories = {real_cluster.redis(host).view().history for host in real_cluster.hosts}
     assert len(histories) == 1 and "" not in histories
@@ -138,7 +138,7 @@ def test_a_replica_shows_that_it_failed_to_rewrite_its_file(real_cluster: RealCl
     assert not node.redis.view().rewrite_failed
 
 
-def test_a_changed_setting_shows(cluster: AnyCluster):
+def test_changed_redis_setting_is_reported(cluster: AnyCluster):
     cluster.leave_settings()
     host = cluster.replicas[0]
     cluster.redis(host).set({"replica-priority": "0"})
@@ -154,7 +154,7 @@ def test_a_setting_that_redis_does_not_take_is_refused(cluster: AnyCluster, name
         cluster.redis(cluster.primary).set({name: value})
 
 
-def test_each_option_is_taken_and_shows_as_it_was_wanted(cluster: AnyCluster):
+def test_each_option_is_accepted_and_read_back_unchanged(cluster: AnyCluster):
     host = cluster.primary
     others = {
         "maxmemory": "64M",
@@ -183,7 +183,7 @@ def test_writes_to_a_replica_are_refused(cluster: AnyCluster):
         cluster.write(cluster.replicas[0], "stray")
 
 
-def test_a_fenced_primary_refuses_writes_and_says_so(cluster: AnyCluster):
+def test_primary_reports_that_its_write_guard_refuses_writes(cluster: AnyCluster):
     cluster.leave_settings()
     primary = cluster.primary
     cluster.redis(primary).set({"min-replicas-to-write": "3"})
@@ -214,7 +214,7 @@ def test_a_missing_right_is_a_refused_login(real_cluster: RealCluster):
     assert caught.value.refusal is ErrorKind.LOGIN
 
 
-def test_what_a_node_replies_in_the_place_of_an_answer_is_kept(real_cluster: RealCluster):
+def test_error_reply_of_a_node_is_kept(real_cluster: RealCluster):
     host = real_cluster.primary
     node = real_cluster.nodes[host].client()
     with pytest.raises(RefusedError) as wrong:
@@ -292,7 +292,7 @@ def test_a_frozen_node_is_unreachable_and_does_not_hold_up_the_others(cluster: A
 # One Sentinel
 
 
-def test_a_sentinel_shows_all_it_knows(cluster: AnyCluster):
+def test_sentinel_reports_its_whole_state(cluster: AnyCluster):
     host = cluster.hosts[0]
     view = cluster.sentinel(host).view()
     assert view.primary_host == cluster.primary
@@ -313,7 +313,7 @@ def test_a_sentinel_shows_all_it_knows(cluster: AnyCluster):
 @pytest.mark.parametrize(
     ("name", "value"), [("down-after-milliseconds", "2500"), ("info-period", "900")]
 )
-def test_a_changed_option_shows(cluster: AnyCluster, name, value):
+def test_changed_sentinel_option_is_reported(cluster: AnyCluster, name, value):
     watcher = cluster.sentinel(cluster.hosts[0])
     before = watcher.view().options[name]
     watcher.set_option(name, value)
@@ -321,7 +321,7 @@ def test_a_changed_option_shows(cluster: AnyCluster, name, value):
     watcher.set_option(name, before)
 
 
-def test_a_changed_quorum_shows(cluster: AnyCluster):
+def test_changed_quorum_is_reported(cluster: AnyCluster):
     watcher = cluster.sentinel(cluster.hosts[0])
     watcher.set_option("quorum", "3")
     assert watcher.view().quorum == 3
@@ -424,7 +424,7 @@ def test_a_departed_node_is_remembered_until_it_is_forgotten(cluster: AnyCluster
     assert {r.host for r in view.replicas} == set(cluster.replicas)
 
 
-def test_forgetting_says_when_not_all_are_known_again(cluster: AnyCluster):
+def test_sentinel_reset_reports_nodes_that_are_not_rediscovered(cluster: AnyCluster):
     with pytest.raises(UnreachableError, match="not all nodes are known again"):
         cluster.sentinel(cluster.primary).reset(replicas=3, others=2, budget_s=0.3)
 
@@ -452,7 +452,7 @@ def test_two_handovers_in_a_row_lose_nothing(cluster: AnyCluster):
     assert writer.lost() == set()
 
 
-def test_after_a_handover_all_come_to_rest(cluster: AnyCluster):
+def test_cluster_settles_after_a_handover(cluster: AnyCluster):
     target = cluster.replicas[-1]
     move(cluster, target)
     cluster.settle()
@@ -493,7 +493,9 @@ def test_a_handover_during_a_failover_is_refused_and_does_not_disturb_it(cluster
         writer.go_on()
 
 
-def test_who_moves_the_role_of_a_primary_shows_until_it_ends(real_cluster: RealCluster):
+def test_holder_of_the_handover_lock_is_reported_until_the_handover_ends(
+    real_cluster: RealCluster,
+):
     node = real_cluster.nodes[real_cluster.primary]
     assert node.redis.view().handover_claims == 0
     with claim(node):

@@ -212,7 +212,7 @@ def test_every_rule_has_a_fault_here():
     assert set(FAULTS) == set(prometheus.rules())
 
 
-def test_in_normal_life_nothing_fires(tmp_path: Path):
+def test_no_alert_fires_in_normal_operation(tmp_path: Path):
     for minute in (1, 6, 30, 60, MINUTES - 1):
         assert firing(tmp_path, normal(), minute, []) == ""
 

@@ -149,7 +149,7 @@ def test_an_unknown_name_is_named_with_the_style_that_made_it(closed, monkeypatc
 @pytest.mark.parametrize(
     ("status", "code"), [(403, "AccessDenied"), (507, "StorageFull"), (404, "NoSuchBucket")]
 )
-def test_a_refusal_fails_at_once_with_the_words_of_the_store(fake, kind, status, code):
+def test_refusal_fails_at_once_with_the_message_of_the_store(fake, kind, status, code):
     fake.intercept = lambda _: refusal(status, code, "Not for <you>,\n  not today.")
     store = store_at(fake, kind, retry_s=60)
     calls = [store.read, store.size, store.delete, lambda name: store.write(name, b"")]
@@ -211,7 +211,7 @@ def test_an_upload_that_fails_after_the_status_200_is_no_success(fake):
     assert (fake.objects, fake.uploads) == ({}, {})
 
 
-def test_an_error_of_the_content_is_passed_on_and_nothing_stays(fake):
+def test_error_of_the_uploaded_stream_is_raised_and_leaves_no_object(fake):
     def blocks():
         yield from BLOCKS
         raise OSError("of the content")
@@ -225,7 +225,7 @@ def test_an_error_of_the_content_is_passed_on_and_nothing_stays(fake):
 
 
 @all_kinds
-def test_retries_last_for_their_time_and_what_follows_gets_one_try(fake, kind):
+def test_later_requests_get_one_try_once_the_retry_time_is_used_up(fake, kind):
     fake.intercept = lambda _: refusal(503, "SlowDown", "Reduce your rate")
     store, begun_s = store_at(fake, kind, retry_s=0.5), time.monotonic()
     assert failure(store.names) == f"{fake.endpoint}: SlowDown: Reduce your rate"
@@ -294,7 +294,7 @@ def test_an_object_is_read_and_a_missing_one_is_told_apart(fake, kind):
 
 
 @all_kinds
-def test_only_the_own_level_is_listed(fake, kind):
+def test_listing_does_not_descend_into_subfolders(fake, kind):
     foreign = ["redis/", "redis/other/a", "redis/other//b", "redis-2/c", "redis", "/d", "e//f"]
     fake.objects = dict.fromkeys([f"redis/{NAME}", *foreign], b"x")
     assert store_at(fake, kind).names() == [NAME]
@@ -302,7 +302,7 @@ def test_only_the_own_level_is_listed(fake, kind):
 
 @pytest.mark.parametrize("encodes_keys", [True, False])
 @pytest.mark.parametrize("path", ["", "redis/"])
-def test_no_odd_key_stops_a_list(fake, path, encodes_keys):
+def test_unusual_keys_do_not_break_a_listing(fake, path, encodes_keys):
     plain = [NAME, "a b+c%20&<é>", "&#x1;", ".", ".."]
     odd = ["/a", "a//b", "../c", "\x01", "\x02", "\x03/d", "line\nend"]
     fake.objects = {path + name: b"x" for name in plain + odd}

@@ -102,7 +102,7 @@ def create(store: Store, agent: Any, name: str, origin: Origin) -> None:
     backups.create(store, agent, request, backups.Reporter(request))
 
 
-def test_a_backup_is_listed_with_all_that_it_has(store: Store):
+def test_backup_is_listed_with_all_its_details(store: Store):
     assert backups.listed(store) == []
     assert sum(map(len, DATA)) > 4 * PART_BYTES
     for name in (OLDER, NAME):
@@ -121,22 +121,20 @@ def test_a_backup_is_listed_with_all_that_it_has(store: Store):
     ]
 
 
-def test_of_a_copy_that_fails_at_its_end_nothing_stays(store: Store):
+def test_backup_that_fails_at_its_end_leaves_no_object(store: Store):
     agent = Agent(DATA, "the copy is damaged")
     with pytest.raises(JobError, match="^the copy is damaged$"):
         create(store, agent, NAME, ABOUT)
     assert store.names() == []
 
 
-def test_what_has_no_manifest_is_not_listed(store: Store):
+def test_object_without_a_manifest_is_not_listed(store: Store):
     store.write(NAME, b"a backup whose process was killed")
     assert backups.listed(store) == []
 
 
 @pytest.mark.parametrize("about", [ABOUT, OTHER_UNIT], ids=["same", "other"])
-def test_the_next_backup_removes_what_a_killed_one_has_left_and_nothing_else(
-    store, monkeypatch, about
-):
+def test_next_backup_removes_only_the_leftovers_of_a_killed_one(store, monkeypatch, about):
     write = store.write
 
     def dies(name, *more):
@@ -225,7 +223,7 @@ def test_an_application_that_is_deployed_again_deletes_no_backup_of_the_lost_one
     assert backups.listed(store) == [NAME, OLDER]
 
 
-def test_backups_without_keys_do_not_replace_the_last_one_with_keys(store):
+def test_empty_backups_do_not_displace_the_last_one_with_data(store):
     scheduled(store, OLDER, Agent([b"x"]))
     for name in (NAME, LATER):
         scheduled(store, name, Agent([b"x"], keys=0))
@@ -268,7 +266,7 @@ def test_the_backups_of_this_application_are_known_by_their_manifests(store: Sto
     assert found(time_of(NAME) + 1) == []
 
 
-def test_what_the_schedule_no_longer_keeps_is_deleted(store: Store):
+def test_backups_past_their_retention_are_deleted(store: Store):
     by_hand, *names, skipped, last = (f"2026-07-{day:02}T02:03:04Z" for day in range(1, 10))
     store.write("dump.rdb", b"put there by hand")
     create(store, Agent([b"x"]), by_hand, ABOUT)
@@ -285,7 +283,7 @@ def test_what_the_schedule_no_longer_keeps_is_deleted(store: Store):
     }
 
 
-def test_a_store_with_an_authority_of_its_own_is_trusted_by_that(info: dict[str, Any]):
+def test_store_with_a_private_ca_is_trusted_through_that_ca(info: dict[str, Any]):
     address = f"https://{HOST}:{object_store.TLS_PORT}"
     secure = {**info, "endpoint": address, "path": "secure"}
     chain = [AUTHORITY.pem]
@@ -298,7 +296,7 @@ def test_a_store_with_an_authority_of_its_own_is_trusted_by_that(info: dict[str,
         Store("s3", secure, {}).read(NAME)
 
 
-def test_a_proxy_is_used_but_for_hosts_without_one(info: dict[str, Any], store: Store):
+def test_proxy_is_used_except_for_no_proxy_hosts(info: dict[str, Any], store: Store):
     nobody = {"http": "http://127.0.0.1:1"}
     store.write(NAME, b"content")
     where = {**info, "path": store.path}
@@ -307,7 +305,7 @@ def test_a_proxy_is_used_but_for_hosts_without_one(info: dict[str, Any], store: 
     assert Store("s3", where, {**nobody, "no": HOST}).read(NAME) == b"content"
 
 
-def test_a_list_is_asked_for_by_a_process(info: dict[str, Any], store: Store):
+def test_backups_are_listed_by_a_separate_process(info: dict[str, Any], store: Store):
     create(store, Agent([b"x"]), NAME, ABOUT)
     where = {**info, "path": store.path}
     (manifest,) = ask_for_list(where)
@@ -385,7 +383,7 @@ def test_a_missing_backup_and_a_missing_bucket_are_told_apart(info, store):
         restore(Store("s3", {**info, "bucket": "missing"}, {}), Restoring([]), OLDER, NAME)
 
 
-def test_keys_that_may_only_read_restore_where_nothing_is_to_be_saved(info, store):
+def test_read_only_credentials_restore_if_no_data_need_saving(info, store):
     store.write(OLDER, b"content")
     reading = Store("s3", {**info, **object_store.READ_KEYS, "path": store.path}, {})
     agent = Restoring([b"what is there"])
@@ -395,7 +393,7 @@ def test_keys_that_may_only_read_restore_where_nothing_is_to_be_saved(info, stor
     assert agent.restored == ("7", "-", b"content")
 
 
-def test_a_restore_saves_what_is_there_and_passes_the_backup_on(store: Store):
+def test_restore_saves_the_current_data_and_streams_the_backup_to_the_agent(store: Store):
     create(store, Agent(DATA), OLDER, ABOUT)
     store.write("dump.rdb", b"put there by hand")
     agent = Restoring([b"what is there"])
@@ -445,7 +443,7 @@ class Unreliable(BaseHTTPRequestHandler):
     def log_message(self, *_: object) -> None: ...
 
 
-def test_a_store_that_fails_each_tenth_request_has_all_in_the_end(
+def test_backup_completes_although_every_tenth_request_fails(
     info: dict[str, Any], store: Store, monkeypatch: pytest.MonkeyPatch
 ):
     monkeypatch.setattr(Unreliable, "store", info["endpoint"].partition("//")[2])
@@ -461,7 +459,7 @@ def test_a_store_that_fails_each_tenth_request_has_all_in_the_end(
     assert backups.listed(store) == [NAME]
 
 
-def test_a_proxy_leads_to_a_store_that_has_no_address_here(info, store, monkeypatch):
+def test_proxy_reaches_a_store_whose_name_does_not_resolve_locally(info, store, monkeypatch):
     monkeypatch.setattr(Unreliable, "store", info["endpoint"].partition("//")[2])
     where = {**info, "path": store.path, "endpoint": "http://store.invalid"}
     with ThreadingHTTPServer((HOST, 0), Unreliable) as server:

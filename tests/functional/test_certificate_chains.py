@@ -59,7 +59,7 @@ def is_trusted(cert: str, ca: str, folder: Path) -> bool:
         "the root in the certificate alone",
     ],
 )
-def test_what_is_taken_is_trusted(
+def test_chain_that_the_charm_accepts_is_trusted_by_openssl(
     cert: str, key: str, ca: str, problem: str | None, tmp_path: Path
 ):
     assert is_trusted(cert, ca, tmp_path) == (problem is None)

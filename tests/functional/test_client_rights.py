@@ -70,7 +70,7 @@ def dry_run(node: redis.Redis, command: str) -> str:
     return str(node.execute_command("ACL DRYRUN", USER, *command.split()))
 
 
-def test_on_redis_it_may_do_all_that_disturbs_nobody(real_cluster: RealCluster, user: str):
+def test_client_may_run_every_harmless_redis_command(real_cluster: RealCluster, user: str):
     node = real_cluster.nodes[real_cluster.primary].client()
     for command in (*commands.REDIS_ALLOWED, *commands.REDIS_WITH_ALL_KEYS):
         assert dry_run(node, command) == "OK", command
@@ -78,7 +78,7 @@ def test_on_redis_it_may_do_all_that_disturbs_nobody(real_cluster: RealCluster, 
         assert dry_run(node, command) != "OK", command
 
 
-def test_on_sentinel_it_may_ask_where_everybody_is(real_cluster: RealCluster, user: str):
+def test_client_may_ask_sentinel_for_the_topology(real_cluster: RealCluster, user: str):
     node = real_cluster.nodes[real_cluster.primary].client(c.SENTINEL_PORT)
     for command in commands.SENTINEL_ALLOWED:
         assert dry_run(node, command) == "OK", command
@@ -93,7 +93,7 @@ def test_on_sentinel_it_may_ask_where_everybody_is(real_cluster: RealCluster, us
     assert not any(CREDENTIALS[name] in told for name in CREDENTIALS.passwords)
 
 
-def test_a_script_may_do_no_more_than_who_runs_it(real_cluster: RealCluster, user: str):
+def test_script_has_no_more_rights_than_its_caller(real_cluster: RealCluster, user: str):
     client = login(real_cluster.primary)
     assert client.eval("return redis.call('set', KEYS[1], 'x')", 1, "key") == "OK"
     for inner in (
@@ -106,7 +106,7 @@ def test_a_script_may_do_no_more_than_who_runs_it(real_cluster: RealCluster, use
     assert client.get("key") == "x"
 
 
-def test_what_clients_of_today_use_works(real_cluster: RealCluster, user: str):
+def test_commands_of_existing_clients_work(real_cluster: RealCluster, user: str):
     client = login(real_cluster.primary)
     with client.pipeline(transaction=True) as pipe:
         pipe.set("a", 1)
@@ -156,7 +156,9 @@ def test_a_client_cannot_block_a_handover(real_cluster: RealCluster, user: str):
     hidden.close()
 
 
-def test_even_who_may_hear_all_channels_blocks_no_handover(real_cluster: RealCluster, user: str):
+def test_client_with_access_to_all_channels_cannot_block_a_handover(
+    real_cluster: RealCluster, user: str
+):
     primary = real_cluster.primary
     everywhere = [node.client() for node in real_cluster.nodes.values()]
     for node in everywhere:
@@ -178,7 +180,7 @@ def test_even_who_may_hear_all_channels_blocks_no_handover(real_cluster: RealClu
         listener.close()
 
 
-def test_a_removed_user_is_thrown_out_everywhere(real_cluster: RealCluster, user: str):
+def test_removed_user_is_disconnected_from_every_node(real_cluster: RealCluster, user: str):
     for host in real_cluster.hosts:
         for kind, port in ((c.REDIS, c.REDIS_PORT), (c.SENTINEL, c.SENTINEL_PORT)):
             client = login(host, port)
@@ -199,7 +201,7 @@ def as_anybody(host: str, password: str | None = None) -> redis.Redis:
     )
 
 
-def test_default_is_opened_with_narrowed_rights_and_closed_on_all_who_came_in(
+def test_default_user_opens_with_limited_rights_and_closing_it_disconnects_its_clients(
     real_cluster: RealCluster,
 ):
     host = real_cluster.primary
@@ -245,7 +247,7 @@ def test_default_is_opened_with_narrowed_rights_and_closed_on_all_who_came_in(
     passwords.remove_user(host, c.REDIS, "admin", ACCESS)
 
 
-def test_a_user_is_brought_to_the_nodes_of_others_as_it_is_in_their_files(
+def test_user_applied_to_other_nodes_matches_their_acl_files(
     real_cluster: RealCluster,
 ):
     user = User(USER, by="an application", rights=acl.RULES)

@@ -141,7 +141,7 @@ def _checkers() -> list[linters.BaseChecker]:
     return [checker() for checker in linters.CHECKERS]
 
 
-def test_all_that_the_charm_has_is_primed(packed: Packed, checkout: Path):
+def test_every_file_of_the_charm_is_primed(packed: Packed, checkout: Path):
     for name in ("src", "templates"):
         files = {p.relative_to(checkout) for p in (checkout / name).rglob("*") if p.is_file()}
         assert [path for path in sorted(files) if not (packed.charm / path).exists()] == []
@@ -214,7 +214,7 @@ def test_the_charm_starts_without_the_packages_that_few_hooks_need(packed: Packe
     assert imported.isdisjoint({"cryptography.x509", "jinja2", "obstore", "pydantic"})
 
 
-def test_ops_makes_traces_with_the_packages_for_that_and_does_without(packed: Packed):
+def test_tracing_works_with_its_packages_and_ops_runs_without_them(packed: Packed):
     code = "import ops, redis, sys; print('opentelemetry.sdk' in sys.modules)"
     for path, is_traced in ((PATH, "False"), (f"{PATH}:venv/tracing.zip", "True")):
         done = packed.run("python3", "-c", code, PYTHONPATH=path)

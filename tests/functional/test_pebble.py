@@ -50,7 +50,7 @@ WORLD = dataclasses.replace(
     ],
     ids=["redis", "valkey", "_daemon_", "incomplete"],
 )  # fmt: skip
-def test_an_image_is_looked_at_as_it_is(programs, user, links, found):
+def test_inspection_reports_the_contents_of_an_image(programs, user, links, found):
     with container((*programs, "env"), user, links) as there:
         seen = Workload(there.ops).image()
     assert (seen.server, seen.user, seen.missing) == found
@@ -81,7 +81,7 @@ def written(shared: Container) -> Container:
     return shared
 
 
-def test_what_the_charm_writes_belongs_to_root_and_the_user_reads_it(written: Container):
+def test_files_of_the_charm_belong_to_root_and_the_redis_user_reads_them(written: Container):
     for path in (written.path(c.CONFIG_DIR), *written.path(c.CONFIG_DIR).rglob("*")):
         inside = f"/{path.relative_to(written.root)}"
         about = path.stat()
@@ -96,7 +96,7 @@ def test_what_the_charm_writes_belongs_to_root_and_the_user_reads_it(written: Co
             assert written.as_user(f"cat {inside} | wc -c").strip() == str(about.st_size)
 
 
-def test_the_user_changes_nothing_of_it_and_others_read_no_secret(written: Container):
+def test_redis_user_cannot_change_the_charms_files_and_others_read_no_secret(written: Container):
     assert {OTHER_ID} == {int(written.as_user("awk '/^Uid/ {print $2}' /proc/$$/status", "other"))}
     keys = [f"{c.TLS_DIR}/{MATERIAL.name}/key.pem", c.CLUSTER_JSON, c.USERS_ACL, c.AGENT]
     for path in keys:
@@ -107,7 +107,7 @@ def test_the_user_changes_nothing_of_it_and_others_read_no_secret(written: Conta
     assert written.as_user(f"mv {c.LIVE_DIR} /tmp/live 2>/dev/null && echo done || :") == ""
 
 
-def test_root_runs_nothing_but_what_keeps_the_names_and_sends_notices(written: Container):
+def test_only_the_hosts_and_notice_services_run_as_root(written: Container):
     plan = written.ops.get_plan().services
     by_root = {name: plan[name].command for name in plan if plan[name].user == "root"}
     wanted = {c.NAMES_SERVICE: "keep-names", c.WAKE_SERVICE: "wake-charm"}
@@ -115,7 +115,7 @@ def test_root_runs_nothing_but_what_keeps_the_names_and_sends_notices(written: C
     assert {plan[name].user for name in plan.keys() - by_root} == {"redis"}
 
 
-def test_the_user_has_root_send_the_notices(written: Container):
+def test_redis_user_sends_notices_through_root(written: Container):
     written.as_root("mkdir -p /charm/bin; ln -sf /charm/pebble /charm/bin/pebble")
     written.ops.start(c.WAKE_SERVICE)
     patiently(lambda: (written.path(c.CONFIG_DIR) / "requests").is_fifo(), "the service runs")
@@ -165,7 +165,7 @@ def test_a_file_of_root_in_the_place_of_the_sentinels_is_not_read(written: Conta
     assert written.path("/vault/secret").read_text() == f"{SECRET}\n"
 
 
-def test_a_link_in_the_directory_of_what_runs_leads_root_nowhere(written: Container):
+def test_root_follows_no_symlink_in_the_runtime_directory(written: Container):
     permit = c.EMPTY_PRIMARY_PERMIT
     written.as_user(f"ln -s /vault/secret {permit}; ln -s /vault/new {permit}.new")
     with pytest.raises(WorkloadError):
@@ -174,7 +174,7 @@ def test_a_link_in_the_directory_of_what_runs_leads_root_nowhere(written: Contai
     assert written.path("/vault/secret").read_text() == f"{SECRET}\n"
 
 
-def test_what_a_sentinel_serves_is_read_as_that_alone(written: Container):
+def test_file_of_the_served_certificate_is_ignored_if_it_holds_anything_else(written: Container):
     tls_of = ServedCertificate("c0ffee", "abc")
     for text, served in (("plain", PLAIN), ("c0ffee/abc", tls_of), (SECRET, None)):
         written.as_user(f"echo {text} >{c.SENTINEL_SERVES}")
@@ -189,7 +189,7 @@ def owners(there: Container, *names: str) -> list[int]:
     return [there.path(f"{c.STORAGE_DIR}/{name}").lstat().st_uid for name in names]
 
 
-def test_what_redis_has_on_the_volume_is_given_to_its_user_and_nothing_else():
+def test_only_the_redis_files_on_the_volume_are_chowned():
     with container((*DEBIAN, "mount")) as there:
         there.as_root(
             f"cd {c.STORAGE_DIR}; umask 077; mkdir -p appendonlydir sentinel .snapshot/old mine;"
@@ -206,7 +206,7 @@ def test_what_redis_has_on_the_volume_is_given_to_its_user_and_nothing_else():
         assert workload.unusable() is None
 
 
-def test_a_volume_that_refuses_other_owners_serves_where_the_user_can_write():
+def test_volume_that_refuses_chown_works_if_the_redis_user_can_write():
     with container(may_chown=False) as there:
         there.path(c.STORAGE_DIR).chmod(0o777)
         workload = Workload(there.ops)

@@ -87,14 +87,18 @@ def allowed(node: redis.Redis, users: set[str], command: str) -> set[str]:
 
 
 @pytest.mark.parametrize("command", ON_REDIS)
-def test_on_redis_a_command_is_for_those_who_need_it(real_cluster: RealCluster, command: str):
+def test_redis_command_is_allowed_only_for_users_that_need_it(
+    real_cluster: RealCluster, command: str
+):
     node = real_cluster.nodes[real_cluster.hosts[0]].client()
     assert {line.split()[1] for line in node.acl_list()} == OF_REDIS
     assert allowed(node, OF_REDIS, command) == ALL | ON_REDIS[command]
 
 
 @pytest.mark.parametrize("command", ON_SENTINEL)
-def test_on_sentinel_a_command_is_for_those_who_need_it(real_cluster: RealCluster, command: str):
+def test_sentinel_command_is_allowed_only_for_users_that_need_it(
+    real_cluster: RealCluster, command: str
+):
     node = real_cluster.nodes[real_cluster.hosts[0]].client(c.SENTINEL_PORT)
     users = {*ALL, c.PEERS_USER, c.EXPORTER_USER}
     assert {line.split()[1] for line in node.acl_list()} == users
@@ -105,9 +109,7 @@ def test_on_sentinel_a_command_is_for_those_who_need_it(real_cluster: RealCluste
     "command",
     ["CONFIG GET masterauth", "SLOWLOG GET", "ACL LIST", "MONITOR", "GET k", "PSYNC ? -1"],
 )
-def test_who_has_the_exporters_password_gets_no_secret_with_it(
-    real_cluster: RealCluster, command: str
-):
+def test_exporter_password_gives_access_to_no_secret(real_cluster: RealCluster, command: str):
     node = redis.Redis(
         real_cluster.primary,
         username=c.EXPORTER_USER,

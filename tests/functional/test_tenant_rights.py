@@ -77,7 +77,7 @@ def on_own(command: str) -> str:
     return " ".join(f"shop:{w}" if w in ("key", "news") else w for w in command.split())
 
 
-def test_with_its_own_keys_it_may_do_all_that_disturbs_nobody(
+def test_tenant_may_run_every_harmless_command_on_its_own_keys(
     real_cluster: RealCluster, users: None
 ):
     node = real_cluster.nodes[real_cluster.primary].client()
@@ -90,7 +90,7 @@ def test_with_its_own_keys_it_may_do_all_that_disturbs_nobody(
     assert dry_run(node, "PSUBSCRIBE shop:*") == "OK"
 
 
-def test_keys_and_channels_of_others_are_closed_to_it(real_cluster: RealCluster, users: None):
+def test_tenant_cannot_access_keys_and_channels_of_others(real_cluster: RealCluster, users: None):
     node = real_cluster.nodes[real_cluster.primary].client()
     for command in (
         *("GET forum:a", "SET forum:a x", "DEL forum:a", "GET a", "EVAL x 1 forum:a"),
@@ -129,9 +129,7 @@ def test_keys_and_channels_of_others_are_closed_to_it(real_cluster: RealCluster,
 
 
 @pytest.mark.parametrize("user", ODD)
-def test_no_prefix_opens_a_channel_of_the_clusters_own(
-    real_cluster: RealCluster, users: None, user: str
-):
+def test_no_prefix_grants_an_internal_channel(real_cluster: RealCluster, users: None, user: str):
     node = real_cluster.nodes[real_cluster.primary].client()
     for channel in (c.HANDOVER_CHANNEL, "__sentinel__:hello"):
         for command in ("SUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE"):
@@ -144,7 +142,7 @@ def test_no_prefix_opens_a_channel_of_the_clusters_own(
     assert opens is (user != "relation-3-own")
 
 
-def test_on_sentinel_it_may_ask_where_everybody_is(real_cluster: RealCluster, users: None):
+def test_tenant_may_ask_sentinel_for_the_topology(real_cluster: RealCluster, users: None):
     node = real_cluster.nodes[real_cluster.primary].client(c.SENTINEL_PORT)
     for command in commands.SENTINEL_ALLOWED:
         assert dry_run(node, command) == "OK", command
@@ -155,7 +153,7 @@ def test_on_sentinel_it_may_ask_where_everybody_is(real_cluster: RealCluster, us
     assert named[0] == real_cluster.primary
 
 
-def test_a_node_that_starts_has_it_as_in_the_charms_file(real_cluster: RealCluster, users: None):
+def test_tenant_user_is_loaded_from_the_acl_file_at_start(real_cluster: RealCluster, users: None):
     """What the file says in one line is what the orders make of it."""
     listed: Any = real_cluster.nodes[real_cluster.primary].client().execute_command("ACL LIST")
     (rule,) = [r for r in listed if r.split()[1] == USER]

@@ -28,7 +28,7 @@ def test_three_units_form_a_cluster(
     cluster.wait_until_right(3)
 
 
-def test_what_is_written_to_the_primary_is_read_from_every_unit(cluster: Deployment):
+def test_write_to_the_primary_is_read_from_every_unit(cluster: Deployment):
     cluster.write(KEY, "replicated")
     assert cluster.read_everywhere(KEY) == {"replicated"}
 
@@ -48,7 +48,7 @@ def test_every_unit_tells_the_same_passwords(cluster: Deployment):
 
 
 @pytest.mark.parametrize("port", [wire.REDIS_PORT, wire.SENTINEL_PORT])
-def test_nobody_gets_in_without_the_password(cluster: Deployment, port: int):
+def test_login_without_the_password_is_refused(cluster: Deployment, port: int):
     for address in cluster.addresses().values():
         with pytest.raises(redis.AuthenticationError):
             wire.connect(address, port, None).ping()
@@ -132,7 +132,7 @@ def test_tls_goes_on_and_off(cluster: Deployment, authority: Authority):
         assert cluster.read_everywhere(KEY) == {"kept in a refresh"}
 
 
-def test_from_no_unit_at_all_there_come_three_that_serve(cluster: Deployment):
+def test_scaling_from_zero_gives_three_serving_units(cluster: Deployment):
     # Juju 4 gives them new volumes. Without data nobody begins who has not been told so.
     cluster.engine.config(APP, {"start-empty": True})
     cluster.engine.scale(APP, 0)

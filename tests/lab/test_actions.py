@@ -18,7 +18,7 @@ from trials.clients import checker, wire
 from trials.cluster import ClusterError
 
 
-def test_check_service_says_what_is_so_and_changes_nothing(pair: Cluster):
+def test_check_service_reports_the_state_and_changes_nothing(pair: Cluster):
     model, primary = pair.model, pair.primary()
 
     def state() -> tuple[object, ...]:
@@ -65,7 +65,7 @@ def test_status_shows_all_units_on_each_of_them(pair: Cluster):
         assert len(results["table"].splitlines()) == len(rows) + 1
 
 
-def test_check_service_tells_of_a_redis_that_stands_still(pair: Cluster):
+def test_check_service_reports_a_frozen_redis(pair: Cluster):
     unit = pair.replicas()[0]
     pair.model.freeze(unit, "redis", wire.SERVER)
     try:
@@ -78,7 +78,7 @@ def test_check_service_tells_of_a_redis_that_stands_still(pair: Cluster):
 
 
 @pytest.mark.long
-def test_check_service_tells_of_a_sentinel_that_stands_still(trio: Cluster):
+def test_check_service_reports_a_frozen_sentinel(trio: Cluster):
     unit = trio.replicas()[0]
     trio.model.freeze(unit, "sentinel", wire.SERVER)
     try:
@@ -131,7 +131,7 @@ def test_switchover_to_the_primary_changes_nothing(pair: Cluster):
 
 
 @pytest.mark.long
-def test_switchover_is_the_leaders(pair: Cluster):
+def test_switchover_runs_only_on_the_leader(pair: Cluster):
     primary, leader = pair.primary(), pair.leader()
     other = next(unit for unit in pair.units() if unit != leader)
     result = pair.model.run(other, "switchover")
@@ -149,7 +149,7 @@ def test_switchover_is_the_leaders(pair: Cluster):
         ),
     ],
 )
-def test_switchover_refuses_what_is_no_unit(pair: Cluster, unit: str):
+def test_switchover_refuses_an_unknown_unit(pair: Cluster, unit: str):
     primary = pair.primary()
     result = pair.model.run(pair.leader(), "switchover", {"unit": unit})
     assert result.status == "failed"
@@ -170,7 +170,7 @@ def test_a_parameter_that_no_action_knows_is_refused(pair: Cluster):
 
 
 @pytest.mark.long
-def test_switchover_to_a_unit_that_is_not_fit_leaves_all_as_it_is(trio: Cluster):
+def test_switchover_to_an_ineligible_unit_changes_nothing(trio: Cluster):
     primary, target = trio.primary(), trio.replicas()[0]
     trio.model.freeze(target, "redis", wire.SERVER)
     try:
@@ -215,7 +215,7 @@ def test_down_after_reaches_every_sentinel_without_a_restart(trio: Cluster):
 
 
 @pytest.mark.long
-def test_a_bad_down_after_is_refused_and_what_runs_stays(pair: Cluster):
+def test_invalid_down_after_is_refused_and_the_current_value_stays(pair: Cluster):
     low, high = DOWN_AFTER_LIMITS_MS
     before = (runs(pair), down_after(pair), pair.recorded_primary())
     for value in (low - 1, high + 1):

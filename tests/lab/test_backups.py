@@ -132,7 +132,7 @@ def test_the_schedule_needs_no_event_of_juju(cluster: Cluster):
 
 
 @pytest.mark.long
-def test_of_a_month_of_nights_the_last_seven_are_kept(cluster: Cluster):
+def test_last_seven_of_a_month_of_nightly_backups_are_kept(cluster: Cluster):
     by_hand = done(cluster, cluster.leader(), "create-backup")["backup-id"]
     cluster.model.config(APP, {"backup-schedule": "0 2 * * *", "backup-retention": "7, 30d"})
     cluster.model.wait_idle(60, hold_s=1.0)
@@ -187,7 +187,7 @@ def keys(cluster: Cluster, unit: str) -> set[str]:
     return set(filter(None, cluster.ask(unit, "redis", "KEYS order:*")))
 
 
-def test_what_somebody_deletes_comes_back(cluster: Cluster):
+def test_restore_brings_back_deleted_data(cluster: Cluster):
     """The story of docs/how-to/back-up.md; late, since clients lose what they wrote.
 
     Two clients write all the while. They get back what they wrote before the backup.
@@ -272,7 +272,7 @@ def test_after_a_lost_pod_the_status_says_which_data_serve(cluster: Cluster, not
 
 
 @pytest.mark.long
-def test_a_new_application_with_a_newer_server_restores_it(cluster: Cluster):
+def test_new_application_with_a_newer_server_restores_a_backup(cluster: Cluster):
     model, unit = cluster.model, "copy/0"
     model.config(APP, {"backup-key": None})
     assert cluster.ask(cluster.primary(), "redis", "SET order:moved paid") == ["OK"]
@@ -293,7 +293,7 @@ def test_a_new_application_with_a_newer_server_restores_it(cluster: Cluster):
 
 
 @pytest.mark.long
-def test_with_tls_it_is_restored_too_and_no_redis_is_restarted(tmp_path):
+def test_restore_works_with_tls_and_restarts_no_redis(tmp_path):
     authority = Authority("of the units")
     cluster = TlsCluster("restore-tls", tmp_path)
     try:

@@ -45,7 +45,7 @@ class OnBase(Cluster):
 
 
 @pytest.mark.long
-def test_a_charm_packed_for_another_python_does_not_take_all_units(tmp_path: Path):
+def test_charm_packed_for_another_python_does_not_take_down_all_units(tmp_path: Path):
     """As any revision that does not work: Kubernetes takes the first new pod for ready."""
     wrong = tmp_path / "wrong"
     pack(ROOT, wrong, cache(), PACKED)

@@ -24,7 +24,7 @@ def form(model: Model, units: int) -> bench.Watch:
 
 @pytest.mark.long
 @pytest.mark.parametrize("units", [3, 1, 5])
-def test_it_becomes_active_with_one_primary_and_sentinels_that_agree(units: int):
+def test_stand_in_becomes_active_with_one_primary_and_sentinels_that_agree(units: int):
     model = Model(f"charmhub-{os.getpid()}-{units}")
     try:
         start_s = time.monotonic()

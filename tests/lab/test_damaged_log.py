@@ -59,7 +59,7 @@ def in_sync(cluster: Cluster, unit: str) -> list[str]:
         pytest.param(SHORT_BASE, id="base"),
     ],
 )
-def test_the_data_of_the_others_take_the_place_of_a_damaged_file(cluster: Cluster, script: str):
+def test_unit_with_a_damaged_aof_syncs_from_the_others(cluster: Cluster, script: str):
     cluster.form(3)
     primary = cluster.primary()
     assert primary is not None
@@ -97,7 +97,7 @@ def repair(cluster: Cluster, unit: str, size: int) -> None:
     assert sh(cluster, unit, "cat /var/lib/redis/damaged-log/*.end | wc -c").strip() == str(size)
 
 
-def test_the_only_unit_waits_for_the_operator(cluster: Cluster):
+def test_single_unit_with_a_damaged_aof_waits_for_the_operator(cluster: Cluster):
     cluster.form(1)
     (unit,) = cluster.alive()
     early = cluster.model.run(unit, "repair-data", {"bytes": 512})
@@ -111,7 +111,7 @@ def test_the_only_unit_waits_for_the_operator(cluster: Cluster):
     assert cluster.ask(unit, "redis", "GET key") == ["value"]
 
 
-def test_what_was_cut_off_can_be_put_back_but_for_the_damaged_command(cluster: Cluster):
+def test_truncated_tail_can_be_replayed_except_for_the_damaged_command(cluster: Cluster):
     cluster.form(1)
     (unit,) = cluster.alive()
     cluster.ask(unit, "redis", *(f"SET key-{n} {'x' * 64}" for n in range(200)))

@@ -105,7 +105,7 @@ def test_the_namespace_need_not_be_named_as_the_model(trio: Cluster):
 
 
 @pytest.mark.long
-def test_whoever_gets_the_address_of_a_dead_peer_gets_no_password(trio: Cluster):
+def test_process_at_the_address_of_a_dead_peer_gets_no_password(trio: Cluster):
     unit = trio.primary()
     others = [other for other in trio.units() if other != unit]
     host, address = trio.host(unit), trio.units()[unit]["address"]
@@ -172,7 +172,7 @@ def test_an_open_redis_at_the_address_of_the_primary_is_not_taken_for_it(trio: C
 
 
 @pytest.mark.long
-def test_a_peer_is_followed_while_another_is_not_there(trio: Cluster):
+def test_address_of_a_peer_is_updated_while_another_peer_is_missing(trio: Cluster):
     primary, (away, moved) = trio.primary(), trio.replicas()
     trio.model.elect(primary)
     with gone(trio, away, hold_s=60):
@@ -208,7 +208,7 @@ def test_a_peer_that_is_not_there_stops_no_failover(trio: Cluster):
 
 
 @pytest.mark.long
-def test_a_wildcard_in_the_nodes_domain_leads_nobody_there(trio: Cluster):
+def test_wildcard_in_the_search_domain_of_the_node_is_not_used(trio: Cluster):
     unit = trio.replicas()[0]
     others = [other for other in trio.units() if other != unit]
     trio.model.elect(others[0])

@@ -134,7 +134,7 @@ def test_ten_pod_kills_in_a_row_leave_every_sentinel_right(trio: Cluster):
 
 
 @pytest.mark.long
-def test_another_leader_repairs_what_is_wrong(trio: Cluster):
+def test_new_leader_repairs_the_cluster(trio: Cluster):
     leader = next(unit for unit in trio.replicas() if unit != trio.leader())
     trio.model.elect(leader)
     trio.model.wait_idle(60, hold_s=0.3)
@@ -195,7 +195,7 @@ def test_a_pod_that_is_deleted_by_force_comes_back(pair: Cluster):
 @pytest.mark.long
 @pytest.mark.parametrize("grace_s", [CUT_OFF_S, WHOLE_S])
 @pytest.mark.parametrize("kind", ["primary", "leader", "other"])
-def test_each_of_three_that_is_deleted_comes_back(trio: Cluster, kind: str, grace_s: float):
+def test_each_of_three_pods_comes_back_after_deletion(trio: Cluster, kind: str, grace_s: float):
     comes_back(trio, kind, grace_s)
 
 
@@ -316,7 +316,7 @@ def test_a_replica_leaves_the_address_that_its_primary_had(trio: Cluster):
 
 
 @pytest.mark.parametrize("kind", ["redis", pytest.param("sentinel", marks=pytest.mark.long)])
-def test_a_wrong_password_for_the_charm_is_mended(pair: Cluster, kind: str):
+def test_wrong_password_for_the_charm_is_repaired(pair: Cluster, kind: str):
     unit = pair.replicas()[0]
 
     def passwords() -> list[str]:
@@ -333,7 +333,7 @@ def test_a_wrong_password_for_the_charm_is_mended(pair: Cluster, kind: str):
 
 @pytest.mark.long
 @pytest.mark.parametrize("kind", PORTS)
-def test_wrong_passwords_that_the_charm_cannot_mend(trio: Cluster, kind: str):
+def test_wrong_passwords_that_the_charm_cannot_repair(trio: Cluster, kind: str):
     unit = trio.replicas()[0]
     wrong = "another-password"
     users = ("operator", "default")
@@ -377,7 +377,7 @@ def test_a_slow_disk(trio: Cluster):
 
 
 @pytest.mark.long
-def test_a_primary_that_gets_no_more_memory(trio: Cluster):
+def test_primary_that_runs_out_of_memory(trio: Cluster):
     unit = trio.primary()
     limit = (
         "pid=$(pidof redis-server); "

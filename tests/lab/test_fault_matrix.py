@@ -68,7 +68,7 @@ def run(cluster: Cluster, name: str, units: int, folder: Path) -> Trial:
         pytest.param("still-pod", 3, marks=pytest.mark.long),
     ],
 )
-def test_a_fault_loses_nothing_and_all_is_right_afterwards(
+def test_fault_loses_no_write_and_the_cluster_recovers(
     cluster: Cluster, name: str, units: int, tmp_path: Path
 ):
     found = run(cluster, name, units, tmp_path)
@@ -84,14 +84,14 @@ def test_a_fault_loses_nothing_and_all_is_right_afterwards(
 
 
 @pytest.mark.long
-def test_of_five_units_cut_in_two_only_one_side_goes_on(cluster: Cluster, tmp_path: Path):
+def test_only_one_side_of_five_partitioned_units_takes_writes(cluster: Cluster, tmp_path: Path):
     """The primary is on the smaller side, with a replica; that it has to stop is judged there."""
     found = run(cluster, "cut-pair", 5, tmp_path)
     assert found.wrong == [], f"{found.line()}; its logs: {found.kept}"
     assert found.inside_s is not None
 
 
-def test_a_trial_finds_what_is_lost_and_keeps_its_logs(cluster: Cluster, tmp_path: Path):
+def test_trial_detects_lost_writes_and_keeps_its_logs(cluster: Cluster, tmp_path: Path):
     cluster.restore(3)
 
     def lose_a_write(scene: Scene) -> None:

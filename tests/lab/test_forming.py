@@ -79,12 +79,12 @@ def test_the_service_has_the_ports(trio: Cluster):
 
 
 @pytest.mark.parametrize("kind", PORTS)
-def test_nobody_gets_in_without_a_password(trio: Cluster, kind: str):
+def test_login_without_a_password_is_refused(trio: Cluster, kind: str):
     for unit in trio.units():
         assert "NOAUTH" in trio.model.exec(unit, kind, cli(kind, "INFO")).stdout
 
 
-def test_no_secret_is_where_others_look(arguments: Arguments, trio: Cluster):
+def test_no_secret_is_exposed(arguments: Arguments, trio: Cluster):
     model = trio.model
     # With what a failover, a restart and an action leave behind.
     trio.switch_to(trio.replicas()[0])

@@ -31,7 +31,9 @@ FAILING = ("goal-state", "secret-get", "is-leader", "relation-set", "status-set"
 
 
 @pytest.mark.long
-def test_tools_that_fail_once_in_a_short_life(make_cluster: Make, monkeypatch: pytest.MonkeyPatch):
+def test_cluster_recovers_when_each_hook_tool_fails_once(
+    make_cluster: Make, monkeypatch: pytest.MonkeyPatch
+):
     cluster = make_cluster(1, **COST)
     # A hook fails with its tool, so what counts is that no unit stays in error.
     monkeypatch.setattr(cluster, "errors", lambda: sorted(cluster.broken()))
@@ -55,7 +57,7 @@ def test_units_go_on_while_goal_state_fails(trio: Cluster):
 
 
 @pytest.mark.long
-def test_passwords_that_are_refused_for_a_while_stay(trio: Cluster):
+def test_passwords_stay_while_their_secret_is_unreadable(trio: Cluster):
     before = trio.secret_values()
     trio.model.settings({"tool_faults": "secret-get:always"})
     try:

@@ -21,7 +21,7 @@ PLUGINS = ("pytest_asyncio.plugin", "pytest_operator.plugin")
 
 @pytest.mark.long
 @pytest.mark.timeout(LIMIT_S + 60)
-def test_the_life_of_an_application_as_jubilant_sees_it(tmp_path: Path):
+def test_integration_tests_pass_with_jubilant_on_the_lab(tmp_path: Path):
     juju = tmp_path / "juju"
     juju.write_text(f'#!/bin/sh\nexec {sys.executable} -m lab.juju "$@"\n')
     juju.chmod(0o755)

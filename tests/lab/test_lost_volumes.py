@@ -61,7 +61,7 @@ def says_so(cluster: Cluster) -> None:
 
 
 @pytest.mark.parametrize("cluster", [2], indirect=True)
-def test_nobody_begins_without_data_before_the_operator_says_so(cluster: Cluster):
+def test_no_unit_starts_empty_before_the_operator_allows_it(cluster: Cluster):
     lose(cluster, cluster.alive())
     says_so(cluster)
     assert cluster.primary() is None
@@ -76,7 +76,7 @@ def test_nobody_begins_without_data_before_the_operator_says_so(cluster: Cluster
 
 
 @pytest.mark.long
-def test_data_that_are_put_back_are_gone_on_with(cluster: Cluster):
+def test_cluster_resumes_with_data_that_are_put_back(cluster: Cluster):
     """On the volume that docs/how-to/storage.md names."""
     unit = str(cluster.primary())
     assert cluster.ask(unit, "redis", "SET colour blue") == ["OK"]
@@ -99,7 +99,7 @@ def test_data_that_are_put_back_are_gone_on_with(cluster: Cluster):
 
 
 @pytest.mark.long
-def test_units_that_come_after_none_with_new_volumes_wait_for_the_operator(cluster: Cluster):
+def test_scaling_from_zero_with_new_volumes_waits_for_the_operator(cluster: Cluster):
     cluster.model.settings({"new_volumes": True})
     cluster.model.remove_unit(APP, 3)
     assert until(lambda: list(cluster.units()), LIMIT_S, hold_s=0.0).since_s is not None
@@ -111,7 +111,7 @@ def test_units_that_come_after_none_with_new_volumes_wait_for_the_operator(clust
 
 
 @pytest.mark.long
-def test_a_cache_begins_by_itself_but_not_while_one_unit_has_data(cluster: Cluster):
+def test_cache_starts_empty_by_itself_unless_a_unit_has_data(cluster: Cluster):
     cluster.model.config(APP, {"start-empty": True})
     primary, *_, kept = cluster.alive()
     assert cluster.ask(primary, "redis", "SET kept yes", "WAIT 2 5000") == ["OK", "2"]

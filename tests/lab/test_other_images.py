@@ -178,9 +178,7 @@ def test_the_port_of_redis_is_named_while_another_process_has_it(
 
 
 @pytest.mark.long
-def test_an_image_whose_user_is_another_runs_by_that_user(
-    tree: Tree, deploy: Callable[[Tree], Deployed]
-):
+def test_image_with_another_user_runs_as_that_user(tree: Tree, deploy: Callable[[Tree], Deployed]):
     tree.rename_user("redis", "_daemon_")
     unit = deploy(tree)
     unit.until_status("active")
@@ -236,7 +234,7 @@ def runs_whole(cluster: Cluster) -> None:
             assert "redis_up 1" in asker.communicate()[0].splitlines(), address
 
 
-def test_an_image_with_nothing_but_the_programs_of_redis_runs_whole(
+def test_minimal_image_with_only_the_redis_programs_works(
     tmp_path: Path, form: Callable[[str], Cluster]
 ):
     tree = Tree(tmp_path / "image", "redis:8")
@@ -247,7 +245,7 @@ def test_an_image_with_nothing_but_the_programs_of_redis_runs_whole(
 
 @pytest.mark.long
 @pytest.mark.parametrize("image", IMAGES)
-def test_each_image_of_the_guide_runs_whole(image: str, form: Callable[[str], Cluster]):
+def test_each_image_of_the_guide_works(image: str, form: Callable[[str], Cluster]):
     cluster = form(image)
     for unit in cluster.units().values():
         assert unit["version"].startswith(IMAGES[image])

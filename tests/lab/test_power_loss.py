@@ -37,7 +37,7 @@ def wrong(cluster: Cluster) -> list[str]:
 
 @pytest.mark.long
 @pytest.mark.parametrize("persistence", KEPT_S)
-def test_a_machine_that_stops_takes_what_its_disk_has_not(
+def test_power_loss_loses_only_writes_that_were_not_synced_to_disk(
     make_cluster: Callable[..., Cluster], persistence: str
 ):
     cluster = make_cluster(1, config={"persistence": persistence}, disks=True)

@@ -317,7 +317,9 @@ SLOW: dict[str, Any] = {"profile": "field", "pod_start_s": START_S}
 @pytest.mark.long
 @pytest.mark.timeout(600)
 @pytest.mark.parametrize("is_killed", [False, True])
-def test_what_the_old_sentinels_next_primary_took_is_kept(is_killed: bool, tmp_path: Path):
+def test_writes_to_a_primary_promoted_by_the_old_sentinels_are_kept(
+    is_killed: bool, tmp_path: Path
+):
     """Where pods take long they fail over between two of them, and their charm records nobody."""
     cluster = Refreshed("failed-over", tmp_path, f"{APP}/2", is_killed=is_killed, **SLOW)
     try:

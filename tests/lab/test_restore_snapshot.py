@@ -70,7 +70,7 @@ def test_a_snapshot_is_kept_and_restored_as_the_documents_say(cluster: Cluster):
 
 
 @pytest.mark.long
-def test_a_damaged_list_of_files_is_written_again_as_the_documents_say(cluster: Cluster):
+def test_damaged_aof_manifest_is_rewritten_as_the_documents_say(cluster: Cluster):
     assert cluster.ask(UNIT, "redis", "SET colour blue") == ["OK"]
     manifest = "/var/lib/redis/appendonlydir/appendonly.aof.manifest"
     kill = "/charm/bin/pebble signal KILL redis"

@@ -35,7 +35,7 @@ def to_zero_and_back(cluster: Cluster, units: int) -> None:
     cluster.settle(units)
 
 
-def test_one_unit_is_a_cluster_and_is_left_by_the_primary_and_the_leader(make_cluster: Make):
+def test_single_unit_serves_and_later_the_primary_and_leader_are_removed(make_cluster: Make):
     cluster = make_cluster(1, departed="early", leavers="highest")
     cluster.check()
     (view,) = cluster.views().values()
@@ -48,7 +48,7 @@ def test_one_unit_is_a_cluster_and_is_left_by_the_primary_and_the_leader(make_cl
 
 
 @pytest.mark.long
-def test_one_three_five_three_one_zero_three(make_cluster: Make):
+def test_scaling_through_1_3_5_3_1_0_3_units(make_cluster: Make):
     cluster = make_cluster(1, departed="early", leavers="highest")
     grow(cluster, 3)
     grow(cluster, 5)
@@ -62,7 +62,7 @@ def test_one_three_five_three_one_zero_three(make_cluster: Make):
 
 @pytest.mark.long
 @pytest.mark.parametrize("departed", ["late", "never"])
-def test_the_lowest_leave_primary_and_leader_among_them(make_cluster: Make, departed: str):
+def test_lowest_units_are_removed_including_primary_and_leader(make_cluster: Make, departed: str):
     cluster = make_cluster(3, departed=departed, leavers="lowest")
     assert cluster.primary() == cluster.leader() == f"{APP}/0"
     assert shrink(cluster, 1) == [f"{APP}/0", f"{APP}/1"]
@@ -70,7 +70,7 @@ def test_the_lowest_leave_primary_and_leader_among_them(make_cluster: Make, depa
 
 
 @pytest.mark.long
-def test_five_to_one_at_once_to_zero_and_back_with_nobody_told(make_cluster: Make):
+def test_scaling_from_5_to_1_to_0_and_back_without_departed_events(make_cluster: Make):
     cluster = make_cluster(5, departed="never", leavers="highest")
     cluster.switch_to(f"{APP}/3")
     shrink(cluster, 1)
@@ -117,7 +117,7 @@ def test_a_primary_whose_agent_had_started_anew_does_not_leave_with_the_only_cop
 
 
 @pytest.mark.long
-def test_two_that_follow_each_other_are_untied(make_cluster: Make):
+def test_two_units_that_replicate_from_each_other_are_repaired(make_cluster: Make):
     """As after a handover whose target dies before any Sentinel has seen its promotion."""
     cluster = make_cluster(2)
     old, target = cluster.primary(), cluster.replicas()[0]

@@ -110,7 +110,7 @@ def test_one_handover_is_enough_from_redis_to_valkey(form: Callable[[str], Clust
     ],
 )
 @pytest.mark.parametrize("number", range(ROUNDS))
-def test_until_the_last_handover_there_is_a_way_back(
+def test_way_back_to_the_old_version_is_open_until_the_last_handover(
     form: Callable[[str], Cluster], old: str, new: str, number: int
 ):
     cluster = form(old)

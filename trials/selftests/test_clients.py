@@ -171,9 +171,7 @@ def test_a_failover_is_followed_and_nothing_is_lost(
     assert [write.number for write in writes] == list(range(1, len(writes) + 1))
 
 
-def test_a_write_that_redis_forgot_is_found(
-    settled_cluster: Cluster, access: wire.Access, tmp_path: Path
-):
+def test_lost_write_is_detected(settled_cluster: Cluster, access: wire.Access, tmp_path: Path):
     log = WriteLog(tmp_path / "writes")
     writer = WriterProcess(settled_cluster.spawn, access, key="w", log=tmp_path / "writes")
     wait_for(lambda: len(checker.acknowledged(log.read())) > 20)
@@ -184,7 +182,7 @@ def test_a_write_that_redis_forgot_is_found(
 
 
 @pytest.mark.parametrize(("mode", "stays"), [("follow", False), ("hold", True)])
-def test_whoever_holds_on_stays_with_an_old_primary_that_still_writes(
+def test_client_without_sentinel_stays_with_an_old_primary_that_takes_writes(
     settled_cluster: Cluster, access: wire.Access, tmp_path: Path, mode: Any, stays: bool
 ):
     # A second primary: the Sentinels name another node while the old one goes on.
@@ -302,7 +300,7 @@ def test_a_dead_redis_and_a_dead_sentinel_show(settled_cluster: Cluster):
     assert (columns[f"{APP}/2"]["role"], columns[f"{APP}/1"]["quorum"]) == ("-", "-")
 
 
-def test_a_ghost_and_a_wrong_quorum_show(settled_cluster: Cluster):
+def test_stale_sentinel_entry_and_wrong_quorum_are_reported(settled_cluster: Cluster):
     # As after a scale-down that nobody told the Sentinels about.
     settled_cluster.kill("redis", "127.0.73.3")
     settled_cluster.kill("sentinel", "127.0.73.3")
@@ -356,7 +354,7 @@ def test_the_right_topology_has_no_problem():
         ("a/1", {"sentinel": replace(SENTINEL, checked="NOQUORUM 1")}, "says NOQUORUM 1"),
     ],
 )
-def test_one_wrong_thing_is_one_problem(unit: str, change: dict[str, Any], text: str):
+def test_each_defect_of_a_topology_is_one_problem(unit: str, change: dict[str, Any], text: str):
     found = topology.problems({**RIGHT, unit: replace(RIGHT[unit], **change)}, 3)
     assert any(text in problem for problem in found), found
 

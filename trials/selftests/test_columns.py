@@ -98,12 +98,12 @@ def test_the_lab_alone_shows_no_roles(
 
 
 @pytest.mark.parametrize("containers", [("redis",), ("other",)])
-def test_of_other_applications_nothing_is_asked(containers: tuple[str, ...]):
+def test_other_applications_are_not_probed(containers: tuple[str, ...]):
     found: Mapping[str, Any] = RedisColumns(Model("m")).of(status(*containers))
     assert found == {} and Probe.open == []
 
 
-def test_of_an_application_without_its_files_there_is_nothing(monkeypatch: pytest.MonkeyPatch):
+def test_application_without_its_files_gets_no_columns(monkeypatch: pytest.MonkeyPatch):
     tell(monkeypatch, "", returncode=2)
     assert RedisColumns(Model("m")).of(status("redis", "sentinel")) == {}
     assert Probe.open == []

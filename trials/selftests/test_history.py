@@ -26,7 +26,7 @@ def history_of(*writes: Write, reads: tuple[Read, ...] = (), stored=None) -> His
     return History({"c": writes}, reads, {"c": numbers})
 
 
-def test_a_calm_history_has_nothing_wrong():
+def test_history_without_faults_passes():
     writes = acks("h0", 0.0, 2.0)
     read = Read("c", [19, 20], 2.0, 2.1, "h1")
     verdict = history.judge(history_of(*writes, reads=(read,)))
@@ -50,7 +50,7 @@ def test_a_list_that_is_not_there_at_all_has_lost_everything():
     assert verdict.lost == {"c": [1, 2, 3, 4]}
 
 
-def test_a_number_of_nobody_or_stored_twice_is_found():
+def test_unknown_or_duplicate_number_is_found():
     verdict = history.judge(history_of(*acks("h0", 0.0, 0.1), stored=[1, 2, 2, 9]))
     assert verdict.foreign == {"c": [2, 9]}
     assert history.problems(verdict) == ["c: 2 stored that were never tried, or twice"]
@@ -119,13 +119,13 @@ def test_slow_writes_prove_the_time_between_them_only():
     assert history.reigns(slow) == [Reign("h0", 1.0, 1.2)]
 
 
-def test_a_pause_within_the_limit_does_not_end_a_reign():
+def test_pause_within_the_limit_does_not_end_the_term_of_a_primary():
     writes = acks("h0", 0.0, 1.0) + acks("h0", 1.4, 2.0)
     assert len(history.reigns(writes)) == 1
     assert len(history.reigns(writes, gap_s=0.2)) == 2
 
 
-def test_writes_of_several_clients_make_one_reign():
+def test_writes_of_several_clients_make_one_term():
     writes = acks("h0", 0.0, 2.0, step_s=0.8) + acks("h0", 0.4, 2.0, step_s=0.8)
     (reign,) = history.reigns(writes)
     assert (reign.host, reign.start_s) == ("h0", 0.01)
@@ -139,7 +139,7 @@ def test_time_that_several_pairs_share_counts_once():
     assert verdict.two_primaries_s == pytest.approx(4.0)
 
 
-def test_reigns_of_one_host_do_not_overlap():
+def test_terms_of_one_host_do_not_overlap():
     assert history.overlaps([Reign("a", 0.0, 3.0), Reign("a", 1.0, 2.0)]) == []
     assert history.overlaps([Reign("a", 0.0, 3.0), Reign("b", 3.0, 4.0)]) == []
     assert history.overlaps([Reign("a", 0, 3), Reign("b", 2, 4)]) == [Overlap(("a", "b"), 2, 3)]
@@ -177,12 +177,12 @@ def test_a_read_of_an_unknown_list_must_be_empty():
 # A primary that was cut off.
 
 
-def test_how_long_a_cut_off_primary_went_on():
+def test_time_that_a_partitioned_primary_took_writes_is_measured():
     inside = acks("h0", 0.0, 6.5)
     assert history.acknowledged_after_s(inside, "h0", 3.0, 20.0) == pytest.approx(3.51)
 
 
-def test_what_was_under_way_and_what_came_after_the_heal_do_not_count():
+def test_writes_in_flight_or_after_the_partition_do_not_count():
     writes = [Write(1, 2.9, 3.1, "h0"), Write(2, 21.0, 21.1, "h0"), Write(3, 4.0, 4.1, "h1")]
     assert history.acknowledged_after_s(writes, "h0", 3.0, 20.0) == 0.0
 
@@ -237,7 +237,7 @@ def test_planned_changes_and_kills_may_not_lose_anything():
     assert may_lose("kill-pod", "freeze")
 
 
-def test_what_never_came_is_worse_than_any_time():
+def test_missing_recovery_ranks_worse_than_any_time():
     assert median_and_worst([1.0, 3.0, 2.0]) == (2.0, 3.0)
     assert median_and_worst([1.0, None, 2.0]) == (2.0, None)
     assert median_and_worst([None, None, 2.0]) == (None, None)

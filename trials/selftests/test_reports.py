@@ -55,7 +55,7 @@ def test_everything_stays_inside_the_picture():
         assert 0 <= float(element.get("y", "-1")) <= height
 
 
-def test_a_picture_without_a_single_write_is_a_picture():
+def test_picture_is_drawn_without_any_write():
     empty = chart.Chart("t", "s", "u", rates=[], gaps=[], columns=(), steps=[], end_s=0.0)
     assert "t" in texts(chart.draw(empty))
 
@@ -76,7 +76,7 @@ def test_a_step_that_never_settled_says_so():
     assert step.cells() == ("0.61 s", "0.90 s", "2.60 s", "2 / 0 / 0 / 1", "0", "never")
 
 
-def test_what_a_step_deletes_is_not_lost():
+def test_writes_deleted_by_a_step_do_not_count_as_lost():
     deleted = Counter(follow=700, hold=5)
     step = demo.Step("FLUSHALL", 1.0, settled_s=2.0, lost=Counter(hold=1), deleted=deleted)
     assert step.cells()[3:] == ("0 / 1 / 0 / 0", "705", "2.0 s")
@@ -146,7 +146,7 @@ def line_of(text: str, label: str) -> str:
     return " ".join(line.split())
 
 
-def test_beside_another_charm_the_medians_their_ratio_and_the_bar_are_shown():
+def test_comparison_shows_medians_their_ratio_and_the_limit():
     ours = [run(3, [cpu], 0.2, active_s) for cpu, active_s in ((1, 5), (2, 6), (9, 7))]
     theirs = [run(3, [cpu], 0.4, active_s) for cpu, active_s in ((4, 8), (4, 8), (4, 9))]
     text = comparison.show({"ours": ours, "theirs": theirs})
@@ -161,7 +161,7 @@ def test_beside_another_charm_the_medians_their_ratio_and_the_bar_are_shown():
     assert line_of(text, "config-get").split()[1:] == ["2.0"] * 6
 
 
-def test_beside_another_charm_deleted_pods_have_their_bars():
+def test_comparison_has_limits_for_deleted_pods():
     ours, theirs = run(3, [1.0], 0.2), run(3, [1.0], 0.2)
     assert "deleted" not in comparison.show({"ours": [ours], "theirs": [theirs]})
     hooks = bench.costs([record("start", 0.5)])
@@ -172,7 +172,7 @@ def test_beside_another_charm_deleted_pods_have_their_bars():
     assert line_of(text, "the primary's pod deleted: until").endswith("1.50 <= 1.00 not met")
 
 
-def test_no_bar_is_met_by_a_charm_that_came_up_in_two_turns_of_three():
+def test_charm_that_came_up_in_two_runs_of_three_meets_no_limit():
     ours = [run(3, [1.0], 0.2, active_s) for active_s in (1.0, None, 1.0)]
     text = comparison.show({"ours": ours, "theirs": [run(3, [1.0], 0.2, 9.0)] * 3})
     assert "none in 1 of 3" in line_of(text, "deploy: until active")
@@ -228,7 +228,7 @@ def test_charms_of_the_same_directory_name_are_told_apart():
         ("freeze", 9.0, 3.0, ""),
     ],
 )
-def test_what_the_sentinels_have_to_notice_may_take_as_much_longer(
+def test_limit_of_a_failover_grows_with_down_after(
     fault: str, gap_s: float, down_after_s: float, target: str
 ):
     found = faults.summary([Trial(fault, 1, 3, gap_s=gap_s, settled_s=1.0)], down_after_s)

@@ -37,22 +37,22 @@ def looks(*found: list[str], then: Iterable[str] = ()) -> Callable[[], list[str]
     return lambda: list(rest.pop(0)) if rest else list(then)
 
 
-def test_it_counts_from_the_first_look_that_missed_nothing():
+def test_time_counts_from_the_first_successful_check():
     outcome = waiting.until(looks(LATE, LATE), 10.0, hold_s=1.0)
     assert outcome.since_s == pytest.approx(100.0 + 2 * waiting.LOOK_EVERY_S)
     assert outcome.missing == LATE
 
 
-def test_a_break_begins_the_count_anew():
+def test_failed_check_restarts_the_hold_time():
     outcome = waiting.until(looks([], [], LATE), 10.0, hold_s=1.0)
     assert outcome.since_s == pytest.approx(100.0 + 3 * waiting.LOOK_EVERY_S)
 
 
-def test_what_never_comes_is_told():
+def test_timeout_returns_what_is_still_missing():
     assert waiting.until(looks(then=LATE), 1.0) == waiting.Outcome(None, LATE)
 
 
-def test_right_for_moments_only_is_not_right():
+def test_brief_successes_do_not_satisfy_the_hold_time():
     turns = [[], LATE] * 50
     outcome = waiting.until(looks(*turns), 3.1, hold_s=1.0)
     assert outcome.since_s is None
@@ -64,7 +64,7 @@ def test_without_a_hold_one_look_is_enough(clock: Clock):
     assert clock.now_s == 100.0
 
 
-def test_each_look_but_the_last_is_shown():
+def test_each_check_but_the_last_is_reported():
     shown: list[list[str]] = []
     waiting.until(looks(LATE), 10.0, hold_s=0.3, tell=shown.append)
     assert shown == [LATE, [], []]

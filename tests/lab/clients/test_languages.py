@@ -60,7 +60,7 @@ def given(shop: Shop, authority: Authority, request: pytest.FixtureRequest) -> d
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_it_goes_on_when_the_primary_is_killed(
+def test_client_keeps_writing_after_the_primary_is_killed(
     shop: Shop, given: dict[str, Any], language: str, tmp_path: Path
 ):
     if lacks := programs.missing(language):

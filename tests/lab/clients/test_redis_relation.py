@@ -86,7 +86,9 @@ def test_the_example_charm_counts_before_and_after_a_switchover(pair: Cluster):
     pair.until(lambda: left(pair))
 
 
-def test_it_writes_soon_after_integrate_and_is_shut_out_after_the_end(pair: Cluster, shop: Shop):
+def test_application_writes_after_integrate_and_loses_access_with_the_relation(
+    pair: Cluster, shop: Shop
+):
     hooks = len(pair.model.hooks())
     related_s = shop.integrate()
     pair.until(shop.not_served)
@@ -106,7 +108,7 @@ def test_it_writes_soon_after_integrate_and_is_shut_out_after_the_end(pair: Clus
 
 
 @pytest.mark.long
-def test_a_new_password_breaks_nothing_and_ends_the_old_one(trio: Cluster, shop: Shop):
+def test_new_password_interrupts_no_client_and_revokes_the_old_one(trio: Cluster, shop: Shop):
     shop.integrate()
     trio.until(shop.not_served)
     trio.settle()
@@ -121,7 +123,7 @@ def delete(cluster: Cluster) -> None:
 @pytest.mark.long
 @pytest.mark.parametrize("trouble", [move, kill, lose, delete, refresh])
 @pytest.mark.timeout(400)
-def test_by_the_one_name_it_goes_on_after_a_switch(
+def test_application_keeps_writing_through_the_primary_service_after_a_switch(
     trio: Cluster, shop: Shop, trouble: Callable[[Cluster], None]
 ):
     shop.integrate()
@@ -196,7 +198,9 @@ class Encrypted(TlsCluster):
 
 @pytest.mark.long
 @pytest.mark.timeout(900)
-def test_tls_closes_the_door_and_who_can_take_a_user_goes_on(folder: Path, tmp_path: Path):
+def test_tls_ends_access_without_a_password_and_clients_with_a_user_keep_writing(
+    folder: Path, tmp_path: Path
+):
     authority, domain = Authority("clients"), "clients-tls.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
     cluster = Encrypted("clients-tls", tmp_path, {OPTION: "forum"}, **SETTINGS)
@@ -234,7 +238,7 @@ def stranger(cluster: Cluster, host: str, *commands: str) -> str:
 @pytest.mark.long
 @pytest.mark.parametrize("number", [3, 10])
 @pytest.mark.timeout(600)
-def test_many_come_and_go_at_once_and_the_leader_dies_in_between(trio: Cluster, number: int):
+def test_many_relations_are_added_and_removed_while_the_leader_dies(trio: Cluster, number: int):
     hooks = len(trio.model.hooks())
     trio.model.deploy(MANY, app="many")
     trio.model.wait_idle(120)
@@ -373,13 +377,13 @@ def leads_to_the_primary(
     client.check()
 
 
-def test_the_one_name_follows_a_switchover(pair: Cluster, client: Client):
+def test_primary_service_follows_a_switchover(pair: Cluster, client: Client):
     leads_to_the_primary(pair, client, move)
 
 
 @pytest.mark.long
 @pytest.mark.parametrize("trouble", [delete, kill, lose])
-def test_the_one_name_leads_to_the_primary_whatever_happens_to_it(
+def test_primary_service_leads_to_the_primary_after_each_fault(
     trio: Cluster, client: Client, trouble: Callable[[Cluster], None]
 ):
     leads_to_the_primary(trio, client, trouble)
@@ -397,7 +401,7 @@ def test_the_service_follows_a_switchover_without_the_model_operator(
     assert client.gap_s(since_s) < 10
 
 
-def test_a_hook_at_rest_changes_nothing_in_kubernetes(pair: Cluster):
+def test_hook_of_a_settled_cluster_changes_nothing_in_kubernetes(pair: Cluster):
     pair.until(lambda: wrong_roles(pair))
     pair.model.wait_idle(60, hold_s=0.5)
     before = len(pair.model.api_requests())

@@ -135,7 +135,9 @@ def one_round(shops: Sequence[Shop], number: int, figures: Figures) -> None:
     )
 
 
-def test_each_kind_is_served_soon_and_goes_on(shops: Sequence[Shop], request):
+def test_each_kind_of_application_is_served_soon_and_survives_a_switch(
+    shops: Sequence[Shop], request
+):
     figures, at_once = Figures(), "found" in request.node.name
     for number in range(ROUNDS):
         for each in [shops] if at_once else [[shop] for shop in shops]:

@@ -63,7 +63,7 @@ def left(cluster: Cluster) -> list[str]:
     return [f"{place}: {rules}" for place, rules in present.items() if rules] + [*given(cluster)]
 
 
-def test_it_writes_soon_after_integrate_and_is_shut_out_after_the_end(
+def test_application_writes_after_integrate_and_loses_access_with_the_relation(
     pair: Cluster, tenant: Tenant
 ):
     hooks = len(pair.model.hooks())
@@ -88,7 +88,7 @@ def test_it_writes_soon_after_integrate_and_is_shut_out_after_the_end(
 
 @pytest.mark.long
 @pytest.mark.timeout(400)
-def test_a_new_password_breaks_nothing_and_ends_the_old_one(trio: Cluster, tenant: Tenant):
+def test_new_password_interrupts_no_client_and_revokes_the_old_one(trio: Cluster, tenant: Tenant):
     tenant.integrate()
     trio.until(tenant.not_served)
     trio.settle()
@@ -104,7 +104,7 @@ def test_a_new_password_breaks_nothing_and_ends_the_old_one(trio: Cluster, tenan
 @pytest.mark.long
 @pytest.mark.parametrize("trouble", [kill, move, lose, refresh])
 @pytest.mark.timeout(400)
-def test_by_the_one_name_it_goes_on_after_a_switch(
+def test_application_keeps_writing_through_the_primary_service_after_a_switch(
     trio: Cluster, tenant: Tenant, trouble: Callable[[Cluster], None]
 ):
     tenant.integrate()
@@ -124,12 +124,12 @@ def test_by_the_one_name_it_goes_on_after_a_switch(
 @pytest.mark.long
 @pytest.mark.parametrize("number", [2, 10])
 @pytest.mark.timeout(600)
-def test_many_come_and_go_at_once_and_the_leader_dies_in_between(trio: Cluster, number: int):
+def test_many_relations_are_added_and_removed_while_the_leader_dies(trio: Cluster, number: int):
     come_and_go(trio, number)
 
 
 @pytest.mark.long
-def test_a_request_that_makes_no_sense_fails_no_hook_and_ends_no_user(trio: Cluster):
+def test_invalid_request_fails_no_hook_and_removes_no_user(trio: Cluster):
     hooks = len(trio.model.hooks())
     trio.model.deploy(HERE / "asker-charm", app="asker")
     trio.model.wait_idle(120)
@@ -156,7 +156,7 @@ def test_a_request_that_makes_no_sense_fails_no_hook_and_ends_no_user(trio: Clus
 
 @pytest.mark.long
 @pytest.mark.timeout(900)
-def test_their_programs_go_on_when_tls_is_turned_on(tmp_path: Path):
+def test_applications_keep_writing_when_tls_is_turned_on(tmp_path: Path):
     authority, domain = Authority("tenants"), "tenants-tls.svc.cluster.local"
     names = [f"{APP}-{number}.{APP}-endpoints.{domain}" for number in range(3)]
     cluster = TlsCluster("tenants-tls", tmp_path, service_delay_s=0.1)
@@ -183,7 +183,7 @@ def test_their_programs_go_on_when_tls_is_turned_on(tmp_path: Path):
 
 @pytest.mark.long
 @pytest.mark.timeout(900)
-def test_ten_come_and_go_at_once_with_tls(tmp_path: Path):
+def test_ten_relations_are_added_and_removed_with_tls(tmp_path: Path):
     authority = Authority("tenants")
     cluster = TlsCluster("tenants", tmp_path, service_delay_s=0.1)
     try:

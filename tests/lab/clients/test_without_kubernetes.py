@@ -56,7 +56,9 @@ def not_led_to(shop: Shop, unit: str) -> list[str]:
 @pytest.mark.long
 @pytest.mark.parametrize("trouble", ["move", "lose"])
 @pytest.mark.timeout(400)
-def test_it_is_told_of_a_switch(trio: Cluster, shop: Shop, trouble: str):
+def test_application_is_told_the_new_primary_after_a_switch(
+    trio: Cluster, shop: Shop, trouble: str
+):
     since_s = time.monotonic()
     if trouble == "move":
         trio.switch_to(trio.replicas()[0])

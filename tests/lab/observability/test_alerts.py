@@ -58,7 +58,7 @@ def quiet(cluster: TlsCluster, found: Prometheus) -> None:
     assert Cluster.errors(cluster) == []
 
 
-def test_each_unit_is_scraped_for_both_kinds_and_nothing_fires(
+def test_redis_and_sentinel_of_each_unit_are_scraped_and_no_alert_fires(
     cluster: TlsCluster, watching: Prometheus
 ):
     roles = watching.query('count by (role) (redis_instance_info{kind="redis"})')
@@ -88,7 +88,9 @@ def test_every_query_of_a_dashboard_gives_data(cluster: TlsCluster, watching: Pr
     cluster.until(empty)
 
 
-def test_what_no_exporter_can_tell_is_recorded(cluster: TlsCluster, watching: Prometheus):
+def test_recording_rules_give_the_metrics_that_no_exporter_has(
+    cluster: TlsCluster, watching: Prometheus
+):
     cluster.switch_to(cluster.replicas()[0])
     wanted = (
         'redis_planned_units{kind="redis"} == 3',

@@ -102,9 +102,7 @@ def rest(cluster: Cluster) -> None:
 
 
 @pytest.mark.long
-def test_what_hooks_do_comes_as_spans_and_no_secret(
-    cluster: Cluster, receive: Callable[..., Receiver]
-):
+def test_hooks_are_traced_without_secrets(cluster: Cluster, receive: Callable[..., Receiver]):
     authority = Authority("who signs for those who keep traces")
     taken = receive(4318, authority.issue(CLIENTS))
     cluster.model.config("watcher", {"traces": taken.address, "authority": authority.pem})
@@ -138,7 +136,7 @@ def test_what_hooks_do_comes_as_spans_and_no_secret(
 
 @pytest.mark.long
 @pytest.mark.timeout(900)
-def test_a_server_for_logs_has_them_by_unit_and_service(cluster: Cluster, tmp_path: Path):
+def test_log_server_has_the_logs_by_unit_and_service(cluster: Cluster, tmp_path: Path):
     with victoria.running(tmp_path, cluster.model.spawn, CLIENTS) as found:
 
         def services() -> set[tuple[str, str]]:
@@ -163,7 +161,7 @@ def test_a_server_for_logs_has_them_by_unit_and_service(cluster: Cluster, tmp_pa
 
 
 @pytest.mark.long
-def test_all_that_is_printed_comes_and_no_secret(
+def test_all_output_is_forwarded_without_secrets(
     cluster: Cluster, receive: Callable[..., Receiver]
 ):
     first, second = receive(3100), receive(3101)

@@ -108,7 +108,7 @@ def holes(found: Prometheus, since_s: float) -> dict[str, int]:
 
 @pytest.mark.long
 @pytest.mark.timeout(MINUTES * 60 + len(EVENTS) * LIMIT_S + 600)
-def test_normal_life_raises_no_alarm_and_is_scraped_all_the_time(
+def test_normal_operation_raises_no_alert_and_is_scraped_throughout(
     cluster: TlsCluster, tmp_path: Path
 ):
     folder = tmp_path / "prometheus"

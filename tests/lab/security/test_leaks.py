@@ -58,7 +58,7 @@ def test_no_user_is_without_a_password_while_applications_come(steady: RelatedCl
         assert [rule for rule in rules if " nopass " in rule] == [], node
 
 
-def test_all_passwords_change_and_nothing_secret_lies_about(steady: TlsCluster, tmp_path: Path):
+def test_rotation_of_all_passwords_leaks_no_secret(steady: TlsCluster, tmp_path: Path):
     before = values(steady)
     # Of the users that applications have got as well.
     assert len([name for name in before if name.endswith(" password")]) == 2
@@ -70,7 +70,7 @@ def test_all_passwords_change_and_nothing_secret_lies_about(steady: TlsCluster, 
     assert refused(steady) == []
 
 
-def test_the_search_finds_what_is_there(steady: TlsCluster):
+def test_leak_search_finds_a_planted_secret(steady: TlsCluster):
     unit = next(iter(steady.units()))
     steady.model.exec(unit, "redis", ["sh", "-c", "echo planted-value >/tmp/p; chmod 644 /tmp/p"])
     found = inside(steady, unit, "redis", {"planted": "planted-value"})
@@ -79,7 +79,7 @@ def test_the_search_finds_what_is_there(steady: TlsCluster):
 
 
 @pytest.mark.timeout(400)
-def test_no_port_lets_a_stranger_in(steady: TlsCluster):
+def test_no_port_accepts_a_client_without_a_password(steady: TlsCluster):
     assert unexpected_ports(steady) == []
     assert not_refused(answers(steady, authority=None)) == []
 
@@ -130,7 +130,7 @@ print(json.dumps(got))
 
 @pytest.mark.long
 @pytest.mark.timeout(400)
-def test_those_who_watch_bring_no_stranger_and_learn_no_secret(steady: RelatedCluster):
+def test_observability_relations_open_no_access_and_get_no_secret(steady: RelatedCluster):
     steady.relate(OBSERVABILITY)
     steady.settle()
     steady.model.wait_idle(60, hold_s=1.0)
@@ -144,7 +144,7 @@ def test_those_who_watch_bring_no_stranger_and_learn_no_secret(steady: RelatedCl
 
 @pytest.mark.long
 @pytest.mark.timeout(400)
-def test_no_user_lacks_a_right_in_the_life_of_an_application(steady: TlsCluster):
+def test_no_system_user_is_denied_a_command_in_normal_operation(steady: TlsCluster):
     """A right that lacks leaves an entry in ACL LOG, for as long as that process runs."""
 
     def settled(units: int) -> None:
@@ -203,7 +203,7 @@ def test_the_status_of_the_lab_follows_tls_and_runs_no_action(related: TlsCluste
 
 
 @pytest.mark.timeout(400)
-def test_no_port_lets_a_stranger_in_and_none_speaks_plain_text(related: TlsCluster):
+def test_no_port_accepts_plain_text_or_a_client_without_a_password_with_tls(related: TlsCluster):
     assert unexpected_ports(related) == []
     for question, reply in answers(related, authority=None, attempts=[["PING"]]):
         # An alert of TLS, or nothing.
@@ -217,7 +217,7 @@ def test_no_port_lets_a_stranger_in_and_none_speaks_plain_text(related: TlsClust
     assert not_refused(answers(related, authorities(related))) == []
 
 
-def test_nothing_secret_lies_about_with_tls(related: TlsCluster):
+def test_no_secret_leaks_with_tls(related: TlsCluster):
     wanted = values(related)
     assert len([name for name in wanted if "private-key" in name]) == len(related.units())
     assert leaks(related, wanted) == []

@@ -25,7 +25,7 @@ from tests.lab.security.helpers.tls_cluster import TlsCluster
 # `make test` has the same rotation in test_leaks.py.
 @pytest.mark.long
 @pytest.mark.parametrize("number", range(ROUNDS))
-def test_all_passwords_change_and_nobody_is_refused(
+def test_all_passwords_rotate_and_no_login_is_refused(
     steady: TlsCluster, tmp_path: Path, number: int
 ):
     all_change_and_nobody_is_refused(steady, tmp_path, number)
@@ -42,7 +42,7 @@ def test_the_new_passwords_hold_after_a_failover_and_a_new_pod(trio: TlsCluster)
 
 
 @pytest.mark.long
-def test_one_user_can_be_chosen(trio: TlsCluster):
+def test_password_of_a_single_user_can_be_rotated(trio: TlsCluster):
     before = passwords(trio)
     serial = rotate(trio, user="replication")
     trio.until(lambda: not_settled(trio, serial))
@@ -51,7 +51,7 @@ def test_one_user_can_be_chosen(trio: TlsCluster):
 
 
 @pytest.mark.long
-def test_a_leader_that_dies_in_the_middle_is_followed_by_another(trio: TlsCluster):
+def test_new_leader_finishes_an_interrupted_rotation(trio: TlsCluster):
     before = passwords(trio)
     serial = rotate(trio)
     leader = trio.leader()
@@ -66,7 +66,7 @@ def test_a_leader_that_dies_in_the_middle_is_followed_by_another(trio: TlsCluste
 
 
 @pytest.mark.long
-def test_the_operator_can_choose_and_choose_wrong(trio: TlsCluster):
+def test_chosen_passwords_are_applied_and_invalid_ones_refused(trio: TlsCluster):
     leader = trio.leader()
     chosen = "chosen-by-the-operator"
     model = trio.model
