@@ -49,7 +49,7 @@ def until_it_says(cluster: Cluster, words: str) -> None:
 def test_a_snapshot_is_kept_and_restored_as_the_documents_say(cluster: Cluster):
     assert cluster.ask(UNIT, "redis", "SET colour blue") == ["OK"]
     given = cluster.model.run(UNIT, "get-initial-admin-password").results
-    keep = script("upgrade.md", "read").replace("USER", given["username"])
+    keep = script("storage.md", "read").replace("USER", given["username"])
     password = f"{given['redis-password']}\n"
     done = cluster.model.exec(UNIT, "redis", ["sh", "-c", keep], stdin=password)
     assert done.returncode == 0, done
