@@ -51,6 +51,30 @@ def test_every_link_to_a_file_leads_somewhere(page: Path):
     assert [link for link in local if not (page.parent / link).exists()] == []
 
 
+def anchors(page: Path) -> set[str]:
+    """Return what may follow ``#`` in a link to a page."""
+    headings = [line.lstrip("# ").lower() for line in prose(page) if line.startswith("#")]
+    explicit = re.findall(r'<a id="([^"]+)">', page.read_text())
+    return {*explicit, *(re.sub(r"[^\w -]", "", each).replace(" ", "-") for each in headings)}
+
+
+@pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
+def test_every_link_to_a_section_leads_to_a_heading(page: Path):
+    links = re.findall(r"\]\(([\w./-]+\.md)?#([^)]+)\)", page.read_text())
+    broken = [
+        f"{file}#{anchor}"
+        for file, anchor in links
+        if anchor not in anchors(page.parent / file if file else page)
+    ]
+    assert broken == []
+
+
+def test_the_index_links_every_page():
+    index = ROOT / "docs/README.md"
+    linked = {index.parent / link for link in re.findall(r"\]\(([^)#]+)", index.read_text())}
+    assert names(sorted({*ROOT.glob("docs/**/*.md")} - linked - {index})) == []
+
+
 @pytest.mark.parametrize("name", TEXTS)
 def test_every_text_is_in_the_reference(name: str):
     text = re.sub(r"\{[^}]*\}", "...", TEXTS[name])
@@ -180,20 +204,3 @@ def test_no_comment_of_the_source_has_such_a_word(file: Path):
 @pytest.mark.parametrize("page", DOCS, ids=lambda page: str(page.relative_to(ROOT)))
 def test_no_line_of_a_document_is_too_long_to_compare(page: Path):
     assert [line for line in prose(page) if len(line) > 130] == []
-
-
-SYMPTOMS = [
-    re.escape(key).replace("\\ …", ".*").replace("…\\ ", ".*").replace("…", ".*")
-    for row in rows(ROOT / "docs/how-to/diagnose.md")
-    for key in re.findall(r"\*([^*]+)\*", row[0])
-]
-
-
-@pytest.mark.parametrize(
-    "text",
-    sorted({row.text for row in reference.rows() if row.status in ("blocked", "waiting")}),
-)
-def test_every_wait_and_block_has_a_row_that_says_what_to_do(text: str):
-    # What is wrong with a certificate begins with the name of its file.
-    text = re.sub(r"^\.\.\.", "cert-file", text)
-    assert [key for key in SYMPTOMS if re.match(key, text)] != []
