@@ -6,26 +6,24 @@
 
 An event wakes the charm. It collects what it can see (``ClusterState``), decides on steps,
 executes them, and looks again until nothing is left to do or the time of the hook is over. The
-functions that decide are listed in ``plan``; the loop is in ``reconciler``.
+functions that decide are listed in ``decisions.plan``; the loop is in ``loop.reconciler``.
 """
 
-import contextlib
 import logging
 from typing import cast
 
 import ops
 
-import backup_jobs
 import constants as c
-import reconciler
-import status
-from actions import Actions
-from backup_actions import BackupActions
-from collect import options_of
-from errors import WorkloadError
-from hook import Hook, Memory
-from relations import backup_storage, valkey_client
-from state import ClusterState, Departure, Routine, Stop, Trigger
+from actions.backup_actions import BackupActions
+from actions.cluster_actions import Actions
+from backups import backup_jobs, backup_storage
+from core.state import ClusterState
+from core.triggers import Departure, Routine, Stop, Trigger
+from loop import reconciler, status
+from loop.collect import options_of
+from model.hook import Hook, Memory
+from relations import valkey_client
 
 logger = logging.getLogger(__name__)
 
@@ -34,7 +32,7 @@ class RedisK8sCharm(ops.CharmBase):
     """Observes Juju's events."""
 
     _memory = ops.StoredState()
-    """See ``hook.Memory``."""
+    """See ``model.hook.Memory``."""
 
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
@@ -100,10 +98,12 @@ class RedisK8sCharm(ops.CharmBase):
         unit = event.departing_unit
         host = self._hook.hosts.of(unit.name) if unit else None
         self._hook.is_removed = unit == self.unit
-        # After a restart of Juju's unit agent the peer relation ends before `stop`, which could
-        # then hand nothing over.
-        is_last = self._hook.is_removed and not event.relation.units
-        self._reconcile(Stop() if is_last else Departure(host))
+        if self._hook.is_removed and not event.relation.units:
+            # This unit has lost its last peer. After a restart of Juju's unit agent the relation
+            # ends before `stop`, so this hook may be the last one that can hand over.
+            self._reconcile(Stop())
+        else:
+            self._reconcile(Departure(host))
 
     def _needs_certificate_library(self) -> bool:
         name = self._hook.context.dispatch_path.removeprefix("hooks/")
@@ -141,8 +141,7 @@ class RedisK8sCharm(ops.CharmBase):
         which = f"{event.secret.id} {event.revision}"
         if valkey_client.confirm_password(self.model, event):
             # Another hook drops the old password: this one lacks the library of certificates.
-            with contextlib.suppress(WorkloadError):
-                self._hook.redis.notify()
+            reconciler.wake_now(self._hook, c.REDIS)
         if self._memory.removed == which:
             # Juju repeats the hook where the revision is gone at its end.
             return

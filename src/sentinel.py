@@ -14,10 +14,10 @@ import redis
 import tenacity
 
 import constants as c
-from access import Access
+from core.access import Access
+from core.nodes import KnownReplica, SentinelView
 from errors import UnreachableError
-from redis_node import ask, connect, flat, pipelined
-from state import KnownReplica, SentinelView
+from workload.redis_node import ask, connect, flat, pipelined
 
 _UNKNOWN = "No such master with that name"
 _POLL_S = 0.02
@@ -63,6 +63,7 @@ class Sentinel:
             primary_host=state["ip"],
             config_epoch=int(state["config-epoch"]),
             quorum=int(state["quorum"]),
+            unusual_flags=frozenset(flags) - {"master"},
             failing_over="failover_in_progress" in flags,
             # The key exists only while the primary is down, and may be 0.
             primary_down_ms=max(1, int(state.get("s-down-time", 1))) if "s_down" in flags else 0,

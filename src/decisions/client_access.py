@@ -12,18 +12,17 @@ that fails, Juju keeps neither, and the next hook makes another password.
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-import acl
 import constants as c
 import messages
-from acl import ADMIN_APART, AnonymousAccess, User, digest, is_valkey_user
+from core import acl, redis_interface, valkey_interface
+from core.acl import ADMIN_APART, AnonymousAccess, User, digest, is_valkey_user
+from core.redis_interface import Client
+from core.state import ClusterState
+from core.steps import SetAppData, Step, publish_app_data, publish_unit_data
+from core.valkey_interface import Answer, Request, ValkeyClient
 from decisions import password_rotation, primary_service, tls_rollout
 from decisions.health import primary_of
 from decisions.password_rotation import ChangeRelationUsers, RenewPasswords
-from relations import redis_relation, valkey_client
-from relations.redis_relation import Client
-from relations.valkey_client import Answer, Request, ValkeyClient
-from state import ClusterState
-from steps import SetAppData, Step, publish_app_data, publish_unit_data
 
 
 @dataclass(frozen=True)
@@ -56,8 +55,8 @@ class Reply(Step):
 
     @property
     def new_users(self) -> list[str]:
-        user = valkey_client.user_of
-        return [user(self.relation, i) for i, key in self.secrets if key == valkey_client.USER]
+        user = valkey_interface.user_of
+        return [user(self.relation, i) for i, key in self.secrets if key == valkey_interface.USER]
 
 
 def _primary_data(state: ClusterState) -> dict[str, str] | None:
@@ -68,9 +67,9 @@ def _primary_data(state: ClusterState) -> dict[str, str] | None:
     views = state.sentinels.values()
     epoch = max((each.config_epoch for each in views if each.primary_host == host), default=0)
     return {
-        redis_relation.HOST: host,
-        redis_relation.PORT: str(c.REDIS_PORT),
-        redis_relation.EPOCH: "" if state.clients.name else str(epoch),
+        redis_interface.HOST: host,
+        redis_interface.PORT: str(c.REDIS_PORT),
+        redis_interface.EPOCH: "" if state.clients.name else str(epoch),
     }
 
 
@@ -80,7 +79,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         return
     for client in state.clients.related:
         if _may_connect(state, client):
-            wanted = {**found, redis_relation.CAN: redis_relation.FORM}
+            wanted = {**found, redis_interface.CAN: redis_interface.FORM}
             yield from publish_unit_data(c.CLIENT_RELATION, client, wanted)
 
 
@@ -95,7 +94,7 @@ def _may_connect(state: ClusterState, client: Client) -> bool:
 def leader_steps(state: ClusterState) -> Iterator[Step]:
     if not state.is_leader or state.is_leaving or state.stopping:
         return
-    if state.credentials is None or not state.credentials_committed:
+    if state.credentials is None or not state.passwords.are_committed:
         return
     yield from primary_service.leader_steps(state)
     yield from _record_steps(state)
@@ -122,7 +121,7 @@ def may_be_open(state: ClusterState, client: Client) -> bool:
 
 def _record_steps(state: ClusterState) -> Iterator[Step]:
     view = state.clients
-    if view.was_open and state.plain_passwords:
+    if view.was_open and state.passwords.are_in_databag:
         # A unit of revision 41 may still read it.
         return
     wanted = {each.id for each in view.related if not view.open_to}
@@ -138,7 +137,7 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
     """Create and remove users for all relations, by one change of the secret in a hook."""
     credentials, related = state.credentials, state.clients.related
     assert credentials is not None
-    if state.credentials_written or not state.units_known:
+    if state.passwords.written or not state.units_known:
         return
     others = password_rotation.leader_steps(state)
     if any(isinstance(each, password_rotation.ChangeSecret) for each in others):
@@ -150,7 +149,7 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
         # Juju shows the units of an application one by one. Clients without units get their user
         # now too, or each of ten clients would wait for the changes of the others.
         new += tuple(
-            User(each.user, "an application", acl.RULES, version=1 + each.given)
+            User(each.user, "an application", acl.RULES, version=1 + each.published_version)
             for each in lacking
             if each.is_able or not each.can
         )
@@ -160,13 +159,15 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
         anonymous = AnonymousAccess("" if credentials.is_open else acl.ON_REDIS, since=0)
     # First, since the labels follow from the users.
     for name in gone:
-        labels = valkey_client.labels_of(name) if is_valkey_user(name) else [name]
+        labels = valkey_interface.labels_of(name) if is_valkey_user(name) else [name]
         yield from (RevokeSecret(label) for label in labels)
     if new or gone or anonymous:
         yield ChangeRelationUsers(new, gone, anonymous)
     elif password_rotation.is_settled(state):
         # A client has to take a password before it can refuse it.
-        unwanted = {client.user for client in related if str(client.given) in client.unwanted}
+        unwanted = {
+            client.user for client in related if str(client.published_version) in client.unwanted
+        }
         if users := tuple(sorted(unwanted & present - credentials.previous.keys())):
             yield RenewPasswords(users)
 
@@ -175,22 +176,26 @@ def _client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
     credentials = password_rotation.for_clients(state)
     assert credentials is not None
     user = credentials.relation_user(client.user)
-    has_secret = redis_relation.USER in client.app_data
-    if user and client.is_able and not (has_secret and _keeps(state, user, client.given)):
+    has_secret = redis_interface.USER in client.app_data
+    if (
+        user
+        and client.is_able
+        and not (has_secret and _keeps(state, user, client.published_version))
+    ):
         yield ShareCredentials(client.id, user.name, user.version)
     if _may_connect(state, client):
         wanted = _application_data(state, client)
         yield from publish_app_data(c.CLIENT_RELATION, client, wanted)
 
 
-def _keeps(state: ClusterState, user: User, given: int) -> bool:
+def _keeps(state: ClusterState, user: User, published_version: int) -> bool:
     """Whether a client stays with its password: it is the latest, or not all accept that yet."""
-    if given == user.version:
+    if published_version == user.version:
         return True
     credentials = password_rotation.for_clients(state)
     assert credentials is not None
-    is_valid = given == user.version - 1 and user.name in credentials.previous
-    may_be_refused = bool(state.credentials_written or password_rotation.awaited(state))
+    is_valid = published_version == user.version - 1 and user.name in credentials.previous
+    may_be_refused = bool(state.passwords.written or password_rotation.hosts_behind(state))
     return is_valid and may_be_refused
 
 
@@ -202,7 +207,7 @@ def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
     names.update(*(step.new_users for step in steps if isinstance(step, Reply)))
     since = {user.name: user.since for user in credentials.relation_users if user.name in names}
     # Not in the hook that writes the secret: each unit opens its own Redis once Juju keeps it.
-    if steps and not state.credentials_written and credentials.anonymous and credentials.is_open:
+    if steps and not state.passwords.written and credentials.anonymous and credentials.is_open:
         since |= dict.fromkeys(("default", ADMIN_APART), credentials.anonymous.since)
     yield from password_rotation.admissions(state, since)
 
@@ -210,18 +215,18 @@ def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
 def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
     # A client that an earlier release serves without a user gets the key CAN with its user.
     published = client.app_data
-    is_served = redis_relation.LEADER_HOST in published and redis_relation.CAN not in published
-    has_form = not is_served or redis_relation.USER in published
+    is_served = redis_interface.LEADER_HOST in published and redis_interface.CAN not in published
+    has_form = not is_served or redis_interface.USER in published
     authorities = tls_rollout.authorities_of(state, primary_of(state))
     data = _primary_data(state) or {}
     return {
-        redis_relation.LEADER_HOST: data.pop(redis_relation.HOST),
+        redis_interface.LEADER_HOST: data.pop(redis_interface.HOST),
         **data,
-        redis_relation.CAN: redis_relation.FORM if has_form else "",
-        redis_relation.TLS: "true" if authorities else "false",
-        redis_relation.CA: authorities,
-        redis_relation.SENTINELS: ",".join(f"{host}:{c.SENTINEL_PORT}" for host in state.planned),
-        redis_relation.SENTINEL_NAME: state.master_name,
+        redis_interface.CAN: redis_interface.FORM if has_form else "",
+        redis_interface.TLS: "true" if authorities else "false",
+        redis_interface.CA: authorities,
+        redis_interface.SENTINELS: ",".join(f"{host}:{c.SENTINEL_PORT}" for host in state.planned),
+        redis_interface.SENTINEL_NAME: state.master_name,
     }
 
 
@@ -310,9 +315,11 @@ def _served_requests(client: ValkeyClient) -> Iterator[Request]:
 
 def _as_answered(answer: Answer) -> Request:
     values = answer.values
-    alias = next((key for key in valkey_client.ALIASES if key in values), valkey_client.RESOURCE)
-    salt = values.get(valkey_client.SALT, "")
-    return Request(answer.id, values[valkey_client.RESOURCE], salt, alias)
+    alias = next(
+        (key for key in valkey_interface.ALIASES if key in values), valkey_interface.RESOURCE
+    )
+    salt = values.get(valkey_interface.SALT, "")
+    return Request(answer.id, values[valkey_interface.RESOURCE], salt, alias)
 
 
 def _request_problem(client: ValkeyClient, request: Request) -> str:
@@ -320,7 +327,7 @@ def _request_problem(client: ValkeyClient, request: Request) -> str:
     answer = client.answers.get(request.id)
     if request.problem or answer is None:
         return request.problem
-    resource = answer.values[valkey_client.RESOURCE]
+    resource = answer.values[valkey_interface.RESOURCE]
     is_same = acl.prefix(resource) == acl.prefix(request.resource)
     return "" if is_same else messages.WHY_CHANGED.format(resource=resource)
 
@@ -361,15 +368,17 @@ def _answer(state: ClusterState, request: Request, version: int) -> Answer:
     authorities = tls_rollout.authorities_of(state, primary)
     replicas = (host for host in state.planned if host != primary)
     values = {
-        valkey_client.RESOURCE: request.resource,
+        valkey_interface.RESOURCE: request.resource,
         request.alias: request.resource,
-        valkey_client.SALT: request.salt,
-        valkey_client.ENDPOINTS: f"{state.clients.name or primary}:{c.REDIS_PORT}",
-        valkey_client.READ_ONLY: ",".join(f"{host}:{c.REDIS_PORT}" for host in replicas),
-        valkey_client.SENTINELS: ",".join(f"{host}:{c.SENTINEL_PORT}" for host in state.planned),
-        valkey_client.MODE: "sentinel",
+        valkey_interface.SALT: request.salt,
+        valkey_interface.ENDPOINTS: f"{state.clients.name or primary}:{c.REDIS_PORT}",
+        valkey_interface.READ_ONLY: ",".join(f"{host}:{c.REDIS_PORT}" for host in replicas),
+        valkey_interface.SENTINELS: ",".join(
+            f"{host}:{c.SENTINEL_PORT}" for host in state.planned
+        ),
+        valkey_interface.MODE: "sentinel",
         # "valkey 8.1.1" of Valkey, "7.2.5" of Redis.
-        valkey_client.VERSION: state.redis[primary].version.rpartition(" ")[2],
+        valkey_interface.VERSION: state.redis[primary].version.rpartition(" ")[2],
     }
     values = {key: text for key, text in values.items() if text}
     return Answer(request.id, values, version, digest(authorities)[:16] if authorities else "")
@@ -379,8 +388,8 @@ def _outdated_secrets(client: ValkeyClient, answer: Answer) -> tuple[str, ...]:
     published = client.answers.get(answer.id)
     if published is None or published.version != answer.version:
         # Both, since they are removed together.
-        return valkey_client.USER, valkey_client.TLS
-    return (valkey_client.TLS,) if published.authorities != answer.authorities else ()
+        return valkey_interface.USER, valkey_interface.TLS
+    return (valkey_interface.TLS,) if published.authorities != answer.authorities else ()
 
 
 def refused_request(state: ClusterState) -> str | None:

@@ -15,10 +15,11 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
-import steps as s
-from decisions import health, outsiders
-from decisions.health import down_ms, error_reply, is_primary, knows_latest_epoch
-from state import ClusterState, Departure
+from core import steps as s
+from core.state import ClusterState
+from core.triggers import Departure
+from decisions import health, outsiders, take_over
+from decisions.health import down_ms, is_primary, knows_latest_epoch
 
 REVIVE_AFTER_MS = 60_000
 """How long the pod of a lost primary may take to come back."""
@@ -36,9 +37,8 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
     if not state.units_known:
         # The recorded units count until Juju answers again.
         yield s.Requeue(messages.WHY_UNITS_UNKNOWN)
-    watching = {
-        h: view for h in state.planned if (view := state.sentinels.get(h)) and view.primary_host
-    }
+    answering = {h: state.sentinels[h] for h in state.planned if h in state.sentinels}
+    watching = {h: view for h, view in answering.items() if view.primary_host}
     quorums = {h: view.quorum for h, view in watching.items()}
     # Lower the quorum at once: the units that stay may be too few for the old one.
     yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q > state.quorum)
@@ -48,6 +48,7 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
         # Without a majority, only a primary that is not to stay needs the leader.
         if primary is None or primary in state.planned:
             return
+    # Raise it only now: a higher one could keep too few Sentinels from failing over.
     yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q < state.quorum)
     yield from _primary_steps(state, primary)
 
@@ -104,25 +105,12 @@ def _record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
 
 def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     """Reset one Sentinel that still counts nodes that left, if the application is at rest."""
-    if not state.units_known:
-        return
-    known = {h: {r.host for r in v.replicas} | v.others for h, v in state.sentinels.items()}
-    # Sentinel would find an outside replica again at once.
-    present = {*state.planned, *outsiders.outside_replicas(state)}
-    stale = {h: left for h in state.planned if (left := known.get(h, set()) - present)}
+    stale = _stale_nodes(state) if state.units_known else {}
     if not stale:
         return
     # That Sentinel cannot fail over until it has found all nodes again, so never two at a time and
     # never while the primary is in doubt.
-    at_rest = all(
-        (sentinel := state.sentinels.get(h))
-        and sentinel.primary_host == primary
-        and not sentinel.primary_down_ms
-        and not sentinel.in_tilt
-        and (redis := state.redis.get(h))
-        and (h == primary or redis.link_up)
-        for h in state.planned
-    )
+    at_rest = all(_is_at_rest(state, host, primary) for host in state.planned)
     # Sentinel would find a node that still replicates again at once, by the primary.
     gone = all(h not in state.redis and h not in state.sentinels for h in state.leaving)
     if at_rest and gone:
@@ -133,67 +121,48 @@ def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         yield s.Requeue(messages.WHY_STALE.format(units=units))
 
 
+def _stale_nodes(state: ClusterState) -> dict[str, set[str]]:
+    """Return, by the host of a Sentinel, the nodes that it still counts though they have left."""
+    # Sentinel would find an outside replica again at once.
+    present = {*state.planned, *outsiders.outside_replicas(state)}
+    stale = {}
+    for host in state.planned:
+        if sentinel := state.sentinels.get(host):
+            known = {replica.host for replica in sentinel.replicas} | sentinel.others
+            if left := known - present:
+                stale[host] = left
+    return stale
+
+
+def _is_at_rest(state: ClusterState, host: str, primary: str) -> bool:
+    """Whether the Redis of a host serves, and its Sentinel has no doubt about the primary."""
+    redis, sentinel = state.redis.get(host), state.sentinels.get(host)
+    if redis is None or sentinel is None:
+        return False
+    if sentinel.primary_host != primary or sentinel.primary_down_ms or sentinel.in_tilt:
+        return False
+    return host == primary or redis.link_up
+
+
 def handover_steps(state: ClusterState, source: str) -> Iterator[s.Step]:
-    """Move the primary role from a living node."""
-    fit = _fit(state, source)
-    wanted = state.ordered.target if state.ordered else None
-    # Offsets differ by what is under way; the pause of the handover makes them equal.
-    target = next((h for h in fit if wanted in (None, h)), None)
+    """Move the primary role from a living node to a replica that can take over."""
+    targets = take_over.candidates(state, source)
+    ordered = state.ordered.target if state.ordered else None
     if state.failing_over:
         yield s.Requeue(messages.WHY_FAILING_OVER)
     elif state.redis[source].handover_claims:
         yield s.Requeue(messages.WHY_ANOTHER)
-    elif target is None:
-        unfit = _why_unfit(state, source, wanted) if wanted else why_unfit(state, source)
-        yield s.Requeue(messages.WHY_NOBODY_FIT.format(units=unfit or messages.UNFIT_NOBODY))
+    elif ordered is not None and ordered in targets:
+        yield s.Handover(source, ordered)
+    elif ordered is not None:
+        why = take_over.why_not(state, source, ordered) or messages.UNFIT_NOBODY
+        yield s.Requeue(messages.WHY_NOBODY_FIT.format(units=why))
+    elif targets:
+        # Any will do: offsets differ by what is under way, and the pause makes them equal.
+        yield s.Handover(source, targets[0])
     else:
-        yield s.Handover(source, target)
-
-
-def _fit(state: ClusterState, source: str) -> list[str]:
-    return [
-        h
-        for h in state.planned
-        if h != source
-        and (redis := state.redis.get(h))
-        and not redis.is_primary
-        and health.is_promotable(state, redis)
-        and redis.primary_host == source
-        and (sentinel := state.sentinels.get(h))
-        and sentinel.primary_host == source
-        and knows_latest_epoch(state, h)
-    ]
-
-
-def why_unfit(state: ClusterState, source: str) -> str:
-    """Return why units that stay cannot take over; empty when all can."""
-    fit = _fit(state, source)
-    hosts = [h for h in state.planned if h != source and h not in fit]
-    return ", ".join(_why_unfit(state, source, h) for h in hosts)
-
-
-def _why_unfit(state: ClusterState, source: str, host: str) -> str:
-    """Return the first thing that ``_fit`` misses in a host."""
-    redis, sentinel = state.redis.get(host), state.sentinels.get(host)
-    text = messages.UNFIT_SENTINEL
-    other = None
-    if redis is None:
-        if reply := error_reply(state, c.REDIS, host):
-            return messages.REFUSES.format(node=state.unit(host), reply=reply)
-        text = messages.UNFIT_LOADING if state.is_loading(host) else messages.UNFIT_SILENT
-    elif redis.is_primary:
-        text = messages.UNFIT_PRIMARY
-    elif redis.primary_host != source:
-        text, other = messages.UNFIT_FOLLOWS, redis.primary_host
-    elif not redis.link_up:
-        text = messages.UNFIT_NOT_IN_SYNC
-    elif not health.is_persisted(state, redis):
-        text = messages.UNFIT_NOT_LOGGED
-    elif sentinel is None:
-        if reply := error_reply(state, c.SENTINEL, host):
-            return messages.REFUSES.format(node=f"Sentinel of {state.unit(host)}", reply=reply)
-        text = messages.UNFIT_NO_SENTINEL
-    return text.format(unit=state.unit(host), other=state.unit(other))
+        why = take_over.why_others_cannot(state, source) or messages.UNFIT_NOBODY
+        yield s.Requeue(messages.WHY_NOBODY_FIT.format(units=why))
 
 
 def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
@@ -269,8 +238,8 @@ def _name_handover_target(state: ClusterState, primary: str) -> Iterator[s.Step]
 
 def _promote_newest_data(state: ClusterState) -> Iterator[s.Step]:
     """Make only the unit with the newest data eligible."""
-    unread = any(health.is_unread(state, view) for view in state.redis.values())
-    if unread or any(map(state.is_loading, state.planned)):
+    some_skipped = any(health.has_skipped_loading(state, view) for view in state.redis.values())
+    if some_skipped or any(map(state.is_loading, state.planned)):
         yield s.Requeue(messages.WHY_NEWEST)
         return
     # In an application that begins without data it is the first unit.
@@ -297,8 +266,8 @@ def _furthest(state: ClusterState) -> str | None:
 
 
 def best_replica(state: ClusterState) -> str | None:
-    """Return the staying replica with the most data that may be promoted."""
-    fit = [
+    """Return the staying replica with the most data that may replace a primary that is gone."""
+    eligible = [
         h
         for h in state.planned
         if (redis := state.redis.get(h))
@@ -306,7 +275,7 @@ def best_replica(state: ClusterState) -> str | None:
         and redis.priority != c.NOT_ELIGIBLE
         and knows_latest_epoch(state, h)
     ]
-    return max(fit, key=lambda h: state.redis[h].offset_bytes, default=None)
+    return max(eligible, key=lambda h: state.redis[h].offset_bytes, default=None)
 
 
 # What a unit does before it leaves
@@ -328,7 +297,7 @@ def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
         # Cut short, a failover leaves replicas that nobody turns to the new primary.
         yield s.Requeue(messages.WHY_STILL_FAILS_OVER)
     elif state.stopping and (
-        c.REDIS in state.redis_container.running or c.SENTINEL in state.sentinel_container.running
+        c.REDIS in state.pod.redis.running or c.SENTINEL in state.pod.sentinel.running
     ):
         yield s.ShutDown(keeps_state=not state.planned)
 
@@ -369,9 +338,9 @@ def _patience_s(state: ClusterState) -> float:
 def may_yet_hand_over(state: ClusterState) -> bool:
     """Whether this unit may be primary, and one that stays may still take over."""
     redis = state.own_redis
-    there = {h for h in (state.host, *state.planned) if h in state.redis or state.is_loading(h)}
-    others = there.intersection(state.planned, state.sentinels)
-    return state.host in there and (redis is None or redis.is_primary) and bool(others)
+    may_be_primary = redis.is_primary if redis else state.is_loading(state.host)
+    running = [h for h in state.planned if h in state.redis or state.is_loading(h)]
+    return may_be_primary and any(host in state.sentinels for host in running)
 
 
 def _is_replaced(state: ClusterState) -> bool:
@@ -390,8 +359,8 @@ def has_shut_down(state: ClusterState) -> bool:
     """Whether ``ShutDown`` is done, which removes ``sentinel.conf``; more hooks may follow."""
     return (
         state.is_leaving
-        and state.sentinel_container.ready
-        and not state.sentinel_conf_present
-        and c.SENTINEL not in state.sentinel_container.running
-        and c.REDIS not in state.redis_container.running
+        and state.pod.sentinel.ready
+        and not state.volume.has_sentinel_conf
+        and c.SENTINEL not in state.pod.sentinel.running
+        and c.REDIS not in state.pod.redis.running
     )

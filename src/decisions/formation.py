@@ -8,13 +8,14 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
-import migration
-import steps as s
-from decisions import failover, recovery, tls_rollout
+from core import steps as s
+from core.nodes import SentinelView
+from core.pod import ContainerView
+from core.state import ClusterState
+from decisions import failover, migration, recovery, tls_rollout
 from decisions.health import is_primary, is_serving, knows_all_units, too_few_joined, why_silent
 from decisions.password_rotation import CreateCredentials
 from decisions.redis_config import due, is_patient, max_lag_s, min_replicas, sentinel_options
-from state import ClusterState, ContainerView, SentinelView
 
 
 def record_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -35,7 +36,7 @@ def record_steps(state: ClusterState) -> Iterator[s.Step]:
     if state.units_known and state.recorded_units != state.planned:
         yield s.SetAppData(c.UNITS_KEY, " ".join(state.planned))
     yield from migration.leader_steps(state)
-    is_committed = state.record_committed and state.credentials_committed
+    is_committed = state.record_committed and state.passwords.are_committed
     if not is_committed and not state.migration_pending:
         yield s.Requeue(messages.WHY_FIRST_RECORD)
     yield from recovery.leader_steps(state)
@@ -45,6 +46,8 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
     for name, container in state.containers.items():
         # Services of the image would take the ports of the charm's.
         yield from (s.StopService(name, service) for service in sorted(container.foreign))
+        if container.lacks_agent:
+            yield s.InstallAgent(name)
     if state.credentials is None or state.recorded_primary is None:
         return
     # Juju repeats a `stop` that was cut off as the first hook of the next pod.
@@ -52,35 +55,41 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
     is_ending = state.stopping and not (is_new_pod or failover.is_needed(state))
     if failover.has_shut_down(state) or is_ending:
         return
-    if not (state.record_committed and state.credentials_committed):
+    if not (state.record_committed and state.passwords.are_committed):
         return
     if not (tls_rollout.redis_serves(state) and tls_rollout.sentinel_serves(state)):
         # TLS is on and there is no certificate: nothing starts that would speak plain text.
         return
-    if state.sentinel_container.ready and c.SENTINEL not in state.missing:
-        if not state.sentinel_container.current:
+    if _can_run(state, c.SENTINEL):
+        if not state.pod.sentinel.current:
             yield s.WriteFiles(c.SENTINEL)
-        if c.SENTINEL not in state.sentinel_container.running:
+        if c.SENTINEL not in state.pod.sentinel.running:
             # First: while the DNS does not answer, each look-up by Sentinel takes seconds.
-            if c.NAMES_SERVICE not in state.sentinel_container.running:
+            if c.NAMES_SERVICE not in state.pod.sentinel.running:
                 yield s.StartService(c.SENTINEL, c.NAMES_SERVICE)
-            if not state.sentinel_conf_present:
+            if not state.volume.has_sentinel_conf:
                 yield s.WriteSentinelConf(state.recorded_primary)
             yield s.StartService(c.SENTINEL, c.SENTINEL)
-        yield from _helper_steps(c.SENTINEL, state.sentinel_container)
-    if state.redis_container.ready and c.REDIS not in state.missing:
-        starts = c.REDIS not in state.redis_container.running
-        if starts and state.own_data_time != state.data_times.get(state.host):
-            data_time = "" if state.own_data_time is None else str(state.own_data_time)
+        yield from _helper_steps(c.SENTINEL, state.pod.sentinel)
+    if _can_run(state, c.REDIS):
+        starts = c.REDIS not in state.pod.redis.running
+        if starts and state.volume.data_time != state.data_times.get(state.host):
+            data_time = "" if state.volume.data_time is None else str(state.volume.data_time)
             yield s.SetUnitData(c.DATA_TIME_KEY, data_time)
-        if not state.redis_container.current:
+        if not state.pod.redis.current:
             yield s.WriteFiles(c.REDIS)
         if starts:
             if state.recorded_primary == state.host and not state.initialised:
                 yield s.AllowEmptyPrimary()
             yield s.StartService(c.REDIS, c.REDIS)
         yield from recovery.unit_steps(state)
-        yield from _helper_steps(c.REDIS, state.redis_container)
+        yield from _helper_steps(c.REDIS, state.pod.redis)
+
+
+def _can_run(state: ClusterState, name: str) -> bool:
+    """Whether a container has all that the charm's services need."""
+    container = state.containers[name]
+    return container.ready and not container.lacks_agent and name not in state.missing
 
 
 def _helper_steps(name: str, container: ContainerView) -> Iterator[s.Step]:
@@ -131,7 +140,7 @@ def patience_steps(state: ClusterState) -> Iterator[s.Step]:
     """Run the hook again while this unit waits for something that causes no event."""
     if state.stopping or state.is_leaving or state.recorded_primary is None:
         return
-    if c.REDIS not in state.redis_container.running:
+    if c.REDIS not in state.pod.redis.running:
         return
     redis, sentinel = state.own_redis, state.own_sentinel
     # Juju has an event for each unit that is still to join.

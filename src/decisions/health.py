@@ -7,8 +7,10 @@ from collections.abc import Collection, Iterable
 
 import constants as c
 import messages
+from core.nodes import KnownReplica, RedisView, SentinelView
+from core.state import ClusterState
+from core.triggers import Overview
 from errors import ErrorKind
-from state import ClusterState, KnownReplica, Overview, RedisView, SentinelView
 
 
 def is_primary(state: ClusterState, host: str | None) -> bool:
@@ -39,18 +41,13 @@ def is_persisted(state: ClusterState, redis: RedisView) -> bool:
     return redis.is_logged or not state.config.persists
 
 
-def is_promotable(state: ClusterState, redis: RedisView) -> bool:
-    """Whether a replica has its primary's data, also after a restart if there is persistence."""
-    return redis.link_up and is_persisted(state, redis)
-
-
-def is_unread(state: ClusterState, redis: RedisView) -> bool:
+def has_skipped_loading(state: ClusterState, redis: RedisView) -> bool:
     """Whether a replica has not loaded its volume; it need not, since it copies its primary."""
     return state.config.persists and not (redis.has_log or redis.has_keys)
 
 
 def may_have_data(state: ClusterState, redis: RedisView) -> bool:
-    return is_serving(redis) or redis.has_keys or is_unread(state, redis)
+    return is_serving(redis) or redis.has_keys or has_skipped_loading(state, redis)
 
 
 def may_be_empty(state: ClusterState) -> bool:
@@ -66,7 +63,7 @@ def may_be_empty(state: ClusterState) -> bool:
 def is_held_up(state: ClusterState) -> bool:
     """Whether the service of Redis runs here, but serves nobody; it may wait."""
     serves = is_serving(state.own_redis) or state.is_loading(state.host)
-    return c.REDIS in state.redis_container.running and not serves
+    return c.REDIS in state.pod.redis.running and not serves
 
 
 def has_start_guard(redis: RedisView) -> bool:
@@ -84,18 +81,16 @@ def needs_all_hosts(state: ClusterState) -> bool:
 def roles_disagree(state: ClusterState) -> bool:
     """Whether this unit has to ask all hosts to judge what its Sentinel reports."""
     redis, sentinel = state.own_redis, state.own_sentinel
-    return (
-        not state.asked_all
-        and sentinel is not None
-        and sentinel.primary_host is not None
-        and not sentinel.failing_over
-        and (
-            not is_primary(state, sentinel.primary_host)
-            # Which of the two is right depends on what the others are about to do.
-            or (redis is not None and redis.is_primary and sentinel.primary_host != state.host)
-            or (redis is not None and has_start_guard(redis))
-        )
-    )
+    if state.asked_all or sentinel is None:
+        return False
+    if sentinel.primary_host is None or sentinel.failing_over:
+        return False
+    if not is_primary(state, sentinel.primary_host):
+        return True
+    if redis is None or not redis.is_primary:
+        return False
+    # Which of the two is right depends on what the others are about to do.
+    return sentinel.primary_host != state.host or has_start_guard(redis)
 
 
 def down_ms(state: ClusterState) -> int:
@@ -132,8 +127,13 @@ def known_units(state: ClusterState, view: SentinelView) -> set[str]:
 
 def needs_restart(state: ClusterState) -> tuple[str, ...]:
     """Return the hosts whose Redis has fewer databases than it is to have, the primary last."""
-    found = {h: view.settings.get("databases") for h, view in state.redis.items()}
-    behind = [h for h in state.planned if int(found.get(h) or 10**6) < state.config.databases]
+
+    def has_too_few(host: str) -> bool:
+        redis = state.redis.get(host)
+        databases = redis.settings.get("databases") if redis else None
+        return databases is not None and int(databases) < state.config.databases
+
+    behind = [host for host in state.planned if has_too_few(host)]
     return tuple(sorted(behind, key=lambda host: is_primary(state, host)))
 
 
@@ -155,8 +155,11 @@ def error_reply(state: ClusterState, kind: str, host: str) -> str:
 def own_refusal(state: ClusterState, kind: str) -> str | None:
     """Return how a node of this unit refuses the charm, and what to do."""
     refusals = state.redis_refusals if kind == c.REDIS else state.sentinel_refusals
-    text = _TEXTS.get(refusals.get(state.host, ErrorKind.LOADING))
-    return text and text.format(node=kind.capitalize(), reply=error_reply(state, kind, state.host))
+    refusal = refusals.get(state.host)
+    if refusal is None or refusal is ErrorKind.LOADING:
+        return None
+    reply = error_reply(state, kind, state.host)
+    return _TEXTS[refusal].format(node=kind.capitalize(), reply=reply)
 
 
 def why_silent(state: ClusterState) -> str:

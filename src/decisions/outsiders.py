@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the charm knows and shows of a Redis that is no unit. agent/outsiders.go has the rules."""
+"""What the charm knows and shows of a Redis that is no unit. The pod agent has the rules."""
 
 import messages
-from state import ClusterState
+from core.state import ClusterState
 
 
 def outside_replicas(state: ClusterState) -> frozenset[str]:
@@ -27,7 +27,7 @@ def promoted_status(state: ClusterState) -> str | None:
 
 
 def replicaof_note(state: ClusterState) -> str | None:
-    undone = state.own_replicaof
+    undone = state.pod.undone_replicaof
     if undone is None:
         return None
     text = messages.REPLICAOF_COPIED if undone.copied else messages.REPLICAOF_UNDONE

@@ -23,13 +23,14 @@ client has taken it.
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
-import acl
 import constants as c
 import messages
-from acl import NO_PASSWORD, AnonymousAccess, Credentials, User, digest
+from core import acl
+from core.acl import NO_PASSWORD, AnonymousAccess, Credentials, User, digest
+from core.nodes import Logins
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData, SetUnitData, Step
 from errors import ErrorKind
-from state import ClusterState, Logins
-from steps import Requeue, SetAppData, SetUnitData, Step
 
 
 @dataclass(frozen=True)
@@ -57,7 +58,7 @@ class RenewPasswords(Step):
 class ChangeRelationUsers(Step):
     leader_only = True
 
-    come: tuple[User, ...] = ()
+    new: tuple[User, ...] = ()
     gone: tuple[str, ...] = ()
     anonymous: AnonymousAccess | None = None
     """None: it stays as it is."""
@@ -112,16 +113,16 @@ class RestoreUsers(Step):
 
 
 def _published(state: ClusterState, host: str) -> int:
-    return state.serials.get(host, 1)
+    return state.passwords.serials.get(host, 1)
 
 
 def is_behind(state: ClusterState) -> bool:
     """Whether this unit has yet to reach the state in the secret, or to publish that."""
     credentials = state.credentials
-    if credentials is None or not state.credentials_committed:
+    if credentials is None or not state.passwords.are_committed:
         return False
     # The earlier charm's passwords are dropped when all units have published a serial.
-    is_unknown = state.plain_passwords and state.host not in state.serials
+    is_unknown = state.passwords.are_in_databag and state.host not in state.passwords.serials
     return is_unknown or _published(state, state.host) != credentials.serial
 
 
@@ -130,7 +131,7 @@ def under_way(state: ClusterState) -> bool:
     return credentials is not None and bool(credentials.next or credentials.previous)
 
 
-def awaited(state: ClusterState) -> tuple[str, ...]:
+def hosts_behind(state: ClusterState) -> tuple[str, ...]:
     """Return the hosts that have yet to publish the state in the secret."""
     credentials = state.credentials
     if credentials is None:
@@ -158,7 +159,7 @@ def is_settled(state: ClusterState) -> bool:
         credentials is not None
         and not credentials.next
         and all(map(acl.is_relation_user, credentials.previous))
-        and state.credentials_written is None
+        and state.passwords.written is None
         and all(_published(state, host) == credentials.serial for host in state.planned)
     )
 
@@ -196,19 +197,24 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     """Bring this unit's nodes to the state in the secret, then publish its serial."""
     if state.credentials is None or state.stopping or not is_behind(state):
         return
-    if not (state.redis_container.ready and state.sentinel_container.ready):
+    if not (state.pod.redis.ready and state.pod.sentinel.ready):
         return
     steps = [
-        *_node_steps(state.credentials, c.REDIS, state.redis_logins),
-        *_node_steps(state.credentials, c.SENTINEL, state.sentinel_logins),
+        *_node_steps(state.credentials, c.REDIS, state.passwords.redis_logins),
+        *_node_steps(state.credentials, c.SENTINEL, state.passwords.sentinel_logins),
     ]
     yield from steps
-    if (state.own_redis and not state.redis_logins) or (
-        state.own_sentinel and not state.sentinel_logins
+    if (state.own_redis and not state.passwords.redis_logins) or (
+        state.own_sentinel and not state.passwords.sentinel_logins
     ):
         yield Requeue(messages.WHY_NO_ANSWER)
-    is_current = state.redis_container.current and state.sentinel_container.current
-    if is_current and state.redis_logins and state.sentinel_logins and not steps:
+    is_current = state.pod.redis.current and state.pod.sentinel.current
+    if (
+        is_current
+        and state.passwords.redis_logins
+        and state.passwords.sentinel_logins
+        and not steps
+    ):
         yield SetUnitData(c.SERIAL_KEY, str(state.credentials.serial))
 
 
@@ -239,15 +245,15 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     Units that leave are waited for as well: until they are gone they may log in anywhere.
     """
     credentials = state.credentials
-    if not state.is_leader or credentials is None or not state.credentials_committed:
+    if not state.is_leader or credentials is None or not state.passwords.are_committed:
         return
     if (
-        state.plain_passwords
+        state.passwords.are_in_databag
         and not state.migration_pending
-        and state.serials.keys() >= {*state.planned}
+        and state.passwords.serials.keys() >= {*state.planned}
     ):
         yield from (SetAppData(key, "") for key in c.PLAIN_PASSWORD_KEYS)
-    if awaited(state) or state.credentials_written:
+    if hosts_behind(state) or state.passwords.written:
         return
     serial = credentials.serial + 1
     if credentials.next:
@@ -256,7 +262,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         kept = {n: text for n, text in credentials.previous.items() if not _is_unused(state, n)}
         yield ChangeSecret(replace(credentials, serial=serial, previous=kept))
     else:
-        wanted = state.wanted_passwords.items()
+        wanted = state.passwords.wanted.items()
         new = {user: password for user, password in wanted if password != credentials[user]}
         if new:
             yield begin(credentials, new)
@@ -287,7 +293,7 @@ def _using(credentials: Credentials, new: Mapping[str, str]) -> Credentials:
 
 def with_relation_users(
     credentials: Credentials,
-    come: Mapping[User, str],
+    new: Mapping[User, str],
     gone: Collection[str],
     anonymous: AnonymousAccess | None = None,
 ) -> Credentials:
@@ -295,7 +301,7 @@ def with_relation_users(
 
     ``anonymous``: None leaves it as it is.
     """
-    assert all(acl.is_relation_user(user.name) for user in come)
+    assert all(acl.is_relation_user(user.name) for user in new)
     serial = credentials.serial + 1
 
     def left(passwords: Mapping[str, str]) -> dict[str, str]:
@@ -304,11 +310,11 @@ def with_relation_users(
     stay = (user for user in credentials.relation_users if user.name not in gone)
     return replace(
         credentials,
-        passwords={**left(credentials.passwords), **{u.name: text for u, text in come.items()}},
+        passwords={**left(credentials.passwords), **{u.name: text for u, text in new.items()}},
         serial=serial,
         next=left(credentials.next),
         previous=left(credentials.previous),
-        relation_users=(*stay, *(replace(user, since=serial) for user in come)),
+        relation_users=(*stay, *(replace(user, since=serial) for user in new)),
         anonymous=replace(anonymous, since=serial) if anonymous else credentials.anonymous,
     )
 
@@ -319,9 +325,9 @@ def for_clients(state: ClusterState) -> Credentials | None:
     What this hook has written counts at once, so that clients need not wait for the next hook;
     but not while a unit is on its way to the state before, and would remove new users again.
     """
-    if state.credentials_written is None or awaited(state):
+    if state.passwords.written is None or hosts_behind(state):
         return state.credentials
-    return state.credentials_written
+    return state.passwords.written
 
 
 def admissions(state: ClusterState, since: Mapping[str, int]) -> Iterator[Step]:
@@ -339,7 +345,7 @@ def admissions(state: ClusterState, since: Mapping[str, int]) -> Iterator[Step]:
 
 
 def waiting_steps(state: ClusterState) -> Iterator[Step]:
-    if state.credentials_written or (state.is_leader and state.leaving and under_way(state)):
+    if state.passwords.written or (state.is_leader and state.leaving and under_way(state)):
         yield Requeue(messages.WHY_ROTATING)
 
 
@@ -347,7 +353,7 @@ def waiting_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def not_given(state: ClusterState) -> str | None:
-    return messages.NO_PASSWORDS if state.credentials_refused else None
+    return messages.NO_PASSWORDS if state.passwords.are_refused else None
 
 
 def units_refuse(state: ClusterState) -> str | None:
@@ -362,7 +368,10 @@ def by_hand(state: ClusterState) -> str | None:
     if state.credentials is None or is_behind(state):
         return None
     found = []
-    for kind, now in ((c.REDIS, state.redis_logins), (c.SENTINEL, state.sentinel_logins)):
+    for kind, now in (
+        (c.REDIS, state.passwords.redis_logins),
+        (c.SENTINEL, state.passwords.sentinel_logins),
+    ):
         names = {user.listed: user.name for user in acl.TABLE if kind in user.rights}
         for step in _node_steps(state.credentials, kind, now):
             if isinstance(step, SetUser):

@@ -7,9 +7,9 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData, Step
 from decisions.health import primary_of
-from state import ClusterState
-from steps import Requeue, SetAppData, Step
 
 
 def service_host(state: ClusterState) -> str:
@@ -28,7 +28,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         # A new pod that cannot reach Kubernetes knows nothing against the labels.
         if state.clients.name and (report.leads_to or report.forbidden):
             yield SetAppData(c.NAME_KEY, "")
-    elif not state.clients.name and c.SERVICE_KEEPER in state.sentinel_container.running:
+    elif not state.clients.name and c.SERVICE_KEEPER in state.pod.sentinel.running:
         # The pod agent wakes the charm only for a failure and its end.
         yield Requeue(messages.WHY_NO_KUBERNETES)
 

@@ -7,9 +7,10 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
+from core.pod import AofDamage
+from core.state import ClusterState
+from core.steps import AllowEmptyPrimary, SetAppData, SetUnitData, Step
 from decisions.health import is_persisted, may_have_data
-from state import AofDamage, ClusterState
-from steps import AllowEmptyPrimary, SetAppData, SetUnitData, Step
 
 START_EMPTY = SetAppData(c.INITIALISED_KEY, "")
 """The application gets a first primary once more."""
@@ -53,16 +54,16 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     begins = state.recorded_primary == state.host and not state.initialised
-    if begins and state.own_empty and state.own_redis is None:
+    if begins and state.volume.is_empty and state.own_redis is None:
         # The guarded start waits for this file.
         yield AllowEmptyPrimary()
-    if state.own_empty != (state.host in state.empty):
-        yield SetUnitData(c.EMPTY_KEY, "true" if state.own_empty else "")
+    if state.volume.is_empty != (state.host in state.empty):
+        yield SetUnitData(c.EMPTY_KEY, "true" if state.volume.is_empty else "")
 
 
 def why_no_repair(state: ClusterState, confirmed: int) -> str | None:
     """Return why not to cut ``confirmed`` bytes off the append-only file; None: do it."""
-    found = state.own_damage
+    found = state.volume.damage
     if found is None:
         return messages.NOT_DAMAGED
     if found.is_whole:
@@ -80,7 +81,7 @@ def _unreadable(found: AofDamage) -> str:
 
 
 def damaged(state: ClusterState) -> str | None:
-    found = state.own_damage
+    found = state.volume.damage
     if found is None:
         return None
     if "databases" in found.why:
@@ -92,13 +93,13 @@ def damaged(state: ClusterState) -> str | None:
     )
 
 
-def full(state: ClusterState) -> str | None:
-    free = state.volume_free_bytes
+def volume_full(state: ClusterState) -> str | None:
+    free = state.volume.free_bytes
     return messages.VOLUME_FULL if free is not None and free < c.MIN_FREE_BYTES else None
 
 
 def unusable(state: ClusterState) -> str | None:
-    path = state.unusable_path
+    path = state.volume.unusable_path
     return None if path is None else messages.UNUSABLE.format(path=path)
 
 

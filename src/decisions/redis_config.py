@@ -9,8 +9,9 @@ runtime stays until the option changes or Redis restarts, and the status shows i
 
 import constants as c
 import messages
+from core.nodes import SentinelView
+from core.state import ClusterState
 from decisions.health import has_start_guard, is_serving
-from state import ClusterState, SentinelView
 
 FAILOVER_TIMEOUT_MS = "4000"
 """Sentinel repeats a failed election or failover after twice this time."""
@@ -69,25 +70,28 @@ _ALL_EVENTS = "g$lshzxetd"
 def wanted(state: ClusterState) -> dict[str, str]:
     settings = dict(state.config.settings)
     if state.config.memory_percent:
-        limit = state.redis_container.memory_bytes or 0
+        limit = state.pod.redis.memory_bytes or 0
         settings["maxmemory"] = str(limit * state.config.memory_percent // 100)
     return settings
 
 
 def due(state: ClusterState) -> dict[str, str]:
     """Return the settings from options that are still to be set on the Redis of this unit."""
-    return {n: v for n, v in _others(state).items() if state.given.get(n) != v}
+    return {n: v for n, v in _differing(state).items() if state.applied_settings.get(n) != v}
 
 
-def given(state: ClusterState) -> dict[str, str]:
+def applied(state: ClusterState) -> dict[str, str]:
     """Return those that have been set by now, to be remembered."""
     if state.own_redis is None:
-        return dict(state.given)
-    others = _others(state)
-    return {**state.given, **{n: v for n, v in wanted(state).items() if n not in others}}
+        return dict(state.applied_settings)
+    differing = _differing(state)
+    return {
+        **state.applied_settings,
+        **{n: v for n, v in wanted(state).items() if n not in differing},
+    }
 
 
-def _others(state: ClusterState) -> dict[str, str]:
+def _differing(state: ClusterState) -> dict[str, str]:
     """Return the wanted settings for which Redis has another value."""
     redis = state.own_redis
     found = {} if redis is None else redis.settings
@@ -106,7 +110,7 @@ def _is_same(name: str, value: str, found: str | None) -> bool:
 # What statuses show; None: nothing
 
 
-def full(state: ClusterState) -> str | None:
+def memory_full(state: ClusterState) -> str | None:
     redis = state.own_redis
     if redis is None or not (redis.is_primary and redis.is_full):
         return None
@@ -126,14 +130,14 @@ def by_hand(state: ClusterState) -> str | None:
     redis = state.own_redis
     if redis is None:
         return None
-    left = _others(state).keys() - due(state).keys()
+    left = _differing(state).keys() - due(state).keys()
     settings = ", ".join(f"{name} {redis.settings.get(name)}" for name in sorted(left))
     return messages.BY_HAND.format(settings=settings) if settings else None
 
 
 def has_no_limit(state: ClusterState) -> str | None:
     """Return that ``maxmemory`` is a share of a memory limit that the container lacks."""
-    container = state.redis_container
+    container = state.pod.redis
     is_chosen = state.config.memory_percent not in (None, c.DEFAULT_MEMORY_PERCENT)
     is_unlimited = container.current and container.memory_bytes is None
     return messages.NO_LIMIT if is_chosen and is_unlimited else None

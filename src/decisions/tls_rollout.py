@@ -17,10 +17,10 @@ from dataclasses import dataclass
 
 import constants as c
 import messages
-from access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, Transport, digest
+from core.access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, Transport, digest
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData, SetUnitData, Step
 from decisions.health import is_primary
-from state import ClusterState
-from steps import Requeue, SetAppData, SetUnitData, Step
 
 WARN_BEFORE_S = 7 * 24 * 3600
 
@@ -77,7 +77,7 @@ def authorities_of(state: ClusterState, host: str | None) -> str:
 def redis_serves(state: ClusterState) -> ServedCertificate | None:
     """Return what the Redis of this unit is to serve now; None: it cannot start yet."""
     now, wanted = state.tls.redis, wants(state)
-    if now is None or c.REDIS not in state.redis_container.running:
+    if now is None or c.REDIS not in state.pod.redis.running:
         return _at_start(state, c.REDIS)
     if now.mode is wanted:
         return _renewed(state, now)
@@ -91,7 +91,7 @@ def sentinel_serves(state: ClusterState) -> ServedCertificate | None:
         (record := state.tls.records.get(host)) and _mode(record.redis) is wanted
         for host in state.planned
     )
-    if now is None or c.SENTINEL not in state.sentinel_container.running:
+    if now is None or c.SENTINEL not in state.pod.sentinel.running:
         possible = wanted is Mode.PLAIN or state.tls.material is not None
         return _latest(state, wanted) if may_change and possible else _at_start(state, c.SENTINEL)
     if now.mode is wanted:
@@ -127,7 +127,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         return
     if state.tls.material is not None and not state.tls.kept:
         yield KeepMaterial(state.tls.material)
-    if not (state.redis_container.current and state.sentinel_container.current):
+    if not (state.pod.redis.current and state.pod.sentinel.current):
         # Nodes start with what the files say, so these come first.
         return
     redis, sentinel = state.tls.redis, state.tls.sentinel
@@ -145,7 +145,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         else:
             # The leader sees this unit's record when the hook is over, and keeps others from
             # restarting. Juju sends a unit no event for its own record.
-            yield Requeue(messages.WHY_TURN)
+            yield Requeue(messages.WHY_SENTINEL_RESTARTS)
     old = state.tls.records.get(state.host) or TlsRecord()
     wanted = wants(state)
     is_over = changing(state).isdisjoint(state.planned)
@@ -171,7 +171,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         connections=connections,
         expires=state.tls.material.expires if state.tls.material else old.expires,
     )
-    if sentinel is None and c.SENTINEL in state.sentinel_container.running:
+    if sentinel is None and c.SENTINEL in state.pod.sentinel.running:
         # It is restarting, and no other one may.
         return
     if record != old:
@@ -317,7 +317,9 @@ def transport(state: ClusterState) -> Transport:
 
 def no_certificate(state: ClusterState) -> str | None:
     return (
-        messages.NO_CERTIFICATE.format(unit=state.unit(state.host)) if state.tls.awaited else None
+        messages.NO_CERTIFICATE.format(unit=state.unit(state.host))
+        if state.tls.awaits_issue
+        else None
     )
 
 

@@ -3,16 +3,15 @@
 
 """Refreshes of the image and of the charm, and restarts for more databases."""
 
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Iterator
 
 import constants as c
 import messages
-from decisions import password_rotation, tls_rollout
-from decisions.failover import why_unfit
+from core.nodes import RedisView
+from core.state import ClusterState, RolloutView
+from core.steps import Requeue, RestartRedis, SetAppData, SetRedis, SetUnitData, Step
+from decisions import password_rotation, take_over, tls_rollout
 from decisions.health import is_primary, needs_restart, sentinel_is_right
-from state import ClusterState, RedisView
-from steps import Requeue, RestartRedis, SetAppData, SetRedis, SetUnitData, Step
 
 _READ_BY_BOTH = "{version} or later, and Valkey"
 _READ_BY_ONE = "{version} or later; only {name} can read this data"
@@ -35,9 +34,9 @@ def server(version: str) -> str:
     return f"{(name or 'redis').capitalize()} {number}"
 
 
-def unread(state: ClusterState) -> str | None:
+def unsupported_data(state: ClusterState) -> str | None:
     """Return whose data the Redis of this unit cannot read."""
-    found = state.own_unsupported_data
+    found = state.volume.unsupported_data
     if found is not None:
         text = messages.OTHER_PRIMARY if found.primary else messages.OTHER_VERSION
         return text.format(own=found.own, theirs=found.theirs, unit=state.unit(found.primary))
@@ -63,15 +62,15 @@ def way_back(state: ClusterState) -> str | None:
     primary = state.agreed_primary
     if primary is None or not is_primary(state, primary):
         return None
-    unit, there = state.unit(primary), server(state.redis[primary].version)
+    unit, current = state.unit(primary), server(state.redis[primary].version)
     ahead = [h for h in state.planned if not _reads(state, primary, h)]
     behind = [h for h in state.planned if not _reads(state, h, primary)]
     if behind:
         old = server(state.redis[behind[0]].version)
-        return messages.NO_WAY_BACK.format(unit=unit, new=there, old=old)
+        return messages.NO_WAY_BACK.format(unit=unit, new=current, old=old)
     if ahead:
         new = server(state.redis[ahead[0]].version)
-        return messages.WAY_BACK.format(unit=unit, new=new, old=there)
+        return messages.WAY_BACK.format(unit=unit, new=new, old=current)
     return None
 
 
@@ -92,16 +91,16 @@ def upgrade_blocker(state: ClusterState) -> str | None:
         return messages.WHY_NO_MAJORITY
     if state.handing_over:
         return messages.WHY_ANOTHER
-    if found := why_unfit(state, primary):
+    if found := take_over.why_others_cannot(state, primary):
         return messages.WHY_NOT_ALL_FIT.format(units=found)
     if not all(sentinel_is_right(state, state.sentinels[h], h) for h in state.sentinels):
         return messages.WHY_NOT_COMPLETE
     versions = {server(view.version) for view in state.redis.values()}
     if len(versions) > 1:
         return messages.WHY_MIXED.format(versions=", ".join(sorted(versions)))
-    if hosts := awaited(state):
+    if hosts := hosts_not_refreshed(state):
         return messages.WHY_REFRESHING.format(units=state.units(hosts))
-    if state.tls.awaited:
+    if state.tls.awaits_issue:
         return messages.WHY_ISSUE
     if tls_rollout.changes(state):
         return messages.WHY_TLS
@@ -158,7 +157,7 @@ def databases_unit_steps(state: ClusterState) -> Iterator[Step]:
 
 def _may_end(state: ClusterState, redis: RedisView) -> bool:
     """Whether the Redis of this unit can end now without loss."""
-    if not (state.restart_committed and state.redis_container.current):
+    if not (state.restart_committed and state.pod.redis.current):
         return False
     if state.failing_over or state.handing_over:
         return False
@@ -203,7 +202,7 @@ def only_copy(state: ClusterState) -> str | None:
     return messages.DATABASES_ALONE
 
 
-def come(state: ClusterState) -> str | None:
+def databases_status(state: ClusterState) -> str | None:
     hosts = needs_restart(state) or (state.planned if state.config.more_databases else ())
     return messages.DATABASES_COME.format(units=state.units(hosts)) if hosts else None
 
@@ -214,24 +213,9 @@ def come(state: ClusterState) -> str | None:
 # it, so none has to publish its own and no hook follows from it.
 
 
-@dataclass(frozen=True)
-class RolloutView:
-    """Which charm each unit runs, as a digest of its files."""
-
-    own: str = ""
-    """Of this unit; empty: not asked."""
-    recorded: str = ""
-    """Of all units that publish no other; empty: none was recorded yet."""
-    said: Mapping[str, str] = field(default_factory=dict)
-    """Published digests by host."""
-
-    def of(self, host: str) -> str:
-        return self.said.get(host, self.recorded)
-
-
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     """Publish the charm of this unit, if the leader has recorded another."""
-    view = state.part(RolloutView)
+    view = state.rollout
     if not view.own or state.is_leaving or _is_new(state, view):
         return
     if view.of(state.host) != view.own:
@@ -240,10 +224,12 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
     """Record the charm once all units run it."""
-    view = state.part(RolloutView)
+    view = state.rollout
     if not (view.own and state.is_leader and state.units_known) or state.is_leaving:
         return
-    found = {view.own} if _is_new(state, view) else {view.of(host) for host in _there(state)}
+    found = (
+        {view.own} if _is_new(state, view) else {view.of(host) for host in _started_hosts(state)}
+    )
     if len(found) == 1 and not found <= {"", view.recorded}:
         yield SetAppData(c.CHARM_KEY, *found)
 
@@ -253,21 +239,21 @@ def _is_new(state: ClusterState, view: RolloutView) -> bool:
     return not (view.recorded or view.said or state.initialised)
 
 
-def awaited(state: ClusterState) -> tuple[str, ...]:
+def hosts_not_refreshed(state: ClusterState) -> tuple[str, ...]:
     """Return the hosts that are not refreshed yet; Kubernetes begins with the last."""
-    view = state.part(RolloutView)
-    there = _there(state)
-    if not (view.own and there) or _is_new(state, view):
+    view = state.rollout
+    started = _started_hosts(state)
+    if not (view.own and started) or _is_new(state, view):
         return ()
-    newest = view.of(there[-1])
-    return tuple(host for host in there if view.of(host) != newest)
+    newest = view.of(started[-1])
+    return tuple(host for host in started if view.of(host) != newest)
 
 
-def _there(state: ClusterState) -> tuple[str, ...]:
+def _started_hosts(state: ClusterState) -> tuple[str, ...]:
     """Return the hosts whose units have started; another starts with the latest charm."""
     return tuple(host for host in state.planned if host not in state.not_joined)
 
 
 def status(state: ClusterState) -> str | None:
-    hosts = awaited(state)
+    hosts = hosts_not_refreshed(state)
     return messages.REFRESHING.format(units=state.units(hosts)) if hosts else None

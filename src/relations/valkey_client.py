@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The databags and secrets of the relation ``valkey-client``: docs/reference/valkey-client.md.
+"""Reads and writes the databags of the relation ``valkey-client``.
 
 No hook may fail over what the other side writes.
 """
@@ -10,44 +10,32 @@ import hashlib
 import json
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, field
-from typing import Any
 
 import ops
 
 import constants as c
 import messages
-from acl import RELATION_USER_PREFIX
-
-VERSION = "version"
-"""Of the interface: ``v0`` (one request, flat) or ``v1`` (a list). In an answer: of the server."""
-REQUESTS = "requests"
-DATA = "data"
-"""In v1 the requests as they are answered, where the library of the other side looks them up."""
-SERVED = "served"
-"""Our own key, for later leaders: what the secrets of each answer hold."""
-
-RESOURCE = "resource"
-ALIASES = ("database", "subject", "topic", "index", "plugin-url", "prefix")
-"""What v0 calls the resource; the first one present counts."""
-REQUEST_ID = "request-id"
-SALT = "salt"
-ENTITIES = (
-    "entity-type",
-    "entity-permissions",
-    "requested-entity-secret",
-    "secret-requested-entity",
+from core.valkey_interface import (
+    ALIASES,
+    DATA,
+    ENDPOINTS,
+    ENTITIES,
+    MODE,
+    READ_ONLY,
+    REQUEST_ID,
+    REQUESTS,
+    RESOURCE,
+    SALT,
+    SECRETS,
+    SENTINELS,
+    SERVED,
+    TLS,
+    USER,
+    VERSION,
+    Answer,
+    Request,
+    ValkeyClient,
 )
-"""With one of these a request asks for more than a user."""
-
-ENDPOINTS = "endpoints"
-READ_ONLY = "read-only-endpoints"
-SENTINELS = "sentinel-endpoints"
-MODE = "mode"
-USER = "secret-user"
-TLS = "secret-tls"
-SECRETS = {USER: "user", TLS: "tls"}
-"""By the key with the ID of a secret: its name in the label."""
 
 _ASKED = (RESOURCE, REQUEST_ID, SALT)
 _KEYS = (*_ASKED, ENDPOINTS, READ_ONLY, USER, TLS, VERSION, SENTINELS, MODE)
@@ -59,55 +47,6 @@ _PREFIX = re.compile(r"[A-Za-z0-9_.:/@-]{1,128}\*?|\*")
 """Other characters would have a meaning in an ACL."""
 _ID = re.compile(r"[A-Za-z0-9_-]{1,64}")
 """Part of a user's name and of labels."""
-
-
-@dataclass(frozen=True)
-class Request:
-    id: str
-    """Empty in v0, where there is only one."""
-    resource: str
-    salt: str = ""
-    alias: str = RESOURCE
-    problem: str = ""
-    """Why it is not served."""
-
-
-@dataclass(frozen=True)
-class Answer:
-    """The answer to a request, without the IDs of its secrets."""
-
-    id: str
-    """Of the request."""
-    values: Mapping[str, str] = field(hash=False)
-    version: int
-    """Of the password in the secret with the user."""
-    authorities: str = ""
-    """Digest of those in the secret for TLS; empty: no TLS."""
-
-
-@dataclass(frozen=True)
-class ValkeyClient:
-    id: int
-    """Of the relation."""
-    app: str
-    requests: tuple[Request, ...] = ()
-    problem: str = ""
-    """Why some of its requests cannot be identified."""
-    answers: Mapping[str, Answer] = field(default_factory=dict)
-    """The published ones, by the ID of the request."""
-    confirmed: Mapping[str, int] = field(default_factory=dict)
-    """By the ID of the request: the version of its password that is the only one in use."""
-
-    @property
-    def user_prefix(self) -> str:
-        return user_of(self.id, "").removesuffix("v0")
-
-    def user(self, request_id: str) -> str:
-        return user_of(self.id, request_id)
-
-
-def user_of(relation_id: int, request_id: str) -> str:
-    return f"{RELATION_USER_PREFIX}{relation_id}-{request_id or 'v0'}"
 
 
 def parse_requests(bag: Mapping[str, str]) -> tuple[tuple[Request, ...], str]:
@@ -139,27 +78,28 @@ def parse_requests(bag: Mapping[str, str]) -> tuple[tuple[Request, ...], str]:
     return tuple(requests.values()), problem
 
 
-def _request(request_id: str, entry: Mapping[str, Any], alias: str = RESOURCE) -> Request:
+def _request(request_id: str, entry: Mapping[str, object], alias: str = RESOURCE) -> Request:
     names = (RESOURCE, *ALIASES)
     resource = next((entry[key] for key in names if entry.get(key) is not None), None)
-    salt = entry.get(SALT) or ""
+    named_salt = entry.get(SALT) or ""
+    salt = named_salt if isinstance(named_salt, str) else ""
     problem = ""
     if not isinstance(resource, str) or not _PREFIX.fullmatch(resource):
         resource, problem = "", messages.WHY_BAD_PREFIX
-    elif not isinstance(salt, str):
-        salt, problem = "", messages.WHY_BAD_ID
+    elif salt != named_salt:
+        problem = messages.WHY_BAD_ID
     elif any(entry.get(key) for key in ENTITIES):
         problem = messages.WHY_ENTITY
     return Request(request_id, resource, salt, alias, problem)
 
 
-def _request_id(entry: Mapping[str, Any]) -> str | None:
-    given = entry.get(REQUEST_ID)
-    if given is None and isinstance(entry.get(SALT), str):
+def _request_id(entry: Mapping[str, object]) -> str | None:
+    named = entry.get(REQUEST_ID)
+    if named is None and isinstance(entry.get(SALT), str):
         # As the library of the interface does.
         text = f"{entry.get(RESOURCE, '')}:{entry[SALT]}"
         return hashlib.sha256(text.encode()).hexdigest()[:16]
-    return given if isinstance(given, str) and _ID.fullmatch(given) else None
+    return named if isinstance(named, str) and _ID.fullmatch(named) else None
 
 
 def _entries(bag: Mapping[str, str]) -> dict[str, Mapping[str, str]]:
@@ -182,19 +122,6 @@ def read(relation: ops.Relation, app: ops.Application) -> ValkeyClient:
     requests, problem = parse_requests(relation.data[relation.app])
     confirmed = {request_id: each["taken"] for request_id, each in served.items()}
     return ValkeyClient(relation.id, relation.app.name, requests, problem, answers, confirmed)
-
-
-def label(relation_id: int, request_id: str, key: str) -> str:
-    """Return the label of a secret; the library of the interface makes the same."""
-    middle = f"{request_id}." if request_id else ""
-    return f"{c.VALKEY_RELATION}.{relation_id}.{middle}{SECRETS[key]}.secret"
-
-
-def labels_of(user: str) -> list[str]:
-    """Return the labels of the secrets for a user."""
-    relation_id, _, request_id = user.removeprefix(RELATION_USER_PREFIX).partition("-")
-    request_id = "" if request_id == "v0" else request_id
-    return [label(int(relation_id), request_id, key) for key in SECRETS]
 
 
 def confirm_password(model: ops.Model, event: ops.SecretRemoveEvent) -> bool:

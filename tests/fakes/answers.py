@@ -111,9 +111,9 @@ class Answers(Processes):
             case ["CLIENT", "UNPAUSE"]:
                 node.paused_until = 0.0
                 return "OK"
-            case ["PUBSUB", "NUMSUB", channel]:
-                listeners = [s for s in self.subscriptions if s[:2] == (client.host, channel)]
-                return [(channel, len(listeners))]
+            case ["PUBSUB", "NUMSUB", *channels]:
+                heard = [channel for host, channel, _ in self.subscriptions if host == client.host]
+                return [(channel, heard.count(channel)) for channel in channels]
             case ["CLIENT", "LIST", "TYPE", "pubsub"]:
                 began = [time for host, _, time in self.subscriptions if host == client.host]
                 return [

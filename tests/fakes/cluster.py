@@ -12,18 +12,18 @@ import pytest
 import redis
 
 import constants as c
-from access import Access
 from constants import ELIGIBLE, SENTINEL_PERIODS_MS
+from core.access import Access
+from core.options import Config
+from core.state import ClusterState
 from decisions.redis_config import sentinel_options
 from errors import RefusedError
-from options import Config
-from redis_node import RedisNode
 from sentinel import Sentinel
-from state import ClusterState
 from tests.fakes.answers import Answers
 from tests.fakes.clients import FakeWriter
 from tests.fakes.nodes import FakeRedis, FakeSentinel, default_settings, write_guard_of
 from tests.fakes.processes import STEP_S
+from workload.redis_node import RedisNode
 
 
 class Cluster(Answers):

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 
-import workload
 from lab.programs import program
 from tests.fakes import Cluster
 from tests.functional.helpers.addresses import (
@@ -16,6 +15,7 @@ from tests.functional.helpers.addresses import (
     HOSTS,
 )
 from tests.functional.helpers.real_cluster import ROOT, RealCluster
+from workload import agent
 
 
 @pytest.hookimpl(hookwrapper=True)
@@ -38,7 +38,7 @@ def pytest_runtest_makereport(item: pytest.Item):
 def _pod_agent() -> Iterator[None]:
     """Have the charm bring the pod agent of this tree."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(workload, "_AGENT", program(ROOT / "agent", "pod-agent"))
+        patch.setattr(agent, "_AGENT", program(ROOT / "agent", "pod-agent"))
         yield
 
 

@@ -13,19 +13,19 @@ from pathlib import Path
 import pytest
 import redis
 
-import options
-from access import Access
 from constants import ELIGIBLE, REDIS_PORT, REPLICATION_USER, SENTINEL_PERIODS_MS
+from core import options
+from core.access import Access
+from core.state import ClusterState
 from decisions.redis_config import FAILOVER_TIMEOUT_MS, due, wanted
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
-from redis_node import RedisNode, ask_all
 from sentinel import Sentinel
-from state import ClusterState
 from tests.fakes import Cluster
 from tests.functional.helpers.addresses import OUTSIDER, UNUSED_HOST
 from tests.functional.helpers.charm_options import DEFAULTS
 from tests.functional.helpers.pod_agent import claim
 from tests.functional.helpers.real_cluster import CREDENTIALS, RealCluster, patiently
+from workload.redis_node import RedisNode, ask_all
 
 AnyCluster = Cluster | RealCluster
 

@@ -17,10 +17,10 @@ from pathlib import Path
 import pytest
 import redis
 
-import agent_reports
 import constants as c
 from tests.functional.helpers.pod_agent import Apart, asks_for, claim, left_alone, start_alone
 from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
+from workload import agent_reports
 
 
 @contextlib.contextmanager

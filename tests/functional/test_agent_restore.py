@@ -17,7 +17,6 @@ import redis
 
 import constants as c
 from errors import ErrorKind, RefusedError
-from redis_node import BACKUP_PORT
 from tests.functional.helpers.pod_agent import KEYS, Apart, fill, start_alone
 from tests.functional.helpers.proxy import proxy_for
 from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
@@ -33,6 +32,7 @@ from tests.functional.helpers.restore import (
     restoring,
     slow,
 )
+from workload.redis_node import BACKUP_PORT
 
 IPV4, IPV6 = "192.0.2.1", "2001:db8::1"
 

@@ -10,7 +10,7 @@ import threading
 import pytest
 
 import constants as c
-from relations.backup_storage import RESTORE_STATE
+from backups.request import RESTORE_STATE
 from tests.functional.helpers.pod_agent import fill, persist, soon_loaded
 from tests.functional.helpers.proxy import proxy_for
 from tests.functional.helpers.real_cluster import PATIENCE_S, patiently

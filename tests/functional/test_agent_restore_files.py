@@ -23,7 +23,7 @@ from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.pod_agent import KEYS, fill, start_alone
 from tests.functional.helpers.real_cluster import Node, RealCluster
 from tests.functional.helpers.restore import BACKUP, can_restore, keep, left, restored
-from tests.unit.states import CREDENTIALS
+from tests.unit.support.states import CREDENTIALS
 
 COMMANDS = b"*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n"
 APPEND_ONLY = "it is an append-only file"

@@ -20,10 +20,10 @@ from lab.kubernetes.api import Api
 from lab.kubernetes.authority import make_authority, write_account
 from lab.kubernetes.objects import NAME_LABEL, Objects
 from lab.kubernetes.webhook import Webhook
-from redis_node import connect
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.pod_agent import NOTICE
 from tests.functional.helpers.real_cluster import ACCESS, PATIENCE_S, Node, patiently
+from workload.redis_node import connect
 
 APP, NAMESPACE, ADDRESS = "redis-k8s", "demo", "127.0.0.1"
 HOSTS = tuple(f"{APP}-{number}.{APP}-endpoints.demo" for number in range(3))

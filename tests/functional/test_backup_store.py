@@ -17,7 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from obstore.store import S3Store
 
-from backup_store import PART_BYTES, MissingError, Store, StoreError, transport
+from backups.store import PART_BYTES, MissingError, Store, StoreError, transport
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.fake_store import BUCKET, HANG_UP, FakeStore, Reply, refusal
 from trials import object_store

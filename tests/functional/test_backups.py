@@ -29,12 +29,12 @@ from urllib.request import ProxyHandler, build_opener
 
 import pytest
 
-import backups
-import job
-from backup_request import Manifest, Origin, Request, StoreSettings, name_at, time_of
-from backup_store import PART_BYTES, Store, StoreError, signature
-from job import JobError, Report, Work
-from schedule import Retention
+from backups import job, worker
+from backups.job import JobError
+from backups.request import Manifest, Origin, Request, StoreSettings
+from backups.store import PART_BYTES, Store, StoreError, signature
+from core.backups import Report, Work, name_at, time_of
+from core.schedule import Retention
 from tests.functional.helpers.addresses import BLOCK
 from trials import object_store
 from trials.authority import Authority
@@ -84,8 +84,8 @@ class Agent:
             raise JobError(self._reason)
         end(json.dumps({"keys": self._keys}))
 
-    def measure(self) -> backups.Measure:
-        return backups.Measure(0, 0)
+    def measure(self) -> worker.Measure:
+        return worker.Measure(0, 0)
 
     def notify(self) -> None: ...
 
@@ -99,17 +99,17 @@ def request_at(name: str, work: Work, origin: Origin = ABOUT, **more: Any) -> Re
 
 def create(store: Store, agent: Any, name: str, origin: Origin) -> None:
     request = request_at(name, Work.BACKUP, origin)
-    backups.create(store, agent, request, backups.Reporter(request))
+    worker.create(store, agent, request, worker.Reporter(request))
 
 
 def test_backup_is_listed_with_all_its_details(store: Store):
-    assert backups.listed(store) == []
+    assert worker.listed(store) == []
     assert sum(map(len, DATA)) > 4 * PART_BYTES
     for name in (OLDER, NAME):
         create(store, Agent(DATA), name, ABOUT)
-    assert backups.listed(store) == [NAME, OLDER]
+    assert worker.listed(store) == [NAME, OLDER]
     assert b"".join(store.stream(NAME)) == b"".join(DATA)
-    assert backups.read_manifests(store, [NAME]) == [
+    assert worker.read_manifests(store, [NAME]) == [
         Manifest(
             **asdict(ABOUT),
             backup_id=NAME,
@@ -130,7 +130,7 @@ def test_backup_that_fails_at_its_end_leaves_no_object(store: Store):
 
 def test_object_without_a_manifest_is_not_listed(store: Store):
     store.write(NAME, b"a backup whose process was killed")
-    assert backups.listed(store) == []
+    assert worker.listed(store) == []
 
 
 @pytest.mark.parametrize("about", [ABOUT, OTHER_UNIT], ids=["same", "other"])
@@ -138,7 +138,7 @@ def test_next_backup_removes_only_the_leftovers_of_a_killed_one(store, monkeypat
     write = store.write
 
     def dies(name, *more):
-        if name.endswith(backups.MANIFEST):
+        if name.endswith(worker.MANIFEST):
             raise SystemExit
         write(name, *more)
 
@@ -153,7 +153,7 @@ def test_next_backup_removes_only_the_leftovers_of_a_killed_one(store, monkeypat
 
 KILLED = """
 import json, os, sys
-from backup_store import PART_BYTES, Store
+from backups.store import PART_BYTES, Store
 def blocks():
     yield from [bytes(PART_BYTES)] * 5
     os._exit(0)
@@ -176,10 +176,10 @@ def test_the_next_backup_aborts_the_upload_of_a_killed_one_and_no_other(info):
         with opener.open(info["endpoint"] + asked.target) as answer:
             return sorted(re.findall("way/(.*?)</Key>", answer.read().decode()))
 
-    store.write(f"{NAME}.redis-k8s-1{backups.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
+    store.write(f"{NAME}.redis-k8s-1{worker.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
     for name in (NAME, f"{NAME}.other"):
         command = [sys.executable, "-c", KILLED, json.dumps(where), name]
-        subprocess.run(command, cwd=Path(backups.__file__).parent, check=True)
+        subprocess.run(command, cwd=Path(worker.__file__).parents[1], check=True)
     assert uploads() == [NAME, f"{NAME}.other"]
     create(store, Agent([b"x"]), LATER, ABOUT)
     assert uploads() == [f"{NAME}.other"]
@@ -211,8 +211,8 @@ def scheduled(
     request = request_at(
         name, Work.SCHEDULE, about, due_s=time_of(due or name), retention=retention
     )
-    reporter = backups.Reporter(request)
-    backups.back_up(store, agent, request, reporter)
+    reporter = worker.Reporter(request)
+    worker.back_up(store, agent, request, reporter)
     assert reporter.report.warning == ""
     return reporter.report
 
@@ -220,21 +220,21 @@ def scheduled(
 def test_an_application_that_is_deployed_again_deletes_no_backup_of_the_lost_one(store):
     scheduled(store, OLDER, Agent([b"x"]))
     scheduled(store, NAME, Agent([b"x"]), OTHER_APP)
-    assert backups.listed(store) == [NAME, OLDER]
+    assert worker.listed(store) == [NAME, OLDER]
 
 
 def test_empty_backups_do_not_displace_the_last_one_with_data(store):
     scheduled(store, OLDER, Agent([b"x"]))
     for name in (NAME, LATER):
         scheduled(store, name, Agent([b"x"], keys=0))
-    assert backups.listed(store) == [LATER, OLDER]
+    assert worker.listed(store) == [LATER, OLDER]
 
 
 def test_a_backup_that_fails_makes_room_for_the_next(store):
     for name in (OLDER, NAME):
         scheduled(store, name, Agent([b"x"]), number=2)
     killed = "2026-07-20T13:00:00Z"
-    store.write(f"{killed}.redis-k8s-0{backups.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
+    store.write(f"{killed}.redis-k8s-0{worker.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
     store.write(killed, b"x")
     with pytest.raises(JobError, match="full"):
         scheduled(store, LATER, Agent([b"x"], "full"))
@@ -246,14 +246,14 @@ def test_a_damaged_manifest_is_named_and_stops_no_other_backup(store, content):
     store.write(OLDER, b"x")
     store.write(f"{OLDER}.json", content)
     scheduled(store, NAME, Agent([b"x"]), due=OLDER)
-    assert backups.listed(store) == [NAME, OLDER]
+    assert worker.listed(store) == [NAME, OLDER]
     with pytest.raises(JobError, match=f"^{OLDER}.json is damaged"):
-        backups.check(store, Restoring([]), OLDER)
+        worker.check(store, Restoring([]), OLDER)
 
 
 def test_the_backups_of_this_application_are_known_by_their_manifests(store: Store):
     def found(since_s: int) -> list[str]:
-        return [each.backup_id for each in backups.own_backups(store, ABOUT, since_s)]
+        return [each.backup_id for each in worker.own_backups(store, ABOUT, since_s)]
 
     for name in (OLDER, NAME):
         create(store, Agent([b"x"]), name, ABOUT)
@@ -275,7 +275,7 @@ def test_backups_past_their_retention_are_deleted(store: Store):
     # One is there since it was due, so nothing is made.
     found = scheduled(store, skipped, Agent([b"other"]), due=names[-1])
     assert (found.stored, found.stored_bytes) == (names[-1], 1)
-    assert backups.listed(store) == [*names[:-4:-1], by_hand]
+    assert worker.listed(store) == [*names[:-4:-1], by_hand]
     scheduled(store, last, Agent([b"x"]), number=None, days=1)
     assert set(store.names()) == {
         "dump.rdb",
@@ -322,7 +322,7 @@ def test_a_list_names_a_closed_port_before_the_action_gives_up(info: dict[str, A
 
 def ask_for_list(info: dict[str, Any]) -> list[Manifest]:
     request = Request(Work.LIST, StoreSettings("s3", info, {}), ABOUT)
-    printed, _ = job.ask("backups", request.encode(), 60)
+    printed, _ = job.ask("backups.worker", request.encode(), 60)
     return [Manifest.decode(each) for each in json.loads(printed)]
 
 
@@ -334,7 +334,7 @@ def test_a_backup_that_is_cancelled_ends_and_nothing_stays(store: Store):
             time.sleep(0.05)
             yield b"more"
 
-    before = signal.signal(signal.SIGTERM, backups.cancel)
+    before = signal.signal(signal.SIGTERM, worker.cancel)
     try:
         with pytest.raises(JobError, match="^it was cancelled$"):
             create(store, Agent(blocks()), NAME, ABOUT)
@@ -357,10 +357,10 @@ class Restoring(Agent):
 
 def restore(store: Store, agent: Any, name: str, saved_as: str, saves: bool = True) -> Report:
     request = request_at(saved_as, Work.RESTORE, restores=name, saves=saves)
-    reporter = backups.Reporter(request)
+    reporter = worker.Reporter(request)
     before = signal.getsignal(signal.SIGTERM)
     try:
-        backups.restore(store, agent, request, reporter)
+        worker.restore(store, agent, request, reporter)
     finally:
         signal.signal(signal.SIGTERM, before)
     return reporter.report
@@ -403,7 +403,7 @@ def test_restore_saves_the_current_data_and_streams_the_backup_to_the_agent(stor
     restore(store, agent, "dump.rdb", LATER)
     assert agent.restored == ("17", "-", b"put there by hand")
     assert store.read(NAME) == b"what is there"
-    assert backups.listed(store) == [LATER, NAME, OLDER]
+    assert worker.listed(store) == [LATER, NAME, OLDER]
 
 
 class Unreliable(BaseHTTPRequestHandler):
@@ -456,7 +456,7 @@ def test_backup_completes_although_every_tenth_request_fails(
         assert b"".join(through.stream(NAME)) == b"".join(DATA)
         assert next(Unreliable.count) > 35
         server.shutdown()
-    assert backups.listed(store) == [NAME]
+    assert worker.listed(store) == [NAME]
 
 
 def test_proxy_reaches_a_store_whose_name_does_not_resolve_locally(info, store, monkeypatch):
@@ -467,7 +467,7 @@ def test_proxy_reaches_a_store_whose_name_does_not_resolve_locally(info, store, 
         through = Store("s3", where, {"http": f"http://{HOST}:{server.server_port}"})
         create(through, Agent([b"x"]), NAME, ABOUT)
         server.shutdown()
-    assert backups.listed(store) == [NAME]
+    assert worker.listed(store) == [NAME]
 
 
 class Slow(Unreliable):
@@ -529,6 +529,6 @@ def test_a_store_that_fails_in_the_middle_is_named(info, store, monkeypatch, van
         with pytest.raises(StoreError, match=f"^{address}: {reason}"):
             create(through, Agent(DATA), NAME, ABOUT)
         server.shutdown()
-    assert backups.listed(store) == []
+    assert worker.listed(store) == []
     create(store, Agent([b"x"]), LATER, ABOUT)
     assert set(store.names()) == {LATER, f"{LATER}.json"}

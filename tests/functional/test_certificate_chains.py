@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from relations.certificates import FILES, MaterialError, check
+from model.certificates import FILES, MaterialError, check
 from trials.authority import Authority
 
 ROOT = Authority("root")

@@ -12,10 +12,9 @@ import pytest
 import redis
 from redis.exceptions import NoPermissionError
 
-import acl
 import constants as c
-import passwords
-from acl import NO_PASSWORD, AnonymousAccess, User
+from core import acl
+from core.acl import NO_PASSWORD, AnonymousAccess, User
 from decisions import password_rotation
 from tests.functional.helpers import client_commands as commands
 from tests.functional.helpers.pod_agent import claim, hand_over
@@ -28,6 +27,7 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     patiently,
 )
+from workload import node_users
 
 USER, PASSWORD = "relation-1", "client-pw"
 
@@ -186,7 +186,7 @@ def test_removed_user_is_disconnected_from_every_node(real_cluster: RealCluster,
             client = login(host, port)
             assert client.ping()
             connection = client.connection_pool.get_connection()
-            passwords.remove_user(host, kind, user, ACCESS)
+            node_users.remove_user(host, kind, user, ACCESS)
             with pytest.raises(redis.ConnectionError):
                 connection.send_command("PING")
                 connection.read_response()
@@ -213,9 +213,9 @@ def test_default_user_opens_with_limited_rights_and_closing_it_disconnects_its_c
     with pytest.raises(redis.AuthenticationError):
         as_anybody(host).ping()
     assert not lets_in(host) and not lets_in("127.0.0.9")
-    passwords.set_users(host, c.REDIS, [entries["admin"]], ACCESS)
-    passwords.set_users(host, c.REDIS, [entries["default"]], ACCESS)
-    assert passwords.read(host, c.REDIS, ACCESS).accepted["default"] == {NO_PASSWORD}
+    node_users.set_users(host, c.REDIS, [entries["admin"]], ACCESS)
+    node_users.set_users(host, c.REDIS, [entries["default"]], ACCESS)
+    assert node_users.read(host, c.REDIS, ACCESS).accepted["default"] == {NO_PASSWORD}
     assert lets_in(host)
     inside = as_anybody(host)
     assert inside.set("key", "value") and inside.get("key") == b"value"
@@ -233,7 +233,7 @@ def test_default_user_opens_with_limited_rights_and_closing_it_disconnects_its_c
     )
     assert admin.execute_command("ACL LIST")
     connection = inside.connection_pool.get_connection()
-    passwords.set_users(host, c.REDIS, [door], ACCESS, disconnect=True)
+    node_users.set_users(host, c.REDIS, [door], ACCESS, disconnect=True)
     # Whoever is in with no password must not be there when the rights come back.
     with pytest.raises(redis.ConnectionError):
         connection.send_command("ACL", "LIST")
@@ -244,7 +244,7 @@ def test_default_user_opens_with_limited_rights_and_closing_it_disconnects_its_c
         as_anybody(host, "whatever").ping()
     assert as_anybody(host, CREDENTIALS["default"]).execute_command("ACL LIST")
     assert admin.ping()
-    passwords.remove_user(host, c.REDIS, "admin", ACCESS)
+    node_users.remove_user(host, c.REDIS, "admin", ACCESS)
 
 
 def test_user_applied_to_other_nodes_matches_their_acl_files(
@@ -256,9 +256,9 @@ def test_user_applied_to_other_nodes_matches_their_acl_files(
     for kind, port in ((c.REDIS, c.REDIS_PORT), (c.SENTINEL, c.SENTINEL_PORT)):
         (entry,) = [e for e in credentials.acl(kind) if e.name == USER]
         for _ in range(2):
-            passwords.set_users(host, kind, [entry], ACCESS)
+            node_users.set_users(host, kind, [entry], ACCESS)
             assert login(host, port).ping()
         wanted = password_rotation.expected(credentials, kind).accepted
-        assert passwords.read(host, kind, ACCESS).accepted == wanted
-        passwords.remove_user(host, kind, USER, ACCESS)
+        assert node_users.read(host, kind, ACCESS).accepted == wanted
+        node_users.remove_user(host, kind, USER, ACCESS)
     assert USER not in real_cluster.nodes[host].inside(c.SENTINEL_CONF).read_text()

@@ -12,17 +12,17 @@ from pathlib import Path
 
 import pytest
 
-import acl
 import constants as c
-import pod_files
-from access import Access
+from core import acl
+from core.access import Access
+from core.state import ClusterState
 from lab.client import cache
 from lab.images import image
-from redis_node import RedisNode, connect
-from state import ClusterState
 from tests.functional.helpers import client_commands as commands
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.real_cluster import CREDENTIALS, IMAGE, patiently
+from workload import pod_files
+from workload.redis_node import RedisNode, connect
 
 HOST = f"{BLOCK}.15"
 ACCESS = Access("redis-k8s", "pw")

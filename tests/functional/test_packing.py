@@ -36,7 +36,7 @@ MOST_FILES = 350
 PATH = "src:venv:venv/packages.zip"
 """As in dispatch."""
 MODULES = sorted(
-    ".".join(path.relative_to(ROOT / "src").with_suffix("").parts)
+    ".".join(path.relative_to(ROOT / "src").with_suffix("").parts).removesuffix(".__init__")
     for path in (ROOT / "src").rglob("*.py")
 )
 _EACH = """
@@ -203,7 +203,9 @@ def test_a_new_pod_compiles_nothing_of_the_charm(packed: Packed):
 
 
 def test_a_traceback_shows_the_source_of_the_charm(packed: Packed):
-    done = packed.run("python3", "-c", "import peers; peers.ordinal('a/b')", PYTHONPATH=PATH)
+    done = packed.run(
+        "python3", "-c", "from model import peers; peers.ordinal('a/b')", PYTHONPATH=PATH
+    )
     assert "return int(" in done.stderr
 
 

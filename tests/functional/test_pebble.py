@@ -9,11 +9,11 @@ import dataclasses
 import re
 from collections.abc import Iterator
 
+import ops
 import pytest
 
 import constants as c
-import pod_files
-from access import PLAIN, Material, ServedCertificate, TlsView, digest
+from core.access import PLAIN, Material, ServedCertificate, TlsView, digest
 from errors import WorkloadError
 from tests.functional.helpers.container import (
     DEBIAN,
@@ -24,8 +24,10 @@ from tests.functional.helpers.container import (
     container,
 )
 from tests.functional.helpers.real_cluster import patiently
-from tests.unit.states import CREDENTIALS, H0, at_rest
-from workload import Workload
+from tests.unit.support.states import CREDENTIALS, H0, at_rest
+from workload import pod_files
+from workload.agent import PodAgent
+from workload.container import Workload
 
 SECRET = "what only root may read"
 MATERIAL = Material("cert", "key", "ca", name="c0ffee", expires=0.0, names_hosts=False)
@@ -35,6 +37,13 @@ WORLD = dataclasses.replace(
 
 
 # Images
+
+
+def installed(target: ops.Container) -> PodAgent:
+    agent = PodAgent(target)
+    agent.install()
+    assert agent.is_installed()
+    return agent
 
 
 @pytest.mark.parametrize(
@@ -52,7 +61,7 @@ WORLD = dataclasses.replace(
 )  # fmt: skip
 def test_inspection_reports_the_contents_of_an_image(programs, user, links, found):
     with container((*programs, "env"), user, links) as there:
-        seen = Workload(there.ops).image()
+        seen = installed(there.ops).image()
     assert (seen.server, seen.user, seen.missing) == found
     assert seen.group == seen.user
 
@@ -71,9 +80,10 @@ def written(shared: Container) -> Container:
     """Return a container with all files of both, as the charm writes them."""
     shared.as_root(f"rm -rf {c.CONFIG_DIR} {c.STORAGE_DIR}/* /vault; mkdir /vault")
     shared.as_root(f"umask 077; echo {SECRET} >/vault/secret")
-    workload, seen = Workload(shared.ops), Workload(shared.ops).image()
-    workload.own_storage(seen.user, seen.group)
-    workload.own_storage(seen.user, seen.group)
+    workload, agent = Workload(shared.ops), installed(shared.ops)
+    seen = agent.image()
+    agent.own_storage(seen.user, seen.group)
+    agent.own_storage(seen.user, seen.group)
     for files in (pod_files.redis_files(WORLD, seen), pod_files.sentinel_files(WORLD, seen)):
         workload.write(files, seen.user, seen.group)
     workload.add_layer(pod_files.redis_layer(WORLD, seen))
@@ -107,10 +117,14 @@ def test_redis_user_cannot_change_the_charms_files_and_others_read_no_secret(wri
     assert written.as_user(f"mv {c.LIVE_DIR} /tmp/live 2>/dev/null && echo done || :") == ""
 
 
-def test_only_the_hosts_and_notice_services_run_as_root(written: Container):
+def test_only_the_services_for_hosts_labels_and_notices_run_as_root(written: Container):
     plan = written.ops.get_plan().services
     by_root = {name: plan[name].command for name in plan if plan[name].user == "root"}
-    wanted = {c.NAMES_SERVICE: "keep-names", c.WAKE_SERVICE: "wake-charm"}
+    wanted = {
+        c.NAMES_SERVICE: "keep-names",
+        c.SERVICE_KEEPER: "keep-service",
+        c.WAKE_SERVICE: "wake-charm",
+    }
     assert by_root == {name: f"{c.AGENT} {command}" for name, command in wanted.items()}
     assert {plan[name].user for name in plan.keys() - by_root} == {"redis"}
 
@@ -132,23 +146,23 @@ def test_redis_user_sends_notices_through_root(written: Container):
 
 
 def test_the_sentinels_files_are_written_by_the_user(written: Container):
-    workload = Workload(written.ops)
+    agent = PodAgent(written.ops)
     conf = pod_files.sentinel_conf(WORLD, H0)
-    workload.write_sentinel_conf(conf, "mark")
+    agent.write_sentinel_conf(conf, "mark")
     about = written.path(c.SENTINEL_CONF).stat()
     assert (about.st_uid, about.st_mode & 0o777) == (USER_ID, 0o600)
-    assert workload.has_sentinel_conf("mark")
-    assert workload.sentinel_conf() == conf.text
+    assert agent.has_sentinel_conf("mark")
+    assert agent.sentinel_conf() == conf.text
 
 
 def test_a_directory_of_root_in_the_place_of_the_sentinels_is_not_written_to(written: Container):
     written.as_user(f"ln -s /vault {c.SENTINEL_DIR}")
     before = written.as_root("ls -ln /vault")
-    workload = Workload(written.ops)
+    workload, agent = Workload(written.ops), PodAgent(written.ops)
     with pytest.raises(WorkloadError):
-        workload.write_sentinel_conf(pod_files.sentinel_conf(WORLD, H0), "mark")
-    workload.own_storage("redis", "redis")
-    workload.own_storage("redis", "redis")
+        agent.write_sentinel_conf(pod_files.sentinel_conf(WORLD, H0), "mark")
+    agent.own_storage("redis", "redis")
+    agent.own_storage("redis", "redis")
     workload.drop_sentinel_state()
     assert written.as_root("ls -ln /vault") == before
 
@@ -156,12 +170,12 @@ def test_a_directory_of_root_in_the_place_of_the_sentinels_is_not_written_to(wri
 def test_a_file_of_root_in_the_place_of_the_sentinels_is_not_read(written: Container):
     written.as_user(f"mkdir {c.SENTINEL_DIR}; ln -s /vault/secret {c.SENTINEL_CONF}")
     written.as_user(f"ln -s /vault/secret {c.SENTINEL_SERVES}")
-    workload = Workload(written.ops)
+    agent = PodAgent(written.ops)
     with pytest.raises(WorkloadError) as caught:
-        workload.sentinel_conf()
+        agent.sentinel_conf()
     assert SECRET not in str(caught.value)
-    assert workload.sentinel_serves() is None
-    workload.write_sentinel_conf(pod_files.sentinel_conf(WORLD, H0), "mark")
+    assert agent.sentinel_serves() is None
+    agent.write_sentinel_conf(pod_files.sentinel_conf(WORLD, H0), "mark")
     assert written.path("/vault/secret").read_text() == f"{SECRET}\n"
 
 
@@ -169,7 +183,7 @@ def test_root_follows_no_symlink_in_the_runtime_directory(written: Container):
     permit = c.EMPTY_PRIMARY_PERMIT
     written.as_user(f"ln -s /vault/secret {permit}; ln -s /vault/new {permit}.new")
     with pytest.raises(WorkloadError):
-        Workload(written.ops).permit_empty_primary()
+        PodAgent(written.ops).permit_empty_primary()
     assert written.as_root("ls /vault") == "secret\n"
     assert written.path("/vault/secret").read_text() == f"{SECRET}\n"
 
@@ -178,7 +192,7 @@ def test_file_of_the_served_certificate_is_ignored_if_it_holds_anything_else(wri
     tls_of = ServedCertificate("c0ffee", "abc")
     for text, served in (("plain", PLAIN), ("c0ffee/abc", tls_of), (SECRET, None)):
         written.as_user(f"echo {text} >{c.SENTINEL_SERVES}")
-        assert Workload(written.ops).sentinel_serves() == served
+        assert PodAgent(written.ops).sentinel_serves() == served
     assert digest("x").isalnum()
 
 
@@ -196,26 +210,26 @@ def test_only_the_redis_files_on_the_volume_are_chowned():
             "echo >appendonlydir/a.manifest; echo >sentinel/sentinel.conf; echo >mine/notes;"
             "mount --bind .snapshot .snapshot; mount -o remount,ro,bind .snapshot"
         )
-        workload = Workload(there.ops)
-        seen = workload.image()
-        workload.own_storage("redis", "redis")
+        workload, agent = Workload(there.ops), installed(there.ops)
+        seen = agent.image()
+        agent.own_storage("redis", "redis")
         given = "", "appendonlydir", "appendonlydir/a.manifest", "sentinel/sentinel.conf"
         assert owners(there, *given) == [USER_ID] * 4
         assert owners(there, "mine", "mine/notes", ".snapshot/old") == [ROOT_ID] * 3
         workload.add_layer(pod_files.redis_layer(WORLD, seen))
-        assert workload.unusable() is None
+        assert agent.unusable() is None
 
 
 def test_volume_that_refuses_chown_works_if_the_redis_user_can_write():
     with container(may_chown=False) as there:
         there.path(c.STORAGE_DIR).chmod(0o777)
-        workload = Workload(there.ops)
-        workload.add_layer(pod_files.redis_layer(WORLD, workload.image()))
-        workload.own_storage("redis", "redis")
-        assert (workload.unusable(), owners(there, "")) == (None, [ROOT_ID])
+        workload, agent = Workload(there.ops), installed(there.ops)
+        workload.add_layer(pod_files.redis_layer(WORLD, agent.image()))
+        agent.own_storage("redis", "redis")
+        assert (agent.unusable(), owners(there, "")) == (None, [ROOT_ID])
         there.as_root(f"umask 077; mkdir {c.STORAGE_DIR}/appendonlydir")
-        workload.own_storage("redis", "redis")
-        assert workload.unusable() == f"{c.STORAGE_DIR}/appendonlydir"
+        agent.own_storage("redis", "redis")
+        assert agent.unusable() == f"{c.STORAGE_DIR}/appendonlydir"
 
 
 # Services of the image
@@ -235,8 +249,8 @@ def active(there: Container) -> set[str]:
 
 def test_a_service_of_the_image_never_runs_and_ours_take_its_name():
     with container(layer=IMAGE_LAYER) as there:
-        workload = Workload(there.ops)
-        seen = workload.image()
+        workload, agent = Workload(there.ops), installed(there.ops)
+        seen = agent.image()
         assert active(there) == set()
         workload.write(pod_files.redis_files(WORLD, seen), seen.user, seen.group)
         workload.add_layer(pod_files.redis_layer(WORLD, seen))
@@ -253,10 +267,10 @@ def test_a_service_of_the_image_never_runs_and_ours_take_its_name():
 
 def test_the_exporter_serves_its_metrics_with_the_rights_that_it_has():
     with container((*DEBIAN, "bash")) as there:
-        workload = Workload(there.ops)
-        seen = workload.image()
+        workload, agent = Workload(there.ops), installed(there.ops)
+        seen = agent.image()
         state = dataclasses.replace(at_rest(1), host="localhost")
-        workload.own_storage(seen.user, seen.group)
+        agent.own_storage(seen.user, seen.group)
         workload.write(pod_files.redis_files(state, seen), seen.user, seen.group)
         workload.add_layer(pod_files.redis_layer(state, seen))
         there.as_user(f"redis-server {c.REDIS_CONF} --daemonize yes >/dev/null")

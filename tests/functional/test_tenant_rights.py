@@ -12,10 +12,9 @@ import pytest
 import redis
 from redis.exceptions import NoPermissionError
 
-import acl
 import constants as c
-import passwords
-from acl import User
+from core import acl
+from core.acl import User
 from decisions import password_rotation
 from tests.functional.helpers import client_commands as commands
 from tests.functional.helpers.real_cluster import (
@@ -27,6 +26,7 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     patiently,
 )
+from workload import node_users
 
 USER, OTHER = "relation-1-0123456789abcdef", "relation-2-v0"
 PASSWORD = "tenant-pw"
@@ -47,12 +47,12 @@ def users(real_cluster: RealCluster) -> Iterator[None]:
     for host in real_cluster.hosts:
         for kind in (c.REDIS, c.SENTINEL):
             entries = [entry for entry in credentials.acl(kind) if entry.name in names]
-            passwords.set_users(host, kind, entries, ACCESS)
+            node_users.set_users(host, kind, entries, ACCESS)
     yield
     for host in real_cluster.hosts:
         for kind in (c.REDIS, c.SENTINEL):
             for name in names:
-                passwords.remove_user(host, kind, name, ACCESS)
+                node_users.remove_user(host, kind, name, ACCESS)
     patiently(real_cluster.is_at_rest, "it is at rest")
 
 
@@ -162,7 +162,7 @@ def test_tenant_user_is_loaded_from_the_acl_file_at_start(real_cluster: RealClus
     # By one who is removed everything is lost at once.
     client = login(real_cluster.primary)
     connection = client.connection_pool.get_connection()
-    passwords.remove_user(real_cluster.primary, c.REDIS, USER, ACCESS)
+    node_users.remove_user(real_cluster.primary, c.REDIS, USER, ACCESS)
     with pytest.raises(redis.ConnectionError):
         connection.send_command("PING")
         connection.read_response()
@@ -171,4 +171,4 @@ def test_tenant_user_is_loaded_from_the_acl_file_at_start(real_cluster: RealClus
     user = User(USER, by="an application", rights=acl.rules(PREFIXES[USER]))
     credentials = password_rotation.with_relation_users(CREDENTIALS, {user: PASSWORD}, gone=())
     (entry,) = [each for each in credentials.acl(c.REDIS) if each.name == USER]
-    passwords.set_users(real_cluster.primary, c.REDIS, [entry], ACCESS)
+    node_users.set_users(real_cluster.primary, c.REDIS, [entry], ACCESS)

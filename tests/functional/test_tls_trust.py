@@ -16,11 +16,11 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from access import Access, Mode, Transport
+from core.access import Access, Mode, Transport
 from errors import UnreachableError
-from redis_node import RedisNode, connect
 from tests.functional.helpers.real_cluster import ROOT, patiently
 from trials.authority import Authority, Issued
+from workload.redis_node import RedisNode, connect
 
 HOST = "127.0.0.14"
 

@@ -13,7 +13,8 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 
-from backup_request import RESTORE_STATE, name_at
+from backups.request import RESTORE_STATE
+from core.backups import name_at
 from tests.functional.helpers.restore import KEY, OTHER_KEY
 from tests.lab.helpers.backups import done, listed, lost_of_backup
 from tests.lab.helpers.damage import SHORT_BASE, sh

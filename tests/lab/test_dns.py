@@ -18,7 +18,7 @@ from collections.abc import Iterator
 
 import pytest
 
-import acl
+from core import acl
 from lab import LabError
 from tests.lab.helpers import listener
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster, cli

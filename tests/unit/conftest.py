@@ -12,12 +12,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-import job
-import plan
-from state import ClusterState
-from steps import Step
-from tests.unit import invariants
-from tests.unit.juju import Juju
+from backups import job
+from core.state import ClusterState
+from core.steps import Step
+from decisions import plan
+from tests.unit.support import invariants
+from tests.unit.support.juju import Juju
 
 # ops.testing writes YAML for each hook, by default with the half of PyYAML that is in Python.
 yaml.SafeDumper, yaml.SafeLoader = yaml.CSafeDumper, yaml.CSafeLoader  # type: ignore[misc]

@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 import messages
-from tests.unit import reference
+from tests.unit.support import reference
 
 ROOT = Path(__file__).parents[2]
 PAGES = sorted(
@@ -147,21 +147,28 @@ def test_every_document_that_the_code_names_is_there():
     assert [path for path in sorted(found) if not (ROOT / path).exists()] == []
 
 
-def test_the_table_of_modules_has_what_is_in_src():
-    tables = rows(ROOT / "docs/contribute/how-it-works.md")
-    first = tables.index(["module", "what is in it"]) + 1
-    names_in = [row[0] for row in tables[first:] if len(row) == 2]
-    named = re.findall(r"`(\w+)`", " ".join(names_in))
-    there = {p.stem for p in (ROOT / "src").iterdir() if p.suffix == ".py" or [*p.glob("*.py")]}
-    assert sorted(named) == sorted(there)
+def drawn(column: int) -> set[str]:
+    """Return the names in the left or the right box of the drawing of the architecture."""
+    drawing = (ROOT / "docs/contribute/how-it-works.md").read_text().split("```")[1]
+    lines = [line for line in drawing.splitlines() if line.startswith((" │", " ├"))]
+    texts = [line[:42] if column == 0 else line[53:] for line in lines]
+    return {
+        name for text in texts for name in re.findall(r"(?<=^ │ )[\w.]+|(?<=^│ )\w+|\w+\.py", text)
+    }
 
 
-def test_the_table_of_the_pod_agent_has_its_files():
-    tables = rows(ROOT / "docs/contribute/how-it-works.md")
-    first = tables.index(["file", "what it is for"]) + 1
-    named = re.findall(r"`(\w+\.go)`", " ".join(row[0] for row in tables[first:]))
-    there = [path.name for path in (ROOT / "agent").glob("*.go")]
-    assert sorted(named) == sorted(name for name in there if not name.endswith("_test.go"))
+def packages(folder: Path, pattern: str) -> set[str]:
+    return {file.parent.name for file in folder.glob(f"*/{pattern}")}
+
+
+def test_the_drawing_has_the_packages_of_the_charm():
+    modules = {file.name for file in ROOT.glob("src/*.py")} - {"sitecustomize.py"}
+    assert drawn(0) == packages(ROOT / "src", "*.py") | modules
+
+
+def test_the_drawing_has_the_packages_of_the_pod_agent():
+    assert "supervisor" in drawn(1)
+    assert drawn(1) >= packages(ROOT / "agent/internal", "*.go")
 
 
 BANNED = sorted(

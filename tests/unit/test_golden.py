@@ -15,8 +15,8 @@ import pytest
 import yaml
 from ops import testing
 
-from tests.unit.accounts import Nodes, content
-from tests.unit.juju import APP, MODEL, Juju, Related, host, image_of
+from tests.unit.support.juju import APP, MODEL, Juju, Related, host, image_of
+from tests.unit.support.node_users import Nodes, content
 
 GOLDEN = Path(__file__).parents[1] / "golden"
 RECORDS = {f"{path.parent.name}/{path.stem}": path for path in sorted(GOLDEN.glob("*/*.yaml"))}

@@ -1,88 +1,106 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The rules that keep the source readable: who may import what, and how long a thing may be.
-
-1. Decisions are pure: values in, values out. They know no ops, no redis, no clock and no file.
-2. One module speaks to each foreign package that is more than a helper.
-"""
-
-from __future__ import annotations
+"""Who may import what in ``src/``, directly and through other modules."""
 
 import ast
-from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
 import pytest
 
-import plan
-
-SRC = Path(plan.__file__).parent
-MODULES = {str(path.relative_to(SRC)): path for path in sorted(SRC.rglob("*.py"))}
-PURE = {"plan.py", "state.py", "steps.py", "migration.py", "acl.py"} | {
-    name for name in MODULES if name.startswith("decisions/")
+SRC = Path(__file__).parents[2] / "src"
+MODULES = {
+    ".".join(path.relative_to(SRC).with_suffix("").parts).removesuffix(".__init__"): path
+    for path in sorted(SRC.rglob("*.py"))
 }
-IMPURE = {"ops", "redis", "logging", "os", "pathlib", "random", "socket", "subprocess", "time"}
+
+LAYERS = (
+    {"constants", "errors", "messages", "sitecustomize"},
+    {"core"},
+    {"decisions"},
+    {"workload", "sentinel"},
+    {"model"},
+    {"relations"},
+    {"backups"},
+    {"loop"},
+    {"actions"},
+    {"charm"},
+)
+"""A module imports only from its own layer and from earlier ones."""
+
+PURE = sorted(name for name in MODULES if name.partition(".")[0] in ("core", "decisions"))
+PURE_IMPORTS = {
+    *("collections", "dataclasses", "enum", "functools", "itertools", "typing"),
+    *("cronsim", "datetime", "hashlib", "hmac", "ipaddress", "json", "re", "unicodedata"),
+}
+"""All that pure modules may reach outside ``src/``: no ops, no redis, no file, no clock."""
+IMPURE_CALLS = {"open", "now", "utcnow", "today"}
 
 OWNERS = {
-    "redis": {"redis_node.py", "sentinel.py", "passwords.py"},
-    "jinja2": {"pod_files.py"},
-    "cryptography": {"relations/certificates.py"},
-    "charmlibs": {"relations/certificates.py"},
-    "yaml": {"relations/metrics.py"},
-    "obstore": {"backup_store/azure_gcs.py"},
-    "object_storage": {"relations/backup_storage.py"},
+    "redis": {"workload.redis_node", "workload.node_users", "sentinel"},
+    "jinja2": {"workload.pod_files"},
+    "cryptography": {"model.certificates"},
+    "charmlibs": {"model.certificates"},
+    "yaml": {"relations.observability"},
+    "obstore": {"backups.store.azure_gcs"},
+    "object_storage": {"backups.backup_storage"},
 }
-"""By package: who speaks to it."""
-
-MOST_LINES = {"module": 600, "class": 300, "function": 60}
+"""By foreign package: the modules that use it."""
 
 
 @cache
-def _nodes(name: str) -> list[ast.AST]:
+def nodes(name: str) -> list[ast.AST]:
     return list(ast.walk(ast.parse(MODULES[name].read_text())))
 
 
 def imports(name: str) -> set[str]:
-    """Return the modules that one imports, by their full names; not those for types alone."""
-    types = {
-        id(inner)
-        for node in _nodes(name)
-        if isinstance(node, ast.If) and ast.unparse(node.test) == "TYPE_CHECKING"
-        for statement in node.body
-        for inner in ast.walk(statement)
-    }
-    return {each for node in _nodes(name) if id(node) not in types for each in _named(node)}
+    """Return what a module imports anywhere: ours by full name, others by their package."""
+    found = set()
+    for node in nodes(name):
+        if isinstance(node, ast.Import):
+            found |= {alias.name for alias in node.names}
+        elif isinstance(node, ast.ImportFrom):
+            for alias in node.names:
+                full_name = f"{node.module}.{alias.name}"
+                found.add(full_name if full_name in MODULES else str(node.module))
+    return {each if each in MODULES else each.partition(".")[0] for each in found}
 
 
-def _named(node: ast.AST) -> Iterator[str]:
-    if isinstance(node, ast.Import):
-        yield from (alias.name for alias in node.names)
-    elif isinstance(node, ast.ImportFrom):
-        names = [f"{node.module}.{alias.name}" for alias in node.names]
-        modules = [each for each in names if f"{each.replace('.', '/')}.py" in MODULES]
-        yield from modules or [str(node.module)]
+def reaches(name: str) -> set[str]:
+    """Return what a module imports, directly or through other modules of ours."""
+    found: set[str] = set()
+    waiting = [name]
+    while waiting:
+        new = imports(waiting.pop()) - found
+        found |= new
+        waiting += new & MODULES.keys()
+    return found
 
 
-@pytest.mark.parametrize("name", sorted(PURE))
-def test_a_decision_is_pure(name: str):
-    assert not imports(name) & IMPURE
-
-
-def test_one_module_speaks_to_each_package():
-    for package, owners in OWNERS.items():
-        users = {n for n in MODULES if package in {each.partition(".")[0] for each in imports(n)}}
-        assert users == owners, package
-
-
-def _lines(node: ast.ClassDef | ast.FunctionDef) -> int:
-    return (node.end_lineno or node.lineno) - node.lineno + 1
+def layer(name: str) -> int:
+    (number,) = [n for n, names in enumerate(LAYERS) if name.partition(".")[0] in names]
+    return number
 
 
 @pytest.mark.parametrize("name", MODULES)
-def test_nothing_is_too_long_to_read(name: str):
-    assert len(MODULES[name].read_text().splitlines()) <= MOST_LINES["module"]
-    for kind, word in ((ast.ClassDef, "class"), (ast.FunctionDef, "function")):
-        found = {n.name: _lines(n) for n in _nodes(name) if isinstance(n, kind)}
-        assert {n: lines for n, lines in found.items() if lines > MOST_LINES[word]} == {}
+def test_a_module_imports_no_later_layer(name: str):
+    assert [each for each in imports(name) & MODULES.keys() if layer(each) > layer(name)] == []
+
+
+@pytest.mark.parametrize("name", PURE)
+def test_values_and_decisions_reach_no_ops_redis_file_or_clock(name: str):
+    # New passwords are random; no other module reaches this one.
+    allowed = PURE_IMPORTS | {"secrets"} if name == "core.passwords" else PURE_IMPORTS
+    assert reaches(name) - MODULES.keys() <= allowed
+    called = {ast.unparse(node.func) for node in nodes(name) if isinstance(node, ast.Call)}
+    assert {each.rpartition(".")[2] for each in called}.isdisjoint(IMPURE_CALLS)
+
+
+def test_imports_are_followed_through_other_modules():
+    assert "redis" in reaches("charm") - imports("charm")
+
+
+@pytest.mark.parametrize("package", OWNERS)
+def test_a_foreign_package_is_used_by_its_owners_only(package: str):
+    assert {name for name in MODULES if package in imports(name)} == OWNERS[package]

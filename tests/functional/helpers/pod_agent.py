@@ -15,7 +15,6 @@ from dataclasses import replace
 from typing import Any
 
 import constants as c
-from redis_node import connect
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     PATIENCE_S,
@@ -23,6 +22,7 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     patiently,
 )
+from workload.redis_node import connect
 
 NOTICE = f"notify {c.NOTICE_KEY}"
 Apart = Callable[..., RealCluster]

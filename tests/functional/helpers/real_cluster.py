@@ -29,17 +29,18 @@ from redis.backoff import NoBackoff
 from redis.retry import Retry
 
 import constants as c
-import pod_files
-from access import Access
 from constants import ELIGIBLE, SENTINEL_PERIODS_MS
+from core.access import Access
+from core.options import Config
+from core.pod import Image
+from core.state import ClusterState
 from decisions.redis_config import FAILOVER_TIMEOUT_MS
 from errors import RedisClientError, RefusedError
 from lab.programs import program
-from options import Config
-from redis_node import RedisNode
 from sentinel import Sentinel
-from state import ClusterState, Image
-from tests.unit.states import CREDENTIALS
+from tests.unit.support.states import CREDENTIALS
+from workload import pod_files
+from workload.redis_node import RedisNode
 
 APP = "redis-k8s"
 ACCESS = Access(APP, CREDENTIALS["operator"])

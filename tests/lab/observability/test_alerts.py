@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from relations.logs_and_dashboards import DASHBOARDS_FOLDER
+from relations.observability import DASHBOARDS_FOLDER
 from tests import prometheus
 from tests.lab.helpers.lab_cluster import Cluster
 from tests.lab.observability.helpers import collector

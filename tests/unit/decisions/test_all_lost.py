@@ -10,14 +10,15 @@ from dataclasses import replace
 import pytest
 
 import constants as c
+from core.options import Config
+from core.pod import ContainerView
+from core.state import ClusterState
+from core.steps import AllowEmptyPrimary, AllowPromotion, SetUnitData
 from decisions.health import may_be_empty
+from decisions.plan import next_steps
 from decisions.recovery import START_EMPTY, has_lost_all, what_is_left
 from errors import ErrorKind
-from options import Config
-from plan import next_steps
-from state import ClusterState, ContainerView
-from steps import AllowEmptyPrimary, AllowPromotion, SetUnitData
-from tests.unit.states import H0, H1, H2, H3, at_rest, lost_all, replica
+from tests.unit.support.states import H0, H1, H2, H3, at_rest, lost_all, replica
 
 LOST = lost_all(at_rest())
 IN_MEMORY = replica(H0, link_up=False, has_keys=True)
@@ -84,8 +85,8 @@ def test_a_cache_begins_anew_by_itself():
 
 def test_without_persistence_a_unit_is_empty_when_its_memory_is():
     container = ContainerView(ready=True, running=frozenset({"redis"}))
-    state = replace(
-        at_rest(host=H1), redis_container=container, data_times={H1: 7.0}, config=Config()
+    state = replace(at_rest(host=H1), data_times={H1: 7.0}, config=Config()).with_pod(
+        redis=container
     )
     without = replace(state, config=Config(persistence="none"))
     waits = {H1: replica(H0, link_up=False)}
@@ -98,7 +99,7 @@ def test_without_persistence_a_unit_is_empty_when_its_memory_is():
 def test_a_unit_that_has_not_loaded_its_data_is_not_empty():
     """Its volume had none when its container came up, but it has copied some since."""
     container = ContainerView(ready=True, running=frozenset({"redis"}))
-    state = replace(at_rest(host=H1), redis_container=container, data_times={})
+    state = replace(at_rest(host=H1), data_times={}).with_pod(redis=container)
     assert may_be_empty(replace(state, redis={H1: replica(H0, link_up=False)}))
     assert not may_be_empty(replace(state, redis={H1: UNREAD}))
 
@@ -111,7 +112,7 @@ def test_the_recorded_primary_and_no_other_may_begin_empty():
 
 
 def test_a_unit_says_that_it_has_nothing_once_and_takes_it_back_when_it_has():
-    state = replace(at_rest(), own_empty=True, redis={})
+    state = replace(at_rest(), redis={}).with_volume(is_empty=True)
     assert SetUnitData(c.EMPTY_KEY, "true") in next_steps(state)
     assert SetUnitData(c.EMPTY_KEY, "true") not in next_steps(
         replace(state, empty=frozenset({H0}))
@@ -126,8 +127,7 @@ def test_where_the_sentinels_name_a_unit_that_is_gone_the_first_takes_over():
         at_rest(1, of=H1),
         initialised=False,
         redis={H0: replica(H1, link_up=False, priority=0)},
-        own_empty=True,
         empty=frozenset({H0}),
-    )
+    ).with_volume(is_empty=True)
     assert AllowPromotion(H0) in next_steps(state)
     assert AllowPromotion(H0) not in next_steps(replace(state, initialised=True))

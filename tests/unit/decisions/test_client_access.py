@@ -10,25 +10,33 @@ from dataclasses import replace
 
 import pytest
 
-import acl
 import constants as c
 import messages
-import plan
-import status
-from access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
-from acl import ADMIN_APART, NO_PASSWORD, AnonymousAccess, Credentials, User, digest
-from decisions import client_access, password_rotation, primary_service
+from core import acl, redis_interface
+from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
+from core.acl import ADMIN_APART, NO_PASSWORD, AnonymousAccess, Credentials, User, digest
+from core.pod import ServiceView
+from core.redis_interface import Client
+from core.state import ClientsView, ClusterState, PasswordsView
+from core.steps import PublishAppData, PublishUnitData, SetAppData
+from decisions import client_access, password_rotation, plan, primary_service
 from decisions.client_access import (
     RevokeSecret,
     ShareCredentials,
 )
 from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
-from relations import redis_relation
-from relations.redis_relation import Client, ClientsView
-from state import ClusterState, ServiceView
-from steps import PublishAppData, PublishUnitData, SetAppData
-from tests.unit.related import HOSTS, Application, go_on, told
-from tests.unit.states import APP, CREDENTIALS, H0, H1, H2, at_rest, with_redis, with_sentinels
+from loop import status
+from tests.unit.support.related_apps import HOSTS, Application, go_on, told
+from tests.unit.support.states import (
+    APP,
+    CREDENTIALS,
+    H0,
+    H1,
+    H2,
+    at_rest,
+    with_redis,
+    with_sentinels,
+)
 
 NAME = APP
 """Hosts of these worlds have no domain, so their Service has none either."""
@@ -36,14 +44,14 @@ RELATION_USER = User("relation-1", by="an application", rights=acl.RULES)
 WITH_RELATION_USER = password_rotation.with_relation_users(
     CREDENTIALS, {RELATION_USER: "client-pw"}, gone=()
 )
-SAID = {redis_relation.HOST: NAME, redis_relation.PORT: "6379", redis_relation.CAN: "1"}
+SAID = {redis_interface.HOST: NAME, redis_interface.PORT: "6379", redis_interface.CAN: "1"}
 TOLD = {
-    redis_relation.LEADER_HOST: NAME,
-    redis_relation.PORT: "6379",
-    redis_relation.CAN: "1",
-    redis_relation.TLS: "false",
-    redis_relation.SENTINELS: ",".join(f"{host}:26379" for host in HOSTS),
-    redis_relation.SENTINEL_NAME: APP,
+    redis_interface.LEADER_HOST: NAME,
+    redis_interface.PORT: "6379",
+    redis_interface.CAN: "1",
+    redis_interface.TLS: "false",
+    redis_interface.SENTINELS: ",".join(f"{host}:26379" for host in HOSTS),
+    redis_interface.SENTINEL_NAME: APP,
 }
 SERVED = Client(
     1,
@@ -51,7 +59,7 @@ SERVED = Client(
     can={"shop/0": True},
     taken={"shop/0": "1"},
     unit_data=SAID,
-    app_data={**TOLD, redis_relation.USER: "secret:abc", redis_relation.TAKEN: "1"},
+    app_data={**TOLD, redis_interface.USER: "secret:abc", redis_interface.TAKEN: "1"},
 )
 OLD = Client(2, "old", can={"old/0": False}, unit_data=SAID, app_data=TOLD)
 
@@ -72,10 +80,9 @@ def related(
     state = replace(
         at_rest(host=host, is_leader=is_leader),
         credentials=credentials,
-        serials=reached if serials is None else serials,
         service=ServiceView(leads_to=H0),
         clients=view,
-    )
+    ).with_passwords(serials=reached if serials is None else serials)
     return replace(state, **changes)  # type: ignore[arg-type]
 
 
@@ -103,7 +110,7 @@ def test_every_unit_says_where_the_primary_is(is_leader: bool):
 
 
 def test_without_a_service_that_leads_there_it_is_the_primarys_own_host_and_moves_with_it():
-    said = replace(SERVED, unit_data={**SAID, redis_relation.HOST: H0})
+    said = replace(SERVED, unit_data={**SAID, redis_interface.HOST: H0})
     moved = replace(
         related(said, is_leader=False, host=H2, name=""),
         **{k: getattr(at_rest(host=H2, of=H1), k) for k in ("redis", "sentinels")},
@@ -114,7 +121,7 @@ def test_without_a_service_that_leads_there_it_is_the_primarys_own_host_and_move
 
 
 def test_while_nobody_is_sure_who_is_primary_what_was_said_stays():
-    said = replace(SERVED, unit_data={**SAID, redis_relation.HOST: H0})
+    said = replace(SERVED, unit_data={**SAID, redis_interface.HOST: H0})
     state = related(said, name="")
     assert list(client_access.unit_steps(with_redis(state, h0=None))) == []
     assert list(client_access.leader_steps(with_redis(state, h0=None))) == []
@@ -142,11 +149,11 @@ def test_a_unit_that_leaves_or_stops_says_nothing():
     ],
 )
 def test_the_leader_records_whether_the_service_leads_to_the_primary(report, name, steps):
-    host, since = (NAME, {}) if name else (H0, {redis_relation.EPOCH: "1"})
+    host, since = (NAME, {}) if name else (H0, {redis_interface.EPOCH: "1"})
     client = replace(
         SERVED,
-        unit_data={**SAID, redis_relation.HOST: host, **since},
-        app_data={**SERVED.app_data, redis_relation.LEADER_HOST: host, **since},
+        unit_data={**SAID, redis_interface.HOST: host, **since},
+        app_data={**SERVED.app_data, redis_interface.LEADER_HOST: host, **since},
     )
     state = related(client, name=name, service=report)
     assert tuple(client_access.leader_steps(state)) == steps
@@ -176,7 +183,7 @@ def test_with_the_first_all_get_a_user_whose_units_are_still_to_come():
     assert not [step for step in steps if isinstance(step, ChangeRelationUsers)]
     steps = client_access.leader_steps(related(new, old, able, credentials=CREDENTIALS))
     (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
-    assert [user.name for user in change.come] == ["relation-1", "relation-3"]
+    assert [user.name for user in change.new] == ["relation-1", "relation-3"]
     for can in ({}, {"shop/0": False}):
         steps = list(client_access.leader_steps(related(replace(new, can=can))))
         assert not [
@@ -197,7 +204,7 @@ def test_ten_that_come_and_go_are_one_change():
     clients = [Client(n, f"app{n}", can={f"app{n}/0": True}, unit_data=SAID) for n in range(2, 12)]
     steps = list(client_access.leader_steps(related(*clients)))
     (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
-    assert [user.name for user in change.come] == [f"relation-{n}" for n in range(2, 12)]
+    assert [user.name for user in change.new] == [f"relation-{n}" for n in range(2, 12)]
     assert change.gone == ("relation-1",)
     # Who removes the user forgets the secret, so that goes first.
     assert steps.index(RevokeSecret("relation-1")) < steps.index(change)
@@ -209,15 +216,15 @@ def test_relation_1_and_relation_10_are_not_mixed():
     (change,) = [
         s for s in client_access.leader_steps(state) if isinstance(s, ChangeRelationUsers)
     ]
-    assert [user.name for user in change.come] == ["relation-10"]
+    assert [user.name for user in change.new] == ["relation-10"]
     assert change.gone == ()
 
 
 @pytest.mark.parametrize(
     "changes",
     [
-        {"credentials_written": CREDENTIALS},
-        {"credentials_committed": False},
+        {"passwords": PasswordsView(written=CREDENTIALS)},
+        {"passwords": PasswordsView(are_committed=False)},
         {"units_known": False},
         {"is_leader": False},
         # A unit that is removed is in no relation any more, though the application is.
@@ -275,32 +282,32 @@ def test_what_is_told_follows_tls():
     view = TlsView(active=True, records=dict.fromkeys((H1, H2), record))
     state = related(SERVED, tls=replace(view, records={**view.records, H0: record}))
     (step,) = client_access.leader_steps(state)
-    assert step == publish(1, {redis_relation.TLS: "true", redis_relation.CA: "-----CA-----\n"})
+    assert step == publish(1, {redis_interface.TLS: "true", redis_interface.CA: "-----CA-----\n"})
     # Until the primary's Redis has gone over, clients speak as before.
     plain = replace(record, redis=PLAIN)
     late = related(SERVED, tls=replace(view, records={**view.records, H0: plain}))
     assert list(client_access.leader_steps(late)) == []
     back = replace(
-        SERVED, app_data={**SERVED.app_data, redis_relation.TLS: "true", redis_relation.CA: "x"}
+        SERVED, app_data={**SERVED.app_data, redis_interface.TLS: "true", redis_interface.CA: "x"}
     )
     (step,) = client_access.leader_steps(related(back))
-    assert step == publish(1, {redis_relation.TLS: "false", redis_relation.CA: ""})
+    assert step == publish(1, {redis_interface.TLS: "false", redis_interface.CA: ""})
 
 
 def test_a_relation_that_an_earlier_release_serves_goes_on_until_it_has_its_user():
-    served = {redis_relation.LEADER_HOST: H0}
+    served = {redis_interface.LEADER_HOST: H0}
     before = Client(1, "shop", can={"shop/0": True}, unit_data=SAID, app_data=served)
     (tell,) = [
         s for s in client_access.leader_steps(related(before)) if isinstance(s, PublishAppData)
     ]
-    assert redis_relation.CAN not in dict(tell.values)
+    assert redis_interface.CAN not in dict(tell.values)
     after = replace(
-        before, app_data={**served, redis_relation.USER: "secret:abc", redis_relation.TAKEN: "1"}
+        before, app_data={**served, redis_interface.USER: "secret:abc", redis_interface.TAKEN: "1"}
     )
     (tell,) = [
         s for s in client_access.leader_steps(related(after)) if isinstance(s, PublishAppData)
     ]
-    assert dict(tell.values)[redis_relation.CAN] == "1"
+    assert dict(tell.values)[redis_interface.CAN] == "1"
 
 
 # Those that cannot take a user.
@@ -321,7 +328,7 @@ def test_a_client_hears_the_name_that_was_chosen_for_the_primary():
     state = related(SERVED)
     state = replace(state, config=replace(state.config, primary_name="primary"))
     assert list(client_access.leader_steps(state)) == [
-        publish(1, {redis_relation.SENTINEL_NAME: "primary"})
+        publish(1, {redis_interface.SENTINEL_NAME: "primary"})
     ]
 
 
@@ -376,7 +383,7 @@ def before(*clients: Client, was_open: bool = True, kept: tuple[int, ...] = (), 
 
 def test_whom_the_earlier_charm_let_in_stays_in():
     opens = ChangeRelationUsers(anonymous=AnonymousAccess(acl.ON_REDIS, since=0))
-    state = before(OLD, plain_passwords=True)
+    state = before(OLD).with_passwords(are_in_databag=True)
     # What is written there is for units of that charm too.
     assert list(client_access.leader_steps(state)) == [opens]
     assert list(client_access.leader_steps(before(OLD))) == [
@@ -450,7 +457,7 @@ def test_ten_come_and_go_at_once_whoever_dies_in_between(seed: int):
     app = Application()
     numbers = [app.relate(f"app{n}") for n in range(10)]
     go_on(app, order, cuts=0.4)
-    assert all(told(app, n)[redis_relation.USER] for n in numbers)
+    assert all(told(app, n)[redis_interface.USER] for n in numbers)
     assert set(app.kept.handed) == {f"relation-{n}" for n in numbers}
     for number in numbers:
         app.client_hook(number)
@@ -508,7 +515,7 @@ def test_a_client_gets_another_password_once_for_each_that_it_does_not_want(seed
     go_on(app, order, cuts=0.3)
     app.client_hook(1)
     go_on(app, order, cuts=0.3)
-    assert (told(app, 1)[redis_relation.TAKEN], told(app, 2)[redis_relation.TAKEN]) == ("2", "1")
+    assert (told(app, 1)[redis_interface.TAKEN], told(app, 2)[redis_interface.TAKEN]) == ("2", "1")
     assert app.in_use[1] != before[1] and app.in_use[2] == before[2]
     assert app.kept.secret.previous == {} and app.kept.secret.next == {}
 
@@ -559,7 +566,7 @@ def test_a_unit_that_was_down_has_the_users_when_it_starts(seed: int):
     number = app.relate("one")
     for _ in range(40):
         app.hook(order.choice([H0, H1]), order.randrange(8) if order.random() < 0.3 else None)
-    assert redis_relation.USER in told(app, number)
+    assert redis_interface.USER in told(app, number)
     app.client_hook(number)
     app.start_pod(H2)
     app.check()
@@ -577,11 +584,13 @@ def test_the_door_is_open_only_while_somebody_needs_it(seed: int):
     old = app.relate("old", old_0=False)
     go_on(app, order, cuts=0.3)
     assert all(app.is_open(host) for host in HOSTS)
-    assert redis_relation.USER not in told(app, old) and told(app, old)[redis_relation.LEADER_HOST]
-    assert told(app, new)[redis_relation.USER]
+    assert (
+        redis_interface.USER not in told(app, old) and told(app, old)[redis_interface.LEADER_HOST]
+    )
+    assert told(app, new)[redis_interface.USER]
     app.kept.relations[old].can["old/1"] = True
     go_on(app, order, cuts=0.3)
-    assert all(app.is_open(host) for host in HOSTS) and redis_relation.USER in told(app, old)
+    assert all(app.is_open(host) for host in HOSTS) and redis_interface.USER in told(app, old)
     app.kept.relations[old].can["old/0"] = True
     go_on(app, order, cuts=0.3)
     assert app.open_accounts() == set()

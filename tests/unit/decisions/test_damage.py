@@ -5,13 +5,11 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 import pytest
 
+from core.pod import AofDamage
 from decisions.recovery import damaged, why_no_repair
-from state import AofDamage
-from tests.unit.states import at_rest
+from tests.unit.support.states import at_rest
 
 LOG = ("appendonly.aof.1.incr.aof", "Bad file format")
 END, WHOLE = AofDamage(512, 4096, *LOG), AofDamage(4096, 4096, *LOG)
@@ -34,8 +32,8 @@ def test_nothing_is_said_of_a_sound_file():
 def test_no_other_bytes_go_than_the_operator_has_confirmed(
     found: AofDamage | None, confirmed: int, reason: str
 ):
-    assert reason in str(why_no_repair(replace(at_rest(), own_damage=found), confirmed))
+    assert reason in str(why_no_repair(at_rest().with_volume(damage=found), confirmed))
 
 
 def test_what_is_confirmed_is_cut_off():
-    assert why_no_repair(replace(at_rest(), own_damage=END), 512) is None
+    assert why_no_repair(at_rest().with_volume(damage=END), 512) is None

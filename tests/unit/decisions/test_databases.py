@@ -11,12 +11,12 @@ import pytest
 
 import constants as c
 import messages
+from core.options import Config
+from core.state import ClusterState
+from core.steps import Requeue, RestartRedis, SetAppData, SetRedis
 from decisions import upgrade
 from errors import ErrorKind
-from options import Config
-from state import ClusterState
-from steps import Requeue, RestartRedis, SetAppData, SetRedis
-from tests.unit.states import H0, H1, H2, SETTINGS, at_rest, replica
+from tests.unit.support.states import H0, H1, H2, SETTINGS, at_rest, replica
 
 AGAIN = Requeue(messages.WHY_DATABASES)
 READY = {"propagation-error-behavior": "panic-on-replicas"}
@@ -103,7 +103,7 @@ def test_whoever_has_an_order_looks_whether_it_may_end_by_now():
     alone = replace(own.redis[H0], connected_replicas=0)
     for other in (
         replace(own, restart_committed=False),
-        replace(own, redis_container=replace(own.redis_container, current=False)),
+        own.with_pod(redis=replace(own.pod.redis, current=False)),
         replace(own, redis={**own.redis, H0: alone}),
         replace(own, redis={**own.redis, H0: replace(alone, handover_claims=1)}),
     ):
@@ -123,7 +123,7 @@ def test_it_is_over_when_all_have_them():
     assert [*upgrade.databases_leader_steps(state(32, 32, 32, restarting=H0))] == [
         SetAppData(c.REDIS_RESTART_KEY, "")
     ]
-    assert upgrade.come(state(32, 32, 32)) is None
+    assert upgrade.databases_status(state(32, 32, 32)) is None
 
 
 def test_no_refresh_begins_meanwhile():

@@ -10,12 +10,13 @@ from dataclasses import replace
 import pytest
 
 import constants as c
+from core.nodes import KnownReplica
+from core.state import ClusterState
+from core.steps import ResetSentinel, SetAppData, SetQuorum
 from decisions.health import sentinel_is_right
-from plan import next_steps
-from state import ClusterState, KnownReplica
-from steps import ResetSentinel, SetAppData, SetQuorum
-from tests.unit.plans import deeds, leaving, newborn, reasons, written
-from tests.unit.states import (
+from decisions.plan import next_steps
+from tests.unit.support.plans import acting_steps, leaving, newborn, reasons, written
+from tests.unit.support.states import (
     H0,
     H1,
     H2,
@@ -35,12 +36,14 @@ from tests.unit.states import (
 
 def test_the_leader_wakes_the_others_by_its_record_of_the_units():
     changed = replace(at_rest(), recorded_units=(H0, H1))
-    assert deeds(changed) == (SetAppData(c.UNITS_KEY, f"{H0} {H1} {H2}"),)
-    assert deeds(replace(changed, is_leader=False)) == ()
+    assert acting_steps(changed) == (SetAppData(c.UNITS_KEY, f"{H0} {H1} {H2}"),)
+    assert acting_steps(replace(changed, is_leader=False)) == ()
 
 
 def test_the_record_follows_the_majority():
-    assert deeds(replace(at_rest(of=H1), recorded_primary=H0)) == (SetAppData(c.PRIMARY_KEY, H1),)
+    assert acting_steps(replace(at_rest(of=H1), recorded_primary=H0)) == (
+        SetAppData(c.PRIMARY_KEY, H1),
+    )
 
 
 def test_without_a_majority_the_record_stays():
@@ -62,11 +65,13 @@ def test_a_recorded_primary_that_lives_stays_until_the_new_one_says_that_it_is_p
 
 def test_only_the_leader_keeps_the_record():
     state = replace(at_rest(of=H1, host=H1, is_leader=False), recorded_primary=H0)
-    assert deeds(state) == ()
+    assert acting_steps(state) == ()
 
 
 def test_the_first_primary_that_is_up_makes_the_application_initialised():
-    assert deeds(replace(at_rest(), initialised=False)) == (SetAppData(c.INITIALISED_KEY, "true"),)
+    assert acting_steps(replace(at_rest(), initialised=False)) == (
+        SetAppData(c.INITIALISED_KEY, "true"),
+    )
 
 
 def test_a_recorded_primary_that_is_silent_initialises_nothing():
@@ -88,18 +93,20 @@ def test_the_quorum_follows_the_planned_units(units, quorum):
 @pytest.mark.parametrize("quorum", [1, 99])
 def test_a_sentinel_that_disagrees_gets_the_quorum(quorum):
     state = with_sentinels(at_rest(), h1=sentinel(H1, (H0, H1, H2), quorum=quorum))
-    assert deeds(state) == (SetQuorum(H1, 2),)
+    assert acting_steps(state) == (SetQuorum(H1, 2),)
 
 
 def test_a_silent_sentinel_does_not_stop_the_others():
     state = with_sentinels(all_sentinels(at_rest(), quorum=1), h1=None)
-    assert deeds(state) == (SetQuorum(H0, 2), SetQuorum(H2, 2))
+    assert acting_steps(state) == (SetQuorum(H0, 2), SetQuorum(H2, 2))
 
 
 def test_a_lower_quorum_goes_out_without_a_majority_and_a_higher_one_does_not():
     lost = all_sentinels(at_rest(), has_majority=False)
-    assert deeds(all_sentinels(lost, quorum=3)) == tuple(SetQuorum(h, 2) for h in (H0, H1, H2))
-    assert deeds(all_sentinels(lost, quorum=1)) == ()
+    assert acting_steps(all_sentinels(lost, quorum=3)) == tuple(
+        SetQuorum(h, 2) for h in (H0, H1, H2)
+    )
+    assert acting_steps(all_sentinels(lost, quorum=1)) == ()
     assert "the Sentinels have no majority" in reasons(lost)
 
 
@@ -125,7 +132,7 @@ def test_the_sentinels_of_units_that_leave_have_no_say():
 
 def test_a_leader_that_could_not_ask_all_decides_nothing():
     state = all_sentinels(replace(at_rest(), asked_all=False), quorum=99)
-    assert deeds(state) == ()
+    assert acting_steps(state) == ()
 
 
 # Failover by the Sentinels
@@ -134,13 +141,13 @@ def test_a_leader_that_could_not_ask_all_decides_nothing():
 def test_while_a_sentinel_fails_over_the_leader_waits():
     moving = replace(at_rest().sentinels[H1], failing_over=True)
     state = with_sentinels(at_rest(), h1=moving)
-    assert deeds(state) == ()
+    assert acting_steps(state) == ()
     assert "a failover is in progress" in reasons(state)
 
 
 def test_a_primary_that_is_down_is_left_to_the_sentinels():
     state = all_sentinels(with_redis(at_rest(host=H1), h0=None), primary_down_ms=9000)
-    assert deeds(state) == ()
+    assert acting_steps(state) == ()
 
 
 # Forgetting
@@ -158,16 +165,20 @@ def haunted(state: ClusterState, *ghosts: str, by: tuple[str, ...] = (H0, H1, H2
 
 def test_one_sentinel_at_a_time_forgets_what_left():
     state = haunted(at_rest(), H3)
-    assert deeds(state) == (ResetSentinel(H0, replicas=2, others=2),)
+    assert acting_steps(state) == (ResetSentinel(H0, replicas=2, others=2),)
     assert "Sentinels still list removed units: redis-k8s/3" in reasons(state)
-    assert deeds(haunted(at_rest(), H3, by=(H2,))) == (ResetSentinel(H2, replicas=2, others=2),)
+    assert acting_steps(haunted(at_rest(), H3, by=(H2,))) == (
+        ResetSentinel(H2, replicas=2, others=2),
+    )
     assert reasons(haunted(at_rest(), H3, by=(H2,))) == []
 
 
 def test_a_ghost_among_the_sentinels_only_is_one_too():
     state = at_rest()
     own = replace(state.sentinels[H1], others=state.sentinels[H1].others | {H4})
-    assert deeds(with_sentinels(state, h1=own)) == (ResetSentinel(H1, replicas=2, others=2),)
+    assert acting_steps(with_sentinels(state, h1=own)) == (
+        ResetSentinel(H1, replicas=2, others=2),
+    )
 
 
 @pytest.mark.parametrize(
@@ -207,7 +218,7 @@ def test_a_departed_majority_is_forgotten_although_no_majority_is_reached():
     """After 5 → 2 without a word the ghosts are the majority that is missed."""
     two = replace(at_rest(2), planned=(H0, H1))
     state = all_sentinels(haunted(two, H2, H3, H4, by=(H0, H1)), has_majority=False)
-    assert deeds(state) == (ResetSentinel(H0, replicas=1, others=1),)
+    assert acting_steps(state) == (ResetSentinel(H0, replicas=1, others=1),)
 
 
 def test_without_a_majority_nothing_is_forgotten_while_a_unit_that_stays_is_silent():

@@ -11,12 +11,12 @@ import pytest
 
 import constants as c
 import messages
+from core.options import Config
+from core.steps import RenewSentinel, Requeue, SetRedis, SetSentinel
+from decisions.plan import next_steps
 from decisions.redis_config import max_lag_s, min_replicas, pause_ms
-from options import Config
-from plan import next_steps
-from steps import RenewSentinel, Requeue, SetRedis, SetSentinel
-from tests.unit.plans import deeds, leaving, reasons
-from tests.unit.states import (
+from tests.unit.support.plans import acting_steps, leaving, reasons
+from tests.unit.support.states import (
     H0,
     H1,
     H2,
@@ -36,7 +36,7 @@ def test_the_charm_sets_the_lag_and_leaves_the_rest_to_the_pod_agent():
     off = {"min-replicas-to-write": "0", "min-replicas-max-lag": "10", "replica-priority": "0"}
     state = with_redis(at_rest(host=H1, is_leader=False), h1=replica(H0, settings=off))
     lag = SETTINGS["min-replicas-max-lag"]
-    assert deeds(state) == (SetRedis(H1, "min-replicas-max-lag", lag),)
+    assert acting_steps(state) == (SetRedis(H1, "min-replicas-max-lag", lag),)
 
 
 def test_a_replica_in_sync_that_may_not_be_promoted_is_looked_at_again():
@@ -73,7 +73,7 @@ def test_a_sentinel_that_watches_nothing_is_told_what_the_others_name():
 def test_a_sentinel_that_watches_nothing_falls_back_on_the_record():
     blank = replace(sentinel(H1, (H0, H1, H2)), primary_host=None)
     state = with_sentinels(at_rest(host=H1, is_leader=False), h0=None, h1=blank, h2=None)
-    assert deeds(state) == (RenewSentinel(H0),)
+    assert acting_steps(state) == (RenewSentinel(H0),)
 
 
 def test_options_of_the_sentinel_follow_the_configuration():
@@ -121,7 +121,7 @@ def test_an_option_that_is_off_is_set_right(name):
     own = at_rest().sentinels[H0]
     off = replace(own, options={**own.options, name: "77"})
     state = with_sentinels(at_rest(is_leader=False), h0=off)
-    assert deeds(state) == (SetSentinel(H0, name, OPTIONS[name]),)
+    assert acting_steps(state) == (SetSentinel(H0, name, OPTIONS[name]),)
 
 
 def test_a_sentinel_that_leaves_is_left_alone():

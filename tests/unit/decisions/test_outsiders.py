@@ -12,19 +12,13 @@ import ops
 import pytest
 
 import constants as c
-import plan
-import status
-from state import ClusterState, KnownReplica, UndoneReplicaOf
-from steps import AllowPromotion, Requeue, ResetSentinel
-from tests.unit.states import (
-    H0,
-    H1,
-    H2,
-    all_sentinels,
-    at_rest,
-    replica,
-    with_redis,
-)
+from core.nodes import KnownReplica
+from core.pod import UndoneReplicaOf
+from core.state import ClusterState
+from core.steps import AllowPromotion, Requeue, ResetSentinel
+from decisions import plan
+from loop import status
+from tests.unit.support.states import H0, H1, H2, all_sentinels, at_rest, replica, with_redis
 
 OUTSIDE = "10.0.0.9"
 
@@ -97,6 +91,6 @@ def test_a_last_primary_that_has_lost_its_data_does_not_take_over_from_an_outsid
 @pytest.mark.parametrize(("copied", "words"), [(True, "replaced all data"), (False, "no data")])
 def test_the_status_tells_of_replicaof_by_hand(copied: bool, words: str):
     undone = UndoneReplicaOf(datetime(2026, 7, 20, 1), f"{OUTSIDE}:6379", copied)
-    (shown,) = status.unit_statuses(replace(at_rest(), own_replicaof=undone))
+    (shown,) = status.unit_statuses(at_rest().with_pod(undone_replicaof=undone))
     assert f"REPLICAOF {OUTSIDE}:6379" in shown.message
     assert words in shown.message and "01:00:00 UTC" in shown.message

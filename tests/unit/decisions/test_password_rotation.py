@@ -10,19 +10,19 @@ from dataclasses import dataclass, field, replace
 
 import pytest
 
-import acl
 import constants as c
 import messages
-from acl import Credentials
+from core import acl
+from core.acl import Credentials
+from core.passwords import problem, sealed
+from core.pod import ContainerView, PodView
+from core.state import ClientsView, ClusterState, PasswordsView
+from core.steps import Requeue, SetUnitData
 from decisions import password_rotation
 from decisions.password_rotation import ChangeSecret
-from passwords import problem, sealed
-from relations.redis_relation import ClientsView
-from state import ClusterState, ContainerView
-from steps import Requeue, SetUnitData
-from tests.unit import logins
-from tests.unit.plans import written
-from tests.unit.states import at_rest
+from tests.unit.support import logins
+from tests.unit.support.plans import written
+from tests.unit.support.states import at_rest
 
 HOSTS = ("redis-k8s-0", "redis-k8s-1", "redis-k8s-2")
 FIRST = Credentials(
@@ -66,15 +66,16 @@ class Application:
                 is_leader=host == self.leader,
                 planned=HOSTS,
                 credentials=secret,
-                serials={**self.serials, **({host: serial} if serial else {})},
-                credentials_written=written,
-                wanted_passwords=self.wanted,
-                redis_container=READY,
-                sentinel_container=READY,
                 # The application that has this user takes each new password at once.
                 clients=ClientsView(taken=frozenset({"relation-7"})),
-                redis_logins=self.nodes[host][c.REDIS].logins(),
-                sentinel_logins=self.nodes[host][c.SENTINEL].logins(),
+                passwords=PasswordsView(
+                    serials={**self.serials, **({host: serial} if serial else {})},
+                    written=written,
+                    wanted=self.wanted,
+                    redis_logins=self.nodes[host][c.REDIS].logins(),
+                    sentinel_logins=self.nodes[host][c.SENTINEL].logins(),
+                ),
+                pod=PodView(redis=READY, sentinel=READY),
             )
             steps = [*password_rotation.unit_steps(state), *password_rotation.leader_steps(state)]
             if not steps:
@@ -184,7 +185,7 @@ def test_a_unit_that_leaves_is_waited_for():
         is_leader=True,
         planned=HOSTS[:2],
         credentials=credentials,
-        serials=dict.fromkeys(HOSTS[:2], 2),
+        passwords=PasswordsView(serials=dict.fromkeys(HOSTS[:2], 2)),
     )
     leaves = replace(state, leaving=frozenset({HOSTS[2]}))
     assert not list(password_rotation.leader_steps(leaves))
@@ -210,11 +211,10 @@ def test_plain_passwords_go_when_no_unit_of_the_earlier_charm_is_left():
         planned=HOSTS,
         credentials=FIRST,
         initialised=True,
-        plain_passwords=True,
-        serials=dict.fromkeys(HOSTS[:2], 1),
+        passwords=PasswordsView(are_in_databag=True, serials=dict.fromkeys(HOSTS[:2], 1)),
     )
     assert not written(password_rotation.leader_steps(state), c.PLAIN_PASSWORD_KEYS[0])
-    state = replace(state, serials=dict.fromkeys(HOSTS, 1))
+    state = state.with_passwords(serials=dict.fromkeys(HOSTS, 1))
     assert written(password_rotation.leader_steps(state), c.PLAIN_PASSWORD_KEYS[0])
 
 

@@ -13,12 +13,11 @@ from ops import testing
 
 import constants as c
 import messages
+from core.state import ClusterState, RolloutView
+from core.steps import SetAppData, SetUnitData
 from decisions import upgrade
-from decisions.upgrade import RolloutView
-from state import ClusterState
-from steps import SetAppData, SetUnitData
-from tests.unit.juju import CHARM, Juju
-from tests.unit.states import H0, H1, H2, at_rest
+from tests.unit.support.juju import CHARM, Juju
+from tests.unit.support.states import H0, H1, H2, at_rest
 
 OLD, NEW = "0ld", "new"
 
@@ -26,7 +25,9 @@ OLD, NEW = "0ld", "new"
 def seen(own: str, recorded: str = OLD, host: str = H0, **said: str) -> ClusterState:
     hosts = {"h0": H0, "h1": H1, "h2": H2}
     state = replace(at_rest(host=host, is_leader=host == H0), initialised=True)
-    return state.having(RolloutView(own, recorded, {hosts[h]: text for h, text in said.items()}))
+    return replace(
+        state, rollout=RolloutView(own, recorded, {hosts[h]: text for h, text in said.items()})
+    )
 
 
 def steps(state: ClusterState) -> list[object]:
@@ -58,24 +59,26 @@ def test_the_leader_records_what_all_have():
 
 def test_a_refresh_that_is_taken_back_waits_for_those_that_had_come():
     assert steps(seen(OLD, h2=NEW, host=H2)) == [SetUnitData(c.CHARM_KEY, OLD)]
-    assert upgrade.awaited(seen(OLD, h2=OLD, h1=NEW)) == (H1,)
+    assert upgrade.hosts_not_refreshed(seen(OLD, h2=OLD, h1=NEW)) == (H1,)
 
 
 def test_a_new_application_is_of_one_charm_without_a_word():
     state = replace(seen(NEW, recorded=""), initialised=False)
-    assert steps(state) == [SetAppData(c.CHARM_KEY, NEW)] and upgrade.awaited(state) == ()
+    assert (
+        steps(state) == [SetAppData(c.CHARM_KEY, NEW)] and upgrade.hosts_not_refreshed(state) == ()
+    )
     assert steps(replace(state, is_leader=False)) == []
 
 
 def test_one_of_a_release_before_this_record_is_told_apart_as_well():
     assert steps(seen(NEW, recorded="", host=H2)) == [SetUnitData(c.CHARM_KEY, NEW)]
-    assert upgrade.awaited(seen(NEW, recorded="", h0=NEW, h2=NEW)) == (H1,)
+    assert upgrade.hosts_not_refreshed(seen(NEW, recorded="", h0=NEW, h2=NEW)) == (H1,)
     assert steps(seen(NEW, recorded="", h0=NEW, h1=NEW, h2=NEW)) == [SetAppData(c.CHARM_KEY, NEW)]
 
 
 def test_a_unit_that_is_added_meanwhile_counts_when_it_has_begun():
     state = replace(seen(OLD, h2=NEW, h1=NEW), not_joined=frozenset({H2}))
-    assert upgrade.awaited(state) == (H0,)
+    assert upgrade.hosts_not_refreshed(state) == (H0,)
 
 
 def test_a_unit_that_leaves_is_no_part_of_it():

@@ -10,12 +10,10 @@ from dataclasses import replace
 import pytest
 
 import constants as c
-from decisions.health import needs_all_hosts
-from decisions.password_rotation import CreateCredentials
-from options import Config
-from plan import next_steps
-from state import ClusterState, ContainerView, Stop, Switchover
-from steps import (
+from core.options import Config
+from core.pod import ContainerView, PodView
+from core.state import ClusterState, PasswordsView
+from core.steps import (
     AllowEmptyPrimary,
     SetAppData,
     SetUnitData,
@@ -23,14 +21,12 @@ from steps import (
     WriteFiles,
     WriteSentinelConf,
 )
-from tests.unit.plans import READY, RUNNING_REDIS, deeds, newborn, reasons, written
-from tests.unit.states import (
-    APP,
-    H0,
-    H1,
-    H2,
-    at_rest,
-)
+from core.triggers import Stop, Switchover
+from decisions.health import needs_all_hosts
+from decisions.password_rotation import CreateCredentials
+from decisions.plan import next_steps
+from tests.unit.support.plans import READY, RUNNING_REDIS, acting_steps, newborn, reasons, written
+from tests.unit.support.states import APP, H0, H1, H2, at_rest
 
 # At rest
 
@@ -70,10 +66,8 @@ def test_who_decides_on_others_asks_them_all(changes, asks_all):
 
 def test_the_leader_makes_the_passwords_and_names_itself_and_starts_nothing_yet():
     state = ClusterState(app=APP, host=H0, is_leader=True, planned=(H0,), record_committed=False)
-    state = replace(
-        state, credentials_committed=False, redis_container=READY, sentinel_container=READY
-    )
-    assert deeds(state) == (
+    state = state.with_passwords(are_committed=False).with_pod(redis=READY, sentinel=READY)
+    assert acting_steps(state) == (
         CreateCredentials(),
         SetAppData(c.PRIMARY_KEY, H0),
         SetAppData(c.UNITS_KEY, H0),
@@ -84,16 +78,16 @@ def test_the_leader_makes_the_passwords_and_names_itself_and_starts_nothing_yet(
 def test_the_leader_records_a_chosen_name_of_the_primary_with_the_first_one():
     state = replace(at_rest(), recorded_primary=None, initialised=False, sentinels={})
     chosen = replace(state, config=Config(primary_name="primary"))
-    assert deeds(chosen)[:2] == (
+    assert acting_steps(chosen)[:2] == (
         SetAppData(c.PRIMARY_NAME_KEY, "primary"),
         SetAppData(c.PRIMARY_KEY, H0),
     )
     wrong = replace(state, config=Config(primary_name=None, problem="primary-name cannot be …"))
-    assert not written(deeds(wrong), c.PRIMARY_KEY)
+    assert not written(acting_steps(wrong), c.PRIMARY_KEY)
 
 
 def test_other_units_wait_for_the_leader():
-    state = ClusterState(app=APP, host=H1, planned=(H0, H1), redis_container=READY)
+    state = ClusterState(app=APP, host=H1, planned=(H0, H1), pod=PodView(redis=READY))
     assert next_steps(state) == ()
 
 
@@ -104,13 +98,15 @@ def test_a_leader_that_leaves_names_nobody():
 
 def test_a_lost_record_is_made_again_from_what_the_sentinels_say():
     state = replace(at_rest(of=H2), recorded_primary=None, record_committed=False)
-    assert written(deeds(state), c.PRIMARY_KEY) == [H2]
+    assert written(acting_steps(state), c.PRIMARY_KEY) == [H2]
 
 
-@pytest.mark.parametrize("kept", [{"record_committed": False}, {"credentials_committed": False}])
+@pytest.mark.parametrize(
+    "kept", [{"record_committed": False}, {"passwords": PasswordsView(are_committed=False)}]
+)
 def test_nothing_starts_on_what_a_failing_hook_could_take_back(kept):
     state = replace(newborn(), **kept)
-    assert deeds(state) == ()
+    assert acting_steps(state) == ()
     assert reasons(state) == ["the leader is recording the first primary"]
 
 
@@ -118,7 +114,7 @@ def test_nothing_starts_on_what_a_failing_hook_could_take_back(kept):
 
 
 def test_the_first_unit_starts_everything_with_a_permit():
-    assert deeds(newborn()) == (
+    assert acting_steps(newborn()) == (
         WriteFiles("sentinel"),
         StartService("sentinel", "names"),
         WriteSentinelConf(H0),
@@ -130,13 +126,13 @@ def test_the_first_unit_starts_everything_with_a_permit():
 
 
 def test_another_unit_starts_without_a_permit():
-    steps = deeds(newborn(host=H1, is_leader=False))
+    steps = acting_steps(newborn(host=H1, is_leader=False))
     assert AllowEmptyPrimary() not in steps
     assert StartService("redis", "redis") in steps
 
 
 def test_an_application_that_had_a_primary_gives_no_permit():
-    assert AllowEmptyPrimary() not in deeds(newborn(initialised=True))
+    assert AllowEmptyPrimary() not in acting_steps(newborn(initialised=True))
 
 
 @pytest.mark.parametrize(
@@ -145,63 +141,69 @@ def test_an_application_that_had_a_primary_gives_no_permit():
         {"trigger": Stop(), "leaving": frozenset({H0}), "planned": ()},
         {"credentials": None, "is_leader": False},
         {"recorded_primary": None, "is_leader": False},
-        {"redis_container": ContainerView(), "sentinel_container": ContainerView()},
+        {"pod": PodView()},
     ],
     ids=lambda changes: next(iter(changes)),
 )
 def test_nothing_starts_before_all_is_there(changes):
-    assert deeds(newborn(**changes)) == ()
+    assert acting_steps(newborn(**changes)) == ()
 
 
 def test_stop_starts_the_services_of_a_new_pod_but_not_of_one_that_ends():
-    assert StartService(c.REDIS, c.REDIS) in deeds(newborn(trigger=Stop()))
+    assert StartService(c.REDIS, c.REDIS) in acting_steps(newborn(trigger=Stop()))
     ended = replace(RUNNING_REDIS, running=frozenset())
-    assert deeds(newborn(trigger=Stop(), redis_container=ended)) == ()
+    assert acting_steps(newborn(trigger=Stop()).with_pod(redis=ended)) == ()
     gone = ContainerView()
-    assert deeds(newborn(trigger=Stop(), redis_container=gone, sentinel_container=ended)) == ()
+    assert acting_steps(newborn(trigger=Stop()).with_pod(redis=gone, sentinel=ended)) == ()
 
 
 def test_one_container_does_not_wait_for_the_other():
-    assert StartService("redis", "redis") in deeds(newborn(sentinel_container=ContainerView()))
-    steps = deeds(newborn(redis_container=ContainerView()))
+    assert StartService("redis", "redis") in acting_steps(
+        newborn().with_pod(sentinel=ContainerView())
+    )
+    steps = acting_steps(newborn().with_pod(redis=ContainerView()))
     assert StartService("sentinel", "sentinel") in steps
 
 
 def test_a_sentinel_with_state_from_before_keeps_it():
-    steps = deeds(newborn(sentinel_conf_present=True))
+    steps = acting_steps(newborn().with_volume(has_sentinel_conf=True))
     assert not any(isinstance(step, WriteSentinelConf) for step in steps)
     assert StartService("sentinel", "sentinel") in steps
 
 
 def test_changed_files_are_written_beside_a_running_service():
-    state = replace(at_rest(), redis_container=replace(RUNNING_REDIS, current=False))
+    state = at_rest().with_pod(redis=replace(RUNNING_REDIS, current=False))
     assert next_steps(state) == (WriteFiles("redis"),)
-    stale = replace(at_rest().sentinel_container, current=False)
-    assert next_steps(replace(at_rest(), sentinel_container=stale)) == (WriteFiles("sentinel"),)
+    stale = replace(at_rest().pod.sentinel, current=False)
+    assert next_steps(at_rest().with_pod(sentinel=stale)) == (WriteFiles("sentinel"),)
 
 
 def test_helpers_beside_redis_are_started():
     services = frozenset({"redis", "redis_exporter", "wake"})
-    state = replace(at_rest(), redis_container=replace(RUNNING_REDIS, services=services))
+    state = at_rest().with_pod(redis=replace(RUNNING_REDIS, services=services))
     helpers = ("redis_exporter", "wake")
     assert next_steps(state) == tuple(StartService("redis", helper) for helper in helpers)
 
 
 def test_the_age_of_the_data_is_told_before_redis_starts():
-    state = newborn(own_data_time=7.0, initialised=True)
-    steps = deeds(state)
+    state = newborn(initialised=True).with_volume(data_time=7.0)
+    steps = acting_steps(state)
     assert steps.index(SetUnitData(c.DATA_TIME_KEY, "7.0")) < steps.index(
         StartService("redis", "redis")
     )
-    assert SetUnitData(c.DATA_TIME_KEY, "7.0") not in deeds(replace(state, data_times={H0: 7.0}))
-    assert SetUnitData(c.DATA_TIME_KEY, "7.0") in deeds(replace(state, data_times={H0: 6.0}))
+    assert SetUnitData(c.DATA_TIME_KEY, "7.0") not in acting_steps(
+        replace(state, data_times={H0: 7.0})
+    )
+    assert SetUnitData(c.DATA_TIME_KEY, "7.0") in acting_steps(
+        replace(state, data_times={H0: 6.0})
+    )
 
 
 def test_a_volume_that_has_become_empty_is_not_ranked_by_what_it_had():
-    state = newborn(own_data_time=None, initialised=True)
-    assert SetUnitData(c.DATA_TIME_KEY, "") in deeds(replace(state, data_times={H0: 6.0}))
-    assert SetUnitData(c.DATA_TIME_KEY, "") not in deeds(state)
+    state = newborn(initialised=True).with_volume(data_time=None)
+    assert SetUnitData(c.DATA_TIME_KEY, "") in acting_steps(replace(state, data_times={H0: 6.0}))
+    assert SetUnitData(c.DATA_TIME_KEY, "") not in acting_steps(state)
 
 
 def test_the_age_of_the_data_does_not_change_while_redis_runs():
-    assert deeds(replace(at_rest(), data_times={H0: 6.0})) == ()
+    assert acting_steps(replace(at_rest(), data_times={H0: 6.0})) == ()

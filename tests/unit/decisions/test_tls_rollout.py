@@ -11,20 +11,22 @@ from dataclasses import dataclass, field
 
 import pytest
 
-import acl
 import constants as c
 import messages
-from access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, TlsView, digest
-from acl import Credentials
+from core import acl
+from core.access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, TlsView, digest
+from core.acl import Credentials
+from core.nodes import RedisView, SentinelView
+from core.pod import ContainerView, PodView
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData, SetUnitData
 from decisions import tls_rollout
 from decisions.tls_rollout import (
     KillClients,
     RestartSentinel,
     SwitchRedis,
 )
-from state import ClusterState, ContainerView, RedisView, SentinelView
-from steps import Requeue, SetAppData, SetUnitData
-from tests.unit.states import at_rest
+from tests.unit.support.states import at_rest
 
 HOSTS = ("redis-k8s-0", "redis-k8s-1", "redis-k8s-2")
 CREDENTIALS = Credentials({name: f"{name}-pw" for name in acl.NAMES})
@@ -78,9 +80,6 @@ class Application:
                 planned=HOSTS,
                 credentials=CREDENTIALS,
                 recorded_primary=HOSTS[0],
-                # The files are not brought where nothing may start.
-                redis_container=ContainerView(True, not unit.down, running),
-                sentinel_container=ContainerView(True, not unit.down, running),
                 tls=TlsView(
                     wanted=self.wanted,
                     active=self.wanted or bool(records),
@@ -89,6 +88,11 @@ class Application:
                     waits=waits,
                     redis=None if unit.down else unit.redis,
                     sentinel=None if unit.down else unit.sentinel,
+                ),
+                # The files are not brought where nothing may start.
+                pod=PodView(
+                    redis=ContainerView(True, not unit.down, running),
+                    sentinel=ContainerView(True, not unit.down, running),
                 ),
             )
             if tls_rollout.needs_certificate(state):
@@ -324,12 +328,14 @@ def after_a_failover(hears: bool) -> ClusterState:
         planned=HOSTS,
         credentials=CREDENTIALS,
         recorded_primary=primary,
-        redis_container=ContainerView(True, True, frozenset({c.REDIS})),
-        sentinel_container=ContainerView(True, True, frozenset({c.SENTINEL})),
         redis={HOSTS[0]: RedisView("replica", primary), primary: RedisView("primary")},
         sentinels={HOSTS[0]: SentinelView(primary_host=primary, hears_primary=hears)},
         tls=TlsView(
             True, True, material(HOSTS[0]), records=records, redis=serves[0], sentinel=PLAIN
+        ),
+        pod=PodView(
+            redis=ContainerView(True, True, frozenset({c.REDIS})),
+            sentinel=ContainerView(True, True, frozenset({c.SENTINEL})),
         ),
     )
 

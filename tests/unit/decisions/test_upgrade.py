@@ -10,10 +10,11 @@ from dataclasses import replace
 import pytest
 
 import messages
-from access import TlsView
+from core.access import TlsView
+from core.pod import UnsupportedData
+from core.state import ClusterState
 from decisions import upgrade
-from state import ClusterState, UnsupportedData
-from tests.unit.states import H0, H1, H2, at_rest, primary, replica, sentinel
+from tests.unit.support.states import H0, H1, H2, at_rest, primary, replica, sentinel
 
 FORMATS = {"7.0.15": 10, "valkey 8.1.1": 11, "8.0.2": 12, "valkey 9.1.2": 80}
 READ = {
@@ -67,20 +68,20 @@ def test_versions_that_read_each_other_leave_every_way_open():
 
 def test_a_replica_that_cannot_copy_a_newer_primary_says_so():
     state = mixed(("8.0.2", "8.0.2", "7.0.15"), host=H2)
-    assert upgrade.unread(state) is None, "what it has not missed it need not copy"
+    assert upgrade.unsupported_data(state) is None, "what it has not missed it need not copy"
     down = replace(state.redis[H2], link_up=False)
     state = replace(state, redis={**state.redis, H2: down})
-    assert upgrade.unread(state) == messages.OTHER_PRIMARY.format(
+    assert upgrade.unsupported_data(state) == messages.OTHER_PRIMARY.format(
         own="Redis 7.0.15", unit="redis-k8s/0", theirs="Redis 8.0.2"
     )
     same = {host: 12 for host in state.redis}
-    assert upgrade.unread(replace(state, formats=same)) is None
+    assert upgrade.unsupported_data(replace(state, formats=same)) is None
 
 
 def test_what_the_guarded_start_has_noted_is_told():
     found = UnsupportedData(H1, "Valkey 9.1.2", "Redis 8.0.2")
-    assert upgrade.unread(
-        replace(at_rest(), own_unsupported_data=found)
+    assert upgrade.unsupported_data(
+        at_rest().with_volume(unsupported_data=found)
     ) == messages.OTHER_PRIMARY.format(
         own="Redis 8.0.2", unit="redis-k8s/1", theirs="Valkey 9.1.2"
     )
@@ -119,7 +120,7 @@ FEW = replace(REST.sentinels[H1], others=frozenset({H0}))
         ),
         (replace(REST, sentinels={**REST.sentinels, H1: FEW}), messages.WHY_NOT_COMPLETE),
         (mixed(("7.0.15", "7.0.15", "8.0.2")), "Redis 7.0.15, Redis 8.0.2"),
-        (replace(REST, tls=TlsView(awaited=True)), messages.WHY_ISSUE),
+        (replace(REST, tls=TlsView(awaits_issue=True)), messages.WHY_ISSUE),
     ],
 )
 def test_when_a_refresh_may_begin(state: ClusterState, reason: str | None):

@@ -16,22 +16,31 @@ from unittest import mock
 
 import pytest
 
-import acl
 import constants as c
-import plan
-from access import Mode, ServedCertificate, TlsRecord, TlsView
-from acl import Credentials, User, digest
-from decisions import client_access, password_rotation
+from core import acl, valkey_interface
+from core.access import Mode, ServedCertificate, TlsRecord, TlsView
+from core.acl import Credentials, User, digest
+from core.pod import ServiceView
+from core.redis_interface import Client
+from core.state import ClientsView, ClusterState, PasswordsView
+from core.steps import SetAppData, Step
+from core.valkey_interface import Answer, Request, ValkeyClient
+from decisions import client_access, password_rotation, plan
 from decisions.client_access import Reply, RevokeSecret
 from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from relations import valkey_client
-from relations.redis_relation import Client, ClientsView
-from relations.valkey_client import Answer, Request, ValkeyClient
-from state import ClusterState, ServiceView
-from steps import SetAppData, Step
-from tests.unit import related
-from tests.unit.related import HOSTS, Kept, go_on
-from tests.unit.states import APP, CREDENTIALS, H0, H1, H2, at_rest, with_redis, with_sentinels
+from tests.unit.support import related_apps
+from tests.unit.support.related_apps import HOSTS, Kept, go_on
+from tests.unit.support.states import (
+    APP,
+    CREDENTIALS,
+    H0,
+    H1,
+    H2,
+    at_rest,
+    with_redis,
+    with_sentinels,
+)
 
 NAME = APP
 """Hosts of these worlds have no domain, so their Service has none either."""
@@ -43,16 +52,16 @@ WITH_RELATION_USER = password_rotation.with_relation_users(
     CREDENTIALS, {RELATION_USER: "client-pw"}, gone=()
 )
 VALUES = {
-    valkey_client.RESOURCE: "shop:*",
-    valkey_client.SALT: "salt",
-    valkey_client.ENDPOINTS: f"{NAME}:6379",
-    valkey_client.READ_ONLY: f"{H1}:6379,{H2}:6379",
-    valkey_client.SENTINELS: ",".join(f"{host}:26379" for host in HOSTS),
-    valkey_client.MODE: "sentinel",
-    valkey_client.VERSION: "7.0.15",
+    valkey_interface.RESOURCE: "shop:*",
+    valkey_interface.SALT: "salt",
+    valkey_interface.ENDPOINTS: f"{NAME}:6379",
+    valkey_interface.READ_ONLY: f"{H1}:6379,{H2}:6379",
+    valkey_interface.SENTINELS: ",".join(f"{host}:26379" for host in HOSTS),
+    valkey_interface.MODE: "sentinel",
+    valkey_interface.VERSION: "7.0.15",
 }
 ANSWER = Answer(ID, VALUES, version=1)
-SECRETS = ((ID, valkey_client.USER), (ID, valkey_client.TLS))
+SECRETS = ((ID, valkey_interface.USER), (ID, valkey_interface.TLS))
 SERVED = ValkeyClient(1, "shop", (REQUEST,), answers={ID: ANSWER}, confirmed={ID: 1})
 NEW = replace(SERVED, answers={}, confirmed={})
 
@@ -79,10 +88,9 @@ def related_to(
         base,
         redis={h: replace(each, version="7.0.15") for h, each in base.redis.items()},
         credentials=credentials,
-        serials=reached if serials is None else serials,
         service=ServiceView(leads_to=H0),
         clients=ClientsView(valkey=clients, name=name),
-    )
+    ).with_passwords(serials=reached if serials is None else serials)
     return replace(state, **changes)  # type: ignore[arg-type]
 
 
@@ -109,7 +117,7 @@ def test_where_the_service_does_not_lead_it_is_the_primarys_own_host():
         related_to(SERVED, name="", service=ServiceView(H1, "timeout"))
     )
     assert isinstance(reply, Reply)
-    assert reply.answers[0].values[valkey_client.ENDPOINTS] == f"{H0}:6379"
+    assert reply.answers[0].values[valkey_interface.ENDPOINTS] == f"{H0}:6379"
     steps = list(client_access.leader_steps(related_to(SERVED, name="")))
     assert steps[0] == SetAppData(c.NAME_KEY, NAME)
 
@@ -118,7 +126,7 @@ def test_one_unit_alone_says_nothing_of_replicas():
     state = related_to(SERVED, planned=(H0,))
     (reply,) = client_access.leader_steps(state)
     assert isinstance(reply, Reply)
-    assert valkey_client.READ_ONLY not in reply.answers[0].values
+    assert valkey_interface.READ_ONLY not in reply.answers[0].values
     assert list(client_access.leader_steps(with_answer(state, reply.answers[0]))) == []
 
 
@@ -130,8 +138,8 @@ def with_answer(state: ClusterState, answer: Answer) -> ClusterState:
 @pytest.mark.parametrize(
     "changes",
     [
-        {"credentials_written": CREDENTIALS},
-        {"credentials_committed": False},
+        {"passwords": PasswordsView(written=CREDENTIALS)},
+        {"passwords": PasswordsView(are_committed=False)},
         {"units_known": False},
         {"is_leader": False},
         {"leaving": frozenset({H0}), "planned": (H1, H2)},
@@ -161,7 +169,7 @@ def test_one_change_of_the_secret_in_a_hook():
     both = replace(state.clients, related=(client,))
     steps = plan.next_steps(replace(state, clients=both))
     (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
-    assert [user.name for user in change.come] == [f"relation-5-{ID}", "relation-9"]
+    assert [user.name for user in change.new] == [f"relation-5-{ID}", "relation-9"]
 
 
 def test_nobody_is_told_while_nobody_is_primary():
@@ -190,11 +198,11 @@ def test_what_it_is_told_follows_tls():
     (reply,) = client_access.leader_steps(related_to(SERVED, tls=view))
     assert isinstance(reply, Reply)
     (answer,) = reply.answers
-    assert reply.secrets == ((ID, valkey_client.TLS),)
+    assert reply.secrets == ((ID, valkey_interface.TLS),)
     assert answer.authorities == digest("-----CA-----\n")[:16]
     assert list(client_access.leader_steps(with_answer(related_to(tls=view), answer))) == []
     assert list(client_access.leader_steps(with_answer(related_to(), answer))) == [
-        Reply(1, (ANSWER,), ((ID, valkey_client.TLS),))
+        Reply(1, (ANSWER,), ((ID, valkey_interface.TLS),))
     ]
 
 
@@ -204,7 +212,7 @@ def test_a_prefix_that_changes_before_it_was_answered_brings_another_user():
     assert steps == REMOVED
     (step,) = client_access.leader_steps(related_to(changed, credentials=CREDENTIALS))
     assert isinstance(step, ChangeRelationUsers)
-    assert "~other:*" in step.come[0].rights[c.REDIS]
+    assert "~other:*" in step.new[0].rights[c.REDIS]
 
 
 # Whole lives.
@@ -229,7 +237,7 @@ SHOP = mock.Mock()
 SHOP.name = "shop"
 
 
-class Application(related.Application):
+class Application(related_apps.Application):
     """Three units, with clients by valkey-client."""
 
     kept: KeptMore  # type: ignore[assignment]
@@ -266,7 +274,7 @@ class Application(related.Application):
         answers = self.read_bags(number, self.kept).answers
         self.uses = {place: text for place, text in self.uses.items() if place[0] != number}
         for identity in answers:
-            label = valkey_client.label(number, identity, valkey_client.USER)
+            label = valkey_interface.label(number, identity, valkey_interface.USER)
             revisions = self.kept.given[label]
             self.uses[number, identity] = revisions[-1]["password"]
             self.read[label] = len(revisions)
@@ -338,9 +346,9 @@ class Application(related.Application):
             assert credentials
             given = {}
             for identity, key in step.secrets:
-                label = valkey_client.label(step.relation, identity, key)
-                user = valkey_client.user_of(step.relation, identity)
-                content = {"password": credentials[user]} if key == valkey_client.USER else {}
+                label = valkey_interface.label(step.relation, identity, key)
+                user = valkey_interface.user_of(step.relation, identity)
+                content = {"password": credentials[user]} if key == valkey_interface.USER else {}
                 kept.given.setdefault(label, []).append(content)
                 given[identity, key] = f"secret:{label}"
             relation = self.relation(step.relation, kept)
@@ -355,7 +363,7 @@ class Application(related.Application):
         super().check()
         for number in self.kept.valkey:
             for identity in self.read_bags(number, self.kept).answers:
-                label = valkey_client.label(number, identity, valkey_client.USER)
+                label = valkey_interface.label(number, identity, valkey_interface.USER)
                 self._accepted(number, identity, self.kept.given[label][-1]["password"])
                 if (number, identity) in self.uses:
                     self._accepted(number, identity, self.uses[number, identity])

@@ -13,15 +13,14 @@ import ops
 import pytest
 from ops import hookcmds, testing
 
-import acl
-import app_secrets
 import constants as c
 import messages
-from acl import NO_PASSWORD
 from charms.redis_k8s.v0 import redis as library
-from relations import redis_relation
-from tests.unit.accounts import EVERYWHERE, Nodes, content, juju_password, settle
-from tests.unit.juju import APP, Juju, Related, host
+from core import acl, redis_interface
+from core.acl import NO_PASSWORD
+from model import app_secrets
+from tests.unit.support.juju import APP, Juju, Related, host
+from tests.unit.support.node_users import EVERYWHERE, Nodes, content, juju_password, settle
 from tests.unit.test_library import META
 from tests.unit.test_library import Client as Shop
 
@@ -57,7 +56,7 @@ def test_a_client_gets_a_user_that_every_node_knows(juju: Juju, nodes: Nodes):
     relate(juju)
     # It is told in the hook that makes it, by which time the nodes know it.
     assert nodes.having("relation-11") == EVERYWHERE
-    assert redis_relation.USER in juju.related[SHOP].told
+    assert redis_interface.USER in juju.related[SHOP].told
     settle(juju)
     assert nodes.having("relation-11") == EVERYWHERE
     (secret,) = juju.client_secrets
@@ -78,7 +77,7 @@ def test_an_application_that_asks_for_it_gets_another_password(juju: Juju, nodes
     settle(juju)
     before = content(juju.client_secrets[0])
     juju.related[SHOP].units = {
-        0: {**ABLE, redis_relation.TAKEN: "1", redis_relation.UNWANTED: "1"}
+        0: {**ABLE, redis_interface.TAKEN: "1", redis_interface.UNWANTED: "1"}
     }
     juju.client(0, "changed", SHOP, remote_unit=0)
     settle(juju)
@@ -130,11 +129,11 @@ def test_a_grant_that_juju_refused_is_not_repeated_at_once(
     juju.related[SHOP].told = {}
     for _ in range(3):
         juju.run(0, next_event)
-        assert juju.client_secrets == () and redis_relation.USER not in juju.related[SHOP].told
+        assert juju.client_secrets == () and redis_interface.USER not in juju.related[SHOP].told
     # It was for another reason, and the relation goes on.
     monkeypatch.setattr(app_secrets, "HOLD_S", 0.0)
     juju.update_status(0)
-    assert len(juju.client_secrets) == 1 and redis_relation.USER in juju.related[SHOP].told
+    assert len(juju.client_secrets) == 1 and redis_interface.USER in juju.related[SHOP].told
 
 
 def test_no_two_states_of_the_passwords_have_one_serial(juju: Juju, nodes: Nodes):
@@ -177,7 +176,7 @@ def test_the_library_reads_what_the_charm_writes(juju: Juju, nodes: Nodes):
     table = {line.split("`")[1] for line in _rows()}
     written = set(related.told) | {k for bag in related.said.values() for k in bag}
     own = {"egress-subnets", "ingress-address", "private-address"}
-    assert table - {redis_relation.CA, redis_relation.UNWANTED} == {*written - own}
+    assert table - {redis_interface.CA, redis_interface.UNWANTED} == {*written - own}
 
 
 def _rows() -> Iterator[str]:
@@ -226,7 +225,7 @@ def test_a_relation_that_was_suspended_has_a_user_again(juju: Juju, nodes: Nodes
     settle(juju)
     assert nodes.having("relation-11") == EVERYWHERE
     (secret,) = juju.client_secrets
-    assert juju.related[SHOP].told[redis_relation.USER] == secret.id
+    assert juju.related[SHOP].told[redis_interface.USER] == secret.id
 
 
 def test_a_unit_that_is_removed_ends_no_relation(juju: Juju, nodes: Nodes):
@@ -423,7 +422,7 @@ def test_a_client_that_came_while_no_password_could_be_read_is_served(
     for unit in range(juju.size):
         juju.update_status(unit)
     assert nodes.having("relation-11") == EVERYWHERE
-    assert redis_relation.USER in juju.related[SHOP].told
+    assert redis_interface.USER in juju.related[SHOP].told
 
 
 GOAL_STATE_FAILED = hookcmds.Error(returncode=1, cmd=["goal-state"])

@@ -14,13 +14,13 @@ import ops
 import pytest
 from ops import hookcmds, testing
 
-import acl
 import constants as c
 import messages
+from core import acl
 from relations import valkey_client
-from tests.unit.accounts import EVERYWHERE, Nodes, content, juju_password, settle
-from tests.unit.juju import APP, Juju, Related, host
-from workload import Workload
+from tests.unit.support.juju import APP, Juju, Related, host
+from tests.unit.support.node_users import EVERYWHERE, Nodes, content, juju_password, settle
+from workload.container import Workload
 
 with warnings.catch_warnings():
     # pydantic finds fault with the library's fields.

@@ -12,10 +12,10 @@ from typing import Any
 
 import pytest
 
-import acl
 import messages
+from core import acl, valkey_interface
+from core.valkey_interface import Request
 from relations import valkey_client
-from relations.valkey_client import Request
 
 
 def v1(*requests: Any) -> dict[str, str]:
@@ -97,7 +97,7 @@ def test_a_request_that_makes_no_sense_says_so_and_spoils_no_other(changes, prob
 def test_no_databag_at_all_raises_anything():
     order = random.Random(7)
     scraps = ["{", "[", "]", "null", "7", '"x"', "v0", "v1", "", "[[]]", '[{"salt": 1}]', "{}"]
-    names = ("version", "requests", *valkey_client.ALIASES, "resource", "entity-type", "salt")
+    names = ("version", "requests", *valkey_interface.ALIASES, "resource", "entity-type", "salt")
     for _ in range(5000):
         bag = {name: order.choice(scraps) for name in names if order.random() < 0.5}
         requests, _ = valkey_client.parse_requests(bag)

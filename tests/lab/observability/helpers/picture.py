@@ -19,7 +19,7 @@ from matplotlib import ticker
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 
-from relations.logs_and_dashboards import DASHBOARDS_FOLDER
+from relations.observability import DASHBOARDS_FOLDER
 from tests.prometheus import Prometheus
 
 WIDE = "Who is primary"

@@ -1,0 +1,199 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The actions on backups. Each starts the process ``backups.worker``."""
+
+import json
+import logging
+import signal
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+import ops
+
+import messages
+from actions.handling import action, must_lead
+from backups import backup_jobs, backup_storage, job
+from backups.job import JobError
+from backups.request import Manifest, Request
+from core.backups import JobState, Report, Work, name_at
+from core.options import plain
+from decisions import backup_progress, upgrade
+from errors import ActionError, AdapterError
+from loop.collect import collect
+from model.hook import Hook
+
+logger = logging.getLogger(__name__)
+
+WAIT_S = 10.0
+"""How long an action waits for a backup: nothing else happens on the unit meanwhile."""
+ASK_LIMIT_S = 100.0
+"""Longer than the retries of a store, so that their cause is shown."""
+FINISHED = "finished"
+RESULT_LIMIT_BYTES = 130_000
+"""A result is one argument of action-set, and Linux allows 128 KiB for that."""
+
+Row = dict[str, str | int]
+
+
+class BackupActions(ops.Object):
+    """Observes the actions. ``reconcile`` does what any hook does, and so renews the statuses."""
+
+    def __init__(self, charm: ops.CharmBase, hook: Hook, reconcile: Callable[[], object]):
+        super().__init__(charm, "backup-actions")
+        self._hook, self._reconcile = hook, reconcile
+        framework = self.framework
+        framework.observe(charm.on.create_backup_action, self._on_create_backup)
+        framework.observe(charm.on.cancel_backup_action, self._on_cancel_backup)
+        framework.observe(charm.on.list_backups_action, self._on_list_backups)
+        framework.observe(charm.on.restore_action, self._on_restore)
+
+    @action
+    def _on_create_backup(self, _: ops.ActionEvent) -> dict[str, str]:
+        now_s = backup_storage.now_s()
+
+        def request() -> Request:
+            return replace(backup_storage.request(self._hook, Work.BACKUP), began_s=now_s)
+
+        report = self._run(Report(Work.BACKUP, name_at(now_s), now_s), request)
+        status = FINISHED if report.state is JobState.DONE else "running"
+        return {"backup-id": report.name, "backup-status": status}
+
+    @action
+    def _on_cancel_backup(self, _: ops.ActionEvent) -> dict[str, str]:
+        if not job.cancel():
+            raise ActionError(messages.NO_JOB)
+        job.wait(WAIT_S)
+        report = job.reports()[-1]
+        is_late = report.state in (JobState.DONE, JobState.LOADS)
+        if not is_late:
+            # It handles no signal while it waits for a store that does not answer.
+            job.cancel(signal.SIGKILL)
+            job.wait(WAIT_S)
+            if not report.has_ended:
+                job.save(job.cancelled(report))
+        self._reconcile()
+        if is_late:
+            raise ActionError(messages.TOO_LATE)
+        return {}
+
+    @action
+    def _on_list_backups(self, event: ops.ActionEvent) -> dict[str, str]:
+        request = backup_storage.request(self._hook, Work.LIST)
+        try:
+            printed, logged = job.ask("backups.worker", request.encode(), ASK_LIMIT_S)
+        except JobError as e:
+            text = messages.NOT_LISTED.format(reason=e)
+            logger.warning("%s", text)
+            raise ActionError(text) from e
+        rows = [_row(Manifest.decode(each), self.model.name) for each in json.loads(printed)]
+        text, left_out = _fitted(rows, _json if event.params.get("output") == "json" else _table)
+        if warning := "; ".join(part for part in (logged, left_out) if part):
+            logger.warning("%s", warning)
+            return {"backups": text, "warning": warning}
+        return {"backups": text}
+
+    @action
+    def _on_restore(self, event: ops.ActionEvent) -> dict[str, str]:
+        must_lead(self._hook)
+        name, saves = plain(event.params["backup-id"]), not event.params.get("skip-backup")
+        now_s = backup_storage.now_s()
+
+        def request() -> Request:
+            state = collect(self._hook)
+            if units := state.units(upgrade.hosts_not_refreshed(state)):
+                # The agent of each pod takes part.
+                raise JobError(messages.WHY_REFRESHING.format(units=units))
+            found = backup_storage.request(self._hook, Work.RESTORE)
+            return replace(found, began_s=now_s, restores=name, saves=saves)
+
+        report = self._run(Report(Work.RESTORE, name, now_s), request)
+        saved_as = name_at(now_s) if saves else "none"
+        results = {"restore": f"initiated for {name}", "saved-as": saved_as}
+        return {**results, "warning": report.warning} if report.warning else results
+
+    def _run(self, report: Report, make_request: Callable[[], Request]) -> Report:
+        """Start a job, and return its report after a while.
+
+        Raises:
+            AdapterError: it cannot start, or has failed.
+        """
+        try:
+            request = make_request()
+        except AdapterError as e:
+            backup_jobs.refuse(self._hook, report, e)
+        else:
+            backup_jobs.start(self._hook, request)
+            # At once: the status may still show how the job before has ended.
+            self.model.unit.status = ops.MaintenanceStatus(backup_progress.progress(report))
+            job.wait(WAIT_S)
+            backup_jobs.log_ends(self._hook)
+        # First: the schedule may start the next job.
+        report = job.latest(report.work) or report
+        self._reconcile()
+        if report.state in (JobState.FAILED, JobState.CANCELLED):
+            raise ActionError(report.text)
+        return report
+
+
+# The list
+
+
+def _bare_row(name: str | int) -> Row:
+    return {"backup-id": name, "backup-status": FINISHED}
+
+
+def _row(manifest: Manifest, own_model: str) -> Row:
+    """Leave out what the manifest does not say."""
+    details = {
+        "application": manifest.application or None,
+        "model": manifest.model if manifest.model not in ("", own_model) else None,
+        "size": manifest.bytes,
+        "keys": manifest.keys,
+    }
+    known = {key: value for key, value in details.items() if value is not None}
+    return {**_bare_row(manifest.backup_id), **known}
+
+
+def _json(rows: Sequence[Row]) -> str:
+    return json.dumps(rows, separators=(",", ":"))
+
+
+def _table(rows: Sequence[Row]) -> str:
+    if not rows:
+        return "No backups found."
+    head = ["backup-id", "backup-status", "application", "size", "keys"]
+    cells = [head, *map(_cells, rows)]
+    widths = [max(len(line[column]) for line in cells) for column in range(len(head))]
+    lines = [" | ".join(map(str.ljust, line, widths)).rstrip(" |") for line in cells]
+    return "\n".join([lines[0], "-" * len(lines[0]), *lines[1:]])
+
+
+def _cells(row: Row) -> list[str]:
+    application = ".".join(str(row[key]) for key in ("model", "application") if key in row)
+    size = _size(int(row["size"])) if "size" in row else ""
+    return [str(row["backup-id"]), FINISHED, application, size, str(row.get("keys", ""))]
+
+
+def _size(size_bytes: int) -> str:
+    for unit, power in (("GB", 9), ("MB", 6), ("kB", 3)):
+        if size_bytes >= 10**power:
+            return f"{size_bytes / 10**power:.1f} {unit}"
+    return f"{size_bytes} B"
+
+
+def _fitted(rows: Sequence[Row], render: Callable[[Sequence[Row]], str]) -> tuple[str, str]:
+    """Return a list that fits a result, and what it lacks. The oldest lose their details first."""
+    bare = [_bare_row(row["backup-id"]) for row in rows]
+    detailed = listed = len(rows)
+    while True:
+        text = render([*rows[:detailed], *bare[detailed:listed]])
+        if len(text.encode()) <= RESULT_LIMIT_BYTES:
+            break
+        if detailed:
+            detailed = detailed * 9 // 10
+        else:
+            listed = listed * 49 // 50
+    if detailed == len(rows):
+        return text, ""
+    return text, messages.LIST_CUT.format(all=len(rows), listed=listed, detailed=detailed)

@@ -1,0 +1,168 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The actions on the state of the application, its passwords, its primary and its data."""
+
+import json
+
+import ops
+
+import constants as c
+import messages
+from actions.handling import action, must_lead
+from actions.overview import service_results, status_rows, status_table
+from core import acl, passwords
+from core.options import plain
+from core.state import ClusterState
+from core.steps import PermitRepair
+from core.triggers import Overview, Routine, Switchover
+from decisions import password_rotation, plan, upgrade
+from decisions.recovery import START_EMPTY, has_lost_all, what_is_left, why_no_repair
+from errors import ActionError, CredentialsRefusedError, SecretRefusedError
+from loop.collect import collect
+from loop.reconciler import ask_again, execute, reconcile
+from model.hook import Hook
+from workload.redis_node import formats
+
+
+class Actions(ops.Object):
+    """Observes the actions."""
+
+    def __init__(self, charm: ops.CharmBase, hook: Hook):
+        super().__init__(charm, "actions")
+        self._hook = hook
+        framework = self.framework
+        framework.observe(charm.on.check_service_action, self._on_check_service)
+        framework.observe(charm.on.status_action, self._on_status)
+        framework.observe(charm.on.get_initial_admin_password_action, self._on_get_admin_password)
+        framework.observe(charm.on.get_sentinel_password_action, self._on_get_sentinel_password)
+        framework.observe(charm.on.rotate_passwords_action, self._on_rotate_passwords)
+        framework.observe(charm.on.switchover_action, self._on_switchover)
+        framework.observe(charm.on.pre_refresh_check_action, self._on_pre_refresh_check)
+        framework.observe(charm.on.start_empty_action, self._on_start_empty)
+        framework.observe(charm.on.repair_data_action, self._on_repair_data)
+
+    @action
+    def _on_check_service(self, _: ops.ActionEvent) -> dict[str, str]:
+        return service_results(collect(self._hook))
+
+    @action
+    def _on_status(self, _: ops.ActionEvent) -> dict[str, str]:
+        state = collect(self._hook, Overview())
+        rows = status_rows(state)
+        primary = state.unit(state.agreed_primary)
+        return {"primary": primary, "table": status_table(rows), "json": json.dumps(rows)}
+
+    # Passwords
+
+    @action
+    def _on_get_admin_password(self, _: ops.ActionEvent) -> dict[str, str]:
+        credentials = self._credentials()
+        name = credentials.administrator(c.REDIS)
+        return {"redis-password": credentials[acl.ADMIN], "username": name}
+
+    @action
+    def _on_get_sentinel_password(self, _: ops.ActionEvent) -> dict[str, str]:
+        return {"sentinel-password": self._credentials()[acl.SENTINEL_ADMIN]}
+
+    def _credentials(self) -> acl.Credentials:
+        try:
+            content = self._hook.peers.secret()
+        except CredentialsRefusedError as e:
+            raise ActionError(messages.PASSWORDS_REFUSED) from e
+        if content is None:
+            raise ActionError(messages.PASSWORDS_NOT_MADE)
+        return passwords.parse(content)
+
+    @action
+    def _on_rotate_passwords(self, event: ops.ActionEvent) -> dict[str, str]:
+        must_lead(self._hook)
+        state, user = collect(self._hook), plain(event.params.get("user", ""))
+        credentials, chosen = state.credentials, state.passwords.wanted
+        if acl.is_relation_user(user):
+            users = sorted(each.name for each in credentials.relation_users) if credentials else []
+            if user not in users:
+                there = ", ".join(users) or "none"
+                raise ActionError(messages.NO_SUCH_RELATION.format(user=user, users=there))
+        elif user and user not in acl.NAMES:
+            names = ", ".join(acl.NAMES)
+            raise ActionError(messages.NO_SUCH_USER.format(user=user, users=names))
+        elif user in chosen:
+            raise ActionError(messages.CHOSEN_ELSEWHERE.format(user=user))
+        # An application that has not taken the last one would be shut out. By the interface
+        # valkey-client nobody says that it has, so there is nothing to wait for.
+        is_taken = not credentials or user not in credentials.previous or acl.is_valkey_user(user)
+        if not (is_taken and password_rotation.is_settled(state)):
+            apps = (each.app for each in state.clients.related if each.user == user)
+            on = state.units(password_rotation.hosts_behind(state)) or ", ".join(apps) or state.app
+            raise ActionError(messages.STILL_ROTATING.format(units=on))
+        names = [user] if user else [name for name in acl.NAMES if name not in chosen]
+        try:
+            execute(self._hook, password_rotation.RenewPasswords(tuple(names)), state)
+        except SecretRefusedError as e:
+            raise ActionError(messages.REFUSED_SECRET.format(reason=e)) from e
+        ask_again(self._hook, (messages.WHY_ROTATING,), state)
+        return {"users": ", ".join(names)}
+
+    # The primary and its data
+
+    @action
+    def _on_switchover(self, event: ops.ActionEvent) -> dict[str, str]:
+        must_lead(self._hook)
+        unit, hosts = plain(event.params.get("unit", "")), self._hook.hosts
+        state = collect(self._hook)
+        targets = [hosts.unit(h) for h in state.planned if h != state.agreed_primary]
+        if unit and unit not in (*targets, hosts.unit(state.agreed_primary or state.host)):
+            raise ActionError(messages.NO_SUCH_UNIT.format(unit=unit, units=", ".join(targets)))
+        after = self._switch(state, hosts.of(unit) if unit else None)
+        return {"primary": hosts.unit(str(after.agreed_primary))}
+
+    def _switch(self, state: ClusterState, target: str | None = None) -> ClusterState:
+        """Move the primary role, to a host or to anybody fit."""
+        after = reconcile(self._hook, Switchover(target))
+        primary = after.agreed_primary
+        if primary is None or (primary != target if target else primary == state.agreed_primary):
+            reason = (
+                after.handover_problem
+                or plan.first_reason_to_wait(after)
+                or messages.WHY_OUT_OF_TIME
+            )
+            raise ActionError(messages.NOT_SWITCHED.format(reason=after.in_units(reason)))
+        return after
+
+    @action
+    def _on_pre_refresh_check(self, _: ops.ActionEvent) -> dict[str, str]:
+        must_lead(self._hook)
+        state = collect(self._hook)
+        reason = upgrade.why_not_now(state)
+        if reason is not None:
+            raise ActionError(messages.NOT_NOW.format(reason=state.in_units(reason)))
+        # Pods are replaced from the highest number down.
+        last = state.planned[0]
+        if state.agreed_primary != last:
+            state = self._switch(state, last)
+        return upgrade.outlook(state, formats([last], state).get(last))
+
+    @action
+    def _on_start_empty(self, event: ops.ActionEvent) -> dict[str, str]:
+        must_lead(self._hook)
+        app = self._hook.model.app.name
+        if plain(event.params["application"]) != app:
+            raise ActionError(messages.NOT_CONFIRMED.format(app=app))
+        state = collect(self._hook)
+        if not has_lost_all(state):
+            raise ActionError(messages.NOT_ALL_LOST.format(reason=what_is_left(state)))
+        execute(self._hook, START_EMPTY, state)
+        reconcile(self._hook, Routine())
+        return {"primary": state.unit(state.recorded_primary)}
+
+    @action
+    def _on_repair_data(self, event: ops.ActionEvent) -> dict[str, str]:
+        confirmed, state = event.params["bytes"], collect(self._hook)
+        reason = why_no_repair(state, confirmed)
+        if reason is not None:
+            raise ActionError(reason)
+        assert state.volume.damage
+        total = state.volume.damage.total
+        execute(self._hook, PermitRepair(confirmed), state)
+        return {"before": str(total), "after": str(total - confirmed)}

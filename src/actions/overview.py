@@ -1,0 +1,118 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the actions ``check-service`` and ``status`` return."""
+
+import time
+from collections.abc import Mapping, Sequence
+
+import constants as c
+from core.nodes import RedisView
+from core.state import ClusterState
+from decisions import health
+from decisions.health import is_serving, sentinel_is_right
+
+
+def service_results(state: ClusterState) -> dict[str, str]:
+    """Return what check-service says of this unit."""
+    redis, sentinel = state.own_redis, state.own_sentinel
+    results = {"result": "Service is not running", "sentinel": "no answer"}
+    for kind in (c.REDIS, c.SENTINEL):
+        if reply := health.error_reply(state, kind, state.host):
+            results[f"{kind}-error"] = reply
+    if redis is not None:
+        results["role"] = redis.role
+        if is_serving(redis):
+            results["result"] = "Service is running"
+        if not redis.is_primary:
+            results["primary"] = str(redis.primary_host)
+            results["primary-unit"] = state.unit(redis.primary_host)
+            results["link"] = "up" if redis.link_up else "down"
+        else:
+            outside = sum(not state.is_unit(host) for host in redis.replicas)
+            results["replicas-in-sync"] = str(max(0, redis.connected_replicas - outside))
+            # The name that older scripts read.
+            results["replicas-in-step"] = results["replicas-in-sync"]
+    if sentinel is not None:
+        results["sentinel"] = "running"
+        results["sentinel-primary"] = sentinel.primary_host or "none"
+        if sentinel.primary_host:
+            results["sentinel-primary-unit"] = state.unit(sentinel.primary_host)
+        results["sentinel-quorum"] = str(sentinel.quorum)
+        results["sentinel-majority"] = "yes" if sentinel.has_majority else "no"
+        results["sentinel-replicas"] = str(len(sentinel.replicas))
+        results["sentinel-others"] = str(len(sentinel.others))
+    return results
+
+
+COLUMNS = {
+    "unit": "unit",
+    "role": "role",
+    "link": "link",
+    "behind": "behind-bytes",
+    "offset": "offset-bytes",
+    "memory": "memory-bytes",
+    "version": "version",
+    "up": "up-seconds",
+    "sentinel": "sentinel",
+    "sentinel-primary": "sentinel-primary",
+    "certificate-end": "certificate-end",
+}
+"""By key of a row: its head in the table."""
+
+Row = Mapping[str, str | int | None]
+"""By column; None: not known."""
+
+
+def status_rows(state: ClusterState) -> list[Row]:
+    """Return one row for each unit, those that leave last."""
+    primaries = [view for view in state.redis.values() if view.is_primary]
+    reached = max((view.offset_bytes for view in primaries), default=None)
+    hosts = [*state.planned, *sorted(state.leaving)]
+    return [_row(state, host, reached) for host in hosts]
+
+
+def _row(state: ClusterState, host: str, reached: int | None) -> Row:
+    redis, sentinel = state.redis.get(host), state.sentinels.get(host)
+    row: dict[str, str | int | None] = dict.fromkeys(COLUMNS)
+    row["unit"] = state.unit(host)
+    if (record := state.tls.records.get(host)) and record.redis_expires:
+        row["certificate-end"] = time.strftime("%Y-%m-%d", time.gmtime(record.redis_expires))
+    if redis is None:
+        row["role"] = "loading" if state.is_loading(host) else _missed(state, c.REDIS, host)
+    else:
+        row["role"] = redis.role
+        row["link"] = _link(redis)
+        row["offset"], row["memory"] = redis.offset_bytes, redis.memory_bytes
+        row["version"], row["up"] = redis.version, redis.uptime_s
+        if not redis.is_primary and reached is not None:
+            row["behind"] = max(0, reached - redis.offset_bytes)
+    if sentinel is None:
+        row["sentinel"] = _missed(state, c.SENTINEL, host)
+    elif not sentinel.has_majority:
+        row["sentinel"] = "no majority"
+    else:
+        row["sentinel"] = "ok" if sentinel_is_right(state, sentinel, host) else "settling"
+    row["sentinel-primary"] = sentinel and state.unit(sentinel.primary_host)
+    return row
+
+
+def _missed(state: ClusterState, kind: str, host: str) -> str:
+    return "refuses" if (kind, host) in state.replies else "no answer"
+
+
+def _link(redis: RedisView) -> str:
+    if redis.is_primary:
+        return "refuses writes" if redis.refuses_writes else "-"
+    return "up" if redis.link_up else "down"
+
+
+def status_table(found: Sequence[Row]) -> str:
+    """Return rows as text, a line each below the names of the columns; ``-`` is not known."""
+    texts = (["-" if row[key] is None else str(row[key]) for key in COLUMNS] for row in found)
+    lines = [list(COLUMNS.values()), *texts]
+    widths = [max(len(line[number]) for line in lines) for number in range(len(COLUMNS))]
+    return "\n".join(
+        "  ".join(text.ljust(width) for text, width in zip(line, widths, strict=True)).rstrip()
+        for line in lines
+    )

@@ -1,0 +1,126 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Where backups go, by the relation with one integrator of object stores; and what hooks see.
+
+Source: https://github.com/canonical/object-storage-integrator
+"""
+
+import logging
+import os
+import re
+import time
+
+import ops
+
+import constants as c
+import messages
+from backups import job
+from backups.job import JobError
+from backups.request import Origin, Request, StoreSettings
+from core.backups import BackupsView, Work
+from core.state import ClusterState
+from errors import AdapterError
+from model.hook import Hook
+
+logger = logging.getLogger(__name__)
+
+KINDS = {"s3-credentials": "s3", "azure-credentials": "azure", "gcs-credentials": "gcs"}
+"""The kind of store by relation."""
+NEEDED = {
+    "s3": {"bucket", "access-key", "secret-key"},
+    "azure": {"container", "storage-account", "secret-key"},
+    "gcs": {"bucket", "secret-key"},
+}
+_KEY = re.compile("AGE-SECRET-KEY-1[0-9A-Z]{58}")
+
+
+class StoreAwaitedError(JobError):
+    """The related integrator has not answered yet."""
+
+
+def observe(hook: Hook) -> None:
+    """Have the libraries ask the related integrators, and observe their events."""
+    related = [name for name in KINDS if hook.relations(name)]
+    if not related:
+        return
+    # Only an application with a store needs it.
+    import object_storage
+
+    libraries = {
+        "s3": object_storage.S3Requirer,
+        "azure": object_storage.AzureStorageRequirer,
+        "gcs": object_storage.GCSRequirer,
+    }
+    hook.stores = {KINDS[name]: libraries[KINDS[name]](hook.charm, name) for name in related}
+
+
+def now_s() -> float:
+    return time.time()
+
+
+def view(hook: Hook, state: ClusterState) -> BackupsView:
+    is_wanted = bool(hook.stores or state.config.accepted["backup-schedule"])
+    problem, is_store_awaited = None, False
+    # Only the leader shows it, and reading secrets takes time.
+    if is_wanted and state.is_leader:
+        try:
+            request(hook, Work.BACKUP)
+        except StoreAwaitedError:
+            is_store_awaited = True
+        except AdapterError as e:
+            problem = str(e)
+    restoring = frozenset(hook.peers.unit_data(c.RESTORING_KEY))
+    return BackupsView(is_wanted, problem, is_store_awaited, job.reports(), restoring, now_s())
+
+
+def request(hook: Hook, work: Work) -> Request:
+    """Return a request for the process ``backups.worker`` with the store and the keys of backups.
+
+    Raises:
+        AdapterError: nothing can be stored; the text says what to do.
+    """
+    model = hook.model
+    origin = Origin(
+        application=model.app.name,
+        model=model.name,
+        unit=model.unit.name,
+        revision=hook.version,
+        # An application that is deployed again has the same names, and another peer relation.
+        deployment=f"{model.uuid}/{hook.peers.relation_id}",
+    )
+    return Request(work, _store(hook), origin, _keys(hook))
+
+
+def _store(hook: Hook) -> StoreSettings:
+    if not hook.stores:
+        raise JobError(messages.NO_STORE)
+    if len(hook.stores) > 1:
+        raise JobError(messages.MANY_STORES)
+    ((kind, library),) = hook.stores.items()
+    try:
+        # Not get_storage_connection_info, which makes numbers of a key 12345678 or a path 1.10.
+        info = next(iter(library.fetch_relation_data().values()), {})
+    except ops.ModelError as e:
+        logger.warning("Juju does not return the keys of the store: %s", e)
+        info = {}
+    present = {key for key in NEEDED[kind] if info.get(key)}
+    if not present:
+        raise StoreAwaitedError(messages.STORE_AWAITED)
+    if present != NEEDED[kind]:
+        raise JobError(messages.BAD_STORE)
+    names = {each: f"JUJU_CHARM_{each.upper()}_PROXY" for each in ("http", "https", "no")}
+    proxies = {each: url for each, name in names.items() if (url := os.environ.get(name))}
+    return StoreSettings(kind, dict(info), proxies)
+
+
+def _keys(hook: Hook) -> str:
+    """Return the keys of the operator, the one for new backups first; empty: there are none."""
+    secret_id = str(hook.config.get("backup-key", ""))
+    if not secret_id:
+        return ""
+    content = hook.peers.operators_secret("backup-key", secret_id)
+    keys = _KEY.findall(re.sub("#.*\n", "", "\n".join(content.values())))
+    if not keys:
+        raise JobError(messages.NO_KEY)
+    return "\n".join(keys)

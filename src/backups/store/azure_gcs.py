@@ -1,0 +1,151 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A container of Azure Blob Storage or a bucket of Google Cloud Storage, by obstore."""
+
+import contextlib
+import re
+from collections.abc import Callable, Iterable, Iterator
+from datetime import timedelta
+from typing import TYPE_CHECKING, TypeVar
+
+from obstore.exceptions import BaseError
+from obstore.store import AzureStore, GCSStore
+
+from backups.store import transport
+from backups.store.failures import LONGEST_PAUSE_S, Refusal, Retries, StoreError, TransientError
+from backups.store.settings import AzureSettings, GcsSettings, Route
+
+if TYPE_CHECKING:
+    from obstore.store import ClientConfig, RetryConfig
+
+_PART_LIMIT = timedelta(minutes=5)
+_STATUS = re.compile(r"status code: (\d{3})[^:]*:?(.*)", re.DOTALL)
+_SYSTEM_MESSAGE = re.compile(r'(?:message|error): "([^"]+)"')
+_TLS_PROBLEM = re.compile(r"(InvalidCertificate|InvalidMessage|AlertReceived)\(([\w\s(]+)")
+
+T = TypeVar("T")
+
+
+class AzureOrGcsBucket:
+    def __init__(self, settings: AzureSettings | GcsSettings, retries: Retries):
+        self._settings = settings
+        self._retries = retries
+        self._address = settings.route.address
+        # obstore would also repeat a request that has failed for the certificate. So it repeats
+        # only the parts of a stream, which nobody else can send again.
+        part_retries: RetryConfig = {
+            "max_retries": 10_000,
+            "retry_timeout": timedelta(seconds=retries.limit_s),
+            "backoff": {
+                "init_backoff": timedelta(seconds=0.1),
+                "max_backoff": timedelta(seconds=LONGEST_PAUSE_S),
+                "base": 2,
+            },
+        }
+        try:
+            self._client = _client(settings, {"max_retries": 0}, has_large_requests=False)
+            self._uploader = _client(settings, part_retries, has_large_requests=True)
+        except (BaseError, ValueError):
+            # The other settings are checked, and the text of obstore may quote the key.
+            raise StoreError("secret-key: the key in it is incomplete or damaged") from None
+
+    def keys(self, prefix: str) -> Iterator[str]:
+        found = self._request(lambda: self._client.list_with_delimiter(prefix or None))
+        # obstore drops the slash from the object that some programs make for a folder.
+        return (each["path"] for each in found["objects"] if each["path"].startswith(prefix))
+
+    def read(self, key: str) -> bytes:
+        return self._request(lambda: bytes(self._client.get(key).bytes()))
+
+    def read_range(self, key: str, start: int, end: int) -> bytes:
+        return self._request(lambda: bytes(self._client.get_range(key, start=start, end=end)))
+
+    def size(self, key: str) -> int:
+        # Not by HEAD, whose refusal has no body and so no cause. The content is not read.
+        return self._request(lambda: self._client.get(key).meta["size"])
+
+    def delete(self, key: str) -> None:
+        self._request(lambda: self._client.delete(key))
+
+    def write(
+        self, key: str, content: bytes | Iterable[bytes], part_bytes: int, parts_at_once: int
+    ) -> None:
+        if isinstance(content, bytes):
+            self._request(lambda: self._client.put(key, content))
+            return
+        with self._store_errors():
+            self._uploader.put(key, content, chunk_size=part_bytes, max_concurrency=parts_at_once)
+
+    def _request(self, call: Callable[[], T]) -> T:
+        def attempt() -> T:
+            with self._store_errors():
+                return call()
+
+        return self._retries.run(attempt)
+
+    @contextlib.contextmanager
+    def _store_errors(self) -> Iterator[None]:
+        try:
+            yield
+        except (BaseError, ValueError, OSError) as e:
+            raise self._error(str(e)) from e
+
+    def _error(self, text: str) -> StoreError:
+        """Find the cause in a text of obstore, which has no other place for it."""
+        summary, _, details = text.partition("\n\nDebug source")
+        if refused := _STATUS.search(summary):
+            refusal = Refusal.parse(int(refused[1]), refused[2], [self._settings.secret_key])
+            return refusal.error(self._address)
+        if tls := _TLS_PROBLEM.search(details):
+            problem = " ".join(re.findall(r"\w+", tls[2]))
+            if tls[1] == "InvalidCertificate":
+                return StoreError(f"{self._address}: its certificate is not accepted: {problem}")
+            return StoreError(f"{self._address}: TLS failed: {problem}")
+        if "invalid path" in summary:
+            problem = " ".join(summary.split())
+            return StoreError(f"{self._address}: {problem}; rename it, or choose another path")
+        cause = " ".join(summary.rpartition(" - ")[2].split())
+        if "HttpError" not in details:
+            return StoreError(f"{self._address}: {cause}")
+        if "kind: Timeout" in details:
+            cause = "timed out"
+        elif messages := _SYSTEM_MESSAGE.findall(details):
+            cause = messages[-1]
+        elif "IncompleteMessage" in details:
+            cause = "the connection ended before the whole answer"
+        return TransientError(f"{self._address}: {cause}")
+
+
+def _client(
+    settings: AzureSettings | GcsSettings, retries: "RetryConfig", has_large_requests: bool
+) -> AzureStore | GCSStore:
+    options = _client_options(settings.route)
+    if not has_large_requests:
+        # This limit also runs while a request is sent.
+        options["read_timeout"] = timedelta(seconds=transport.SILENCE_S)
+    if isinstance(settings, GcsSettings):
+        return GCSStore(
+            settings.bucket,
+            service_account_key=settings.secret_key,
+            client_options=options,
+            retry_config=retries,
+        )
+    return AzureStore(
+        settings.container,
+        endpoint=str(settings.route.url),
+        account_name=settings.account,
+        account_key=settings.secret_key,
+        client_options=options,
+        retry_config=retries,
+    )
+
+
+def _client_options(route: Route) -> "ClientConfig":
+    options: ClientConfig = {"allow_http": True, "timeout": _PART_LIMIT}
+    if route.certificates:
+        options["root_certificate"] = route.certificates
+    if proxy := route.proxy:
+        login = f"{proxy.login}@" if proxy.login else ""
+        options["proxy_url"] = f"{proxy.url.scheme}://{login}{proxy.url.netloc}"
+    return options

@@ -1,0 +1,238 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A bucket of S3 or a compatible store, by the requests that all of them have.
+
+No library fits. obstore rejects a self-signed certificate that is marked as an authority, fails
+a whole list for one key with ``//``, and cannot abort an upload. botocore and minio would add
+hundreds of files, each of which Juju writes to the disk whenever a pod starts.
+"""
+
+import base64
+import contextlib
+import hashlib
+import itertools
+import logging
+import re
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping
+from concurrent.futures import Future, ThreadPoolExecutor
+from datetime import datetime, timezone
+from urllib.parse import quote, unquote_plus
+from xml.etree import ElementTree
+from xml.etree.ElementTree import Element
+
+from backups.store import transport
+from backups.store.failures import MissingError, Refusal, Retries, StoreError, element
+from backups.store.settings import DEFAULT_REGION, S3Settings
+from backups.store.signature import Request, signed_headers
+from backups.store.transport import Response, Transport
+
+logger = logging.getLogger(__name__)
+
+_COMPLETION_SILENCE_S = 300.0
+"""Some stores answer only when they have joined all parts."""
+_NOT_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]|&#(?:x([0-9a-fA-F]+)|([0-9]+));")
+_REGION_CODES = {
+    "AuthorizationHeaderMalformed",
+    "IllegalLocationConstraintException",
+    "InvalidRegion",
+    "InvalidRegionName",
+    "PermanentRedirect",
+}
+_ADVICE = {
+    "InvalidAccessKeyId": "check access-key",
+    "NoSuchBucket": "create it, or check bucket",
+    "RequestTimeTooSkewed": "set the clock of the Kubernetes node or of the store",
+    "SignatureDoesNotMatch": "check secret-key and region",
+}
+
+
+class S3Bucket:
+    def __init__(self, settings: S3Settings, retries: Retries):
+        self._settings = settings
+        self._region = settings.region or DEFAULT_REGION
+        self._retries = retries
+        self._transport = Transport(settings.route)
+        self._address = settings.route.address
+
+    def keys(self, prefix: str) -> Iterator[str]:
+        """Yield the keys that begin with a prefix and have no further slash."""
+        query = {"list-type": "2", "prefix": prefix, "delimiter": "/", "encoding-type": "url"}
+        while True:
+            page = self._document(self._request("GET", query=query), "ListBucketResult")
+            is_encoded = page.findtext("{*}EncodingType") == "url"
+            for each in page.iterfind("{*}Contents/{*}Key"):
+                yield unquote_plus(each.text or "") if is_encoded else each.text or ""
+            if page.findtext("{*}IsTruncated") != "true":
+                return
+            query["continuation-token"] = self._field(page, "NextContinuationToken")
+
+    def read(self, key: str) -> bytes:
+        return self._request("GET", key).body
+
+    def read_range(self, key: str, start: int, end: int) -> bytes:
+        body = self._request("GET", key, headers={"range": f"bytes={start}-{end - 1}"}).body
+        if len(body) != end - start:
+            raise StoreError(f"{self._address}: it sent {len(body)} bytes for {end - start}")
+        return body
+
+    def size(self, key: str) -> int:
+        # Not by HEAD, whose refusal has no body and so no cause.
+        response = self._request("GET", key, headers={"range": "bytes=0-0"}, accepted=416)
+        if response.status == 416:
+            return 0
+        total = response.headers.get("content-range", "").rpartition("/")[2]
+        return int(total) if total.isdecimal() else len(response.body)
+
+    def delete(self, key: str) -> None:
+        self._request("DELETE", key)
+
+    def write(
+        self, key: str, content: bytes | Iterable[bytes], part_bytes: int, parts_at_once: int
+    ) -> None:
+        parts = _split([content] if isinstance(content, bytes) else content, part_bytes)
+        first = next(parts, b"")
+        if len(first) < part_bytes:
+            self._request("PUT", key, body=first)
+            return
+        response = self._request("POST", key, {"uploads": ""})
+        upload = self._field(self._document(response, "InitiateMultipartUploadResult"), "UploadId")
+        try:
+            etags = self._send_parts(key, upload, itertools.chain([first], parts), parts_at_once)
+            self._complete(key, upload, etags)
+        except BaseException:
+            try:
+                self._abort(key, upload)
+            except StoreError as e:
+                logger.warning("The parts of %s stay in the store: %s", key, e)
+            raise
+
+    def abort_uploads(self, key: str) -> None:
+        response = self._request("GET", query={"uploads": "", "prefix": key})
+        for each in self._document(response, "ListMultipartUploadsResult").iterfind("{*}Upload"):
+            if each.findtext("{*}Key") == key:
+                self._abort(key, self._field(each, "UploadId"))
+
+    # An upload in parts
+
+    def _send_parts(
+        self, key: str, upload: str, parts: Iterable[bytes], at_once: int
+    ) -> list[str]:
+        """Return the ETag of each part. No more parts are read than can be sent."""
+        etags: list[str] = []
+        sending: deque[Future[str]] = deque()
+        with ThreadPoolExecutor(at_once) as pool:
+            for number, part in enumerate(parts, start=1):
+                if len(sending) == at_once:
+                    etags.append(sending.popleft().result())
+                sending.append(pool.submit(self._send_part, key, upload, number, part))
+            return etags + [each.result() for each in sending]
+
+    def _send_part(self, key: str, upload: str, number: int, part: bytes) -> str:
+        query = {"partNumber": str(number), "uploadId": upload}
+        return self._request("PUT", key, query, body=part).headers.get("etag", "")
+
+    def _complete(self, key: str, upload: str, etags: list[str]) -> None:
+        root = Element("CompleteMultipartUpload", xmlns="http://s3.amazonaws.com/doc/2006-03-01/")
+        for number, etag in enumerate(etags, start=1):
+            part = ElementTree.SubElement(root, "Part")
+            ElementTree.SubElement(part, "PartNumber").text = str(number)
+            ElementTree.SubElement(part, "ETag").text = etag
+        body = ElementTree.tostring(root)
+        response = self._request(
+            "POST", key, {"uploadId": upload}, body=body, silence_s=_COMPLETION_SILENCE_S
+        )
+        self._document(response, "CompleteMultipartUploadResult")
+
+    def _abort(self, key: str, upload: str) -> None:
+        with contextlib.suppress(MissingError):
+            self._request("DELETE", key, {"uploadId": upload})
+
+    # Requests and responses
+
+    def _request(
+        self,
+        method: str,
+        key: str = "",
+        query: Mapping[str, str] | None = None,
+        *,
+        headers: Mapping[str, str] | None = None,
+        body: bytes = b"",
+        accepted: int | None = None,
+        silence_s: float | None = None,
+    ) -> Response:
+        """Return the response for a key or the bucket, if it is a success or ``accepted``."""
+        settings, url = self._settings, self._settings.route.url
+        headers = {**(headers or {}), "host": url.netloc}
+        if method == "PUT":
+            # A bucket with Object Lock needs a checksum, and every store knows this one.
+            digest = hashlib.md5(body, usedforsecurity=False).digest()
+            headers["content-md5"] = base64.b64encode(digest).decode()
+        path = f"{url.path}/{quote(key)}" if key else url.path or "/"
+        request = Request(method, path, query or {}, headers, body)
+
+        def attempt() -> Response:
+            now = datetime.now(timezone.utc)
+            signed = signed_headers(
+                request, settings.access_key, settings.secret_key, self._region, now
+            )
+            response = self._transport.send(
+                method, request.target, signed, body, silence_s or transport.SILENCE_S
+            )
+            # S3 sends the status 200 before it knows whether it can complete an upload.
+            has_failed_late = method == "POST" and b"<Error>" in response.body
+            if has_failed_late or (response.status >= 300 and response.status != accepted):
+                raise self._error(response)
+            return response
+
+        return self._retries.run(attempt)
+
+    def _error(self, response: Response) -> StoreError:
+        body = response.body.decode(errors="replace")
+        keys = [self._settings.access_key, self._settings.secret_key]
+        refusal = Refusal.parse(response.status, body, keys)
+        region = response.headers.get("x-amz-bucket-region") or element(body, "Region")
+        has_other_region = region not in ("", self._region)
+        if refusal.code in _REGION_CODES or (has_other_region and refusal.code not in _ADVICE):
+            advice = f"set region={region}" if has_other_region else "check region"
+        elif not refusal.code and response.status < 500:
+            advice = "check endpoint"
+        else:
+            advice = _ADVICE.get(refusal.code, "")
+        if "region" in advice and not self._settings.region:
+            advice += f" (no region is set, so {DEFAULT_REGION} was used)"
+        return refusal.error(self._address, advice)
+
+    def _document(self, response: Response, name: str) -> Element:
+        """Return the XML of a response, whose root has to have a name."""
+        text = _NOT_XML.sub(_xml_character, response.body.decode(errors="replace"))
+        with contextlib.suppress(ElementTree.ParseError):
+            root = ElementTree.fromstring(text.strip())
+            if root.tag.rpartition("}")[2] == name:
+                return root
+        raise StoreError(f"{self._address}: the answer is no {name} of S3; check endpoint")
+
+    def _field(self, parent: Element, name: str) -> str:
+        if text := parent.findtext(f"{{*}}{name}"):
+            return text
+        raise StoreError(f"{self._address}: the answer has no {name}")
+
+
+def _xml_character(found: re.Match[str]) -> str:
+    """Replace a character that keys may have and XML may not: some stores do not encode them."""
+    number = int(found[1], 16) if found[1] else int(found[2] or 0)
+    is_allowed = 0x20 <= number < 0xD800 or 0xE000 <= number < 0xFFFE or 0xFFFF < number < 0x110000
+    return found[0] if is_allowed else "\ufffd"
+
+
+def _split(blocks: Iterable[bytes], part_bytes: int) -> Iterator[bytes]:
+    """Yield parts of one size, as some stores demand, and last the shorter rest."""
+    buffer = bytearray()
+    for block in blocks:
+        buffer += block
+        while len(buffer) >= part_bytes:
+            yield bytes(buffer[:part_bytes])
+            del buffer[:part_bytes]
+    if buffer:
+        yield bytes(buffer)

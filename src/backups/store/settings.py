@@ -1,0 +1,304 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The settings of a store: from what people type into an integrator to clean values.
+
+A value that cannot be used raises ``StoreError``. Its text names the setting and never shows the
+value, which may be a key in the wrong place.
+"""
+
+import base64
+import ipaddress
+import json
+import re
+import ssl
+import string
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from urllib.parse import quote, unquote, urlsplit
+
+from backups.store.failures import StoreError
+
+DEFAULT_REGION = "us-east-1"
+_BLANKS = f"{string.whitespace}\u00a0\u200b\ufeff"
+"""With those that come along unseen when a value is copied from a page or a file."""
+_DEFAULT_PORTS = {"http": 80, "https": 443}
+_AZURE_SCHEMES = {"abfs": "http", "wasb": "http", "abfss": "https", "wasbs": "https"}
+_HOST_STYLES = {"host", "virtual", "virtual-host", "virtual-hosted"}
+_AWS_REGION = r"[a-z]{2}(?:-[a-z]+)+-\d+"
+_CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----(.*?)-----END CERTIFICATE-----", re.DOTALL)
+
+Info = Mapping[str, object]
+
+
+@dataclass(frozen=True)
+class Url:
+    scheme: str
+    host: str
+    port: int
+    path: str = ""
+    """Quoted, without a slash at its end."""
+
+    @property
+    def netloc(self) -> str:
+        host = f"[{self.host}]" if ":" in self.host else self.host
+        return host if self.port == _DEFAULT_PORTS[self.scheme] else f"{host}:{self.port}"
+
+    @property
+    def origin(self) -> str:
+        return f"{self.scheme}://{self.netloc}"
+
+    def __str__(self) -> str:
+        return self.origin + self.path
+
+
+_AWS = Url("https", "s3.amazonaws.com", 443)
+
+
+@dataclass(frozen=True)
+class Proxy:
+    url: Url
+    login: str = field(repr=False)
+    """``USER:PASSWORD`` as in a URL; empty: it needs none."""
+
+
+@dataclass(frozen=True)
+class Route:
+    """How requests get to a store."""
+
+    url: Url
+    certificates: str
+    """Trusted beside the authorities of the system, as PEM."""
+    proxy: Proxy | None
+    has_bucket_in_host: bool = False
+
+    @property
+    def address(self) -> str:
+        """Where requests go, for the texts of errors."""
+        address = self.url.origin
+        if self.has_bucket_in_host:
+            address += " (s3-uri-style=host)"
+        if self.proxy:
+            address += f" by the proxy {self.proxy.url.netloc}"
+        return address
+
+
+@dataclass(frozen=True)
+class S3Settings:
+    route: Route
+    """Its URL is that of the bucket."""
+    path: str
+    region: str
+    """Empty: none is set."""
+    access_key: str = field(repr=False)
+    secret_key: str = field(repr=False)
+
+
+@dataclass(frozen=True)
+class AzureSettings:
+    route: Route
+    path: str
+    container: str
+    account: str
+    secret_key: str = field(repr=False)
+
+
+@dataclass(frozen=True)
+class GcsSettings:
+    route: Route
+    path: str
+    bucket: str
+    secret_key: str = field(repr=False)
+    """The key file of a service account."""
+
+
+def parse(
+    kind: str, info: Info, proxies: Mapping[str, str]
+) -> S3Settings | AzureSettings | GcsSettings:
+    return {"s3": _s3, "azure": _azure, "gcs": _gcs}[kind](info, proxies)
+
+
+# The three kinds
+
+
+def _s3(info: Info, proxies: Mapping[str, str]) -> S3Settings:
+    bucket, region = _bucket(info, "bucket"), _text(info, "region")
+    if not re.fullmatch(r"[\w.:-]*", region, re.ASCII):
+        raise StoreError(f"region: expected a name such as {DEFAULT_REGION}")
+    url = _url("endpoint", _text(info, "endpoint") or _AWS.host)
+    if url.host == _AWS.host:
+        url = _AWS
+    host, path = url.host, url.path.removesuffix(f"/{bucket}")
+    if host.endswith(".amazonaws.com"):
+        host, region = _aws_host_and_region(host, bucket, region.lower())
+
+    wants_host_style = _text(info, "s3-uri-style").lower() in _HOST_STYLES
+    has_bucket_in_host = wants_host_style and not _is_address(host)
+    if has_bucket_in_host:
+        host = _url("bucket", f"{bucket}.{host}").host
+    else:
+        path += f"/{quote(bucket)}"
+
+    access_key = _required(info, "access-key")
+    if not re.fullmatch("[!-~]+", access_key):
+        raise StoreError("access-key: it has a space, a line break or a character outside ASCII")
+    url = Url(url.scheme, host, url.port, path)
+    return S3Settings(
+        route=Route(url, _certificates(info), _proxy(url, proxies), has_bucket_in_host),
+        path=_path(info),
+        region=region,
+        access_key=access_key,
+        secret_key=_required(info, "secret-key"),
+    )
+
+
+def _aws_host_and_region(host: str, bucket: str, region: str) -> tuple[str, str]:
+    if host.startswith(f"{bucket}.s3"):
+        host = host.removeprefix(f"{bucket}.")
+    if host == _AWS.host:
+        # The default of s3-integrator serves one region only.
+        return f"s3.{region or DEFAULT_REGION}.amazonaws.com", region
+    in_host = re.search(rf"[.-]({_AWS_REGION})\.", host)
+    return host, region or (in_host[1] if in_host else "")
+
+
+def _azure(info: Info, proxies: Mapping[str, str]) -> AzureSettings:
+    container = _bucket(info, "container").lower()
+    account = _required(info, "storage-account").lower()
+    if not re.fullmatch("[a-z0-9]+", account):
+        raise StoreError("storage-account: expected the name alone, in letters and digits")
+    secret_key = "".join(_required(info, "secret-key").split())
+    if not _from_base64(secret_key):
+        raise StoreError("secret-key: expected an access key of the storage account, in base64")
+
+    # The integrator names the container too, by default in the form that Hadoop reads:
+    # abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/
+    endpoint = _text(info, "endpoint") or f"{account}.blob.core.windows.net"
+    scheme, _, rest = endpoint.partition("://")
+    if scheme.lower() in _AZURE_SCHEMES:
+        endpoint = f"{_AZURE_SCHEMES[scheme.lower()]}://{rest}"
+    url = _url("endpoint", endpoint)
+    host = url.host.replace(".dfs.", ".blob.")
+    path = re.sub(f"/{re.escape(container)}$", "", url.path, flags=re.IGNORECASE)
+    url = Url(url.scheme, host, url.port, path)
+    route = Route(url, _certificates(info), _proxy(url, proxies))
+    return AzureSettings(route, _path(info), container, account, secret_key)
+
+
+def _gcs(info: Info, proxies: Mapping[str, str]) -> GcsSettings:
+    text = _required(info, "secret-key")
+    try:
+        # Not strict: a shell may have made line breaks of each \n in the private key.
+        key_file = json.loads(_from_base64(text) or text, strict=False)
+    except ValueError:
+        key_file = None
+    if not isinstance(key_file, dict) or "private_key" not in key_file:
+        raise StoreError("secret-key: expected the JSON key file of a service account")
+    url = _url("secret-key", str(key_file.get("gcs_base_url", "storage.googleapis.com")))
+    bucket = _bucket(info, "bucket").lower()
+    route = Route(url, _certificates(info), _proxy(url, proxies))
+    return GcsSettings(route, _path(info), bucket, json.dumps(key_file))
+
+
+# Single values
+
+
+def _text(info: Info, setting: str) -> str:
+    return str(info.get(setting) or "").strip(_BLANKS)
+
+
+def _required(info: Info, setting: str) -> str:
+    if text := _text(info, setting):
+        return text
+    raise StoreError(f"{setting}: it is empty")
+
+
+def _from_base64(text: str) -> bytes:
+    """Return what a text in base64 stands for; empty: it is no such text."""
+    try:
+        return base64.b64decode("".join(text.split()), validate=True)
+    except ValueError:
+        return b""
+
+
+def _bucket(info: Info, setting: str) -> str:
+    name = re.sub("(?i)^(s3a?|gs|az)://", "", _required(info, setting)).strip(f"/{_BLANKS}")
+    if "/" in name:
+        raise StoreError(f"{setting}: expected the name alone; folders belong in path")
+    # Ceph puts the tenant before a colon, and Azure has the container $root.
+    if not re.fullmatch(r"[\w$:][\w.:-]*", name, re.ASCII):
+        raise StoreError(f"{setting}: expected a name of letters, digits, dots and hyphens")
+    return name
+
+
+def _path(info: Info) -> str:
+    # Not _text: the path of stored backups may end in any character that is no control character.
+    text = str(info.get("path") or "").strip(f"/{string.whitespace}")
+    folders = [each for each in text.split("/") if each not in ("", ".")]
+    if ".." in folders or re.search("[\x00-\x1f\x7f]", text):
+        raise StoreError("path: it has .., a line break or another control character")
+    return "/".join(folders)
+
+
+def _url(setting: str, text: str, default_scheme: str = "https") -> Url:
+    problem = StoreError(f"{setting}: expected an address such as {default_scheme}://HOST:PORT")
+    try:
+        parts = urlsplit(text if "://" in text else f"{default_scheme}://{text}")
+        host, port = (parts.hostname or "").encode("idna").decode(), parts.port
+    except ValueError:
+        raise problem from None
+    is_host = re.fullmatch(r"[\w.-]+", host) or _is_address(host)
+    if parts.scheme not in _DEFAULT_PORTS or not is_host:
+        raise problem
+    path = quote(unquote(parts.path.rstrip("/")))
+    return Url(parts.scheme, host, port or _DEFAULT_PORTS[parts.scheme], path)
+
+
+def _is_address(host: str) -> bool:
+    try:
+        ipaddress.ip_address(host)
+    except ValueError:
+        return False
+    return True
+
+
+# The route
+
+
+def _certificates(info: Info) -> str:
+    """Return ``tls-ca-chain`` as PEM; it is a text or a list of texts, in PEM or base64 of it."""
+    chain = info.get("tls-ca-chain") or []
+    try:
+        if isinstance(chain, str) and chain.lstrip(_BLANKS).startswith(("[", '"')):
+            chain = json.loads(chain.strip(_BLANKS), strict=False)
+        entries = chain if isinstance(chain, list) else [chain]
+        texts = [str(each).strip(_BLANKS) for each in entries]
+        text = "".join(_from_base64(each).decode() or each for each in texts)
+        # The line breaks of PEM may have become spaces, or a backslash and a letter.
+        bodies = [re.sub(r"\\[rn]", "", body) for body in _CERTIFICATE.findall(text)]
+        pem = "".join(ssl.DER_cert_to_PEM_cert(_from_base64(body)) for body in bodies)
+        if text:
+            ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=pem)
+    except (ValueError, ssl.SSLError):
+        raise StoreError("tls-ca-chain: expected certificates in PEM, or that in base64") from None
+    return pem
+
+
+def _proxy(url: Url, proxies: Mapping[str, str]) -> Proxy | None:
+    text = _text(proxies, url.scheme)
+    exceptions = re.findall(r"[^,\s]+", _text(proxies, "no").lower())
+    if not text or any(_is_exception(url, each) for each in exceptions):
+        return None
+    login, _, _ = text.rpartition("://")[2].rpartition("@")
+    return Proxy(_url(f"juju-{url.scheme}-proxy", text, default_scheme="http"), login)
+
+
+def _is_exception(url: Url, entry: str) -> bool:
+    """Return whether an entry of ``juju-no-proxy`` covers a URL."""
+    if entry in ("*", url.netloc, f"{url.host}:{url.port}"):
+        return True
+    try:
+        network = ipaddress.ip_network(entry.strip("[]"), strict=False)
+    except ValueError:
+        return f".{url.host}".endswith(f".{entry.lstrip('*.')}")
+    return _is_address(url.host) and ipaddress.ip_address(url.host) in network

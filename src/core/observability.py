@@ -1,0 +1,126 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What a unit sees of the relations for metrics, logs and dashboards, and their formats."""
+
+import json
+from collections.abc import Iterable, Mapping
+from dataclasses import asdict, dataclass, field, replace
+from typing import TypedDict
+
+from core.backups import JobState, Report, Work, time_of
+from core.steps import RelationView
+
+
+class AlertRule(TypedDict):
+    """As in the files of Prometheus, which have more keys for the time and the texts."""
+
+    alert: str
+    expr: str
+    labels: dict[str, str]
+
+
+class AlertGroup(TypedDict):
+    name: str
+    rules: list[AlertRule]
+
+
+class RecordingRule(TypedDict):
+    record: str
+    expr: str
+    labels: dict[str, str]
+
+
+class RecordingGroup(TypedDict):
+    name: str
+    rules: list[RecordingRule]
+
+
+class ScrapeTargets(TypedDict):
+    targets: list[str]
+    labels: dict[str, str]
+
+
+class Relabeling(TypedDict):
+    source_labels: list[str]
+    regex: str
+    replacement: str
+    target_label: str
+
+
+class ScrapeTrust(TypedDict, total=False):
+    ca_file: str
+    """In this relation the authorities themselves, not a path."""
+    insecure_skip_verify: bool
+
+
+class ScrapeJob(TypedDict, total=False):
+    """A ``scrape_config`` of Prometheus."""
+
+    job_name: str
+    metrics_path: str
+    static_configs: list[ScrapeTargets]
+    relabel_configs: list[Relabeling]
+    params: dict[str, list[str]]
+    scheme: str
+    tls_config: ScrapeTrust
+
+
+@dataclass(frozen=True)
+class BackupRecord:
+    """When the last good and the last failed backup began, in seconds since 1970; 0: none."""
+
+    made_s: int = 0
+    size_bytes: int = 0
+    failed_s: int = 0
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def decode(cls, text: str) -> "BackupRecord":
+        found = json.loads(text or "{}")
+        return cls(found.get("made_s", 0), found.get("size_bytes", 0), found.get("failed_s", 0))
+
+    @classmethod
+    def of(cls, report: Report) -> "BackupRecord":
+        has_failed = report.state is JobState.FAILED and report.work is not Work.RESTORE
+        failed_s = int(report.began_s) if has_failed else 0
+        return cls(time_of(report.stored) or 0, report.stored_bytes, failed_s)
+
+    @classmethod
+    def latest(cls, records: Iterable["BackupRecord"]) -> "BackupRecord":
+        found = [cls(), *records]
+        good = max(found, key=lambda each: each.made_s)
+        return replace(good, failed_s=max(each.failed_s for each in found))
+
+
+@dataclass(frozen=True)
+class MetricsView:
+    collectors: tuple[RelationView, ...] = ()
+    alert_groups: tuple[AlertGroup, ...] = ()
+    """As they are in the charm's files. Leader only."""
+    led: str = ""
+    """The last failover that the Sentinel of this unit has led (``constants.FAILOVER``)."""
+    failovers: tuple[str, ...] = ()
+    """The same of all units that have published it."""
+    last_failover: str = ""
+    """The latest that is recorded."""
+    backups: tuple[BackupRecord, ...] = ()
+    """What the units have published."""
+    last_backup: BackupRecord = BackupRecord()
+    """What the leader has recorded. It outlives pods and units."""
+
+
+@dataclass(frozen=True)
+class LogsView:
+    related: tuple[RelationView, ...] = ()
+    urls: Mapping[str, str] = field(default_factory=dict)
+    """By unit of Loki."""
+
+
+@dataclass(frozen=True)
+class DashboardsView:
+    related: tuple[RelationView, ...] = ()
+    packed: Mapping[str, str] = field(default_factory=dict)
+    """The charm's dashboards by name, compressed and encoded. Leader only."""

@@ -1,0 +1,261 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Checks the options of the charm; for a wrong one the last recorded value stays in use."""
+
+import ipaddress
+import json
+import re
+import unicodedata
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+
+import constants as c
+import messages
+from core import schedule
+
+
+@dataclass(frozen=True)
+class Config:
+    down_after_ms: int = 2000
+    tls: bool = False
+    settings: tuple[tuple[str, str], ...] = ()
+    """Names and values as in ``redis.conf``, such as ``client-output-buffer-limit pubsub``."""
+    memory_percent: int | None = None
+    """``maxmemory`` as a share of the container's memory; None: ``settings`` has a size."""
+    persistence: str = "fast"
+    """``durable``, ``fast`` or ``none``."""
+    databases: int = 16
+    more_databases: int = 0
+    """The higher number that the operator has set since; 0: none."""
+    primary_name: str | None = ""
+    """Empty: that of the application. None: the option is wrong, and nothing is recorded yet."""
+    is_recorded: bool = False
+    """This hook has recorded the number of databases. If it fails, Juju drops the record."""
+    start_empty: bool = False
+    """The option ``start-empty``, or there is no persistence."""
+    accepted: Mapping[str, str] = field(default_factory=dict)
+    recorded: Mapping[str, str] = field(default_factory=dict)
+    """The accepted options as the leader last recorded them."""
+    problem: str | None = None
+    """The refused value, and why. The last good one stays in use."""
+
+    @property
+    def persists(self) -> bool:
+        return self.persistence != "none"
+
+
+OptionValues = Mapping[str, str | int | float | bool | None]
+"""By option, as Juju gives them."""
+
+POLICIES = (
+    "noeviction, allkeys-lru, allkeys-lfu, allkeys-random, "
+    "volatile-lru, volatile-lfu, volatile-random, volatile-ttl"
+)
+LEAST_MEMORY_BYTES = 4 * 2**20
+"""With less an empty Redis of some replicas refuses all writes."""
+MOST_PERCENT = 90
+PERSISTENCE = {"durable": "always", "fast": "no", "none": "no"}
+"""The ``appendfsync`` of each. With ``fast`` a service beside Redis syncs the file."""
+EVENT_CLASSES = "g$lshzxetdmA"
+"""Those that every supported release knows."""
+_QUOTES = "\"'`\u00ab\u00bb\u2018\u2019\u201a\u201b\u201c\u201d\u201e\u201f\u2039\u203a"
+_LABEL = r"[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
+_DNS_NAME = re.compile(rf"(?=.{{1,253}}$)(\*\.)?({_LABEL}\.)*(?!\d+$){_LABEL}", re.ASCII | re.I)
+_APPLICATION = re.compile(r"[a-z][a-z0-9-]*")
+_SIZE = r"(\d{1,15}|\d{1,9}[.,]\d{1,2}(?= ?[KMGT])) ?([KMGT]?)I?B?"
+"""Three digits after a comma may be thousands."""
+_POWERS = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
+_MOST_BYTES = 2**60
+"""Redis does not start with a number of more than 64 bits."""
+_PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
+"""Sentinel's manual allows these characters."""
+
+
+def plain(value: object) -> str:
+    """Normalise typed text: full-width letters, dashes, quotes around it, odd spaces."""
+    kinds = {"Pd": "-", "Cf": ""}
+    text = unicodedata.normalize("NFKC", str(value))
+    text = "".join(kinds.get(unicodedata.category(each), each) for each in text)
+    return " ".join(text.split()).strip(_QUOTES + " ")
+
+
+def _bytes(number: str, unit: str) -> int:
+    return int(float(number.replace(",", ".")) * 2 ** _POWERS[unit])
+
+
+def _memory(text: str) -> str | None:
+    if percent := re.fullmatch(r"([1-9]\d?) ?%", text, re.ASCII):
+        # What that is depends on the container.
+        return f"{percent[1]}%" if int(percent[1]) <= MOST_PERCENT else None
+    found = re.fullmatch(_SIZE, text.upper(), re.ASCII)
+    size = _bytes(found[1], found[2]) if found else -1
+    return str(size) if size == 0 or LEAST_MEMORY_BYTES <= size <= _MOST_BYTES else None
+
+
+def _one_of(*words: str) -> Callable[[str], str | None]:
+    def check(text: str) -> str | None:
+        word = re.sub("[ _]", "-", text.lower())
+        return word if word in words else None
+
+    return check
+
+
+def _events(text: str) -> str | None:
+    value = re.sub("[ ,]", "", text)
+    kinds, classes = set(value) & set("KE"), set(value) & set(EVENT_CLASSES)
+    # Redis takes one without the other, and publishes nothing.
+    is_whole = bool(kinds) and bool(classes)
+    return value if not value or (is_whole and set(value) == kinds | classes) else None
+
+
+def _buffer(text: str) -> str | None:
+    if re.fullmatch("0 ?[KMGT]?I?B?", text.upper()):
+        return "0 0 0"
+    form = rf"(?:PUBSUB )?{_SIZE}[ ,;]+{_SIZE}[ ,;]+(\d{{1,6}}) ?(?:S|SECONDS)?"
+    found = re.fullmatch(form, text.upper(), re.ASCII)
+    if found is None:
+        return None
+    hard, soft = _bytes(found[1], found[2]), _bytes(found[3], found[4])
+    # A few bytes are a size whose unit was left out.
+    if any(0 < size < 1024 or size > _MOST_BYTES for size in (hard, soft)) or 0 < hard < soft:
+        return None
+    return f"{hard} {soft} {int(found[5])}"
+
+
+def _number_from(least: int, most: int = 2**31 - 1) -> Callable[[str], str | None]:
+    return lambda text: text if least <= int(text) <= most else None
+
+
+def _each(check: Callable[[str], str | None]) -> Callable[[str], str | None]:
+    """Return the check of a list, separated by commas, semicolons or spaces."""
+
+    def check_all(text: str) -> str | None:
+        found = [check(word) for word in re.split("[ ,;]+", text) if word]
+        return None if None in found else ",".join(map(str, found))
+
+    return check_all
+
+
+def _host(text: str) -> str | None:
+    try:
+        return str(ipaddress.ip_address(text.strip("[]")))
+    except ValueError:
+        name = text.removesuffix(".")
+        return name if _DNS_NAME.fullmatch(name) else None
+
+
+def _primary_name(text: str) -> str | None:
+    return text if not text or _PRIMARY_NAME.fullmatch(text) else None
+
+
+_Check = Callable[[str], "str | None"]
+_SETTINGS: Mapping[str, tuple[_Check, str]] = {
+    "maxmemory": (
+        _memory,
+        f"a percentage from 1% to {MOST_PERCENT}%, 0, or a size of 4M or more, such as 512M or 2G",
+    ),
+    "maxmemory-policy": (_one_of(*POLICIES.split(", ")), f"one of {POLICIES}"),
+    # Redis tries one limit of open files after another, downwards, and answers nobody meanwhile.
+    "maxclients": (_number_from(100, 10**6), "a number from 100 to 1000000"),
+    "notify-keyspace-events": (
+        _events,
+        f"nothing, or K, E or both with one or more of {EVENT_CLASSES}, such as KEA",
+    ),
+    "client-output-buffer-limit-pubsub": (
+        _buffer,
+        "0 for no limit, or two sizes of 1K or more, larger first, and seconds, such as 32M 8M 60",
+    ),
+    "timeout": (_number_from(0), "0 or a number of seconds"),
+    "tcp-keepalive": (_number_from(0), "0 or a number of seconds"),
+    "slowlog-log-slower-than": (_number_from(-1), "-1, 0 or a number of microseconds"),
+}
+"""By option that is a setting of Redis: its check, and the text that lists valid values."""
+_NAMES = {"client-output-buffer-limit-pubsub": "client-output-buffer-limit pubsub"}
+_LEAST_MS, _MOST_MS = c.DOWN_AFTER_LIMITS_MS
+_CHECKS: Mapping[str, tuple[_Check, str]] = {
+    **_SETTINGS,
+    "persistence": (_one_of(*PERSISTENCE), f"one of {', '.join(PERSISTENCE)}"),
+    "databases": (_number_from(1, 10000), "a number from 1 to 10000"),
+    "down-after": (_number_from(_LEAST_MS, _MOST_MS), f"a number from {_LEAST_MS} to {_MOST_MS}"),
+    "primary-name": (_primary_name, "letters, digits, _, . and -, with a letter or digit first"),
+    "applications-without-password": (
+        _each(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),
+        "names of applications, separated by commas, or none",
+    ),
+    "backup-retention": (
+        lambda text: None if schedule.parse_retention(text) is None else text,
+        "nothing, or a number of backups, an age in days or weeks, or both, such as 7, 30d",
+    ),
+    "backup-schedule": (
+        lambda text: schedule.parse(text) if text else "",
+        "nothing, the five fields of cron, such as 0 2 * * *, or @hourly, @daily, @weekly, "
+        "@monthly or @yearly",
+    ),
+    "certificate-extra-sans": (
+        _each(_host),
+        "names of hosts in ASCII and IP addresses, separated by commas",
+    ),
+}
+"""The same for each option that Juju does not check itself."""
+
+
+def accept(*sources: OptionValues) -> tuple[dict[str, str], str | None]:
+    """Return the first valid value of each option, and what is wrong with the first source."""
+    found, problem = {}, None
+    for name, (check, may_be) in _CHECKS.items():
+        checked = [check(plain(source[name])) for source in sources if name in source]
+        found[name] = next(value for value in checked if value is not None)
+        if checked[0] is None:
+            problem = problem or _refused(name, sources[0][name], may_be)
+    return found, problem
+
+
+def _refused(name: str, value: object, may_be: str) -> str:
+    shown = json.dumps(str(value), ensure_ascii=False)
+    return messages.BAD_SETTING.format(option=name, value=shown, may_be=may_be)
+
+
+def primary_name(
+    options: OptionValues, app: str, kept: str | None
+) -> tuple[str | None, str | None]:
+    """Return the name of the primary in Sentinel, and why another one is refused.
+
+    ``kept`` is the name since the first start; None: there was none yet. An empty name is that of
+    the application; None: the option is wrong, and no name is chosen.
+    """
+    wanted = _primary_name(plain(options["primary-name"]))
+    if kept is None:
+        return wanted, None
+    name = kept or app
+    if wanted and wanted != name:
+        return kept, messages.NAME_STAYS.format(name=name)
+    return kept, None
+
+
+def config(accepted: Mapping[str, str], databases: int | None) -> Config:
+    """Return the settings; ``databases`` is how many the application has, None: not chosen yet."""
+    settings = {_NAMES.get(name, name): accepted[name] for name in _SETTINGS}
+    settings["appendfsync"] = PERSISTENCE[accepted["persistence"]]
+    # Others than clients connect too.
+    settings["maxclients"] = str(int(accepted["maxclients"]) + c.CLIENTS_ROOM)
+    percent = None
+    if accepted["maxmemory"].endswith("%"):
+        percent = int(settings.pop("maxmemory")[:-1])
+    chosen = int(accepted["databases"])
+    # With fewer than it had, Redis would not start with data that are in the others.
+    present = databases or chosen
+    problem = None
+    if chosen < present:
+        may_be = f"{present} or more, since there may be data in all of them"
+        problem = _refused("databases", chosen, may_be)
+    return Config(
+        down_after_ms=int(accepted["down-after"]),
+        settings=tuple(settings.items()),
+        memory_percent=percent,
+        persistence=accepted["persistence"],
+        databases=present,
+        more_databases=chosen if chosen > present else 0,
+        accepted=accepted,
+        problem=problem,
+    )

@@ -1,0 +1,134 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The application's passwords: in its secret, and as the operator chose them."""
+
+import dataclasses
+import hashlib
+import hmac
+import json
+import re
+import secrets
+from collections.abc import Mapping
+
+import messages
+from constants import OPERATOR_SECRET_KEY, REDIS
+from core import acl
+from core.acl import TABLE, AnonymousAccess, Credentials, User
+
+# The secret of the application
+
+
+def new_password() -> str:
+    return secrets.token_hex(24)
+
+
+def generate(kept: Mapping[str, str]) -> Credentials:
+    """Return the first passwords. ``kept`` has those of revision 41, by their secret keys."""
+    return Credentials(
+        passwords={user.name: kept.get(user.key) or new_password() for user in TABLE},
+        seal=new_password(),
+    )
+
+
+def parse(content: Mapping[str, str]) -> Credentials:
+    """Return the passwords in a secret, which an older revision may have written.
+
+    The oldest have neither a serial nor a seal; the charm's own password was used as one. Where a
+    user has no password yet, it follows from the seal, so that all units derive the same one.
+    """
+    relation_users = [
+        User(
+            name=row["name"],
+            by=row["by"],
+            # As this revision gives them, whichever wrote the secret.
+            rights=acl.rules(acl.resource_of(row["rights"][REDIS])),
+            since=row["since"],
+            version=row["version"],
+        )
+        for row in json.loads(content.get("users", "[]"))
+    ]
+    anonymous = None
+    if "entrance" in content:
+        row = json.loads(content["entrance"])
+        anonymous = AnonymousAccess(acl.ON_REDIS if row["rights"] else "", row["since"])
+    users = (*TABLE, *relation_users)
+    names = {user.in_states: user.name for user in users}
+    seal = content.get("seal", content[OPERATOR_SECRET_KEY])
+
+    def others(key: str) -> dict[str, str]:
+        return {names[n]: text for n, text in json.loads(content.get(key, "{}")).items()}
+
+    return Credentials(
+        passwords={user.name: content.get(user.key) or _keyed(seal, user.key) for user in users},
+        seal=seal,
+        serial=int(content.get("serial", "1")),
+        next=others("next"),
+        previous=others("previous"),
+        relation_users=tuple(relation_users),
+        anonymous=anonymous,
+    )
+
+
+def content(credentials: Credentials) -> dict[str, str]:
+    """Return the content of the secret: the inverse of ``parse``."""
+    keys = {user.name: user.in_states for user in credentials.users}
+
+    def others(passwords: Mapping[str, str]) -> str:
+        return json.dumps({keys[n]: text for n, text in passwords.items()}, sort_keys=True)
+
+    found = {user.key: credentials[user.name] for user in credentials.users}
+    found |= {
+        "seal": credentials.seal,
+        "serial": str(credentials.serial),
+        "next": others(credentials.next),
+        "previous": others(credentials.previous),
+    }
+    if credentials.relation_users:
+        names = ("name", "by", "rights", "since", "version")
+        rows = [{name: getattr(u, name) for name in names} for u in credentials.relation_users]
+        found["users"] = json.dumps(rows, sort_keys=True)
+    if credentials.anonymous:
+        found["entrance"] = json.dumps(dataclasses.asdict(credentials.anonymous))
+    return found
+
+
+def _keyed(seal: str, text: str) -> str:
+    """Return a password that only the application with this seal can derive from the text."""
+    return hmac.new(seal.encode(), text.encode(), hashlib.sha256).hexdigest()
+
+
+# The passwords that the operator chose (option ``system-users``), by user
+
+SHORTEST = 12
+LONGEST = 512
+_ALLOWED = re.compile(r"[!#-&(-\[\]-~]+")
+"""Printable ASCII that needs no quotes in the files of Redis."""
+
+
+def problem(chosen: Mapping[str, str]) -> str | None:
+    """Return what is wrong with these passwords, without showing one; None: nothing."""
+    for user, password in sorted(chosen.items()):
+        if user not in acl.NAMES:
+            return messages.CHOSEN_NO_USER.format(user=user, users=", ".join(acl.NAMES))
+        if not password:
+            return messages.CHOSEN_EMPTY.format(user=user)
+        if len(password) < SHORTEST:
+            return messages.CHOSEN_SHORT.format(user=user, least=SHORTEST)
+        if len(password) > LONGEST:
+            return messages.CHOSEN_LONG.format(user=user, most=LONGEST)
+        if not _ALLOWED.fullmatch(password):
+            return messages.CHOSEN_CHARACTERS.format(user=user)
+    return None
+
+
+def sealed(chosen: Mapping[str, str], seal: str) -> dict[str, str]:
+    """Return the passwords to set; those for logins between units are combined with the seal.
+
+    Units connect to each other by address, and Kubernetes may give the address of a pod to one of
+    another application, whose operator chose the same passwords.
+    """
+    return {
+        user: _keyed(seal, f"{user} {password}") if user in acl.BETWEEN_UNITS else password
+        for user, password in chosen.items()
+    }

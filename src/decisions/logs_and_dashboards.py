@@ -1,0 +1,69 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Where logs are sent, and what goes into ``logging`` and ``grafana-dashboard``.
+
+Sources: https://charmhub.io/loki-k8s/libraries/loki_push_api,
+https://charmhub.io/grafana-k8s/libraries/grafana_dashboard, and Pebble's log forwarding.
+"""
+
+import hashlib
+import json
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+import constants as c
+from core.state import ClusterState
+from core.steps import Step, publish_app_data
+
+DASHBOARDS = "dashboards"
+
+
+@dataclass(frozen=True)
+class SendLogs(Step):
+    """Have the Pebble of a container send its logs to these targets only."""
+
+    container: str
+    targets: tuple[tuple[str, str], ...]
+    """Name and URL of each."""
+
+
+def unit_steps(state: ClusterState) -> Iterator[Step]:
+    """Send logs to all units of Loki, also from a unit that leaves: its last lines matter."""
+    view = state.logs
+    wanted = {
+        # Pebble takes no other URL for a target that it knows.
+        f"{unit}-{hashlib.sha256(url.encode()).hexdigest()[:8]}": url
+        for unit, url in view.urls.items()
+    }
+    for name, container in state.containers.items():
+        if container.ready and container.log_targets != wanted:
+            yield SendLogs(name, tuple(sorted(wanted.items())))
+
+
+def leader_steps(state: ClusterState) -> Iterator[Step]:
+    if not state.is_leader or state.is_leaving or state.stopping:
+        return
+    metadata = json.dumps({**state.topology, "charm_name": c.CHARM})
+    wanted = {"metadata": metadata, "alert_rules": "{}"}
+    for each in state.logs.related:
+        yield from publish_app_data(c.LOGS_RELATION, each, wanted)
+    for each in state.dashboards.related:
+        published = {DASHBOARDS: dashboards(state)}
+        yield from publish_app_data(c.DASHBOARDS_RELATION, each, published)
+
+
+def dashboards(state: ClusterState) -> str:
+    templates = {
+        f"file:{stem}": {
+            "charm": c.CHARM,
+            "content": content,
+            "juju_topology": {**state.topology, "unit": state.unit(state.host)},
+            "inject_dropdowns": True,
+            # All applications of this charm share one dashboard.
+            "dashboard_alt_uid": hashlib.shake_256(f"{c.CHARM}-file:{stem}".encode()).hexdigest(8),
+        }
+        for stem, content in state.dashboards.packed.items()
+    }
+    digest = hashlib.shake_128(json.dumps(templates).encode()).hexdigest(8)
+    return json.dumps({"templates": templates, "uuid": digest})

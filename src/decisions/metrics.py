@@ -1,0 +1,204 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What goes into ``metrics-endpoint``: what is scraped, the alert rules, and recorded facts.
+
+The exporter of each pod has its Redis at ``/metrics`` and its Sentinel at ``/scrape``. The jobs
+are the same for all units, so with TLS the leader's unit decides when ``https`` begins.
+Source: https://charmhub.io/prometheus-k8s/libraries/prometheus_scrape
+"""
+
+import json
+import re
+from collections.abc import Iterator
+
+import constants as c
+from core import schedule
+from core.access import PLAIN, Mode, ServedCertificate
+from core.observability import (
+    AlertGroup,
+    AlertRule,
+    BackupRecord,
+    RecordingGroup,
+    Relabeling,
+    ScrapeJob,
+    ScrapeTargets,
+    ScrapeTrust,
+)
+from core.state import ClusterState
+from core.steps import (
+    SetAppData,
+    SetUnitData,
+    Step,
+    publish_app_data,
+    publish_unit_data,
+)
+from decisions import tls_rollout
+
+MANY_CLIENTS = "> 9000"
+"""In the rules: nine tenths of the default of ``maxclients``, which no sample has."""
+OF_FULL_MEMORY = frozenset({"RedisMemoryNearlyFull", "RedisEvictsKeys"})
+"""Alerts that a cache does not need: it is always full in the end."""
+KIND_LABEL = "kind"
+"""``redis`` or ``sentinel``."""
+
+
+def _published_backup(state: ClusterState) -> BackupRecord:
+    view = state.metrics
+    return BackupRecord.latest([view.last_backup, *view.backups])
+
+
+def _latest_backup(state: ClusterState) -> BackupRecord:
+    """Add the jobs of this pod that have ended: each change costs a hook on every unit."""
+    own = [BackupRecord.of(each) for each in state.backups.reports if each.has_ended]
+    return BackupRecord.latest([_published_backup(state), *own])
+
+
+def unit_steps(state: ClusterState) -> Iterator[Step]:
+    if state.is_leaving or state.stopping:
+        return
+    view = state.metrics
+    if view.led and view.led not in view.failovers:
+        yield SetUnitData(c.FAILOVER_KEY, view.led)
+    backup = _latest_backup(state)
+    if view.collectors and not state.is_leader and backup != _published_backup(state):
+        yield SetUnitData(c.BACKUP_KEY, backup.encode())
+    wanted = {
+        # Not the address: Juju may still give that of an earlier pod.
+        "prometheus_scrape_unit_address": state.host,
+        "prometheus_scrape_unit_name": state.unit(state.host),
+        "prometheus_scrape_unit_fqdn": state.host,
+    }
+    for each in view.collectors:
+        yield from publish_unit_data(c.METRICS_RELATION, each, wanted)
+
+
+def leader_steps(state: ClusterState) -> Iterator[Step]:
+    view = state.metrics
+    if not state.is_leader or state.is_leaving or state.stopping or not view.collectors:
+        return
+    # Each begins with its time, in ten digits.
+    latest = max(view.failovers, default="")
+    if latest > view.last_failover:
+        yield SetAppData(c.FAILOVER_KEY, latest)
+    if (backup := _latest_backup(state)) != view.last_backup:
+        yield SetAppData(c.BACKUP_KEY, backup.encode())
+    wanted = application_data(state)
+    for each in view.collectors:
+        yield from publish_app_data(c.METRICS_RELATION, each, wanted)
+
+
+def application_data(state: ClusterState) -> dict[str, str]:
+    topology = {**state.topology, "charm_name": c.CHARM, "unit": state.unit(state.host)}
+    return {
+        "scrape_metadata": json.dumps(topology),
+        "scrape_jobs": json.dumps(jobs(state)),
+        "alert_rules": json.dumps({"groups": [*alert_groups(state), recorded_facts(state)]}),
+    }
+
+
+def recorded_facts(state: ClusterState) -> RecordingGroup:
+    """Return rules that record as constants what no exporter measures."""
+    found: list[tuple[str, str | None, float]] = [
+        ("redis_planned_units", None, len(state.planned))
+    ]
+    if last := state.metrics.last_failover:
+        found.append(("redis_last_failover_seconds", None, int(last.split()[1]) / 1000))
+    for host in state.planned:
+        record = state.tls.records.get(host)
+        if record and record.redis_expires:
+            name = "redis_certificate_expiry_timestamp_seconds"
+            found.append((name, state.unit(host), int(record.redis_expires)))
+    found += [(name, None, value) for name, value in _backup_facts(state)]
+    common = {**_labels(state), KIND_LABEL: c.REDIS}
+    return {
+        "name": _group_name(state, "Facts"),
+        "rules": [
+            {
+                "record": name,
+                "expr": f"vector({value})",
+                "labels": {**common, "juju_unit": unit} if unit else common,
+            }
+            for name, unit, value in found
+        ],
+    }
+
+
+def _backup_facts(state: ClusterState) -> Iterator[tuple[str, int]]:
+    if not state.backups.is_wanted:
+        return
+    backup = _latest_backup(state)
+    yield "redis_last_backup_failed", int(backup.failed_s > backup.made_s)
+    if backup.made_s:
+        yield "redis_last_backup_timestamp_seconds", backup.made_s
+        yield "redis_last_backup_size_bytes", backup.size_bytes
+    if cron := state.config.accepted.get("backup-schedule"):
+        # It passes by itself, so the alert needs no hook. The first backup is due at once.
+        due_s = schedule.next_due_s(cron, backup.made_s) if backup.made_s else 0
+        yield "redis_next_backup_timestamp_seconds", due_s
+
+
+def _labels(state: ClusterState) -> dict[str, str]:
+    labels = {f"juju_{key}": text for key, text in state.topology.items()}
+    return {**labels, "juju_charm": c.CHARM}
+
+
+def _group_name(state: ClusterState, name: str) -> str:
+    return re.sub("[^A-Za-z0-9_:]", "_", f"{state.instance}_{name}_rules")
+
+
+def jobs(state: ClusterState) -> list[ScrapeJob]:
+    """Return what Prometheus scrapes of each unit: its Redis and its Sentinel."""
+    redis, sentinel = _job(c.REDIS, "/metrics"), _job(c.SENTINEL, "/scrape")
+    redis_has_tls = _has_tls(tls_rollout.redis_serves(state))
+    sentinel_has_tls = _has_tls(tls_rollout.sentinel_serves(state))
+    material = state.tls.material
+    # A certificate from a file may not have the names of the units.
+    is_named = redis_has_tls and material is not None and material.names_hosts
+    if sentinel_has_tls and is_named:
+        to_own_name = Relabeling(
+            source_labels=["__address__"],
+            regex=f"(.+):{c.EXPORTER_PORT}",
+            replacement=f"rediss://${{1}}:{c.SENTINEL_PORT}",
+            target_label="__param_target",
+        )
+        sentinel["relabel_configs"] = [to_own_name]
+    else:
+        protocol = "rediss" if sentinel_has_tls else "redis"
+        sentinel["params"] = {"target": [f"{protocol}://127.0.0.1:{c.SENTINEL_PORT}"]}
+    if redis_has_tls:
+        verified = ScrapeTrust(ca_file=tls_rollout.bundle(state))
+        for job in (redis, sentinel):
+            job["scheme"] = "https"
+            job["tls_config"] = verified if is_named else ScrapeTrust(insecure_skip_verify=True)
+    return [redis, sentinel]
+
+
+def _job(kind: str, path: str) -> ScrapeJob:
+    all_units = ScrapeTargets(targets=[f"*:{c.EXPORTER_PORT}"], labels={KIND_LABEL: kind})
+    return ScrapeJob(job_name=kind, metrics_path=path, static_configs=[all_units])
+
+
+def _has_tls(serves: ServedCertificate | None) -> bool:
+    return (serves or PLAIN).mode is Mode.TLS
+
+
+def alert_groups(state: ClusterState) -> list[AlertGroup]:
+    """Return the alert rules. Prometheus limits their expressions to this application."""
+    settings = dict(state.config.settings)
+    max_clients = int(settings.get("maxclients", "11000")) - c.CLIENTS_ROOM
+    is_cache = settings.get("maxmemory-policy", "").startswith("allkeys-")
+    left_out = OF_FULL_MEMORY if is_cache else frozenset[str]()
+
+    def adapted(rule: AlertRule) -> AlertRule:
+        expression = rule["expr"].replace(MANY_CLIENTS, f"> {max_clients * 9 // 10}")
+        return {**rule, "expr": expression, "labels": {**rule["labels"], **_labels(state)}}
+
+    return [
+        {
+            **group,
+            "name": _group_name(state, group["name"]),
+            "rules": [adapted(rule) for rule in group["rules"] if rule["alert"] not in left_out],
+        }
+        for group in state.metrics.alert_groups
+    ]

@@ -1,0 +1,343 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Collects the ``ClusterState``: what this unit can see now. It only reads."""
+
+import logging
+import os
+import shutil
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+from typing import TypeVar
+
+import constants as c
+import sentinel
+from backups import backup_storage
+from core import options
+from core.access import Access, Mode, TlsRecord, Transport
+from core.nodes import RedisView, SentinelView
+from core.options import Config
+from core.pod import ContainerView, LegacyData, PodView, ServiceView
+from core.state import ClusterState
+from core.triggers import Routine, Stop, Trigger
+from decisions import migration, redis_config, upgrade
+from decisions.health import is_held_up, may_be_empty, needs_all_hosts, roles_disagree
+from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
+from loop import collect_relations
+from model.hook import Hook
+from model.peers import UnitPlan
+from relations import observability
+from workload import pod_files, redis_node
+
+logger = logging.getLogger(__name__)
+T = TypeVar("T")
+
+_OLDER_S = 2.0
+"""A snapshot that is older than the append-only file by more than this is not of its end."""
+
+
+def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
+    """Return what this unit can see now."""
+    if hook.peers.relation_id is None:
+        return ClusterState(app=hook.model.app.name, host=hook.host, has_peer_relation=False)
+    state = _with_relations(hook, trigger)
+    state = _with_containers(hook, state)
+    state = _with_free_space(hook, state)
+    if state.migration_pending:
+        state = _with_last_primary(hook, _with_legacy_data(hook, state))
+    if state.credentials is None:
+        return state
+    if state.passwords.are_committed:
+        state = _with_images(hook, state)
+    try:
+        state = _with_files_before_start(hook, state)
+    except WorkloadError as e:
+        logger.warning("The volume cannot be read: %s", e)
+        return replace(state, pod=PodView())
+    state = _ask(hook, state, ask_all=needs_all_hosts(state))
+    if roles_disagree(state):
+        state = _ask(hook, state, ask_all=True)
+    state = _with_causes(hook, state)
+    return _with_reports(hook, state)
+
+
+def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
+    state = _juju_state(hook, trigger)
+    state = collect_relations.add_passwords(hook, state)
+    state = collect_relations.add_certificates(hook, state)
+    state = replace(
+        state,
+        clients=collect_relations.clients_view(hook, state),
+        metrics=observability.metrics_view(hook),
+        logs=observability.logs_view(hook),
+        dashboards=observability.dashboards_view(hook),
+        backups=backup_storage.view(hook, state),
+        rollout=collect_relations.rollout_view(hook),
+    )
+    first = hook.first_state = hook.first_state or state
+    own = first.tls.records.get(state.host, TlsRecord())
+    return replace(
+        state,
+        # The primary that revision 41 recorded does not count.
+        record_committed=first.recorded_primary is not None and not first.migration_pending,
+        passwords=replace(state.passwords, are_committed=first.credentials is not None),
+        restart_committed=first.restarting == state.restarting,
+        tls=replace(state.tls, waits=own.restart),
+    )
+
+
+def _ask(hook: Hook, state: ClusterState, ask_all: bool) -> ClusterState:
+    """Add what the nodes answer; this unit's own also name their passwords and certificates."""
+    seen = _with_nodes(state, ask_all)
+    if seen is state:
+        return state
+    asked = collect_relations.add_logins(hook, seen)
+    asked = collect_relations.add_served_certificates(hook, asked)
+    if asked is not seen and pod_files.fingerprint(asked) != pod_files.fingerprint(state):
+        # The files depend on what the nodes serve, so they are compared again.
+        asked = _with_images(hook, _with_containers(hook, asked))
+    return asked
+
+
+def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
+    units, peers, host = _units(hook, trigger), hook.peers, hook.hosts.of
+    planned = tuple(host(unit) for unit in units.staying)
+    return ClusterState(
+        app=hook.model.app.name,
+        host=hook.host,
+        model=hook.model.name,
+        model_uuid=hook.model.uuid,
+        is_leader=hook.model.unit.is_leader(),
+        planned=planned,
+        not_joined=frozenset(planned) - peers.joined,
+        units_known=units.known,
+        leaving=frozenset(host(unit) for unit in units.leaving),
+        trigger=trigger,
+        recorded_primary=peers.primary,
+        recorded_units=peers.units,
+        restarting=peers.app_data(c.REDIS_RESTART_KEY),
+        initialised=peers.app_data(c.INITIALISED_KEY) == "true",
+        data_times={h: float(text) for h, text in peers.unit_data(c.DATA_TIME_KEY).items()},
+        empty=frozenset(peers.unit_data(c.EMPTY_KEY)),
+        legacy_data=peers.legacy_data(),
+        config=_config(hook),
+        applied_settings=dict(hook.memory.given),
+    )
+
+
+def _units(hook: Hook, trigger: Trigger) -> UnitPlan:
+    """Return who stays and who leaves: by goal-state, or by the leader's record if that fails."""
+    if hook.units is not None:
+        return hook.units
+    own = hook.model.unit.name
+    recorded = [hook.hosts.unit(host) for host in hook.peers.units]
+    # The leader drops a unit from the record when Juju removes it.
+    is_out = isinstance(trigger, Stop) and bool(recorded) and own not in recorded
+    leaving = [own] if hook.is_removed or is_out else []
+    return UnitPlan([unit for unit in recorded if unit not in leaving], leaving, known=False)
+
+
+def options_of(hook: Hook) -> tuple[dict[str, str], str | None]:
+    """Return the values in use, and what is wrong with a value of the operator."""
+    defaults = {name: option.default for name, option in hook.charm.meta.config.items()}
+    return options.accept(hook.config, hook.peers.options, defaults)
+
+
+def _config(hook: Hook) -> Config:
+    peers = hook.peers
+    databases = hook.first_state.config.databases if hook.first_state else peers.databases
+    accepted, problem = options_of(hook)
+    config = options.config(accepted, databases)
+    name, renamed = options.primary_name(hook.config, hook.model.app.name, peers.primary_name)
+    return replace(
+        config,
+        primary_name=name,
+        problem=problem or config.problem or renamed,
+        recorded=peers.options,
+        is_recorded=databases != peers.databases,
+        tls=bool(hook.config["enable-tls"]),
+        start_empty=bool(hook.config["start-empty"]) or not config.persists,
+    )
+
+
+def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
+    """Add the primary that the first unit names, while that unit still has the old revision.
+
+    Pods are replaced from the highest number down, so only the units before this one still have
+    Sentinels of that revision. Without a majority they promote nobody any more.
+    """
+    find = state.volume.legacy_data
+    if find is None or state.host not in state.planned:
+        return state
+    first, before = state.planned[0], state.planned.index(state.host)
+    seen = state.legacy_data.get(state.host, find).primary
+    if 0 < before <= state.quorum and first not in state.legacy_data:
+        password = hook.peers.plain_passwords.get("redis-password", "")
+        access = Access(state.app, password, "default", Transport(Mode.EITHER))
+        answers = redis_node.ask_all([first], lambda h: redis_node.RedisNode(h, access).view())
+        view = answers[first]
+        if isinstance(view, RedisClientError):
+            logger.info("%s", view)
+        elif view.is_primary or view.link_up or before < state.quorum:
+            seen = view.primary_host or first
+    return state.with_volume(legacy_data=replace(find, primary=seen))
+
+
+def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
+    nearest = {state.host, state.recorded_primary or state.host}
+    hosts = {*state.planned, *state.leaving} if ask_all else nearest
+    guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority")
+    settings = {*guards, *redis_config.wanted(state), *upgrade.NAMES}
+    if not (state.pod.redis.running or state.pod.sentinel.running or state.is_leaving):
+        # Nothing runs here yet, so no answer would change a decision.
+        return state
+    access = state.access
+
+    def ask(node: tuple[str, str]) -> RedisView | SentinelView:
+        kind, host = node
+        if kind == c.SENTINEL:
+            return sentinel.Sentinel(host, access).view()
+        return redis_node.RedisNode(host, access).view(settings)
+
+    nodes = [(kind, host) for kind in (c.REDIS, c.SENTINEL) for host in hosts]
+    answers = redis_node.ask_all(nodes, ask)
+    errors = [f"{k}: {a}" for (k, _), a in answers.items() if isinstance(a, RedisClientError)]
+    if errors:
+        logger.debug("%s", "; ".join(errors))
+    refused = {node: a for node, a in answers.items() if isinstance(a, RefusedError)}
+    views = {h: a for (_, h), a in answers.items() if isinstance(a, RedisView)}
+    is_mixed = len({view.version for view in views.values()}) > 1
+    return replace(
+        state,
+        redis=views,
+        formats=redis_node.formats(views, state) if is_mixed else {},
+        sentinels={h: a for (_, h), a in answers.items() if isinstance(a, SentinelView)},
+        redis_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.REDIS},
+        sentinel_refusals={h: e.refusal for (kind, h), e in refused.items() if kind == c.SENTINEL},
+        replies={n: e.reply for n, e in refused.items() if e.refusal is not ErrorKind.LOADING},
+        asked_all=ask_all,
+    )
+
+
+def _with_containers(hook: Hook, state: ClusterState) -> ClusterState:
+    fingerprint = pod_files.fingerprint(state) if state.credentials else None
+    return state.with_pod(
+        redis=hook.redis.view(fingerprint), sentinel=hook.sentinel.view(fingerprint)
+    )
+
+
+def _with_free_space(hook: Hook, state: ClusterState) -> ClusterState:
+    try:
+        free_bytes = shutil.disk_usage(hook.volume).free if hook.volume else None
+    except OSError as e:
+        logger.info("No free space is known: %s", e)
+        return state
+    return state.with_volume(free_bytes=free_bytes)
+
+
+def _with_images(hook: Hook, state: ClusterState) -> ClusterState:
+    """Add what the images offer, which matters only before files are written."""
+
+    def inspected(name: str, view: ContainerView) -> ContainerView:
+        if not view.ready or view.current:
+            return view
+        try:
+            if name not in hook.images:
+                if not hook.agent(name).is_installed():
+                    return replace(view, lacks_agent=True)
+                hook.images[name] = hook.agent(name).image()
+        except WorkloadError as e:
+            logger.warning("%s", e)
+            return ContainerView()
+        image = hook.images[name]
+        return replace(view, image=image, memory_bytes=image.memory_bytes)
+
+    return state.with_pod(
+        redis=inspected(c.REDIS, state.pod.redis),
+        sentinel=inspected(c.SENTINEL, state.pod.sentinel),
+    )
+
+
+def _with_files_before_start(hook: Hook, state: ClusterState) -> ClusterState:
+    """Add what is on the volume, which matters only before the processes start."""
+    if state.pod.sentinel.ready and c.SENTINEL not in state.pod.sentinel.running:
+        present = hook.sentinel_agent.has_sentinel_conf(pod_files.owner_mark(state))
+        state = state.with_volume(has_sentinel_conf=present)
+    if state.pod.redis.ready and c.REDIS not in state.pod.redis.running:
+        state = state.with_volume(data_time=hook.redis.data_time())
+    return state
+
+
+def _with_legacy_data(hook: Hook, state: ClusterState) -> ClusterState:
+    """Add the data that revision 41 or older left on the volume."""
+    container = state.pod.redis
+    if not container.ready or c.REDIS in container.running:
+        return state
+    try:
+        time_s = hook.redis.data_time()
+    except WorkloadError as e:
+        # Not the same as a volume without data.
+        logger.warning("%s", e)
+        return state
+    if time_s and not hook.volume:
+        return state
+    position = snapshot_position(hook.volume, time_s) if time_s and hook.volume else None
+    history, offset = position or ("", 0)
+    return state.with_volume(legacy_data=LegacyData(time_s, history, offset))
+
+
+def snapshot_position(volume: Path, log_time_s: float) -> tuple[str, int] | None:
+    """Return where in which replication a Redis was when it ended in good order.
+
+    It then writes a snapshot after the last write to its append-only file.
+    """
+    try:
+        with (volume / c.SNAPSHOT).open("rb") as file:
+            is_outdated = os.fstat(file.fileno()).st_mtime < log_time_s - _OLDER_S
+            return None if is_outdated else migration.position(file.read(1024))
+    except OSError as e:
+        logger.info("No snapshot: %s", e)
+        return None
+
+
+def _with_causes(hook: Hook, state: ClusterState) -> ClusterState:
+    """Add why the Redis or the Sentinel of this unit does not serve, where one does not."""
+    agent = hook.redis_agent
+    redis_answers = state.own_redis is not None or state.is_loading(state.host)
+    if state.pod.redis.current and not (state.own_sentinel and redis_answers):
+        state = state.with_volume(unusable_path=_read(agent.unusable, None))
+    if may_be_empty(state):
+        # Without an answer the volume counts as one with data.
+        state = state.with_volume(is_empty=_read(lambda: not hook.redis.data_time(), False))
+    if is_held_up(state) and state.own_redis is None:
+        ended = _read(agent.last_output, None)
+        state = state.with_pod(redis=replace(state.pod.redis, ended=ended))
+        state = state.with_volume(
+            damage=_read(agent.damage, None),
+            unsupported_data=_read(agent.unsupported_data, None),
+        )
+    return state
+
+
+def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
+    """Add what the pod agent reports: the primary Service, ``REPLICAOF`` by hand, a failover."""
+    if c.SERVICE_KEEPER in state.pod.sentinel.running:
+        state = replace(state, service=_read(hook.sentinel_agent.service_report, ServiceView()))
+    undone = _read(hook.redis_agent.undone_replicaof, None) if state.own_redis else None
+    if undone and time.time() < undone.time.timestamp() + c.REPLICAOF_SHOWN_S:
+        state = state.with_pod(undone_replicaof=undone)
+    if state.metrics.collectors and state.pod.sentinel.ready:
+        led = _read(hook.sentinel_agent.led_failover, "")
+        state = replace(state, metrics=replace(state.metrics, led=led))
+    return state
+
+
+def _read(ask: Callable[[], T], default: T) -> T:
+    """Return what Pebble answers, or a default where it does not."""
+    try:
+        return ask()
+    except WorkloadError as e:
+        logger.warning("%s", e)
+        return default

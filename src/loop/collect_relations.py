@@ -1,0 +1,135 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Adds to the state what Juju and this unit show of passwords, clients and certificates."""
+
+import logging
+from dataclasses import replace
+
+import constants as c
+from core import passwords
+from core.access import TlsRecord, TlsView
+from core.nodes import Logins
+from core.state import ClientsView, ClusterState, RolloutView
+from core.valkey_interface import ValkeyClient
+from decisions import password_rotation, tls_rollout
+from errors import AdapterError, CredentialsRefusedError, SecretError
+from model.hook import Hook
+from relations import redis_relation, valkey_client
+from workload import node_users, redis_node
+
+logger = logging.getLogger(__name__)
+
+
+def add_passwords(hook: Hook, state: ClusterState) -> ClusterState:
+    refused = False
+    if hook.credentials is None:
+        try:
+            content = hook.peers.secret()
+            hook.credentials = passwords.parse(content) if content else None
+        except CredentialsRefusedError as e:
+            logger.warning("Juju does not give the passwords: %s", e)
+            refused = True
+    state = replace(state, credentials=hook.credentials)
+    state = state.with_passwords(
+        are_refused=refused,
+        written=hook.credentials_written,
+        serials={host: int(text) for host, text in hook.peers.unit_data(c.SERIAL_KEY).items()},
+        are_in_databag=bool(hook.peers.plain_passwords),
+    )
+    secret_id = str(hook.config.get("system-users", ""))
+    if state.credentials is None or not state.is_leader or not secret_id:
+        return state
+    try:
+        chosen = hook.peers.operators_secret("system-users", secret_id)
+    except SecretError as e:
+        return state.with_passwords(problem=str(e))
+    if problem := passwords.problem(chosen):
+        return state.with_passwords(problem=problem)
+    return state.with_passwords(wanted=passwords.sealed(chosen, state.credentials.seal))
+
+
+def add_logins(hook: Hook, state: ClusterState) -> ClusterState:
+    try:
+        if state.own_redis is not None:
+            state = state.with_passwords(
+                redis_logins=node_users.read(state.host, c.REDIS, state.access)
+            )
+        if state.own_sentinel is not None:
+            found = node_users.read(state.host, c.SENTINEL, state.access)
+            if password_rotation.is_behind(state):
+                # Sentinel does not show the password with which it logs in to Redis.
+                used = password_rotation.logins_in_conf(hook.sentinel_agent.sentinel_conf())
+                found = Logins(found.accepted, {**used, **found.used})
+            state = state.with_passwords(sentinel_logins=found)
+    except AdapterError as e:
+        logger.info("The passwords of this unit's nodes are not known: %s", e)
+    return state
+
+
+def clients_view(hook: Hook, state: ClusterState) -> ClientsView:
+    model = hook.model
+    app = model.app if state.is_leader else None
+    relations = [each for each in hook.relations(c.CLIENT_RELATION) if each.app]
+    related = tuple(redis_relation.read(each, model.unit, app) for each in relations)
+    valkey: tuple[ValkeyClient, ...] = ()
+    if state.is_leader:
+        relations = [each for each in hook.relations(c.VALKEY_RELATION) if each.app]
+        valkey = tuple(valkey_client.read(each, model.app) for each in relations)
+    users = state.credentials.relation_users if state.credentials else ()
+    versions = {user.name: user.version for user in users}
+    taken = {each.user for each in related if each.has_taken(versions.get(each.user, 0))}
+    for client in valkey:
+        confirmed = {client.user(i): version for i, version in client.confirmed.items()}
+        taken |= {name for name, version in confirmed.items() if version == versions.get(name)}
+    open_to = state.config.accepted["applications-without-password"].split(",")
+    return ClientsView(
+        related=related,
+        valkey=valkey,
+        name=hook.peers.app_data(c.NAME_KEY),
+        open_to=frozenset(filter(None, open_to)),
+        was_open=hook.peers.app_data(c.CLOSED_KEY) == "false",
+        kept_open=frozenset(map(int, hook.peers.app_data(c.OPEN_KEY).split())),
+        taken=frozenset(taken),
+    )
+
+
+def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
+    records = hook.peers.tls_records()
+    if state.credentials is None or not (hook.config["enable-tls"] or records):
+        return state
+    view = TlsView(
+        wanted=state.config.tls,
+        active=True,
+        records=records,
+        turn=hook.peers.app_data(c.SENTINEL_RESTART_KEY) or None,
+    )
+    state = replace(state, tls=view)
+    if tls_rollout.needs_certificate(state):
+        found = hook.certificate.find(records.get(state.host, TlsRecord()))
+        view = replace(view, material=found.material, kept=found.kept)
+        if view.wanted:
+            view = replace(view, problem=found.problem or None, awaits_issue=found.awaits_issue)
+        state = replace(state, tls=view)
+    return replace(state, transport=tls_rollout.transport(state))
+
+
+def add_served_certificates(hook: Hook, state: ClusterState) -> ClusterState:
+    if not state.tls.active:
+        return state
+    redis_serves = sentinel_serves = None
+    try:
+        if state.own_redis is not None:
+            redis_serves = redis_node.served_certificate(state.host, state.access)
+        if state.own_sentinel is not None:
+            sentinel_serves = hook.sentinel_agent.sentinel_serves()
+    except AdapterError as e:
+        logger.info("The certificates that this unit serves are not known: %s", e)
+    view = replace(state.tls, redis=redis_serves, sentinel=sentinel_serves)
+    state = replace(state, tls=view)
+    return replace(state, transport=tls_rollout.transport(state))
+
+
+def rollout_view(hook: Hook) -> RolloutView:
+    recorded, published = hook.peers.app_data(c.CHARM_KEY), hook.peers.unit_data(c.CHARM_KEY)
+    return RolloutView(hook.version, recorded, published)

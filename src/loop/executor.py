@@ -1,0 +1,238 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What carries out each step: which adapter is called, and with what."""
+
+import logging
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import constants as c
+from core import acl, passwords, redis_interface, valkey_interface
+from core import steps as s
+from core.access import Access
+from core.acl import Credentials
+from core.state import ClusterState
+from core.steps import Step
+from decisions import password_rotation as rotation
+from decisions import tls_rollout
+from decisions.client_access import Reply, RevokeSecret, ShareCredentials
+from decisions.logs_and_dashboards import SendLogs
+from errors import RedisClientError
+from model import app_secrets
+from model.hook import Hook
+from relations import valkey_client
+from sentinel import Sentinel
+from workload import node_users, pod_files, redis_node
+from workload.redis_node import RedisNode, ask_all
+
+logger = logging.getLogger(__name__)
+
+
+def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
+    container, image = hook.container(step.container), state.containers[step.container].image
+    assert image
+    is_redis = step.container == c.REDIS
+    files = pod_files.redis_files if is_redis else pod_files.sentinel_files
+    layer = (pod_files.redis_layer if is_redis else pod_files.sentinel_layer)(state, image)
+    hook.agent(step.container).own_storage(image.user, image.group)
+    container.write(files(state, image), image.user, image.group)
+    container.add_layer(layer)
+
+
+def _write_sentinel_conf(
+    step: s.WriteSentinelConf | s.RenewSentinel, hook: Hook, state: ClusterState
+) -> None:
+    conf = pod_files.sentinel_conf(state, step.primary)
+    hook.sentinel_agent.write_sentinel_conf(conf, pod_files.owner_mark(state))
+
+
+def _renew_sentinel(step: s.RenewSentinel, hook: Hook, state: ClusterState) -> None:
+    hook.sentinel.stop(c.SENTINEL)
+    _write_sentinel_conf(step, hook, state)
+    hook.sentinel.start(c.SENTINEL)
+
+
+def _hand_over(step: s.Handover, hook: Hook, state: ClusterState) -> None:
+    """The pod agent pauses writes, waits for the target, and sends SENTINEL FAILOVER."""
+    hook.any_agent(state).hand_over(step.source, step.target)
+
+
+def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
+    if not step.keeps_state:
+        try:
+            # First, so that the other Sentinels get no more hello from it.
+            Sentinel(state.host, state.access).unwatch()
+        except RedisClientError as e:
+            logger.info("This Sentinel has ended already: %s", e)
+    hook.redis.stop(c.REDIS)
+    hook.sentinel.stop(c.SENTINEL)
+    if not step.keeps_state:
+        hook.sentinel.drop_sentinel_state()
+    hook.has_shut_down = True
+
+
+def _create_credentials(_: rotation.CreateCredentials, hook: Hook, __: ClusterState) -> None:
+    credentials = passwords.generate(hook.peers.plain_passwords)
+    hook.peers.add_secret(passwords.content(credentials))
+    hook.credentials = credentials
+
+
+def _change_users(step: rotation.ChangeRelationUsers, hook: Hook, state: ClusterState) -> None:
+    assert state.credentials
+    new_passwords = {user: passwords.new_password() for user in step.new}
+    credentials = rotation.with_relation_users(
+        state.credentials, new_passwords, step.gone, step.anonymous
+    )
+    _write_credentials(hook, credentials)
+
+
+def _renew_passwords(step: rotation.RenewPasswords, hook: Hook, state: ClusterState) -> None:
+    assert state.credentials
+    new = {name: passwords.new_password() for name in step.users}
+    _write_credentials(hook, rotation.begin(state.credentials, new).credentials)
+
+
+def _write_credentials(hook: Hook, credentials: Credentials) -> None:
+    # No two states have one serial, else a unit that has read the other would stay with that.
+    serial = max(credentials.serial, hook.peers.latest_serial() + 1)
+    credentials = replace(credentials, serial=serial)
+    hook.peers.change_secret(passwords.content(credentials))
+    hook.credentials_written = credentials
+
+
+def _create_users(step: rotation.CreateUsersOnPeers, _: Hook, state: ClusterState) -> None:
+    credentials, access = rotation.for_clients(state), state.access
+    assert credentials
+
+    def create(node: tuple[str, str]) -> None:
+        kind, host = node
+        # On a Sentinel other users may have the names that relations have on Redis.
+        names = [n for n in step.users if kind == c.REDIS or acl.is_relation_user(n)]
+        rules = [rule for rule in credentials.acl(kind) if rule.name in names]
+        node_users.set_users(host, kind, rules, access)
+
+    nodes = [(c.REDIS, host) for host in step.redis]
+    nodes += [(c.SENTINEL, host) for host in step.sentinels]
+    for error in ask_all(nodes, create).values():
+        if error is not None:
+            raise error
+
+
+def _restore_users(step: rotation.RestoreUsers, _: Hook, state: ClusterState) -> None:
+    assert state.credentials
+    name = state.credentials.administrator(step.service)
+    password = state.credentials[acl.ADMINS[step.service]]
+    access = replace(state.access, user=name, password=password)
+    _set_user(rotation.SetUser(step.service, c.OPERATOR_USER), state, access)
+
+
+def _set_user(step: rotation.SetUser, state: ClusterState, access: Access) -> None:
+    assert state.credentials
+    rules = [rule for rule in state.credentials.acl(step.kind) if rule.name == step.user]
+    node_users.set_users(state.host, step.kind, rules, access, step.disconnect)
+
+
+def _use_password(step: rotation.UsePassword, _: Hook, state: ClusterState) -> None:
+    assert state.credentials
+    value = state.credentials[acl.logins(step.kind)[step.setting]]
+    node_users.use(state.host, step.kind, step.setting, value, state.access)
+
+
+def _publish(step: s.PublishUnitData, hook: Hook, _: ClusterState) -> None:
+    relation = hook.model.get_relation(step.endpoint, step.relation)
+    assert relation
+    is_app = isinstance(step, s.PublishAppData)
+    relation.data[hook.model.app if is_app else hook.model.unit].update(dict(step.values))
+
+
+def _share_credentials(step: ShareCredentials, hook: Hook, state: ClusterState) -> None:
+    credentials = rotation.for_clients(state)
+    relation = hook.model.get_relation(c.CLIENT_RELATION, step.relation)
+    assert credentials and relation
+    version = str(step.version)
+    content = {"username": step.user, "password": credentials[step.user], "version": version}
+    secret_id = app_secrets.grant(hook, relation, {step.user: content})[step.user]
+    values = {redis_interface.USER: secret_id, redis_interface.TAKEN: version}
+    relation.data[hook.model.app].update(values)
+
+
+def _reply(step: Reply, hook: Hook, state: ClusterState) -> None:
+    credentials = rotation.for_clients(state)
+    relation = hook.model.get_relation(c.VALKEY_RELATION, step.relation)
+    assert credentials and relation
+    has_tls = {answer.id: bool(answer.authorities) for answer in step.answers}
+    labels = {each: valkey_interface.label(step.relation, *each) for each in step.secrets}
+    contents = {}
+    for (request_id, key), label in labels.items():
+        if key == valkey_interface.USER:
+            user = valkey_interface.user_of(step.relation, request_id)
+            contents[label] = {"username": user, "password": credentials[user]}
+        elif has_tls[request_id]:
+            contents[label] = {"tls": "true", "tls-ca": tls_rollout.bundle(state)}
+        else:
+            contents[label] = {"tls": "false"}
+    granted = app_secrets.grant(hook, relation, contents)
+    ids = {each: granted[label] for each, label in labels.items()}
+    valkey_client.reply(relation, hook.model.app, step.answers, ids)
+
+
+def _send_logs(step: SendLogs, hook: Hook, state: ClusterState) -> None:
+    layer = pod_files.log_layer(state, step)
+    hook.container(step.container).add_layer(layer, "redis-k8s-logs")
+
+
+EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
+    s.SetAppData: lambda step, hook, _: hook.peers.set_app_data(step.key, step.text),
+    s.SetUnitData: lambda step, hook, _: hook.peers.set_unit_data(step.key, step.text),
+    s.InstallAgent: lambda step, hook, _: hook.agent(step.container).install(),
+    s.WriteFiles: _write_files,
+    s.WriteSentinelConf: _write_sentinel_conf,
+    s.RenewSentinel: _renew_sentinel,
+    s.AllowEmptyPrimary: lambda _, hook, __: hook.redis_agent.permit_empty_primary(),
+    s.PermitRepair: lambda step, hook, _: hook.redis_agent.permit_repair(step.bytes),
+    s.StartService: lambda step, hook, _: hook.container(step.container).start(step.service),
+    s.StopService: lambda step, hook, _: hook.container(step.container).stop(step.service),
+    s.RestartRedis: lambda _, hook, __: hook.redis.restart(c.REDIS, wait_s=c.RESTART_LIMIT_S),
+    s.ShutDown: _shut_down,
+    s.SetRedis: lambda step, _, state: RedisNode(step.host, state.access).set(
+        {step.name: step.value}
+    ),
+    s.SetSentinel: lambda step, _, state: Sentinel(step.host, state.access).set_option(
+        step.name, step.value
+    ),
+    s.SetQuorum: lambda step, _, state: Sentinel(step.host, state.access).set_quorum(step.quorum),
+    s.ResetSentinel: lambda step, _, state: Sentinel(step.host, state.access).reset(
+        step.replicas, step.others, c.RESET_BUDGET_S
+    ),
+    s.Handover: _hand_over,
+    s.AllowPromotion: lambda step, hook, state: hook.any_agent(state).allow_promotion(step.host),
+    s.ForceFailover: lambda step, _, state: Sentinel(step.host, state.access).force_failover(),
+    rotation.CreateCredentials: _create_credentials,
+    rotation.ChangeSecret: lambda step, hook, _: _write_credentials(hook, step.credentials),
+    rotation.ChangeRelationUsers: _change_users,
+    rotation.RenewPasswords: _renew_passwords,
+    rotation.CreateUsersOnPeers: _create_users,
+    rotation.RestoreUsers: _restore_users,
+    rotation.SetUser: lambda step, _, state: _set_user(step, state, state.access),
+    rotation.RemoveUser: lambda step, _, state: node_users.remove_user(
+        state.host, step.kind, step.user, state.access
+    ),
+    rotation.UsePassword: _use_password,
+    s.PublishUnitData: _publish,
+    s.PublishAppData: _publish,
+    ShareCredentials: _share_credentials,
+    RevokeSecret: lambda step, hook, _: app_secrets.revoke(hook, step.label),
+    Reply: _reply,
+    tls_rollout.KeepMaterial: lambda step, hook, _: hook.certificate.keep(step.material),
+    tls_rollout.ForgetMaterial: lambda _, hook, __: hook.certificate.forget(),
+    tls_rollout.SwitchRedis: lambda step, _, state: redis_node.serve_certificate(
+        state.host, step.serve, state.access
+    ),
+    tls_rollout.RestartSentinel: lambda _, hook, __: hook.sentinel.restart(c.SENTINEL),
+    tls_rollout.KillClients: lambda _, __, state: redis_node.cut_connections(
+        state.host, state.access
+    ),
+    SendLogs: _send_logs,
+}

@@ -1,0 +1,308 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The loop of a hook: collect the state, decide, execute, and again for as long as that helps.
+
+``next_decision`` is pure. ``run`` carries out what it returns, in the charm and in the simulation
+of the unit tests.
+"""
+
+import enum
+import logging
+import time
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, replace
+from typing import Protocol
+
+import ops
+from opentelemetry import trace
+from ops import hookcmds
+
+import constants as c
+import messages
+from core.state import ClusterState
+from core.steps import SEEN_HERE, ForceFailover, Handover, Requeue, SetRedis, Step
+from core.triggers import Routine, Switchover, Trigger
+from decisions import plan, redis_config
+from decisions.failover import is_needed, may_yet_hand_over
+from decisions.health import primary_of
+from errors import AdapterError, ErrorKind, RefusedError, SecretRefusedError, WorkloadError
+from loop import status
+from loop.collect import collect
+from loop.executor import EXECUTORS
+from model.hook import FailedHandover, Hook
+from model.peers import planned_units
+
+logger = logging.getLogger(__name__)
+tracer = trace.get_tracer(c.CHARM)
+
+
+@dataclass(frozen=True)
+class LoopState:
+    """What the loop keeps from one pass to the next."""
+
+    deadline_s: float
+    handover_possible_s: float
+    """When a leaving unit last had something to wait for (``may_yet_hand_over``)."""
+    first: ClusterState | None = None
+    before: tuple[Step, ...] = ()
+    """The steps of the last pass."""
+    was_needed: bool = False
+    """In the last pass this unit could not leave (``is_needed``)."""
+    pause_s: float = c.PASS_PAUSE_S
+
+
+class Outcome(enum.Enum):
+    """How the loop goes on after a decision."""
+
+    CONTINUE = "execute the steps, then collect again"
+    END_AFTER_STEPS = "execute the steps, then end the hook"
+    END = "end the hook; where there are reasons, another event goes on"
+    OVERRUN = "go on past the deadline, since this unit must not leave yet"
+
+
+@dataclass(frozen=True)
+class Decision:
+    """What follows from one state."""
+
+    outcome: Outcome
+    state: ClusterState
+    loop: LoopState
+    act: tuple[Step, ...] = ()
+    reasons: tuple[str, ...] = ()
+    """What the unit still waits for."""
+
+
+def begin(now_s: float) -> LoopState:
+    return LoopState(deadline_s=now_s + c.HOOK_BUDGET_S, handover_possible_s=now_s)
+
+
+def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decision:
+    """Return what follows from a state. ``now_s`` is of the clock of ``LoopState.deadline_s``."""
+    is_first, first = loop.first is None, loop.first or state
+    if may_yet_hand_over(state):
+        loop = replace(loop, handover_possible_s=now_s)
+    state = replace(state, waited_in_vain_s=now_s - loop.handover_possible_s)
+    done = _has_switched_over(state, first)
+    # The action waits for its switchover, and a failover in progress may be that one.
+    action_waits = isinstance(state.trigger, Switchover) and (state.failing_over or not done)
+    if done:
+        state = replace(state, trigger=Routine())
+    steps = plan.next_steps(state)
+    act = tuple(step for step in steps if not isinstance(step, Requeue))
+    reasons = tuple(step.reason for step in steps if isinstance(step, Requeue))
+
+    needed = is_needed(state)
+    if state.stopping and loop.was_needed and not needed:
+        # The unit may leave now, and gets the time to do so in good order.
+        loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S)
+    loop = replace(loop, first=first, was_needed=needed)
+    # The steps of the first state are always executed: a slow unit would never act otherwise.
+    is_late = now_s > loop.deadline_s and not is_first
+    if is_late and state.stopping and needed:
+        loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S, pause_s=c.LEAVE_PAUSE_S)
+        return Decision(Outcome.OVERRUN, state, loop, reasons=reasons)
+    if is_late:
+        unfinished = (*reasons, messages.WHY_OUT_OF_TIME) if steps else ()
+        return Decision(Outcome.END, state, loop, reasons=unfinished)
+
+    # The same plan twice: its steps have had no effect.
+    stuck = bool(act) and steps == loop.before
+    if stuck:
+        reasons = (*reasons, messages.WHY_STUCK)
+    loop = replace(loop, before=steps)
+    can_act = bool(act) and not stuck
+    waits_here = bool(reasons) and (action_waits or _waits_to_leave(state, needed))
+    if not (can_act or waits_here):
+        return Decision(Outcome.END, state, loop, reasons=reasons)
+    if _application_waits(act, state):
+        reasons = (*reasons, messages.WHY_OUT_OF_TIME)
+        return Decision(Outcome.END_AFTER_STEPS, state, loop, act=act, reasons=reasons)
+    return Decision(Outcome.CONTINUE, state, loop, act=act, reasons=reasons)
+
+
+def _application_waits(act: Iterable[Step], state: ClusterState) -> bool:
+    """Whether to end the hook at once, since an application waits for what these steps write.
+
+    Juju passes databags on when the hook ends, and each further pass waits a second for a unit
+    that was lost.
+    """
+    silent = {*state.planned} - state.redis.keys() - state.redis_refusals.keys()
+    waits = state.asked_all and silent and isinstance(state.trigger, Routine)
+    return bool(waits) and any(step.is_awaited for step in act)
+
+
+def _has_switched_over(state: ClusterState, first: ClusterState) -> bool:
+    """Whether the ordered switchover has taken place."""
+    if not isinstance(state.trigger, Switchover):
+        return False
+    target = state.trigger.target
+    if target is not None:
+        return state.agreed_primary == target
+    return state.agreed_primary in {*state.planned} - {first.agreed_primary}
+
+
+def _waits_to_leave(state: ClusterState, needed: bool) -> bool:
+    """Whether a unit that leaves goes on though it can do nothing now: it has no later hook."""
+    own = state.own_sentinel
+    fails_over = state.is_leaving and own is not None and own.failing_over
+    leaves = needed and (state.stopping or state.agreed_primary == state.host)
+    return leaves or (state.stopping and fails_over)
+
+
+class Driver(Protocol):
+    """What ``run`` calls: ``HookDriver`` in the charm, a simulation in the unit tests."""
+
+    def now_s(self) -> float: ...
+    def collect(self, trigger: Trigger) -> ClusterState: ...
+    def apply(self, steps: tuple[Step, ...], state: ClusterState) -> bool: ...
+    def overrun(self, reasons: tuple[str, ...]) -> None: ...
+    def pause(self, seconds: float) -> None: ...
+
+
+def run(driver: Driver, trigger: Trigger) -> Decision:
+    """Run the loop to its end and return the last decision."""
+    loop = begin(driver.now_s())
+    while True:
+        state = driver.collect(trigger)
+        with tracer.start_as_current_span("plan"):
+            decision = next_decision(loop, state, driver.now_s())
+        loop = decision.loop
+        if decision.outcome is Outcome.END:
+            return decision
+        if decision.outcome is Outcome.OVERRUN:
+            driver.overrun(decision.reasons)
+            continue
+        unit_runs = driver.apply(decision.act, decision.state)
+        if not unit_runs or decision.outcome is Outcome.END_AFTER_STEPS:
+            return decision
+        if decision.reasons:
+            driver.pause(loop.pause_s)
+
+
+def execute_all(
+    steps: Iterable[Step],
+    execute: Callable[[Step], None],
+    failed: Callable[[Step, AdapterError], None],
+) -> None:
+    """Execute steps in order. After a failed one the next runs, but for ``Step.aborts_plan``."""
+    for step in steps:
+        try:
+            execute(step)
+        except AdapterError as e:
+            failed(step, e)
+            if step.aborts_plan:
+                return
+
+
+_UNFINISHED = frozenset({messages.WHY_OUT_OF_TIME, messages.WHY_STUCK})
+"""Reasons after which no event of another unit brings the next hook."""
+
+
+class HookDriver:
+    """Runs the loop in a hook."""
+
+    def __init__(self, hook: Hook):
+        self._hook = hook
+        self._logged_reasons: tuple[str, ...] = ()
+
+    def now_s(self) -> float:
+        return time.monotonic()
+
+    def pause(self, seconds: float) -> None:
+        time.sleep(seconds)
+
+    def collect(self, trigger: Trigger) -> ClusterState:
+        with tracer.start_as_current_span("look"):
+            return collect(self._hook, trigger)
+
+    def apply(self, steps: tuple[Step, ...], state: ClusterState) -> bool:
+        """Execute the steps; return False once this unit has shut down."""
+
+        def failed(step: Step, error: AdapterError) -> None:
+            logger.warning("%s failed: %s", type(step).__name__, error)
+            if isinstance(step, Handover | ForceFailover):
+                self._hook.failed_handover = FailedHandover(state.agreed_primary, str(error))
+            if isinstance(error, RefusedError) and isinstance(step, SetRedis):
+                if error.refusal is ErrorKind.OTHER:
+                    self._hook.refused = messages.REFUSED_SETTING.format(reason=error)
+            if isinstance(error, SecretRefusedError):
+                self._hook.refused = messages.REFUSED_SECRET.format(reason=error)
+
+        if steps:
+            # In one line, since each is a call of juju-log. Certificates are long.
+            logger.info("Steps: %s", "; ".join(f"{step!s:.500}" for step in steps))
+        with tracer.start_as_current_span("apply"):
+            execute_all(steps, lambda step: execute(self._hook, step, state), failed)
+        return not self._hook.has_shut_down
+
+    def overrun(self, reasons: tuple[str, ...]) -> None:
+        """Go on with the last hook of a unit that must not leave yet.
+
+        Juju sets no limit for this hook. Meanwhile it may remove more units, even all of them.
+        """
+        if reasons != self._logged_reasons:
+            logger.info("This unit may not leave yet: %s", "; ".join(reasons))
+            self._logged_reasons = reasons
+        hook = self._hook
+        try:
+            hook.model.unit.status = status.waiting_to_leave(reasons)
+            hook.units = planned_units()
+        except (ops.ModelError, hookcmds.Error) as e:
+            logger.warning("Juju does not answer: %s", e)
+
+
+def execute(hook: Hook, step: Step, state: ClusterState) -> None:
+    """Execute one step.
+
+    Raises:
+        AdapterError: Redis, Sentinel, Pebble or Juju did not do it.
+    """
+    with tracer.start_as_current_span(type(step).__name__, attributes={"step": str(step)}):
+        EXECUTORS[type(step)](step, hook, state)
+
+
+def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
+    """Run the loop for one event and return the last state."""
+    decision = run(HookDriver(hook), trigger)
+    if decision.reasons:
+        ask_again(hook, decision.reasons, decision.state)
+    hook.memory.given = redis_config.applied(decision.state)
+    problem = _handover_problem(hook, decision.state)
+    state = replace(decision.state, handover_problem=problem, refused=hook.refused)
+    if state.units_known or state.planned:
+        # Otherwise no status would be true.
+        hook.state = state
+    return state
+
+
+def _handover_problem(hook: Hook, state: ClusterState) -> str | None:
+    """Return why a handover of this hook has failed, unless the primary has moved after all."""
+    failed = hook.failed_handover
+    if failed is None or primary_of(state) not in (None, failed.primary):
+        return None
+    return failed.cause
+
+
+def ask_again(hook: Hook, reasons: tuple[str, ...], state: ClusterState) -> None:
+    """Have Pebble wake the charm when something may have changed."""
+    logger.info("Looking again: %s", "; ".join(reasons))
+    container = c.SENTINEL if state.pod.sentinel.ready else c.REDIS
+    here = SEEN_HERE.issuperset(reasons)
+    by_notice = hook.context.notice_id is not None
+    try:
+        hook.agent(container).notify_later(len(state.planned) if here else None, again=by_notice)
+    except WorkloadError as e:
+        logger.info("The pod agent cannot wake the charm: %s", e)
+        if state.passwords.are_in_databag or _UNFINISHED.intersection(reasons):
+            # The service that wakes the charm does not exist yet, and no other event may come.
+            time.sleep(c.NOTICE_PAUSE_S)
+            wake_now(hook, container)
+
+
+def wake_now(hook: Hook, container: str) -> None:
+    """Have Pebble bring another hook after this one."""
+    try:
+        hook.container(container).notify()
+    except WorkloadError as e:
+        logger.warning("No further hook follows until the next event: %s", e)

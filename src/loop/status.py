@@ -1,0 +1,460 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Which of the ``messages`` holds for a ``ClusterState``, and how severe it is.
+
+Blocked: the operator acts, and the message says how. Waiting: another unit, Juju or time acts.
+Maintenance: this unit is at work. ops takes maintenance for more severe than waiting, so work that
+goes on is shown only where nothing is wrong: it must not hide what is.
+
+A hook that does not end shows its status at once (``waiting_to_leave``).
+"""
+
+import re
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+
+import ops
+
+import constants as c
+import messages
+from core.state import ClusterState
+from core.triggers import Departure
+from decisions import (
+    backup_progress,
+    client_access,
+    health,
+    migration,
+    outsiders,
+    password_rotation,
+    plan,
+    primary_service,
+    recovery,
+    redis_config,
+    tls_rollout,
+    upgrade,
+)
+from decisions.failover import is_needed
+from decisions.health import is_primary, is_serving, sentinel_is_right
+from decisions.recovery import all_lost, damaged
+from decisions.upgrade import unsupported_data, way_back
+
+_WORDS_LIMIT = 120
+"""Of what a service printed, so much is shown."""
+LEAVING = ops.MaintenanceStatus(messages.LEAVING)
+
+
+@dataclass(frozen=True)
+class Rule:
+    """When a text is shown."""
+
+    severity: type[ops.StatusBase]
+    text: Callable[[ClusterState], str | None]
+    """Returns it, with the names and numbers of this state; None: the rule does not hold."""
+
+
+@dataclass(frozen=True)
+class Rules:
+    """All that may be shown of one thing. Among equals ops shows the first."""
+
+    problems: tuple[Rule, ...]
+    """What is wrong, causes before effects."""
+    otherwise: tuple[Rule, ...] = ()
+    """What goes on, and what is wrong elsewhere; shown if nothing is wrong here."""
+    notes: tuple[Callable[[ClusterState], str | None], ...] = ()
+    """What to know while it is active."""
+
+    def statuses(self, state: ClusterState) -> Iterator[ops.StatusBase]:
+        """Yield the statuses that hold; active when none does."""
+        notes = "; ".join(text for note in self.notes if (text := note(state)))
+        yield from (
+            list(_holding(self.problems, state))
+            or list(_holding(self.otherwise, state))
+            or [ops.ActiveStatus(notes)]
+        )
+
+
+def _holding(rules: Sequence[Rule], state: ClusterState) -> Iterator[ops.StatusBase]:
+    for rule in rules:
+        text = rule.text(state)
+        if text is not None:
+            yield rule.severity(text)
+
+
+# Blocked
+
+
+def _image_lacks(state: ClusterState) -> str | None:
+    for container, names in state.missing.items():
+        return messages.IMAGE_LACKS.format(container=container, names="; no ".join(names))
+    return None
+
+
+def _redis_ends(state: ClusterState) -> str | None:
+    words = state.pod.redis.ended
+    if words is None:
+        return None
+    if found := re.search(r"listening on port (\d+)", words):
+        return messages.PORT_TAKEN.format(port=found[1])
+    return messages.REDIS_ENDS.format(words=words[:_WORDS_LIMIT], pod=state.host.split(".")[0])
+
+
+def _departing_not_moved(state: ClusterState) -> str | None:
+    """A handover that fails in the hook of a departure blocks the application."""
+    return _not_moved(state) if isinstance(state.trigger, Departure) else None
+
+
+def _not_moved(state: ClusterState) -> str | None:
+    """An order of the operator fails as an action, and leaves a primary that serves."""
+    if not state.handover_problem or state.ordered is not None:
+        return None
+    return messages.NOT_MOVED.format(reason=state.in_units(state.handover_problem))
+
+
+# Waiting
+
+
+def _no_peers(state: ClusterState) -> str | None:
+    return None if state.has_peer_relation else messages.NO_PEERS
+
+
+def _no_pebble(state: ClusterState) -> str | None:
+    awaited = [f"container {name}" for name, view in state.containers.items() if not view.ready]
+    return messages.NO_PEBBLE.format(containers=" and ".join(awaited)) if awaited else None
+
+
+def _no_primary(state: ClusterState) -> str | None:
+    waits = state.credentials is None or state.recorded_primary is None or state.migration_pending
+    return migration.waiting_status(state) or (messages.NO_PRIMARY if waits else None)
+
+
+def _no_sentinel(state: ClusterState) -> str | None:
+    if state.own_sentinel is not None:
+        return None
+    if c.SENTINEL not in state.pod.sentinel.running:
+        return messages.SENTINEL_STOPPED
+    return messages.NO_SENTINEL.format(port=c.SENTINEL_PORT)
+
+
+def _no_majority(state: ClusterState) -> str | None:
+    sentinel = state.own_sentinel
+    if sentinel is None or sentinel.has_majority:
+        return None
+    counted = {state.host, *sentinel.others}
+    needed = max(sentinel.quorum, len(counted) // 2 + 1)
+    hosts = counted.union(state.planned)
+    if state.asked_all and len(hosts & state.sentinels.keys()) < needed:
+        return _few_sentinels(state, hosts, needed)
+    unit = state.unit(state.host)
+    if len(counted) < needed:
+        return messages.FEW_MET.format(unit=unit, met=len(counted), all=len(hosts), needed=needed)
+    return messages.FEW_HEARD.format(unit=unit, all=len(counted), needed=needed)
+
+
+def _few_sentinels(state: ClusterState, hosts: set[str], needed: int) -> str:
+    silent = hosts - state.sentinels.keys()
+    return messages.FEW_SENTINELS.format(
+        answer=len(hosts) - len(silent),
+        all=len(hosts),
+        needed=needed,
+        units=health.units_with_replies(state, c.SENTINEL, silent),
+    )
+
+
+def _no_redis(state: ClusterState) -> str | None:
+    missed = state.own_redis is None and not state.is_loading(state.host)
+    return messages.NO_REDIS if missed else None
+
+
+def _not_let_in(state: ClusterState) -> str | None:
+    redis = state.own_redis
+    return None if redis is None or is_serving(redis) else password_rotation.units_refuse(state)
+
+
+def _failing_over(state: ClusterState) -> str | None:
+    sentinel = state.own_sentinel
+    if sentinel is None or not sentinel.failing_over:
+        return None
+    return messages.FAILING_OVER.format(unit=state.unit(sentinel.primary_host))
+
+
+def _primary_down(state: ClusterState) -> str | None:
+    sentinel = state.own_sentinel
+    if sentinel is None or not sentinel.primary_down_ms:
+        return None
+    return health.why_primary_is_down(state, str(sentinel.primary_host), sentinel.replicas)
+
+
+def _no_link(state: ClusterState) -> str | None:
+    redis = state.own_redis
+    if redis is None or is_serving(redis):
+        return None
+    return messages.NO_LINK.format(unit=state.unit(redis.primary_host))
+
+
+def _refuses_writes(state: ClusterState) -> str | None:
+    redis = state.own_redis
+    if redis is None or not redis.refuses_writes:
+        return None
+    if redis.write_guard == int(c.START_GUARD):
+        return messages.UNHEARD
+    return messages.TOO_FEW_IN_SYNC.format(
+        synced=redis.connected_replicas, needed=redis.write_guard
+    )
+
+
+def _not_complete(state: ClusterState) -> str | None:
+    """What is not right with this unit's Sentinel, the gravest first."""
+    sentinel = state.own_sentinel
+    if sentinel is None or sentinel_is_right(state, sentinel, state.host):
+        return None
+    unit = state.unit(state.host)
+    if sentinel.primary_host != state.recorded_primary:
+        return messages.NAMES_ANOTHER.format(
+            unit=unit,
+            named=state.unit(sentinel.primary_host),
+            recorded=state.unit(state.recorded_primary),
+        )
+    replicas = health.known_units(state, sentinel)
+    right_others = set(state.planned) - {state.host}
+    right_replicas = set(state.planned) - {sentinel.primary_host}
+    stale = (sentinel.others - right_others) | (replicas - right_replicas)
+    if stale:
+        return messages.STILL_COUNTS.format(unit=unit, others=state.units(stale))
+    missing = (right_others - sentinel.others) | (right_replicas - replicas)
+    if missing:
+        return messages.NOT_MET.format(unit=unit, others=state.units(missing))
+    return messages.OTHER_QUORUM.format(unit=unit, quorum=sentinel.quorum, needed=state.quorum)
+
+
+def _no_agreement(state: ClusterState) -> str | None:
+    if not state.asked_all or state.agreed_primary is not None:
+        return None
+    answers = {h: view for h, view in state.sentinels.items() if h in state.planned}
+    if len(answers) < state.quorum:
+        return _few_sentinels(state, set(state.planned), state.quorum)
+    named = state.units(view.primary_host for view in answers.values())
+    return messages.NO_AGREEMENT.format(units=named)
+
+
+def _any_fails_over(state: ClusterState) -> str | None:
+    for view in state.sentinels.values():
+        if view.failing_over:
+            return messages.FAILING_OVER.format(unit=state.unit(view.primary_host))
+    return None
+
+
+def _agreed_down(state: ClusterState) -> str | None:
+    primary = state.agreed_primary
+    if not state.asked_all or primary is None or is_primary(state, primary):
+        return None
+    redis = state.redis.get(primary)
+    if redis is not None:
+        other = state.unit(redis.primary_host)
+        return messages.PRIMARY_IS_REPLICA.format(unit=state.unit(primary), other=other)
+    known = [each for view in state.sentinels.values() for each in view.replicas]
+    return health.why_primary_is_down(state, primary, known)
+
+
+# Planned work that looks like a fault
+
+
+def _primary_answers(state: ClusterState) -> bool:
+    sentinel = state.own_sentinel
+    primary = (sentinel.primary_host if sentinel else None) or state.recorded_primary or ""
+    return primary in state.redis or state.is_loading(primary)
+
+
+def _restores(state: ClusterState) -> bool:
+    """Whether a restore explains that the primary refuses writes and the replicas are behind."""
+    return backup_progress.loading(state) is not None and _primary_answers(state)
+
+
+def _switches_tls(state: ClusterState) -> bool:
+    """Whether a change of TLS explains that Sentinel restarts, and misses nodes that run."""
+    answers = len(state.sentinels.keys() & set(state.planned))
+    are_down = state.asked_all and answers + (state.own_sentinel is None) < state.quorum
+    return tls_rollout.is_switching(state) and _primary_answers(state) and not are_down
+
+
+def _unless(
+    text: Callable[[ClusterState], str | None], *causes: Callable[[ClusterState], bool]
+) -> Callable[[ClusterState], str | None]:
+    """Return a text that gives way to that of its cause."""
+    return lambda state: None if any(cause(state) for cause in causes) else text(state)
+
+
+def _tls_holds_up_sentinel(state: ClusterState) -> str | None:
+    effects = (_no_sentinel, _no_majority, _primary_down, _not_complete)
+    is_held_up = _switches_tls(state) and any(effect(state) for effect in effects)
+    return tls_rollout.changes(state) if is_held_up else None
+
+
+# Leaving
+
+
+def _leaving_waits(state: ClusterState) -> str | None:
+    """Why a unit may not leave yet."""
+    reason = plan.first_reason_to_wait(state) if is_needed(state) else None
+    return messages.LEAVING_WAITS.format(reason=reason) if reason else None
+
+
+def waiting_to_leave(reasons: Sequence[str]) -> ops.StatusBase:
+    """Return the status of a unit that may not leave yet, with the first reason."""
+    text = messages.LEAVING_WAITS.format(reason=reasons[0]) if reasons else messages.LEAVING
+    return ops.WaitingStatus(text)
+
+
+# Progress
+
+
+def _rotating(state: ClusterState) -> str | None:
+    if not password_rotation.under_way(state):
+        return None
+    units = state.units(password_rotation.hosts_behind(state))
+    text = messages.ROTATING_WAITS.format(units=units) if units else messages.ROTATING
+    return client_access.rotating(state) or text
+
+
+# Notes
+
+
+def _expires_soon(state: ClusterState) -> str | None:
+    """Return on which day the certificate of this unit expires, if that is soon."""
+    expiry_s = tls_rollout.expiry(state)
+    if not 0 < expiry_s < time.time() + tls_rollout.WARN_BEFORE_S:
+        return None
+    date = time.strftime("%Y-%m-%d", time.gmtime(expiry_s))
+    return messages.EXPIRES_SOON.format(unit=state.unit(state.host), date=date)
+
+
+COMMON = (
+    Rule(ops.BlockedStatus, _image_lacks),
+    Rule(ops.BlockedStatus, lambda state: state.tls.problem),
+    Rule(ops.BlockedStatus, lambda state: state.passwords.problem),
+    Rule(ops.BlockedStatus, lambda state: state.config.problem),
+    Rule(ops.BlockedStatus, all_lost),
+    Rule(ops.BlockedStatus, damaged),
+    Rule(ops.BlockedStatus, unsupported_data),
+    Rule(ops.BlockedStatus, _departing_not_moved),
+)
+"""Of a unit and of the application alike."""
+
+OF_UNIT = (
+    Rule(ops.BlockedStatus, recovery.volume_full),
+    Rule(ops.BlockedStatus, recovery.unusable),
+    # Where it ends since its port is taken, another Redis may refuse the charm.
+    Rule(ops.BlockedStatus, _redis_ends),
+    Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.REDIS)),
+    Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.SENTINEL)),
+    Rule(
+        ops.BlockedStatus, lambda state: state.in_units(state.refused) if state.refused else None
+    ),
+    Rule(ops.BlockedStatus, redis_config.memory_full),
+    Rule(ops.BlockedStatus, recovery.not_kept),
+)
+UNIT_RULES = Rules(
+    problems=(
+        *COMMON,
+        *OF_UNIT,
+        Rule(ops.BlockedStatus, password_rotation.by_hand),
+        Rule(ops.WaitingStatus, _no_peers),
+        Rule(ops.WaitingStatus, _no_pebble),
+        Rule(ops.WaitingStatus, password_rotation.not_given),
+        Rule(ops.WaitingStatus, _no_primary),
+        Rule(ops.WaitingStatus, tls_rollout.cannot_start),
+        Rule(ops.WaitingStatus, _unless(_no_sentinel, _switches_tls)),
+        Rule(ops.WaitingStatus, _unless(_no_majority, _switches_tls)),
+        Rule(ops.WaitingStatus, _no_redis),
+        Rule(ops.WaitingStatus, outsiders.promoted_status),
+        Rule(ops.WaitingStatus, _not_let_in),
+        Rule(ops.WaitingStatus, _failing_over),
+        Rule(ops.WaitingStatus, _not_moved),
+        Rule(ops.WaitingStatus, _unless(_primary_down, _restores, _switches_tls)),
+        Rule(ops.WaitingStatus, _unless(_no_link, _restores)),
+        Rule(ops.WaitingStatus, recovery.not_rewritten),
+        Rule(ops.WaitingStatus, _unless(_refuses_writes, _restores)),
+        Rule(ops.WaitingStatus, _unless(_not_complete, _switches_tls)),
+        Rule(ops.WaitingStatus, tls_rollout.no_certificate),
+    ),
+    otherwise=(
+        Rule(ops.MaintenanceStatus, backup_progress.loading),
+        Rule(ops.MaintenanceStatus, _tls_holds_up_sentinel),
+        Rule(
+            ops.MaintenanceStatus,
+            lambda state: messages.LOADING if state.is_loading(state.host) else None,
+        ),
+        Rule(ops.MaintenanceStatus, backup_progress.running),
+    ),
+    notes=(
+        _expires_soon,
+        backup_progress.ended,
+        redis_config.crowded,
+        recovery.slow,
+        primary_service.stale_note,
+        outsiders.replicaof_note,
+        redis_config.by_hand,
+    ),
+)
+LEAVING_UNIT_RULES = Rules(
+    problems=(
+        *OF_UNIT,
+        *COMMON,
+        Rule(ops.WaitingStatus, _not_moved),
+        Rule(ops.WaitingStatus, _leaving_waits),
+    ),
+    otherwise=(Rule(ops.MaintenanceStatus, lambda _: messages.LEAVING),),
+)
+"""Of what goes: whatever else is missing there is no trouble any more."""
+STOPPING_UNIT_RULES = Rules((Rule(ops.MaintenanceStatus, lambda _: messages.STOPPING),))
+"""Of a unit that stays while its pod goes: its containers end at the same time as its hooks."""
+NO_UNITS_RULES = Rules((Rule(ops.WaitingStatus, lambda _: messages.NO_UNITS),))
+"""Of an application whose last units leave: what they say of it stays when they are gone."""
+APP_RULES = Rules(
+    problems=(
+        *COMMON,
+        Rule(ops.WaitingStatus, _no_peers),
+        Rule(ops.WaitingStatus, password_rotation.not_given),
+        Rule(ops.WaitingStatus, _no_primary),
+        Rule(ops.WaitingStatus, password_rotation.units_refuse),
+        Rule(ops.WaitingStatus, _no_agreement),
+        Rule(ops.WaitingStatus, _any_fails_over),
+        Rule(ops.WaitingStatus, _not_moved),
+        Rule(ops.WaitingStatus, outsiders.promoted_status),
+        Rule(ops.WaitingStatus, _unless(_agreed_down, _restores)),
+    ),
+    otherwise=(
+        Rule(ops.BlockedStatus, client_access.refused_clients),
+        Rule(ops.BlockedStatus, client_access.refused_request),
+        Rule(ops.BlockedStatus, backup_progress.problem),
+        Rule(ops.WaitingStatus, backup_progress.store_awaited),
+        Rule(ops.MaintenanceStatus, backup_progress.loading),
+        Rule(ops.MaintenanceStatus, _rotating),
+        Rule(ops.MaintenanceStatus, tls_rollout.changes),
+        Rule(ops.BlockedStatus, upgrade.only_copy),
+        Rule(ops.MaintenanceStatus, upgrade.databases_status),
+    ),
+    notes=(
+        way_back,
+        upgrade.status,
+        _expires_soon,
+        client_access.is_open,
+        outsiders.replicas_note,
+        redis_config.has_no_limit,
+    ),
+)
+"""Of the application, as its leader sees it."""
+
+
+def unit_statuses(state: ClusterState) -> Iterator[ops.StatusBase]:
+    """Yield the statuses of this unit that hold; active when none does, with what to know."""
+    if state.is_leaving:
+        return LEAVING_UNIT_RULES.statuses(state)
+    return (STOPPING_UNIT_RULES if state.stopping else UNIT_RULES).statuses(state)
+
+
+def app_statuses(state: ClusterState) -> Iterator[ops.StatusBase]:
+    """Yield the statuses of the application that hold; active when none does."""
+    all_leave = bool(state.leaving) and not state.planned
+    return (NO_UNITS_RULES if all_leave else APP_RULES).statuses(state)

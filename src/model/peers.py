@@ -1,0 +1,213 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The units of the application, their DNS names, and what they share: a databag and a secret."""
+
+import contextlib
+import json
+import logging
+import pathlib
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+import ops
+import tenacity
+from ops import hookcmds
+
+import constants as c
+import messages
+from core.access import TlsRecord
+from core.pod import LegacyData
+from errors import CredentialsRefusedError, SecretError, SecretRefusedError
+
+logger = logging.getLogger(__name__)
+
+_RESOLV_CONF = pathlib.Path("/etc/resolv.conf")
+
+
+def services_domain(resolv_conf: str, model: str) -> str:
+    """Return the domain of the model's namespace, such as ``demo.svc.cluster.local``."""
+    # The namespace need not be named as the model: that of ``controller`` is ``controller-NAME``.
+    for line in resolv_conf.splitlines():
+        words = line.split()
+        if words[:1] == ["search"]:
+            for domain in words[1:]:
+                if re.fullmatch(r"[^.]+\.svc\.[^.].*", domain):
+                    return domain.rstrip(".")
+    return f"{model}.svc.cluster.local"
+
+
+class Hosts:
+    def __init__(self, app: str, model: str):
+        try:
+            domain = services_domain(_RESOLV_CONF.read_text(), model)
+        except OSError:
+            domain = services_domain("", model)
+        self._app = app
+        self._suffix = f"{app}-endpoints.{domain}"
+
+    def of(self, unit: str) -> str:
+        return f"{self._app}-{ordinal(unit)}.{self._suffix}"
+
+    def unit(self, host: str) -> str:
+        return f"{self._app}/{host.split('.')[0].rsplit('-', 1)[1]}"
+
+
+def ordinal(unit: str) -> int:
+    return int(unit.rsplit("/", 1)[1])
+
+
+@dataclass(frozen=True)
+class UnitPlan:
+    """The units, sorted by number."""
+
+    staying: Sequence[str]
+    leaving: Sequence[str]
+    known: bool = True
+    """False: goal-state failed, and these are the recorded units."""
+    related: frozenset[str] | None = None
+    """The endpoints with a relation; None: unknown."""
+
+
+# It fails when a unit goes meanwhile, and for good when a relation to another model is broken.
+@tenacity.retry(
+    retry=tenacity.retry_if_exception_type(hookcmds.Error),
+    stop=tenacity.stop_after_attempt(2),
+    reraise=True,
+)
+def planned_units() -> UnitPlan:
+    """Return the units by goal-state, which has them before their pods and without an event."""
+    found = hookcmds.goal_state()
+    names = sorted(found.units, key=ordinal)
+    leaving = [name for name in names if found.units[name].status == "dying"]
+    staying = [name for name in names if name not in leaving]
+    return UnitPlan(staying, leaving, related=frozenset(found.relations))
+
+
+@contextlib.contextmanager
+def translate_secret_errors() -> Iterator[None]:
+    """Raise SecretRefusedError when Juju does not accept a secret, such as one too large."""
+    try:
+        yield
+    except ops.SecretNotFoundError:
+        raise
+    except (ops.ModelError, hookcmds.Error) as e:
+        reason = e.stderr if isinstance(e, hookcmds.Error) else str(e)
+        raise SecretRefusedError(reason.strip().removeprefix("ERROR ")) from e
+
+
+class Peers:
+    """The peer relation, whose keys are in ``constants``, and the secret of passwords."""
+
+    def __init__(self, model: ops.Model, hosts: Hosts):
+        self._model = model
+        self._hosts = hosts
+        self._relation = model.get_relation(c.PEER_RELATION)
+        self._units = {model.unit, *self._relation.units} if self._relation else set()
+        self.relation_id = self._relation.id if self._relation else None
+
+    def app_data(self, key: str) -> str:
+        return self._relation.data[self._model.app].get(key, "") if self._relation else ""
+
+    def set_app_data(self, key: str, text: str) -> None:
+        """An empty text removes the key."""
+        assert self._relation
+        self._relation.data[self._model.app][key] = text
+
+    def unit_data(self, key: str) -> dict[str, str]:
+        """Return the text of a key by host; hosts without one are absent."""
+        if self._relation is None:
+            return {}
+        data = {self._hosts.of(unit.name): self._relation.data[unit] for unit in self._units}
+        return {host: text for host, content in data.items() if (text := content.get(key))}
+
+    def set_unit_data(self, key: str, text: str) -> None:
+        assert self._relation
+        self._relation.data[self._model.unit][key] = text
+
+    @property
+    def joined(self) -> frozenset[str]:
+        """The hosts of the units in the relation, and of this one."""
+        return frozenset(self._hosts.of(unit.name) for unit in self._units)
+
+    @property
+    def primary(self) -> str | None:
+        return self.app_data(c.PRIMARY_KEY) or None
+
+    @property
+    def primary_name(self) -> str | None:
+        """The name of the primary in Sentinel; empty: the application's. None: no primary yet."""
+        return None if self.primary is None else self.app_data(c.PRIMARY_NAME_KEY)
+
+    @property
+    def databases(self) -> int | None:
+        """How many databases each Redis has; None: there is no primary yet."""
+        return None if self.primary is None else int(self.app_data(c.DATABASES_KEY) or c.DATABASES)
+
+    @property
+    def options(self) -> dict[str, str]:
+        """The last accepted value of each option; empty: none is recorded yet."""
+        return json.loads(self.app_data(c.OPTIONS_KEY) or "{}")
+
+    @property
+    def units(self) -> tuple[str, ...]:
+        """The recorded hosts of the units that are to stay."""
+        return tuple(self.app_data(c.UNITS_KEY).split())
+
+    def legacy_data(self) -> dict[str, LegacyData]:
+        """Return, by host, what revision 41 left on its volume."""
+        found = self.unit_data(c.LEGACY_DATA_KEY)
+        return {host: LegacyData(**json.loads(text)) for host, text in found.items()}
+
+    def tls_records(self) -> dict[str, TlsRecord]:
+        return {host: TlsRecord.decode(text) for host, text in self.unit_data(c.TLS_KEY).items()}
+
+    @property
+    def plain_passwords(self) -> dict[str, str]:
+        """The passwords of revision 41, whose units generate others if these are missing."""
+        return {key: text for key in c.PLAIN_PASSWORD_KEYS if (text := self.app_data(key))}
+
+    def secret(self) -> dict[str, str] | None:
+        """Return the content of the secret of passwords; None: the leader has not made it yet."""
+        try:
+            secret = self._model.get_secret(label=c.SECRET_LABEL)
+            content = secret.get_content()
+            if int(content.get("serial", "1")) < int(self.app_data(c.SERIAL_KEY) or "1"):
+                # Without ``refresh`` Juju gives the revision that this unit has read first.
+                content = secret.get_content(refresh=True)
+        except ops.SecretNotFoundError as e:
+            # It is made before the units are recorded.
+            if self.units:
+                raise CredentialsRefusedError(str(e)) from e
+            return None
+        except ops.ModelError as e:
+            raise CredentialsRefusedError(str(e)) from e
+        return content
+
+    def latest_serial(self) -> int:
+        """Juju keeps the secrets that a failed hook has written, and not its databags."""
+        return int(self._model.get_secret(label=c.SECRET_LABEL).peek_content().get("serial", "1"))
+
+    @translate_secret_errors()
+    def add_secret(self, content: dict[str, str]) -> None:
+        self._model.app.add_secret(content, label=c.SECRET_LABEL)
+
+    @translate_secret_errors()
+    def change_secret(self, content: dict[str, str]) -> None:
+        self._model.get_secret(label=c.SECRET_LABEL).set_content(content)
+        # It causes an event on all units.
+        self.set_app_data(c.SERIAL_KEY, content["serial"])
+
+    def operators_secret(self, option: str, secret_id: str) -> dict[str, str]:
+        """Return the content of the secret that an option names."""
+        try:
+            content = self._model.get_secret(id=secret_id).get_content(refresh=True)
+            # Juju keeps the line end of a file, which is no part of a password.
+            return {key: text.strip() for key, text in content.items()}
+        except ops.SecretNotFoundError as e:
+            raise SecretError(messages.SECRET_NOT_THERE.format(option=option)) from e
+        except ops.ModelError as e:
+            logger.info("%s", e)
+            text = messages.SECRET_NOT_GRANTED.format(option=option, app=self._model.app.name)
+            raise SecretError(text) from e

@@ -1,0 +1,80 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Reads the relations for metrics, logs and dashboards, and the files that they publish."""
+
+import base64
+import functools
+import json
+import logging
+import lzma
+import pathlib
+from collections.abc import Mapping
+
+import yaml
+
+import constants as c
+from core.observability import AlertGroup, BackupRecord, DashboardsView, LogsView, MetricsView
+from model.hook import Hook
+
+logger = logging.getLogger(__name__)
+
+RULES_FOLDER = pathlib.Path(__file__).parents[1] / "prometheus_alert_rules"
+LOKI_ENDPOINT = "endpoint"
+"""Of each of Loki's units: ``{"url": …}``."""
+DASHBOARDS_FOLDER = pathlib.Path(__file__).parents[1] / "grafana_dashboards"
+
+
+def metrics_view(hook: Hook) -> MetricsView:
+    collectors = hook.published(c.METRICS_RELATION)
+    if not collectors:
+        return MetricsView()
+    peers = hook.peers
+    return MetricsView(
+        collectors,
+        alert_groups=read_rules() if hook.model.unit.is_leader() else (),
+        failovers=tuple(peers.unit_data(c.FAILOVER_KEY).values()),
+        last_failover=peers.app_data(c.FAILOVER_KEY),
+        backups=tuple(map(BackupRecord.decode, peers.unit_data(c.BACKUP_KEY).values())),
+        last_backup=BackupRecord.decode(peers.app_data(c.BACKUP_KEY)),
+    )
+
+
+@functools.cache
+def read_rules() -> tuple[AlertGroup, ...]:
+    files = [yaml.safe_load(path.read_text()) for path in sorted(RULES_FOLDER.glob("*.rules"))]
+    return tuple(group for file in files for group in file["groups"])
+
+
+def logs_view(hook: Hook) -> LogsView:
+    urls = {
+        unit.name: _url(relation.data[unit].get(LOKI_ENDPOINT, ""))
+        for relation in hook.relations(c.LOGS_RELATION)
+        for unit in relation.units
+    }
+    valid = {unit: url for unit, url in urls.items() if url}
+    return LogsView(hook.published(c.LOGS_RELATION), valid)
+
+
+def _url(text: str) -> str:
+    """Return the URL; empty: none yet, or an invalid one."""
+    try:
+        url = str(json.loads(text)["url"]) if text else ""
+    except (ValueError, LookupError, TypeError):
+        logger.warning("Not an endpoint for logs: %s", text)
+        return ""
+    return url if url.startswith(("http://", "https://")) else ""
+
+
+def dashboards_view(hook: Hook) -> DashboardsView:
+    related = hook.published(c.DASHBOARDS_RELATION)
+    publishes = bool(related) and hook.model.unit.is_leader()
+    return DashboardsView(related, read_dashboards() if publishes else {})
+
+
+@functools.cache
+def read_dashboards() -> Mapping[str, str]:
+    return {
+        path.stem: base64.b64encode(lzma.compress(path.read_bytes())).decode()
+        for path in sorted(DASHBOARDS_FOLDER.glob("*.json"))
+    }

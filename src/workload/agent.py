@@ -1,0 +1,224 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Every call of the pod agent that a hook makes: its commands, and the files that both share.
+
+Pebble acts as root. The user who runs Redis could place a link on the volume or in LIVE_DIR, and
+root would follow it. So the pod agent reads and writes there for the charm, as that user.
+"""
+
+import io
+import logging
+import pathlib
+from collections.abc import Sequence
+
+import ops
+from ops import pebble
+
+import constants as c
+from core import access
+from core.access import ServedCertificate
+from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
+from errors import RefusedError, WorkloadError
+from workload import agent_reports
+from workload.container import File, Workload, pebble_errors
+
+logger = logging.getLogger(__name__)
+
+_OWNER_MARK = f"{c.SENTINEL_DIR}/owner"
+_AGENT = pathlib.Path(__file__).parents[2] / "bin/pod-agent"
+"""The pod agent for the machine that the charm is packed for; charmcraft.yaml builds it."""
+_LIMIT_S = 5.0
+"""For each command but the handover."""
+
+
+class CommandError(WorkloadError):
+    """A command of the pod agent has failed."""
+
+    def __init__(self, container: str, command: str, cause: str):
+        super().__init__(f"pod-agent {command} in container {container}: {cause}")
+        self.cause = cause
+
+
+class PodAgent:
+    """The pod agent in one container. Methods raise WorkloadError if it or Pebble fails.
+
+    What a command prints goes to the charm's log, unless it is the result or an error's cause.
+    """
+
+    def __init__(self, container: ops.Container):
+        self._container = container
+        self._files = Workload(container)
+        self.name = container.name
+
+    # The container
+
+    def is_installed(self) -> bool:
+        return self._files.exists(c.AGENT)
+
+    def install(self) -> None:
+        with pebble_errors(self._container) as container, _AGENT.open("rb") as program:
+            container.push(c.AGENT, program, make_dirs=True, permissions=0o755)
+
+    def image(self) -> Image:
+        """Return the server, the user and the memory limit that the container offers."""
+        return agent_reports.image(self._ask("inspect"))
+
+    # The volume
+
+    def own_storage(self, user: str, group: str) -> None:
+        """Give the files of Redis and Sentinel on the volume to their user, where needed."""
+        if self._ask("check-volume", run_as=(user, group)):
+            self._order("own-volume", user)
+
+    def unusable(self) -> str | None:
+        """Return the first path on the volume that the user of Redis cannot read and write."""
+        return self._ask("check-volume", run_as=self._server_user()).strip() or None
+
+    def has_sentinel_conf(self, owner_mark: str) -> bool:
+        """Whether the volume holds the ``sentinel.conf`` of this unit and this application."""
+        files = self._files
+        return files.exists(c.SENTINEL_CONF) and files.report(_OWNER_MARK) == owner_mark
+
+    def sentinel_conf(self) -> str:
+        return self._ask("read", c.SENTINEL_CONF, run_as=self._server_user())
+
+    def write_sentinel_conf(self, conf: File, owner_mark: str) -> None:
+        self._write_as_user(conf)
+        self._write_as_user(File(_OWNER_MARK, owner_mark))
+
+    # The role of Redis
+
+    def permit_empty_primary(self) -> None:
+        """Allow it once to start an empty primary."""
+        self._write_as_user(File(c.EMPTY_PRIMARY_PERMIT, ""))
+
+    def permit_repair(self, size_bytes: int) -> None:
+        self._write_as_user(File(c.REPAIR_PERMIT, f"{size_bytes}\n"))
+
+    def allow_promotion(self, host: str) -> None:
+        self._order("allow-promotion", host)
+
+    def hand_over(self, source: str, target: str) -> None:
+        """Make the replica ``target`` the primary.
+
+        Raises:
+            RefusedError: the source is still the primary, or the outcome is open.
+        """
+        try:
+            self._order("hand-over", source, target, limit_s=c.HANDOVER_LIMIT_S)
+        except CommandError as e:
+            raise RefusedError(e.cause) from e
+
+    # Waking the charm
+
+    def notify_later(self, units: int | None = None, again: bool = False) -> None:
+        """Have it wake the charm when this pod knows so many units, or after a pause.
+
+        ``again``: this hook was woken as well, so the pause gets longer.
+        """
+        if units is not None:
+            self._order("wake-later", "here", str(units))
+        else:
+            self._order("wake-later", "again" if again else "later")
+
+    def set_alarm(self, time_s: int | None) -> None:
+        """Have it wake the charm from a time on, until the alarm is set anew."""
+        text = "" if time_s is None else str(time_s)
+        if self._files.report(c.ALARM) != text:
+            with pebble_errors(self._container) as container:
+                container.push(c.ALARM, text, permissions=0o600)
+
+    # What it reports in files
+
+    def last_output(self) -> str | None:
+        """Return what a Redis that ends at each start has printed last."""
+        return agent_reports.last_output(self._files.report(c.ENDED))
+
+    def damage(self) -> AofDamage | None:
+        return agent_reports.damage(self._files.report(c.DAMAGED))
+
+    def unsupported_data(self) -> UnsupportedData | None:
+        return agent_reports.unsupported_data(self._files.report(c.UNREAD))
+
+    def service_report(self) -> ServiceView:
+        return agent_reports.service(self._files.report(c.SERVICE_REPORT))
+
+    def undone_replicaof(self) -> UndoneReplicaOf | None:
+        return agent_reports.undone_replicaof(self._files.report(c.REPLICAOF_REPORT))
+
+    def led_failover(self) -> str:
+        """Return the last failover that this Sentinel has led: see ``constants.FAILOVER``."""
+        return agent_reports.failover(self._files.report(c.FAILOVER))
+
+    def sentinel_serves(self) -> ServedCertificate | None:
+        """Return what Sentinel serves since its start; None: it has not started."""
+        return access.parse(self._files.report(c.SENTINEL_SERVES))
+
+    # Running a command
+
+    def _server_user(self) -> tuple[str, str]:
+        """Return user and group of Redis or Sentinel, by the charm's layer."""
+        with pebble_errors(self._container) as container:
+            server = container.get_plan().services.get(self.name)
+        if server is None:
+            raise WorkloadError(f"Pebble of {self.name}: the charm's services are not there yet")
+        return server.user, server.group
+
+    def _write_as_user(self, file: File) -> None:
+        self._order("write", file.path, run_as=self._server_user(), stdin=file.text)
+
+    def _ask(self, *words: str, run_as: tuple[str, str] | None = None) -> str:
+        """Run a command and return its output, which may have passwords and is never logged."""
+        result = io.StringIO()
+        self._run(words, result, run_as, None, _LIMIT_S)
+        return result.getvalue()
+
+    def _order(
+        self,
+        *words: str,
+        run_as: tuple[str, str] | None = None,
+        stdin: str | None = None,
+        limit_s: float = _LIMIT_S,
+    ) -> None:
+        """Run a command that has no result, and log its output however it ends."""
+        output = io.StringIO()
+        try:
+            self._run(words, output, run_as, stdin, limit_s)
+        finally:
+            _log_output(words[0], output.getvalue())
+
+    def _run(
+        self,
+        words: Sequence[str],
+        stdout: io.StringIO,
+        run_as: tuple[str, str] | None,
+        stdin: str | None,
+        limit_s: float,
+    ) -> None:
+        user, group = run_as or (None, None)
+        stderr = io.StringIO()
+        with pebble_errors(self._container) as container:
+            process = container.exec(
+                [c.AGENT, *words],
+                # Pebble would start it in the home of the user, which may not exist.
+                working_dir="/",
+                timeout=limit_s,
+                user=user,
+                group=group,
+                stdin=stdin,
+                stdout=stdout,
+                stderr=stderr,
+            )
+            try:
+                process.wait()
+            except pebble.ExecError as e:
+                cause = stderr.getvalue().strip() or f"it ended with {e.exit_code}"
+                raise CommandError(self.name, words[0], cause) from None
+        _log_output(words[0], stderr.getvalue())
+
+
+def _log_output(command: str, text: str) -> None:
+    # All lines at once, since each entry is a call of juju-log.
+    if text.strip():
+        logger.info("pod-agent %s: %s", command, text.strip())

@@ -1,0 +1,111 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the pod agent reports, as values. Most reports are JSON; an empty text is no report.
+
+The user of Redis can write most of these files, so a report is checked before it is shown.
+"""
+
+import json
+import re
+from datetime import datetime, timezone
+from typing import TypeVar
+
+from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
+from errors import WorkloadError
+
+T = TypeVar("T")
+
+_NAME = r"[\w.-]{1,253}"
+_SERVER = r"(Redis|Valkey) [\w.]{1,20}"
+_ADDRESS = r"[\w.:\[\]-]{1,300}"
+_REASON_LIMIT = 200
+
+
+class _Report:
+    """The fields of one report. Methods raise WorkloadError for one that is missing or wrong."""
+
+    def __init__(self, text: str):
+        try:
+            self._fields = dict(json.loads(text))
+        except (ValueError, TypeError) as e:
+            raise WorkloadError(f"A report of the pod agent is no JSON object: {e}") from e
+
+    def value(self, name: str, kind: type[T]) -> T:
+        value = self._fields.get(name)
+        if not isinstance(value, kind):
+            raise WorkloadError(f"A report of the pod agent has no valid {name}")
+        return value
+
+    def text(self, name: str, pattern: str) -> str:
+        text = self.value(name, str)
+        if not re.fullmatch(pattern, text, re.ASCII):
+            raise WorkloadError(f"A report of the pod agent has no valid {name}")
+        return text
+
+
+def image(text: str) -> Image:
+    """Parse the output of ``inspect``."""
+    report = _Report(text)
+    return Image(
+        server=report.value("server", str),
+        user=report.value("user", str),
+        group=report.value("group", str),
+        missing=tuple(map(str, report.value("missing", list))),
+        memory_bytes=report.value("memory", int) or None,
+    )
+
+
+def last_output(text: str) -> str | None:
+    """Return what Redis has printed, as one short line."""
+    return " ".join(text.split())[:_REASON_LIMIT] or None
+
+
+def failover(text: str) -> str:
+    """Return the text of ``constants.FAILOVER`` if it has that format, and else an empty one."""
+    return text if re.fullmatch(r"\d{10} \d{1,9}", text) else ""
+
+
+def damage(text: str) -> AofDamage | None:
+    """Parse a ``DamageReport``."""
+    if not text:
+        return None
+    report = _Report(text)
+    # Redis quotes the damaged bytes, which need not be printable.
+    reason = re.split("[^ -~]", report.value("reason", str))[0][:_REASON_LIMIT]
+    damaged, total = report.value("bytes", int), report.value("total", int)
+    return AofDamage(damaged, total, report.text("file", _NAME), reason)
+
+
+def unsupported_data(text: str) -> UnsupportedData | None:
+    """Parse an ``UnreadableReport``."""
+    if not text:
+        return None
+    report = _Report(text)
+    source = report.text("source", _NAME)
+    primary = None if source == "volume" else source
+    return UnsupportedData(primary, report.text("theirs", _SERVER), report.text("own", _SERVER))
+
+
+def service(text: str) -> ServiceView:
+    """Parse a ``ServiceReport``."""
+    if not text:
+        return ServiceView()
+    report = _Report(text)
+    return ServiceView(
+        leads_to=report.value("leadsTo", str),
+        error=report.value("error", str),
+        forbidden=report.value("forbidden", bool),
+    )
+
+
+def undone_replicaof(text: str) -> UndoneReplicaOf | None:
+    """Parse an ``UndoneReplicaOf``."""
+    if not text:
+        return None
+    report = _Report(text)
+    try:
+        time = datetime.fromtimestamp(report.value("time", int), timezone.utc)
+    except (ValueError, OverflowError, OSError) as e:
+        raise WorkloadError("A report of the pod agent has no valid time") from e
+    return UndoneReplicaOf(time, report.text("address", _ADDRESS), report.value("copied", bool))

@@ -1,0 +1,149 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Pebble: the files, layers and services of one workload container."""
+
+import contextlib
+import functools
+import logging
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field
+
+import ops
+from ops import pebble
+
+import constants as c
+from core.pod import ContainerView
+from errors import WorkloadError
+
+logger = logging.getLogger(__name__)
+
+
+@dataclass(frozen=True)
+class File:
+    """A file of root that the user of Redis may read."""
+
+    path: str
+    text: str = field(repr=False)
+    mode: int = 0o640
+
+
+_EMPTY_LOG_BYTES = 96
+"""The first file of an append-only file has 88 to 90 bytes; with one key it has 98 at least."""
+
+
+@contextlib.contextmanager
+def pebble_errors(container: ops.Container) -> Iterator[ops.Container]:
+    """Raise WorkloadError for whatever goes wrong with the Pebble of a container."""
+    try:
+        yield container
+    except (pebble.Error, ops.ModelError, OSError) as e:
+        raise WorkloadError(f"Pebble of {container.name}: {e}") from e
+
+
+def _data_files(container: ops.Container, directory: str) -> list[pebble.FileInfo]:
+    if not container.exists(directory):
+        return []
+    return [
+        file
+        for file in container.list_files(directory)
+        if file.name.endswith((".aof", ".rdb")) and not file.name.startswith("temp-")
+    ]
+
+
+class Workload:
+    """One workload container. Methods but ``view`` raise WorkloadError if Pebble fails."""
+
+    def __init__(self, container: ops.Container):
+        self._container = container
+        self.name = container.name
+
+    def view(self, fingerprint: str | None) -> ContainerView:
+        client = self._container.pebble
+        try:
+            services = client.get_services()
+            plan = client.get_plan()
+        except (pebble.Error, OSError) as e:
+            logger.debug("Pebble of %s gives no answer: %s", self.name, e)
+            return ContainerView()
+        # By their directory, since an image may have services with the same names.
+        own = {n: s for n, s in plan.services.items() if s.command.startswith(f"{c.AGENT} ")}
+        running = frozenset(s.name for s in services if s.is_running())
+        wake = own.get(c.WAKE_SERVICE)
+        memory = wake.environment.get(c.MEMORY_MARK) if wake else None
+        return ContainerView(
+            ready=True,
+            memory_bytes=int(memory) if memory else None,
+            current=wake is not None and fingerprint in (None, wake.summary),
+            running=running & own.keys(),
+            services=frozenset(own),
+            foreign=running - own.keys(),
+            log_targets={
+                n: t.location for n, t in plan.log_targets.items() if "all" in t.services
+            },
+        )
+
+    def write(self, files: Iterable[File], user: str, group: str) -> None:
+        with pebble_errors(self._container) as container:
+            make_dir = functools.partial(container.make_dir, make_parents=True, group=group)
+            make_dir(c.CONFIG_DIR, permissions=0o750, user_id=0)
+            make_dir(c.LIVE_DIR, permissions=0o700, user=user)
+            for file in files:
+                if file.path.startswith(c.TLS_DIR):
+                    make_dir(c.TLS_DIR, permissions=0o750, user_id=0)
+                    make_dir(file.path.rpartition("/")[0], permissions=0o750, user_id=0)
+                container.push(file.path, file.text, permissions=file.mode, user_id=0, group=group)
+
+    def add_layer(self, layer: pebble.LayerDict, label: str = c.CHARM) -> None:
+        """Add a layer. Running services do not restart."""
+        with pebble_errors(self._container) as container:
+            container.add_layer(label, layer, combine=True)
+
+    def start(self, service: str) -> None:
+        with pebble_errors(self._container) as container:
+            # With a timeout, Pebble would wait a second to see whether the service stays up.
+            container.pebble.start_services([service], timeout=0)
+
+    def stop(self, *services: str) -> None:
+        with pebble_errors(self._container) as container:
+            container.stop(*services)
+
+    def restart(self, *services: str, wait_s: float = 0) -> None:
+        with pebble_errors(self._container) as container:
+            container.pebble.restart_services(services, timeout=wait_s)
+
+    def data_time(self) -> float | None:
+        """Return the time of the last write to the data; 0: an empty file; None: no file."""
+        with pebble_errors(self._container) as container:
+            if container.exists(c.OUTDATED):
+                return None
+            log = _data_files(container, f"{c.STORAGE_DIR}/appendonlydir")
+            # Redis ignores a snapshot beside an append-only file.
+            files = log or _data_files(container, c.STORAGE_DIR)
+        if log and sum(file.size or 0 for file in log) <= _EMPTY_LOG_BYTES:
+            return 0.0
+        return max((file.last_modified.timestamp() for file in files), default=None)
+
+    def report(self, path: str) -> str:
+        """Return what the pod agent has written into a file; empty: there is none."""
+        with pebble_errors(self._container) as container, contextlib.suppress(pebble.PathError):
+            return container.pull(path, encoding=None).read().decode(errors="replace").strip()
+        return ""
+
+    def exists(self, path: str) -> bool:
+        with pebble_errors(self._container) as container:
+            return container.exists(path)
+
+    def remove(self, path: str) -> None:
+        """Remove a file, if it is there. Pebble removes a link, and not its target."""
+        with pebble_errors(self._container) as container:
+            container.remove_path(path, recursive=True)
+
+    def drop_sentinel_state(self) -> None:
+        """Remove the state of Sentinel; a later unit of this number may get the volume."""
+        with pebble_errors(self._container) as container:
+            container.remove_path(c.SENTINEL_DIR, recursive=True)
+
+    def notify(self) -> None:
+        with pebble_errors(self._container) as container:
+            container.pebble.notify(pebble.NoticeType.CUSTOM, c.NOTICE_KEY)

@@ -1,0 +1,71 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The users and passwords on one Redis or Sentinel.
+
+Functions raise UnreachableError without an answer, and RefusedError if that is an error.
+"""
+
+from collections.abc import Iterable
+
+import redis
+
+from constants import NODE_PORTS, REDIS
+from core.access import Access
+from core.acl import AclRule, digest, passwords_in
+from core.nodes import Logins
+from workload.redis_node import ask, connect, flat
+
+
+def read(host: str, kind: str, access: Access) -> Logins:
+    """Return the passwords that a node accepts, and those it logs in with.
+
+    A Sentinel does not show ``auth-pass``; only its file has that.
+    """
+    with connect(host, NODE_PORTS[kind], access) as client:
+        rules = [rule.split() for rule in ask(client, "ACL LIST")]
+        if kind == REDIS:
+            setting, reply = "masterauth", ask(client, "CONFIG GET", "masterauth")
+        else:
+            setting = "sentinel-pass"
+            reply = ask(client, "SENTINEL", "CONFIG", "GET", setting)
+    accepted = {words[1]: passwords_in(words[2:]) for words in rules}
+    return Logins(accepted, {setting: digest(flat(reply)[setting])})
+
+
+def set_users(
+    host: str, kind: str, rules: Iterable[AclRule], access: Access, disconnect: bool = False
+) -> None:
+    """Set users of a node. ``disconnect``: end their connections before they get the rights."""
+    with connect(host, NODE_PORTS[kind], access) as client:
+        for rule in rules:
+            if disconnect:
+                ask(client, "ACL SETUSER", rule.name, "reset")
+                ask(client, "CLIENT KILL", "USER", rule.name)
+            passwords = (f"#{each}" for each in rule.digests)
+            ask(client, "ACL SETUSER", rule.name, "reset", "on", *passwords, *rule.rights.split())
+        _save(client, kind)
+
+
+def remove_user(host: str, kind: str, user: str, access: Access) -> None:
+    with connect(host, NODE_PORTS[kind], access) as client:
+        ask(client, "ACL DELUSER", user)
+        _save(client, kind)
+
+
+def use(host: str, kind: str, setting: str, password: str, access: Access) -> None:
+    """Have a node log in elsewhere with another password, from its next connection on."""
+    with connect(host, NODE_PORTS[kind], access) as client:
+        if kind == REDIS:
+            ask(client, "CONFIG SET", setting, password)
+        elif setting == "auth-pass":
+            ask(client, "SENTINEL", "SET", access.master_name, setting, password)
+        else:
+            ask(client, "SENTINEL", "CONFIG", "SET", setting, password)
+        _save(client, kind)
+
+
+def _save(client: redis.Redis, kind: str) -> None:
+    """Have a Sentinel write its file; the charm writes that of Redis."""
+    if kind != REDIS:
+        ask(client, "SENTINEL", "FLUSHCONFIG")

@@ -1,0 +1,304 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Renders the configuration files and Pebble layers of both containers from a state."""
+
+import hashlib
+import hmac
+import pathlib
+from dataclasses import replace
+
+from ops.pebble import CheckDict, LayerDict, LogTargetDict, ServiceDict
+
+import constants as c
+from core.access import PLAIN, Mode, ServedCertificate, digest, tls_settings
+from core.acl import Credentials
+from core.pod import Image
+from core.state import ClusterState
+from decisions import redis_config, tls_rollout
+from decisions.logs_and_dashboards import SendLogs
+from decisions.redis_config import min_replicas, pause_ms, start_down_after_ms
+from workload.cluster_json import ClusterJson, ExporterSettings, TlsFiles
+from workload.container import File
+
+_TEMPLATES = pathlib.Path(__file__).parents[2] / "templates"
+
+
+def fingerprint(state: ClusterState) -> str:
+    """Return a text that changes when anything does that the files and layers are made of.
+
+    It stands in the Pebble plan, so it is keyed with a long random text: nobody can try
+    passwords against it.
+    """
+    credentials = _credentials(state)
+    # These fields reach no file.
+    config = replace(
+        state.config, more_databases=0, is_recorded=False, accepted={}, recorded={}, problem=None
+    )
+    parts = (state.master_name, state.host, state.planned, config, min_replicas(state))
+    passwords = [
+        (entry.name, entry.digests, entry.rights)
+        for kind in (c.REDIS, c.SENTINEL)
+        for entry in credentials.acl(kind)
+    ]
+    transport = (
+        tls_rollout.redis_serves(state),
+        tls_rollout.sentinel_serves(state),
+        tls_rollout.bundle(state),
+        tls_rollout.transport_mode(state).value,
+        state.tls.active,
+        state.tls.material and state.tls.material.name,
+    )
+    return _seal(state, repr((parts, passwords, transport)))
+
+
+def owner_mark(state: ClusterState) -> str:
+    """Return a text that tells this unit's ``sentinel.conf`` from one of another application."""
+    return _seal(state, state.host)
+
+
+def _seal(state: ClusterState, text: str) -> str:
+    key = _credentials(state).seal.encode()
+    return hmac.new(key, text.encode(), hashlib.sha256).hexdigest()[:32]
+
+
+def redis_files(state: ClusterState, image: Image) -> tuple[File, ...]:
+    """Return the files of container redis."""
+    served = _served(state)
+    serves = {"port": c.REDIS_PORT} if served.mode is Mode.PLAIN else tls_settings(served)
+    return (
+        File(c.REDIS_CONF, _render("redis.conf.j2", state, serves=serves)),
+        File(c.USERS_ACL, _render("users.acl.j2", state)),
+        *_tls_files(state),
+        # Last, since the pod agent follows it at once.
+        File(c.CLUSTER_JSON, _cluster_json(state, image)),
+    )
+
+
+def sentinel_files(state: ClusterState, image: Image) -> tuple[File, ...]:
+    """Return the files of container sentinel but for Sentinel's own.
+
+    When it starts it is patient with a primary whose pod comes up as well.
+    """
+    patient = replace(state.config, down_after_ms=start_down_after_ms(state))
+    base = sentinel_conf(replace(state, config=patient), state.recorded_primary or state.host)
+    return (
+        File(c.SENTINEL_BASE, base.text),
+        *_tls_files(state),
+        File(c.CLUSTER_JSON, _cluster_json(state, image)),
+    )
+
+
+def sentinel_conf(state: ClusterState, primary: str) -> File:
+    """Return the first ``sentinel.conf`` of this unit."""
+    replicas = _likely_replicas(state, primary)
+    text = _render("sentinel.conf.j2", state, primary=primary, replicas=replicas)
+    return File(c.SENTINEL_CONF, text, mode=0o600)
+
+
+def _likely_replicas(state: ClusterState, primary: str) -> list[str]:
+    """Return the hosts that a new Sentinel is to take for replicas before anybody tells it.
+
+    It learns of them from the primary. If that is down just then, it would find nobody to
+    promote, give up, and keep the others from trying for a while.
+    """
+    if not state.initialised:
+        return []
+    return [h for h in state.planned if h != primary and h not in state.not_joined]
+
+
+def redis_layer(state: ClusterState, image: Image) -> LayerDict:
+    """Return the Pebble layer of container redis."""
+    services: dict[str, ServiceDict] = {
+        c.REDIS: _service("Redis", "run-redis", image.user, image.group),
+        c.EXPORTER_SERVICE: _service("Metrics", "serve-metrics", image.user, image.group),
+    }
+    checks: dict[str, CheckDict] = {
+        c.DATA_CHECK: {
+            "override": "replace",
+            # Never "alive": that would end the container of a Redis that loads for long.
+            "level": "ready",
+            "period": "2s",
+            "timeout": "3s",
+            # A quick start is no reason to be away from Services until the kubelet asks again.
+            "threshold": 2,
+            "exec": {"command": f"{c.AGENT} is-ready", "user": image.user, "group": image.group},
+        }
+    }
+    return {**_layer(state, image, services), "checks": checks}
+
+
+def sentinel_layer(state: ClusterState, image: Image) -> LayerDict:
+    """Return the Pebble layer of container sentinel."""
+    services: dict[str, ServiceDict] = {
+        c.SENTINEL: _service("Sentinel", "run-sentinel", image.user, image.group),
+        # The file that it writes belongs to root, and so does all that it reads.
+        c.NAMES_SERVICE: _service("Addresses of the peers in /etc/hosts", "keep-names"),
+        # Only root is sure to read the token of the service account.
+        c.SERVICE_KEEPER: _service("Labels for the primary Service", "keep-service"),
+    }
+    return _layer(state, image, services)
+
+
+def log_layer(state: ClusterState, step: SendLogs) -> LayerDict:
+    """Return the Pebble layer that sends the logs of a container to Loki."""
+    topology = {**state.topology, "unit": state.unit(state.host), "charm": c.CHARM}
+    labels = {
+        "product": "Juju",
+        "charm": c.CHARM,
+        "job": f"juju_{state.instance}",
+        **{f"juju_{key}": text for key, text in topology.items()},
+    }
+    # A layer cannot remove a target, only leave it without services.
+    targets: dict[str, LogTargetDict] = {
+        name: {"override": "replace", "type": "loki", "location": url, "services": ["-all"]}
+        for name, url in state.containers[step.container].log_targets.items()
+    }
+    for name, url in step.targets:
+        targets[name] = {
+            "override": "replace",
+            "type": "loki",
+            "location": url,
+            "services": ["all"],
+            "labels": labels,
+        }
+    return {"log-targets": targets}
+
+
+def _layer(state: ClusterState, image: Image, services: dict[str, ServiceDict]) -> LayerDict:
+    wake: ServiceDict = {
+        # The configuration that the files of this container were written for.
+        **_service(fingerprint(state), "wake-charm"),
+        "environment": {c.MEMORY_MARK: str(image.memory_bytes or "")},
+    }
+    return {"summary": "redis-k8s", "services": {**services, c.WAKE_SERVICE: wake}}
+
+
+def _service(summary: str, command: str, user: str = "root", group: str = "root") -> ServiceDict:
+    return {
+        "override": "replace",
+        "summary": summary,
+        "command": f"{c.AGENT} {command}",
+        "startup": "enabled",
+        "user": user,
+        "group": group,
+        "on-success": "restart",
+        "on-failure": "restart",
+        # The guarded start makes a quick restart safe, and each tenth of a second counts.
+        "backoff-delay": "100ms",
+        "backoff-limit": "5s",
+        "kill-delay": f"{c.PEBBLE_KILL_DELAY_S}s",
+    }
+
+
+def _cluster_json(state: ClusterState, image: Image) -> str:
+    bundle = tls_rollout.bundle(state)
+    authorities = f"{c.TLS_DIR}/ca-{digest(bundle)}.pem" if bundle else ""
+    address = _exporter_address(state)
+    exporter = ExporterSettings(
+        listen=f":{c.EXPORTER_PORT}",
+        address=address,
+        user=c.EXPORTER_USER,
+        password=_credentials(state)[c.EXPORTER_USER],
+        sentinels=_sentinel_addresses(state),
+        serves=replace(_files_of(_served(state)), authorities=authorities),
+        # A certificate from files may have no name of this host; the answers stay in the pod.
+        skip_names=address.startswith("rediss://127"),
+    )
+    cluster = ClusterJson(
+        app=state.app,
+        server=image.server,
+        host=state.host,
+        peers=state.planned,
+        leaving=tuple(sorted(state.leaving)),
+        master_name=state.master_name,
+        local="127.0.0.1",
+        redis_port=c.REDIS_PORT,
+        sentinel_port=c.SENTINEL_PORT,
+        user=c.OPERATOR_USER,
+        password=_credentials(state)[c.OPERATOR_USER],
+        sentinel_user=c.SENTINEL_USER,
+        peers_user=c.PEERS_USER,
+        own_users=c.OWN_USERS,
+        clients_room=c.CLIENTS_ROOM,
+        tls=tls_rollout.transport_mode(state).value if state.tls.active else "never",
+        authorities=authorities,
+        persistence=state.config.persistence,
+        min_replicas=min_replicas(state),
+        pause_ms=pause_ms(state),
+        repl_timeout=c.REPL_TIMEOUT_S,
+        sentinel=_files_of(tls_rollout.sentinel_serves(state) or PLAIN),
+        metrics=exporter,
+    )
+    return cluster.encode()
+
+
+def _files_of(served: ServedCertificate) -> TlsFiles:
+    if served.mode is Mode.PLAIN:
+        return TlsFiles(str(served))
+    return TlsFiles(
+        text=str(served),
+        cert=f"{served.cert_dir}/cert.pem",
+        key=f"{served.cert_dir}/key.pem",
+        authorities=f"{c.TLS_DIR}/ca-{served.authorities}.pem",
+    )
+
+
+def _served(state: ClusterState) -> ServedCertificate:
+    """Return what the Redis of this unit is to serve; the exporter goes with it."""
+    return tls_rollout.redis_serves(state) or PLAIN
+
+
+def _exporter_address(state: ClusterState) -> str:
+    if _served(state).mode is Mode.PLAIN:
+        return f"redis://127.0.0.1:{c.REDIS_PORT}"
+    material = state.tls.material
+    host = state.host if material and material.names_hosts else "127.0.0.1"
+    return f"rediss://{host}:{c.REDIS_PORT}"
+
+
+def _sentinel_addresses(state: ClusterState) -> tuple[str, ...]:
+    """Return how the exporter may be told to ask the Sentinel beside it.
+
+    It goes to TLS after Redis, and back after it.
+    """
+    found = [f"redis://127.0.0.1:{c.SENTINEL_PORT}"]
+    material = state.tls.material
+    if material is not None:
+        host = state.host if material.names_hosts else "127.0.0.1"
+        found.append(f"rediss://{host}:{c.SENTINEL_PORT}")
+    return tuple(found)
+
+
+def _tls_files(state: ClusterState) -> tuple[File, ...]:
+    """The certificate and the key to serve next, and the authorities to trust now."""
+    bundle = tls_rollout.bundle(state)
+    files = [File(f"{c.TLS_DIR}/ca-{digest(bundle)}.pem", bundle)] if bundle else []
+    material = state.tls.material
+    if material is not None:
+        directory = f"{c.TLS_DIR}/{material.name}"
+        files += [
+            File(f"{directory}/cert.pem", material.cert),
+            File(f"{directory}/key.pem", material.key),
+        ]
+    return tuple(files)
+
+
+def _render(name: str, state: ClusterState, **values: object) -> str:
+    # Few hooks write files.
+    import jinja2
+
+    templates = jinja2.Environment(
+        loader=jinja2.FileSystemLoader(_TEMPLATES),
+        undefined=jinja2.StrictUndefined,
+        trim_blocks=True,
+        keep_trailing_newline=True,
+    )
+    values |= {"state": state, "credentials": _credentials(state)}
+    return templates.get_template(name).render(c=c, redis_config=redis_config, **values)
+
+
+def _credentials(state: ClusterState) -> Credentials:
+    if state.credentials is None:
+        raise ValueError("nothing is rendered before there are passwords")
+    return state.credentials

@@ -1,0 +1,330 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Redis by redis-py: connections, the state of a node, and orders to it.
+
+Functions raise UnreachableError where a node does not answer, and RefusedError where it answers
+with an error.
+"""
+
+import contextlib
+import logging
+import re
+import socket
+import ssl
+import threading
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from concurrent import futures
+from typing import Any, TypeVar
+
+import redis
+from redis.backoff import NoBackoff
+from redis.exceptions import NoPermissionError
+from redis.retry import Retry
+
+import constants as c
+import messages
+from core.access import Access, Mode, ServedCertificate, Transport, served_by, tls_settings
+from core.nodes import RedisView
+from core.state import ClusterState
+from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
+
+logger = logging.getLogger(__name__)
+
+K = TypeVar("K")
+T = TypeVar("T")
+
+BACKUP_PORT = 6380
+"""From this port of a pod agent the primary copies a backup."""
+
+
+def speaks_tls(host: str, port: int) -> bool:
+    """Find out, without sending a password, whether a node speaks TLS."""
+    with socket.create_connection((host, port), c.SOCKET_TIMEOUT_S) as probe:
+        probe.sendall(b"PING\r\n")
+        try:
+            # -NOAUTH in plain text; a TLS node sends an alert or hangs up.
+            return probe.recv(1) not in (b"-", b"+")
+        except ConnectionError:
+            return True
+
+
+def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
+    mode = transport.mode
+    if mode is Mode.PLAIN or (mode is Mode.EITHER and not speaks_tls(host, port)):
+        return {}
+    if not transport.authorities:
+        raise OSError("it speaks TLS, and no authority is known yet")
+    return {
+        "ssl": True,
+        # redis-py adds those of the system, which `dispatch` hides.
+        "ssl_ca_data": transport.authorities,
+        # The charm has to replace a certificate of its own pod that has expired.
+        "ssl_cert_reqs": "none" if host == transport.own_host else "required",
+        "ssl_check_hostname": transport.names_hosts,
+        # As Redis does. Python 3.13 would refuse many authorities that operators have made.
+        "ssl_exclude_verify_flags": [ssl.VERIFY_X509_STRICT],
+    }
+
+
+@contextlib.contextmanager
+def connect(host: str, port: int, access: Access) -> Iterator[redis.Redis]:
+    try:
+        options = _tls_options(host, port, access.transport)
+    except OSError as e:
+        raise UnreachableError(messages.NODE_SILENT.format(host=host, port=port, error=e)) from e
+    client = redis.Redis(
+        **options,
+        host=host,
+        port=port,
+        username=access.user,
+        password=access.password,
+        decode_responses=True,
+        socket_timeout=c.SOCKET_TIMEOUT_S,
+        socket_connect_timeout=c.SOCKET_TIMEOUT_S,
+        protocol=2,
+        # One attempt: the next pass or hook tries again.
+        retry=Retry(NoBackoff(), 0),
+        # No CLIENT SETINFO: Redis 7.0 does not know it.
+        driver_info=None,
+    )
+    try:
+        yield client
+    except (redis.RedisError, OSError) as e:
+        raise _failure(host, port, e) from e
+    finally:
+        client.close()
+
+
+def ask_all(
+    nodes: Iterable[K], ask: Callable[[K], T], budget_s: float = c.ANSWER_BUDGET_S
+) -> dict[K, T | RedisClientError]:
+    """Ask all nodes at once; return the answer or error of each.
+
+    Name look-ups have no time limit, so each node has a daemon thread, abandoned after the budget.
+    """
+    answers: dict[K, futures.Future[T | RedisClientError]] = {n: futures.Future() for n in nodes}
+
+    def run(node: K) -> None:
+        try:
+            answers[node].set_result(ask(node))
+        except RedisClientError as e:
+            answers[node].set_result(e)
+        except BaseException as e:
+            answers[node].set_exception(e)
+
+    for node in answers:
+        threading.Thread(target=run, args=(node,), daemon=True).start()
+    futures.wait(answers.values(), budget_s)
+    late = {n: UnreachableError(f"{n} gives no answer within {budget_s} s") for n in answers}
+    return {n: answer.result() if answer.done() else late[n] for n, answer in answers.items()}
+
+
+def pipelined(client: redis.Redis, *commands: tuple[Any, ...]) -> list[Any]:
+    """Send several commands at once; errors are among the replies."""
+    with client.pipeline(transaction=False) as pipe:
+        for command in commands:
+            pipe.execute_command(*command)
+        return pipe.execute(raise_on_error=False)
+
+
+def _failure(host: str, port: int, error: Exception) -> RedisClientError:
+    # In redis-py several error replies are ConnectionErrors. Only a reply has a code.
+    code = getattr(error, "status_code", None)
+    replies = (redis.ResponseError, redis.AuthenticationError, redis.BusyLoadingError)
+    if not (code or isinstance(error, replies)):
+        return UnreachableError(messages.NODE_SILENT.format(host=host, port=port, error=error))
+    # The error of an unknown command repeats its arguments, which may be a password.
+    reply = str(error).partition(", with args")[0]
+    if code not in (None, "ERR"):
+        reply = f"{code} {reply}"
+    if isinstance(error, redis.AuthenticationError | NoPermissionError):
+        refusal = ErrorKind.LOGIN
+    elif isinstance(error, redis.BusyLoadingError):
+        refusal = ErrorKind.LOADING
+    elif "max number of clients" in reply:
+        refusal = ErrorKind.CLIENTS
+    else:
+        refusal = ErrorKind.OTHER
+    text = messages.NODE_REFUSED.format(host=host, port=port, error=reply)
+    return RefusedError(text, refusal, reply)
+
+
+def ask(client: redis.Redis, *command: Any) -> Any:
+    return client.execute_command(*command)
+
+
+def flat(reply: Any) -> dict[str, str]:
+    """Turn a reply of alternating names and values into a mapping."""
+    if isinstance(reply, dict):
+        return {str(k): str(v) for k, v in reply.items()}
+    return {str(k): str(v) for k, v in zip(reply[::2], reply[1::2], strict=True)}
+
+
+def _is_full(info: Mapping[str, Any]) -> bool:
+    limit = int(info.get("maxmemory", 0))
+    # Redis does not count the buffers of replicas and of the append-only file.
+    taken = int(info.get("used_memory", 0)) - int(info.get("mem_not_counted_for_evict", 0))
+    return info.get("maxmemory_policy") == "noeviction" and 0 < limit < taken
+
+
+def _count_claims(client: redis.Redis) -> int:
+    """Count the connections that hold the handover lock, without those of dead processes."""
+    # The charm's user subscribes to nothing else but STAY_CHANNEL.
+    found = ask(client, "CLIENT LIST", "TYPE", "pubsub")
+    return sum(
+        each["user"] == c.OPERATOR_USER
+        and each["name"] != c.STAY_CHANNEL
+        and int(each["age"]) <= c.CLAIM_LIMIT_S
+        for each in found
+    )
+
+
+def _version(info: Mapping[str, Any]) -> str:
+    # The ``redis_version`` of Valkey is that of a compatible Redis.
+    name = str(info.get("server_name", "redis"))
+    version = str(info.get(f"{name}_version", info["redis_version"]))
+    return version if name == "redis" else f"{name} {version}"
+
+
+def replicas_in_sync(info: Mapping[str, Any]) -> int:
+    """Return how many replicas of a primary acknowledge in time.
+
+    Redis counts them only where ``min-replicas-to-write`` is set. Otherwise those in sync count.
+    """
+    if "min_slaves_good_slaves" in info:
+        return int(info["min_slaves_good_slaves"])
+    return sum(each.get("state") == "online" for each in _listed_replicas(info))
+
+
+def _listed_replicas(info: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+    replicas = (info.get(f"slave{number}") for number in range(int(info["connected_slaves"])))
+    return [each for each in replicas if isinstance(each, dict)]
+
+
+def _replica_hosts(info: Mapping[str, Any]) -> frozenset[str]:
+    # A backup copies the data like a replica, and announces no valid port.
+    listed = _listed_replicas(info)
+    return frozenset(str(each["ip"]) for each in listed if 0 < int(each["port"]) < 2**16)
+
+
+def _slow_write_ms(latest: Iterable[Any], now_s: int) -> int:
+    """Return how long the last slow write to the append-only file took; 0: none recently."""
+    recent = (each for each in latest if now_s - int(each[1]) < c.RECENT_S)
+    return max((int(ms) for name, _, ms, *_ in recent if name.startswith("aof-write")), default=0)
+
+
+def _by_class(found: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:
+    """Return settings by name: ``SETTING``, or ``SETTING CLASS``.
+
+    Redis gives the latter as ``normal 0 0 0 slave 1 2 3 pubsub 4 5 6``.
+    """
+    settings = {}
+    for name in names:
+        setting, _, kind = name.partition(" ")
+        if setting not in found:
+            continue
+        words = found[setting].split()
+        at = words.index(kind) + 1 if kind else 0
+        settings[name] = " ".join(words[at : at + 3]) if kind else found[setting]
+    return settings
+
+
+class RedisNode:
+    def __init__(self, host: str, access: Access):
+        self.host = host
+        self._access = access
+
+    def _connect(self) -> contextlib.AbstractContextManager[redis.Redis]:
+        return connect(self.host, c.REDIS_PORT, self._access)
+
+    def view(self, settings: Iterable[str] = ()) -> RedisView:
+        commands: list[tuple[Any, ...]] = [
+            ("ROLE",),
+            ("INFO", "everything"),
+            ("PUBSUB NUMSUB", c.HANDOVER_CHANNEL, c.STAY_CHANNEL),
+            ("LATENCY LATEST",),
+        ]
+        names = sorted(settings)
+        if names:
+            commands.append(("CONFIG GET", *dict.fromkeys(n.partition(" ")[0] for n in names)))
+        with self._connect() as client:
+            replies = pipelined(client, *commands)
+            for reply in replies:
+                if isinstance(reply, Exception):
+                    raise reply
+            role, info, channels, latest = replies[:4]
+            subscribers = dict(channels)
+            handover_claims = _count_claims(client) if subscribers[c.HANDOVER_CHANNEL] else 0
+        if info["loading"] or info.get("master_port") == BACKUP_PORT:
+            # Until then it answers as if it had no data, or were a replica.
+            text = messages.NODE_LOADS.format(host=self.host, port=c.REDIS_PORT)
+            raise RefusedError(text, ErrorKind.LOADING)
+        is_primary = role[0] == "master"
+        return RedisView(
+            role="primary" if is_primary else "replica",
+            primary_host=None if is_primary else str(info["master_host"]),
+            link_up=not is_primary and info["master_link_status"] == "up",
+            offset_bytes=int(info["master_repl_offset" if is_primary else "slave_repl_offset"]),
+            history=str(info.get("master_replid", "")),
+            priority=int(info.get("slave_priority", -1)),
+            connected_replicas=replicas_in_sync(info),
+            replicas=_replica_hosts(info),
+            handover_claims=handover_claims,
+            is_stopping=subscribers[c.STAY_CHANNEL] > 0,
+            persists=info.get("aof_last_write_status", "ok") == "ok",
+            has_log=info.get("aof_enabled", 1) == 1,
+            rewrites_log=bool(
+                info.get("aof_rewrite_in_progress") or info.get("aof_rewrite_scheduled")
+            ),
+            rewrite_failed=info.get("aof_last_bgrewrite_status", "ok") != "ok",
+            slow_write_ms=_slow_write_ms(latest, int(info["server_time_usec"]) // 1_000_000),
+            has_keys=any(re.fullmatch(r"db\d+", str(name)) for name in info),
+            memory_bytes=int(info.get("used_memory", 0)),
+            is_full=_is_full(info),
+            clients=int(info.get("connected_clients", 0)),
+            version=_version(info),
+            uptime_s=int(info["uptime_in_seconds"]),
+            settings=_by_class(flat(replies[4]), names) if names else {},
+        )
+
+    def format(self) -> int:
+        """Return the version of the RDB format that it writes."""
+        with self._connect() as client:
+            # A dump ends with two bytes for the format and a checksum of eight bytes.
+            return int.from_bytes(client.function_dump()[-10:-8], "little")  # type: ignore
+
+    def set(self, settings: Mapping[str, str]) -> None:
+        with self._connect() as client:
+            for name, value in settings.items():
+                setting, _, kind = name.partition(" ")
+                ask(client, "CONFIG SET", setting, f"{kind} {value}" if kind else value)
+
+
+def formats(hosts: Iterable[str], state: ClusterState) -> dict[str, int]:
+    """Ask the Redis of all hosts at once; one that gives no answer is absent."""
+    answers = ask_all(hosts, lambda host: RedisNode(host, state.access).format())
+    for host, answer in answers.items():
+        if isinstance(answer, RedisClientError):
+            logger.info("The data format of %s is not known: %s", host, answer)
+    return {host: found for host, found in answers.items() if isinstance(found, int)}
+
+
+def served_certificate(host: str, access: Access) -> ServedCertificate:
+    with connect(host, c.REDIS_PORT, access) as client:
+        now = flat(ask(client, "CONFIG GET", "tls-port", "tls-cert-file", "tls-ca-cert-file"))
+    return served_by(now)
+
+
+def serve_certificate(host: str, serves: ServedCertificate, access: Access) -> None:
+    """Change the certificate and the port. Open connections stay."""
+    pairs = [text for pair in tls_settings(serves).items() for text in pair]
+    with connect(host, c.REDIS_PORT, access) as client:
+        ask(client, "CONFIG SET", *pairs)
+
+
+def cut_connections(host: str, access: Access) -> None:
+    """Close the connections of clients and the one to the primary."""
+    with connect(host, c.REDIS_PORT, access) as client:
+        for kind in ("master", "pubsub", "normal"):
+            ask(client, "CLIENT KILL", "TYPE", kind, "SKIPME", "yes")

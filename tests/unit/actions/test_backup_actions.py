@@ -1,0 +1,528 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The charm with integrators of object stores: what it asks for, shows and orders."""
+
+from __future__ import annotations
+
+import json
+import logging
+import signal
+import subprocess
+import sys
+from contextlib import nullcontext
+from dataclasses import dataclass, replace
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from ops import testing
+
+import constants as c
+import messages
+from actions.backup_actions import RESULT_LIMIT_BYTES
+from backups import backup_storage, job
+from backups.job import JobError
+from backups.request import BACKUP_STATE, RESTORE_STATE, Manifest, Request, StoreSettings
+from core.backups import JobState, Report, Work, name_at, time_of
+from core.schedule import Retention
+from tests.unit.support.juju import CHARM, MODEL, Juju, Related, host
+from tests.unit.support.whole_charm import Deploy
+
+S3 = {"bucket": "backups", "endpoint": "http://store:9000", "path": "redis"}
+KEYS = {"access-key": "who", "secret-key": "the key"}
+"""Integrators of the first version publish them with the rest."""
+STORE = 31
+NAMES = ["2026-07-20T12:30:00Z", "2026-07-19T12:30:00Z"]
+NOW_S = time_of("2026-07-20T02:03:04Z")
+
+
+@dataclass
+class Integrator(Related):
+    endpoint: str = ""  # type: ignore[assignment]
+
+
+def relate(juju: Juju, name: str = "s3-credentials", number: int = STORE, /, **says: str) -> None:
+    units: dict[int, dict[str, str]] = {0: {}}
+    juju.related[number] = Integrator(f"store-{number}", units, asks=says, endpoint=name)
+
+
+@pytest.fixture
+def stored(juju: Juju) -> Juju:
+    relate(juju, **S3, **KEYS)
+    return juju
+
+
+def app_status(juju: Juju) -> Any:
+    return juju.update_status(0).app_status
+
+
+def test_the_charm_asks_an_integrator_for_keys(juju: Juju):
+    relate(juju)
+    juju.client(0, "created", STORE)
+    asked = json.loads(juju.related[STORE].told["requested-secrets"])
+    assert {"access-key", "secret-key"} <= set(asked)
+
+
+def test_without_an_integrator_or_with_one_that_is_ready_nothing_is_wrong(juju: Juju):
+    assert app_status(juju) == testing.ActiveStatus()
+    relate(juju, **S3, **KEYS)
+    assert app_status(juju) == testing.ActiveStatus()
+
+
+def test_missing_keys_and_two_integrators_are_shown(juju: Juju):
+    relate(juju, **S3)
+    assert app_status(juju) == testing.BlockedStatus(messages.BAD_STORE)
+    relate(juju, "gcs-credentials", STORE + 1, bucket="b", **KEYS)
+    assert app_status(juju) == testing.BlockedStatus(messages.MANY_STORES)
+
+
+def test_an_integrator_that_has_not_answered_is_waited_for(juju: Juju):
+    relate(juju)
+    after = juju.client(0, "created", STORE)
+    assert after.app_status == testing.WaitingStatus(messages.STORE_AWAITED)
+
+
+def test_without_a_store_or_a_schedule_their_packages_are_not_imported():
+    lines = "import sys, charm; print({'object_storage', 'obstore', 'cronsim'} & {*sys.modules})"
+    printed = subprocess.check_output(
+        [sys.executable, "-c", lines], cwd=Path(job.__file__).parents[1]
+    )
+    assert printed == b"set()\n"
+
+
+class Jobs:
+    """In place of processes and the clock, in one pod: what was started, and how it goes."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch):
+        self.started: list[Request] = []
+        self.runs = False
+        self.ends = lambda report: job.done(replace(report, stored=report.name, stored_bytes=7))
+        """What becomes of a report while an action waits; None: the job goes on."""
+        self.now_s = NOW_S
+        monkeypatch.setattr(backup_storage, "now_s", lambda: self.now_s)
+        monkeypatch.setattr(job, "time", SimpleNamespace(time=lambda: self.now_s))
+        monkeypatch.setattr(job, "start", self._start)
+        monkeypatch.setattr(job, "runs", lambda: self.runs)
+        monkeypatch.setattr(job, "wait", lambda _: self.ends and self.end(self.ends))
+
+    def _start(self, _: str, request: str, report: Report) -> None:
+        self.started.append(Request.decode(request))
+        job.save(report)
+        self.runs = True
+
+    def end(self, change=None) -> None:
+        job.save((change or self.ends)(job.reports()[-1]))
+        self.runs = False
+
+
+@pytest.fixture
+def jobs(monkeypatch: pytest.MonkeyPatch) -> Jobs:
+    return Jobs(monkeypatch)
+
+
+@pytest.fixture
+def logged(caplog: pytest.LogCaptureFixture):
+    """Return what lists the level and the text of each line on jobs."""
+    caplog.set_level(logging.INFO)
+    return lambda: [
+        (r.levelname, r.message) for r in caplog.records if r.name == "backups.backup_jobs"
+    ]
+
+
+def alarm_in_s(juju: Juju, jobs: Jobs, number: int = 0) -> int | None:
+    file = juju.path(number, c.REDIS, c.ALARM)
+    return int(file.read_text()) - jobs.now_s if file.exists() and file.read_text() else None
+
+
+NAME = name_at(NOW_S)
+TRACEBACK = "Traceback (most recent call last):\nMemoryError"
+
+
+def test_a_backup_is_made_beside_the_hooks(stored: Juju, jobs: Jobs, monkeypatch: Any, logged):
+    monkeypatch.setenv("JUJU_CHARM_HTTP_PROXY", "http://proxy:3128")
+    assert stored.action(1, "create-backup") == {"backup-id": NAME, "backup-status": "finished"}
+    (request,) = jobs.started
+    assert request.store == StoreSettings("s3", {**S3, **KEYS}, {"http": "http://proxy:3128"})
+    assert (request.origin.unit, request.origin.revision) == ("redis-k8s/1", CHARM)
+    assert stored.update_status(1).unit_status == testing.ActiveStatus()
+    assert logged() == [
+        ("INFO", f"Backup {NAME} started by create-backup"),
+        ("INFO", f"Backup {NAME} finished: 7 bytes"),
+    ]
+    assert alarm_in_s(stored, jobs, 1) is None
+
+
+def test_a_backup_that_goes_on_is_shown_and_watched(stored: Juju, jobs: Jobs):
+    jobs.ends = None
+    after = stored.run(1, lambda on, _: on.action("create-backup"))
+    assert stored.context(1).action_results["backup-status"] == "running"
+    assert after.unit_status == testing.MaintenanceStatus("Creating database backup...")
+    assert alarm_in_s(stored, jobs, 1) == 10
+    with pytest.raises(testing.ActionFailed, match=messages.JOB_RUNS):
+        stored.action(1, "create-backup")
+    job.save(replace(job.latest(Work.BACKUP), text="5 MB"))
+    jobs.now_s += 600
+    assert stored.update_status(1).unit_status == testing.MaintenanceStatus("5 MB")
+    assert alarm_in_s(stored, jobs, 1) == 60
+
+
+def test_a_failure_fails_the_action_and_is_logged_once(stored: Juju, jobs: Jobs, logged):
+    jobs.ends = lambda report: job.failed(report, "no such bucket")
+    text = f"Backup {NAME} failed: no such bucket"
+    with pytest.raises(testing.ActionFailed, match=text) as failed:
+        stored.action(1, "create-backup")
+    assert failed.value.state.unit_status == testing.ActiveStatus(text)
+    assert stored.update_status(1).unit_status == testing.ActiveStatus(text)
+    assert logged()[1:] == [("WARNING", text)]
+
+
+def test_a_process_that_has_died_is_logged_once_with_its_output(stored: Juju, jobs: Jobs, logged):
+    job.save(Report(Work.SCHEDULE, NAME, NOW_S))
+    (job.FOLDER / "backup.log").write_text(TRACEBACK)
+    text = f"Backup {NAME} failed: {messages.JOB_DIED}"
+    for _ in range(2):
+        assert stored.update_status(1).unit_status == testing.ActiveStatus(text)
+    assert logged() == [("ERROR", f"{text}\n{TRACEBACK}")]
+
+
+def test_a_backup_that_was_lost_with_its_pod_is_logged_by_the_next(stored, jobs, logged):
+    stored.path(1, c.REDIS, BACKUP_STATE).write_text(NAME)
+    stored.update_status(1)
+    new_pod()
+    stored.update_status(1)
+    assert logged() == [("WARNING", f"Backup {NAME} failed: it did not finish")]
+
+
+def new_pod() -> None:
+    for file in job.FOLDER.iterdir():
+        file.unlink()
+
+
+RESTORE = Report(Work.RESTORE, "a.rdb", NOW_S)
+NO_PEBBLE = job.failed(RESTORE, "no Pebble")
+RESTORED = "Backup a.rdb was restored"
+
+
+@pytest.mark.parametrize(
+    ("process", "noted", "shown"),
+    [
+        (None, f"{NAME} a.rdb", "Backup a.rdb was not restored: it did not finish"),
+        (None, f"{NAME} a.rdb\nserves", RESTORED),
+        (None, f"{NAME} a.rdb\nloads", messages.RESTORE_LOADS),
+        (None, "2026-07-18T12:30:00Z a.rdb\nserves", ""),
+        (RESTORE, f"{NAME} a.rdb\nloads", messages.RESTORE_LOADS),
+        (RESTORE, f"{NAME} a.rdb\nno memory", "Backup a.rdb was not restored: no memory"),
+        (RESTORE, "", f"Backup a.rdb was not restored: {messages.JOB_DIED}"),
+        (NO_PEBBLE, f"{NAME} a.rdb", NO_PEBBLE.text),
+        (NO_PEBBLE, f"{NAME} a.rdb\nserves", RESTORED),
+        # An earlier restore of the same backup.
+        (NO_PEBBLE, f"{NAMES[1]} a.rdb\nserves", NO_PEBBLE.text),
+    ],
+)
+def test_a_restore_that_lost_its_process_shows_which_data_serve(
+    stored: Juju, jobs: Jobs, process, noted, shown
+):
+    if process:
+        job.save(replace(process, ended_s=NOW_S))
+    stored.path(1, c.REDIS, RESTORE_STATE).write_text(noted)
+    for _ in range(2):
+        assert stored.update_status(1).unit_status.message == shown
+
+
+@pytest.mark.parametrize("then", ["time passes", "new pod", "later failure"])
+def test_that_a_backup_was_restored_is_shown_only_while_it_is_news(stored, jobs, then):
+    job.save(job.done(RESTORE))
+    stored.path(0, c.REDIS, RESTORE_STATE).write_text(f"{NAME} a.rdb\nserves")
+    assert stored.update_status(0).unit_status.message == RESTORED
+    if then == "later failure":
+        jobs.ends = lambda report: job.failed(report, "it is damaged")
+        with pytest.raises(testing.ActionFailed) as failed:
+            stored.action(0, "restore", **{"backup-id": "b.rdb"})
+        assert failed.value.state.unit_status.message == failed.value.message
+        return
+    if then == "new pod":
+        new_pod()
+    else:
+        jobs.now_s += alarm_in_s(stored, jobs)
+    assert stored.update_status(0).unit_status == testing.ActiveStatus()
+    assert alarm_in_s(stored, jobs) is None
+
+
+def test_all_units_show_that_redis_loads_a_backup(stored: Juju, jobs: Jobs):
+    loads = testing.MaintenanceStatus(messages.RESTORE_LOADS)
+    job.save(replace(RESTORE, state=JobState.LOADS))
+    jobs.runs = True
+    after = stored.update_status(0)
+    assert after.unit_status == after.app_status == loads
+    jobs.end(job.done)
+    with pytest.MonkeyPatch.context() as other_pod:
+        other_pod.setattr(job, "FOLDER", job.FOLDER / "other")
+        assert stored.changed(1, by=0).unit_status == loads
+    assert stored.update_status(0).app_status == testing.ActiveStatus()
+    new_pod()
+    assert stored.changed(1, by=0).unit_status == testing.ActiveStatus()
+
+
+@pytest.mark.parametrize("action", ["create-backup", "list-backups"])
+def test_without_a_store_the_actions_say_what_to_do(juju: Juju, jobs: Jobs, action: str):
+    with pytest.raises(testing.ActionFailed, match="integrate s3-integrator"):
+        juju.action(0, action)
+    relate(juju, **S3)
+    with pytest.raises(testing.ActionFailed, match=messages.BAD_STORE):
+        juju.action(0, action)
+    assert jobs.started == []
+
+
+@pytest.fixture
+def at_two(stored: Juju, jobs: Jobs) -> Juju:
+    """Return the application with a schedule that was due three minutes ago."""
+    stored.config["backup-schedule"] = "0 2 * * *"
+    return stored
+
+
+def test_the_leader_starts_a_backup_that_is_due_in_any_hook(at_two: Juju, jobs: Jobs):
+    at_two.config["backup-retention"] = "7, 30d"
+    at_two.update_status(1)
+    assert (jobs.started, alarm_in_s(at_two, jobs, 1)) == ([], None)
+    after = at_two.changed(0, by=1)
+    assert after.unit_status == testing.MaintenanceStatus(messages.BACKUP_BEGINS)
+    (request,) = jobs.started
+    assert (request.work, request.name) == (Work.SCHEDULE, NAME)
+    assert name_at(request.due_s) == "2026-07-20T02:00:00Z"
+    assert request.retention == Retention(7, 30)
+
+
+@pytest.mark.parametrize(
+    ("cron", "fails", "again"),
+    [
+        ("0 2 * * *", False, "2026-07-21T02:00:00Z"),
+        ("0 2 * * *", True, "2026-07-20T03:03:04Z"),
+        ("*/2 * * * *", False, "2026-07-20T02:04:00Z"),
+        ("*/2 * * * *", True, "2026-07-20T02:04:00Z"),
+    ],
+)
+def test_the_alarm_is_set_for_the_next_backup(at_two: Juju, jobs: Jobs, cron, fails, again):
+    at_two.config["backup-schedule"] = cron
+    at_two.update_status(0)
+    jobs.end((lambda report: job.failed(report, "no")) if fails else None)
+    at_two.update_status(0)
+    jobs.now_s += alarm_in_s(at_two, jobs) - 1
+    at_two.update_status(0)
+    jobs.now_s += 1
+    at_two.update_status(0)
+    assert [request.name for request in jobs.started] == [NAME, again]
+
+
+def test_a_unit_that_is_leader_no_more_has_no_alarm(at_two: Juju, jobs: Jobs):
+    at_two.update_status(0)
+    jobs.end()
+    at_two.leader = 1
+    at_two.update_status(0)
+    assert alarm_in_s(at_two, jobs) is None
+
+
+def test_a_due_backup_waits_for_a_redis_to_copy(at_two: Juju, jobs: Jobs):
+    for number in range(3):
+        at_two.cluster.kill(host(number), c.REDIS)
+    at_two.update_status(0)
+    assert (jobs.started, alarm_in_s(at_two, jobs)) == ([], 30)
+
+
+def test_a_schedule_without_a_store_is_logged_once_and_made_up_for(juju, jobs, logged):
+    juju.config["backup-schedule"] = "0 2 * * *"
+    for _ in range(2):
+        assert app_status(juju) == testing.BlockedStatus(messages.NO_STORE)
+    assert logged() == [("WARNING", f"Backup {NAME} failed: {messages.NO_STORE}")]
+    relate(juju)
+    juju.update_status(0)
+    assert jobs.started == []
+    relate(juju, **S3, **KEYS)
+    juju.update_status(0)
+    assert len(jobs.started) == 1
+
+
+COLLECTOR = 41
+
+
+def facts(juju: Juju) -> dict[str, str]:
+    """Return what the leader has Prometheus record of backups."""
+    juju.update_status(juju.leader)
+    rules = json.loads(juju.related[COLLECTOR].told["alert_rules"])["groups"][-1]["rules"]
+    return {r["record"]: r["expr"][7:-1] for r in rules if "backup" in r["record"]}
+
+
+def test_the_metrics_of_backups_outlive_pods_units_and_leaders(stored: Juju, jobs: Jobs):
+    relate(stored, c.METRICS_RELATION, COLLECTOR)
+    assert facts(stored) == {"redis_last_backup_failed": "0"}
+    stored.action(1, "create-backup")
+    new_pod()
+    good = {
+        "redis_last_backup_failed": "0",
+        "redis_last_backup_timestamp_seconds": str(NOW_S),
+        "redis_last_backup_size_bytes": "7",
+    }
+    assert facts(stored) == good
+    jobs.now_s += 60
+    jobs.ends = lambda report: job.failed(report, "no")
+    with pytest.raises(testing.ActionFailed):
+        stored.action(0, "create-backup")
+    stored.update_status(0)
+    new_pod()
+    stored.unit_data[1], stored.leader = {}, 2
+    assert facts(stored) == {**good, "redis_last_backup_failed": "1"}
+    stored.config["backup-schedule"] = "@daily"
+    due = facts(stored)["redis_next_backup_timestamp_seconds"]
+    assert name_at(int(due)) == "2026-07-21T00:00:00Z"
+    later = name_at(jobs.now_s + 1)
+    jobs.end(lambda report: job.done(replace(report, stored=later)))
+    assert facts(stored)["redis_last_backup_failed"] == "0"
+
+
+RETIRED, *AGE_KEYS = ["AGE-SECRET-KEY-1" + letter * 58 for letter in "RAB"]
+
+
+def give_key(juju: Juju, content: str, **grants: Any) -> None:
+    secret = testing.Secret({"key": content}, **grants)
+    juju.client_secrets = (secret,)
+    juju.config["backup-key"] = secret.id
+
+
+def test_the_keys_of_the_operator_go_to_the_process(stored: Juju, jobs: Jobs):
+    stored.action(1, "create-backup")
+    give_key(stored, "# created: today\n# {}\n{}\n{}\n".format(RETIRED, *AGE_KEYS))
+    stored.action(1, "create-backup")
+    assert [request.keys for request in jobs.started] == ["", "\n".join(AGE_KEYS)]
+
+
+def test_without_its_key_nothing_is_stored(stored: Juju, jobs: Jobs):
+    give_key(stored, "a password")
+    assert app_status(stored) == testing.BlockedStatus(messages.NO_KEY)
+    with pytest.raises(testing.ActionFailed, match=messages.NO_KEY):
+        stored.action(1, "create-backup")
+    stored.client_secrets = ()
+    text = messages.SECRET_NOT_THERE.format(option="backup-key")
+    assert app_status(stored) == testing.BlockedStatus(text)
+    with pytest.raises(testing.ActionFailed, match=text):
+        stored.action(1, "create-backup")
+    assert jobs.started == []
+
+
+def test_nothing_is_cancelled_where_nothing_runs(juju: Juju):
+    with pytest.raises(testing.ActionFailed, match=messages.NO_JOB):
+        juju.action(0, "cancel-backup")
+
+
+@pytest.mark.parametrize(
+    ("state", "is_late"),
+    [
+        (JobState.CANCELLED, False),
+        # It waits for the store.
+        (JobState.RUNS, False),
+        (JobState.LOADS, True),
+        (JobState.DONE, True),
+    ],
+)
+def test_a_cancellation_ends_the_process_or_fails(stored, jobs, monkeypatch, state, is_late):
+    sent = []
+    monkeypatch.setattr(job, "cancel", lambda by=signal.SIGTERM: sent.append(by) or True)
+    jobs.ends = None
+    job.save(replace(RESTORE, state=state))
+    with pytest.raises(testing.ActionFailed, match="Too late") if is_late else nullcontext():
+        stored.action(0, "cancel-backup")
+    assert (signal.SIGKILL in sent) != is_late
+    assert (job.latest(Work.RESTORE).state is JobState.CANCELLED) != is_late
+
+
+def test_what_looks_like_a_number_stays_text(juju: Juju, jobs: Jobs):
+    info = {"bucket": "2026", "path": "1.10", "access-key": "true", "secret-key": "12345678"}
+    relate(juju, **info)
+    juju.action(0, "create-backup")
+    assert jobs.started[0].store.info == info
+
+
+OWN = Manifest("redis-k8s", MODEL, backup_id=NAMES[0], bytes=48_200_000, keys=120433)
+
+
+def store_has(monkeypatch: pytest.MonkeyPatch, *manifests: Manifest) -> None:
+    printed = json.dumps([each.encode() for each in manifests])
+    monkeypatch.setattr(job, "ask", lambda *_: (printed, ""))
+
+
+def test_the_list_is_a_table_or_json(stored: Juju, monkeypatch: Any):
+    other = Manifest("shop", "prod", backup_id=NAMES[1], bytes=90, keys=0)
+    store_has(monkeypatch, OWN, other, Manifest(backup_id="damaged"))
+    assert stored.action(2, "list-backups")["backups"].splitlines() == [
+        "backup-id            | backup-status | application | size    | keys",
+        "-------------------------------------------------------------------",
+        "2026-07-20T12:30:00Z | finished      | redis-k8s   | 48.2 MB | 120433",
+        "2026-07-19T12:30:00Z | finished      | prod.shop   | 90 B    | 0",
+        "damaged              | finished",
+    ]
+    as_json = json.loads(stored.action(2, "list-backups", output="json")["backups"])
+    assert [each.pop("backup-status") for each in as_json] == ["finished"] * 3
+    assert as_json == [
+        {"backup-id": NAMES[0], "application": "redis-k8s", "size": 48_200_000, "keys": 120433},
+        {"backup-id": NAMES[1], "application": "shop", "model": "prod", "size": 90, "keys": 0},
+        {"backup-id": "damaged"},
+    ]
+    store_has(monkeypatch)
+    assert stored.action(2, "list-backups") == {"backups": "No backups found."}
+
+
+@pytest.mark.parametrize("output", ["table", "json"])
+@pytest.mark.parametrize("count", [1000, 1900, 9000])
+def test_a_long_list_fits_the_result_of_an_action(stored, monkeypatch, output, count):
+    store_has(monkeypatch, *[OWN] * count)
+    results = stored.action(2, "list-backups", output=output)
+    text = results["backups"]
+    assert len(text) <= RESULT_LIMIT_BYTES
+    assert (text.count("finished") == count) == (count < 9000)
+    assert ("warning" in results) == (text.count("120433") < count) == (count > 1000)
+
+
+def test_a_restore_of_another_application_says_so(stored: Juju, jobs: Jobs, logged):
+    jobs.ends = lambda report: job.done(replace(report, warning="it is of shop"))
+    assert stored.action(0, "restore", **{"backup-id": "a.rdb"})["warning"] == "it is of shop"
+    assert stored.update_status(0).unit_status.message == f"{RESTORED}; it is of shop"
+    assert logged()[-1] == ("WARNING", f"{RESTORED}; it is of shop")
+
+
+def test_a_list_that_cannot_be_had_fails(stored: Juju, monkeypatch: Any):
+    def fail(*_: object) -> None:
+        raise JobError("http://store:9000: AccessDenied")
+
+    monkeypatch.setattr(job, "ask", fail)
+    with pytest.raises(testing.ActionFailed, match="AccessDenied"):
+        stored.action(0, "list-backups")
+
+
+def test_a_restore_runs_on_the_leader_and_leaves_the_primary_where_it_is(stored: Juju, jobs: Jobs):
+    with pytest.raises(testing.ActionFailed, match=messages.NOT_ON_LEADER):
+        stored.action(1, "restore", **{"backup-id": NAMES[0]})
+    results = stored.action(0, "restore", **{"backup-id": NAMES[0]})
+    (request,) = jobs.started
+    assert results == {"restore": f"initiated for {NAMES[0]}", "saved-as": NAME}
+    assert (request.work, request.name) == (Work.RESTORE, NAMES[0])
+    assert stored.cluster.primary == host(0)
+
+
+def test_one_alone_restores_as_the_primary(deploy: Deploy, jobs: Jobs):
+    juju = deploy(1).form()
+    relate(juju, **S3, **KEYS)
+    juju.action(0, "restore", **{"backup-id": NAMES[0]})
+    assert len(jobs.started) == 1
+
+
+def test_a_restore_may_leave_the_present_data_unsaved(stored: Juju, jobs: Jobs):
+    results = stored.action(0, "restore", **{"backup-id": NAMES[0], "skip-backup": True})
+    assert (results["saved-as"], jobs.started[0].saves) == ("none", False)
+
+
+def test_nothing_is_restored_during_a_refresh(stored: Juju, jobs: Jobs):
+    stored.charms[0] = "newer"
+    stored.update_status(0)
+    with pytest.raises(testing.ActionFailed, match="not restored: a refresh is in progress"):
+        stored.action(0, "restore", **{"backup-id": NAMES[0]})
+    assert jobs.started == []

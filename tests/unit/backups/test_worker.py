@@ -1,0 +1,124 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the process beside the hooks decides; tests/functional/test_backups.py has a store."""
+
+from __future__ import annotations
+
+import itertools
+import json
+import signal
+import threading
+from types import SimpleNamespace
+
+import pytest
+
+from backups import job, worker
+from backups.job import JobError
+from backups.request import Manifest, Origin, Request, StoreSettings
+from backups.store import StoreError
+from core.backups import JobState, Work, time_of
+from core.schedule import Retention
+
+DAYS = [f"2026-07-{day:02}T02:00:00Z" for day in range(9, 0, -1)]
+SETTINGS = StoreSettings("s3", {"access-key": "who-it-is\n", "secret-key": "the-secret"}, {})
+REQUEST = Request(Work.BACKUP, SETTINGS, Origin(unit="redis-k8s/0"), began_s=time_of(DAYS[0]))
+STORED_BY_328AF6A = {
+    "backup-id": DAYS[0],
+    "bytes": 1234,
+    "sha256": "ab12",
+    "keys": 0,
+    "format": "REDIS0010",
+    "server": "Redis 7.0.15",
+    "host": "redis-k8s-1.redis-k8s-endpoints.demo.svc.cluster.local",
+    "encrypted": True,
+    "application": "redis-k8s",
+    "model": "demo",
+    "unit": "redis-k8s/0",
+    "revision": "0123456789ab",
+    "deployment": "uuid/0",
+    "made-by": "schedule",
+}
+
+
+def test_a_manifest_is_read_and_written_as_released():
+    later = json.dumps({**STORED_BY_328AF6A, "of-a-later-release": 1})
+    assert json.loads(Manifest.decode(later).encode()) == STORED_BY_328AF6A
+    assert Manifest.decode('{"bytes": "many", "keys": true, "model": 7}') == Manifest()
+
+
+def test_a_request_reaches_the_process_and_shows_no_key():
+    assert Request.decode(REQUEST.encode()) == REQUEST
+    assert "the-secret" not in repr(REQUEST)
+
+
+def test_a_transfer_tells_its_size_and_rate(monkeypatch: pytest.MonkeyPatch):
+    shown = []
+    times = itertools.count(step=4.0)
+    monkeypatch.setattr(worker.time, "monotonic", lambda: next(times))
+    list(worker.Transfer([b"x" * 8_000_000] * 2, lambda *figures: shown.append(figures)))
+    assert shown == [(8_000_000, 2), (16_000_000, 2)]
+
+
+def test_progress_is_a_figure_that_redis_has_given_and_fails_no_backup():
+    reporter, shown = worker.Reporter(REQUEST), []
+    for percent in (0, 7, None, 100):
+
+        def measure(percent=percent):
+            if percent is None:
+                raise JobError("no answer")
+            return worker.Measure(0, percent)
+
+        worker.show_dump_progress(SimpleNamespace(measure=measure), reporter, 2)
+        shown.append(reporter.report.text.removeprefix("Creating database backup: "))
+    assert shown == ["", "7%, 2 MB/s", "7%, 2 MB/s", "99%, 2 MB/s"]
+
+
+def test_a_crash_is_reported_with_its_traceback_and_without_keys(monkeypatch, caplog):
+    class Panic(BaseException): ...
+
+    def crash(_, info, __):
+        raise Panic(f"bad header {info}")
+
+    woken = []
+    monkeypatch.setattr(worker, "Store", crash)
+    monkeypatch.setattr(signal, "signal", lambda *_: None)
+    worker.run(REQUEST, SimpleNamespace(notify=lambda: woken.append(job.latest(Work.BACKUP))))
+    (report,) = woken
+    assert report.state is JobState.FAILED
+    assert "failed: unexpected error, see juju debug-log: Panic: bad header" in report.text
+    assert "Traceback" in caplog.text
+    assert not any(key in caplog.text + report.text for key in ("who-it-is", "the-secret"))
+
+
+def test_manifests_that_the_store_withholds_leave_the_others_readable(caplog):
+    answers = threading.Event()
+
+    def read(name: str) -> bytes:
+        if name.startswith(DAYS[0]):
+            answers.wait(60)
+        if name.startswith(DAYS[1]):
+            raise StoreError("AccessDenied")
+        return b'{"keys": 3}'
+
+    found = worker.read_manifests(SimpleNamespace(read=read), DAYS, limit_s=1.0)
+    answers.set()
+    assert [each.backup_id for each in found] == DAYS
+    assert [each.keys for each in found] == [None, None, *[3] * 7]
+    assert "2 manifests were not read" in caplog.text
+
+
+@pytest.mark.parametrize("made", range(len(DAYS) + 1))
+def test_retention_keeps_the_newest_within_both_limits(made: int):
+    names = DAYS[:made]
+    now_s = time_of(DAYS[0]) + 24 * 3600
+    for number, days in itertools.product((None, 1, 3, 9, 10), (None, *range(1, 10))):
+        since = DAYS[days - 1] if days else None
+        gone = worker.outdated(names, Retention(number, days), now_s)
+        kept = [name for name in names if name not in gone]
+        assert kept == names[: len(kept)]
+        assert bool(kept) == bool(names)
+        assert len(kept) <= (number or made)
+        assert all(name >= (since or "") for name in kept[1:])
+        # And no more goes than has to.
+        assert all(names.index(n) >= (number or made) or n < (since or "") for n in gone)

@@ -1,0 +1,143 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the charm does where Juju gives no answer; any other hook tool that fails ends the hook."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import ops
+import pytest
+from ops import hookcmds, testing
+
+import constants as c
+import messages
+from core.steps import ForceFailover, Handover, ResetSentinel
+from decisions import plan
+from model import peers
+from tests.unit.support.juju import Juju, host
+from tests.unit.support.plans import written
+from tests.unit.support.states import H0, H2, at_rest
+
+Deploy = Callable[..., Juju]
+
+
+def failure(tool: str, text: str = "ERROR connection is shut down") -> ops.ModelError:
+    """Return what ops raises when a tool failed."""
+    error = ops.ModelError(text)
+    error.__cause__ = hookcmds.Error(returncode=1, cmd=[tool], stderr=text)
+    return error
+
+
+def fails(tool: str) -> Any:
+    def call(*_: Any, **__: Any) -> Any:
+        error = failure(tool)
+        raise error.__cause__ if tool == "goal-state" and error.__cause__ else error
+
+    return call
+
+
+def test_a_leader_that_does_not_know_the_units_takes_what_is_recorded(deploy: Deploy, monkeypatch):
+    juju = deploy(3).form()
+    before = dict(juju.app_data)
+    monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
+    juju.cluster.kill(host(2))
+    # One that is gone for good would be forgotten, and the quorum would follow.
+    after = juju.update_status(0)
+    assert juju.app_data == before
+    assert after.unit_status != testing.UnknownStatus()
+
+
+def test_goal_state_is_asked_again_when_a_unit_went_meanwhile(juju: Juju, monkeypatch):
+    answers = [fails("goal-state"), hookcmds.goal_state]
+    monkeypatch.setattr(hookcmds, "goal_state", lambda: answers.pop(0)())
+    assert len(peers.planned_units().staying) == 3
+
+
+def test_a_unit_that_leaves_knows_that_without_goal_state(deploy: Deploy, monkeypatch):
+    juju = deploy(3).form()
+    monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
+    with juju.cluster.writer() as writer:
+        juju.ended(0)
+        assert not juju.cluster.redises[host(0)].running
+    (successor,) = juju.cluster.primaries
+    assert writer.acknowledged <= juju.cluster.keys(successor)
+
+
+def test_without_record_and_goal_state_nothing_begins(deploy: Deploy, monkeypatch):
+    juju = deploy(1)
+    monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
+    after = juju.run(0, lambda on, _: on.config_changed())
+    assert (juju.app_data, juju.secret) == ({}, None)
+    assert after.unit_status == testing.UnknownStatus()
+
+
+@pytest.mark.parametrize("number", [0, 1])
+def test_passwords_that_juju_does_not_give_are_not_made_again(deploy: Deploy, monkeypatch, number):
+    juju = deploy(3).form()
+    secret = juju.secret
+    monkeypatch.setattr(ops.Model, "get_secret", fails("secret-get"))
+    after = juju.update_status(number)
+    assert juju.secret == secret
+    assert after.unit_status == ops.WaitingStatus(messages.NO_PASSWORDS)
+
+
+def test_passwords_that_are_not_found_are_not_made_again(deploy: Deploy, monkeypatch):
+    juju = deploy(3).form()
+
+    def missing(*_: Any, **__: Any) -> Any:
+        raise ops.SecretNotFoundError("not found") from failure("secret-get").__cause__
+
+    monkeypatch.setattr(ops.Model, "get_secret", missing)
+    added = []
+    monkeypatch.setattr(peers.Peers, "add_secret", lambda self, _: added.append(self))
+    juju.update_status(0)
+    assert added == []
+
+
+@pytest.mark.parametrize(
+    "error",
+    [failure("secret-remove"), ops.SecretNotFoundError("not found")],
+)
+def test_a_revision_that_cannot_be_removed_fails_no_hook(deploy: Deploy, monkeypatch, error):
+    juju = deploy(1).form()
+    secret = juju.secret
+    assert secret is not None
+
+    def refuse(*_: Any) -> None:
+        raise error
+
+    monkeypatch.setattr(ops.SecretRemoveEvent, "remove_revision", refuse)
+    juju.run(0, lambda on, _: on.secret_remove(secret, revision=1))
+
+
+def test_a_revision_is_removed_once_though_juju_repeats_the_hook(deploy: Deploy, monkeypatch):
+    juju = deploy(1).form()
+    secret = juju.secret
+    assert secret is not None
+    removed = []
+    monkeypatch.setattr(
+        ops.SecretRemoveEvent, "remove_revision", lambda self: removed.append(self.revision)
+    )
+    context = juju.context(0)
+    state = context.run(context.on.secret_remove(secret, revision=1), juju.state(0))
+    context.run(context.on.secret_remove(secret, revision=1), state)
+    assert removed == [1]
+
+
+def test_a_unit_that_is_not_in_the_record_asks_whether_it_leaves(deploy: Deploy):
+    juju = deploy(3).form()
+    juju.app_data["units"] = f"{host(0)} {host(1)}"
+    juju.dying = {2}
+    assert juju.update_status(2).unit_status == ops.MaintenanceStatus(messages.LEAVING)
+
+
+def test_nothing_irreversible_is_planned_without_the_units():
+    cluster_state = replace(at_rest(), units_known=False, planned=at_rest().planned[:2])
+    steps = plan.next_steps(replace(cluster_state, leaving=frozenset({H2})))
+    assert cluster_state.host == H0
+    assert not written(steps, c.UNITS_KEY)
+    assert not any(isinstance(s, ResetSentinel | Handover | ForceFailover) for s in steps)

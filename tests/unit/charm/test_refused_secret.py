@@ -1,0 +1,50 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Juju does not keep a secret: the status says why, and the next hook tries again."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import ops
+import pytest
+from ops import testing
+
+from tests.unit.relations.test_redis_relation import relate
+from tests.unit.support.juju import Juju
+from tests.unit.support.node_users import EVERYWHERE, Nodes, settle
+
+TOO_LARGE = 'secret content for key "seal" too large: 8196 bytes'
+SHOWN = ops.BlockedStatus(f"Juju rejected a secret: {TOO_LARGE}")
+
+
+def refuse(*_: Any, **__: Any) -> None:
+    raise ops.ModelError(f"ERROR {TOO_LARGE}\n")
+
+
+def test_a_secret_that_is_too_large_is_shown_until_juju_takes_it(
+    juju: Juju, monkeypatch: pytest.MonkeyPatch
+):
+    juju.remembers = True
+    nodes = Nodes(juju, monkeypatch)
+    with monkeypatch.context() as patch:
+        patch.setattr(ops.Secret, "set_content", refuse)
+        relate(juju)
+        after = juju.run(0, lambda on, _: on.config_changed())
+        assert after.unit_status == SHOWN
+        assert nodes.having("relation-11") == set()
+    settle(juju)
+    assert nodes.having("relation-11") == EVERYWHERE
+    after = juju.run(0, lambda on, _: on.config_changed())
+    assert after.unit_status == ops.ActiveStatus()
+
+
+def test_passwords_are_not_changed_where_juju_does_not_keep_them(
+    juju: Juju, monkeypatch: pytest.MonkeyPatch
+):
+    before = juju.secret
+    monkeypatch.setattr(ops.Secret, "set_content", refuse)
+    with pytest.raises(testing.ActionFailed, match="rejected a secret"):
+        juju.action(0, "rotate-passwords")
+    assert juju.secret == before

@@ -1,0 +1,151 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The charm, when something around it fails."""
+
+from __future__ import annotations
+
+import pytest
+from ops import testing
+
+import constants as c
+import messages
+from errors import WorkloadError
+from tests.unit.support.juju import Juju, host
+from tests.unit.support.whole_charm import ACTIVE, refuse, settle
+from workload.container import Workload
+
+
+def test_a_pod_that_lost_its_files_gets_them_again(juju: Juju):
+    before = juju.file(1, c.REDIS, c.REDIS_CONF)
+    juju.cluster.kill(host(1))
+    juju.set_container(1, c.REDIS, layers={}, service_statuses={}, check_infos=frozenset())
+    juju.set_container(1, c.SENTINEL, layers={}, service_statuses={})
+    juju.path(1, c.REDIS, c.REDIS_CONF).unlink()
+    conf = juju.path(1, c.SENTINEL, c.SENTINEL_CONF)
+    kept = conf.read_text() + "sentinel myid 0123\n"
+    conf.write_text(kept)
+    juju.update_status(1)
+    assert juju.file(1, c.REDIS, c.REDIS_CONF) == before
+    # The Sentinel is the same one as before.
+    assert "sentinel myid 0123" in conf.read_text()
+    settle(juju)
+    assert juju.cluster.redises[host(1)].primary == host(0)
+
+
+def test_a_sentinel_conf_of_another_application_is_not_used(juju: Juju):
+    juju.cluster.kill(host(1))
+    juju.set_container(1, c.REDIS, layers={}, service_statuses={}, check_infos=frozenset())
+    juju.set_container(1, c.SENTINEL, layers={}, service_statuses={})
+    conf = juju.path(1, c.SENTINEL, c.SENTINEL_CONF)
+    conf.write_text("sentinel monitor other 10.1.1.1 6379 2\n")
+    (conf.parent / "owner").write_text("somebody else")
+    juju.update_status(1)
+    assert "other" not in conf.read_text()
+    assert f"sentinel monitor redis-k8s {host(0)} 6379 2" in conf.read_text()
+
+
+@pytest.mark.parametrize(
+    "harm",
+    [
+        lambda cluster: cluster.kill(host(2)),
+        lambda cluster: cluster.freeze(host(2)),
+        lambda cluster: cluster.cut.add(host(2)),
+        lambda cluster: cluster.unresolvable.add(host(2)),
+        lambda cluster: cluster.passwords.update(
+            {("redis", host(2)): "changed", ("sentinel", host(2)): "changed"}
+        ),
+        lambda cluster: setattr(cluster.redises[host(2)], "loading", True),
+    ],
+    ids=["dead", "frozen", "cut off", "no such name", "wrong password", "loading"],
+)
+def test_a_peer_in_trouble_fails_no_hook_and_the_leader_goes_on(juju: Juju, harm):
+    harm(juju.cluster)
+    for number in range(3):
+        juju.update_status(number)
+        juju.changed(number, by=(number + 1) % 3)
+    assert juju.cluster.primaries == [host(0)]
+    assert juju.app_data["leader-host"] == host(0)
+
+
+def test_all_nodes_silent_fails_no_hook(juju: Juju):
+    for number in range(3):
+        juju.cluster.freeze(host(number))
+    for number in range(3):
+        shown = juju.update_status(number).unit_status
+        assert shown == testing.WaitingStatus("Waiting for Sentinel to answer on port 26379")
+
+
+def test_an_adapter_error_in_a_step_leaves_the_others_their_chance(juju: Juju, caplog):
+    for watcher in juju.cluster.sentinels.values():
+        watcher.quorum = 1
+    refuse(juju, "CONFIG SET", "no")
+    juju.cluster.redises[host(0)].settings["min-replicas-max-lag"] = "9"
+    juju.update_status(0)
+    assert [s.quorum for s in juju.cluster.sentinels.values()] == [2, 2, 2]
+    assert "SetRedis failed" in caplog.text
+
+
+def test_a_pebble_that_goes_away_in_the_middle_fails_no_hook(juju: Juju):
+    juju.set_container(1, c.REDIS, can_connect=False)
+    juju.set_container(1, c.SENTINEL, can_connect=False)
+    assert juju.update_status(1).unit_status == testing.WaitingStatus(
+        "Waiting for Kubernetes to start container redis and container sentinel"
+    )
+
+
+def test_a_changed_password_of_the_charms_user_is_given_back(juju: Juju):
+    juju.cluster.passwords["redis", host(1)] = "changed by hand"
+    after = juju.update_status(1)
+    assert ("redis", host(1)) not in juju.cluster.passwords
+    assert after.unit_status == ACTIVE
+
+
+def test_a_login_that_cannot_be_mended_blocks_and_says_what_to_do(juju: Juju):
+    juju.cluster.passwords["redis", host(1)] = "changed by hand"
+    juju.cluster.admin_passwords["redis", host(1)] = "changed too"
+    assert juju.update_status(1).unit_status == testing.BlockedStatus(
+        "Redis refuses the charm: restore the passwords and full permissions of the "
+        "users default and operator (WRONGPASS invalid username-password pair)"
+    )
+
+
+def test_redis_that_cannot_persist_blocks(juju: Juju):
+    juju.cluster.redises[host(1)].persists = False
+    assert juju.update_status(1).unit_status == testing.BlockedStatus(
+        "Redis cannot write to its volume: see kubectl logs redis-k8s-1 -c redis"
+    )
+
+
+def test_a_full_volume_blocks(juju: Juju, monkeypatch):
+    usage = (1, 1, c.MIN_FREE_BYTES - 1)
+    shown = type("Usage", (), dict(zip(("total", "used", "free"), usage, strict=True)))
+    monkeypatch.setattr("shutil.disk_usage", lambda path: shown)
+    assert juju.update_status(1).unit_status == testing.BlockedStatus(
+        "The volume is full: free space on it, or expand its claim with kubectl"
+    )
+
+
+def test_redis_that_loads_its_data_is_no_service_yet(juju: Juju):
+    juju.cluster.redises[host(1)].loading = True
+    assert juju.update_status(1).unit_status == testing.MaintenanceStatus(messages.LOADING)
+    assert juju.action(1, "check-service")["result"] == "Service is not running"
+
+
+def test_a_hook_that_could_not_write_its_files_is_followed_by_another(
+    juju: Juju, monkeypatch: pytest.MonkeyPatch
+):
+    """The service that wakes the charm comes with them."""
+    done: list[str] = []
+    monkeypatch.setattr(Workload, "notify", lambda each: done.append(each.name))
+
+    def fail(*_: object) -> None:
+        raise WorkloadError("it takes too long")
+
+    juju.cluster.kill(host(1))
+    juju.set_container(1, c.REDIS, layers={}, service_statuses={}, check_infos=frozenset())
+    juju.set_container(1, c.SENTINEL, layers={}, service_statuses={})
+    juju.path(1, c.REDIS, c.REDIS_CONF).unlink()
+    monkeypatch.setattr(Workload, "write", fail)
+    juju.run(1, lambda on, _: on.config_changed())
+    assert done == [c.SENTINEL]

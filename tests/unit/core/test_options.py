@@ -1,0 +1,219 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Options: what is taken, and as what."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+import constants as c
+import messages
+from core import options
+from core.options import Config
+
+ROOT = Path(__file__).parents[3]
+OPTIONS = yaml.safe_load((ROOT / "config.yaml").read_text())["options"]
+DEFAULTS = {name: option.get("default") for name, option in OPTIONS.items()}
+REDIS = {
+    "maxmemory-policy": "noeviction",
+    "appendfsync": "no",
+    "maxclients": "11000",
+    "notify-keyspace-events": "",
+    "client-output-buffer-limit pubsub": "33554432 8388608 60",
+    "timeout": "0",
+    "tcp-keepalive": "300",
+    "slowlog-log-slower-than": "10000",
+}
+
+
+def config(**changed: Any) -> Config:
+    accepted, problem = options.accept({**DEFAULTS, **changed})
+    assert problem is None
+    return options.config(accepted, None)
+
+
+def test_the_defaults_are_those_of_redis_but_for_the_memory():
+    found = config()
+    assert dict(found.settings) == REDIS
+    assert (found.memory_percent, found.persistence, found.databases) == (60, "fast", 16)
+    assert found.memory_percent == c.DEFAULT_MEMORY_PERCENT
+    assert found.problem is None
+
+
+def test_without_options_the_charm_goes_by_the_same_down_after():
+    assert DEFAULTS["down-after"] == Config().down_after_ms
+
+
+def test_every_option_is_checked_by_juju_or_here():
+    by_juju = {name for name, option in OPTIONS.items() if option["type"] in ("boolean", "secret")}
+    assert options.accept(DEFAULTS)[0].keys() == OPTIONS.keys() - by_juju
+
+
+@pytest.mark.parametrize(
+    ("option", "typed", "taken"),
+    [
+        ("maxmemory", "0", "0"),
+        ("maxmemory", "4M", "4194304"),
+        ("maxmemory", "8388608", "8388608"),
+        *(
+            ("maxmemory", typed, "2147483648")
+            for typed in ("2G", "2g", "2gb", "2GB", "2 GB", " 2G", "2G\n", "2GiB", "2Gi", '"2G"')
+        ),
+        ("maxmemory", "\ufeff2\u00a0GB\r\n", "2147483648"),
+        ("maxmemory", "\uff12\uff27", "2147483648"),
+        ("maxmemory", "\u201c2G\u201d", "2147483648"),
+        ("maxmemory", "1,5G", "1610612736"),
+        ("maxmemory", "1.5 GB", "1610612736"),
+        ("maxmemory", "60 %", "60%"),
+        ("maxmemory-policy", "AllKeys-LRU", "allkeys-lru"),
+        ("maxmemory-policy", "allkeys_lru", "allkeys-lru"),
+        ("maxmemory-policy", "allkeys\u2013lru", "allkeys-lru"),
+        ("persistence", "Durable", "durable"),
+        ("persistence", "None", "none"),
+        ("notify-keyspace-events", '""', ""),
+        ("notify-keyspace-events", "K E A", "KEA"),
+        ("client-output-buffer-limit-pubsub", "0", "0 0 0"),
+        ("client-output-buffer-limit-pubsub", "0mb", "0 0 0"),
+        ("client-output-buffer-limit-pubsub", "0 1K 007", "0 1024 7"),
+        ("client-output-buffer-limit-pubsub", "pubsub 32mb 8mb 60", "33554432 8388608 60"),
+        ("client-output-buffer-limit-pubsub", "32 MB, 8 MB, 60s", "33554432 8388608 60"),
+        ("backup-schedule", "@Daily\n", "0 0 * * *"),
+        ("backup-schedule", " 0  2 * * MON-FRI\n", "0 2 * * MON-FRI"),
+        ("backup-schedule", "\u201c*/5 * * * *\u201d", "*/5 * * * *"),
+        *(
+            ("backup-retention", typed, typed)
+            for typed in ("", "7", "30d", "7, 30d", "7 30d", "30 days; 7", "4 weeks", "1w,2")
+        ),
+        ("applications-without-password", "None", "none"),
+        ("applications-without-password", "shop; blog", "shop,blog"),
+        ("certificate-extra-sans", "a.example.com, *.example.com.", "a.example.com,*.example.com"),
+        ("certificate-extra-sans", "Redis-0 10.0.0.1", "Redis-0,10.0.0.1"),
+        ("certificate-extra-sans", "[2001:DB8:0::1]", "2001:db8::1"),
+    ],
+)
+def test_what_people_type_means_what_they_mean(option: str, typed: str, taken: str):
+    accepted, problem = options.accept({**DEFAULTS, option: typed})
+    assert (accepted[option], problem) == (taken, None)
+    assert options.accept(accepted)[0] == accepted, "what is recorded is read again"
+
+
+@pytest.mark.parametrize(
+    ("option", "value", "setting", "taken"),
+    [
+        ("maxmemory", "2G", "maxmemory", "2147483648"),
+        ("persistence", "durable", "appendfsync", "always"),
+        ("persistence", "none", "appendfsync", "no"),
+        ("notify-keyspace-events", "Ex", "notify-keyspace-events", "Ex"),
+        (
+            "client-output-buffer-limit-pubsub",
+            "0 1K 7",
+            "client-output-buffer-limit pubsub",
+            "0 1024 7",
+        ),
+    ],
+)
+def test_an_option_becomes_a_setting_of_redis(option: str, value: str, setting: str, taken: str):
+    assert dict(config(**{option: value}).settings) == {**REDIS, setting: taken}
+
+
+WRONG = [
+    ("down-after", 999),
+    ("down-after", 60001),
+    ("maxmemory", "1K"),
+    ("maxmemory", "2X"),
+    ("maxmemory", "-1"),
+    ("maxmemory", "0%"),
+    ("maxmemory", "91%"),
+    ("maxmemory", "7.5%"),
+    ("maxmemory", "4,096M"),
+    ("maxmemory", "2 4G"),
+    ("maxmemory", "999999999999999T"),
+    ("maxmemory", ""),
+    ("maxmemory-policy", "lru"),
+    ("backup-retention", "0"),
+    ("backup-retention", "7, 8"),
+    ("backup-retention", "30d 4w"),
+    ("backup-retention", "7 months"),
+    ("backup-retention", "seven"),
+    ("backup-schedule", "daily"),
+    ("backup-schedule", "@reboot"),
+    ("backup-schedule", "0 2 * *"),
+    ("backup-schedule", "0 0 2 * * *"),
+    ("backup-schedule", "0 25 * * *"),
+    ("backup-schedule", "0 2 30 2 *"),
+    ("maxmemory-policy", "noeviction\nsave 1 1"),
+    ("persistence", "always"),
+    ("databases", 0),
+    ("databases", 10001),
+    ("maxclients", 99),
+    ("maxclients", 10**6 + 1),
+    ("notify-keyspace-events", "K"),
+    ("notify-keyspace-events", "gx"),
+    ("client-output-buffer-limit-pubsub", "32M 8M"),
+    ("client-output-buffer-limit-pubsub", "32 8 60"),
+    ("client-output-buffer-limit-pubsub", "8M 32M 60"),
+    ("timeout", -1),
+    ("tcp-keepalive", 2**31),
+    ("slowlog-log-slower-than", -2),
+    ("applications-without-password", "shop/0"),
+    ("certificate-extra-sans", "redis.example.com, b\u00fccher.example.com"),
+    ("certificate-extra-sans", "https://redis.example.com"),
+    ("certificate-extra-sans", "10.0.0.256"),
+    ("certificate-extra-sans", "10.0.0.0/24"),
+    ("certificate-extra-sans", f"{'a' * 64}.example.com"),
+]
+
+
+@pytest.mark.parametrize(("option", "value"), WRONG)
+def test_a_wrong_value_is_quoted_and_the_last_good_one_holds(option: str, value: Any):
+    good = {**DEFAULTS, "maxmemory": "3G", "maxmemory-policy": "allkeys-lru", "timeout": 7}
+    record, _ = options.accept(good)
+    accepted, problem = options.accept({**good, "maxclients": 500, option: value}, record)
+    assert accepted == record | ({} if option == "maxclients" else {"maxclients": "500"})
+    shown = json.dumps(str(value), ensure_ascii=False)
+    assert problem is not None
+    assert problem.startswith(f"{option} cannot be {shown}: set it to ")
+
+
+def test_with_no_record_the_default_takes_the_place_of_a_wrong_value():
+    wrong = {**DEFAULTS, "maxmemory": "lots", "persistence": "nonne"}
+    accepted, problem = options.accept(wrong, {}, DEFAULTS)
+    assert accepted == options.accept(DEFAULTS)[0]
+    assert problem is not None
+
+
+def test_the_name_of_the_primary_is_chosen_once():
+    def named(option: str, kept: str | None) -> tuple[str | None, str | None]:
+        return options.primary_name({"primary-name": option}, "cache", kept)
+
+    assert named("", None) == ("", None)
+    assert named("primary", None) == named(" primary ", None) == ("primary", None)
+    for wrong in ("my primary", "größe", "a;b", ".a", "a" * 101):
+        assert named(wrong, None) == (None, None), "nothing starts by a name that cannot be mended"
+        problem = options.accept({**DEFAULTS, "primary-name": wrong}, DEFAULTS)[1]
+        assert problem and problem.startswith(
+            f'primary-name cannot be "{wrong}": set it to letters'
+        )
+    # From the first start on it stays, also where an earlier release has begun.
+    assert named("primary", "primary") == named("", "primary") == ("primary", None)
+    assert named("cache", "") == named("", "") == ("", None)
+    for option, kept, name in (("other", "primary", "primary"), ("primary", "", "cache")):
+        assert named(option, kept) == (kept, messages.NAME_STAYS.format(name=name))
+
+
+def test_the_number_of_databases_can_be_raised_and_not_lowered():
+    accepted, _ = options.accept({**DEFAULTS, "databases": 32})
+    assert options.config(accepted, None).databases == 32
+    found = options.config(accepted, 16)
+    assert (found.databases, found.more_databases, found.problem) == (16, 32, None)
+    found = options.config({**accepted, "databases": "8"}, 16)
+    assert (found.databases, found.more_databases) == (16, 0)
+    assert found.problem == (
+        'databases cannot be "8": set it to 16 or more, since there may be data in all of them'
+    )

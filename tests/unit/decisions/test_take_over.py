@@ -1,0 +1,56 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Who can take over, by the cases with which the pod agent is tested too."""
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from core.nodes import RedisView, SentinelView
+from core.state import ClusterState
+from decisions import take_over
+from decisions.take_over import Verdict
+from tests.unit.support import reference
+
+TABLE = json.loads((Path(__file__).parents[2] / "contract/take_over.json").read_text())
+SOURCE, HOST = TABLE["source"], TABLE["host"]
+
+
+def state_of(case: dict[str, Any]) -> ClusterState:
+    redis = {SOURCE: RedisView("primary")}
+    if replica := case["replica"]:
+        redis[HOST] = RedisView(
+            role=replica["role"],
+            primary_host=replica["primary"],
+            link_up=replica["link_up"],
+            priority=replica["priority"],
+            is_stopping=replica["stopping"],
+        )
+    sentinels = {
+        each["host"]: SentinelView(
+            primary_host=each["primary"],
+            config_epoch=each["epoch"],
+            unusual_flags=frozenset(each["flags"]) - {"master"},
+        )
+        for each in case["sentinels"]
+    }
+    return ClusterState("host", SOURCE, planned=(SOURCE, HOST), redis=redis, sentinels=sentinels)
+
+
+@pytest.mark.parametrize("case", TABLE["cases"], ids=lambda case: case["name"])
+def test_the_charm_judges_as_the_pod_agent_does(case: dict[str, Any]):
+    state = state_of(case)
+    assert take_over.verdict(state, SOURCE, HOST) is Verdict(case["verdict"])
+    reason = take_over.why_others_cannot(state, SOURCE)
+    if case["verdict"] == "fit":
+        assert (take_over.candidates(state, SOURCE), reason) == ([HOST], "")
+    else:
+        assert take_over.candidates(state, SOURCE) == []
+        assert "host/1" in reason and reference.has("reason", reason)
+
+
+def test_the_cases_have_every_verdict():
+    assert {Verdict(case["verdict"]) for case in TABLE["cases"]} == set(Verdict)

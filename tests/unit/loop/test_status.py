@@ -1,0 +1,996 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Each text, the world that shows it, and which of several is shown."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from dataclasses import replace
+
+import ops
+import pytest
+
+import constants as c
+import messages
+from backups import job
+from core import acl
+from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
+from core.acl import User, digest
+from core.backups import BackupsView, JobState, Report, Work
+from core.nodes import KnownReplica, Logins
+from core.options import Config
+from core.pod import AofDamage, ContainerView, Image, UnsupportedData
+from core.redis_interface import Client
+from core.state import ClientsView, ClusterState, RolloutView
+from core.triggers import Departure, Stop, Switchover
+from core.valkey_interface import ValkeyClient
+from decisions import password_rotation
+from errors import ErrorKind
+from loop import status
+from tests.unit.support import reference
+from tests.unit.support.juju import Juju
+from tests.unit.support.states import (
+    APP,
+    CREDENTIALS,
+    H0,
+    H1,
+    H2,
+    H3,
+    H4,
+    all_sentinels,
+    at_rest,
+    lost_all,
+    primary,
+    replica,
+    with_redis,
+    with_sentinels,
+)
+
+REPLICA = at_rest(host=H1, is_leader=False)
+SEVERITY = ("error", "blocked", "maintenance", "waiting", "active")
+
+
+def shown(statuses: list[ops.StatusBase]) -> ops.StatusBase:
+    """Return the status that ops shows: the most severe, among equals the first."""
+    return min(statuses, key=lambda each: SEVERITY.index(each.name))
+
+
+def of_unit(state: ClusterState) -> ops.StatusBase:
+    return shown(list(status.unit_statuses(state)))
+
+
+def of_app(state: ClusterState) -> ops.StatusBase:
+    return shown(list(status.app_statuses(state)))
+
+
+def own_sentinel(**changes: object) -> ClusterState:
+    view = replace(REPLICA.sentinels[H1], **changes)  # type: ignore[arg-type]
+    return with_sentinels(REPLICA, h1=view)
+
+
+CERT = ServedCertificate("cert1", "ca1")
+REFUSED = replace(REPLICA, credentials=None).with_passwords(are_refused=True)
+LEAVES = replace(
+    at_rest(),
+    planned=(),
+    leaving=frozenset(at_rest().planned),
+    tls=TlsView(active=True, records={H0: TlsRecord(Mode.TLS, redis=CERT, sentinel=CERT)}),
+)
+"""The others, on their way out, have taken their databags with them."""
+PAIR = at_rest(2, host=H1, is_leader=False)
+ALONE = replace(
+    at_rest(2, host=H0, is_leader=False),
+    planned=(H1,),
+    leaving=frozenset({H0}),
+    redis={H0: primary()},
+)
+"""The primary leaves, and the one that stays gives no answer."""
+BAD_REQUEST = replace(
+    at_rest(),
+    clients=ClientsView(valkey=(ValkeyClient(1, "shop", problem=messages.WHY_BAD_ID),)),
+)
+NOT_FIT = tuple(KnownReplica(h, priority=0, link_up=False, down=False) for h in (H1, H2))
+NAMES_BOTH = {h: replace(at_rest().sentinels[h], primary_host=h) for h in (H0, H1)}
+WRONG = "WRONGPASS invalid username-password pair or user is disabled."
+BUSY = "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
+REFUSES = (
+    "refuses the charm: restore the passwords and full permissions of the users default and "
+    "operator (WRONGPASS invalid username-password pair or user is disabled)"
+)
+NO_CERTIFICATE = "Waiting for the certificate of redis-k8s/1 from the relation certificates"
+DEPARTS = replace(at_rest(), handover_problem="NOGOODSLAVE", trigger=Departure(H2))
+ROTATES = replace(at_rest(), credentials=replace(CREDENTIALS, serial=2, next={"admin": "next"}))
+
+
+def lacks(state: ClusterState) -> ClusterState:
+    image = Image(missing=("awk", "redis-cli or valkey-cli"))
+    return state.with_pod(redis=replace(state.pod.redis, image=image))
+
+
+def refuses(
+    state: ClusterState, refusal: ErrorKind = ErrorKind.LOGIN, reply: str = WRONG
+) -> ClusterState:
+    silent = with_redis(state, **{f"h{state.host[-1]}": None})
+    replies = {} if refusal is ErrorKind.LOADING else {("redis", state.host): reply}
+    return replace(silent, redis_refusals={state.host: refusal}, replies=replies)
+
+
+def expiring(state: ClusterState, at: float) -> ClusterState:
+    record = TlsRecord(Mode.TLS, redis=CERT, sentinel=CERT, expires=at)
+    records = dict.fromkeys(state.planned, record)
+    view = TlsView(wanted=True, active=True, records=records, redis=CERT, sentinel=CERT)
+    return replace(state, tls=view)
+
+
+def logins_of(kind: str, **changed: str) -> Logins:
+    """Return what a node accepts on which somebody has changed passwords."""
+    logins = password_rotation.expected(CREDENTIALS, kind)
+    by_hand = {user: frozenset({digest(password)}) for user, password in changed.items()}
+    return replace(logins, accepted={**logins.accepted, **by_hand})
+
+
+def with_job(state: ClusterState, report: Report) -> ClusterState:
+    return replace(state, backups=BackupsView(is_wanted=True, reports=(report,)))
+
+
+def restoring(state: ClusterState) -> ClusterState:
+    return replace(state, backups=BackupsView(restoring=frozenset({H2})))
+
+
+def switching(state: ClusterState) -> ClusterState:
+    """Return a state in which only the Sentinel of the last unit still speaks plain text."""
+    records = dict.fromkeys(state.planned, TlsRecord(Mode.TLS, redis=CERT, sentinel=CERT))
+    records[H2] = TlsRecord(Mode.TLS, redis=CERT, sentinel=PLAIN)
+    return replace(state, tls=TlsView(wanted=True, active=True, records=records))
+
+
+RESTORE = Report(Work.RESTORE, "dump.rdb", 0.0)
+UNIT_CASES: list[tuple[str, str, ClusterState]] = [
+    ("maintenance", "Creating database backup...", with_job(REPLICA, Report(Work.BACKUP, "a", 0))),
+    ("maintenance", "Restoring a backup...", with_job(REPLICA, RESTORE)),
+    ("maintenance", messages.RESTORE_LOADS, restoring(REPLICA)),
+    (
+        "waiting",
+        "The Sentinels promoted 10.0.0.9, which is not a unit: waiting for a unit to take over",
+        all_sentinels(at_rest(), primary_host="10.0.0.9"),
+    ),
+    (
+        "maintenance",
+        messages.RESTORE_LOADS,
+        with_job(REPLICA, replace(RESTORE, state=JobState.LOADS)),
+    ),
+    ("active", "Backup dump.rdb was restored", with_job(at_rest(), job.done(RESTORE))),
+    (
+        "maintenance",
+        "Turning TLS on: waiting for redis-k8s/2",
+        switching(own_sentinel(has_majority=False)),
+    ),
+    (
+        "maintenance",
+        "The pod is stopping",
+        replace(REPLICA, trigger=Stop()).with_pod(redis=ContainerView()),
+    ),
+    (
+        "blocked",
+        "The image of container redis has no awk; no redis-cli or valkey-cli: "
+        "attach another one as redis-image",
+        lacks(REPLICA),
+    ),
+    (
+        "blocked",
+        "Port 6379 is taken by another process in the pod: "
+        "stop it, or attach another image as redis-image",
+        replace(REPLICA, redis={}).with_pod(
+            redis=replace(
+                REPLICA.pod.redis, ended="Failed listening on port 6379 (TCP), aborting."
+            )
+        ),
+    ),
+    (
+        "blocked",
+        "No unit has any data: attach the old volumes, or run start-empty on redis-k8s/leader",
+        lost_all(REPLICA),
+    ),
+    (
+        "blocked",
+        (
+            "512 of 4096 bytes are damaged in a.incr.aof: run repair-data on redis-k8s/0, "
+            "or restore a backup"
+        ),
+        at_rest().with_volume(damage=AofDamage(512, 4096, "a.incr.aof", "Bad file format")),
+    ),
+    (
+        "blocked",
+        (
+            "Redis cannot load dump.rdb, 4096 bytes: restore a backup. Redis reports "
+            '"Wrong signature"'
+        ),
+        at_rest().with_volume(damage=AofDamage(4096, 4096, "dump.rdb", "Wrong signature")),
+    ),
+    (
+        "blocked",
+        (
+            "Redis 7.0.15 cannot read this volume, written by Redis 8.0.2: attach an image "
+            "with that version or newer"
+        ),
+        at_rest().with_volume(
+            unsupported_data=UnsupportedData(None, "Redis 8.0.2", "Redis 7.0.15")
+        ),
+    ),
+    (
+        "blocked",
+        (
+            "Redis 7.0.15 cannot read the data of the primary redis-k8s/1, Valkey 8.1.1: "
+            "attach an image with that version or newer"
+        ),
+        at_rest().with_volume(
+            unsupported_data=UnsupportedData(H1, "Valkey 8.1.1", "Redis 7.0.15")
+        ),
+    ),
+    (
+        "blocked",
+        "cert-file is not a certificate in PEM format",
+        replace(REPLICA, tls=TlsView(problem="cert-file is not a certificate in PEM format")),
+    ),
+    (
+        "blocked",
+        "system-users: secret not found",
+        REPLICA.with_passwords(problem="system-users: secret not found"),
+    ),
+    (
+        "blocked",
+        'down-after cannot be "5": set it to a number from 1000 to 60000',
+        replace(
+            REPLICA,
+            config=Config(
+                problem='down-after cannot be "5": set it to a number from 1000 to 60000'
+            ),
+        ),
+    ),
+    ("blocked", "The primary could not be moved: NOGOODSLAVE", DEPARTS),
+    ("blocked", f"Redis {REFUSES}", refuses(REPLICA)),
+    (
+        "blocked",
+        f"Sentinel {REFUSES}",
+        replace(
+            with_sentinels(REPLICA, h1=None),
+            sentinel_refusals={H1: ErrorKind.LOGIN},
+            replies={("sentinel", H1): WRONG},
+        ),
+    ),
+    (
+        "blocked",
+        (
+            "Redis refuses the charm: close unused connections, or raise maxclients (max "
+            "number of clients reached)"
+        ),
+        refuses(REPLICA, ErrorKind.CLIENTS, "max number of clients reached"),
+    ),
+    (
+        "blocked",
+        "Redis refuses the charm: BUSY Redis is busy running a script. You can only call SCRIPT "
+        "KILL or SHUTDOWN NOSAVE",
+        refuses(REPLICA, ErrorKind.OTHER, BUSY),
+    ),
+    (
+        "waiting",
+        (
+            "The primary redis-k8s/0 refuses the charm: see its own status (max number of "
+            "clients reached)"
+        ),
+        replace(
+            with_redis(all_sentinels(REPLICA, primary_down_ms=3000), h0=None),
+            redis_refusals={H0: ErrorKind.CLIENTS},
+            replies={("redis", H0): "max number of clients reached"},
+        ),
+    ),
+    (
+        "blocked",
+        (
+            "The password of default, sentinel-default was changed on this unit only: set "
+            "it with the option system-users, or run rotate-passwords"
+        ),
+        REPLICA.with_passwords(
+            redis_logins=logins_of("redis", default="by hand"),
+            sentinel_logins=logins_of("sentinel", default="by hand"),
+        ),
+    ),
+    (
+        "blocked",
+        "Redis rejected an option: redis-k8s/1:6379 refused: not so many clients",
+        replace(
+            REPLICA,
+            refused=f"Redis rejected an option: {H1}:6379 refused: not so many clients",
+        ),
+    ),
+    (
+        "blocked",
+        (
+            "Redis refuses writes, the data has reached 64 MiB: raise maxmemory, or set a "
+            "maxmemory-policy that evicts keys"
+        ),
+        with_redis(REPLICA, h1=primary(is_full=True, settings={"maxmemory": str(2**26)})),
+    ),
+    (
+        "blocked",
+        "The volume is full: free space on it, or expand its claim with kubectl",
+        REPLICA.with_volume(free_bytes=c.MIN_FREE_BYTES - 1),
+    ),
+    (
+        "blocked",
+        (
+            "Redis cannot access /var/lib/redis/sentinel and chown failed: change its "
+            "owner on the storage side"
+        ),
+        REPLICA.with_volume(unusable_path="/var/lib/redis/sentinel"),
+    ),
+    (
+        "blocked",
+        "Redis cannot write to its volume: see kubectl logs redis-k8s-1 -c redis",
+        with_redis(REPLICA, h1=replica(H0, persists=False)),
+    ),
+    (
+        "blocked",
+        (
+            "dump.rdb was written with more than 16 databases: raise the option databases "
+            "to that number"
+        ),
+        at_rest().with_volume(
+            damage=AofDamage(99, 99, "dump.rdb", "FATAL: more than 16 databases.")
+        ),
+    ),
+    (
+        "blocked",
+        (
+            'Redis exits on every start, last with "Bad directive": refresh to the '
+            "previous revision, or see kubectl logs redis-k8s-1 -c redis"
+        ),
+        replace(REPLICA, redis={}).with_pod(
+            redis=replace(REPLICA.pod.redis, ended="Bad directive")
+        ),
+    ),
+    (
+        "waiting",
+        "Waiting for Juju to set up the peer relation",
+        ClusterState(app=APP, host=H1, has_peer_relation=False),
+    ),
+    (
+        "waiting",
+        "Waiting for Kubernetes to start container redis",
+        REPLICA.with_pod(redis=ContainerView()),
+    ),
+    (
+        "waiting",
+        "Waiting for Kubernetes to start container redis and container sentinel",
+        REPLICA.with_pod(redis=ContainerView(), sentinel=ContainerView()),
+    ),
+    ("waiting", "Waiting for Juju to return the secret with the passwords", REFUSED),
+    (
+        "waiting",
+        "Waiting for the leader to name a primary",
+        replace(REPLICA, recorded_primary=None),
+    ),
+    ("waiting", "Waiting for the leader to name a primary", replace(REPLICA, credentials=None)),
+    ("waiting", NO_CERTIFICATE, replace(REPLICA, tls=TlsView(awaits_issue=True))),
+    (
+        "waiting",
+        NO_CERTIFICATE,
+        replace(REPLICA, tls=TlsView(awaits_issue=True), redis={}, sentinels={}),
+    ),
+    (
+        "waiting",
+        "Waiting for Sentinel to answer on port 26379",
+        with_sentinels(REPLICA, h1=None),
+    ),
+    (
+        "waiting",
+        "Waiting for Sentinel to answer: its service is not running",
+        with_sentinels(REPLICA, h1=None).with_pod(sentinel=ContainerView(ready=True)),
+    ),
+    (
+        "waiting",
+        "Waiting for majority: 1 of 2 Sentinels answer, 2 are needed; no answer from redis-k8s/0",
+        with_sentinels(PAIR, h0=None, h1=replace(PAIR.sentinels[H1], has_majority=False)),
+    ),
+    (
+        "waiting",
+        "Waiting for majority: 3 of 7 Sentinels answer, 4 are needed; "
+        "no answer from redis-k8s/3, redis-k8s/4, redis-k8s/9, redis-k8s/10",
+        own_sentinel(
+            has_majority=False, others=frozenset({H0, H2, H3, H4, f"{APP}-9", f"{APP}-10"})
+        ),
+    ),
+    (
+        "waiting",
+        "Waiting for majority: Sentinel of redis-k8s/1 has discovered 1 of 3, 2 are needed",
+        own_sentinel(has_majority=False, others=frozenset()),
+    ),
+    (
+        "waiting",
+        "Waiting for majority: Sentinel of redis-k8s/1 lists 3 and reaches fewer than 2",
+        own_sentinel(has_majority=False),
+    ),
+    (
+        "waiting",
+        "Waiting for majority: Sentinel of redis-k8s/1 lists 3 and reaches fewer than 2",
+        replace(
+            own_sentinel(has_majority=False),
+            asked_all=False,
+            sentinels={H1: replace(REPLICA.sentinels[H1], has_majority=False)},
+        ),
+    ),
+    ("waiting", "Waiting for Redis...", with_redis(REPLICA, h1=None)),
+    (
+        "waiting",
+        "Failover in progress: another unit takes over from redis-k8s/0",
+        own_sentinel(failing_over=True),
+    ),
+    (
+        "waiting",
+        "The primary could not be moved: NOGOODSLAVE",
+        replace(REPLICA, handover_problem="NOGOODSLAVE"),
+    ),
+    (
+        "waiting",
+        "The primary redis-k8s/0 is down: waiting for the failover",
+        own_sentinel(primary_down_ms=1),
+    ),
+    (
+        "waiting",
+        (
+            "The primary redis-k8s/0 is down, and no replica can take over: waiting for it "
+            "to come back"
+        ),
+        own_sentinel(primary_down_ms=1, replicas=NOT_FIT),
+    ),
+    (
+        "waiting",
+        (
+            "redis-k8s/0 refuses the charm: see its own status, or another application has "
+            "its address"
+        ),
+        replace(
+            with_redis(REPLICA, h1=replica(H0, link_up=False)),
+            redis_refusals={H0: ErrorKind.LOGIN},
+        ),
+    ),
+    (
+        "waiting",
+        "Waiting for the replica to be in sync with redis-k8s/0",
+        with_redis(REPLICA, h1=replica(H0, link_up=False)),
+    ),
+    (
+        "waiting",
+        (
+            "Cannot take over as primary: Redis failed to rewrite its append-only file; "
+            "see kubectl logs redis-k8s-1 -c redis"
+        ),
+        with_redis(REPLICA, h1=replica(H0, priority=0, rewrites_log=True, rewrite_failed=True)),
+    ),
+    (
+        "waiting",
+        "Primary refuses writes: 0 of 1 required replicas in sync",
+        with_redis(at_rest(), h0=primary(connected_replicas=0)),
+    ),
+    (
+        "waiting",
+        "Primary refuses writes: most Sentinels have not reached it yet",
+        with_redis(at_rest(), h0=primary(settings={"min-replicas-to-write": c.START_GUARD})),
+    ),
+    (
+        "waiting",
+        (
+            "Sentinel of redis-k8s/1 names redis-k8s/2 as primary, but the leader recorded "
+            "redis-k8s/0"
+        ),
+        own_sentinel(primary_host=H2),
+    ),
+    (
+        "waiting",
+        "Sentinel of redis-k8s/1 names none as primary, but the leader recorded redis-k8s/0",
+        own_sentinel(primary_host=None),
+    ),
+    (
+        "waiting",
+        "Sentinel of redis-k8s/1 still lists removed units: redis-k8s/3",
+        own_sentinel(others=frozenset({H0, H2, H3})),
+    ),
+    (
+        "waiting",
+        "Sentinel of redis-k8s/1 still lists removed units: redis-k8s/3, redis-k8s/4",
+        own_sentinel(
+            others=frozenset({H0, H2, H3}),
+            replicas=(*REPLICA.sentinels[H1].replicas, KnownReplica(H4, 100, True, True)),
+        ),
+    ),
+    (
+        "waiting",
+        "Sentinel of redis-k8s/1 has not discovered redis-k8s/2",
+        own_sentinel(others=frozenset({H0})),
+    ),
+    (
+        "waiting",
+        "Sentinel of redis-k8s/1 has not discovered redis-k8s/1, redis-k8s/2",
+        own_sentinel(replicas=()),
+    ),
+    ("waiting", "Sentinel of redis-k8s/1 has quorum 1, 2 is needed", own_sentinel(quorum=1)),
+    ("waiting", "Leaving: no replica can take over: redis-k8s/1 does not answer", ALONE),
+    (
+        "waiting",
+        "The primary could not be moved: NOGOODSLAVE",
+        replace(ALONE, handover_problem="NOGOODSLAVE"),
+    ),
+    ("maintenance", "Leaving", replace(REPLICA, leaving=frozenset({H1}))),
+    # It has been ended for good.
+    (
+        "maintenance",
+        "Leaving",
+        replace(
+            REPLICA,
+            leaving=frozenset({H1}),
+            redis={},
+        ),
+    ),
+    ("maintenance", "Redis is loading its data", refuses(REPLICA, ErrorKind.LOADING)),
+    (
+        "active",
+        (
+            "Clients use all 100 connections to Redis, and new ones are closed: raise "
+            "maxclients, or close idle ones with the option timeout"
+        ),
+        with_redis(REPLICA, h1=replica(H0, clients=100, settings={"maxclients": "1100"})),
+    ),
+    (
+        "active",
+        "The volume is slow: Redis waited 2.3 s for a write",
+        with_redis(REPLICA, h1=replica(H0, slow_write_ms=2340)),
+    ),
+    ("active", "", REPLICA),
+    ("active", "", at_rest()),
+]
+RELATION_USER = User("relation-1", by="an application", rights=acl.RULES)
+TWICE = replace(
+    password_rotation.with_relation_users(CREDENTIALS, {RELATION_USER: "new-client-pw"}, gone=()),
+    previous={"relation-1": "old-client-pw"},
+)
+NOT_TAKEN = replace(
+    at_rest(), credentials=TWICE, clients=ClientsView((Client(1, "shop", can={"shop/0": True}),))
+).with_passwords(serials=dict.fromkeys((H0, H1, H2), TWICE.serial))
+FORUM = Client(2, "forum", can={"forum/0": False})
+OLD_CLIENT = replace(at_rest(), clients=ClientsView((FORUM,)))
+LET_IN = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"forum"})))
+APP_CASES: list[tuple[str, str, ClusterState]] = [
+    (
+        "waiting",
+        messages.STORE_AWAITED,
+        replace(at_rest(), backups=BackupsView(is_store_awaited=True)),
+    ),
+    ("maintenance", messages.RESTORE_LOADS, restoring(refuses(at_rest(), ErrorKind.LOADING))),
+    (
+        "waiting",
+        "The Sentinels promoted 10.0.0.9, which is not a unit: waiting for a unit to take over",
+        all_sentinels(at_rest(), primary_host="10.0.0.9"),
+    ),
+    ("blocked", "The primary could not be moved: NOGOODSLAVE", DEPARTS),
+    (
+        "waiting",
+        "Waiting for Juju to set up the peer relation",
+        ClusterState(app=APP, host=H0, has_peer_relation=False),
+    ),
+    (
+        "waiting",
+        ("Waiting for Juju to return the secret with the passwords"),
+        replace(REFUSED, is_leader=True),
+    ),
+    (
+        "waiting",
+        "Waiting for the leader to name a primary",
+        replace(at_rest(), recorded_primary=None),
+    ),
+    (
+        "waiting",
+        "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed; "
+        "no answer from redis-k8s/1, redis-k8s/2",
+        with_sentinels(at_rest(), h1=None, h2=None),
+    ),
+    (
+        "waiting",
+        "Waiting for majority: the Sentinels disagree on the primary: redis-k8s/0, redis-k8s/1",
+        replace(at_rest(), sentinels=NAMES_BOTH),
+    ),
+    (
+        "waiting",
+        "Failover in progress: another unit takes over from redis-k8s/0",
+        all_sentinels(at_rest(), failing_over=True),
+    ),
+    (
+        "waiting",
+        "The primary could not be moved: NOGOODSLAVE",
+        replace(at_rest(), handover_problem="NOGOODSLAVE"),
+    ),
+    (
+        "waiting",
+        "The primary redis-k8s/0 is down: waiting for the failover",
+        with_redis(at_rest(), h0=None),
+    ),
+    (
+        "waiting",
+        (
+            "The primary redis-k8s/0 is down, and no replica can take over: waiting for it "
+            "to come back"
+        ),
+        all_sentinels(with_redis(at_rest(), h0=None), replicas=NOT_FIT),
+    ),
+    (
+        "waiting",
+        "The primary redis-k8s/0 is loading its data: waiting for it to answer",
+        refuses(at_rest(), ErrorKind.LOADING),
+    ),
+    (
+        "waiting",
+        (
+            "redis-k8s/0 refuses the charm: see its own status, or another application has "
+            "its address"
+        ),
+        refuses(at_rest()),
+    ),
+    (
+        "waiting",
+        (
+            "The primary redis-k8s/0 refuses the charm: see its own status (max number of "
+            "clients reached)"
+        ),
+        refuses(at_rest(), ErrorKind.CLIENTS, "max number of clients reached"),
+    ),
+    (
+        "waiting",
+        (
+            "redis-k8s/1 refuses the charm: see its own status, or another application has "
+            "its address"
+        ),
+        replace(with_sentinels(at_rest(), h1=None), sentinel_refusals={H1: ErrorKind.LOGIN}),
+    ),
+    (
+        "waiting",
+        "The Sentinels name redis-k8s/0 as primary, but it is a replica of redis-k8s/1",
+        with_redis(at_rest(), h0=replica(H1)),
+    ),
+    ("waiting", "No units: add some with juju scale-application", LEAVES),
+    (
+        "waiting",
+        "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed; "
+        "no answer from redis-k8s/1 (max number of clients reached), redis-k8s/2",
+        replace(
+            with_sentinels(at_rest(), h1=None, h2=None),
+            replies={("sentinel", H1): "max number of clients reached"},
+        ),
+    ),
+    (
+        "maintenance",
+        "Changing passwords: waiting for redis-k8s/1",
+        ROTATES.with_passwords(serials={H0: 2, H2: 2}),
+    ),
+    ("maintenance", "Changing passwords", ROTATES.with_passwords(serials={H0: 2, H1: 2, H2: 2})),
+    ("maintenance", "Changing passwords: waiting for shop to use the new one", NOT_TAKEN),
+    (
+        "blocked",
+        (
+            "forum uses an old redis library without password support: refresh its charm, "
+            "or add it to applications-without-password"
+        ),
+        OLD_CLIENT,
+    ),
+    (
+        "blocked",
+        "forum uses an old redis library without TLS support: refresh its charm",
+        replace(OLD_CLIENT, config=Config(tls=True)),
+    ),
+    (
+        "blocked",
+        f"shop sent an invalid valkey-client request: {messages.WHY_BAD_ID}",
+        BAD_REQUEST,
+    ),
+    (
+        "blocked",
+        "Missing or invalid backup storage credentials",
+        replace(at_rest(), backups=BackupsView(problem=messages.BAD_STORE)),
+    ),
+    ("active", "Redis is open without a password for forum", LET_IN),
+    # What is wrong with Redis itself comes first.
+    (
+        "waiting",
+        "The primary redis-k8s/0 is down: waiting for the failover",
+        with_redis(OLD_CLIENT, h0=None),
+    ),
+    (
+        "maintenance",
+        "Turning TLS on: waiting for redis-k8s/0, redis-k8s/1, redis-k8s/2",
+        replace(at_rest(), tls=TlsView(wanted=True, active=True)),
+    ),
+    (
+        "maintenance",
+        "Turning TLS off: waiting for redis-k8s/1",
+        replace(
+            at_rest(),
+            tls=TlsView(
+                active=True,
+                records={
+                    H0: TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=PLAIN),
+                    H1: TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=CERT),
+                    H2: TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=PLAIN),
+                },
+            ),
+        ),
+    ),
+    (
+        "maintenance",
+        "Adding databases: waiting for redis-k8s/0, redis-k8s/1, redis-k8s/2",
+        replace(at_rest(), config=Config(more_databases=32)),
+    ),
+    (
+        "blocked",
+        (
+            "Add a unit before you raise databases: the restart of Redis would lose the "
+            "only copy of the data"
+        ),
+        replace(at_rest(1), config=Config(more_databases=32, persistence="none")),
+    ),
+    (
+        "active",
+        "Refresh of the charm: waiting for redis-k8s/0, redis-k8s/1",
+        replace(at_rest(), initialised=True, rollout=RolloutView("old", "old", {H2: "new"})),
+    ),
+    ("active", "", at_rest()),
+    # One that leaves has nothing to change any more.
+    (
+        "active",
+        "",
+        replace(
+            at_rest(),
+            leaving=frozenset({"gone"}),
+            tls=TlsView(
+                active=True,
+                records=dict.fromkeys(
+                    (H0, H1, H2), TlsRecord(Mode.PLAIN, redis=PLAIN, sentinel=PLAIN)
+                ),
+            ),
+        ),
+    ),
+]
+
+
+@pytest.mark.parametrize(("severity", "text", "state"), UNIT_CASES)
+def test_a_unit_shows(severity: str, text: str, state: ClusterState):
+    found = of_unit(state)
+    assert (found.name, found.message) == (severity, text)
+
+
+@pytest.mark.parametrize(("severity", "text", "state"), APP_CASES)
+def test_the_application_shows(severity: str, text: str, state: ClusterState):
+    found = of_app(state)
+    assert (found.name, found.message) == (severity, text)
+
+
+@pytest.mark.parametrize(
+    ("rules", "cases"),
+    [
+        (status.UNIT_RULES, [w for _, _, w in UNIT_CASES if not w.is_leaving]),
+        (status.LEAVING_UNIT_RULES, [w for _, _, w in UNIT_CASES if w.is_leaving]),
+        (status.APP_RULES, [w for _, _, w in APP_CASES]),
+    ],
+    ids=["unit", "leaving unit", "application"],
+)
+def test_every_rule_is_the_first_to_hold_in_some_case(
+    rules: status.Rules, cases: list[ClusterState]
+):
+    of_all = [*status.COMMON, *status.OF_UNIT]
+    for rule in (*rules.problems, *rules.otherwise):
+        if rule in of_all and rules is not status.UNIT_RULES:
+            continue
+        assert any(
+            rule.text(state) and shown(list(rules.statuses(state))).message == rule.text(state)
+            for state in cases
+        ), rule
+
+
+@pytest.mark.parametrize(
+    ("severity", "text"),
+    sorted({(severity, text) for severity, text, _ in UNIT_CASES + APP_CASES}),
+)
+def test_what_is_shown_is_in_the_reference(severity: str, text: str):
+    assert reference.has(severity, text)
+
+
+def kubernetes_starts_it(state: ClusterState) -> ClusterState:
+    return state.with_pod(redis=ContainerView())
+
+
+def no_majority(state: ClusterState) -> ClusterState:
+    return all_sentinels(state, has_majority=False)
+
+
+def fails_over(state: ClusterState) -> ClusterState:
+    return all_sentinels(state, failing_over=True)
+
+
+def down(state: ClusterState) -> ClusterState:
+    return with_redis(all_sentinels(state, primary_down_ms=1), h0=None)
+
+
+def silent(state: ClusterState) -> ClusterState:
+    return with_sentinels(state, h1=None, h2=None)
+
+
+def not_met(state: ClusterState) -> ClusterState:
+    return all_sentinels(state, quorum=1)
+
+
+def rotating(state: ClusterState) -> ClusterState:
+    return replace(state, credentials=ROTATES.credentials)
+
+
+def turning(state: ClusterState) -> ClusterState:
+    return replace(state, tls=TlsView(wanted=True, active=True))
+
+
+def loading(state: ClusterState) -> ClusterState:
+    return refuses(state, ErrorKind.LOADING)
+
+
+@pytest.mark.parametrize(
+    ("trouble", "words"),
+    [
+        (kubernetes_starts_it, "Waiting for Kubernetes to start container redis"),
+        (no_majority, "Waiting for majority: Sentinel of redis-k8s/1 lists 3"),
+        (silent, "Waiting for Sentinel to answer on port 26379"),
+        (fails_over, "Failover in progress: another unit takes over from redis-k8s/0"),
+        (down, "The primary redis-k8s/0 is down: waiting"),
+        (not_met, "Sentinel of redis-k8s/1 has quorum 1, 2 is needed"),
+    ],
+)
+def test_a_unit_that_loads_its_data_does_not_hide(
+    trouble: Callable[[ClusterState], ClusterState], words: str
+):
+    found = of_unit(trouble(loading(REPLICA)))
+    assert (found.name, words in found.message) == ("waiting", True), found
+    assert of_unit(loading(REPLICA)).name == "maintenance"
+
+
+@pytest.mark.parametrize("progress", [rotating, turning])
+@pytest.mark.parametrize(
+    ("trouble", "words"),
+    [
+        (silent, "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed"),
+        (fails_over, "Failover in progress: another unit takes over from redis-k8s/0"),
+        (down, "The primary redis-k8s/0 is down: waiting"),
+    ],
+)
+def test_a_change_that_goes_on_does_not_hide(
+    trouble: Callable[[ClusterState], ClusterState],
+    words: str,
+    progress: Callable[[ClusterState], ClusterState],
+):
+    found = of_app(trouble(progress(at_rest())))
+    assert (found.name, words in found.message) == ("waiting", True), found
+    assert of_app(progress(at_rest())).name == "maintenance"
+
+
+def test_a_restore_explains_what_it_causes_but_not_a_lost_primary():
+    behind = with_redis(own_sentinel(primary_down_ms=1), h1=replica(H0, link_up=False))
+    assert of_unit(restoring(behind)).message == messages.RESTORE_LOADS
+    assert "is down" in of_unit(restoring(down(REPLICA))).message
+    # The word of a unit that was removed, or is down, does not count.
+    assert of_unit(restoring(PAIR)) == ops.ActiveStatus()
+    replicas = tuple(
+        replace(each, down=each.host == H2) for each in REPLICA.sentinels[H1].replicas
+    )
+    assert of_unit(restoring(own_sentinel(replicas=replicas))) == ops.ActiveStatus()
+
+
+def test_a_restore_is_not_shown_once_its_keys_are_gone():
+    restored = with_job(REPLICA, job.done(replace(RESTORE, restores_keys=True)))
+    assert "was restored" in of_unit(with_redis(restored, h1=replica(H0, has_keys=True))).message
+    assert of_unit(with_redis(restored, h1=replica(H0, has_keys=False))) == ops.ActiveStatus()
+
+
+def test_a_change_of_tls_explains_what_it_causes_but_not_lost_units():
+    for effect in (with_sentinels(REPLICA, h1=None), own_sentinel(primary_down_ms=1)):
+        assert of_unit(switching(effect)).message.startswith("Turning TLS on")
+    assert of_unit(switching(REPLICA)) == ops.ActiveStatus()
+    assert "Waiting for majority" in of_unit(switching(silent(no_majority(at_rest())))).message
+    assert "is down" in of_unit(switching(down(REPLICA))).message
+    # A new application with TLS changes nothing.
+    assert "Waiting for majority" in of_unit(turning(no_majority(REPLICA))).message
+
+
+def test_a_removed_unit_does_not_wait_for_the_peer_relation_that_has_ended(juju: Juju):
+    juju.dying.add(0)
+    after = juju.run(0, lambda on, _: on.update_status(), relations=set())
+    assert after.unit_status == ops.MaintenanceStatus("Leaving")
+    assert after.app_status.message != messages.NO_PEERS
+
+
+def test_where_a_unit_leaves_only_that_is_told():
+    leaving = frozenset({H1})
+    gone = replace(REPLICA, leaving=leaving, redis={}, sentinels={})
+    assert of_unit(gone) == ops.MaintenanceStatus("Leaving")
+    full = replace(REPLICA, leaving=leaving).with_volume(free_bytes=0)
+    assert of_unit(full).name == "blocked"
+
+
+@pytest.mark.parametrize("host", [H0, H1])
+def test_at_rest_all_are_active(host):
+    assert of_unit(at_rest(host=host)) == ops.ActiveStatus()
+    assert of_app(at_rest()) == ops.ActiveStatus()
+
+
+def test_a_look_at_a_part_says_nothing_of_the_majority():
+    partial = with_sentinels(replace(at_rest(), asked_all=False), h1=None, h2=None)
+    assert of_app(partial) == ops.ActiveStatus()
+
+
+def test_a_password_that_is_being_changed_is_not_changed_by_hand():
+    changed = REPLICA.with_passwords(redis_logins=logins_of("redis", default="next"))
+    assert "password of default" in of_unit(changed).message
+    rotates = replace(changed, credentials=replace(CREDENTIALS, serial=2))
+    assert "password of default" not in of_unit(rotates).message
+
+
+def test_a_refusal_of_another_unit_is_not_this_ones():
+    assert of_unit(replace(REPLICA, redis_refusals={H0: ErrorKind.LOGIN})) == ops.ActiveStatus()
+
+
+def test_options_that_are_wrong_block_whatever_else_holds():
+    state = replace(own_sentinel(has_majority=False), config=Config(problem="Set it right"))
+    assert of_unit(state) == ops.BlockedStatus("Set it right")
+    assert of_app(state) == ops.BlockedStatus("Set it right")
+
+
+def test_a_switchover_that_was_refused_fails_as_an_action_and_is_no_status():
+    state = replace(at_rest(), handover_problem="NOGOODSLAVE", trigger=Switchover(H1))
+    assert of_unit(state) == of_app(state) == ops.ActiveStatus()
+
+
+def test_a_reason_names_units_where_the_error_names_hosts():
+    domain = "redis-k8s-endpoints.demo.svc.cluster.local"
+    error = f"redis-k8s-10.{domain}:6379 does not answer: [Errno 111] to redis-k8s-1.{domain}."
+    state = replace(REPLICA, handover_problem=error)
+    assert of_unit(state).message == (
+        "The primary could not be moved: redis-k8s/10:6379 does not answer: [Errno "
+        "111] to redis-k8s/1."
+    )
+
+
+def test_a_host_of_somebody_else_stays_as_it_is():
+    state = at_rest()
+    for host in ("10.1.2.3", "my-redis-k8s-1.demo", "redis-k8s-endpoints"):
+        assert state.unit(host) == state.in_units(host) == host
+
+
+def test_of_two_problems_of_one_kind_the_cause_is_shown():
+    state = with_redis(with_sentinels(REPLICA, h1=None), h1=None)
+    assert of_unit(state).message == "Waiting for Sentinel to answer on port 26379"
+
+
+def test_the_messages_that_users_know_are_kept():
+    assert messages.NO_REDIS == "Waiting for Redis..."
+    shown = [text for name, text in vars(messages).items() if name.isupper()]
+    majority = [text for text in shown if "Waiting for majority" in text]
+    assert len(majority) == 4
+    assert all(text.startswith("Waiting for majority: ") for text in majority)
+
+
+@pytest.mark.parametrize(("days", "told"), [(8, False), (6, True), (0.1, True)])
+def test_a_certificate_that_ends_within_a_week_is_told_of(days: float, told: bool):
+    at = time.time() + days * 24 * 3600
+    date = time.strftime("%Y-%m-%d", time.gmtime(at))
+    state = expiring(REPLICA, at)
+    text = f"The certificate of redis-k8s/1 expires on {date}" if told else ""
+    assert of_unit(state) == of_app(state) == ops.ActiveStatus(text)
+    assert reference.has("active", text)
+    # What another unit serves is told by that one.
+    records = {H0: state.tls.records[H0]}
+    others = replace(state, tls=replace(state.tls, records=records))
+    assert of_unit(others) == ops.ActiveStatus()

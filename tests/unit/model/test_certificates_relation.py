@@ -1,0 +1,86 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The whole charm, related to an authority by the library of ``certificates``."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+from pathlib import Path
+from typing import Any
+
+import ops
+import pytest
+from cryptography import x509
+from ops import testing
+
+import constants as c
+from model.certificates import FILES
+from tests.unit.support.juju import Juju, host
+
+AUTHORITY = testing.Relation(c.CERTIFICATES_RELATION, id=9, remote_app_name="ca")
+
+
+def run(juju: Juju, event: Any, **changes: Any) -> testing.State:
+    """Run a hook of the leader, which is related."""
+    relations = {*juju.state(0).relations, AUTHORITY}
+    return juju.run(0, event, relations=relations, **changes)
+
+
+def names(state: testing.State) -> set[str]:
+    """Return the names in the certificate that a unit has asked for; those of addresses too."""
+    told = state.get_relation(AUTHORITY.id).local_unit_data["certificate_signing_requests"]
+    (request,) = json.loads(told)
+    csr = x509.load_pem_x509_csr(request["certificate_signing_request"].encode())
+    found = csr.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    addresses = found.get_values_for_type(x509.IPAddress)
+    return {*found.get_values_for_type(x509.DNSName), *(f"IP {each}" for each in addresses)}
+
+
+def test_names_and_addresses_of_the_operator_are_asked_for_until_others_are_accepted(juju: Juju):
+    extra = {"redis.example.com", "IP 10.0.0.1", "IP 2001:db8::1"}
+    juju.config = {"certificate-extra-sans": "redis.example.com 10.0.0.1, 2001:db8::1"}
+    after = run(juju, lambda on, _: on.config_changed())
+    assert {host(0), *extra} <= names(after)
+    juju.config = {"certificate-extra-sans": "bücher.example.com"}
+    after = run(juju, lambda on, _: on.config_changed())
+    assert {host(0), *extra} <= names(after)
+    assert after.unit_status.name == "blocked"
+    assert '"bücher.example.com"' in after.unit_status.message
+
+
+def test_an_old_revision_of_any_secret_is_removed_once_though_juju_repeats_the_hook(
+    juju: Juju, monkeypatch: pytest.MonkeyPatch
+):
+    """Those of the unit's keys too, which the library would remove each time."""
+    removed: list[tuple[str | None, int]] = []
+    monkeypatch.setattr(
+        ops.Secret,
+        "remove_revision",
+        lambda secret, revision: removed.append((secret.label, revision)),
+    )
+    key = testing.Secret({"key-file": "key"}, label="certificate-files", owner="unit")
+    relations = {*juju.state(0).relations, AUTHORITY}
+    context, state = juju.context(0), juju.state(0, relations=relations)
+    state = dataclasses.replace(state, secrets={*state.secrets, key})
+    for _ in range(2):
+        state = context.run(context.on.secret_remove(key, revision=1), state)
+    assert removed == [("certificate-files", 1)]
+
+
+def test_the_end_of_the_relation_takes_the_key_out_of_juju_and_asks_for_files(
+    juju: Juju, tmp_path: Path
+):
+    def keys() -> list[str]:
+        labels = [str(secret.label) for secret in juju.client_secrets]
+        return [label for label in labels if "private-key" in label]
+
+    run(juju, lambda on, _: on.config_changed())
+    assert len(keys()) == 1
+    juju.config = {"enable-tls": True}
+    (tmp_path / "empty").touch()
+    files = {testing.Resource(name=name, path=tmp_path / "empty") for name in FILES}
+    after = run(juju, lambda on, _: on.relation_broken(AUTHORITY), resources=files)
+    assert keys() == []
+    assert after.unit_status.message.startswith("Not enough certificates found: attach cert-file")

@@ -1,0 +1,39 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A container whose Pebble fails, in each way that it can."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import ops
+from ops import pebble
+
+FAILURES = [
+    pebble.ConnectionError("no socket"),
+    pebble.APIError({}, 500, "Internal Server Error", "no space left on device"),
+    pebble.TimeoutError("too slow"),
+    ops.ModelError("no such container"),
+    OSError("broken pipe"),
+]
+
+
+class Broken:
+    """A container of which everything that is asked fails."""
+
+    name = "redis"
+
+    def __init__(self, error: Exception):
+        self._error = error
+
+    @property
+    def pebble(self) -> Broken:
+        return self
+
+    def __getattr__(self, name: str) -> Callable[..., Any]:
+        def fail(*_: Any, **__: Any) -> Any:
+            raise self._error
+
+        return fail

@@ -1,0 +1,88 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The users of all nodes of an application, in memory, and what its leader gives to others."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable
+from typing import Any
+
+import pytest
+from ops import testing
+
+import constants as c
+from core import acl
+from core.nodes import Logins
+from tests.unit.support.juju import Juju, host
+from workload import node_users
+
+EVERYWHERE = {(host(n), kind) for n in range(3) for kind in (c.REDIS, c.SENTINEL)}
+
+
+class Nodes:
+    """The users of all nodes, by host and kind, in the place of ``workload.node_users``."""
+
+    def __init__(self, juju: Juju, monkeypatch: pytest.MonkeyPatch):
+        self.known: dict[tuple[str, str], dict[str, set[str]]] = defaultdict(dict)
+        self.rights: dict[tuple[str, str], dict[str, str]] = defaultdict(dict)
+        self.killed: list[tuple[str, str]] = []
+        self._juju = juju
+        for name in ("read", "set_users", "remove_user"):
+            monkeypatch.setattr(node_users, name, getattr(self, name))
+        for number in range(juju.size):
+            for kind in (c.REDIS, c.SENTINEL):
+                self.known[host(number), kind] |= {
+                    user.listed: {acl.digest(juju_password(juju, user.key))}
+                    for user in acl.TABLE
+                    if kind in user.rights
+                }
+
+    def read(self, host: str, kind: str, _: Any) -> Logins:
+        accepted = {user: frozenset(each) for user, each in self.known[host, kind].items()}
+        passwords = {user.name: juju_password(self._juju, user.key) for user in acl.TABLE}
+        used = {s: acl.digest(passwords[user]) for s, user in acl.logins(kind).items()}
+        return Logins(accepted, used)
+
+    def set_users(
+        self, host: str, kind: str, rules: Iterable[acl.AclRule], _: Any, disconnect: bool = False
+    ) -> None:
+        for rule in rules:
+            words = acl.passwords_in(rule.rights.split())
+            self.known[host, kind][rule.name] = set(rule.digests) or set(words)
+            self.rights[host, kind][rule.name] = rule.rights
+
+    def remove_user(self, host: str, kind: str, user: str, _: Any) -> None:
+        del self.known[host, kind][user]
+        self.killed.append((host, user))
+
+    def having(self, user: str) -> set[tuple[str, str]]:
+        return {place for place, known in self.known.items() if user in known}
+
+
+def juju_password(juju: Juju, key: str) -> str:
+    assert juju.secret is not None
+    return (juju.secret.latest_content or juju.secret.tracked_content)[key]
+
+
+def settle(juju: Juju) -> testing.State:
+    """Run the hooks that a change of the secret brings; return the leader's last state."""
+    after = juju.update_status(0)
+    for _ in range(3):
+        before = _shared(juju)
+        for unit in (1, 2, 0):
+            # The databag tells of the secret before the event of the secret does.
+            after = juju.run(unit, lambda on, state: on.relation_changed(juju.peers(state)))
+        if _shared(juju) == before:
+            break
+    return after
+
+
+def _shared(juju: Juju) -> str:
+    """Return what brings other units a hook when it changes."""
+    return repr((juju.app_data, juju.unit_data, juju.secret, juju.client_secrets, juju.related))
+
+
+def content(secret: testing.Secret) -> dict[str, str]:
+    return dict(secret.latest_content or secret.tracked_content)

@@ -1,0 +1,85 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the tests of plans share: a plan in its two parts, and worlds in trouble."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from core.pod import ContainerView, PodView
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData, SetUnitData, Step
+from decisions.plan import next_steps
+from tests.unit.support.states import APP, CREDENTIALS, H0, H1, H2, SETTINGS
+
+READY = ContainerView(ready=True)
+
+RUNNING_REDIS = ContainerView(
+    ready=True, current=True, running=frozenset({"redis"}), services=frozenset({"redis"})
+)
+
+
+def acting_steps(state: ClusterState) -> tuple[Step, ...]:
+    """Return the steps that change something."""
+    return tuple(s for s in next_steps(state) if not isinstance(s, Requeue))
+
+
+def written(steps: Iterable[Step], key: str) -> list[str]:
+    """Return what steps write for a key of the peer relation."""
+    return [s.text for s in steps if isinstance(s, SetAppData | SetUnitData) and s.key == key]
+
+
+def reasons(state: ClusterState) -> list[str]:
+    """Return why another turn is asked for."""
+    return [s.reason for s in next_steps(state) if isinstance(s, Requeue)]
+
+
+def newborn(**changes: object) -> ClusterState:
+    """Return the first look after the leader has named itself."""
+    state = ClusterState(
+        app=APP,
+        host=H0,
+        is_leader=True,
+        planned=(H0, H1, H2),
+        recorded_primary=H0,
+        recorded_units=(H0, H1, H2),
+        credentials=CREDENTIALS,
+        pod=PodView(redis=READY, sentinel=READY),
+    )
+    return replace(state, **changes)  # type: ignore[arg-type]
+
+
+def low(priority: int) -> dict[str, str]:
+    return {**SETTINGS, "replica-priority": str(priority)}
+
+
+def leaving(state: ClusterState, *hosts: str) -> ClusterState:
+    """Return the world in which Juju removes hosts."""
+    planned = tuple(h for h in state.planned if h not in hosts)
+    return replace(state, planned=planned, leaving=frozenset(hosts))
+
+
+def eligible(state: ClusterState, target: str) -> ClusterState:
+    """Return the world in which one replica alone is eligible, and all Sentinels know."""
+    redis = {
+        h: view
+        if view.is_primary
+        else replace(
+            view,
+            priority=100 if h == target else 0,
+            settings={**view.settings, "replica-priority": "100" if h == target else "0"},
+        )
+        for h, view in state.redis.items()
+    }
+    sentinels = {
+        h: replace(
+            view,
+            replicas=tuple(
+                replace(r, priority=100 if r.host == target else 0) for r in view.replicas
+            ),
+        )
+        for h, view in state.sentinels.items()
+    }
+    return replace(state, redis=redis, sentinels=sentinels)

@@ -1,0 +1,151 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Worlds as plain values: an application at rest, from which a test changes what it is about."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from typing import Any
+
+from core.acl import Credentials
+from core.nodes import KnownReplica, RedisView, SentinelView
+from core.options import Config
+from core.pod import ContainerView, Image, PodView, VolumeView
+from core.state import ClusterState
+from decisions.redis_config import max_lag_s, sentinel_options
+from tests.fakes import write_guard_of
+
+CREDENTIALS = Credentials(
+    passwords={
+        "default": "admin-pw",
+        "sentinel-default": "sentinel-admin-pw",
+        "operator": "operator-pw",
+        "replication": "replication-pw",
+        "sentinel": "watcher-pw",
+        "peers": "peers-pw",
+        "exporter": "exporter-pw",
+    }
+)
+IMAGE = Image(server="redis-server", user="redis", group="redis")
+APP = "redis-k8s"
+H0, H1, H2, H3, H4 = (f"redis-k8s-{number}" for number in range(5))
+OPTIONS = sentinel_options(ClusterState(app=APP, host=H0))
+PAUSE_MS = 1500
+"""For which a handover may hold the writes with the default of ``down-after``."""
+SETTINGS = {
+    "min-replicas-to-write": "1",
+    "min-replicas-max-lag": str(max_lag_s(ClusterState(app=APP, host=H0))),
+    "replica-priority": "100",
+    "repl-ping-replica-period": "1",
+}
+
+
+def primary(**changes: Any) -> RedisView:
+    """Return a primary at rest, with its fence up."""
+    view = RedisView(
+        role="primary",
+        offset_bytes=100,
+        priority=-1,
+        connected_replicas=2,
+        version="7.2.5",
+        settings=SETTINGS,
+    )
+    return replace(view, **changes)
+
+
+def replica(of: str, **changes: Any) -> RedisView:
+    """Return a replica at rest."""
+    view = RedisView(
+        role="replica",
+        primary_host=of,
+        link_up=True,
+        offset_bytes=100,
+        priority=100,
+        version="7.2.5",
+        settings=SETTINGS,
+    )
+    return replace(view, **changes)
+
+
+def sentinel(host: str, hosts: Iterable[str], of: str = H0, **changes: Any) -> SentinelView:
+    """Return the view of a Sentinel at rest that knows all hosts."""
+    hosts = tuple(hosts)
+    view = SentinelView(
+        primary_host=of,
+        config_epoch=1,
+        quorum=len(hosts) // 2 + 1,
+        has_majority=True,
+        replicas=tuple(
+            KnownReplica(h, priority=100, link_up=True, down=False) for h in hosts if h != of
+        ),
+        others=frozenset(hosts) - {host},
+        options=OPTIONS,
+    )
+    return replace(view, **changes)
+
+
+def at_rest(size: int = 3, host: str = H0, is_leader: bool = True, of: str = H0) -> ClusterState:
+    """Return what a unit sees of an application in which nothing is left to do."""
+    hosts = (H0, H1, H2, H3, H4)[:size]
+    fence = {"min-replicas-to-write": write_guard_of(size)}
+
+    def fenced(view: RedisView) -> RedisView:
+        return replace(view, settings={**view.settings, **fence})
+
+    return ClusterState(
+        app=APP,
+        host=host,
+        is_leader=is_leader,
+        planned=hosts,
+        recorded_primary=of,
+        recorded_units=hosts,
+        initialised=True,
+        credentials=CREDENTIALS,
+        config=Config(),
+        redis={h: fenced(primary() if h == of else replica(of)) for h in hosts},
+        sentinels={h: sentinel(h, hosts, of) for h in hosts},
+        asked_all=True,
+        pod=PodView(
+            redis=ContainerView(
+                ready=True,
+                current=True,
+                running=frozenset({"redis"}),
+                services=frozenset({"redis"}),
+            ),
+            sentinel=ContainerView(
+                ready=True,
+                current=True,
+                running=frozenset({"sentinel"}),
+                services=frozenset({"sentinel"}),
+            ),
+        ),
+        volume=VolumeView(has_sentinel_conf=True),
+    )
+
+
+def with_redis(state: ClusterState, **views: RedisView | None) -> ClusterState:
+    """Return the world with other views of some nodes: ``h1=None`` is silent."""
+    return replace(state, redis=_merged(state.redis, views))
+
+
+def with_sentinels(state: ClusterState, **views: SentinelView | None) -> ClusterState:
+    """Return the world with other views of some Sentinels: ``h1=None`` is silent."""
+    return replace(state, sentinels=_merged(state.sentinels, views))
+
+
+def all_sentinels(state: ClusterState, **changes: Any) -> ClusterState:
+    """Return the world with the same changes in the views of all Sentinels."""
+    views = {h: replace(view, **changes) for h, view in state.sentinels.items()}
+    return replace(state, sentinels=views)
+
+
+def _merged(views: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, Any]:
+    merged = {**views, **{f"redis-k8s-{name[1:]}": view for name, view in changes.items()}}
+    return {host: view for host, view in merged.items() if view is not None}
+
+
+def lost_all(state: ClusterState) -> ClusterState:
+    """Return the world with no data on any volume, and no Redis that answers."""
+    return replace(state, empty=frozenset(state.planned), redis={}).with_volume(is_empty=True)

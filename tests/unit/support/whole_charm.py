@@ -1,0 +1,71 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the tests of the whole charm share: its units brought to rest, and harm to their nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from ops import testing
+
+from tests.unit.support.juju import Juju
+
+ACTIVE = testing.ActiveStatus()
+
+Deploy = Callable[..., Juju]
+
+
+def is_quiet(juju: Juju) -> bool:
+    """Whether a hook on each unit changes nothing any more."""
+    return all(juju.update_status(n).unit_status == ACTIVE for n in range(juju.size))
+
+
+READS = {
+    "ROLE",
+    "INFO",
+    "CONFIG GET",
+    "PUBSUB NUMSUB",
+    "LATENCY LATEST",
+    "SENTINEL MASTER",
+    "SENTINEL REPLICAS",
+    "SENTINEL SENTINELS",
+    "SENTINEL CKQUORUM",
+    "SENTINEL DEBUG",
+    "ACL LIST",
+}
+
+
+def commands(juju: Juju) -> set[str]:
+    """Return the kinds of commands that were sent."""
+    kinds = set()
+    for _, _, words in juju.cluster.asked:
+        kind = " ".join(words[:2])
+        kinds.add(words[0] if words[0] in ("ROLE", "INFO") else kind)
+    return kinds
+
+
+def staying(juju: Juju) -> list[int]:
+    return [n for n in range(juju.size) if n not in juju.gone]
+
+
+def settle(juju: Juju) -> None:
+    """Give each unit a hook a second until all are active."""
+    shown = []
+    for _ in range(40):
+        shown = [juju.update_status(n).unit_status for n in staying(juju)]
+        if all(each == ACTIVE for each in shown):
+            return
+        juju.cluster.advance(1.0)
+    raise AssertionError(f"the units stay as they are: {shown}")
+
+
+def refuse(juju: Juju, command: str, reason: str) -> None:
+    """Have every node refuse a command."""
+    import redis
+
+    def check(_: str, words: tuple[object, ...]) -> None:
+        if " ".join(map(str, words)).startswith(command):
+            raise redis.ResponseError(reason)
+
+    juju.cluster.before_command = check

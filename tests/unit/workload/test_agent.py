@@ -1,0 +1,107 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The calls of the pod agent: their failures, and what of their output is logged."""
+
+import logging
+import traceback
+from collections.abc import Callable
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+from ops import pebble
+
+import constants as c
+from errors import RefusedError, WorkloadError
+from tests.unit.support.broken_pebble import FAILURES, Broken
+from workload.agent import PodAgent
+from workload.container import File
+
+CALLS: dict[str, Callable[[PodAgent], Any]] = {
+    "image": lambda agent: agent.image(),
+    "service_report": lambda agent: agent.service_report(),
+    "undone_replicaof": lambda agent: agent.undone_replicaof(),
+    "allow_promotion": lambda agent: agent.allow_promotion("a"),
+    "own_storage": lambda agent: agent.own_storage("redis", "redis"),
+    "unusable": lambda agent: agent.unusable(),
+    "permit_repair": lambda agent: agent.permit_repair(512),
+    "permit_empty_primary": lambda agent: agent.permit_empty_primary(),
+    "has_sentinel_conf": lambda agent: agent.has_sentinel_conf("mark"),
+    "write_sentinel_conf": lambda agent: agent.write_sentinel_conf(File("/x", "text"), "mark"),
+    "sentinel_conf": lambda agent: agent.sentinel_conf(),
+    "sentinel_serves": lambda agent: agent.sentinel_serves(),
+    "set_alarm": lambda agent: agent.set_alarm(1),
+    "notify_later": lambda agent: agent.notify_later(),
+    "is_installed": lambda agent: agent.is_installed(),
+    "install": lambda agent: agent.install(),
+    "last_output": lambda agent: agent.last_output(),
+    "damage": lambda agent: agent.damage(),
+    "unsupported_data": lambda agent: agent.unsupported_data(),
+    "led_failover": lambda agent: agent.led_failover(),
+    "hand_over": lambda agent: agent.hand_over("a", "b"),
+}
+
+
+@pytest.mark.parametrize("error", FAILURES, ids=lambda error: type(error).__name__)
+@pytest.mark.parametrize("name", CALLS)
+def test_every_failure_of_pebble_has_one_name(name, error):
+    with pytest.raises(WorkloadError, match="Pebble of redis"):
+        CALLS[name](PodAgent(Broken(error)))  # type: ignore[arg-type]
+
+
+def test_all_methods_are_in_the_test_above():
+    assert {name for name in vars(PodAgent) if not name.startswith("_")} == set(CALLS)
+
+
+def printing(out: str, err: str = "", error: Exception | None = None) -> PodAgent:
+    """Return a pod agent whose commands all print the same, and end in the same way."""
+
+    def start(_: list[str], stdout: Any, stderr: Any, **__: Any) -> MagicMock:
+        stdout.write(out)
+        stderr.write(err)
+        return MagicMock(wait=MagicMock(side_effect=error))
+
+    container = MagicMock(exec=start)
+    container.name = "redis"
+    return PodAgent(container)
+
+
+EXIT_1 = pebble.ExecError([c.AGENT], 1, None, None)
+LINES = "handover started\nwrites paused"
+
+
+@pytest.fixture(autouse=True)
+def _log_all(caplog: pytest.LogCaptureFixture) -> None:
+    caplog.set_level(logging.DEBUG)
+
+
+def test_the_lines_of_a_handover_are_logged(caplog: pytest.LogCaptureFixture):
+    printing(f"{LINES}\n").hand_over("a", "b")
+    assert caplog.messages == [f"pod-agent hand-over: {LINES}"]
+
+
+def test_a_failed_handover_logs_its_lines_and_raises_its_cause(caplog: pytest.LogCaptureFixture):
+    with pytest.raises(RefusedError, match="^b does not catch up$"):
+        printing(LINES, "b does not catch up\n", EXIT_1).hand_over("a", "b")
+    assert caplog.messages == [f"pod-agent hand-over: {LINES}"]
+
+
+def test_a_handover_that_times_out_logs_how_far_it_came(caplog: pytest.LogCaptureFixture):
+    with pytest.raises(WorkloadError, match="too slow"):
+        printing(LINES, error=pebble.TimeoutError("too slow")).hand_over("a", "b")
+    assert caplog.messages == [f"pod-agent hand-over: {LINES}"]
+
+
+def test_a_command_that_fails_without_a_word_is_named_with_its_exit_code():
+    with pytest.raises(WorkloadError, match="allow-promotion in container redis: it ended with 1"):
+        printing("", error=EXIT_1).allow_promotion("a")
+
+
+def test_a_result_is_neither_logged_nor_part_of_an_error(caplog: pytest.LogCaptureFixture):
+    secret = "sentinel auth-pass watcher-pw"
+    assert printing(secret, "a warning").sentinel_conf() == secret
+    assert caplog.messages == ["pod-agent read: a warning"]
+    with pytest.raises(WorkloadError, match="cut off") as caught:
+        printing(secret, "cut off", EXIT_1).sentinel_conf()
+    assert secret not in caplog.text + "".join(traceback.format_exception(caught.value))
