@@ -15,7 +15,6 @@ from pathlib import Path
 import pytest
 
 from tests.lab.clients.helpers.relations import (
-    ENDPOINTS,
     change_password,
     comes_and_goes_while_tools_fail,
     end,
@@ -31,6 +30,7 @@ from tests.lab.clients.helpers.relations import (
 )
 from tests.lab.clients.helpers.shops import BEFORE, OPTION, SERVED_S, Shop, bar, charm
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from tests.lab.helpers.stub_client import REDIS_ENDPOINTS, STUB_CLIENT
 from tests.lab.security.helpers.checks import turn_on
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
@@ -40,7 +40,6 @@ from trials.clients.writer import WriterProcess
 from trials.writers import named
 
 SETTINGS = {"service_delay_s": 0.1}
-MANY = Path(__file__).parent / "many-charm"
 GAP_S = 30.0
 """Many times what it takes on a machine that does nothing else."""
 
@@ -240,10 +239,10 @@ def stranger(cluster: Cluster, host: str, *commands: str) -> str:
 @pytest.mark.timeout(600)
 def test_many_relations_are_added_and_removed_while_the_leader_dies(trio: Cluster, number: int):
     hooks = len(trio.model.hooks())
-    trio.model.deploy(MANY, app="many")
+    trio.model.deploy(STUB_CLIENT, app="stub")
     trio.model.wait_idle(120)
-    for endpoint in ENDPOINTS[:number]:
-        trio.model.integrate(f"{APP}:redis", f"many:{endpoint}")
+    for endpoint in REDIS_ENDPOINTS[:number]:
+        trio.model.integrate(f"{APP}:redis", f"stub:{endpoint}")
     replace_leader(trio)
 
     def unserved() -> list[str]:
@@ -254,12 +253,12 @@ def test_many_relations_are_added_and_removed_while_the_leader_dies(trio: Cluste
     trio.until(unserved, limit_s=200)
     trio.settle(limit_s=200)
     assert all(len(rules) == number for rules in users(trio).values())
-    for endpoint in ENDPOINTS[:number]:
-        trio.model.remove_relation(f"{APP}:redis", f"many:{endpoint}")
+    for endpoint in REDIS_ENDPOINTS[:number]:
+        trio.model.remove_relation(f"{APP}:redis", f"stub:{endpoint}")
     replace_leader(trio)
     trio.until(lambda: left(trio), limit_s=200)
     trio.settle(limit_s=200)
-    trio.model.remove_application("many")
+    trio.model.remove_application("stub")
     # -9: it ended with the leader's pod.
     failed = [hook for hook in trio.model.hooks(hooks) if hook.rc not in (0, -9)]
     assert [hook for hook in failed if not hook.cut_off] == []

@@ -15,7 +15,6 @@ import pytest
 import messages
 from lab import LabError
 from tests.lab.clients.helpers.relations import (
-    ENDPOINTS,
     change_password,
     comes_and_goes_while_tools_fail,
     given,
@@ -27,9 +26,10 @@ from tests.lab.clients.helpers.relations import (
     replace_leader,
     users,
 )
-from tests.lab.clients.helpers.shops import HERE, SERVED_S, bar
+from tests.lab.clients.helpers.shops import SERVED_S, bar
 from tests.lab.clients.helpers.tenants import FORMS, Tenant
 from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.helpers.stub_client import STUB_CLIENT, VALKEY_ENDPOINTS
 from tests.lab.security.helpers.checks import turn_on
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials.authority import Authority
@@ -131,24 +131,24 @@ def test_many_relations_are_added_and_removed_while_the_leader_dies(trio: Cluste
 @pytest.mark.long
 def test_invalid_request_fails_no_hook_and_removes_no_user(trio: Cluster):
     hooks = len(trio.model.hooks())
-    trio.model.deploy(HERE / "asker-charm", app="asker")
+    trio.model.deploy(STUB_CLIENT, app="stub")
     trio.model.wait_idle(120)
-    trio.model.integrate(f"{APP}:valkey-client", "asker:one")
+    trio.model.integrate(f"{APP}:valkey-client", "stub:valkey-1")
     trio.until(lambda: [] if len(given(trio)) == 4 else ["it has not got its two users"])
     trio.settle()
     served = users(trio)
     other = [
-        {"resource": "two:*", "request-id": "one-main", "salt": "main"},
-        {"resource": "one:*", "request-id": "one-cache", "salt": "cache"},
+        {"resource": "other:*", "request-id": "valkey-1-main", "salt": "main"},
+        {"resource": "valkey-1:*", "request-id": "valkey-1-cache", "salt": "cache"},
     ]
     for text, words in (
         ("[nonsense", messages.WHY_NOT_A_LIST),
-        (json.dumps(other), messages.WHY_CHANGED.format(resource="one:*")),
+        (json.dumps(other), messages.WHY_CHANGED.format(resource="valkey-1:*")),
     ):
-        trio.model.config("asker", {"requests": text})
+        trio.model.config("stub", {"requests": text})
         trio.until(lambda words=words: trio.shows(APP, "blocked", words))
         assert users(trio) == served
-    trio.model.remove_application("asker")
+    trio.model.remove_application("stub")
     trio.until(lambda: left(trio))
     trio.until(lambda: trio.shows(APP, "active", ""))
     assert {hook.rc for hook in trio.model.hooks(hooks)} == {0}
@@ -197,10 +197,10 @@ def test_ten_relations_are_added_and_removed_with_tls(tmp_path: Path):
 def come_and_go(cluster: Cluster, number: int) -> None:
     """Relate an application many times at once, and end all; each time the leader dies."""
     hooks = len(cluster.model.hooks())
-    cluster.model.deploy(HERE / "asker-charm", app="asker")
+    cluster.model.deploy(STUB_CLIENT, app="stub")
     cluster.model.wait_idle(120)
-    for endpoint in ENDPOINTS[:number]:
-        cluster.model.integrate(f"{APP}:valkey-client", f"asker:{endpoint}")
+    for endpoint in VALKEY_ENDPOINTS[:number]:
+        cluster.model.integrate(f"{APP}:valkey-client", f"stub:{endpoint}")
     replace_leader(cluster)
 
     def unserved() -> list[str]:
@@ -213,12 +213,12 @@ def come_and_go(cluster: Cluster, number: int) -> None:
     cluster.settle(limit_s=200)
     assert all(len(rules) == 2 * number for rules in users(cluster).values())
     assert len(given(cluster)) == 4 * number
-    for endpoint in ENDPOINTS[:number]:
-        cluster.model.remove_relation(f"{APP}:valkey-client", f"asker:{endpoint}")
+    for endpoint in VALKEY_ENDPOINTS[:number]:
+        cluster.model.remove_relation(f"{APP}:valkey-client", f"stub:{endpoint}")
     replace_leader(cluster)
     cluster.until(lambda: left(cluster), limit_s=200)
     cluster.settle(limit_s=200)
-    cluster.model.remove_application("asker")
+    cluster.model.remove_application("stub")
     # -9: it ended with the leader's pod.
     failed = [hook for hook in cluster.model.hooks(hooks) if hook.rc not in (0, -9)]
     assert [hook for hook in failed if not hook.cut_off] == []

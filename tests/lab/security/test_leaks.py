@@ -53,15 +53,17 @@ def related(steady: RelatedCluster) -> RelatedCluster:
 def test_no_user_is_without_a_password_while_applications_come(steady: RelatedCluster):
     for node, rules in steady.rules.items():
         names = {rule.split()[1] for rule in rules if rule}
-        # One has come by each kind of relation: relation-N, and relation-N-one.
-        assert {name.count("-") for name in names if name.startswith("relation-")} == {1, 2}, node
+        # Users have come by each kind of relation: relation-N, and relation-N-REQUEST.
+        clients = [name.split("-") for name in names if name.startswith("relation-")]
+        requests = {"-".join(parts[2:]) for parts in clients}
+        assert requests == {"", "valkey-1-main", "valkey-1-cache"}, node
         assert [rule for rule in rules if " nopass " in rule] == [], node
 
 
 def test_rotation_of_all_passwords_leaks_no_secret(steady: TlsCluster, tmp_path: Path):
     before = values(steady)
     # Of the users that applications have got as well.
-    assert len([name for name in before if name.endswith(" password")]) == 2
+    assert len([name for name in before if name.endswith(" password")]) == 3
     checked = steady.model.run(steady.leader(), "check-service")
     rotated = all_change_and_nobody_is_refused(steady, tmp_path)
     results = {"check-service": repr(checked), "rotate-passwords": rotated}

@@ -22,7 +22,6 @@ from trials.cluster import ClusterError
 
 TOOLS = {"relation-set", *(f"secret-{each}" for each in ("add", "set", "grant", "remove"))}
 """The hook tools by which an application gets its user, and loses it."""
-ENDPOINTS = "one two three four five six seven eight nine ten".split()
 
 
 def end(cluster: Cluster, shop: Shop) -> None:

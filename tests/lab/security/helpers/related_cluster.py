@@ -6,16 +6,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from pathlib import Path
 
 from tests.lab.helpers.lab_cluster import APP
+from tests.lab.helpers.stub_client import STUB_CLIENT
 from tests.lab.security.helpers.leaks import watching_rules
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import waiting
 
 Ends = Sequence[tuple[str, str]]
 """Endpoints of ours, each with that of the other application."""
-CLIENTS: Ends = (("redis", "now"), ("redis", "before"), ("valkey-client", "tenant"))
+CLIENTS: Ends = (("redis", "redis-1"), ("redis", "old-library"), ("valkey-client", "valkey-1"))
 OBSERVABILITY: Ends = (
     ("metrics-endpoint", "metrics"),
     ("grafana-dashboard", "dashboards"),
@@ -23,7 +23,7 @@ OBSERVABILITY: Ends = (
     ("charm-tracing", "traces"),
     ("receive-ca-cert", "authorities"),
 )
-REFUSED = "guest uses an old redis library"
+REFUSED = "stub uses an old redis library"
 GIVEN = ("relation-", "valkey-client.")
 """How the labels of secrets begin that applications get, one for each kind of relation."""
 
@@ -44,7 +44,7 @@ class RelatedCluster(TlsCluster):
         """As before, and let the clients come."""
         super().form(units, resources, tell)
         with watching_rules(self, self._folder) as self.rules:
-            self.model.deploy(Path(__file__).parents[1] / "guest-charm", app="guest")
+            self.model.deploy(STUB_CLIENT, app="stub")
             self.relate(CLIENTS)
             self.until(lambda: self.shows(APP, "blocked", REFUSED) + self._not_given())
             self.settle(units)
@@ -54,7 +54,7 @@ class RelatedCluster(TlsCluster):
     def relate(self, ends: Ends) -> None:
         """Relate the other application, and wait for nothing."""
         for ours, theirs in ends:
-            self.model.integrate(f"{APP}:{ours}", f"guest:{theirs}")
+            self.model.integrate(f"{APP}:{ours}", f"stub:{theirs}")
 
     def _not_given(self) -> list[str]:
         labels = [str(secret["label"]) for secret in self.model.secrets(APP).values()]
