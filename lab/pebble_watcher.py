@@ -188,10 +188,8 @@ class Watcher:
         return boot_id is not None
 
     def _notices(self, timeout_s: float) -> list[dict[str, Any]]:
-        query = {"types": "custom,change-update", "timeout": f"{timeout_s:.3f}s"}
-        if self._of_all_users():
-            # Without it Pebble tells those of the user who asks: root.
-            query["users"] = "all"
+        # Always those of all users, since the setting may change while Pebble waits for one.
+        query = {"types": "custom,change-update", "users": "all", "timeout": f"{timeout_s:.3f}s"}
         if self._after:
             query["after"] = self._after
         # One connection for all polls would outlive a Pebble that restarts between two of them.
@@ -210,13 +208,15 @@ class Watcher:
         """Post the event of one notice, if it has one."""
         hook = None
         if notice["type"] == "custom":
-            hook = Hook(
-                "pebble-custom-notice",
-                f"{self.container}-pebble-custom-notice",
-                workload=self.container,
-                notice_id=notice["id"],
-                notice_key=notice["key"],
-            )
+            # Root is 0, and a public notice has no user.
+            if notice["user-id"] in (0, None) or self._of_all_users():
+                hook = Hook(
+                    "pebble-custom-notice",
+                    f"{self.container}-pebble-custom-notice",
+                    workload=self.container,
+                    notice_id=notice["id"],
+                    notice_key=notice["key"],
+                )
         else:
             data = notice.get("last-data") or {}
             wanted = {"perform-check": "Error", "recover-check": "Done"}.get(data.get("kind", ""))

@@ -110,9 +110,9 @@ class Settings:
     disks: bool = False
     tool_cost_ms: float = 0.0
     tool_faults: str = ""
-    notices: Literal["root", "all"] = "root"
+    notices: Literal["root", "all"] = "all"
     secret_bytes: int = 0
-    juju_version: str = "3.6.11"
+    juju_version: str = "3.6.25"
     pod_start_s: float = 0.0
     unpacks: bool = False
     probe_s: float = 0.0

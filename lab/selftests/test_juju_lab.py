@@ -243,6 +243,7 @@ def test_a_notice_becomes_a_hook_at_once(shared: Model):
 
 def test_notices_of_other_users_are_heard_by_newer_versions_of_juju_only(shared: Model):
     notify = f"HOME=/tmp setpriv --reuid=1000 --clear-groups {PEBBLE} notify"
+    shared.settings({"notices": "root"})
     seen = Recorder(shared)
     assert shared.exec("probe/0", "one", ["sh", "-c", f"{notify} a.com/1"]).returncode == 0
     assert shared.exec("probe/0", "one", [PEBBLE, "notify", "a.com/2"]).returncode == 0
@@ -250,7 +251,6 @@ def test_notices_of_other_users_are_heard_by_newer_versions_of_juju_only(shared:
     shared.settings({"notices": "all"})
     assert shared.exec("probe/0", "one", ["sh", "-c", f"{notify} a.com/3"]).returncode == 0
     seen.wait("probe/0", "one-pebble-custom-notice", 2)
-    shared.settings({"notices": "root"})
 
 
 def test_repeats_during_a_hook_become_one_more_event(shared: Model):

@@ -33,7 +33,7 @@ def test_a_refresh_loses_no_write_and_no_password(release: str, tmp_path: Path):
     released = tmp_path / "charm"
     with tarfile.open(CHARMS[release]) as archive:
         archive.extractall(released)
-    cluster = Cluster("released", tmp_path, notices="all")
+    cluster = Cluster("released", tmp_path)
     cluster.charm = released
     try:
         cluster.form(3)

@@ -1,0 +1,35 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""By default the lab stands in for a Juju that would deploy the charm."""
+
+from __future__ import annotations
+
+import operator
+from typing import Any
+
+import yaml
+from packaging.version import Version
+
+from lab.model.settings import Settings
+from tests.lab.helpers.lab_cluster import ROOT
+
+ASSUMES = {"all-of": yaml.safe_load((ROOT / "metadata.yaml").read_text())["assumes"]}
+COMPARISONS = {">=": operator.ge, "<": operator.lt}
+
+
+def accepts(condition: str | dict[str, Any], version: str) -> bool:
+    """Return whether a condition of ``assumes`` holds for this Juju on Kubernetes."""
+    if isinstance(condition, dict):
+        ((kind, parts),) = condition.items()
+        combine = {"any-of": any, "all-of": all}[kind]
+        return combine(accepts(part, version) for part in parts)
+    if condition == "k8s-api":
+        return True
+    _, comparison, bound = condition.split()
+    return COMPARISONS[comparison](Version(version), Version(bound))
+
+
+def test_charm_accepts_the_default_juju_version_of_the_lab():
+    assert accepts(ASSUMES, Settings().juju_version)
+    assert not accepts(ASSUMES, "3.6.10")
