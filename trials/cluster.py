@@ -218,7 +218,7 @@ class Cluster:
         shown = {name: unit["workload"] for name, unit in app["units"].items()}
         shown[APP] = app["status"]
         found = [
-            f"{name} is {status['current']}: {status['message']}"
+            f"{name} is {status['current']}: {status['message']}".removesuffix(": ")
             for name, status in shown.items()
             if status["current"] != "active"
         ]

@@ -28,7 +28,7 @@ from trials.clients import chart, checker, table, wire
 from trials.clients.writer import Write
 from trials.cluster import APP, ROOT, TROUBLE, Cluster, ClusterError
 from trials.waiting import HOLD_S, LOOK_EVERY_S
-from trials.writers import Writers
+from trials.writers import TITLES, Writers
 
 GROWN = 5
 """How many units there are at most."""
@@ -38,16 +38,18 @@ STEP_LIMIT_S = 60.0
 GAP_SHOWN_S = 0.25
 LOG_TAIL = 20
 CLIENTS = {
-    "follow": "with Sentinel",
-    "hold": "without Sentinel",
-    "name": "by the Service, reconnecting",
-    "keep": "by the Service, keeping the connection",
+    "follow": "asks Sentinel for the primary after every error",
+    "name": "connects to the primary's Kubernetes Service, and reconnects after every error",
+    "keep": "connects to that Service too, but keeps its connection open, as redis-py does",
+    "hold": "stays with one unit, and asks Sentinel only when that unit takes no writes",
 }
-COLUMNS = ("gap, follow", "gap, name", "gap, keep", "lost", "deleted", "healthy after")
-NOTES = (
-    "Clients: " + "; ".join(f"{client}: {text}" for client, text in CLIENTS.items()) + ".",
-    "Gap: the longest time without an acknowledged write. Lost: of each client, in that order. "
-    "Deleted: by the step itself, of all clients.",
+TIMED = ("follow", "name", "keep")
+"""The clients whose gaps the table has."""
+COLUMNS = ("gap: Sentinel", "gap: Service", "gap: pooled", "lost", "deleted", "healthy after")
+CLIENT_NOTES = tuple(f"The {TITLES[client]} {text}." for client, text in CLIENTS.items())
+COLUMN_NOTES = (
+    "Gap: the longest time for which that client could not write.",
+    "Lost: acknowledged writes of any client that are gone. Deleted: on purpose, by the step.",
 )
 
 
@@ -102,9 +104,15 @@ class Step:
     def cells(self) -> tuple[str, ...]:
         """Return the texts of its row in the table."""
         settled = "never" if self.settled_s is None else f"{self.settled_s:.1f} s"
-        gaps = (f"{self.gaps_s.get(client, 0.0):.2f} s" for client in ("follow", "name", "keep"))
-        lost = " / ".join(str(self.lost[client]) for client in CLIENTS)
-        return *gaps, lost, str(self.deleted.total()), settled
+        gaps = (f"{self.gaps_s.get(client, 0.0):.2f} s" for client in TIMED)
+        return *gaps, str(self.lost.total()), str(self.deleted.total()), settled
+
+    def summary(self) -> str:
+        """Return what came of it in one line; the table has the gap of each client."""
+        *_, lost, _, settled = self.cells()
+        health = "never healthy again" if self.settled_s is None else f"healthy after {settled}"
+        gap_s = max(self.gaps_s.values(), default=0.0)
+        return f"{health}; writes paused for {gap_s:.2f} s at most; {lost} writes lost"
 
 
 class Demo:
@@ -142,14 +150,17 @@ class Demo:
 
     def run(self) -> None:
         """Run all steps."""
-        self._watch(f"{BEFORE_S:.0f} s of writes that nothing disturbs", BEFORE_S)
+        self._progress.say("Four clients write all the time; every step checks for lost writes")
+        for note in CLIENT_NOTES:
+            self._progress.say(f"   {note}")
+        self._watch("normal operation", BEFORE_S)
         with self._step("kill the primary's process") as step:
             self._model.kill_process(self._primary(), "redis", wire.SERVER)
             self._until_right(step, units=3)
         with self._step("kill the primary's pod") as step:
             self._model.kill_pod(self._primary())
             self._until_right(step, units=3)
-        with self._step("3 -> 5 units") as step:
+        with self._step("scale from 3 to 5 units") as step:
             self._model.add_unit(APP, GROWN - 3)
             self._until_right(step, units=GROWN)
         highest = f"{APP}/{GROWN - 1}"
@@ -158,7 +169,7 @@ class Demo:
             self._until_right(step, units=5)
             if self._primary() != highest:
                 step.wrong.append(f"{self._primary()} is the primary, not {highest}")
-        with self._step("5 -> 3 units, the primary among those that leave") as step:
+        with self._step("scale back to 3, removing the primary") as step:
             self._model.remove_unit(APP, 2)
             self._until_right(step, units=3)
         # What follows needs it; meanwhile the actions run.
@@ -194,7 +205,9 @@ class Demo:
 
             def restored() -> list[str]:
                 shown = self._cluster.units()[leader]["workload"]["message"]
-                return [] if f"{backup} was restored" in shown else [f"{leader} shows: {shown}"]
+                if f"{backup} was restored" in shown:
+                    return []
+                return [f"{leader}: {shown or 'the restore is not reported yet'}"]
 
             self._until_right(step, units=3, more=restored)
 
@@ -225,11 +238,7 @@ class Demo:
             step.end_s = step.end_s or time.monotonic()
             step.wrong.append(str(e))
             raise
-        follow, name, keep, lost, _, settled = step.cells()
-        self._progress.say(
-            f"   gap {follow} with Sentinel, {name} by the Service, {keep} keeping the "
-            f"connection; lost {lost}; healthy after {settled}"
-        )
+        self._progress.say(f"   {step.summary()}")
         for text in step.wrong:
             self._progress.say(f"   WRONG: {text}")
         # The next step shall not meet what this one left to do.
@@ -243,7 +252,9 @@ class Demo:
             return more() + self._writers.silent(GAP_SHOWN_S)
 
         def tell(found: list[str]) -> None:
-            self._show(step.start_s, found[0] if found else "all is right")
+            self._show(
+                step.start_s, found[0] if found else "checking that the cluster stays healthy"
+            )
 
         left_s = step.start_s + STEP_LIMIT_S - time.monotonic()
         outcome = self._cluster.until_right(units, all_more, left_s, tell)
@@ -279,7 +290,7 @@ class Demo:
             step.deleted[client] = len(own)
             step.gaps_s[client] = checker.longest_gap_s(writes, step.start_s, step.end_s)
             if missing:
-                step.wrong.append(f"{len(missing)} acknowledged writes are lost ({client})")
+                step.wrong.append(f"{len(missing)} writes of the {TITLES[client]} are lost")
 
     def _finish(self) -> None:
         """Look once more when the writers have ended: nothing may have gone since its step."""
@@ -302,7 +313,7 @@ def picture(demo: Demo) -> str:
     return chart.draw(
         chart.Chart(
             title="Writes to redis-k8s while it is killed, grown, shrunk and restored",
-            subtitle=f"{len(acked):,} writes acknowledged to the client with Sentinel: {lost} "
+            subtitle=f"{len(acked):,} writes acknowledged to the Sentinel client: {lost} "
             f"lost, {newer:,} deleted after the backup. Red: over {GAP_SHOWN_S} s without one.",
             unit="writes per second",
             rates=checker.per_second(writes, start_s, end_s, 0.5),
@@ -319,7 +330,7 @@ def picture(demo: Demo) -> str:
                 for step in demo.steps
             ],
             end_s=end_s - start_s,
-            notes=NOTES,
+            notes=(*COLUMN_NOTES, *CLIENT_NOTES),
         )
     )
 
@@ -334,7 +345,12 @@ def deploy(cluster: Cluster, name: str, progress: Progress, image: str = "") -> 
     progress.say(f"Deploying 3 units of {name} in the lab, with real Redis and Pebble")
     if image:
         progress.say(f"   made from image {image}")
-    cluster.form(3, tell=lambda found: progress.update("   " + "  ".join(found)))
+
+    def tell(found: list[str]) -> None:
+        if found:
+            progress.update(f"   {time.monotonic() - start_s:5.1f} s  {found[0]}")
+
+    cluster.form(3, tell=tell)
     progress.say(f"   3 units serve after {time.monotonic() - start_s:.1f} s")
     cluster.model.wait_idle(STEP_LIMIT_S)
 
@@ -342,23 +358,21 @@ def deploy(cluster: Cluster, name: str, progress: Progress, image: str = "") -> 
 def show(demo: Demo, svg: Path, progress: Progress) -> bool:
     """Show the table, write the picture, and tell whether all was right."""
     rows = [(step.name, *step.cells(), "WRONG" if step.wrong else "ok") for step in demo.steps]
-    print()
-    print(table.render(("step", *COLUMNS, ""), rows))
-    print(*NOTES, sep="\n")
-    print()
+    progress.say(table.render(("step", *COLUMNS, "result"), rows))
+    print(*COLUMN_NOTES, sep="\n")
     svg.write_text(picture(demo))
     wrong = [f"{step.name}: {text}" for step in demo.steps for text in step.wrong]
     for text in wrong:
         print(f"WRONG: {text}")
-    for client, log in demo.logs.items():
-        print(f"{len(checker.acknowledged(log.read()))} writes acknowledged ({CLIENTS[client]})")
+    acknowledged = sum(len(checker.acknowledged(log.read())) for log in demo.logs.values())
+    lost = sum(step.lost.total() for step in demo.steps)
+    print(f"Redis acknowledged {acknowledged:,} writes of the four clients, and lost {lost}.")
     if demo.steps and (deleted := demo.steps[-1].deleted.total()):
         print(
-            "After FLUSHALL, restore brought back all that was written before the backup.\n"
-            "What came between the backup and the restore, no backup brings back: "
-            f"{deleted} writes of all clients."
+            "After FLUSHALL, the restore brought back all writes from before the backup.\n"
+            f"The {deleted:,} writes between the backup and the restore are in no backup."
         )
-    progress.say(f"The writes over time: {svg}")
+    progress.say(f"A picture of the writes over time: {svg}")
     return not wrong
 
 

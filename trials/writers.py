@@ -22,6 +22,13 @@ from trials.clients.writer import Mode, Write, WriterProcess
 BY_SENTINEL: tuple[Mode, ...] = ("follow", "hold")
 BY_SERVICE: Mapping[str, Mode] = {"name": "stay", "keep": "keep"}
 """The mode of each client of the Service."""
+TITLES = {
+    "follow": "Sentinel client",
+    "hold": "direct client",
+    "name": "Service client",
+    "keep": "pooled client",
+}
+"""What each client is called in texts for people."""
 SILENT_S = 0.5
 """A client that got no acknowledgement for so long is not served."""
 
@@ -83,11 +90,11 @@ class Writers:
         for client, log in self.logs.items():
             writes = log.read()
             good_s = next((w.end_s for w in reversed(writes) if w.error is None), None)
-            error = (writes[-1].error if writes else None) or "no answer yet"
+            error = (writes[-1].error if writes else None) or "no answer"
             if good_s is None:
-                found.append(f"no write ({client}) so far: {error}")
+                found.append(f"the {TITLES[client]} is not served yet: {error}")
             elif (still_s := time.monotonic() - good_s) > longer_than_s:
-                found.append(f"no write ({client}) for {still_s:.1f} s: {error}")
+                found.append(f"the {TITLES[client]} cannot write for {still_s:.1f} s: {error}")
         return found
 
     def ended(self) -> list[str]:

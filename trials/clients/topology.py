@@ -117,7 +117,9 @@ def problems(views: Mapping[str, NodeView], planned: int) -> list[str]:
     if len(views) != planned:
         found.append(f"{len(views)} of {planned} units are there")
     primaries = [unit for unit, v in views.items() if v.redis and v.redis.role == "primary"]
-    if len(primaries) != 1:
+    if not primaries:
+        found.append("no Redis is the primary")
+    elif len(primaries) > 1:
         found.append(f"{len(primaries)} Redis say they are the primary" + _names(primaries))
     primary_host = views[primaries[0]].host if len(primaries) == 1 else None
     for unit, view in sorted(views.items()):

@@ -339,7 +339,7 @@ def test_the_right_topology_has_no_problem():
         ("a/1", {"redis": RedisView("primary")}, "2 Redis say they are the primary: a/0, a/1"),
         ("a/1", {"redis": RedisView("replica", "h2", True)}, "a/1: Redis follows h2"),
         ("a/1", {"redis": RedisView("replica", "h0", False)}, "a/1: Redis is not in sync"),
-        ("a/0", {"redis": RedisView("replica", "h1", True)}, "0 Redis say they are the primary"),
+        ("a/0", {"redis": RedisView("replica", "h1", True)}, "no Redis is the primary"),
         ("a/1", {"sentinel": replace(SENTINEL, primary_host="h1")}, "names h1 as the primary"),
         ("a/1", {"sentinel": replace(SENTINEL, others=3)}, "knows 3 of 2 other Sentinels"),
         ("a/1", {"sentinel": replace(SENTINEL, replicas=1)}, "knows 1 of 2 replicas"),

@@ -6,6 +6,7 @@
 from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
+from unittest.mock import Mock
 from xml.etree import ElementTree
 
 import pytest
@@ -73,13 +74,26 @@ def test_a_table_is_aligned():
 def test_a_step_that_never_settled_says_so():
     gaps_s = {"follow": 0.615, "hold": 7.0, "name": 0.9, "keep": 2.6}
     step = demo.Step("kill", 1.0, gaps_s=gaps_s, lost=Counter(follow=2, keep=1))
-    assert step.cells() == ("0.61 s", "0.90 s", "2.60 s", "2 / 0 / 0 / 1", "0", "never")
+    assert step.cells() == ("0.61 s", "0.90 s", "2.60 s", "3", "0", "never")
+    assert step.summary() == "never healthy again; writes paused for 7.00 s at most; 3 writes lost"
+
+
+@pytest.mark.parametrize(
+    ("found", "lines"),
+    [([], []), (["app/0 is waiting", "app/1 is waiting", "app is waiting"], ["app/0 is waiting"])],
+)
+def test_deployment_shows_one_status_at_a_time_and_no_empty_line(found, lines):
+    cluster, progress = Mock(), Mock()
+    cluster.form.side_effect = lambda units, tell: tell(found)
+    demo.deploy(cluster, "app", progress)
+    shown = [call.args[0].partition(" s  ")[2] for call in progress.update.call_args_list]
+    assert shown == lines
 
 
 def test_writes_deleted_by_a_step_do_not_count_as_lost():
     deleted = Counter(follow=700, hold=5)
     step = demo.Step("FLUSHALL", 1.0, settled_s=2.0, lost=Counter(hold=1), deleted=deleted)
-    assert step.cells()[3:] == ("0 / 1 / 0 / 0", "705", "2.0 s")
+    assert step.cells()[3:] == ("1", "705", "2.0 s")
 
 
 def test_the_clients_of_the_service_stand_side_by_side_in_the_matrix():
