@@ -24,7 +24,8 @@ class Store(ops.CharmBase):
         info = json.loads(str(self.config["info"]))
         for relation in self.model.relations["s3-credentials"]:
             if self.provider.is_protocol_ready(relation):
-                self.provider.set_storage_connection_info(relation.id, info)
+                # The library declares the id a str, but passes it to ops, which needs the int.
+                self.provider.set_storage_connection_info(relation.id, info)  # pyright: ignore[reportArgumentType]
         self.unit.status = ops.ActiveStatus()
 
 
