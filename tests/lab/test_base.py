@@ -32,7 +32,7 @@ def both_pythons():
 
 
 class OnBase(Cluster):
-    """As `Cluster`, on the base of the published charm."""
+    """As `Cluster`, on the base of the charm on Charmhub."""
 
     def deploy(
         self,

@@ -43,7 +43,7 @@ TOLD = {
     "grafana-dashboard": "dashboards",
     "logging": "metadata",
 }
-"""What the earlier charm tells nobody, or tells otherwise, by endpoint."""
+"""What the charm on Charmhub tells nobody, or tells otherwise, by endpoint."""
 
 
 class Refreshed(Cluster):
@@ -67,7 +67,7 @@ class Refreshed(Cluster):
     forum: Shop
     """With the library of before."""
     shop: Shop
-    """With that of now, which knows the earlier charm too."""
+    """With that of now, which knows the charm on Charmhub too."""
 
     def __init__(
         self,

@@ -282,7 +282,7 @@ def ask_access(model: Lab, app: str) -> wire.Access:
         hosts=tuple(alive[name]["host"] for name in sorted(alive, key=_number)),
         redis_password=redis["redis-password"],
         sentinel_password=sentinel["sentinel-password"],
-        # The charm of before has one administrator and returns no name.
+        # The charm on Charmhub has one administrator and returns no name.
         redis_user=redis.get("username", "default"),
     )
 

@@ -2,7 +2,7 @@ type: charm
 parts:
   charm:
     plugin: charm
-    # The published charm carries its packages compiled.
+    # The charm on Charmhub carries its packages compiled.
     override-build: |
       craftctl default
       cd "$CRAFT_PART_INSTALL"
