@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 import redis
 
-from constants import ELIGIBLE, REDIS_PORT, REPLICATION_USER, SENTINEL_PERIODS_MS
+from constants import ELIGIBLE, REDIS_PORT, REPLICATION_USER, SENTINEL_PERIODS_MS, STAY_CHANNEL
 from core import options
 from core.access import Access
 from core.state import ClusterState
@@ -25,7 +25,7 @@ from tests.functional.helpers.addresses import OUTSIDER, UNUSED_HOST
 from tests.functional.helpers.charm_options import DEFAULTS
 from tests.functional.helpers.pod_agent import claim
 from tests.functional.helpers.real_cluster import CREDENTIALS, RealCluster, patiently
-from workload.redis_node import RedisNode, ask_all
+from workload.redis_node import RedisNode, ask_all, connect
 
 AnyCluster = Cluster | RealCluster
 
@@ -501,3 +501,13 @@ def test_holder_of_the_handover_lock_is_reported_until_the_handover_ends(
     with claim(node):
         assert node.redis.view().handover_claims == 1
     patiently(lambda: node.redis.view().handover_claims == 0, "it has ended")
+
+
+def test_a_redis_whose_pod_is_stopping_is_reported_so(real_cluster: RealCluster):
+    node = real_cluster.nodes[real_cluster.primary]
+    assert not node.redis.view().is_stopping
+    with connect(node.host, REDIS_PORT, real_cluster.access) as client, client.pubsub() as stay:
+        stay.subscribe(STAY_CHANNEL)
+        patiently(lambda: node.redis.view().is_stopping, "the subscription shows")
+        assert node.redis.view().handover_claims == 0
+    patiently(lambda: not node.redis.view().is_stopping, "it has ended")

@@ -14,9 +14,11 @@ from ops import hookcmds, testing
 import constants as c
 import messages
 from decisions.failover import LEAVE_PATIENCE_S
+from errors import RefusedError
 from loop import status
 from tests.unit.support.juju import DOWN_AFTER_MS, Juju, host
 from tests.unit.support.whole_charm import ACTIVE, Deploy, is_quiet, refuse, settle
+from workload.agent import PodAgent
 
 # redis-peers-relation-changed, as specified
 
@@ -298,3 +300,26 @@ def test_a_handover_that_redis_refuses_blocks_with_the_reason(juju: Juju):
     assert "NOGOODSLAVE" in after.unit_status.message
     assert juju.cluster.redises[host(0)].paused_until == 0.0
     assert juju.cluster.primaries == [host(0)]
+
+
+def test_the_cause_of_a_failed_handover_is_in_the_log(juju: Juju):
+    juju.dying = {0}
+    refuse(juju, "SENTINEL FAILOVER", "NOGOODSLAVE No suitable replica to promote")
+    juju.departed(0, 0)
+    logged = [(line.level, line.message) for line in juju.context(0).juju_log]
+    assert ("WARNING", "Handover failed: NOGOODSLAVE No suitable replica to promote") in logged
+
+
+def test_a_handover_with_an_open_outcome_blocks_nothing_once_the_primary_has_moved(
+    juju: Juju, monkeypatch: pytest.MonkeyPatch
+):
+    def hand_over(_: PodAgent, source: str, target: str) -> None:
+        juju.cluster.hand_over(source, target)
+        juju.cluster.settle()
+        raise RefusedError("the outcome is open")
+
+    monkeypatch.setattr(PodAgent, "hand_over", hand_over)
+    juju.dying = {0}
+    after = juju.departed(0, 0)
+    assert juju.cluster.primaries == [host(1)]
+    assert (after.unit_status, after.app_status) == (status.LEAVING, ACTIVE)
