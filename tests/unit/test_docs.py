@@ -147,14 +147,15 @@ def test_every_document_that_the_code_names_is_there():
     assert [path for path in sorted(found) if not (ROOT / path).exists()] == []
 
 
-def drawn(column: int) -> set[str]:
-    """Return the names in the left or the right box of the drawing of the architecture."""
+def drawn(box: int) -> set[str]:
+    """Return the names in the left (0) or the right (1) box of the drawing of the architecture."""
     drawing = (ROOT / "docs/contribute/how-it-works.md").read_text().split("```")[1]
     lines = [line for line in drawing.splitlines() if line.startswith((" │", " ├"))]
-    texts = [line[:42] if column == 0 else line[53:] for line in lines]
-    return {
-        name for text in texts for name in re.findall(r"(?<=^ │ )[\w.]+|(?<=^│ )\w+|\w+\.py", text)
-    }
+    if box == 0:
+        cells = [line.split("│")[1] for line in lines if line.startswith(" │")]
+        return {cell.split()[0] for cell in cells} | {*re.findall(r"\w+\.py", drawing)}
+    # Two spaces part the names from what they are for.
+    return {name for line in lines for name in line.split("│")[-2].split("  ")[0].split()}
 
 
 def packages(folder: Path, pattern: str) -> set[str]:
