@@ -3,7 +3,7 @@
 
 """Sentinel by redis-py: who is primary, quorum, failover and reset.
 
-docs/reference/sentinel.md has what Sentinel does, as measured; its own documentation is at
+docs/reference/sentinel.md has what Sentinel does; its own documentation is at
 https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/.
 """
 

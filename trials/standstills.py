@@ -17,7 +17,7 @@ CONTENTION_S = 60.0
 BUSY_EACH = 4
 """Endless loops for each processor while there is contention."""
 STILL_S = 2.0
-"""What everyday things take: see the table in docs/reference/figures.md."""
+"""What everyday things take: `make stalls` measures them."""
 LATE_S = 1.5
 """A failover for which the Sentinels have reason begins within this time."""
 REPLACED = "the Sentinels failed over from a primary that served"

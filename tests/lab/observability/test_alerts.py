@@ -44,7 +44,7 @@ def watching(
 
 @pytest.fixture(scope="module")
 def table() -> Iterator[list[Course]]:
-    """What alerts did, which is printed in the end, as docs/how-to/observe.md shows it."""
+    """What alerts did, which is printed in the end."""
     courses: list[Course] = []
     yield courses
     head = "| alert | fault | pending | firing | cleared after its end |"
