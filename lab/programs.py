@@ -93,7 +93,11 @@ def built(
 
 def program(module: Path, name: str) -> Path:
     """Return the program that a Go module of its own is built to, building it if need be."""
-    sources = sorted(path.name for path in module.glob("*.go"))
+    sources = sorted(
+        str(path.relative_to(module))
+        for path in module.rglob("*.go")
+        if not path.name.endswith("_test.go")
+    )
     return built(module, {name: "."}, ("go.mod", "go.sum", *sources)) / name
 
 

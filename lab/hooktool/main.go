@@ -79,7 +79,7 @@ func call(name string, args []string) (int, error) {
 		return 0, fmt.Errorf("cannot reach the agent at %s: %w", address, err)
 	}
 	stream := os.NewFile(uintptr(socket), "agent")
-	defer stream.Close()
+	defer func() { _ = stream.Close() }() // The answer has been read by then.
 	if err := json.NewEncoder(stream).Encode(message); err != nil {
 		return 0, fmt.Errorf("cannot ask the agent: %w", err)
 	}
@@ -90,7 +90,9 @@ func call(name string, args []string) (int, error) {
 	if _, err := os.Stdout.WriteString(reply.Stdout); err != nil {
 		return 0, err
 	}
-	os.Stderr.WriteString(reply.Stderr)
+	if _, err := os.Stderr.WriteString(reply.Stderr); err != nil {
+		return 0, err
+	}
 	return reply.RC, nil
 }
 
@@ -121,7 +123,7 @@ func becomeInit(args []string) {
 		}
 		err = syscall.Exec(args[1], args[1:], os.Environ())
 	}
-	syscall.Write(pipe, []byte(err.Error()))
+	_, _ = syscall.Write(pipe, []byte(err.Error())) // There is nobody else to tell.
 	os.Exit(70)
 }
 
@@ -148,7 +150,7 @@ func pause(pipe int) {
 	signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT)
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGCHLD)
-	syscall.Close(pipe)
+	_ = syscall.Close(pipe) // Linux closes it even when it reports an error.
 	for {
 		for {
 			pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)
