@@ -17,7 +17,12 @@ export PATH := $(abspath $(BIN)):$(PATH)
 # Else each process of the lab compiles its modules again.
 unexport PYTHONDONTWRITEBYTECODE
 # As the pod agent is built, so that `go vet` and `go test` do not compile its libraries again.
-GO := CGO_ENABLED=0 GOFLAGS=-trimpath go
+GO_ENV := CGO_ENABLED=0 GOFLAGS=-trimpath
+GO := $(GO_ENV) go
+GO_SOURCES := agent lab/hooktool
+# Tools of agent/go.mod. In lab/go.mod they would change the versions that Pebble is built with.
+STATICCHECK := $(GO_ENV) "$$($(GO) -C $(CURDIR)/agent tool -n staticcheck)"
+ERRCHECK := $(GO_ENV) "$$($(GO) -C $(CURDIR)/agent tool -n errcheck)"
 
 PYTEST := $(BIN)/python -m pytest
 UNIT := tests/unit
@@ -68,7 +73,9 @@ lint: $(setup_done)
 	$(BIN)/codespell
 	$(BIN)/shellcheck -x -P . $(SCRIPTS)
 	$(SHFMT) -d $(SCRIPTS)
-	cd agent && $(GO) vet . && gofmt -d . && test -z "$$(gofmt -l .)"
+	gofmt -d $(GO_SOURCES) && test -z "$$(gofmt -l $(GO_SOURCES))"
+	cd agent && $(GO) vet ./... && $(STATICCHECK) ./... && $(ERRCHECK) ./...
+	cd lab && $(GO) vet ./hooktool && $(STATICCHECK) ./hooktool && $(ERRCHECK) ./hooktool
 	@if [ -x $(CHARMLINT) ]; then $(CHARMLINT) -m charmlint --strict; \
 		else echo "charmlint is left out: it needs Python 3.12"; fi
 
@@ -102,10 +109,10 @@ format: $(setup_done)
 	$(BIN)/ruff check --fix .
 	$(BIN)/ruff format .
 	$(SHFMT) -w $(SCRIPTS)
-	gofmt -w agent
+	gofmt -w $(GO_SOURCES)
 
 agent: $(setup_done)
-	cd agent && $(GO) test .
+	cd agent && $(GO) test ./...
 
 static: $(setup_done)
 	$(BIN)/pyright

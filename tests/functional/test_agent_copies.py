@@ -46,7 +46,7 @@ def test_replica_with_a_large_dataset_syncs_without_loading_its_own_file(
 ):
     real_cluster.write(real_cluster.primary, "later")
     node.start_redis()
-    says(node, f"replica of {real_cluster.primary}, by its copy alone")
+    says(node, f"replica, by its copy alone primary={real_cluster.primary}")
     patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "it may take over")
     assert LOADED not in node.log("redis")
     assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)

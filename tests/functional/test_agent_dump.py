@@ -173,7 +173,10 @@ def test_dump_fails_if_the_rdb_checker_of_the_image_rejects_it(real_cluster: Rea
 
 def test_dump_fails_if_no_redis_has_the_data(make_cluster: Apart):
     cluster = make_cluster(1)
-    assert copy(*cluster.nodes.values()) == (1, "no Redis has the data now\n")
+    code, said = copy(*cluster.nodes.values())
+    assert code == 1
+    assert said.startswith("no Redis has the data now")
+    assert said.endswith("connection refused\n")
 
 
 def test_primary_is_not_dumped_while_its_replica_catches_up(make_cluster: Apart):

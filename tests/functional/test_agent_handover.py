@@ -107,6 +107,7 @@ def test_aborted_handover_lowers_the_write_guard_again(real_cluster: RealCluster
     with proxy_for(node, real_cluster.hosts, refuses) as proxy:
         assert hand_over(node) == 1
     assert f"CONFIG SET min-replicas-to-write {c.START_GUARD}" in proxy.words(node.host)
+    assert "NOGOODSLAVE No suitable replica" in node.log("hand-over").splitlines()[-1]
     assert asks_for(node) == guard
     real_cluster.write(node.host, "taken at once")
     # Each of them has the data, and this node may go.
@@ -196,7 +197,7 @@ def test_handover_uses_no_sentinel_that_has_lost_its_state(real_cluster: RealClu
 
     with proxy_for(node, real_cluster.hosts, edit=forgets):
         assert hand_over(node) == 0
-    assert f"the Sentinel of {first} {ASKED} to {first}: OK" in node.log("hand-over")
+    assert f"{ASKED} sentinel={first} target={first} answer=OK" in node.log("hand-over")
 
 
 def test_a_replica_whose_pod_is_stopped_has_nothing_to_hand_over(real_cluster: RealCluster):
@@ -311,6 +312,8 @@ def test_stopping_primary_keeps_its_role_if_no_replica_is_in_sync(real_cluster: 
         real_cluster.kill(host, "redis")
     assert hand_over(node) == 1
     assert "no replica can take over" in node.log("hand-over")
+    for host in real_cluster.replicas:
+        assert f"{host} does not answer (connection refused)" in node.log("hand-over")
     node.set(stayAsPrimary=0)
     assert end(node) == 0
     assert "still the primary" in node.log("redis")
@@ -630,3 +633,24 @@ def test_replica_that_has_just_started_is_not_chosen(real_cluster: RealCluster):
     primary.set(ready=older.redis.view().uptime_s)
     assert hand_over(primary) == 0
     patiently(lambda: real_cluster.primary == older.host, "the older one is primary")
+
+
+def test_a_handover_whose_outcome_is_open_fails_and_tries_nothing_else(real_cluster: RealCluster):
+    node = left_alone(real_cluster)
+    real_cluster.leave_settings()
+    is_asked = threading.Event()
+
+    def hangs_up(command: Command) -> str | None:
+        if "SENTINEL FAILOVER" in command.words:
+            is_asked.set()
+        return "" if is_asked.is_set() and command.port == c.SENTINEL_PORT else None
+
+    with proxy_for(node, real_cluster.hosts, hangs_up) as proxy:
+        assert hand_over(node) == 1
+    log = node.log("hand-over")
+    assert log.splitlines()[-1].startswith("the outcome of the handover is still open")
+    assert log.count("handover: begins") == 1
+    assert 1 <= log.count("does not tell the outcome") <= 3
+    words = [command.words for command in proxy.commands]
+    assert f"CONFIG SET replica-priority {c.ELIGIBLE}" not in words
+    assert "CLIENT UNPAUSE" not in words

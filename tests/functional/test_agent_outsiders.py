@@ -68,7 +68,7 @@ def test_units_take_over_although_an_outside_replica_has_all_data(
 ):
     first = real_cluster.nodes[real_cluster.primary]
     attach(outside, real_cluster)
-    says(first, f"these replicas are no units: {OUTSIDER}:{c.REDIS_PORT}")
+    says(first, f"these replicas are no units addresses={OUTSIDER}:{c.REDIS_PORT}")
     assert first.redis.view().replicas == {OUTSIDER, *real_cluster.replicas}
     with real_cluster.writer() as writer:
         target = real_cluster.replicas[0]
@@ -96,7 +96,8 @@ def test_an_outside_replica_does_not_satisfy_the_write_guard(
     for host in real_cluster.replicas:
         real_cluster.nodes[host].freeze("redis")
     patiently(lambda: not takes_writes(primary), "it refuses writes")
-    says(primary, "0 of 1 required units are in sync; outside replicas do not count")
+    says(primary, "outside replicas do not count")
+    says(primary, "units=0 required=1")
     patiently(lambda: outside.info()["master_link_status"] == "up", "the outsider is in sync")
     assert not takes_writes(primary)
     real_cluster.thaw(real_cluster.replicas[0])
@@ -120,7 +121,10 @@ def test_replicaof_on_the_primary_is_undone_and_reported(
     if copies:
         patiently(lambda: primary.redis.view().link_up, "it has the other data")
     primary.write_files()
-    says(primary, f"REPLICAOF {OUTSIDER}:{c.REDIS_PORT} was run on the primary, and is undone")
+    says(
+        primary,
+        f"REPLICAOF was run on the primary, and is undone address={OUTSIDER}:{c.REDIS_PORT}",
+    )
     patiently(lambda: takes_writes(primary) and NOTICE in primary.notices, "it serves again")
     report = json.loads(primary.inside(c.REPLICAOF_REPORT).read_text())
     assert (report["address"], report["copied"]) == (f"{OUTSIDER}:{c.REDIS_PORT}", copies)
@@ -133,7 +137,7 @@ def test_replica_pointed_at_an_outside_server_returns_to_the_primary(
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.client().replicaof(OUTSIDER, c.REDIS_PORT)
     primary = real_cluster.primary
-    says(node, f"this replica followed {OUTSIDER}:{c.REDIS_PORT}; it follows {primary} again")
+    says(node, f"follows the primary again followed={OUTSIDER}:{c.REDIS_PORT} primary={primary}")
     patiently(lambda: node.redis.view().link_up, "it is in sync")
 
 

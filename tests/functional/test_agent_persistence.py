@@ -31,7 +31,7 @@ def test_a_primary_that_comes_back_empty_does_not_wipe_its_replicas(make_cluster
     patiently(lambda: not old.inside(c.EMPTY_PRIMARY_PERMIT).exists(), "the permit is withdrawn")
     assert not list(old.inside(c.STORAGE_DIR).glob("appendonlydir/*"))
     begin_again(old)
-    says(old, "replica of ")
+    says(old, "guarded start: replica")
     patiently(lambda: old.redis.view().link_up, "it has copied that one")
     assert old.host != cluster.primary
     for host in cluster.nodes:

@@ -59,7 +59,7 @@ def test_start_waits_for_a_majority_of_sentinels(make_cluster: Apart):
     says(second, "waiting: no majority of the Sentinels names a primary")
     assert not answers(second)
     cluster.start_sentinels()
-    says(second, f"replica of {first.host}")
+    says(second, f"replica primary={first.host}")
 
 
 def test_waiting_start_rereads_the_list_of_peers(make_cluster: Apart):
@@ -97,11 +97,12 @@ def test_partial_reply_of_a_starting_sentinel_names_no_primary(real_cluster: Rea
         assert started_as(node).startswith("waiting: no majority of the Sentinels")
         assert not answers(node)
         is_up = True
-        says(node, f"replica of {real_cluster.primary}")
+        says(node, f"replica primary={real_cluster.primary}")
 
 
 @pytest.mark.parametrize(
-    ("named", "becomes"), [(0, "primary, named by a majority, with its data"), (1, "replica of ")]
+    ("named", "becomes"),
+    [(0, "primary, named by a majority, with its data"), (1, "replica primary=")],
 )
 def test_remaining_unit_trusts_the_newer_sentinel_of_a_departing_unit(
     make_cluster: Apart, named: int, becomes: str
@@ -263,7 +264,7 @@ def test_a_named_but_empty_node_has_a_peer_promoted_and_follows_it(real_cluster:
     forget_log(node)
     node.start_redis()
     patiently(lambda: not node.redis.view().is_primary, "it runs")
-    says(node, "was asked to fail over: OK")
+    says(node, "was asked to fail over")
     assert "guarded start: primary" not in node.log("redis")
     patiently(lambda: node.redis.view().link_up, "it is in sync")
     assert "precious" in real_cluster.keys(node.host)
@@ -337,12 +338,12 @@ def test_a_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: Re
         real_cluster.nodes[first].write_sentinel_conf(node.host, initialised=True)
         real_cluster.nodes[first].start_sentinel()
         node.start_redis()
-        says(node, f"{second} was asked to fail over: OK")
+        says(node, f"was asked to fail over sentinel={second} answer=OK")
     finally:
         for host in (node.host, second):
             greets_every(real_cluster.nodes[host], 2000)
     patiently(lambda: node.redis.view().link_up, "it is in sync")
-    assert f"{first} was asked" not in node.log("redis")
+    assert f"fail over sentinel={first} " not in node.log("redis")
 
 
 def greets_every(node: Node, period_ms: int) -> None:
@@ -429,7 +430,7 @@ def test_replaced_primary_returns_as_a_replica_and_drops_its_extra_writes(
     patiently(lambda: node.host not in real_cluster.named, "another is primary")
     node.start_redis()
     patiently(lambda: node.redis.view().link_up, "it is in sync")
-    assert started_as(node) == f"replica of {real_cluster.primary}"
+    assert started_as(node) == f"replica primary={real_cluster.primary}"
 
 
 def test_start_waits_for_a_running_failover_to_end(real_cluster: RealCluster):
@@ -453,7 +454,7 @@ def test_start_waits_for_a_running_failover_to_end(real_cluster: RealCluster):
     assert not answers(node)
     real_cluster.nodes[target].thaw()
     patiently(lambda: not node.redis.view().is_primary, "it follows the new primary")
-    assert started_as(node) == f"replica of {target}"
+    assert started_as(node) == f"replica primary={target}"
 
 
 def kill_until_noticed(real_cluster: RealCluster, node: Node) -> None:

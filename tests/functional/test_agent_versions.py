@@ -108,7 +108,7 @@ def test_a_replica_does_not_follow_a_primary_that_it_cannot_read(real_cluster: R
         )
         assert not answers(node)
         is_newer = False
-    says(node, f"replica of {real_cluster.primary}")
+    says(node, f"replica primary={real_cluster.primary}")
     patiently(lambda: node.redis.view().link_up, "it follows as soon as it can")
     assert not node.inside(c.UNREAD).exists()
 

@@ -72,7 +72,7 @@ def test_a_replica_takes_over_from_a_primary_that_takes_long_to_load(real_cluste
     with new.client() as client:
         assert client.get("last") == "acknowledged"
         assert client.dbsize() > KEYS
-    says(old, f"replica of {new.host}, by its copy alone")
+    says(old, f"replica, by its copy alone primary={new.host}")
     patiently(lambda: soon_loaded(old) is None, "it copies")
     patiently(lambda: old.redis.view().link_up, "it is in sync")
 
@@ -100,7 +100,7 @@ def test_slowly_loading_primary_keeps_its_role_if_no_replica_can_take_over(
     forget_log(old)
     old.kill("redis")
     old.start_redis()
-    patiently(lambda: "was asked to fail over: NOGOODSLAVE" in old.log("redis"), "it has asked")
+    patiently(lambda: "NOGOODSLAVE" in old.log("redis"), "it has asked")
     soon_loaded(old)
     # What the Sentinels saw of its absence is told as well.
     patiently(lambda: old.redis.view().is_primary and asks_for(old) <= 1, "it serves")
@@ -168,7 +168,7 @@ def test_second_primary_follows_the_one_that_the_sentinels_name(real_cluster: Re
     node = real_cluster.nodes[real_cluster.replicas[0]]
     forget_log(node)
     node.client().replicaof("NO", "ONE")
-    says(node, f"{real_cluster.primary} is the primary; this Redis follows it")
+    says(node, f"this Redis follows it primary={real_cluster.primary}")
     patiently(lambda: node.redis.view().primary_host == real_cluster.primary, "it follows")
 
 
@@ -183,7 +183,7 @@ def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(
         both.config_set("min-replicas-to-write", c.FAILOVER_GUARD)
         both.replicaof("NO", "ONE")
         both.execute()
-    says(second, f"{node.host} is the primary; this Redis follows it")
+    says(second, f"this Redis follows it primary={node.host}")
     patiently(lambda: asks_for(second) == 1, "it would take writes if it were promoted")
 
 

@@ -156,7 +156,7 @@ class Node:
         """Let the pod agent read other values, until the files are written anew.
 
         Args:
-            values: fields of ``Cluster`` or ``Limits``, see agent/cluster.go; times in seconds.
+            values: fields of ``Cluster`` or ``Limits`` of the pod agent; times in seconds.
         """
         path = self.inside(c.CLUSTER_JSON)
         cluster = json.loads(path.read_text())

@@ -19,7 +19,7 @@ from tests.fakes import Cluster, FakeClient, FakeRedis, FakeSentinel
 
 _GUARD = "min-replicas-to-write"
 _DOUBT_S = 6.0
-"""``sdownGrace`` in agent/watch_primary.go."""
+"""``sdownGrace`` in agent/internal/supervisor/watch_primary.go."""
 Process = tuple[str, str]
 """A kind of node, or ``script``, and its host."""
 

@@ -1,0 +1,179 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"strconv"
+
+	"pod-agent/internal/backup"
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+	"pod-agent/internal/handover"
+	"pod-agent/internal/image"
+	"pod-agent/internal/metrics"
+	"pod-agent/internal/names"
+	"pod-agent/internal/service"
+	"pod-agent/internal/supervisor"
+	"pod-agent/internal/volume"
+	"pod-agent/internal/wake"
+)
+
+type command struct {
+	name      string
+	arguments string // brackets mark optional arguments
+	manual    string
+	run       runner
+}
+
+// runner gets at least the arguments that are not optional.
+type runner func(ctx context.Context, arguments []string) error
+
+var commands = []command{
+	{"run-redis", "", `Starts Redis in the role that a majority of Sentinels gives it, and supervises it. Until there is
+a role, it waits and logs the reason. On SIGTERM it first waits until the other units have the data, and hands the
+primary over to one of them.`, asService(supervisor.RunRedis)},
+	{"run-sentinel", "", `Starts Sentinel with the charm's settings and Sentinel's saved state. On SIGTERM it keeps
+Sentinel running until the Redis of this pod has exited.`, asService(supervisor.RunSentinel)},
+	{"hand-over", "SOURCE [TARGET]", `Replaces the primary on host SOURCE with a replica (TARGET, if given),
+without losing a write. Prints its steps to stdout. If it fails, or its outcome is still open,
+it says why on stderr.`, withCluster(handOver)},
+	{"allow-promotion", "HOST", `Makes the Redis on HOST eligible for promotion although it has not been in sync.
+This is a last resort.`, withCluster(allowPromotion)},
+	{"dump", "[PORT]", `Writes all data as an RDB file to stdout, or to PORT of this pod, and checks the file. The source
+is a replica if there is one. The first key in BACKUP_KEYS, if any, encrypts the file. Prints a JSON summary to
+stderr at the end.`, withCluster(dump)},
+	{"measure", "", `Prints as JSON the bytes of memory that the data use, and the percent done of a "dump".`, withCluster(measure)},
+	{"restore", "BYTES DIGEST [PORT]", `Reads an RDB file of BYTES bytes from stdin, or from PORT of this pod, and
+replaces all data of the primary with it. DIGEST is the file's SHA-256, or "-" if unknown. The file may be encrypted
+with any key in BACKUP_KEYS, and compressed with gzip.`, withCluster(restore)},
+	{"can-restore", "[PORT]", `Reads the first megabyte of a backup from stdin, or from PORT of this pod, and fails if
+that part shows that "restore" would reject the backup.`, withCluster(canRestore)},
+	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
+	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, asService(names.Keep)},
+	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
+it. Creates APP-primary and APP-replicas if permitted.`, asService(service.Keep)},
+	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withCluster(serveMetrics)},
+	{"wake-charm", "", `Sends the charm a Pebble notice when another command requests one. Runs as root, because
+some Juju versions read only root's notices.`, wakeCharm},
+	{"wake-later", "WHEN [UNITS]", `Asks "wake-charm" for a delayed notice. WHEN is "later" (after a pause),
+"again" (after a pause as long as the last hook took) or "here" (once this pod is in sync and its Sentinel
+counts UNITS units).`, wakeLater},
+	{"inspect", "", `Prints as JSON the server, user and memory limit of this container, and what its image lacks.`, inspect},
+	{"check-volume", "", `Prints the first Redis or Sentinel file on the volume that this user cannot read and write.`, checkVolume},
+	{"own-volume", "USER", `Makes USER the owner of the Redis and Sentinel files on the volume.`, ownVolume},
+	{"read", "FILE", `Prints FILE. The charm runs "read" and "write" as the Redis user, because following that
+user's symlinks as root is unsafe.`, readFile},
+	{"write", "FILE", `Replaces FILE atomically with stdin.`, writeFile},
+}
+
+func handOver(ctx context.Context, c *config.Cluster, arguments []string) error {
+	source, wanted := arguments[0], arguments[1:min(2, len(arguments))]
+	return handover.Order(ctx, c, source, wanted...)
+}
+
+func allowPromotion(ctx context.Context, c *config.Cluster, arguments []string) error {
+	return handover.AllowPromotion(ctx, c, arguments[0])
+}
+
+func dump(ctx context.Context, c *config.Cluster, arguments []string) error {
+	to, err := openStream(arguments, os.Stdout)
+	if err != nil {
+		return err
+	}
+	defer files.Release(to)
+	summary, err := backup.Dump(ctx, c, to)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stderr).Encode(summary)
+}
+
+func measure(ctx context.Context, c *config.Cluster, _ []string) error {
+	return json.NewEncoder(os.Stdout).Encode(backup.Measure(ctx, c))
+}
+
+func restore(ctx context.Context, c *config.Cluster, arguments []string) error {
+	size, err := strconv.ParseInt(arguments[0], 10, 64)
+	if err != nil {
+		return fmt.Errorf("read BYTES: %w", err)
+	}
+	from, err := openStream(arguments[2:], os.Stdin)
+	if err != nil {
+		return err
+	}
+	defer files.Release(from)
+	return backup.Restore(ctx, c, from, size, arguments[1])
+}
+
+func canRestore(_ context.Context, c *config.Cluster, arguments []string) error {
+	from, err := openStream(arguments, os.Stdin)
+	if err != nil {
+		return err
+	}
+	defer files.Release(from)
+	return backup.CanRestore(c, from)
+}
+
+// openStream connects to the local port, or returns fallback if none is given. Pebble's streams are ten times slower.
+func openStream(port []string, fallback io.ReadWriteCloser) (io.ReadWriteCloser, error) {
+	if len(port) == 0 {
+		return fallback, nil
+	}
+	return net.Dial("tcp", net.JoinHostPort("127.0.0.1", port[0]))
+}
+
+func isReady(ctx context.Context, c *config.Cluster, _ []string) error {
+	return supervisor.CheckReady(ctx, c)
+}
+
+func serveMetrics(_ context.Context, c *config.Cluster, _ []string) error { return metrics.Serve(c) }
+
+func wakeCharm(ctx context.Context, _ []string) error { return wake.Serve(ctx) }
+
+func wakeLater(_ context.Context, arguments []string) error { return wake.Request(arguments...) }
+
+func inspect(context.Context, []string) error {
+	return json.NewEncoder(os.Stdout).Encode(image.Inspect())
+}
+
+func checkVolume(context.Context, []string) error {
+	if path, exists := volume.FirstInaccessible(); exists {
+		fmt.Println(path)
+	}
+	return nil
+}
+
+func ownVolume(_ context.Context, arguments []string) error { return volume.Own(arguments[0]) }
+
+func readFile(_ context.Context, arguments []string) error {
+	text, err := os.ReadFile(arguments[0])
+	if err != nil {
+		return err
+	}
+	_, err = os.Stdout.Write(text)
+	return err
+}
+
+func writeFile(_ context.Context, arguments []string) error {
+	text, err := io.ReadAll(os.Stdin)
+	if err != nil {
+		return err
+	}
+	return files.WriteAtomic(arguments[0], string(text))
+}
+
+// onEvent gets the kind of a Sentinel event and its text.
+func onEvent(ctx context.Context, c *config.Cluster, arguments []string) error {
+	supervisor.OnEvent(ctx, c, arguments[0], arguments[1])
+	return nil
+}
+
+// onSwitch gets a name, a role, a state, and host and port of the old and of the new primary.
+func onSwitch(ctx context.Context, c *config.Cluster, arguments []string) error {
+	supervisor.OnSwitch(ctx, c, arguments[3], arguments[5])
+	return nil
+}

@@ -1,0 +1,92 @@
+package config
+
+import "time"
+
+// Names, numbers and paths. Tests compare those that the charm knows too with tests/contract/constants.json.
+
+// Written by root: the charm, or a service that runs as root.
+const (
+	Dir           = "/etc/redis-k8s/"
+	ClusterJSON   = Dir + "cluster.json"
+	RedisBase     = Dir + "redis.conf"
+	SentinelBase  = Dir + "sentinel.conf"
+	Alarm         = Dir + "alarm"
+	RequestPipe   = Dir + "requests"
+	ServiceReport = Dir + "service.json"
+)
+
+// The Redis user can write here, so root trusts nothing in this directory.
+const (
+	LiveDir = Dir + "live/"
+	// RedisConf is Redis' own copy of RedisBase.
+	RedisConf = LiveDir + "redis.conf"
+
+	// Permits of the charm.
+	EmptyPrimaryPermit = LiveDir + "may-start-empty"
+	RepairPermit       = LiveDir + "may-repair"
+
+	// Reports to the charm.
+	DamageReport     = LiveDir + "damaged"
+	UnreadableReport = LiveDir + "unread"
+	EndedReport      = LiveDir + "ended"
+	FailoverReport   = LiveDir + "failover"
+	ReplicaOfReport  = LiveDir + "replicaof.json"
+	SentinelServes   = LiveDir + "sentinel-serves"
+)
+
+// On the volume.
+const (
+	DataDir      = "/var/lib/redis/"
+	SentinelConf = DataDir + "sentinel/sentinel.conf"
+	Snapshot     = DataDir + "dump.rdb"
+	// While OutdatedMarker exists, the files on the volume are older than the data in Redis.
+	OutdatedMarker = DataDir + "outdated"
+	// RestoreIncoming is the backup that a restore has received.
+	RestoreIncoming = DataDir + "restore-incoming"
+	// RestoreState is read by the charm, also after the pod is replaced: a line from the charm, then the state.
+	RestoreState = DataDir + "restore-state"
+)
+
+// Values of replica-priority. Sentinel prefers the lowest number but 0, so it prefers a unit to an outside replica, which has 100.
+const (
+	Eligible    = 1
+	NotEligible = 0
+)
+
+const (
+	// GuardSetting is the write guard.
+	GuardSetting  = "min-replicas-to-write"
+	MaxLagSetting = "min-replicas-max-lag"
+	// StartGuard is the guard of a primary that restarted, was cut off or hands over.
+	StartGuard = 1000
+	// FailoverGuard is the guard of a primary that Sentinel is replacing.
+	FailoverGuard = 1001
+
+	PingSetting = "repl-ping-replica-period"
+	// PingSeconds is the value of PingSetting outside a handover.
+	PingSeconds = 1
+)
+
+const (
+	// HandoverChannel is where the holder of the handover lock subscribes, on the primary.
+	HandoverChannel = "redis-k8s:handover"
+	// StoppingChannel is where the agent of a stopping pod subscribes while it delays its exit, on the local Redis.
+	StoppingChannel = "redis-k8s:stay"
+	// WithdrawalName is the client name under which a stopping replica holds the handover lock. A stopping primary ignores it.
+	WithdrawalName = "redis-k8s:withdrawal"
+
+	// NoticeKey is the key of every Pebble notice.
+	NoticeKey = "charmhub.io/redis-k8s/look-again"
+)
+
+const (
+	// BackupPort is where a restore offers the backup to the primary.
+	BackupPort = 6380
+	// DumpPort is the port that a dump announces. It is invalid, so Sentinel does not monitor the dump as a replica.
+	DumpPort = 1 << 16
+	// FirstValkeyFormat is the first RDB version that exists only in Valkey.
+	FirstValkeyFormat = 80
+
+	// SentinelWait is how long to wait for a Sentinel to report a change.
+	SentinelWait = 3 * time.Second
+)

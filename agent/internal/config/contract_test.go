@@ -1,0 +1,65 @@
+package config
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path"
+	"testing"
+)
+
+// The charm is tested by the same file, which has its names, and each value as a text.
+func TestConstantsAreThoseOfTheCharm(t *testing.T) {
+	own := map[string]any{
+		"CONFIG_DIR":           path.Clean(Dir),
+		"LIVE_DIR":             path.Clean(LiveDir),
+		"STORAGE_DIR":          path.Clean(DataDir),
+		"CLUSTER_JSON":         ClusterJSON,
+		"REDIS_CONF":           RedisBase,
+		"SENTINEL_BASE":        SentinelBase,
+		"SENTINEL_CONF":        SentinelConf,
+		"ALARM":                Alarm,
+		"SERVICE_REPORT":       ServiceReport,
+		"EMPTY_PRIMARY_PERMIT": EmptyPrimaryPermit,
+		"REPAIR_PERMIT":        RepairPermit,
+		"DAMAGED":              DamageReport,
+		"UNREAD":               UnreadableReport,
+		"ENDED":                EndedReport,
+		"FAILOVER":             FailoverReport,
+		"REPLICAOF_REPORT":     ReplicaOfReport,
+		"SENTINEL_SERVES":      SentinelServes,
+		"SNAPSHOT":             path.Base(Snapshot),
+		"OUTDATED":             OutdatedMarker,
+		"ELIGIBLE":             Eligible,
+		"NOT_ELIGIBLE":         NotEligible,
+		"START_GUARD":          StartGuard,
+		"FAILOVER_GUARD":       FailoverGuard,
+		"MAX_LAG_SETTING":      MaxLagSetting,
+		"PING_SETTING":         PingSetting,
+		"PING_S":               PingSeconds,
+		"HANDOVER_CHANNEL":     HandoverChannel,
+		"STAY_CHANNEL":         StoppingChannel,
+		"CLAIM_LIMIT_S":        DefaultLimits.Claim.Seconds(),
+		"NOTICE_KEY":           NoticeKey,
+		"VALKEY_FORMAT":        FirstValkeyFormat,
+		"BACKUP_PORT":          BackupPort,
+		"RESTORE_STATE":        RestoreState,
+		"RESTORE_INCOMING":     RestoreIncoming,
+	}
+	text, err := os.ReadFile("../../../tests/contract/constants.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var shared map[string]string
+	if err := json.Unmarshal(text, &shared); err != nil {
+		t.Fatal(err)
+	}
+	if len(shared) != len(own) {
+		t.Errorf("the file has %d constants, and this test %d", len(shared), len(own))
+	}
+	for name, value := range own {
+		if fmt.Sprint(value) != shared[name] {
+			t.Errorf("%s is %v, not %q", name, value, shared[name])
+		}
+	}
+}

@@ -1,0 +1,370 @@
+// Package handover replaces a primary without losing a write.
+package handover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
+	"pod-agent/internal/node"
+	"pod-agent/internal/poll"
+	"pod-agent/internal/topology"
+)
+
+// Handover makes the target the only eligible replica, pauses writes until the target has caught up, sends SENTINEL FAILOVER,
+// demotes the old primary, and resumes writes. tryTarget has these steps.
+type Handover struct {
+	cluster    *config.Cluster
+	source     string     // host of the current primary
+	redis      node.Redis // of the source
+	candidates []string   // replicas that could take over
+	targets    []string   // the candidates to try
+	epoch      int        // of the latest failover
+	tried      []string
+	noReplies  int // consecutive requests that the executing Sentinel did not answer
+	savedGuard int // write guard of the source before the handover
+	guarded    bool
+	failures   failure.Log
+}
+
+// ErrOutcomeOpen means that Sentinel was asked to fail over, and has neither promoted a replica nor given up in time.
+var ErrOutcomeOpen = errors.New("the outcome of the handover is still open")
+
+const (
+	// A Sentinel counts as gone after this many consecutive unanswered requests.
+	maxNoReplies = 3
+
+	// A PING advances the replication offset, and a replica that is ahead of the target at its promotion needs a full sync.
+	noPing = 1_000_000_000
+
+	// The failover is requested when Sentinel's INFO of the target has an age in this range. Sentinel polls once a second, so the
+	// next INFO comes just after the promotion, and Sentinel detects it at once.
+	minInfoAgeMS, maxInfoAgeMS = 650, 800
+)
+
+// Order takes the handover lock and hands over from source: to one of wanted, or to any replica if none is given.
+func Order(ctx context.Context, c *config.Cluster, source string, wanted ...string) error {
+	release, err := sourceRedis(c, source).LockHandover(ctx, config.StoppingChannel)
+	if err != nil {
+		return err
+	}
+	defer release()
+	h, err := Prepare(ctx, c, source, wanted...)
+	if err != nil {
+		return err
+	}
+	return h.Run(ctx)
+}
+
+// AllowPromotion makes the Redis of a host eligible although it has not been in sync.
+func AllowPromotion(ctx context.Context, c *config.Cluster, host string) error {
+	return node.RedisAt(c, host).SetPriority(ctx, config.Eligible)
+}
+
+// Run tries the targets in order, because a rollout replaces the first unit last. The Sentinel of the last target executes the
+// failover: the executor records the new primary later than the other Sentinels, and clients tend to query the first. A rollout
+// or a drain may also stop the pod of the target or of the executor.
+//
+// The caller holds the handover lock, and logs the error. Nothing cancels a handover: it would leave writes paused and guarded.
+func (h *Handover) Run(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	// A Service that the operator created may route to a new pod only after Kubernetes marks the pod ready.
+	remaining := poll.Filter(h.targets, func(host string) bool { return !h.isNew(ctx, host) })
+	if len(remaining) == 0 {
+		remaining = h.targets
+	}
+	for {
+		if info, err := h.redis.Info(ctx, node.Replication); err != nil {
+			return fmt.Errorf("%s does not answer as the primary: %w", config.ShortName(h.source), err)
+		} else if !info.IsPrimary() {
+			return fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
+		}
+		target, executor := remaining[0], remaining[len(remaining)-1]
+		err := h.tryTarget(ctx, target, executor)
+		if err == nil || errors.Is(err, ErrOutcomeOpen) {
+			return err
+		}
+		// The source is still the primary but may stop, so every candidate in sync must be eligible again.
+		h.restorePriorities(ctx, config.Without(h.candidates, target), h.source)
+		if target == executor {
+			return err
+		}
+		slog.Warn("handover: this attempt has failed; trying again", "target", target, "error", err)
+		if h.noReplies > 0 {
+			h.tried = append(h.tried, executor)
+			remaining = remaining[:len(remaining)-1]
+		} else {
+			remaining = remaining[1:]
+		}
+	}
+}
+
+// isNew returns whether the Redis of a host has just started. No reply counts as yes.
+func (h *Handover) isNew(ctx context.Context, host string) bool {
+	info, _ := node.RedisAt(h.cluster, host).Info(ctx, node.General) // Without a reply the uptime is 0.
+	return info.Uptime < h.cluster.Limits.Ready
+}
+
+// tryTarget hands over to one replica. Any error but ErrOutcomeOpen guarantees that the source remains the primary.
+func (h *Handover) tryTarget(ctx context.Context, target, executor string) error {
+	c := h.cluster
+	sentinel := node.SentinelAt(c, executor)
+	slog.Info("handover: begins", "source", h.source, "target", target)
+	h.tried = append(h.tried, target)
+	savedGuard, guardErr := h.redis.Guard(ctx)
+	h.savedGuard, h.guarded = savedGuard, false
+	// The pause does not wait for a replica that does not reply.
+	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.withdraw(ctx, host) })
+	failure.Warn(h.limitGuard(ctx, target), "handover: the write guard of the target cannot be checked")
+	promotesOnly := func(s topology.Sentinel) error { return h.checkPromotesOnly(s, target) }
+	if err := h.waitForSentinel(ctx, sentinel, promotesOnly); err != nil {
+		return fmt.Errorf("the %s is not ready: %w", sentinel, err)
+	}
+	failure.Warn(h.redis.Set(ctx, config.PingSetting, noPing), "handover: the PINGs to the replicas cannot be stopped")
+	isDue := func(s topology.Sentinel) error { return h.checkDue(s, target) }
+	if err := h.waitForSentinel(ctx, sentinel, isDue); err != nil {
+		slog.Info("handover: no good moment for the failover; going on", "reason", err)
+		if err := h.askIfReady(ctx, sentinel, target); err != nil {
+			return h.abort(ctx, fmt.Errorf("the %s is not ready: %w", sentinel, err))
+		}
+	}
+
+	pausedAt := time.Now()
+	h.pauseWrites(ctx)
+	// On a slow machine the pause can expire before it is renewed, so the guard blocks writes too.
+	if h.guarded = guardErr == nil; h.guarded {
+		guardErr = h.redis.SetGuard(ctx, config.StartGuard)
+	}
+	if guardErr != nil {
+		return h.abort(ctx, fmt.Errorf("the write guard cannot be set: %w", guardErr))
+	}
+	if !poll.Until(c.Limits.Offsets, poll.Fast, func() bool { return h.haveCaughtUp(ctx, target, present) }) {
+		if _, err := h.checkCaughtUp(ctx, target); err != nil {
+			return h.abort(ctx, fmt.Errorf("%s did not catch up in time: %w", config.ShortName(target), err))
+		}
+	}
+	// Check again: a replica that has just started may have become eligible meanwhile, and may lack writes that the target has.
+	if err := h.askIfReady(ctx, sentinel, target); err != nil {
+		return h.abort(ctx, fmt.Errorf("the %s reports another state: %w", sentinel, err))
+	}
+	// Pods that are deleted together get their signals a moment apart.
+	if node.RedisAt(c, target).IsStopping(ctx) {
+		return h.abort(ctx, errStopping(target))
+	}
+	err := sentinel.FailOver(ctx)
+	if node.IsReplyOf(err, "NOGOODSLAVE") {
+		return h.abort(ctx, err)
+	}
+	// Sentinel may fail over even if it did not reply.
+	answer := "OK"
+	if err != nil {
+		answer = failure.RootCause(err).Error()
+	}
+	slog.Info("handover: a Sentinel was asked to fail over", "sentinel", executor, "target", target, "answer", answer)
+	chosen, isSettled := h.waitForOutcome(ctx, sentinel)
+	if !isSettled {
+		// The pause lasts until the failover ends or the pause expires. The promoted replica may accept writes by then, so no
+		// other replica is made eligible.
+		return fmt.Errorf("%w: the %s was asked to fail over to %s (%s), and has named no new primary within %s",
+			ErrOutcomeOpen, sentinel, config.ShortName(target), answer, config.SentinelWait)
+	}
+	if chosen == h.source {
+		return h.abort(ctx, fmt.Errorf("the %s gave up the failover", sentinel))
+	}
+	if h.redis.IsPrimary(ctx) {
+		failure.Warn(h.redis.Demote(ctx, chosen), "handover: the old primary cannot be demoted")
+	}
+	if h.redis.IsReplica(ctx) {
+		h.resumeWrites(ctx)
+	}
+	slog.Info("handover: done", "primary", chosen, "paused", time.Since(pausedAt).Round(time.Millisecond))
+
+	// A host that was tried earlier may be gone. If it is not, its own agent makes it eligible.
+	h.restorePriorities(ctx, config.Without(h.candidates, append(h.tried, chosen)...), chosen)
+	// Wait until Sentinel records the new primary, so that clients of the source find it before the source stops.
+	if !poll.Until(config.SentinelWait, poll.Fast, func() bool {
+		state, err := sentinel.State(ctx)
+		return err == nil && state.Recorded != h.source
+	}) {
+		slog.Warn("handover: the Sentinel has not recorded the new primary yet", "sentinel", executor)
+	}
+	return nil
+}
+
+// withdraw makes a replica ineligible, and returns whether it has confirmed that.
+func (h *Handover) withdraw(ctx context.Context, host string) bool {
+	err := node.RedisAt(h.cluster, host).SetPriority(ctx, config.NotEligible)
+	h.failures.Note(err, "handover: a replica cannot be made ineligible; going on", "replica", host)
+	return err == nil
+}
+
+// limitGuard lowers a write guard of the target that dates from before a scale-down.
+func (h *Handover) limitGuard(ctx context.Context, target string) error {
+	redis := node.RedisAt(h.cluster, target)
+	guard, err := redis.Guard(ctx)
+	if err != nil || guard <= h.cluster.MinReplicas {
+		return err
+	}
+	return redis.SetGuard(ctx, h.cluster.MinReplicas)
+}
+
+func (h *Handover) checkPromotesOnly(s topology.Sentinel, target string) error {
+	if !topology.PromotesOnly(h.cluster, s, target) {
+		return fmt.Errorf("it does not report %s as the only eligible replica", config.ShortName(target))
+	}
+	return nil
+}
+
+// checkReady returns why a Sentinel must not be asked to fail over to the target; nil if it may be.
+func (h *Handover) checkReady(s topology.Sentinel, target string) error {
+	if !s.IsSteady(h.source) {
+		return fmt.Errorf("it records the primary %s with the flags %v", config.ShortName(s.Recorded), s.Flags)
+	} else if s.Epoch != h.epoch {
+		return fmt.Errorf("it has epoch %d, not %d", s.Epoch, h.epoch)
+	}
+	return h.checkPromotesOnly(s, target)
+}
+
+// checkDue is checkReady for the best moment.
+func (h *Handover) checkDue(s topology.Sentinel, target string) error {
+	if err := h.checkReady(s, target); err != nil {
+		return err
+	}
+	if known, _ := s.Replica(target); known.InfoAgeMS < minInfoAgeMS || known.InfoAgeMS > maxInfoAgeMS {
+		return fmt.Errorf("its INFO of the target is %d ms old", known.InfoAgeMS)
+	}
+	return nil
+}
+
+func (h *Handover) askIfReady(ctx context.Context, sentinel node.Sentinel, target string) error {
+	state, err := sentinel.State(ctx)
+	if err != nil {
+		return err
+	}
+	return h.checkReady(state, target)
+}
+
+// waitForSentinel waits until a Sentinel passes a check, or returns the last reason why not. It gives up early if the Sentinel
+// stops replying, as when its pod stops too: each request may then take a second, and another Sentinel may be available.
+func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, check func(topology.Sentinel) error) (err error) {
+	h.noReplies = 0
+	poll.Until(config.SentinelWait, poll.Fast, func() bool {
+		var state topology.Sentinel
+		if state, err = sentinel.State(ctx); err != nil {
+			h.noReplies++
+			return h.noReplies >= maxNoReplies
+		}
+		h.noReplies = 0
+		err = check(state)
+		return err == nil
+	})
+	return err
+}
+
+// pauseWrites pauses writes on the source. The pause is too short for Sentinel to report the source as down.
+func (h *Handover) pauseWrites(ctx context.Context) {
+	h.failures.Note(h.redis.Do(ctx, node.Pause(h.cluster)), "handover: writes cannot be paused; the write guard refuses them")
+}
+
+func (h *Handover) abort(ctx context.Context, cause error) error {
+	h.resumeWrites(ctx)
+	return cause
+}
+
+// resumeWrites reverts the settings of the source. What fails here, the agent beside the source reverts later.
+func (h *Handover) resumeWrites(ctx context.Context) {
+	if h.guarded {
+		failure.Warn(h.redis.SetGuard(ctx, h.savedGuard), "handover: the write guard cannot be set back")
+	}
+	err := h.redis.Do(ctx, node.Unpause(), node.ConfigSet(config.PingSetting, config.PingSeconds))
+	failure.Warn(err, "handover: the pause cannot be ended")
+}
+
+// checkCaughtUp returns the replication offset of the source if the target has reached it, and an error otherwise.
+func (h *Handover) checkCaughtUp(ctx context.Context, target string) (offset int, err error) {
+	source, err := h.redis.Info(ctx, node.Replication)
+	if err != nil {
+		return 0, err
+	} else if !source.IsPrimary() {
+		return 0, fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
+	}
+	return source.Offset, h.checkOffset(ctx, target, source.Offset)
+}
+
+// checkOffset returns an error unless a replica is in sync with the source, at the given offset.
+func (h *Handover) checkOffset(ctx context.Context, host string, offset int) error {
+	info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
+	switch {
+	case err != nil:
+		return err
+	case !info.Follows(h.source):
+		return errors.New("it is not in sync")
+	case offset == 0 || info.ReplicaOffset != offset:
+		return fmt.Errorf("it is at offset %d, and the primary at %d", info.ReplicaOffset, offset)
+	}
+	return nil
+}
+
+// haveCaughtUp returns whether the target and the other replicas have all writes: a replica that has just synced may become
+// eligible at the last moment. It skips earlier targets, which may be gone: the pause would expire during the wait.
+func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []string) bool {
+	h.pauseWrites(ctx)
+	offset, err := h.checkCaughtUp(ctx, target)
+	if err != nil {
+		return false
+	}
+	lags := func(host string) bool {
+		info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
+		return err == nil && info.Follows(h.source) && h.checkOffset(ctx, host, offset) != nil
+	}
+	return !slices.Contains(poll.All(config.Without(others, h.tried...), lags), true)
+}
+
+// waitForOutcome returns the host that the Sentinel promoted, or the source if it aborted. The promoted host is the target,
+// unless another replica became eligible at the last moment.
+func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (primary string, isSettled bool) {
+	isSettled = poll.Until(config.SentinelWait, poll.Fast, func() bool {
+		// Renew the pause on every poll, so that it lasts on a slow machine.
+		h.pauseWrites(ctx)
+		state, err := sentinel.State(ctx)
+		h.failures.Note(err, "handover: the Sentinel does not tell the outcome")
+		chosen, hasChosen := state.Chosen()
+		if hasChosen && (chosen == h.source || node.RedisAt(h.cluster, chosen).IsPrimary(ctx)) {
+			primary = chosen
+			return true
+		}
+		// The Sentinel of the source may have demoted it already.
+		source, err := h.redis.Info(ctx, node.Replication)
+		primary = source.PrimaryHost
+		return err == nil && source.IsReplica()
+	})
+	return primary, isSettled
+}
+
+// restorePriorities makes replicas eligible again once they follow the primary, which may be the next node to fail. It retries,
+// because Sentinel closes connections when it reconfigures a replica, and the reply may be lost.
+func (h *Handover) restorePriorities(ctx context.Context, hosts []string, primary string) {
+	poll.Each(hosts, func(host string) {
+		err := poll.Retry(h.cluster.Limits.Sync, poll.Fast, func() error { return h.restorePriority(ctx, host, primary) })
+		failure.Warn(err, "handover: a replica is not eligible again yet; its own agent sees to that", "replica", host)
+	})
+}
+
+func (h *Handover) restorePriority(ctx context.Context, host, primary string) error {
+	redis := node.RedisAt(h.cluster, host)
+	info, err := redis.Info(ctx, node.DefaultSections)
+	switch {
+	case err != nil:
+		return err
+	case !info.Follows(primary):
+		return fmt.Errorf("it is not in sync with %s", config.ShortName(primary))
+	case !info.IsPersisted(h.cluster):
+		return errors.New("its append-only file lacks data")
+	}
+	return redis.SetPriority(ctx, config.Eligible)
+}

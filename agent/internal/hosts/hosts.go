@@ -1,0 +1,79 @@
+// Package hosts reads and writes the lines of the peers in /etc/hosts.
+package hosts
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"slices"
+	"strings"
+)
+
+const (
+	file = "/etc/hosts"
+	mark = "# redis-k8s"
+)
+
+// Address returns the address that Write has written for a host. An IP address is its own.
+func Address(host string) (address string, isKnown bool) {
+	if net.ParseIP(host) != nil {
+		return host, true
+	}
+	peers, _, err := Read(host)
+	address, isKnown = peers[host]
+	return address, isKnown && err == nil
+}
+
+// Read returns the addresses that Write has written, by host, and those that Kubernetes has written for this pod: one, or two
+// in a dual-stack cluster.
+func Read(ownHost string) (peers map[string]string, ownAddresses []string, err error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, nil, err
+	}
+	peers = map[string]string{}
+	for line := range strings.Lines(string(text)) {
+		words := strings.Fields(line)
+		if len(words) < 2 {
+			continue
+		}
+		if strings.Contains(line, mark) {
+			peers[words[1]] = words[0]
+		} else if slices.Contains(words[1:], ownHost) {
+			ownAddresses = append(ownAddresses, words[0])
+		}
+	}
+	return peers, ownAddresses, nil
+}
+
+// Write writes the peers after the other lines of /etc/hosts. Kubernetes mounts the file into all containers of the pod,
+// so it cannot be replaced by a rename. It is never truncated, so the other lines are always present, even on a full disk.
+func Write(peers map[string]string) error {
+	before, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	others := slices.DeleteFunc(strings.Split(string(before), "\n"), func(line string) bool {
+		return strings.Contains(line, mark)
+	})
+	text := strings.TrimRight(strings.Join(others, "\n"), "\n") + "\n"
+	if text == "\n" {
+		// Kubernetes empties and rewrites the file whenever a container starts.
+		return nil
+	}
+	for _, host := range slices.Sorted(maps.Keys(peers)) {
+		text += fmt.Sprintf("%s %s %s\n", peers[host], host, mark)
+	}
+	text += strings.Repeat("\n", max(0, len(before)-len(text)))
+	if text == string(before) {
+		return nil
+	}
+	open, err := os.OpenFile(file, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = open.WriteString(text)
+	return errors.Join(err, open.Close())
+}

@@ -1,0 +1,58 @@
+// Package image finds out what the container offers: a server, a user and memory.
+package image
+
+import (
+	"os"
+	"os/exec"
+	"os/user"
+	"strconv"
+	"strings"
+)
+
+// Image describes a container image to the charm.
+type Image struct {
+	Server  string   `json:"server"`
+	User    string   `json:"user"`
+	Group   string   `json:"group"`
+	Memory  int64    `json:"memory"` // limit in bytes; 0: none
+	Missing []string `json:"missing"`
+}
+
+// Inspect describes this container.
+func Inspect() Image {
+	image := Image{Memory: MemoryLimit(), Missing: []string{}}
+	for _, name := range []string{"valkey-server", "redis-server"} {
+		if _, err := exec.LookPath(name); err == nil {
+			image.Server = name
+		}
+	}
+	for _, name := range []string{"_daemon_", "valkey", "redis"} {
+		if found, err := user.Lookup(name); err == nil {
+			if group, err := user.LookupGroupId(found.Gid); err == nil {
+				image.User, image.Group = name, group.Name
+			}
+		}
+	}
+	if image.Server == "" {
+		image.Missing = append(image.Missing, "redis-server or valkey-server")
+	}
+	if image.User == "" {
+		image.Missing = append(image.Missing, "user redis, valkey or _daemon_")
+	}
+	return image
+}
+
+// MemoryLimit returns the container's memory limit in bytes, from cgroup v2 or v1; 0: no limit.
+func MemoryLimit() int64 {
+	for _, name := range []string{"memory.max", "memory/memory.limit_in_bytes"} {
+		text, err := os.ReadFile("/sys/fs/cgroup/" + name)
+		if err != nil {
+			continue // The file of the other version.
+		}
+		limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+		if err == nil && limit < 1<<60 {
+			return limit
+		}
+	}
+	return 0
+}

@@ -1,0 +1,58 @@
+// Package metrics serves the metrics of the local Redis and Sentinel to Prometheus.
+package metrics
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"os"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/oliver006/redis_exporter/exporter"
+
+	"pod-agent/internal/config"
+)
+
+// Serve exits the process when the charm changes its settings; Pebble starts it again.
+func Serve(cluster *config.Cluster) error {
+	m, passwords := cluster.Metrics, map[string]string{}
+	for _, address := range append([]string{m.Address}, m.Sentinels...) {
+		passwords[strings.Replace(address, "//", "//"+m.User+"@", 1)] = m.Password
+	}
+	go func() {
+		for reflect.DeepEqual(cluster.Reload().Metrics, m) {
+			time.Sleep(500 * time.Millisecond)
+		}
+		slog.Info("metrics: the settings have changed; starting anew")
+		os.Exit(0)
+	}()
+	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
+		User: m.User,
+		// Passwords are per address, so a scrape of any other target sends none.
+		PasswordMap: passwords,
+		Namespace:   "redis",
+		// The exporter must not read the configuration, which contains passwords.
+		ConfigCommandName:            "-",
+		CaCertFile:                   m.Serves.Authorities,
+		SkipTLSVerification:          m.SkipNames,
+		ConnectionTimeouts:           15 * time.Second,
+		MetricsPath:                  "/metrics",
+		SetClientName:                true,
+		ExcludeCommandlogMetrics:     true,
+		InclMetricsForEmptyDatabases: true,
+	})
+	if err != nil {
+		return fmt.Errorf("set up the exporter: %w", err)
+	}
+	server := http.Server{Addr: m.Listen, Handler: handler, ReadHeaderTimeout: 10 * time.Second}
+	if m.Serves.Cert == "" {
+		return server.ListenAndServe()
+	}
+	server.TLSConfig, err = handler.CreateServerTLSConfig(m.Serves.Cert, m.Serves.Key, "", "TLS1.2")
+	if err != nil {
+		return fmt.Errorf("load the certificate: %w", err)
+	}
+	return server.ListenAndServeTLS("", "")
+}

@@ -1,0 +1,66 @@
+// Package poll asks again and again, or asks many hosts at once.
+package poll
+
+import (
+	"sync"
+	"time"
+)
+
+// Pauses between two checks.
+const (
+	// Fast is for a wait during which clients may be held.
+	Fast = 20 * time.Millisecond
+	// Short and Long are for a server that does not serve yet, or is about to change.
+	Short, Long = 100 * time.Millisecond, 200 * time.Millisecond
+)
+
+// Until repeats check until it returns true, and returns false if limit passes first.
+func Until(limit, pause time.Duration, check func() bool) bool {
+	deadline := time.Now().Add(limit)
+	for !check() {
+		if time.Now().After(deadline) {
+			return false
+		}
+		time.Sleep(pause)
+	}
+	return true
+}
+
+// Retry repeats attempt until it succeeds, and returns its last error if limit passes first.
+func Retry(limit, pause time.Duration, attempt func() error) (err error) {
+	Until(limit, pause, func() bool {
+		err = attempt()
+		return err == nil
+	})
+	return err
+}
+
+// All calls ask for all hosts concurrently and returns the results in the order of hosts.
+func All[T any](hosts []string, ask func(host string) T) []T {
+	answers := make([]T, len(hosts))
+	var group sync.WaitGroup
+	for i, host := range hosts {
+		group.Go(func() { answers[i] = ask(host) })
+	}
+	group.Wait()
+	return answers
+}
+
+// Each calls do for all hosts concurrently and waits for them.
+func Each(hosts []string, do func(host string)) {
+	var group sync.WaitGroup
+	for _, host := range hosts {
+		group.Go(func() { do(host) })
+	}
+	group.Wait()
+}
+
+// Filter calls matches for all hosts concurrently and returns, in their order, those that match.
+func Filter(hosts []string, matches func(host string) bool) (found []string) {
+	for i, isMatch := range All(hosts, matches) {
+		if isMatch {
+			found = append(found, hosts[i])
+		}
+	}
+	return found
+}

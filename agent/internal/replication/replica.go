@@ -1,0 +1,141 @@
+// Package replication speaks the part of Redis' replication protocol that transfers an RDB file, as a replica and as a primary.
+package replication
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+	"pod-agent/internal/node"
+)
+
+// Fetch requests a full sync from a Redis and writes the RDB file. valkeyVersion is that of the file's reader; "" for Redis.
+func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer, valkeyVersion string) error {
+	ctx, cancel := context.WithTimeout(ctx, c.Limits.Patient)
+	defer cancel()
+	connection, err := from.Dial(ctx)
+	if err != nil {
+		return err
+	}
+	defer files.Release(connection)
+	timed := timedConnection{connection, c.Limits.Patient}
+	primary := primaryLink{timed, bufio.NewReaderSize(timed, 64<<10)}
+	for _, words := range [][]string{
+		{"AUTH", c.User, c.Password},
+		{"REPLCONF", "listening-port", strconv.Itoa(config.DumpPort)},
+		{"REPLCONF", "capa", "eof"},
+		// Redis buffers no later writes for this connection.
+		{"REPLCONF", "rdb-only", "1"},
+	} {
+		if _, err := primary.ask(words...); err != nil {
+			return err
+		}
+	}
+	if valkeyVersion != "" {
+		// Without it Valkey 9 sends the format of Valkey 7, and fails at a value which that format lacks. Servers that do not
+		// know the option have only one format.
+		if _, err := primary.ask("REPLCONF", "version", valkeyVersion); err != nil && !errors.As(err, new(errorReply)) {
+			return err
+		}
+	}
+	size, err := primary.ask("SYNC")
+	if err != nil {
+		return err
+	}
+	if marker, isMarker := strings.CutPrefix(size, "$EOF:"); isMarker {
+		return copyUntil(to, primary.replies, []byte(marker))
+	}
+	length, err := strconv.ParseInt(strings.TrimPrefix(size, "$"), 10, 64)
+	if err != nil {
+		return fmt.Errorf("read the size of the copy: %w", err)
+	}
+	_, err = io.CopyN(to, primary.replies, length)
+	return err
+}
+
+// primaryLink is the connection of a replica.
+type primaryLink struct {
+	commands io.Writer
+	replies  *bufio.Reader
+}
+
+// ask sends a command and returns the first line of the reply. An error names only the first word, because AUTH has a password.
+func (l primaryLink) ask(words ...string) (string, error) {
+	command := fmt.Sprintf("*%d\r\n", len(words))
+	for _, word := range words {
+		command += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
+	}
+	if _, err := io.WriteString(l.commands, command); err != nil {
+		return "", fmt.Errorf("%s: %w", words[0], err)
+	}
+	// Redis sends empty lines until the transfer begins.
+	for {
+		line, err := l.replies.ReadString('\n')
+		line = strings.TrimSpace(line)
+		if refusal, isRefusal := strings.CutPrefix(line, "-"); isRefusal {
+			err = errorReply(refusal)
+		}
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", words[0], err)
+		} else if line != "" {
+			return line, nil
+		}
+	}
+}
+
+// errorReply is the reply of a Redis that refuses a command.
+type errorReply string
+
+func (e errorReply) Error() string { return string(e) }
+
+// timedConnection fails a read or a write that takes longer than limit.
+type timedConnection struct {
+	connection net.Conn
+	limit      time.Duration
+}
+
+func (t timedConnection) Read(block []byte) (int, error) {
+	if err := t.connection.SetDeadline(time.Now().Add(t.limit)); err != nil {
+		return 0, err
+	}
+	return t.connection.Read(block)
+}
+
+func (t timedConnection) Write(block []byte) (int, error) {
+	if err := t.connection.SetDeadline(time.Now().Add(t.limit)); err != nil {
+		return 0, err
+	}
+	return t.connection.Write(block)
+}
+
+// copyUntil copies everything before the marker that ends the source.
+func copyUntil(to io.Writer, from io.Reader, marker []byte) error {
+	block, kept := make([]byte, 256<<10), 0
+	for {
+		read, err := from.Read(block[kept:])
+		end := kept + read
+		if bytes.HasSuffix(block[:end], marker) {
+			_, err := to.Write(block[:end-len(marker)])
+			return err
+		} else if err == io.EOF {
+			return io.ErrUnexpectedEOF
+		} else if err != nil {
+			return err
+		}
+		// The marker may span two reads.
+		kept = min(end, len(marker))
+		if _, err := to.Write(block[:end-kept]); err != nil {
+			return err
+		}
+		copy(block, block[end-kept:end])
+	}
+}

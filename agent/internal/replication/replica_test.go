@@ -1,0 +1,36 @@
+package replication
+
+import (
+	"bytes"
+	"io"
+	"strings"
+	"testing"
+	"testing/iotest"
+)
+
+func TestCopyUntilEndsAtTheMarker(t *testing.T) {
+	marker := strings.Repeat("0123456789", 4)
+	// The data may contain a prefix of the marker, or the whole marker anywhere but at the end of a read.
+	data := strings.Repeat("some data 0123456789 ", 30_000)
+	sources := map[string]io.Reader{
+		"at once":   strings.NewReader(data + marker),
+		"by a byte": iotest.OneByteReader(strings.NewReader(data[:500] + marker)),
+		"by halves": iotest.HalfReader(strings.NewReader(data + marker)),
+	}
+	for name, source := range sources {
+		var copied bytes.Buffer
+		if err := copyUntil(&copied, source, []byte(marker)); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		if !strings.HasPrefix(data, copied.String()) || copied.Len() != len(data) && copied.Len() != 500 {
+			t.Errorf("%s: %d bytes", name, copied.Len())
+		}
+	}
+}
+
+func TestCopyUntilFailsIfTheSourceEndsEarly(t *testing.T) {
+	err := copyUntil(io.Discard, strings.NewReader("half of the data"), []byte("marker"))
+	if err != io.ErrUnexpectedEOF {
+		t.Error(err)
+	}
+}

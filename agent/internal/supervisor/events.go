@@ -1,0 +1,139 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
+	"pod-agent/internal/files"
+	"pod-agent/internal/guard"
+	"pod-agent/internal/node"
+	"pod-agent/internal/poll"
+	"pod-agent/internal/wake"
+)
+
+// Sentinel calls these two as scripts, and their lines appear in its log. They never fail, because Sentinel would repeat the call
+// 30 s later, when the arguments may be out of date.
+
+// OnEvent is Sentinel's notification-script.
+func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
+	switch kind {
+	case "+elected-leader":
+		// This Sentinel leads the failover. The event text is: "master", name, host, port.
+		if about := strings.Fields(text); len(about) > 2 {
+			guardDuringFailover(ctx, c, about[2])
+		}
+	case "+sdown", "-sdown":
+		wake.Charm(wake.Soon)
+		failure.Warn(guard.RelaxOwn(ctx, c), "write guard: it cannot be lowered")
+	case "+odown", "-odown":
+		wake.Charm(wake.Soon)
+	case "+try-failover":
+		failure.Warn(recordLastReply(ctx, c), "failover: its start cannot be recorded")
+	case "+promoted-slave":
+		failure.Warn(recordFailover(), "failover: its duration cannot be recorded")
+	case "+failover-end", "+reboot":
+		wake.Charm(wake.Now)
+	default:
+		if reason, isAbort := strings.CutPrefix(kind, "-failover-abort-"); isAbort {
+			wake.Charm(wake.Now)
+			slog.Warn("failover: this Sentinel has given up", "reason", reason)
+		}
+	}
+}
+
+// guardDuringFailover makes the old primary refuse writes from its first reply until it is a replica or the failover is aborted.
+// Otherwise a primary that was only stalled would resume, and acknowledge writes that are then lost.
+func guardDuringFailover(ctx context.Context, c *config.Cluster, host string) {
+	primary := node.RedisAt(c, host)
+	before, err := primary.SwapGuard(ctx, config.FailoverGuard)
+	if err != nil {
+		slog.Info("failover: the old primary is not reached, and gets no write guard", "error", err)
+		return
+	}
+	after := before
+	// A primary that has just restarted or hands over already refuses writes, and the agent that set that guard lifts it.
+	if before != config.StartGuard {
+		slog.Info("failover: the old primary answers, and refuses writes until the failover ends", "host", host)
+		after = c.MinReplicas
+		poll.Until(20*time.Second, poll.Short, func() bool {
+			if primary.IsReplica(ctx) {
+				return true
+			}
+			state, err := node.LocalSentinel(c).State(ctx)
+			return err == nil && state.IsSteady(host)
+		})
+	}
+	now, err := primary.Guard(ctx)
+	if err == nil && now == config.FailoverGuard {
+		err = primary.SetGuard(ctx, after)
+	}
+	failure.Warn(err, "failover: the write guard of the old primary cannot be set back; its own agent sees to that")
+	// The guard may have been below MinReplicas before the failover.
+	if primary.IsPrimary(ctx) && !primary.IsLocked(ctx) {
+		failure.Warn(guard.Relax(ctx, c, host), "write guard: that of the primary cannot be lowered")
+	}
+}
+
+// A failover is timed from the old primary's last reply until the promotion. The leading Sentinel reports the two in separate
+// script calls, so this file keeps the start time.
+const failoverSinceFile = config.LiveDir + "failover-since"
+
+func recordLastReply(ctx context.Context, c *config.Cluster) error {
+	state, err := node.LocalSentinel(c).State(ctx)
+	if err != nil {
+		return err
+	}
+	sinceMS := time.Now().UnixMilli() - int64(state.PongAgeMS)
+	return files.WriteAtomic(failoverSinceFile, strconv.FormatInt(sinceMS, 10))
+}
+
+func recordFailover() error {
+	text, err := os.ReadFile(failoverSinceFile)
+	if err != nil {
+		return err
+	}
+	sinceMS, err := strconv.ParseInt(string(text), 10, 64)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", failoverSinceFile, err)
+	}
+	nowMS := time.Now().UnixMilli()
+	slog.Info("failover: a replica is promoted", "since_last_reply", time.Duration(nowMS-sinceMS)*time.Millisecond)
+	return files.WriteAtomic(config.FailoverReport, fmt.Sprintf("%d %d\n", nowMS/1000, nowMS-sinceMS))
+}
+
+// OnSwitch is Sentinel's client-reconfig-script, called when the primary has changed.
+func OnSwitch(ctx context.Context, c *config.Cluster, oldPrimary, primary string) {
+	if oldPrimary == primary {
+		return
+	}
+	if oldPrimary == c.Host && node.LocalSentinel(c).Advertises(ctx, primary) {
+		failure.Warn(demoteOwn(ctx, c, primary), "failover: the local Redis is replaced, and cannot be demoted")
+	}
+	wake.Charm(wake.Now)
+	slog.Info("failover: the primary has changed", "from", oldPrimary, "to", primary)
+}
+
+// demoteOwn makes the local Redis follow its successor. With two primaries, the acknowledged writes of one are lost, and a hook
+// would demote the old primary much later.
+func demoteOwn(ctx context.Context, c *config.Cluster, primary string) (err error) {
+	patient := *c
+	patient.Limits.Answer *= 2
+	own := node.LocalRedis(&patient)
+	if own.IsPrimary(ctx) && c.IsUnit(primary) {
+		err = own.StepDown(ctx, primary)
+	} else if own.IsPrimary(ctx) {
+		// It stays eligible: the outside Redis is about to be replaced, and this one has the most data.
+		err = own.Demote(ctx, primary)
+	}
+	if own.IsReplica(ctx) {
+		err = failure.Join(err, own.Do(ctx, node.Unpause()))
+	}
+	return err
+}

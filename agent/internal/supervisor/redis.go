@@ -1,0 +1,116 @@
+// Package supervisor runs the Redis and the Sentinel of this pod: it starts each in the right state, watches it, and stops it.
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime"
+	"syscall"
+	"time"
+
+	"pod-agent/internal/backup"
+	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
+	"pod-agent/internal/files"
+	"pod-agent/internal/node"
+	"pod-agent/internal/topology"
+	"pod-agent/internal/volume"
+)
+
+// RunRedis starts Redis in its role, and again whenever it exits, until ctx is done.
+func RunRedis(ctx context.Context, cluster *config.Cluster) error {
+	// A stopping pod has requests of its own to send.
+	stopped := ctx.Done()
+	ctx = context.WithoutCancel(ctx)
+	syscall.Umask(0o077)
+	// The kernel kills Redis when the thread that started it exits, so Redis never runs without the agent.
+	runtime.LockOSThread()
+	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.EndedReport)
+	go backup.ConcludeKilledRestores(ctx, cluster)
+	s := &start{cluster: cluster}
+	// The first start in a pod happens during a hook, which checks the result itself.
+	wakesCharm := files.Exists(config.RedisConf)
+	pause := time.Duration(0)
+	for {
+		volume.RemoveStaleFiles()
+		if err := volume.ExposeLostManifest(); err != nil {
+			return fmt.Errorf("the append-only file has no manifest: %w", err)
+		}
+		role, isReady := s.waitForRole(ctx, stopped)
+		if !isReady {
+			return nil
+		}
+		redis, err := launch(s.cluster, config.RedisConf)
+		if err != nil {
+			return err
+		}
+		w := &watch{cluster: s.cluster, redis: redis, role: role, wakesCharm: wakesCharm}
+		wakesCharm = true
+		go w.run(ctx)
+		go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
+		go closeRefusedWriters(ctx, redis, s.cluster)
+		go maintainAOF(ctx, redis)
+		select {
+		case <-stopped:
+			shutDown(ctx, s.cluster, redis)
+			return nil
+		case <-redis.exited:
+		}
+		slog.Warn("watch: Redis has ended, and is started again", "status", redis.exitStatus())
+		s = &start{cluster: s.cluster, isSlow: w.isSlow.Load()}
+		if w.hasLoaded.Load() && time.Since(redis.started) > time.Second {
+			pause = 0
+			continue
+		}
+		if !w.hasLoaded.Load() {
+			s.crashed = redis
+			if pause > 0 {
+				// Redis has failed more than once in a row.
+				failure.Warn(files.WriteAtomic(config.EndedReport, redis.lastLogLine()), "watch: the charm cannot be told why")
+			}
+		}
+		pause = min(2*pause+100*time.Millisecond, 5*time.Second)
+		select {
+		case <-stopped:
+			return nil
+		case <-time.After(pause):
+		}
+	}
+}
+
+// syncedFile has the run ID of the last Redis of this pod that had the data.
+const syncedFile = config.LiveDir + "synced"
+
+// CheckReady returns an error unless the local Redis has the data. A replica that loses its primary still has them, so its pod
+// stays ready for the next primary. The run ID restricts this to the process that was in sync.
+func CheckReady(ctx context.Context, c *config.Cluster) error {
+	info, err := node.LocalRedis(c).Info(ctx, node.DefaultSections)
+	if err != nil {
+		return fmt.Errorf("Redis gives no answer: %w", err)
+	}
+	synced, err := files.ReadIfExists(syncedFile)
+	wasInSync := err == nil && synced != "" && synced == info.RunID
+	switch progress := info.Progress(); {
+	case wasInSync && (progress == topology.HasData || progress == topology.Waits):
+		return nil
+	case progress == topology.HasData:
+		return files.WriteAtomic(syncedFile, info.RunID)
+	case progress == topology.Loads:
+		return errors.New("Redis loads its data")
+	case progress == topology.Copies:
+		return errors.New("Redis copies its data")
+	}
+	return errors.New("Redis waits for its data")
+}
+
+// requestFailover asks the Sentinel of a host to fail over. It logs a request that is accepted, and a lasting refusal once.
+func requestFailover(ctx context.Context, c *config.Cluster, host, why string, failures *failure.Log) (isAccepted bool) {
+	err := node.SentinelAt(c, host).FailOver(ctx)
+	failures.Note(err, why+"; a Sentinel does not fail over", "sentinel", host)
+	if err == nil {
+		slog.Info(why+"; a Sentinel was asked to fail over", "sentinel", host, "answer", "OK")
+	}
+	return err == nil
+}

@@ -1,0 +1,81 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
+	"pod-agent/internal/files"
+	"pod-agent/internal/hosts"
+	"pod-agent/internal/node"
+	"pod-agent/internal/poll"
+	"pod-agent/internal/wake"
+)
+
+// RunSentinel runs Sentinel until it exits, or until ctx is done and the local Redis has exited.
+func RunSentinel(ctx context.Context, c *config.Cluster) error {
+	stopped := ctx.Done()
+	ctx = context.WithoutCancel(ctx)
+	syscall.Umask(0o077)
+	runtime.LockOSThread()
+	// Sentinel resolves its peers at startup, and each unknown name may block it for seconds.
+	poll.Until(3*time.Second, poll.Short, func() bool { return hasNames(c) })
+	conf, err := writeSentinelConf(c)
+	if err != nil {
+		return fmt.Errorf("configure Sentinel: %w", err)
+	}
+	// The first start in a pod happens during a hook, which checks the result itself.
+	wakesCharm := files.Exists(config.SentinelServes)
+	if err := files.WriteAtomic(config.SentinelServes, c.Sentinel.Text+"\n"); err != nil {
+		return fmt.Errorf("record the certificate of Sentinel: %w", err)
+	}
+	sentinel, err := launch(c, conf, append([]string{"--sentinel"}, sentinelOptions(c)...)...)
+	if err != nil {
+		return err
+	}
+	go limitClients(ctx, sentinel, func(c *config.Cluster) node.Server { return node.LocalSentinel(c).Server })
+	if wakesCharm {
+		// A restart resets the SENTINEL DEBUG settings, and the charm sets them again.
+		wake.Charm(wake.Soon)
+	}
+	select {
+	case <-sentinel.exited:
+		// Pebble restarts the service.
+		return failure.Join(fmt.Errorf("Sentinel has ended: %s", sentinel.exitStatus()), dropRefusedLine(sentinel.lines()))
+	case <-stopped:
+	}
+	// While the local Redis delays its exit, clients still need Sentinel, and Sentinel records which replicas have withdrawn.
+	for node.LocalRedis(c).DelaysExit(ctx) {
+		time.Sleep(poll.Short)
+	}
+	sentinel.stop()
+	return nil
+}
+
+// hasNames returns whether every peer has a line in /etc/hosts. IP addresses need none.
+func hasNames(c *config.Cluster) bool {
+	return !slices.ContainsFunc(c.Others(c.Host), func(host string) bool {
+		_, isKnown := hosts.Address(host)
+		return !isKnown
+	})
+}
+
+func sentinelOptions(c *config.Cluster) []string {
+	port := strconv.Itoa(c.SentinelPort)
+	if c.Sentinel.Cert != "" {
+		return []string{
+			"--port", "0", "--tls-port", port, "--tls-replication", "yes", "--tls-auth-clients", "no",
+			"--tls-cert-file", c.Sentinel.Cert, "--tls-key-file", c.Sentinel.Key, "--tls-ca-cert-file", c.Sentinel.Authorities,
+		}
+	}
+	if c.TLS == config.TLSNever {
+		return nil
+	}
+	return []string{"--port", port, "--tls-port", "0", "--tls-replication", "no"}
+}

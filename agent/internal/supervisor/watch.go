@@ -1,0 +1,174 @@
+package supervisor
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
+	"pod-agent/internal/files"
+	"pod-agent/internal/node"
+	"pod-agent/internal/poll"
+	"pod-agent/internal/topology"
+	"pod-agent/internal/wake"
+)
+
+// watch supervises one Redis process. Until Redis serves, watch makes a replica eligible once it is in sync, requests a failover
+// from a primary that loads slowly, lifts the write guard of a restarted primary once no Sentinel reports it down, and turns on
+// the append-only file if Redis started without it. After that, watch reverts the settings of an interrupted handover, guards a
+// primary that is cut off or cannot write to its volume, kills one that is stalled and replaced, and adjusts the write guard to
+// the number of units. The checks for each role are in watch_primary.go and watch_replica.go.
+type watch struct {
+	cluster    *config.Cluster
+	redis      *process
+	role       role
+	wakesCharm bool // wake the charm when Redis begins to serve
+	failures   failure.Log
+
+	hasLoaded atomic.Bool // Redis did not exit because of its data
+	isSlow    atomic.Bool // Redis was replaced as primary because it loads slowly
+
+	serves              bool
+	wasPrimary          bool      // at its last reply
+	aofComplete         bool      // the append-only file has been complete since the last sync
+	lastDown            time.Time // when the Sentinels last had no valid reply: at the start, in a cut, or with a failing volume
+	hasClosedLinks      bool      // the replicas are silent, and their links were closed once
+	reachedSince        time.Time // since when most Sentinels get replies from Redis
+	lastFailoverRequest time.Time
+	outsiders           []string // the outside replicas that were last reported
+	relaxed             bool
+	noPrimarySince      time.Time
+	behindSince         time.Time // since when Redis is out of sync with a serving primary
+
+	restoring bool // Redis has synced from a backup and accepted no write since
+	transfer  transfer
+}
+
+const (
+	// After loadSampleTime, watch estimates the remaining load time. Above slowLoadTime, promoting a replica is faster.
+	loadSampleTime = 400 * time.Millisecond
+	slowLoadTime   = 2 * time.Second
+)
+
+func (w *watch) run(ctx context.Context) {
+	w.lastDown = w.redis.started
+	for w.redis.isRunning() {
+		w.cluster = w.cluster.Reload()
+		pause, serves := w.step(ctx)
+		if serves && !w.serves {
+			files.Discard(config.EndedReport)
+			if w.wakesCharm {
+				wake.Charm(wake.Now)
+			}
+		}
+		if serves {
+			w.serves, w.restoring = true, false
+			// A hook may have written the permit just after the start. It must not apply to the next start.
+			files.Discard(config.EmptyPrimaryPermit)
+		}
+		time.Sleep(pause)
+	}
+}
+
+func (w *watch) own() node.Redis { return node.LocalRedis(w.cluster) }
+
+// succeeded takes the result of a request that a later step repeats if need be, and logs a lasting failure once.
+func (w *watch) succeeded(err error, message string, fields ...any) bool {
+	w.failures.Note(err, message, fields...)
+	return err == nil
+}
+
+// step runs one check. It returns the delay until the next, and whether Redis serves with the right settings.
+func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
+	if w.serves && w.cluster.Limits.Tend == 0 {
+		return poll.Long, true
+	}
+	info, err := w.own().Info(ctx, node.DefaultSections)
+	// Redis refuses connections just after its start, and RunRedis logs its exit.
+	if !node.IsRefused(err) {
+		w.failures.Note(err, "watch: Redis does not answer")
+	}
+	if err != nil {
+		if node.IsTimeout(err) || node.IsReplyOf(err, "BUSY") {
+			w.killIfReplaced(ctx)
+		}
+		w.transfer = transfer{}
+		return poll.Long, false
+	}
+	w.wasPrimary = info.IsPrimary()
+	if info.FollowsBackup() {
+		w.endTransfer(ctx, info)
+		return poll.Short, false
+	}
+	w.transfer = transfer{}
+	if !w.succeeded(w.allowReadsAfterSync(ctx, info), "watch: this replica has the data, but still refuses reads") {
+		return poll.Short, false
+	}
+	switch {
+	case info.Loading:
+		// A primary that was already replaced is loading the data of its full sync.
+		if w.role.guarded && info.IsPrimary() && w.loadsSlowly(info) {
+			w.yieldToReplica(ctx)
+		}
+	case info.IsPrimary():
+		return w.stepPrimary(ctx, info)
+	case info.IsReplica() && !w.cluster.IsUnit(info.PrimaryHost):
+		w.hasLoaded.Store(true)
+		w.tendReplica(ctx, info)
+		w.leaveOutsider(ctx, info)
+	case info.IsReplica():
+		w.hasLoaded.Store(true)
+		if w.tendReplica(ctx, info) {
+			return w.cluster.Limits.Tend, true
+		}
+	}
+	return poll.Long, false
+}
+
+// restart stops Redis; RunRedis then decides its role again.
+func (w *watch) restart(why string) {
+	slog.Warn("guarded start: " + why + "; starting anew")
+	w.hasLoaded.Store(true)
+	w.redis.stop()
+}
+
+// ensureAOF turns on the append-only file if persistence requires it, and returns whether the file has all data.
+func (w *watch) ensureAOF(ctx context.Context, info topology.Info) bool {
+	if w.cluster.Persists() && !info.AOFEnabled {
+		w.aofComplete = false
+		w.failures.Note(w.own().Set(ctx, "appendonly", "yes"), "watch: the append-only file cannot be turned on")
+		return false
+	}
+	w.aofComplete = w.aofComplete || info.IsPersisted(w.cluster)
+	return w.aofComplete
+}
+
+// loadsSlowly estimates from the progress so far whether promoting a replica is faster than loading the rest.
+func (w *watch) loadsSlowly(info topology.Info) bool {
+	took, done := time.Since(w.redis.started), time.Duration(info.LoadedPercent)
+	return took >= loadSampleTime && info.HasLoadedPercent && took*(100-done) > slowLoadTime*done
+}
+
+// yieldToReplica asks a Sentinel to promote a replica in place of this loading Redis. That is safe, because the primary refuses
+// writes until most Sentinels have reached it. Sentinel rejects the request if no replica is eligible.
+func (w *watch) yieldToReplica(ctx context.Context) {
+	c := w.cluster
+	sentinels := node.AskSentinels(ctx, c, c.Peers)
+	if named, isNamed := topology.MajorityPrimary(c.Peers, sentinels); isNamed && named != c.Host {
+		w.isSlow.Store(true)
+		w.restart("another node is primary, and this one would load for long")
+		return
+	}
+	isOpen := slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool {
+		return s.Advertised != c.Host || s.IsFailingOver() || s.ReportsDown()
+	})
+	able := topology.HostsWithLatestEpoch(c, sentinels)
+	if isOpen || len(able) == 0 || time.Since(w.lastFailoverRequest) < topology.FailoverRetry {
+		return
+	}
+	w.lastFailoverRequest = time.Now()
+	requestFailover(ctx, c, able[0], "guarded start: it takes long to load", &w.failures)
+}

@@ -1,0 +1,60 @@
+package supervisor
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"pod-agent/internal/backup"
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+	"pod-agent/internal/node"
+	"pod-agent/internal/replication"
+	"pod-agent/internal/topology"
+)
+
+// The part of a restore that the primary's own agent does, even if the restore command dies.
+
+// transfer records how many bytes of a backup Redis has received, and when that number last grew.
+type transfer struct {
+	bytes int
+	since time.Time
+}
+
+// endTransfer makes a Redis that syncs from a backup the primary again, once it has loaded the backup or the transfer stalls.
+func (w *watch) endTransfer(ctx context.Context, info topology.Info) {
+	w.role.guarded, w.restoring, w.aofComplete, w.reachedSince = true, true, false, time.Time{}
+	if w.transfer.since.IsZero() {
+		slog.Info("restore: this Redis loads a backup", "from", info.PrimaryHost)
+	}
+	if info.SyncedBytes > w.transfer.bytes || w.transfer.since.IsZero() {
+		w.transfer = transfer{info.SyncedBytes, time.Now()}
+	}
+	hasBackup := !info.LinkNeverUp
+	if info.Loading || !hasBackup && time.Since(w.transfer.since) < replication.StallLimit {
+		return
+	}
+	hasOldData, err := backup.HasOldData(ctx, w.cluster)
+	if !w.succeeded(err, "restore: Redis does not tell which data it has") {
+		return
+	}
+	if !hasBackup && !hasOldData {
+		// The append-only file still has the old data.
+		w.restart("Redis has dropped its data, and has not loaded the backup")
+		return
+	}
+	if w.succeeded(w.own().Do(ctx, node.Command{"REPLICAOF", "NO", "ONE"}), "restore: this Redis cannot become the primary again") {
+		// Redis stored the received backup in this file, and the append-only file needs the space.
+		files.Discard(config.Snapshot)
+		slog.Info("restore: this Redis is the primary again", "restored", hasBackup)
+	}
+}
+
+// dropUnwrittenBackup kills a Redis that cannot write a restored backup to its append-only file, and so would never accept
+// writes. The existing file still has the old data.
+func (w *watch) dropUnwrittenBackup(info topology.Info) {
+	if w.restoring && info.LastAOFRewrite == topology.WriteFailed && !info.AOFRewriting {
+		slog.Error("restore: the backup cannot be written to the volume; starting again with the old data")
+		w.redis.kill()
+	}
+}

@@ -1,0 +1,125 @@
+package topology
+
+import (
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+)
+
+// Data is the kind of data that Redis would load from the volume.
+type Data string
+
+const (
+	NoData   Data = "none"
+	Snapshot Data = "snapshot" // only dump.rdb, put there by an operator to restore it
+	AOF      Data = "log"      // an append-only file
+	Damaged  Data = "damaged"  // an append-only file that Redis cannot load
+	Foreign  Data = "foreign"  // data of another version, which Redis cannot read
+)
+
+// Facts are the input of Decide.
+type Facts struct {
+	Cluster       *config.Cluster
+	Sentinels     []Sentinel // of planned and leaving units; only those that replied
+	Data          Data
+	MayStartEmpty bool          // the charm allows this node to be primary without data
+	ShouldYield   bool          // a replica should replace this node, if possible
+	DownFor       time.Duration // how long, without a break, at least one Sentinel has reported this node down
+	SinceRequest  time.Duration // since the last failover request; 0: no request yet
+}
+
+// Action is what a starting Redis does next.
+type Action int
+
+const (
+	ToWait             Action = iota
+	ToFollow                  // become a replica of Hosts[0]
+	ToBePrimary               // become primary
+	ToBeGuardedPrimary        // become primary, but refuse writes for now
+	ToAskFailover             // request a failover from the Sentinels of Hosts, until one accepts
+	ToRefuse                  // report to the charm that this server cannot read the data, then decide again
+)
+
+// Decision is the result of Decide.
+type Decision struct {
+	Action Action
+	Hosts  []string
+	Reason string
+}
+
+// FailoverRetry is the time between failover requests: about the duration of a failover.
+const FailoverRetry = 4 * time.Second
+
+// Decide returns the role of a starting Redis. A node becomes primary only if a majority of the planned Sentinels names it and it
+// has its data; otherwise it replicates from the node that they name.
+func Decide(f Facts) Decision {
+	c := f.Cluster
+	isLeaving := func(s Sentinel) bool { return !slices.Contains(c.Peers, s.Host) }
+	planned := slices.DeleteFunc(slices.Clone(f.Sentinels), isLeaving)
+	primary, isNamed := MajorityPrimary(c.Peers, planned)
+	majority := slices.DeleteFunc(slices.Clone(planned), func(s Sentinel) bool { return s.Advertised != primary })
+	isDown := AnyReportsDown(f.Sentinels, c.Host)
+	isReplaceable := slices.ContainsFunc(f.Sentinels, func(s Sentinel) bool {
+		return slices.ContainsFunc(s.Replicas, KnownNode.mayBePromoted)
+	})
+	askable := HostsWithLatestEpoch(c, planned)
+	mayAsk := len(askable) > 0 && !isDown && (f.SinceRequest == 0 || f.SinceRequest >= FailoverRetry)
+	hasData := f.Data == AOF || f.Data == Snapshot
+
+	switch {
+	case isNamed && LatestEpoch(f.Sentinels) > LatestEpoch(majority):
+		// The later failover reaches the majority in a moment, and may have promoted this node.
+		return Decision{ToWait, nil, "a Sentinel knows of a later failover"}
+	case isNamed && primary != c.Host:
+		return Decision{ToFollow, []string{primary}, ""}
+	case !isNamed && f.MayStartEmpty && f.Data == NoData:
+		return Decision{ToBePrimary, nil, "the first of this application"}
+	case !isNamed:
+		return Decision{ToWait, nil, "no majority of the Sentinels names a primary"}
+	case slices.ContainsFunc(f.Sentinels, func(s Sentinel) bool { return s.Recorded == c.Host && s.IsFailingOver() }):
+		return Decision{ToWait, nil, "a failover from this node is under way"}
+	case hasData && isDown && f.DownFor <= c.Limits.Noticed && isReplaceable:
+		// A failover is about to begin, and would demote this node again. Without an eligible replica there is no failover, and
+		// this node remains the primary.
+		return Decision{ToWait, nil, "the Sentinels have noticed the absence of this node"}
+	case f.Data == AOF && f.ShouldYield && isReplaceable && f.SinceRequest == 0 && !isDown && len(askable) > 0:
+		// A loading Redis replies to the Sentinels, so they would detect late, or never, that it does not serve.
+		return Decision{ToAskFailover, askable, ""}
+	case f.Data == AOF && f.ShouldYield && f.SinceRequest > 0 && f.SinceRequest < FailoverRetry:
+		return Decision{ToWait, nil, "a replica is about to take the place of this node"}
+	case f.Data == AOF && c.IsAlone():
+		return Decision{ToBePrimary, nil, "named by a majority, with its data"}
+	case hasData:
+		// A Sentinel may count the downtime of the previous process, and fail over while the new process serves. A Redis that
+		// starts from a snapshot also has no append-only file for new writes yet.
+		return Decision{ToBeGuardedPrimary, nil, "named by a majority, with its data"}
+	case f.Data == NoData && f.MayStartEmpty:
+		return Decision{ToBePrimary, nil, "the first of this application"}
+	case f.Data == NoData && !c.Persists() && c.IsAlone() && len(f.Sentinels) == 1:
+		// No other node can have the data.
+		return Decision{ToBePrimary, nil, "alone, and without persistence"}
+	case mayAsk:
+		return Decision{ToAskFailover, askable, ""}
+	case f.Data == NoData:
+		return Decision{ToWait, nil, "this node is empty and must not be primary"}
+	case f.Data == Damaged:
+		return Decision{ToWait, nil, "the append-only file of this node is damaged"}
+	}
+	return Decision{ToRefuse, nil, ""}
+}
+
+// AnyReportsDown returns whether a Sentinel reports the primary as down and has not started a failover yet.
+func AnyReportsDown(sentinels []Sentinel, primary string) bool {
+	return slices.ContainsFunc(sentinels, func(s Sentinel) bool {
+		return s.Recorded == primary && s.ReportsDown() && !s.IsFailingOver()
+	})
+}
+
+// HostsWithLatestEpoch returns the other hosts whose Sentinels have the latest config epoch.
+func HostsWithLatestEpoch(c *config.Cluster, sentinels []Sentinel) []string {
+	latest := LatestEpoch(sentinels)
+	return slices.DeleteFunc(c.Others(c.Host), func(host string) bool {
+		return !slices.ContainsFunc(sentinels, func(s Sentinel) bool { return s.Host == host && s.Epoch == latest })
+	})
+}

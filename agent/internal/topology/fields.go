@@ -1,0 +1,45 @@
+package topology
+
+import (
+	"strconv"
+	"strings"
+)
+
+// fields are the named values of a reply, before they become a struct.
+type fields map[string]string
+
+// splitFields parses items of the form name, separator, value.
+func splitFields(items []string, separator string) fields {
+	found := fields{}
+	for _, item := range items {
+		if name, value, isField := strings.Cut(strings.TrimSpace(item), separator); isField {
+			found[name] = value
+		}
+	}
+	return found
+}
+
+// ParsePairs parses a reply in which names and values alternate.
+func ParsePairs(reply any) map[string]string {
+	words, _ := reply.([]any)
+	pairs := map[string]string{}
+	for i := 0; i+1 < len(words); i += 2 {
+		name, _ := words[i].(string)
+		pairs[name], _ = words[i+1].(string)
+	}
+	return pairs
+}
+
+// number returns the whole part of a field; 0 if it is missing or not numeric.
+func (f fields) number(name string) int {
+	number, err := strconv.ParseFloat(f[name], 64)
+	if err != nil {
+		return 0
+	}
+	return int(number)
+}
+
+func (f fields) flag(name string) bool { return f[name] == "1" }
+
+// nested parses a field of the form a=1,b=2.
+func (f fields) nested(name string) fields { return splitFields(strings.Split(f[name], ","), "=") }

@@ -1,0 +1,235 @@
+// Package topology has the replies of Redis and Sentinel as values, and the rules that follow from them. It sends no request.
+// A server that did not reply is a zero value, which no rule takes for a primary, a replica or a vote.
+package topology
+
+import (
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"pod-agent/internal/config"
+)
+
+// Role is the replication role of a Redis.
+type Role string
+
+const (
+	RolePrimary Role = "master"
+	RoleReplica Role = "slave"
+)
+
+// Link is the state of the link from a replica to its primary. A primary has neither value.
+type Link string
+
+const (
+	LinkUp   Link = "up"
+	LinkDown Link = "down"
+)
+
+// WriteStatus is the result of the last attempt to write a file.
+type WriteStatus string
+
+const (
+	WriteOK     WriteStatus = "ok"
+	WriteFailed WriteStatus = "err"
+)
+
+// Info is an INFO reply. The fields of a section that was not requested are zero.
+type Info struct {
+	// Section server.
+	RunID  string
+	Server string // such as "Redis 7.0.15"
+	Uptime time.Duration
+
+	// Section clients.
+	Clients, MaxClients int
+
+	// Section memory, in bytes.
+	UsedMemory, ResidentMemory, DatasetMemory, MaxMemory int
+
+	// Section persistence.
+	Loading          bool
+	LoadedPercent    int
+	HasLoadedPercent bool
+	Saving           bool // a child writes an RDB file
+	ForkPercent      int  // progress of the current child
+	AOFEnabled       bool
+	AOFRewriting     bool
+	AOFRewriteDue    bool
+	LastAOFRewrite   WriteStatus
+	LastAOFWrite     WriteStatus
+
+	// Section replication.
+	Role         Role
+	Offset       int
+	Replicas     []Replica
+	GoodReplicas int // Redis counts them only with a write guard
+
+	// Section replication, of a replica.
+	PrimaryHost   string
+	PrimaryPort   int
+	Link          Link
+	LinkNeverUp   bool
+	Syncing       bool // a full sync is in progress
+	SyncedBytes   int
+	ReplicaOffset int
+	Priority      int
+
+	// Section errorstats.
+	ReadOnlyErrors int
+
+	// Section keyspace.
+	HasKeys bool
+}
+
+// Replica is an entry in the list of a primary.
+type Replica struct {
+	Host       string
+	Port       int
+	Online     bool // it is past its full sync
+	LagSeconds int
+}
+
+// ParseInfo parses the reply to INFO.
+func ParseInfo(text string) Info {
+	f := splitFields(strings.Split(text, "\n"), ":")
+	info := Info{
+		RunID:  f["run_id"],
+		Uptime: time.Duration(f.number("uptime_in_seconds")) * time.Second,
+
+		Clients:    f.number("connected_clients"),
+		MaxClients: f.number("maxclients"),
+
+		UsedMemory:     f.number("used_memory"),
+		ResidentMemory: f.number("used_memory_rss"),
+		DatasetMemory:  f.number("used_memory_dataset"),
+		MaxMemory:      f.number("maxmemory"),
+
+		Loading:          f.flag("loading"),
+		LoadedPercent:    f.number("loading_loaded_perc"),
+		HasLoadedPercent: f["loading_loaded_perc"] != "",
+		Saving:           f.flag("rdb_bgsave_in_progress"),
+		ForkPercent:      f.number("current_fork_perc"),
+		AOFEnabled:       f.flag("aof_enabled"),
+		AOFRewriting:     f.flag("aof_rewrite_in_progress"),
+		AOFRewriteDue:    f.flag("aof_rewrite_scheduled"),
+		LastAOFRewrite:   WriteStatus(f["aof_last_bgrewrite_status"]),
+		LastAOFWrite:     WriteStatus(f["aof_last_write_status"]),
+
+		Role:         Role(f["role"]),
+		Offset:       f.number("master_repl_offset"),
+		GoodReplicas: f.number("min_slaves_good_slaves"),
+
+		PrimaryHost:   f["master_host"],
+		PrimaryPort:   f.number("master_port"),
+		Link:          Link(f["master_link_status"]),
+		LinkNeverUp:   f["master_link_down_since_seconds"] == "-1",
+		Syncing:       f.flag("master_sync_in_progress"),
+		SyncedBytes:   f.number("master_sync_read_bytes"),
+		ReplicaOffset: f.number("slave_repl_offset"),
+		Priority:      f.number("slave_priority"),
+
+		ReadOnlyErrors: f.nested("errorstat_READONLY").number("count"),
+	}
+	// Valkey reports a version of Redis too.
+	if version := f["valkey_version"]; version != "" {
+		info.Server = "Valkey " + version
+	} else if version := f["redis_version"]; version != "" {
+		info.Server = "Redis " + version
+	}
+	for number := range f.number("connected_slaves") {
+		replica := f.nested("slave" + strconv.Itoa(number))
+		info.Replicas = append(info.Replicas, Replica{
+			Host:       replica["ip"],
+			Port:       replica.number("port"),
+			Online:     replica["state"] == "online",
+			LagSeconds: replica.number("lag"),
+		})
+	}
+	for _, value := range f {
+		info.HasKeys = info.HasKeys || strings.HasPrefix(value, "keys=")
+	}
+	return info
+}
+
+func (i Info) IsPrimary() bool { return i.Role == RolePrimary }
+func (i Info) IsReplica() bool { return i.Role == RoleReplica }
+
+// IsEligible returns whether the priority of this replica lets Sentinel promote it.
+func (i Info) IsEligible() bool { return i.Priority != config.NotEligible }
+
+// Follows returns whether this Redis is a replica in sync with a host.
+func (i Info) Follows(primary string) bool {
+	return i.IsReplica() && i.PrimaryHost == primary && i.Link == LinkUp
+}
+
+// FollowsBackup returns whether this Redis replicates from a restore.
+func (i Info) FollowsBackup() bool { return i.PrimaryPort == config.BackupPort }
+
+// IsBeingDumped returns whether a backup copies this Redis.
+func (i Info) IsBeingDumped() bool {
+	return slices.ContainsFunc(i.Replicas, func(r Replica) bool { return r.Port == config.DumpPort })
+}
+
+// HasCompleteAOF returns whether the append-only file has all data.
+func (i Info) HasCompleteAOF() bool { return i.AOFEnabled && !i.AOFRewriting && !i.AOFRewriteDue }
+
+// IsPersisted returns whether the append-only file has all data, or persistence is off.
+func (i Info) IsPersisted(c *config.Cluster) bool { return !c.Persists() || i.HasCompleteAOF() }
+
+// AcceptsWrites returns whether this Redis is a primary whose write guard is met.
+func (i Info) AcceptsWrites(guard int) bool { return i.IsPrimary() && i.GoodReplicas >= guard }
+
+// OnlineReplicas returns the hosts of the online replicas, units or not.
+func (i Info) OnlineReplicas() (hosts []string) {
+	for _, replica := range i.Replicas {
+		if replica.Online {
+			hosts = append(hosts, replica.Host)
+		}
+	}
+	return hosts
+}
+
+// OnlineUnits returns the hosts of the online replicas that are units.
+func (i Info) OnlineUnits(c *config.Cluster) []string {
+	return slices.DeleteFunc(i.OnlineReplicas(), func(host string) bool { return !c.IsUnit(host) })
+}
+
+// Outsiders returns the sorted addresses of the online replicas that are no units.
+func (i Info) Outsiders(c *config.Cluster) (addresses []string) {
+	for _, replica := range i.Replicas {
+		if replica.Online && !c.IsUnit(replica.Host) {
+			addresses = append(addresses, net.JoinHostPort(replica.Host, strconv.Itoa(replica.Port)))
+		}
+	}
+	slices.Sort(addresses)
+	return addresses
+}
+
+// Progress is how far a Redis is from having the data.
+type Progress int
+
+const (
+	ProgressUnknown Progress = iota
+	Loads                    // it loads data from a file
+	Waits                    // a replica without a link to its primary
+	Copies                   // a replica during a full sync
+	HasData                  // a primary, or a replica in sync
+)
+
+// Progress needs the sections persistence and replication.
+func (i Info) Progress() Progress {
+	switch {
+	case i.Role == "":
+		return ProgressUnknown
+	case i.Loading:
+		return Loads
+	case i.IsPrimary() || i.Link == LinkUp:
+		return HasData
+	case i.Syncing:
+		return Copies
+	}
+	return Waits
+}

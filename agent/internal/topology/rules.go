@@ -1,0 +1,115 @@
+package topology
+
+import (
+	"slices"
+
+	"pod-agent/internal/config"
+)
+
+// The rules for a Redis that runs. decide.go has those for the start, and takeover.go those for a handover.
+
+// Standing is the Sentinels' view of a primary that has just restarted.
+type Standing int
+
+const (
+	Unreached    Standing = iota // no majority has had a reply from this process yet
+	Contested                    // a Sentinel is failing over, or names a newer primary
+	ReportedDown                 // a Sentinel still reports the primary as down
+	Accepted
+)
+
+// StandingOf returns the Standing of the local Redis, which has been able to reply for upMS milliseconds.
+func StandingOf(c *config.Cluster, sentinels []Sentinel, upMS int) Standing {
+	reached := count(sentinels, func(s Sentinel) bool {
+		return slices.Contains(c.Peers, s.Host) && s.IsSteady(c.Host) && s.PongAgeMS < upMS
+	})
+	ownEpoch, otherEpoch, isDown := 0, 0, false
+	for _, each := range sentinels {
+		if each.Recorded == c.Host {
+			ownEpoch = max(ownEpoch, each.Epoch)
+			isDown = isDown || each.ReportsDown()
+		}
+		if each.Advertised != c.Host {
+			otherEpoch = max(otherEpoch, each.Epoch)
+		}
+	}
+	switch {
+	case 2*reached <= len(c.Peers):
+		return Unreached
+	case otherEpoch > ownEpoch || slices.ContainsFunc(sentinels, Sentinel.IsFailingOver):
+		return Contested
+	case isDown:
+		return ReportedDown
+	}
+	return Accepted
+}
+
+// Successor returns the host that has replaced this host as primary, once that is certain. Just after a failover to this host,
+// most Sentinels may still name the former primary.
+func Successor(c *config.Cluster, sentinels []Sentinel) (host string, isReplaced bool) {
+	latest := LatestEpoch(sentinels)
+	isOpen := slices.ContainsFunc(sentinels, func(s Sentinel) bool {
+		return s.IsFailingOver() || s.Advertised == c.Host && s.Epoch == latest
+	})
+	if named, isNamed := MajorityPrimary(c.Peers, sentinels); isNamed && !isOpen && named != c.Host {
+		return named, true
+	}
+	return "", false
+}
+
+// HasLostReplicas returns whether the local primary has too few replicas left, while a promotable one may be behind a network
+// partition. A node counts as lost once the local Sentinel, own, has waited limitMS for its reply.
+func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
+	planned := slices.DeleteFunc(slices.Clone(own.Replicas), func(r KnownNode) bool { return !slices.Contains(c.Peers, r.Host) })
+	left := count(planned, func(r KnownNode) bool { return r.SilentMS < limitMS })
+	promotable := count(planned, func(r KnownNode) bool { return r.SilentMS >= limitMS && r.IsEligible() })
+	return left < c.MinReplicas && promotable > 0
+}
+
+// IsCutOff returns whether the other side of a network partition could replace the local primary: it has the replicas, and enough
+// Sentinels for a failover. others are the Sentinels that own knows.
+func IsCutOff(c *config.Cluster, own Sentinel, others []KnownNode, limitMS int) bool {
+	lost := count(others, func(each KnownNode) bool { return each.SilentMS >= limitMS })
+	return HasLostReplicas(c, own, limitMS) && lost >= own.Quorum && 2*lost > len(others)
+}
+
+// UnitsInSync returns how many of the replicas that Redis counts for its write guard are units.
+func UnitsInSync(c *config.Cluster, primary Info, maxLagSeconds int) int {
+	return count(primary.Replicas, func(r Replica) bool { return c.IsUnit(r.Host) && r.Online && r.LagSeconds <= maxLagSeconds })
+}
+
+// Eligibility is whether Sentinel may promote a Redis.
+type Eligibility int
+
+const (
+	MaybePromotable Eligibility = iota // no reply; the node may be across a network partition
+	Promotable
+	Unpromotable
+)
+
+// Eligibilities are those of several hosts, in their order.
+type Eligibilities []Eligibility
+
+// Count returns how many have the given Eligibility.
+func (all Eligibilities) Count(wanted Eligibility) int {
+	return count(all, func(each Eligibility) bool { return each == wanted })
+}
+
+// NeededReplicas returns how many of hosts the write guard must count: those that might be promoted or are in sync anyway.
+func NeededReplicas(hosts []string, found Eligibilities, inSync []string) (number int) {
+	for i, host := range hosts {
+		if found[i] != Unpromotable || slices.Contains(inSync, host) {
+			number++
+		}
+	}
+	return number
+}
+
+func count[T any](all []T, matches func(T) bool) (number int) {
+	for _, one := range all {
+		if matches(one) {
+			number++
+		}
+	}
+	return number
+}

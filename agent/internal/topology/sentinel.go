@@ -1,0 +1,167 @@
+package topology
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"pod-agent/internal/config"
+)
+
+// Flag is a state that Sentinel gives a node.
+type Flag string
+
+const (
+	flagPrimary      Flag = "master"
+	flagDown         Flag = "s_down"
+	flagAgreedDown   Flag = "o_down"
+	flagDisconnected Flag = "disconnected"
+	flagFailingOver  Flag = "failover_in_progress"
+	flagPromoted     Flag = "promoted"
+)
+
+// Sentinel is the state that the Sentinel of one host reports.
+type Sentinel struct {
+	Host              string
+	Advertised        string // the primary that Sentinel returns to clients
+	Recorded          string // the primary that the fields below describe; differs from Advertised during a failover
+	Flags             []Flag
+	Epoch             int
+	PongAgeMS         int // since the last valid PING reply of the recorded primary
+	Quorum            int
+	DownAfterMS       int
+	Replicas          []KnownNode
+	NumOtherSentinels int
+	NumReplicas       int
+}
+
+// KnownNode is what a Sentinel knows of a Redis or of another Sentinel.
+type KnownNode struct {
+	Host       string
+	Priority   int
+	Flags      []Flag
+	InfoAgeMS  int
+	ReplyAgeMS int // since the last PING reply, valid or not
+	SilentMS   int // for how long the Sentinel has waited for a reply
+}
+
+// ParseSentinel parses the replies to SENTINEL GET-MASTER-ADDR-BY-NAME, MASTER and REPLICAS.
+func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (Sentinel, error) {
+	address, _ := addressReply.([]any)
+	primary := fields(ParsePairs(primaryReply))
+	if len(address) != 2 || primary["ip"] == "" {
+		return Sentinel{}, errors.New("the reply names no primary")
+	}
+	advertised, _ := address[0].(string)
+	return Sentinel{
+		Host:              host,
+		Advertised:        advertised,
+		Recorded:          primary["ip"],
+		Flags:             parseFlags(primary["flags"]),
+		Epoch:             primary.number("config-epoch"),
+		PongAgeMS:         primary.number("last-ok-ping-reply"),
+		Quorum:            primary.number("quorum"),
+		DownAfterMS:       primary.number("down-after-milliseconds"),
+		Replicas:          ParseKnownNodes(replicasReply),
+		NumOtherSentinels: primary.number("num-other-sentinels"),
+		NumReplicas:       primary.number("num-slaves"),
+	}, nil
+}
+
+// ParseKnownNodes parses the reply to SENTINEL MASTERS, REPLICAS or SENTINELS.
+func ParseKnownNodes(reply any) (nodes []KnownNode) {
+	entries, _ := reply.([]any)
+	for _, entry := range entries {
+		f := fields(ParsePairs(entry))
+		known := KnownNode{
+			Host:       f["ip"],
+			Priority:   f.number("slave-priority"),
+			Flags:      parseFlags(f["flags"]),
+			InfoAgeMS:  f.number("info-refresh"),
+			ReplyAgeMS: f.number("last-ping-reply"),
+			SilentMS:   f.number("last-ping-sent"),
+		}
+		if slices.Contains(known.Flags, flagDown) {
+			// Sentinel sends no PING to a node that it cannot dial.
+			known.SilentMS = f.number("last-ok-ping-reply")
+		}
+		nodes = append(nodes, known)
+	}
+	return nodes
+}
+
+func parseFlags(text string) (flags []Flag) {
+	for flag := range strings.SplitSeq(text, ",") {
+		flags = append(flags, Flag(flag))
+	}
+	return flags
+}
+
+// ReportsDown returns whether this Sentinel reports the primary as sdown.
+func (s Sentinel) ReportsDown() bool { return slices.Contains(s.Flags, flagDown) }
+
+func (s Sentinel) IsFailingOver() bool { return slices.Contains(s.Flags, flagFailingOver) }
+
+// IsSteady returns whether this Sentinel records the given primary with no flag for a fault or a failover.
+func (s Sentinel) IsSteady(primary string) bool {
+	return s.Recorded == primary && slices.Equal(s.Flags, []Flag{flagPrimary})
+}
+
+// Replica returns what this Sentinel knows of the replica on a host.
+func (s Sentinel) Replica(host string) (replica KnownNode, isKnown bool) {
+	for _, each := range s.Replicas {
+		if each.Host == host {
+			return each, true
+		}
+	}
+	return KnownNode{}, false
+}
+
+// Chosen returns the primary that this Sentinel has settled on, or has promoted in a failover that still runs.
+func (s Sentinel) Chosen() (host string, hasChosen bool) {
+	if s.Recorded != "" && !s.IsFailingOver() {
+		return s.Recorded, true
+	}
+	for _, each := range s.Replicas {
+		if slices.Contains(each.Flags, flagPromoted) {
+			return each.Host, true
+		}
+	}
+	return "", false
+}
+
+// IsUp returns whether the Sentinel has a link to the node, and does not report it down.
+func (n KnownNode) IsUp() bool {
+	return !slices.ContainsFunc(n.Flags, func(flag Flag) bool {
+		return flag == flagDown || flag == flagAgreedDown || flag == flagDisconnected
+	})
+}
+
+func (n KnownNode) IsEligible() bool { return n.Priority != config.NotEligible }
+
+func (n KnownNode) mayBePromoted() bool { return n.IsEligible() && n.IsUp() }
+
+// LatestEpoch returns the highest config epoch, that is, the number of the latest failover. A Sentinel that has lost its state
+// counts from 0 until it receives the epoch from the others, which override any failover that it runs meanwhile.
+func LatestEpoch(sentinels []Sentinel) (latest int) {
+	for _, each := range sentinels {
+		latest = max(latest, each.Epoch)
+	}
+	return latest
+}
+
+// MajorityPrimary returns the primary that a majority of the Sentinels of voters advertises. A Sentinel that is failing over
+// advertises the new primary before it records it.
+func MajorityPrimary(voters []string, sentinels []Sentinel) (primary string, isNamed bool) {
+	votes := map[string]int{}
+	for _, each := range sentinels {
+		if each.Advertised == "" || !slices.Contains(voters, each.Host) {
+			continue
+		}
+		votes[each.Advertised]++
+		if 2*votes[each.Advertised] > len(voters) {
+			return each.Advertised, true
+		}
+	}
+	return "", false
+}

@@ -1,0 +1,40 @@
+package wake
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+)
+
+// alarm wakes the charm at a time that the charm has written to a file, so it outlives this process. It rings again and again
+// until a hook sets another time, because a hook may be cut off.
+type alarm struct {
+	rang time.Time
+}
+
+const alarmRepeat = 30 * time.Second
+
+// rings returns whether a notice is due. The setting is in seconds since 1970; an empty one never rings.
+func (a *alarm) rings(setting string, now time.Time) bool {
+	seconds, err := strconv.ParseInt(strings.TrimSpace(setting), 10, 64)
+	due := time.Unix(seconds, 0)
+	if err != nil || now.Before(due) || !a.rang.Before(due) && now.Sub(a.rang) < alarmRepeat {
+		return false
+	}
+	a.rang = now
+	return true
+}
+
+func ringAlarm() {
+	var ringer alarm
+	for now := range time.Tick(time.Second) {
+		setting, err := files.ReadIfExists(config.Alarm)
+		failures.Note(err, "wake-charm: the alarm cannot be read")
+		if ringer.rings(setting, now) {
+			sendNotice()
+		}
+	}
+}
