@@ -12,7 +12,6 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.helpers.addresses import UNUSED_HOST
 from tests.functional.helpers.pod_agent import (
     Apart,
     answers,
@@ -23,7 +22,7 @@ from tests.functional.helpers.pod_agent import (
     started_as,
 )
 from tests.functional.helpers.proxy import Command, proxy_for
-from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
 
 
 def test_the_first_primary_starts_empty_by_permit_and_the_permit_is_used_up(make_cluster: Apart):
@@ -385,13 +384,15 @@ def test_replica_is_not_eligible_until_it_has_synced_with_the_restarted_primary(
     """Its offset counts on from the process before, so Sentinel would prefer it."""
     node = left_alone(real_cluster)
     prompt, late = real_cluster.replicas
-    node.kill("redis")
-    real_cluster.nodes[late].client().replicaof(UNUSED_HOST, c.REDIS_PORT)
-    node.start_redis()
-    patiently(lambda: real_cluster.redis(late).view().priority == 0, "it is not eligible")
-    patiently(lambda: real_cluster.write(node.host, "after") is None, "a write is taken")
-    assert real_cluster.redis(prompt).view().priority == c.ELIGIBLE
-    real_cluster.nodes[late].client().replicaof(node.host, c.REDIS_PORT)
+    real_cluster.redis(late).set({"masterauth": "wrong"})
+    try:
+        node.kill("redis")
+        node.start_redis()
+        patiently(lambda: real_cluster.write(node.host, "after") is None, "a write is taken")
+        assert real_cluster.redis(late).view().priority == c.NOT_ELIGIBLE
+        assert real_cluster.redis(prompt).view().priority == c.ELIGIBLE
+    finally:
+        real_cluster.redis(late).set({"masterauth": CREDENTIALS["replication"]})
     patiently(
         lambda: real_cluster.redis(late).view().priority == c.ELIGIBLE, "it is eligible again"
     )
@@ -441,7 +442,7 @@ def test_start_waits_for_a_running_failover_to_end(real_cluster: RealCluster):
 
     def only_the_target_is_eligible() -> bool:
         known = {r.host: r.priority for r in watcher.view().replicas}
-        return known == {target: 100, other: 0}
+        return known == {target: c.ELIGIBLE, other: c.NOT_ELIGIBLE}
 
     patiently(only_the_target_is_eligible, "its Sentinel knows who is eligible")
     # The failover cannot end while its target is frozen.
