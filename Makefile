@@ -134,8 +134,8 @@ integration: $(setup_done)
 collect: $(setup_done)
 	$(INTEGRATION) --collect-only -q
 
-# After a change in requirements-dev.in or requirements.txt. Needs uv.
+# After a change of the dependencies in pyproject.toml, or of uv.lock. Needs uv; ARGS=--upgrade takes new versions.
 lock:
-	uv pip compile --quiet --universal --python-version 3.10 --no-annotate \
-		--custom-compile-command "make lock" --constraints requirements.txt \
-		--output-file requirements-dev.txt requirements-dev.in requirements.txt
+	uv lock $(ARGS)
+	uv export --quiet --no-hashes --no-annotate --no-dev --output-file requirements.txt
+	uv export --quiet --no-hashes --no-annotate --output-file requirements-dev.txt
