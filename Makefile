@@ -7,9 +7,11 @@ SHELL := /bin/bash
 
 ifdef BIN
 setup_done :=
+tools_done :=
 else
 BIN := .venv/bin
 setup_done := setup
+tools_done := tools
 endif
 
 # A Go that scripts/setup brought is in the environment, like every other tool.
@@ -36,12 +38,20 @@ CHARMLINT := .cache/charmlint/bin/python
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
 
-.PHONY: all setup demo bench throughput faults stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
+.PHONY: all setup tools pack release controller demo bench throughput faults stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
 
 all: setup
 
 setup:
 	@scripts/setup
+
+# The Python packages and Go alone, without what the lab needs.
+tools:
+	@scripts/setup --tools
+
+# BASE=ubuntu@22.04 packs for the other base; OUTPUT names the folder.
+pack: $(tools_done)
+	@$(BIN)/python -m scripts.pack $(if $(BASE),--base $(BASE)) $(if $(OUTPUT),--output "$(OUTPUT)")
 
 demo: $(setup_done)
 	@$(BIN)/python -m trials.demo $(if $(IMAGE),--image $(IMAGE))

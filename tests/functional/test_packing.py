@@ -12,26 +12,22 @@ import subprocess
 import sys
 from collections.abc import Mapping
 from pathlib import Path
-from unittest import mock
 
-import craft_parts
 import pytest
-from charmcraft import linters, parts
+import yaml
+from charmcraft import linters
 from charmcraft.models.lint import LintResult
-from charmcraft.models.project import PlatformCharm
-from craft_parts.packages.base import DummyRepository
+from craft_platforms import DebianArchitecture
 from packaging.requirements import Requirement
 
+import scripts.pack
 from lab import bases
 from lab.bases import BaseError
 from lab.client import cache
 from lab.packing import pack
+from scripts.pack import GLIBC
 
 ROOT = Path(__file__).parents[2]
-ADDED = ("metadata.yaml", "config.yaml", "actions.yaml")
-"""What charmcraft puts beside what is primed, as it is."""
-GLIBC = {"ubuntu@22.04": 35, "ubuntu@24.04": 39}
-"""The second number of each base's version of the C library, on which wheels depend."""
 MOST_FILES = 350
 PATH = "src:venv:venv/packages.zip"
 """As in dispatch."""
@@ -67,37 +63,14 @@ def checkout(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 class Packed:
-    """What charmcraft makes of a checkout on a base; ``charm`` is what the file would hold."""
+    """What `make pack` makes of a checkout for a base; ``charm`` is what ``file`` holds."""
 
     def __init__(self, base: str, checkout: Path, work: Path):
         self.base = base
         self.python = bases.python_home(base, work / "python")
-        self.charm = work / "prime"
-        self._build(checkout, work)
-        for name in ADDED:
-            shutil.copy2(checkout / name, self.charm / name)
-
-    def _build(self, checkout: Path, work: Path) -> None:
-        with pytest.MonkeyPatch.context() as patch:
-            patch.chdir(checkout)
-            # The builder takes python3 from PATH, on the base the only one, and craftctl.
-            folders = (bases.interpreter(self.base).parent, Path(sys.executable).parent)
-            patch.setenv("PATH", f"{folders[0]}:{os.environ['PATH']}:{folders[1]}")
-            parts.setup_parts()
-            project = PlatformCharm.from_yaml_file(checkout / "charmcraft.yaml")
-            # What a build installs of Debian packages is for packages without wheels.
-            repository = "craft_parts.packages._get_repository_for_platform"
-            with mock.patch(repository, return_value=DummyRepository):
-                lifecycle = craft_parts.LifecycleManager(
-                    {"parts": project.parts},
-                    application_name="charmcraft",
-                    cache_dir=work / "cache",
-                    work_dir=work,
-                    project_name=project.name,
-                )
-                actions = lifecycle.plan(craft_parts.Step.PRIME)
-                with lifecycle.action_executor() as context:
-                    context.execute(actions)
+        self.file = scripts.pack.pack(checkout, base, work)
+        self.charm = work / "charm"
+        pack(self.file, self.charm, cache())
 
     def run(self, *argv: str, **env: str) -> subprocess.CompletedProcess[str]:
         """Run a command in the charm's directory, where python3 is that of the base."""
@@ -135,6 +108,20 @@ def test_the_linters_of_charmcraft_find_no_fault(packed: Packed):
     assert said["language"] == "python" and said["framework"] == "operator"
     for name in ("metadata", "entrypoint", "ops-main-call", "juju-config", "juju-actions"):
         assert said[name] == LintResult.OK, name
+
+
+def test_the_file_has_what_charmcraft_adds_to_the_parts(packed: Packed, checkout: Path):
+    architecture = DebianArchitecture.from_host().value
+    assert packed.file.name == f"redis-k8s_{packed.base}-{architecture}.charm"
+    (base,) = yaml.safe_load((packed.charm / "manifest.yaml").read_text())["bases"]
+    channel = packed.base.removeprefix("ubuntu@")
+    assert base == {"name": "ubuntu", "channel": channel, "architectures": [architecture]}
+    declared = {"metadata.yaml", "config.yaml", "actions.yaml"}
+    for name in declared:
+        assert (packed.charm / name).read_text() == (checkout / name).read_text()
+    parts = yaml.safe_load((checkout / "charmcraft.yaml").read_text())["parts"]
+    primed = {path.partition("/")[0] for part in parts.values() for path in part["prime"]}
+    assert set(os.listdir(packed.charm)) == {*primed, *declared, "manifest.yaml"}
 
 
 def _checkers() -> list[linters.BaseChecker]:

@@ -1,0 +1,169 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Pack the charm on this machine, without LXD.
+
+``charmcraft pack`` builds only on the base itself, or in a container of it. This runs the same
+parts, builder and linters with the Python of the base and the Go of this machine.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import re
+import shutil
+import sys
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from datetime import datetime, timezone
+from pathlib import Path
+from unittest import mock
+
+import craft_parts
+from charmcraft import linters, parts, utils
+from charmcraft.models import Base
+from charmcraft.models.lint import CheckType, LintResult
+from charmcraft.models.manifest import Attribute, Manifest
+from charmcraft.models.project import PlatformCharm
+from craft_parts.packages.base import DummyRepository
+from craft_platforms import DebianArchitecture
+
+from lab import bases
+
+ROOT = Path(__file__).parents[1]
+DEFAULT_BASE = "ubuntu@24.04"
+GLIBC = {"ubuntu@22.04": 35, "ubuntu@24.04": 39}
+"""The second number of each base's version of the C library, on which wheels depend."""
+DECLARED = ("metadata.yaml", "config.yaml", "actions.yaml")
+"""What charmcraft puts beside what is primed, as it is."""
+
+
+class PackError(Exception):
+    """No charm file was written; the text says why."""
+
+
+def pack(source: Path, base: str, folder: Path) -> Path:
+    """Write the charm of a project for a base into a folder, and return its file.
+
+    Raises:
+        PackError: for a base that the charm or this machine lacks, or a build that fails.
+    """
+    if base not in GLIBC:
+        raise PackError(f"there is no base {base}: use {' or '.join(GLIBC)}")
+    with tempfile.TemporaryDirectory(prefix="pack-") as scratch:
+        work = Path(scratch)
+        try:
+            python = bases.python_home(base, work)
+        except bases.BaseError as e:
+            raise PackError(f"{e}: put it on PATH, or name another BASE") from e
+        project_dir = _copy_project(source, work / "project")
+        with _building_in(project_dir, python):
+            name = _prime(project_dir, work)
+        prime = work / "prime"
+        for file in DECLARED:
+            shutil.copy(project_dir / file, prime)
+        check_c_library(prime, base)
+        write_manifest(prime, base)
+        folder.mkdir(parents=True, exist_ok=True)
+        target = folder / f"{name}_{base}-{_architecture()}.charm"
+        utils.build_zip(target, prime)
+    return target
+
+
+def _copy_project(source: Path, target: Path) -> Path:
+    """Leave out hidden folders such as .venv, which each step of the build would copy again."""
+    ignore = shutil.ignore_patterns(".*", "__pycache__", "*.charm")
+    return shutil.copytree(source, target, symlinks=True, ignore=ignore)
+
+
+@contextmanager
+def _building_in(project_dir: Path, python: Path) -> Iterator[None]:
+    """The builder reads the current folder, and takes python3 and craftctl from PATH."""
+    path = f"{python / 'bin'}:{Path(sys.executable).parent}:{os.environ['PATH']}"
+    before = Path.cwd()
+    os.chdir(project_dir)
+    try:
+        with (
+            mock.patch.dict(os.environ, PATH=path),
+            # It would install Debian packages, which only Python packages without wheels need.
+            mock.patch("craft_parts.packages.Repository", DummyRepository),
+        ):
+            yield
+    finally:
+        os.chdir(before)
+
+
+def _prime(project_dir: Path, work: Path) -> str:
+    """Build all parts into ``work/prime``, and return the name of the charm."""
+    parts.setup_parts()
+    project = PlatformCharm.from_yaml_file(project_dir / "charmcraft.yaml")
+    # Go is that of this machine, not a snap.
+    without_snaps = {name: {**part, "build-snaps": []} for name, part in project.parts.items()}
+    log = work / "build.log"
+    try:
+        lifecycle = craft_parts.LifecycleManager(
+            {"parts": without_snaps},
+            application_name="charmcraft",
+            cache_dir=work / "cache",
+            work_dir=work,
+            project_name=project.name,
+        )
+        with log.open("w") as output, lifecycle.action_executor() as context:
+            context.execute(lifecycle.plan(craft_parts.Step.PRIME), stdout=output, stderr=output)
+    except craft_parts.PartsError as e:
+        last_lines = log.read_text().splitlines()[-30:] if log.exists() else []
+        raise PackError("\n".join([str(e), *last_lines])) from e
+    return project.name
+
+
+def check_c_library(prime: Path, base: str) -> None:
+    """Refuse wheels that would not load on the base: pip chooses them for this machine."""
+    for library in prime.rglob("*.so"):
+        versions = re.findall(rb"\0GLIBC_2\.(\d+)", library.read_bytes())
+        needed = max(map(int, versions), default=0)
+        if needed > GLIBC[base]:
+            raise PackError(
+                f"{library.relative_to(prime)} needs glibc 2.{needed}, which {base} lacks: "
+                "use `charmcraft pack`"
+            )
+
+
+def write_manifest(prime: Path, base: str) -> None:
+    """Run charmcraft's linters, and write the file from which Juju reads the base."""
+    results = [checker().get_result(prime) for checker in linters.CHECKERS]
+    errors = [f"{each.name}: {each.text}" for each in results if each.result == LintResult.ERROR]
+    if errors:
+        raise PackError("\n".join(errors))
+    attributes = [
+        Attribute(name=each.name, result=each.result)
+        for each in results
+        if each.check_type == CheckType.ATTRIBUTE
+    ]
+    manifest = Manifest(
+        charmcraft_started_at=datetime.now(timezone.utc).isoformat(),
+        analysis={"attributes": attributes},
+        bases=[Base.from_str_and_arch(base, [_architecture()])],
+    )
+    content = manifest.model_dump(mode="json", by_alias=True, exclude_none=True)
+    (prime / "manifest.yaml").write_text(utils.dump_yaml(content))
+
+
+def _architecture() -> str:
+    return DebianArchitecture.from_host().value
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="make pack", description=__doc__)
+    parser.add_argument("--base", default=DEFAULT_BASE)
+    parser.add_argument("--output", type=Path, default=Path(), help="the folder for the file")
+    given = parser.parse_args()
+    try:
+        print(f"Packed {pack(ROOT, given.base, given.output)}")
+    except (PackError, OSError) as e:
+        sys.exit(f"pack: {e}")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,68 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The file that `make pack` writes, far from its source: it forms a cluster that fails over."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from lab import bases
+from scripts.pack import DEFAULT_BASE
+from tests.lab.helpers.lab_cluster import ROOT, Cluster
+
+pytestmark = pytest.mark.long
+
+
+@pytest.fixture(autouse=True)
+def python_of_the_base():
+    try:
+        bases.interpreter(DEFAULT_BASE)
+    except bases.BaseError as e:
+        pytest.skip(str(e))
+
+
+def make_pack(project: Path, *variables: str) -> None:
+    # Not with the variables of a make that runs these tests.
+    env = {name: value for name, value in os.environ.items() if name not in ("MAKEFLAGS", "BIN")}
+    subprocess.run(["make", "pack", *variables], cwd=project, env=env, check=True)
+
+
+def fail_over(charm: Path, folder: Path) -> None:
+    cluster = Cluster("packed", folder)
+    cluster.charm = charm
+    try:
+        cluster.form(3)
+        former = cluster.primary()
+        cluster.model.kill_pod(former, hold_s=12)
+        cluster.until(lambda: ["no failover"] if cluster.recorded_primary() == former else [])
+        cluster.settle()
+        assert cluster.primary() != former
+    finally:
+        cluster.destroy()
+
+
+def test_packed_file_fails_over_under_writes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    empty = tmp_path / "empty"
+    make_pack(ROOT, f"BIN={Path(sys.executable).parent}", f"OUTPUT={empty}")
+    (charm,) = empty.iterdir()
+    monkeypatch.chdir(empty)
+    fail_over(charm, tmp_path)
+
+
+def test_file_packed_in_a_clone_fails_over_under_writes(tmp_path: Path):
+    """The clone has only what is committed, and sets up its own tools."""
+    clone, empty = tmp_path / "clone", tmp_path / "empty"
+    subprocess.run(["git", "clone", "--quiet", ROOT.as_uri(), clone], check=True)
+    make_pack(clone)
+    (packed,) = clone.glob("*.charm")
+    empty.mkdir()
+    charm = Path(shutil.move(packed, empty))
+    shutil.rmtree(clone)
+    fail_over(charm, tmp_path)
