@@ -3,16 +3,15 @@
 
 """Options and fixtures of the tests that run on a Juju controller on Kubernetes.
 
-``make integration ARGS="--charm ./redis-k8s_ubuntu@24.04-amd64.charm"``; without ``--charm``
-charmcraft packs the charm first. ``--client operator`` acts by pytest-operator, which adds options
-of its own (``--model``, ``--keep-models``, …) and refuses Juju 4.0.
+``make integration`` packs the charms first, as ``make pack`` does. ``--client operator`` acts by
+pytest-operator, which adds options of its own (``--model``, ``--keep-models``, …) and refuses Juju
+4.0. The tests reach the addresses of the pods, and the pods reach servers that the tests start.
 """
 
 from __future__ import annotations
 
 import secrets
 import shlex
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -20,18 +19,21 @@ import jubilant
 import pytest
 import yaml
 
+from scripts import pack
+from tests.integration.helpers import partners
 from tests.integration.helpers.deployment import APP, Deployment
 from tests.integration.helpers.engines import Engine, JubilantEngine, OperatorEngine
 from trials.authority import Authority
 
 ROOT = Path(__file__).parents[2]
 IMAGE = "redis-image"
-PLATFORM = "ubuntu@24.04:amd64"
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("redis-k8s")
     group.addoption("--charm", help="a packed charm to test, instead of one packed now")
+    group.addoption("--partners", help="a folder with the packed charms of helpers/partners.py")
+    group.addoption("--base", default=pack.DEFAULT_BASE, help="for which charms are packed now")
     group.addoption(f"--{IMAGE}", help="the image to deploy, instead of the one in metadata.yaml")
     group.addoption("--client", choices=("jubilant", "operator"), default="jubilant")
     group.addoption("--juju", default="juju", help="the program that jubilant calls")
@@ -45,11 +47,19 @@ def charm(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
     if given:
         assert Path(given).exists(), f"There is no packed charm at {given}"
         return Path(given).resolve()
-    target = tmp_path_factory.mktemp("charm")
-    pack = ["charmcraft", "pack", "--platform", PLATFORM, "--output", str(target)]
-    subprocess.run(pack, cwd=ROOT, check=True)
-    (packed,) = target.glob("*.charm")
-    return packed
+    return pack.pack(ROOT, request.config.getoption("--base"), tmp_path_factory.mktemp("charm"))
+
+
+@pytest.fixture(scope="module")
+def partner_charms(
+    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
+) -> Path:
+    """The folder with the packed charms for the other ends of the relations."""
+    if given := request.config.getoption("--partners"):
+        return Path(given).resolve()
+    folder = tmp_path_factory.mktemp("partners")
+    partners.pack_all(folder, request.config.getoption("--base"))
+    return folder
 
 
 @pytest.fixture(scope="module")

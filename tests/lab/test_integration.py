@@ -12,19 +12,39 @@ from pathlib import Path
 
 import pytest
 
-from lab import Model, sandbox
+from lab import Model, bases, sandbox
+from scripts.pack import DEFAULT_BASE
+from tests.integration.helpers import partners
 from tests.lab.helpers.lab_cluster import ROOT
 
 LIMIT_S = 2400
 PLUGINS = ("pytest_asyncio.plugin", "pytest_operator.plugin")
+JUJU = f"""#!/bin/sh
+case $1 in
+    # jubilant names the model after the command, the lab before it.
+    integrate | remove-relation) exec {sys.executable} -m lab "$2" "$3" "$1" "$4" "$5" ;;
+    *) exec {sys.executable} -m lab.juju "$@" ;;
+esac
+"""
+
+
+def partners_base() -> str:
+    """Return the base that a real controller gets, where this machine has its Python."""
+    try:
+        bases.interpreter(DEFAULT_BASE)
+    except bases.BaseError:
+        return bases.OWN
+    return DEFAULT_BASE
 
 
 @pytest.mark.long
 @pytest.mark.timeout(LIMIT_S + 60)
 def test_integration_tests_pass_with_jubilant_on_the_lab(tmp_path: Path):
     juju = tmp_path / "juju"
-    juju.write_text(f'#!/bin/sh\nexec {sys.executable} -m lab.juju "$@"\n')
+    juju.write_text(JUJU)
     juju.chmod(0o755)
+    # Here, since the network of the model reaches no packages.
+    partners.pack_all(tmp_path, partners_base())
     model = Model(f"integration-{os.getpid()}")
     model.start()
     try:
@@ -32,6 +52,7 @@ def test_integration_tests_pass_with_jubilant_on_the_lab(tmp_path: Path):
         command += [word for plugin in PLUGINS for word in ("-p", plugin)]
         command += [f"--model={model.name}", f"--juju={juju}", f"--kubectl={juju} kubectl"]
         command += [f"--charm={ROOT}", f"--basetemp={tmp_path / 'inner'}", "--timeout=600"]
+        command += [f"--partners={tmp_path}"]
         process = model.spawn(
             command,
             cwd=ROOT,

@@ -5,9 +5,11 @@
 
 from __future__ import annotations
 
+import socket
 import subprocess
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
 
@@ -30,10 +32,14 @@ class Deployment:
     Args:
         engine: the client of Juju.
         kubectl: the command of Kubernetes, with the words that it always needs.
+
+    Attributes:
+        integrated: the endpoints that have had a relation.
     """
 
     def __init__(self, engine: Engine, kubectl: Sequence[str]):
         self.engine = engine
+        self.integrated: set[str] = set()
         self._kubectl = tuple(kubectl)
         self._access: wire.Access | None = None
 
@@ -54,6 +60,28 @@ class Deployment:
         words = ["-n", self.engine.namespace, "delete", "pod", unit.replace("/", "-")]
         subprocess.run([*self._kubectl, *words], check=True, timeout=SETTLE_S)
 
+    def own_address(self) -> str:
+        """Return the address at which the pods reach this machine."""
+        pod = min(self.addresses().values())
+        with socket.create_connection((pod, wire.REDIS_PORT), SETTLE_S) as connection:
+            return connection.getsockname()[0]
+
+    # Relations
+
+    def integrate(self, endpoint: str, app: str) -> None:
+        """Relate an endpoint to that of the same name of an application, and wait for both."""
+        self.engine.integrate(f"{APP}:{endpoint}", f"{app}:{endpoint}")
+        self.integrated.add(endpoint)
+        self.wait_for(app)
+
+    @contextmanager
+    def related(self, endpoint: str, app: str) -> Iterator[None]:
+        """Keep a relation for a block; after a failure it stays, to be looked at."""
+        self.integrate(endpoint, app)
+        yield
+        self.engine.remove_relation(f"{APP}:{endpoint}", f"{app}:{endpoint}")
+        self.wait_for(app)
+
     # Redis
 
     def access(self) -> wire.Access:
@@ -72,6 +100,12 @@ class Deployment:
     def trust(self, authority: str) -> None:
         """Trust the authority of certificates (PEM), where a node speaks TLS."""
         self._access = replace(self.access(), ca=authority, either=True)
+
+    def switch_tls(self, wanted: bool) -> None:
+        """Turn TLS on or off, and wait until all ports follow."""
+        self.engine.config(APP, {"enable-tls": wanted})
+        self.until(lambda: self.without(tls=wanted), limit_s=300)
+        self.wait_until_right(len(self.addresses()))
 
     def without(self, *, tls: bool) -> list[str]:
         """Return which ports do not speak TLS, or plain text, though they should."""
@@ -157,13 +191,17 @@ class Deployment:
 
     def wait_for_units(self, units: int) -> None:
         """Wait for so many units, all active and idle."""
+        self.until(lambda: self._not_idle(APP, units), IDLE_S, HOLD_S)
 
-        def missing() -> list[str]:
-            found = self.engine.units(APP)
-            wrong = [f"{n}: {u}" for n, u in found.items() if not _is_right(u.workload, u.agent)]
-            return wrong + ([] if len(found) == units else [f"{len(found)} units"])
+    def wait_for(self, app: str) -> None:
+        """Wait until the one unit of another application, and all of this, are active and idle."""
+        units = len(self.addresses())
+        self.until(lambda: self._not_idle(app, 1) + self._not_idle(APP, units), IDLE_S, HOLD_S)
 
-        self.until(missing, IDLE_S, HOLD_S)
+    def _not_idle(self, app: str, units: int) -> list[str]:
+        found = self.engine.units(app)
+        wrong = [f"{n}: {u}" for n, u in found.items() if not _is_right(u.workload, u.agent)]
+        return wrong + ([] if len(found) == units else [f"{app} has {len(found)} units"])
 
     def wait_until_right(self, units: int) -> None:
         """Wait for active, idle units, each of whose Sentinels knows exactly the others."""

@@ -56,6 +56,14 @@ class Engine(Protocol):
         """Set options."""
         ...
 
+    def integrate(self, first: str, second: str) -> None:
+        """Relate two endpoints, each as ``APP:ENDPOINT``."""
+        ...
+
+    def remove_relation(self, first: str, second: str) -> None:
+        """Begin to end the relation of two endpoints."""
+        ...
+
     def units(self, app: str) -> dict[str, Unit]:
         """Return the units by name."""
         ...
@@ -99,6 +107,14 @@ class JubilantEngine:
     def config(self, app: str, values: Mapping[str, Any]) -> None:
         """Set options."""
         self._juju.config(app, dict(values))
+
+    def integrate(self, first: str, second: str) -> None:
+        """Relate two endpoints, each as ``APP:ENDPOINT``."""
+        self._juju.integrate(first, second)
+
+    def remove_relation(self, first: str, second: str) -> None:
+        """Begin to end the relation of two endpoints."""
+        self._juju.remove_relation(first, second)
 
     def units(self, app: str) -> dict[str, Unit]:
         """Return the units by name."""
@@ -159,6 +175,15 @@ class OperatorEngine:
         """Set options."""
         texts = {name: _option(value) for name, value in values.items()}
         self._wait(self._model.applications[app].set_config(texts))
+
+    def integrate(self, first: str, second: str) -> None:
+        """Relate two endpoints, each as ``APP:ENDPOINT``."""
+        self._wait(self._model.integrate(first, second))
+
+    def remove_relation(self, first: str, second: str) -> None:
+        """Begin to end the relation of two endpoints."""
+        app = self._model.applications[first.partition(":")[0]]
+        self._wait(app.remove_relation(first, second))
 
     def units(self, app: str) -> dict[str, Unit]:
         """Return the units by name."""
