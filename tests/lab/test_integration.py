@@ -12,7 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from lab import Model, bases, sandbox
+from lab import Model, bases, packing, sandbox
+from lab.client import cache
 from scripts.pack import DEFAULT_BASE
 from tests.integration.helpers import partners
 from tests.lab.helpers.lab_cluster import ROOT
@@ -44,6 +45,8 @@ def test_integration_tests_pass_with_jubilant_on_the_lab(tmp_path: Path):
     juju.write_text(JUJU)
     juju.chmod(0o755)
     # Here, since the network of the model reaches no packages.
+    charm = tmp_path / "charm"
+    packing.pack(ROOT, charm, cache())
     partners.pack_all(tmp_path, partners_base())
     model = Model(f"integration-{os.getpid()}")
     model.start()
@@ -51,7 +54,7 @@ def test_integration_tests_pass_with_jubilant_on_the_lab(tmp_path: Path):
         command = [sys.executable, "-m", "pytest", "-x", "tests/integration"]
         command += [word for plugin in PLUGINS for word in ("-p", plugin)]
         command += [f"--model={model.name}", f"--juju={juju}", f"--kubectl={juju} kubectl"]
-        command += [f"--charm={ROOT}", f"--basetemp={tmp_path / 'inner'}", "--timeout=600"]
+        command += [f"--charm={charm}", f"--basetemp={tmp_path / 'inner'}", "--timeout=600"]
         command += [f"--partners={tmp_path}"]
         process = model.spawn(
             command,
