@@ -88,6 +88,10 @@ lint: $(setup_done)
 	cd lab && $(GO) vet ./hooktool && $(STATICCHECK) ./hooktool && $(ERRCHECK) ./hooktool
 	@if [ -x $(CHARMLINT) ]; then $(CHARMLINT) -m charmlint --strict; \
 		else echo "charmlint is left out: it needs Python 3.12"; fi
+	@if command -v terraform >/dev/null; then terraform fmt -check -diff -recursive terraform; \
+		else echo "terraform fmt is left out: there is no terraform"; fi
+	@if command -v actionlint >/dev/null; then actionlint; \
+		else echo "actionlint is left out: it is not installed"; fi
 
 # Each change of passwords and certificates ten times, with the strict bars; nothing else may run.
 security: $(setup_done)
@@ -136,6 +140,11 @@ functional: $(setup_done)
 lab: $(setup_done)
 	$(PYTEST) $(LAB)
 
+# For CI: installs MicroK8s and Juju on this machine, and bootstraps a controller. Needs snapd.
+controller:
+	sudo snap install concierge --classic
+	sudo concierge prepare --preset microk8s --juju-channel $(or $(JUJU),3.6/stable)
+
 # They need a Juju controller on Kubernetes; ARGS takes options, see tests/integration/conftest.py.
 integration: $(setup_done)
 	$(INTEGRATION) $(ARGS)
@@ -143,6 +152,10 @@ integration: $(setup_done)
 # pytest ends with 5 when it finds no test, so an import error or an empty folder fails here.
 collect: $(setup_done)
 	$(INTEGRATION) --collect-only -q
+
+# Uploads what `make pack` has written; CHARMCRAFT_AUTH has the credentials for Charmhub.
+release: $(tools_done)
+	$(BIN)/python -m scripts.release --channel $(or $(CHANNEL),latest/edge) $(wildcard redis-k8s_*.charm)
 
 # After a change of the dependencies in pyproject.toml, or of uv.lock. Needs uv; ARGS=--upgrade takes new versions.
 lock:

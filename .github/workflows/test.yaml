@@ -1,0 +1,49 @@
+name: Test
+
+on:
+  pull_request:
+  workflow_call:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    name: Lint, types and unit tests
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: make lint static agent unit
+
+  lab:
+    name: Functional and lab tests
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env:
+      # The lab makes its images from Debian's packages; see lab/README.md.
+      LAB_DEBIAN_MIRROR: ${{ vars.LAB_DEBIAN_MIRROR }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      # As root, since Ubuntu lets no user make namespaces.
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make test
+
+  integration:
+    name: Integration tests on MicroK8s
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        juju: [3.6/stable, 4.0/stable]
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: make controller JUJU=${{ matrix.juju }}
+      - run: make integration
