@@ -14,6 +14,7 @@ from typing import Any, Protocol
 import yaml
 
 from lab.client import LabError, Model
+from lab.client.kubectl import DRAIN_S
 from lab.images import ImageError
 from lab.packing import PackingError
 from lab.programs import MissingProgram
@@ -190,6 +191,13 @@ def _parser(program: str) -> argparse.ArgumentParser:
     add("empty-disk", _empty_disk, "delete all that a storage holds", "unit", "storage")
     power = add("cut-power", _cut_power, "stop the machines of units, with their disks")
     power.add_argument("units", nargs="+", metavar="unit")
+    add("nodes", _nodes, "list the nodes with their pods")
+    drain = add("drain", _drain, "cordon nodes and evict their pods")
+    drain.add_argument("--timeout", type=float, default=DRAIN_S, metavar="SECONDS")
+    cordon = add("cordon", _cordon, "keep new pods off nodes")
+    uncordon = add("uncordon", _uncordon, "undo cordon, also that of drain")
+    for sub in (drain, cordon, uncordon):
+        sub.add_argument("nodes", nargs="+", metavar="node")
     settings = add("settings", _settings, "change settings of the lab")
     settings.add_argument("values", nargs="+", metavar="k=v")
     add("models", _models, "list the models")
@@ -482,6 +490,28 @@ def _cut_power(model: Model, given: argparse.Namespace) -> None:
 
 def _free_disk(model: Model, given: argparse.Namespace) -> None:
     model.free_disk(given.unit, given.storage)
+
+
+def _nodes(model: Model, given: argparse.Namespace) -> None:
+    pods = model.objects("pods")
+    rows = [["Node", "Status", "Address", "Pods"]]
+    for name, node in model.objects("nodes").items():
+        status = "cordoned" if node["spec"].get("unschedulable") else "ready"
+        own = [pod for pod, found in pods.items() if found["spec"].get("nodeName") == name]
+        rows.append([name, status, node["status"]["addresses"][0]["address"], " ".join(own)])
+    print(_aligned(rows))
+
+
+def _drain(model: Model, given: argparse.Namespace) -> None:
+    model.drain(*given.nodes, timeout_s=given.timeout)
+
+
+def _cordon(model: Model, given: argparse.Namespace) -> None:
+    model.cordon(*given.nodes)
+
+
+def _uncordon(model: Model, given: argparse.Namespace) -> None:
+    model.uncordon(*given.nodes)
 
 
 def _settings(model: Model, given: argparse.Namespace) -> None:

@@ -1,4 +1,4 @@
-"""Run a command inside the namespaces of a user's own model: ``enter.py PID POD COMMAND…``.
+"""Run a command inside the namespaces of a user's own model: ``enter.py PID NET COMMAND…``.
 
 Only a process with a single thread may enter a user namespace, so a client that is not root
 starts this one. The command ends with it.
@@ -14,10 +14,10 @@ SPACES = 0x10000000 | 0x00020000 | 0x40000000 | 0x20000000
 PR_SET_PDEATHSIG = 1
 
 
-def main(pid: int, pod_pid: int, argv: list[str]) -> int:
+def main(pid: int, network_path: str, argv: list[str]) -> int:
     """Enter user, mount, network and pid namespaces of ``pid``; return the command's exit code.
 
-    The network is that of ``pod_pid``, a process in there, unless it is 0.
+    The network is the namespace at ``network_path``, a path in there, unless that is empty.
     """
     libc = ctypes.CDLL(None, use_errno=True)
     here = os.getcwd()
@@ -25,10 +25,10 @@ def main(pid: int, pod_pid: int, argv: list[str]) -> int:
         number = ctypes.get_errno()
         print(f"cannot enter the model: {os.strerror(number)}", file=sys.stderr)
         return 125
-    if pod_pid:
-        network = os.open(f"/proc/{pod_pid}/ns/net", os.O_RDONLY)
+    if network_path:
+        network = os.open(network_path, os.O_RDONLY)
         if libc.setns(network, NETWORK) != 0:
-            print(f"cannot enter the pod: {os.strerror(ctypes.get_errno())}", file=sys.stderr)
+            print(f"cannot enter the network: {os.strerror(ctypes.get_errno())}", file=sys.stderr)
             return 125
         os.close(network)
     # The directory of before belongs to the mounts of before.
@@ -49,4 +49,4 @@ def main(pid: int, pod_pid: int, argv: list[str]) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(int(sys.argv[1]), int(sys.argv[2]), sys.argv[3:]))
+    sys.exit(main(int(sys.argv[1]), sys.argv[2], sys.argv[3:]))

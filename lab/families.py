@@ -35,6 +35,12 @@ def in_family(address: str, family: Family) -> str:
     return str(_PREFIX + number if family == "ipv6" else ipaddress.IPv4Address(number))
 
 
+def subnet_in_family(subnet: ipaddress.IPv4Network, family: Family) -> str:
+    """Return one of the lab's subnets, or that of its addresses' twins."""
+    length = subnet.prefixlen + (96 if family == "ipv6" else 0)
+    return f"{in_family(str(subnet.network_address), family)}/{length}"
+
+
 def subnet_of(address: str) -> str:
     """Return the subnet that has this address alone, such as ``10.1.0.2/32``."""
     return str(ipaddress.ip_network(address))

@@ -2,7 +2,8 @@
 
 Each pod has a network namespace of its own with an address of each family and one link, to a
 router that is a further namespace; the controller, and with it every client it starts, sits at
-another link of it. There is no way out.
+another link of it. There is no way out. Clients outside the cluster have one more namespace, with
+routes to the addresses of nodes and load balancers alone.
 
 The router forwards by address, so a cut is a policy rule in each family that drops packets:
 silently, in one direction or both, from everybody or from one pod only. An address that nobody has
@@ -31,13 +32,16 @@ from typing import Literal
 import dnslib
 
 from lab import sandbox
-from lab.families import FAMILIES, Family, family_of, in_family, socket_family
+from lab.families import FAMILIES, Family, family_of, in_family, socket_family, subnet_in_family
 from lab.kubernetes import netfilter
 from lab.programs import need
 
 _GATEWAY = "10.1.0.1"
 CLIENTS = "10.1.0.2"
 """The address of whatever a model spawns outside its pods; with IPv6 it has the twin too."""
+NODES = ipaddress.IPv4Network("10.2.0.0/24")
+LOAD_BALANCERS = ipaddress.IPv4Network("10.3.0.0/16")
+_OUTSIDE = "10.4.0.2"
 _ROUTER_MAC, _POD_MAC = "02:00:00:00:00:01", "02:00:00:00:00:02"
 _FIRST_POD = 10
 _LAST_POD = 250 * 254
@@ -113,6 +117,7 @@ class Network:
         # Each with a priority of its own: at the same one the kernel mistakes a rule for all
         # addresses for one that names an address.
         self._rules: dict[_Rule, int] = {}
+        self._outside: int | None = None
         self._numbers = itertools.count(_FIRST_POD)
         self._ip_program = str(need("ip")["ip"])
         self._router = _new_namespace(forward=True, ipv6=False)
@@ -163,6 +168,23 @@ class Network:
         namespace = _new_namespace(forward=False, ipv6="ipv6" in self.families)
         self._connect(namespace, _link(addresses[0]), *addresses)
         return addresses[0], namespace
+
+    def outside(self) -> int:
+        """Return the network namespace of clients outside the cluster, a file descriptor.
+
+        It is made when it is first asked for, with the families of that time.
+        """
+        with self._lock:
+            if self._outside is None:
+                namespace = _new_namespace(forward=False, ipv6="ipv6" in self.families)
+                self._connect(namespace, "outside", *self.addresses_of(_OUTSIDE))
+                for family in self.families:
+                    gateway = in_family(_GATEWAY, family)
+                    subnets = (subnet_in_family(each, family) for each in (NODES, LOAD_BALANCERS))
+                    routes = (f"route add {subnet} via {gateway}" for subnet in subnets)
+                    self._ip(namespace, "route del default", *routes, family=family)
+                self._outside = namespace
+            return self._outside
 
     def _left_by_another(self, name: str) -> str | None:
         with self._lock:

@@ -58,11 +58,24 @@ class Inside(Link):
                 process has the place of any other client.
             kwargs: as for ``subprocess.Popen``.
         """
+        network = "" if beside is None else self._ask("pod_network", unit=beside)
+        return self._spawn(argv, network, kwargs)
+
+    def spawn_outside(self, argv: Sequence[str], **kwargs: Any) -> subprocess.Popen:
+        """Start a process as ``spawn`` does, but outside the cluster.
+
+        It reaches node ports and load balancers: no pod, no ClusterIP and no name server.
+        """
+        return self._spawn(argv, self._ask("outside_network"), kwargs)
+
+    def _spawn(
+        self, argv: Sequence[str], network: str, kwargs: dict[str, Any]
+    ) -> subprocess.Popen:
+        """Start a process in the model, and in the network namespace at that path, if any."""
         pid = json.loads((self.dir / "controller.json").read_text(encoding="utf-8"))["pid"]
-        pod_pid = 0 if beside is None else self._ask("pod_pid", unit=beside)
         if os.geteuid() != 0:
             program = str(Path(__file__).parents[1] / "enter.py")
-            command = [sys.executable, program, str(pid), str(pod_pid)]
+            command = [sys.executable, program, str(pid), network]
             return self._note(subprocess.Popen([*command, *argv], **kwargs))
         handle = os.pidfd_open(pid)
         spaces = sandbox.CLONE_NEWNS | sandbox.CLONE_NEWNET | sandbox.CLONE_NEWPID
@@ -71,10 +84,10 @@ class Inside(Link):
         def start() -> subprocess.Popen:
             sandbox.unshare(sandbox.CLONE_FS)
             sandbox.setns(handle, spaces)
-            if pod_pid:
-                network = os.open(f"/proc/{pod_pid}/ns/net", os.O_RDONLY)
-                sandbox.setns(network, sandbox.CLONE_NEWNET)
-                os.close(network)
+            if network:
+                namespace = os.open(network, os.O_RDONLY)
+                sandbox.setns(namespace, sandbox.CLONE_NEWNET)
+                os.close(namespace)
             return subprocess.Popen(list(argv), **kwargs)
 
         try:

@@ -109,7 +109,11 @@ class Looking(Link):
         return self._ask("databags", app=app)
 
     def objects(self, kind: str) -> dict[str, dict[str, Any]]:
-        """Return the ``pods`` or ``services`` of the model's namespace, by name."""
+        """Return objects of Kubernetes by name.
+
+        The kinds are ``pods``, ``services``, ``nodes``, ``statefulsets`` and
+        ``poddisruptionbudgets``.
+        """
         return self._ask("objects", kind=kind)
 
     def api_requests(self, since: int = 0) -> list[str]:

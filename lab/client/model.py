@@ -16,6 +16,7 @@ from typing import Any
 from lab import images, sandbox
 from lab.bases import OWN, BaseError, base_of, python_home
 from lab.client.errors import ActionResult, LabError
+from lab.client.kubectl import Kubectl
 from lab.client.looking import Looking
 from lab.client.places import ROOT, cache, home
 from lab.client.trouble import Trouble
@@ -39,7 +40,7 @@ def _python(base: str) -> str:
         raise PackingError(str(e)) from e
 
 
-class Model(Looking, Trouble):
+class Model(Kubectl, Looking, Trouble):
     """A handle on a model, which need not exist yet."""
 
     def __init__(self, name: str = "lab") -> None:

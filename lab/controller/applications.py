@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 from lab.controller.requests import Requests
 from lab.images import Image
-from lab.model import Application, ModelError
+from lab.model import ModelError, Settings
 from lab.packing import read_meta
-from lab.unit_agent import Agent
-
-READY_POLL_S = 1.0
 
 
 class Applications(Requests):
@@ -21,11 +19,10 @@ class Applications(Requests):
         """Change settings of the model."""
         with self.model.lock:
             settings = self.model.settings
-            families = values.get("ip_families", settings.ip_families)
-            if self.model.apps and families != settings.ip_families:
-                raise ModelError(
-                    "setting 'ip_families' cannot change in a model with applications"
-                )
+            wanted = replace(settings)
+            wanted.update(values)
+            if self.model.apps:
+                _check_change(settings, wanted)
             settings.update(values)
             network = self.controller.network
             network.namespace = settings.namespace or self.model.name
@@ -125,7 +122,7 @@ class Applications(Requests):
                 found.resources[name] = resources[name]
                 if name in images:
                     found.images[name] = Image.from_json(images[name])
-        self._roll(app)
+            self.controller.cluster.changed()
 
     def op_resources(self, app: str) -> dict[str, Any]:
         """Return the ``types`` of the charm's resources by name, and the names ``given``."""
@@ -144,40 +141,7 @@ class Applications(Requests):
             if image is not None:
                 found.images[name] = Image.from_json(image)
             found.charm_version += 1
-        self._roll(app)
-
-    def _roll(self, app: str) -> None:
-        with self.model.lock:
-            found = self.model.app(app)
-            found.rolling += 1
-            self.model.touch()
-        self.controller.later(0.0, lambda: self._roll_pods(found))
-
-    def _roll_pods(self, app: Application) -> None:
-        """Restart the pods one by one, the highest ordinal first, each when the last is ready."""
-        model, version = self.model, app.charm_version
-        rolled: list[Agent] = []
-        for unit in sorted(app.units.values(), key=lambda unit: -unit.number):
-            agent = self.controller.agents.get(unit.name)
-            if agent is None or unit.life != "alive" or app.charm_version != version:
-                continue
-            with model.lock:
-                # A pod that is not up, or ends already, has the new charm when it comes back.
-                old = agent.pod
-                if old is not None and not agent.is_ending:
-                    agent.end_pod(graceful=True, hold_s=0.0)
-            rolled.append(agent)
-            # A unit that leaves meanwhile holds nobody up; those of before must still be ready.
-            while agent.pod is old or not all(
-                each.is_pod_ready() for each in rolled if each.unit.name in self.controller.agents
-            ):
-                if unit.name not in self.controller.agents:
-                    break
-                with model.lock:
-                    model.seen.wait(READY_POLL_S)
-        with model.lock:
-            app.rolling -= 1
-            model.touch()
+            self.controller.cluster.changed()
 
     def op_run(
         self, unit: str, action: str, params: dict[str, Any], timeout_s: float
@@ -218,3 +182,11 @@ class Applications(Requests):
     def op_remove_secret(self, secret: str) -> None:
         """Delete a secret of the user."""
         self.model.secrets.remove_of_user(secret)
+
+
+def _check_change(settings: Settings, wanted: Settings) -> None:
+    """Refuse what would take the addresses or the nodes of pods away."""
+    if wanted.ip_families != settings.ip_families:
+        raise ModelError("setting 'ip_families' cannot change in a model with applications")
+    if wanted.nodes < settings.nodes:
+        raise ModelError("setting 'nodes' cannot be lowered in a model with applications")

@@ -60,6 +60,7 @@ class Controller:
             for action in unit.actions:
                 action.status, action.message = "failed", "unit removed"
             self._remove_volumes(self.model.drop_unit(unit))
+            self.cluster.changed()
 
     def _drop_removed_apps(self) -> None:
         """Delete each with its volumes, once its units are gone and its relations have ended."""

@@ -40,7 +40,7 @@ class Looking(Requests):
         return self.model.relations.databags(app)
 
     def op_objects(self, kind: str) -> dict[str, Any]:
-        """Return the pods or Services of the model's namespace by name."""
+        """Return the objects of Kubernetes of one kind, by name."""
         items = self.controller.cluster.objects.list(kind)["items"]
         return {item["metadata"]["name"]: item for item in items}
 

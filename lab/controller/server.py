@@ -17,13 +17,16 @@ from typing import Any
 from lab import sandbox
 from lab.controller.applications import Applications
 from lab.controller.core import Controller
+from lab.controller.kubectl import Kubectl
 from lab.controller.looking import Looking
 from lab.controller.trouble import Trouble
+from lab.kubernetes.errors import ApiError
 from lab.model import ModelError
 from lab.network import NetworkError
 from lab.pods import PodError
 
 SOCKET = "controller.sock"
+_REFUSALS = (ModelError, ApiError, PodError, NetworkError, sandbox.SandboxError, OSError)
 
 
 class Server:
@@ -31,7 +34,7 @@ class Server:
 
     def __init__(self, controller: Controller) -> None:
         self._requests: dict[str, Callable[..., Any]] = {}
-        for family in (Applications, Looking, Trouble):
+        for family in (Applications, Kubectl, Looking, Trouble):
             self._requests.update(family(controller).table())
 
     def serve(self, ready: socket.socket) -> None:
@@ -50,7 +53,7 @@ class Server:
                     return
                 request = json.loads(line)
                 answer = {"result": self._requests[request.pop("op")](**request)}
-            except (ModelError, PodError, NetworkError, sandbox.SandboxError, OSError) as e:
+            except _REFUSALS as e:
                 answer = {"error": str(e)}
             except Exception as e:
                 # A mistake of the lab itself is for the log of the controller, and for the user.

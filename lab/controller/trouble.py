@@ -42,9 +42,14 @@ class Trouble(Requests):
             raise ModelError(f"the pod of {unit} is not up")
         return pod
 
-    def op_pod_pid(self, unit: str) -> int:
-        """Return a process that lives as long as the pod, in the controller's numbers."""
-        return self._pod(unit).processes("charm")[0][0]
+    def op_pod_network(self, unit: str) -> str:
+        """Return the path of a pod's network namespace, among the model's files."""
+        pid = self._pod(unit).processes("charm")[0][0]
+        return f"/proc/{pid}/ns/net"
+
+    def op_outside_network(self) -> str:
+        """Return the path of the network namespace that is outside the cluster."""
+        return f"/proc/{os.getpid()}/fd/{self.controller.network.outside()}"
 
     def _matching(self, unit: str, container: str, match: str) -> list[int]:
         pids = [p for p, argv in self._pod(unit).processes(container) if match in " ".join(argv)]

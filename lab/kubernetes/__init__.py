@@ -1,1 +1,1 @@
-"""The part of Kubernetes that a charm can see: Services that route, and the API."""
+"""The part of Kubernetes that a charm can see: the API, Services, nodes and rollouts."""

@@ -10,24 +10,53 @@ Source: Juju, internal/provider/kubernetes/application (role of an untrusted app
 from __future__ import annotations
 
 import json
+import re
 import select
 import ssl
 import threading
 import urllib.parse
 from collections.abc import Callable
+from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
 
 from lab.families import socket_family
-from lab.kubernetes.objects import KINDS, ApiError, Object, Objects
+from lab.kubernetes.errors import ApiError
+from lab.kubernetes.kinds import KINDS, Object
+from lab.kubernetes.objects import Objects
 from lab.kubernetes.patches import MERGE, STRATEGIC, merged
 from lab.kubernetes.webhook import Webhook
 
 PORT = 443
 _VERBS = {"POST": "create", "PATCH": "patch", "PUT": "update", "DELETE": "delete"}
-_UNTRUSTED = ("get", "list", "patch")
+_UNTRUSTED_VERBS = ("get", "list", "patch")
+_UNTRUSTED_KINDS = ("pods", "services")
 _LIMIT_S = 10.0
+_PATH = re.compile(
+    r"/(?:api/|apis/(?P<group>[^/]+)/)(?P<version>v[^/]+)(?:/namespaces/(?P<namespace>[^/]+))?"
+    r"/(?P<resource>[^/]+)(?:/(?P<name>[^/]+))?(?P<rest>/.+)?/?"
+)
+
+
+@dataclass(frozen=True)
+class _Path:
+    """The parts of a request's path; those that it does not have are empty."""
+
+    group: str
+    version: str
+    namespace: str
+    resource: str
+    name: str
+    rest: str
+
+    def is_served(self, namespace: str) -> bool:
+        """Tell whether it leads to objects that the lab has, in a model of this namespace."""
+        kind = KINDS.get(self.resource)
+        if kind is None or self.rest:
+            return False
+        is_in_place = self.namespace == (namespace if kind.is_namespaced else "")
+        return is_in_place and kind.api_version == f"{self.group}/{self.version}".lstrip("/")
 
 
 class Api:
@@ -99,18 +128,8 @@ class Api:
             raise ApiError(401, "Unauthorized", "Unauthorized")
         url = urllib.parse.urlsplit(target)
         query = dict(urllib.parse.parse_qsl(url.query))
-        parts = url.path.strip("/").split("/")
-        where, resource, name = parts[:3], "".join(parts[4:5]), "".join(parts[5:6])
-        namespace = "".join(parts[3:4])
-        verb = _VERBS.get(method) or ("get" if name else "list")
-        if where != ["api", "v1", "namespaces"] or not resource:
-            raise _forbidden(account, self.namespace(), verb, url.path, "")
-        trusted = self.is_trusted(account)
-        own = namespace == self.namespace() and resource in KINDS and len(parts) <= 6
-        if trusted is None or not (trusted or (own and verb in _UNTRUSTED)):
-            raise _forbidden(account, self.namespace(), verb, resource, namespace)
-        if not own:
-            raise ApiError(404, "NotFound", "the server could not find the requested resource")
+        path, verb = self._authorized(account, method, url.path)
+        resource, name = path.resource, path.name
         if set(query) - {"labelSelector", "limit", "fieldManager", "timeout"} or "watch" in query:
             raise ApiError(400, "BadRequest", f"the lab does not know {url.query}")
         if verb == "get":
@@ -123,7 +142,7 @@ class Api:
         elif verb == "create":
             new = _object(body)
             self._webhook.admit(new, has_hung_up=has_hung_up)
-            done = self.objects.create(resource, namespace, new)
+            done = self.objects.create(resource, path.namespace, new)
         elif verb == "patch":
             if kind not in (MERGE, STRATEGIC):
                 raise ApiError(415, "UnsupportedMediaType", f"the lab patches by {MERGE}")
@@ -134,6 +153,24 @@ class Api:
             raise ApiError(405, "MethodNotAllowed", "the lab changes objects by patches")
         self.changed()
         return done
+
+    def _authorized(self, account: str, method: str, text: str) -> tuple[_Path, str]:
+        """Return what a request is about and its verb, if the account may do that."""
+        user = f'User "system:serviceaccount:{self.namespace()}:{account}"'
+        match = _PATH.fullmatch(text)
+        if match is None:
+            why = f'{user} cannot {method.lower()} path "{text}"'
+            raise ApiError(403, "Forbidden", f"forbidden: {why}")
+        path = _Path(**match.groupdict(""))
+        verb = _VERBS.get(method) or ("get" if path.name else "list")
+        is_served = path.is_served(self.namespace())
+        in_role = is_served and path.resource in _UNTRUSTED_KINDS and verb in _UNTRUSTED_VERBS
+        trusted = self.is_trusted(account)
+        if trusted is None or not (trusted or in_role):
+            raise _forbidden(user, verb, path)
+        if not is_served:
+            raise ApiError(404, "NotFound", "the server could not find the requested resource")
+        return path, verb
 
 
 def _object(body: bytes) -> Object:
@@ -146,12 +183,11 @@ def _object(body: bytes) -> Object:
     return found
 
 
-def _forbidden(account: str, home: str, verb: str, resource: str, namespace: str) -> ApiError:
-    user = f'User "system:serviceaccount:{home}:{account}" cannot {verb}'
-    if resource.startswith("/"):
-        return ApiError(403, "Forbidden", f'forbidden: {user} path "{resource}"')
-    text = f'{resource} is forbidden: {user} resource "{resource}" in API group ""'
-    return ApiError(403, "Forbidden", f'{text} in the namespace "{namespace}"')
+def _forbidden(user: str, verb: str, path: _Path) -> ApiError:
+    what = f'resource "{path.resource}" in API group "{path.group}"'
+    where = f'in the namespace "{path.namespace}"' if path.namespace else "at the cluster scope"
+    text = f"{path.resource} is forbidden: {user} cannot {verb} {what} {where}"
+    return ApiError(403, "Forbidden", text)
 
 
 class _Server(ThreadingHTTPServer):

@@ -2,47 +2,32 @@
 
 from __future__ import annotations
 
+import itertools
 import secrets
 import threading
 import time
-import uuid
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping, Set
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import Any, Protocol
+from typing import Any
 
 from lab import sandbox
 from lab.families import in_family
+from lab.kubernetes import budgets
 from lab.kubernetes.api import PORT, Api
 from lab.kubernetes.authority import make_authority, write_account
+from lab.kubernetes.kinds import Object
 from lab.kubernetes.netfilter import Endpoint
-from lab.kubernetes.objects import NAME_LABEL, PLACEHOLDER, Object, Objects
+from lab.kubernetes.nodes import Nodes
+from lab.kubernetes.objects import NAME_LABEL, PLACEHOLDER, Objects
+from lab.kubernetes.runner import Runner
+from lab.kubernetes.statefulsets import REVISION_LABEL, Revision, StatefulSets
 from lab.kubernetes.webhook import Webhook
 from lab.model import Application, Model, Unit
-from lab.network import Network, NetworkError
+from lab.network import LOAD_BALANCERS, Network, NetworkError
 
 _LOOK_S = 1.0
 _PROBES = 16
-
-
-class Runner(Protocol):
-    """What the cluster needs to know of a unit's agent."""
-
-    unit: Unit
-
-    @property
-    def ready(self) -> bool:
-        """True from the commit of ``start`` in this pod until the pod ends."""
-        ...
-
-    @property
-    def is_ending(self) -> bool:
-        """Whether somebody has asked for the end of the pod."""
-        ...
-
-    def is_pod_ready(self) -> bool:
-        """Return whether every container of the pod passes its readiness probe."""
-        ...
 
 
 class Cluster:
@@ -54,11 +39,13 @@ class Cluster:
         self._network = network
         self._agents = agents
         self.objects = Objects(model.lock, model.next_service_address)
+        self.nodes = Nodes(model, self.objects)
+        self._sets = StatefulSets(model, self.objects, agents, self.changed)
+        self._load_balancers = itertools.count(1)
         address = model.kubernetes_address
         twin = in_family(address, "ipv6")
         self._authority = make_authority(address, ("kubernetes.default.svc",), twin)
         self._tokens: dict[str, str] = {}
-        self._owners: dict[str, Object] = {}
         self._named: dict[str, tuple[str, ...]] = {}
         # By pod and address: what the kubelet has seen of it, once it has looked.
         self._probed: dict[tuple[str, str], bool] = {}
@@ -73,7 +60,7 @@ class Cluster:
             namespace=lambda: self.namespace,
             account=self._account,
             is_trusted=self._is_trusted,
-            changed=self.look,
+            changed=self.changed,
             webhook=Webhook(lambda: model.settings.model_operator),
         )
         for work, name in ((self._keep_routes, "kube-proxy"), (self._keep_probing, "kubelet")):
@@ -90,34 +77,37 @@ class Cluster:
         if address not in self.api.addresses:
             self._network.answer_at(address)
             self.api.listen(address)
+        self.nodes.follow_settings()
+        self.look()
+
+    def changed(self) -> None:
+        """Act on a change of objects, or of what an application's pods are to be made of."""
+        with self._model.lock:
+            self._sets.roll()
+            self._note_counts(self._ready_pods())
         self.look()
 
     # What Juju and the StatefulSet make.
 
     def add_app(self, app: Application) -> None:
-        """Make the Services of a new application."""
+        """Make the StatefulSet and the Services of a new application."""
         labels = {NAME_LABEL: app.name, "app.kubernetes.io/managed-by": "juju"}
         selector = {NAME_LABEL: app.name}
         with self._model.lock:
             self._tokens[app.name] = secrets.token_urlsafe(32)
-            self._owners[app.name] = {
-                "apiVersion": "apps/v1",
-                "kind": "StatefulSet",
-                "name": app.name,
-                "uid": str(uuid.uuid4()),
-                "controller": True,
-                "blockOwnerDeletion": True,
-            }
+            self._sets.add(app, self.namespace, labels)
             spec: Object = {
                 "type": "ClusterIP",
                 "clusterIP": app.service_ip,
                 "selector": selector,
                 "ports": [PLACEHOLDER],
             }
-            self.objects.make("services", self.namespace, app.name, labels, spec=spec)
             headless = {**spec, "clusterIP": "None", "publishNotReadyAddresses": True, "ports": []}
-            name = f"{app.name}-endpoints"
-            self.objects.make("services", self.namespace, name, labels, spec=headless)
+            for name, each in ((app.name, spec), (f"{app.name}-endpoints", headless)):
+                status = {"loadBalancer": {}}
+                self.objects.make(
+                    "services", self.namespace, name, labels, spec=each, status=status
+                )
         self.look()
 
     def drop_app(self, name: str) -> None:
@@ -125,32 +115,44 @@ class Cluster:
         with self._model.lock:
             for service in (name, f"{name}-endpoints"):
                 self.objects.drop("services", service)
-            if owner := self._owners.pop(name, None):
-                self.objects.drop_owned(owner["uid"])
+            self._sets.drop(name)
             self._tokens.pop(name, None)
         self.look()
 
-    def add_pod(self, unit: Unit) -> Path | None:
-        """Make the object of a unit's next pod; return the files of its service account.
+    def add_pod(self, unit: Unit) -> Revision:
+        """Make the object of a unit's next pod, and return what the pod is made of.
 
-        None: pods have none, as there is no API for them.
+        While all nodes are cordoned the pod is pending, and this waits.
         """
+        with self._model.lock:
+            if self.nodes.choose(unit) is None:
+                self._make_pod(unit, None)
+                self._model.work.wait_for(lambda: self.nodes.choose(unit))
+            return self._make_pod(unit, self.nodes.choose(unit))
+
+    def _make_pod(self, unit: Unit, node: str | None) -> Revision:
+        revision = self._sets.revision_for(unit)
         labels = {
             NAME_LABEL: unit.app,
+            REVISION_LABEL: revision.name,
             "apps.kubernetes.io/pod-index": str(unit.number),
             "statefulset.kubernetes.io/pod-name": unit.pod,
         }
+        spec: Object = {"containers": [{"name": n} for n in ("charm", *revision.meta.containers)]}
+        status: Object = {"phase": "Pending", "conditions": []}
+        if node is not None:
+            spec["nodeName"] = node
+            status["hostIP"] = self.nodes.addresses[node]
+        owner = self._sets.owner(unit.app)
+        self.objects.make(
+            "pods", self.namespace, unit.pod, labels, owner, spec=spec, status=status
+        )
+        self._note_counts(self._ready_pods())
+        return revision
+
+    def account_files(self, unit: Unit) -> Path | None:
+        """Return the files of a pod's service account; None: there is no API for pods."""
         with self._model.lock:
-            containers = [{"name": name} for name in self._model.apps[unit.app].meta.containers]
-            self.objects.make(
-                "pods",
-                self.namespace,
-                unit.pod,
-                labels,
-                self._owners.get(unit.app),
-                spec={"containers": [{"name": "charm"}, *containers]},
-                status={"phase": "Pending", "conditions": []},
-            )
             if self._model.settings.kube_api == "absent":
                 return None
             directory = sandbox.RUN / "service-accounts" / unit.app
@@ -173,6 +175,43 @@ class Cluster:
             if app is None or self._model.settings.kube_api == "forbidden":
                 return None
             return app.trusted
+
+    # Evictions.
+
+    def evict(self, nodes: Collection[str]) -> dict[str, str]:
+        """Try once to evict each pod of some nodes; return why, for each that is still there."""
+        # Without the lock: a pod may take long to answer.
+        probed = {agent.unit.pod for agent in list(self._agents.values()) if agent.is_pod_ready()}
+        staying: dict[str, str] = {}
+        with self._model.lock:
+            pods = self.objects.of_kind("pods")
+            for agent in self._agents.values():
+                pod = pods.get(agent.unit.pod)
+                if pod is not None and pod["spec"].get("nodeName") in nodes:
+                    staying[agent.unit.pod] = self._evict(agent, pod, probed & self._ready_pods())
+        return staying
+
+    def _evict(self, agent: Runner, pod: Object, ready: Set[str]) -> str:
+        if not agent.is_up or agent.unit.life == "dead":
+            return "it is starting or ending"
+        self._note_counts(ready)
+        found = self.objects.of_kind("poddisruptionbudgets").values()
+        covering = [budget for budget in found if budgets.covers(budget, pod)]
+        if len(covering) > 1:
+            return "it has more than one PodDisruptionBudget"
+        if covering and not budgets.allows(covering[0], agent.unit.pod in ready):
+            return "its eviction would violate the pod's disruption budget"
+        agent.end_pod(graceful=True, hold_s=0.0)
+        return "it is ending"
+
+    def _note_counts(self, ready: Set[str]) -> None:
+        """Let StatefulSets and budgets say how many pods they have, of which these are ready."""
+        self._sets.note_status(ready)
+        pods = self.objects.of_kind("pods").values()
+        replicas = {name: len(app.units) for name, app in self._model.apps.items()}
+        for name, budget in self.objects.of_kind("poddisruptionbudgets").items():
+            status = budgets.status(budget, pods, ready, replicas)
+            self.objects.set_part("poddisruptionbudgets", name, "status", status)
 
     # Where Services lead.
 
@@ -231,29 +270,35 @@ class Cluster:
         unit = agent.unit
         started = self._is_started(agent)
         healthy = self._probed.get((unit.pod, unit.address), True)
-        return bool(unit.address) and started and healthy and not agent.is_ending
+        return bool(unit.address) and started and healthy and agent.is_up
+
+    def _ready_pods(self) -> set[str]:
+        return {agent.unit.pod for agent in self._agents.values() if self._is_ready(agent)}
 
     def _routes(self) -> dict[Endpoint, list[Endpoint]]:
         """Note which pods are ready, and return where each Service leads to."""
         with self._model.lock:
-            ready = {agent.unit.pod: self._is_ready(agent) for agent in self._agents.values()}
+            ready = self._ready_pods()
             addresses = self._note_status(ready)
+            self._note_counts(ready)
             routes: dict[Endpoint, list[Endpoint]] = {}
             services = self.objects.of_kind("services")
             for name, service in services.items():
                 self._show_ports(name, service)
+                self._note_load_balancer(name, service)
                 spec = service["spec"]
                 found = [
                     addresses[pod]
                     for pod in self.objects.selected(spec.get("selector", {}))
                     if addresses.get(pod)
-                    and (ready.get(pod) or spec.get("publishNotReadyAddresses"))
+                    and (pod in ready or spec.get("publishNotReadyAddresses"))
                 ]
                 for port in spec.get("ports", []):
                     if spec["clusterIP"] != "None" and port.get("protocol", "TCP") == "TCP":
                         target = port.get("targetPort", port["port"])
-                        at = (spec["clusterIP"], port["port"])
-                        routes[at] = [(address, int(target)) for address in found]
+                        # The containers have no ports with names.
+                        ends = [(at, target) for at in found] if isinstance(target, int) else []
+                        routes.update(dict.fromkeys(self._entrances(service, port), ends))
                 self._name(name, spec, found)
             for host in self._named.keys() - set(map(self._model.service, services)):
                 self._network.drop_name(host)
@@ -262,20 +307,41 @@ class Cluster:
                 routes[self._model.kubernetes_address, PORT] = []
             return routes
 
-    def _note_status(self, ready: Mapping[str, bool]) -> dict[str, str]:
+    def _entrances(self, service: Object, port: Object) -> list[Endpoint]:
+        """Return where one port of a Service is reached, from inside and from outside."""
+        found = [(service["spec"]["clusterIP"], port["port"])]
+        if "nodePort" in port:
+            found += [(address, port["nodePort"]) for address in self.nodes.addresses.values()]
+        ingress = service["status"]["loadBalancer"].get("ingress", [])
+        return found + [(each["ip"], port["port"]) for each in ingress]
+
+    def _note_load_balancer(self, name: str, service: Object) -> None:
+        """Give a Service of that type an address, which it keeps for as long as its type."""
+        settings = self._model.settings
+        balancer = service["status"]["loadBalancer"]
+        if service["spec"]["type"] != "LoadBalancer":
+            balancer = {}
+        elif not balancer and settings.load_balancer == "ok":
+            address = str(LOAD_BALANCERS[next(self._load_balancers)])
+            balancer = {"ingress": [{"ip": in_family(address, settings.families[0])}]}
+        self.objects.set_part("services", name, "status", {"loadBalancer": balancer})
+
+    def _note_status(self, ready: Set[str]) -> dict[str, str]:
         """Let the objects of pods say what is so with them; return their addresses."""
         addresses = {unit.pod: unit.address for unit in self._model.units()}
-        for name in self.objects.of_kind("pods"):
+        for name, pod in self.objects.of_kind("pods").items():
             address = addresses.get(name, "")
-            is_ready = "True" if address and ready.get(name) else "False"
+            is_ready = "True" if address and name in ready else "False"
             status: Object = {
                 "phase": "Running" if address else "Pending",
                 "conditions": [{"type": "Ready", "status": is_ready}],
             }
+            if node := pod["spec"].get("nodeName"):
+                status["hostIP"] = self.nodes.addresses[node]
             if address:
                 status["podIP"] = address
                 status["podIPs"] = [{"ip": each} for each in self._network.addresses_of(address)]
-            self.objects.set_status(name, status)
+            self.objects.set_part("pods", name, "status", status)
         return addresses
 
     def _show_ports(self, name: str, service: Object) -> None:
@@ -292,7 +358,7 @@ class Cluster:
         wanted = full or [PLACEHOLDER]
         if app.opened_ports != opened or service["spec"]["ports"] == []:
             app.opened_ports = opened
-            service["spec"]["ports"] = wanted
+            self.objects.set_ports(name, wanted)
 
     def _name(self, name: str, spec: Object, ready: list[str]) -> None:
         """Let a Service's name resolve; that of an application's pods is the agents' own."""

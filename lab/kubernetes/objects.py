@@ -1,4 +1,4 @@
-"""Pods and Services as the API shows them, and what may be changed in them."""
+"""Objects as the API shows them, and what may be changed in them."""
 
 from __future__ import annotations
 
@@ -11,10 +11,11 @@ from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime, timezone
 from typing import Any
 
-from lab.kubernetes.patches import merged
+from lab.kubernetes import budgets, services
+from lab.kubernetes.errors import ApiError, InvalidError
+from lab.kubernetes.kinds import KINDS, Object
+from lab.kubernetes.patches import MERGE, merged
 
-Object = dict[str, Any]
-KINDS = {"pods": "Pod", "services": "Service"}
 NAME_LABEL = "app.kubernetes.io/name"
 PLACEHOLDER = {"name": "placeholder", "protocol": "TCP", "port": 65535, "targetPort": 65535}
 """The port of a Service that Juju makes before a charm opens one."""
@@ -25,17 +26,8 @@ _LABEL_LENGTH = 63
 _FIXED = ("name", "namespace", "uid", "creationTimestamp", "deletionTimestamp")
 
 
-class ApiError(Exception):
-    """The API refuses; ``code`` is that of HTTP and ``reason`` one of Kubernetes' words."""
-
-    def __init__(self, code: int, reason: str, message: str) -> None:
-        super().__init__(message)
-        self.code = code
-        self.reason = reason
-
-
 class Objects:
-    """All pods and Services of the model's namespace."""
+    """All objects of the model's namespace, and the nodes."""
 
     def __init__(self, lock: threading.RLock, service_address: Callable[[], str]) -> None:
         """Begin with none.
@@ -62,10 +54,10 @@ class Objects:
     ) -> Object:
         """Make an object, or make it anew, and return it; ``rest`` is its spec and status."""
         with self._lock:
-            made = {"apiVersion": "v1", "kind": KINDS[kind], **rest}
+            made = {"apiVersion": KINDS[kind].api_version, "kind": KINDS[kind].name, **rest}
             made["metadata"] = {
                 "name": name,
-                "namespace": namespace,
+                **({"namespace": namespace} if KINDS[kind].is_namespaced else {}),
                 "uid": str(uuid.uuid4()),
                 "resourceVersion": self._version(),
                 "creationTimestamp": _now(),
@@ -75,13 +67,20 @@ class Objects:
             self._all[kind][name] = made
             return made
 
-    def set_status(self, pod: str, status: Object) -> None:
-        """Give a pod this status; another than before makes a new version of it."""
+    def set_part(self, kind: str, name: str, part: str, value: Object) -> None:
+        """Give an object this ``spec`` or ``status``; another than before makes a new version."""
         with self._lock:
-            found = self._all["pods"][pod]
-            if found.get("status") != status:
-                found["status"] = status
+            found = self._all[kind][name]
+            if found.get(part) != value:
+                found[part] = value
                 found["metadata"]["resourceVersion"] = self._version()
+
+    def set_ports(self, name: str, ports: Iterable[Object]) -> None:
+        """Give a Service these ports; those that it had keep their node ports."""
+        with self._lock:
+            service = self._all["services"][name]
+            spec = {**service["spec"], "ports": list(ports)}
+            service["spec"] = self._service_spec(name, spec, service["spec"])
 
     def drop(self, kind: str, name: str) -> None:
         """Remove an object, if it is there."""
@@ -122,6 +121,7 @@ class Objects:
             ApiError: there is none of that name.
         """
         with self._lock:
+            _check_verb(kind, "get")
             if name not in self._all[kind]:
                 raise ApiError(404, "NotFound", f'{kind} "{name}" not found')
             return copy.deepcopy(self._all[kind][name])
@@ -133,6 +133,7 @@ class Objects:
             ApiError: the selector is of another sort.
         """
         with self._lock:
+            _check_verb(kind, "list")
             found = [
                 copy.deepcopy(each)
                 for _, each in sorted(self._all[kind].items())
@@ -142,8 +143,8 @@ class Objects:
                 del each["apiVersion"], each["kind"]
             version = {"resourceVersion": self._version()}
             return {
-                "apiVersion": "v1",
-                "kind": f"{KINDS[kind]}List",
+                "apiVersion": KINDS[kind].api_version,
+                "kind": f"{KINDS[kind].name}List",
                 "metadata": version,
                 "items": found,
             }
@@ -155,6 +156,7 @@ class Objects:
             ApiError: there is none, or the patch makes something of it that may not be.
         """
         with self._lock:
+            _check_verb(kind, "patch")
             old = self.get(kind, name)
             new = merged(old, patch, how)
             wanted = patch.get("metadata", {}).get("resourceVersion")
@@ -165,56 +167,94 @@ class Objects:
                 if new["metadata"].get(key) != old["metadata"].get(key):
                     raise _invalid(kind, name, f"metadata.{key}: field is immutable")
             new["status"] = old.get("status", {})
-            if kind == "pods" and new["spec"] != old["spec"]:
-                raise _invalid(kind, name, "spec: Forbidden: pod updates may not change fields")
-            if kind == "services" and new["spec"].get("clusterIP") != old["spec"]["clusterIP"]:
-                raise _invalid(kind, name, "spec.clusterIP: field is immutable")
-            _check(kind, name, new)
+            new["spec"] = self._admitted(kind, name, new, old["spec"])
             if new != old:
                 new["metadata"]["resourceVersion"] = self._version()
                 self._all[kind][name] = new
             return copy.deepcopy(new)
 
     def create(self, kind: str, namespace: str, given: Object) -> Object:
-        """Make a Service and return a copy of it.
+        """Make a Service or a budget and return a copy of it.
 
         Raises:
             ApiError: it is there already, or is none that the lab could make.
         """
         with self._lock:
+            _check_verb(kind, "create")
+            # As a patch of nothing it is without the fields that are null.
+            given = merged({"metadata": {}, "spec": {}}, copy.deepcopy(given), MERGE)
             metadata = given.get("metadata", {})
             name = metadata.get("name", "")
-            if kind != "services":
-                raise ApiError(405, "MethodNotAllowed", f"the lab makes no {kind} on demand")
             if name in self._all[kind]:
                 raise ApiError(409, "AlreadyExists", f'{kind} "{name}" already exists')
             if not re.fullmatch(r"[a-z]([-a-z0-9]{0,61}[a-z0-9])?", name):
                 raise _invalid(kind, name, "metadata.name: Invalid value")
-            given = copy.deepcopy(given)
-            spec = {"type": "ClusterIP", "selector": {}, **given.get("spec", {})}
-            spec["clusterIP"] = spec.get("clusterIP") or self._service_address()
-            for port in spec.get("ports", []):
-                port.setdefault("protocol", "TCP")
-                port.setdefault("targetPort", port.get("port"))
-            _check(kind, name, {**given, "spec": spec})
-            made = self.make(kind, namespace, name, metadata.get("labels", {}), spec=spec)
+            spec = self._admitted(kind, name, given, {})
+            status = {"loadBalancer": {}} if kind == "services" else {}
+            labels = metadata.get("labels", {})
+            made = self.make(kind, namespace, name, labels, spec=spec, status=status)
             for key in ("annotations", "ownerReferences"):
                 if key in metadata:
                     made["metadata"][key] = metadata[key]
             return copy.deepcopy(made)
 
     def delete(self, kind: str, name: str) -> Object:
-        """Remove a Service.
+        """Remove a Service or a budget.
 
         Raises:
-            ApiError: there is none, or it is a pod.
+            ApiError: there is none, or it is of another kind.
         """
         with self._lock:
             self.get(kind, name)
-            if kind != "services":
-                raise ApiError(405, "MethodNotAllowed", f"the lab deletes no {kind} on demand")
+            _check_verb(kind, "delete")
             self.drop(kind, name)
             return {"kind": "Status", "apiVersion": "v1", "status": "Success"}
+
+    def _admitted(self, kind: str, name: str, new: Object, before: Object) -> Object:
+        """Check an object, and return its spec with what the API adds; ``before`` is the last."""
+        spec = new.get("spec", {})
+        try:
+            _check_labels("metadata.labels", new["metadata"].get("labels", {}))
+            _check_annotations(new["metadata"].get("annotations", {}))
+            if kind == "services":
+                return self._service_spec(name, spec, before)
+            if kind == "statefulsets":
+                return _statefulset_spec(spec, before)
+            if kind == "poddisruptionbudgets":
+                budgets.check(spec)
+            elif spec != before:
+                raise InvalidError("spec: Forbidden: pod updates may not change fields")
+        except InvalidError as e:
+            raise _invalid(kind, name, str(e)) from e
+        return spec
+
+    def _service_spec(self, name: str, spec: Object, before: Object) -> Object:
+        _check_labels("spec.selector", spec.get("selector", {}))
+        if not before:
+            address = spec.get("clusterIP") or self._service_address()
+            spec = {"selector": {}, **spec, "clusterIP": address}
+        elif spec.get("clusterIP") != before["clusterIP"]:
+            raise InvalidError("spec.clusterIP: field is immutable")
+        others = [each["spec"] for key, each in self._all["services"].items() if key != name]
+        taken = {number for other in others for number in services.node_ports(other)}
+        return services.completed(spec, before, taken)
+
+
+def partition_of(statefulset: Object) -> int:
+    """Return the lowest ordinal that gets the newest revision."""
+    return statefulset["spec"]["updateStrategy"]["rollingUpdate"]["partition"]
+
+
+def _statefulset_spec(spec: Object, before: Object) -> Object:
+    partition = spec.get("updateStrategy", {}).get("rollingUpdate", {}).get("partition", 0)
+    field = "spec.updateStrategy.rollingUpdate.partition"
+    if type(partition) is not int or partition < 0:
+        raise InvalidError(f"{field}: Invalid value: {partition!r}")
+    patch = {"updateStrategy": {"rollingUpdate": {"partition": partition}}}
+    spec = merged(spec, patch, MERGE)
+    if spec != merged(before, patch, MERGE):
+        raise ApiError(400, "BadRequest", f"of a StatefulSet the lab changes only {field}")
+    return spec
 
 
 def _now() -> str:
@@ -222,31 +262,34 @@ def _now() -> str:
 
 
 def _invalid(kind: str, name: str, why: str) -> ApiError:
-    return ApiError(422, "Invalid", f'{KINDS[kind]} "{name}" is invalid: {why}')
+    return ApiError(422, "Invalid", f'{KINDS[kind].name} "{name}" is invalid: {why}')
 
 
-def _check(kind: str, name: str, new: Object) -> None:
-    _check_labels(kind, name, "metadata.labels", new["metadata"].get("labels", {}))
-    if kind != "services":
-        return
-    _check_labels(kind, name, "spec.selector", new["spec"].get("selector", {}))
-    ports = new["spec"].get("ports", [])
-    if not ports and new["spec"]["clusterIP"] != "None":
-        raise _invalid(kind, name, "spec.ports: Required value")
-    for port in ports:
-        if not isinstance(port.get("port"), int) or not 1 <= port["port"] <= 65535:
-            raise _invalid(kind, name, "spec.ports: Invalid value")
-        if len(ports) > 1 and not port.get("name"):
-            raise _invalid(kind, name, "spec.ports: name: Required value")
+def _check_verb(kind: str, verb: str) -> None:
+    if kind not in KINDS:
+        raise ApiError(404, "NotFound", f"the lab has no {kind}, only {', '.join(KINDS)}")
+    if verb not in KINDS[kind].verbs:
+        raise ApiError(405, "MethodNotAllowed", f"the lab does not {verb} {kind} on demand")
 
 
-def _check_labels(kind: str, name: str, where: str, labels: Any) -> None:
+def _check_labels(where: str, labels: Any) -> None:
     if not isinstance(labels, dict):
         raise ApiError(400, "BadRequest", f"{where}: expected map, got {labels!r}")
     for key, value in labels.items():
         fits = isinstance(value, str) and len(value) <= _LABEL_LENGTH
         if not fits or not _LABEL_VALUE.fullmatch(value) or not _LABEL_NAME.fullmatch(key):
-            raise _invalid(kind, name, f"{where}: Invalid value: {value!r}")
+            raise InvalidError(f"{where}: Invalid value: {value!r}")
+
+
+def _check_annotations(annotations: Any) -> None:
+    where = "metadata.annotations"
+    if not isinstance(annotations, dict):
+        raise ApiError(400, "BadRequest", f"{where}: expected map, got {annotations!r}")
+    for key, value in annotations.items():
+        if not isinstance(value, str):
+            raise ApiError(400, "BadRequest", f"{where}: expected string, got {value!r}")
+        if not _LABEL_NAME.fullmatch(key.lower()):
+            raise InvalidError(f"{where}: Invalid value: {key!r}")
 
 
 def _fits(labels: Mapping[str, str], selector: str) -> bool:

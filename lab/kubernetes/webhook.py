@@ -13,7 +13,8 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 
-from lab.kubernetes.objects import ApiError, Object
+from lab.kubernetes.errors import ApiError
+from lab.kubernetes.kinds import Object
 
 EXEMPT_LABEL = "model.juju.is/disable-webhook"
 DELAYS_S = {"ok": 0.0, "slow": 3.0, "gone": 10.0}

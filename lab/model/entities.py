@@ -151,6 +151,7 @@ class Application:
         python: the directory of that Python, see ``lab.bases.python_home``.
         opened_ports: of all units, as its Service has them.
         trusted: whether it may do all that the API of Kubernetes offers.
+        rolling: whether its pods are being replaced; not while the partition holds the rest.
     """
 
     name: str
@@ -172,7 +173,7 @@ class Application:
     opened_ports: set[str] = field(default_factory=set)
     trusted: bool = False
     removed: bool = False
-    rolling: int = 0
+    rolling: bool = False
     base: str = ""
     python: str = ""
 

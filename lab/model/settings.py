@@ -11,6 +11,7 @@ from lab.families import CHOICES, Family
 from lab.model.checks import boolean
 from lab.model.errors import ModelError
 
+MOST_NODES = 32
 PROFILES: Mapping[str, Mapping[str, Any]] = {
     "none": {},
     "field": {
@@ -87,6 +88,11 @@ class Settings:
         service_delay_s: seconds from a change of pods, labels or Services until connections go
             where they are to go now: kube-proxy hears of it and writes its rules.
         service_pause_s: seconds that lie at least between two changes of where they go.
+        nodes: how many the cluster has. It cannot be lowered while the model has applications.
+        scheduler: where a new pod goes: ``spread`` to the node with the fewest pods of its
+            application, ``pack`` to the first node. A cordoned node gets none.
+        load_balancer: ``ok``, or ``pending``: a Service of that type that has no address yet
+            gets none.
         profile: the name of the group of ``PROFILES`` that was last asked for.
     """
 
@@ -121,6 +127,9 @@ class Settings:
     model_operator: Literal["ok", "slow", "gone"] = "ok"
     service_delay_s: float = 0.0
     service_pause_s: float = 0.0
+    nodes: int = 1
+    scheduler: Literal["spread", "pack"] = "spread"
+    load_balancer: Literal["ok", "pending"] = "ok"
     profile: str = "none"
 
     @property
@@ -145,6 +154,8 @@ class Settings:
             "notices": ("root", "all"),
             "kube_api": ("ok", "off", "silent", "forbidden", "absent"),
             "model_operator": ("ok", "slow", "gone"),
+            "scheduler": ("spread", "pack"),
+            "load_balancer": ("ok", "pending"),
             "profile": tuple(PROFILES),
         }
         known = {item.name for item in fields(self)}
@@ -162,6 +173,8 @@ class Settings:
                 converted = boolean(value) if kind is bool else kind(value)
             except (TypeError, ValueError) as e:
                 raise ModelError(f"setting {name!r} does not take {value!r}") from e
+            if name == "nodes" and converted not in range(1, MOST_NODES + 1):
+                raise ModelError(f"setting {name!r} must be from 1 to {MOST_NODES}")
             if name == "tool_faults":
                 try:
                     toolfaults.parse(str(converted))

@@ -78,7 +78,7 @@ class Statuses:
                     "status": {"current": status.current, "message": status.message},
                     "charm": app.meta.name,
                     "scale": app.scale,
-                    "rolling": app.rolling > 0,
+                    "rolling": app.rolling,
                     "containers": list(app.meta.containers),
                     "base": app.base,
                     "ports": sorted({port for u in app.units.values() for port in u.ports}),

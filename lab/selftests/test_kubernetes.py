@@ -10,21 +10,13 @@ import pytest
 
 from lab import LabError, Model, sandbox
 from lab.kubernetes.patches import MERGE, STRATEGIC, merged
+from lab.selftests.helpers.answering import PORT, serve
 from lab.selftests.helpers.kubernetes_api import ACCOUNT, CALL, RESOURCES, api, label, select
 from lab.selftests.helpers.probe import IDLE_S, PROBE, Recorder, lab_home, python, sh
 
 __all__ = ["lab_home"]
 
 SERVICE = "probe.kube.svc.cluster.local"
-PORT = 7000
-LISTEN = """
-import os, socket
-listener = socket.create_server(("", 7000))
-while True:
-    connection, _ = listener.accept()
-    connection.sendall(os.uname().nodename.encode())
-    connection.close()
-"""
 
 
 @pytest.fixture(scope="module")
@@ -41,10 +33,6 @@ def kube() -> Iterator[Model]:
     yield model
     model.destroy()
     assert sandbox.leftovers(model.dir) == []
-
-
-def serve(model: Model, unit: str) -> None:
-    model.exec(unit, "one", ["sh", "-c", f"setsid python3 -c '{LISTEN}' >/dev/null 2>&1 &"])
 
 
 def who_answers(model: Model, host: str = SERVICE) -> str:

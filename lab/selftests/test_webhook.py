@@ -144,7 +144,7 @@ def test_a_patch_of_a_version_that_is_outdated_meanwhile_is_refused(kube: Kubern
 
     kube.model_operator = "gone"
     waiting = kube.send("PATCH", POD, of_this_version())
-    kube.objects.set_status("app-0", {"phase": "Running"})
+    kube.objects.set_part("pods", "app-0", "status", {"phase": "Running"})
     kube.model_operator = "ok"
     assert code_of(waiting) == 409
     assert kube.labels() == {}

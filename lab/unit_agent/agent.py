@@ -114,9 +114,9 @@ class Agent:
             self._update_presence()
 
     @property
-    def is_ending(self) -> bool:
-        """Whether somebody has asked for the end of the pod."""
-        return self._state.end is not None
+    def is_up(self) -> bool:
+        """Whether there is a pod, and nobody has asked for its end."""
+        return self._state.pod is not None and self._state.end is None
 
     def _update_presence(self) -> None:
         up = self._state.pod is not None and not self._state.lost
@@ -182,7 +182,7 @@ class Agent:
             for storage in model.storages.values():
                 storage.mounted = storage.mounted or storage.unit == unit.name
             resolver.pod_started(model, unit, interrupted)
-            for name in model.apps[unit.app].meta.containers:
+            for name in (container.name for container in spec.containers):
                 path = pod.pebble_socket(name)
                 self._state.watchers[name] = Watcher(
                     name,

@@ -12,9 +12,9 @@ from lab.unit_agent.state import Host
 
 
 def pod_spec(host: Host, unit: Unit) -> PodSpec:
-    """Return what the next pod of a unit is made of; the cluster hears of it."""
+    """Return what the next pod of a unit is made of, once the cluster has a node for it."""
     model = host.model
-    app = model.apps[unit.app]
+    revision = host.cluster.add_pod(unit)
     storages = [s for s in model.storages.values() if s.unit == unit.name]
     for storage in storages:
         host.volume(storage).attach()
@@ -30,25 +30,25 @@ def pod_spec(host: Host, unit: Unit) -> PodSpec:
             ),
             {
                 **of_kubernetes(model),
-                **(app.images[resource].env if resource in app.images else {}),
+                **(revision.images[resource].env if resource in revision.images else {}),
             },
             index,
-            app.images.get(resource),
+            revision.images.get(resource),
         )
-        for index, (name, mounts) in enumerate(app.meta.containers.items())
-        for resource in [app.meta.images.get(name, "")]
+        for index, (name, mounts) in enumerate(revision.meta.containers.items())
+        for resource in [revision.meta.images.get(name, "")]
     )
     return PodSpec(
         name=unit.pod,
-        app=app.name,
+        app=unit.app,
         model=model.name,
         hosts=(unit.host,),
         containers=containers,
-        charm_dir=Path(app.charm_dir),
-        python_dir=Path(app.python),
+        charm_dir=Path(revision.charm_dir),
+        python_dir=Path(revision.python),
         tools=TOOLS,
         mounts=tuple(Mount(volumes[s.id], s.location) for s in storages),
         log_dir=host.model_dir / "logs" / unit.pod,
-        account=host.cluster.add_pod(unit),
+        account=host.cluster.account_files(unit),
         memory_mb=model.settings.memory_mb,
     )

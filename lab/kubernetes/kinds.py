@@ -1,0 +1,30 @@
+"""The kinds of objects that the API knows."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+Object = dict[str, Any]
+
+
+@dataclass(frozen=True)
+class Kind:
+    """What objects of one kind are called, where they are, and what the lab does with them."""
+
+    name: str
+    api_version: str
+    verbs: tuple[str, ...]
+    is_namespaced: bool = True
+
+
+_READ = ("get", "list")
+_ALL = (*_READ, "patch", "create", "delete")
+KINDS = {
+    "pods": Kind("Pod", "v1", (*_READ, "patch")),
+    "services": Kind("Service", "v1", _ALL),
+    "nodes": Kind("Node", "v1", _READ, is_namespaced=False),
+    "statefulsets": Kind("StatefulSet", "apps/v1", (*_READ, "patch")),
+    "poddisruptionbudgets": Kind("PodDisruptionBudget", "policy/v1", _ALL),
+}
+"""By the name that they have in a path."""

@@ -1,0 +1,85 @@
+"""The nodes of the cluster, and the scheduler that puts pods on them."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from lab.families import in_family
+from lab.kubernetes.objects import NAME_LABEL, Objects
+from lab.model import Model, Unit
+from lab.network import NODES
+
+_FIRST_ADDRESS = 10
+_ZONES = 3
+
+
+class Nodes:
+    """As many nodes as the settings say; a node is a name and an address, and runs nothing."""
+
+    def __init__(self, model: Model, objects: Objects) -> None:
+        self._model = model
+        self._objects = objects
+        self.follow_settings()
+
+    @property
+    def addresses(self) -> dict[str, str]:
+        """That of each node in the first family, by its name."""
+        settings = self._model.settings
+        return {
+            f"node-{number}": in_family(str(NODES[_FIRST_ADDRESS + number]), settings.families[0])
+            for number in range(settings.nodes)
+        }
+
+    def follow_settings(self) -> None:
+        """Make the nodes that are missing, and remove those that are too many."""
+        with self._model.lock:
+            nodes = self._objects.of_kind("nodes")
+            for name in nodes.keys() - self.addresses.keys():
+                self._objects.drop("nodes", name)
+            for number, (name, address) in enumerate(self.addresses.items()):
+                if name not in nodes:
+                    labels = {
+                        "kubernetes.io/hostname": name,
+                        "kubernetes.io/os": "linux",
+                        "topology.kubernetes.io/zone": f"zone-{number % _ZONES}",
+                    }
+                    self._objects.make("nodes", "", name, labels, spec={})
+                status = {
+                    "addresses": [
+                        {"type": "InternalIP", "address": address},
+                        {"type": "Hostname", "address": name},
+                    ],
+                    "conditions": [{"type": "Ready", "status": "True"}],
+                }
+                self._objects.set_part("nodes", name, "status", status)
+            self._model.touch()
+
+    def cordon(self, names: list[str], cordoned: bool) -> None:
+        """Keep new pods off some nodes, or no longer.
+
+        Raises:
+            ApiError: one of them does not exist; then none is changed.
+        """
+        with self._model.lock:
+            for name in names:
+                self._objects.get("nodes", name)
+            for name in names:
+                spec = {"unschedulable": True} if cordoned else {}
+                self._objects.set_part("nodes", name, "spec", spec)
+            self._model.touch()
+
+    def choose(self, unit: Unit) -> str | None:
+        """Return the node for a unit's next pod; None if all are cordoned."""
+        with self._model.lock:
+            nodes = self._objects.of_kind("nodes")
+            free = [name for name, node in nodes.items() if not node["spec"].get("unschedulable")]
+            if not free:
+                return None
+            if self._model.settings.scheduler == "pack":
+                return free[0]
+            pods = self._objects.of_kind("pods")
+            fellows = self._objects.selected({NAME_LABEL: unit.app})
+            load = Counter(pods[name]["spec"].get("nodeName") for name in fellows)
+            # The ordinal decides among equals, so the order in which pods start does not.
+            first = unit.number % len(free)
+            return min(free[first:] + free[:first], key=lambda name: load[name])

@@ -1,0 +1,84 @@
+"""What the API adds to the spec of a Service, and what it refuses in one.
+
+Source: Kubernetes, pkg/registry/core/service/storage (patchAllocatedValues,
+dropTypeDependentFields); https://kubernetes.io/docs/concepts/services-networking/service/
+"""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Set
+
+from lab.kubernetes.errors import InvalidError
+from lab.kubernetes.kinds import Object
+
+_TYPES = ("ClusterIP", "NodePort", "LoadBalancer")
+_NODE_PORTS = range(30000, 32768)
+
+
+def node_ports(spec: Object) -> set[int]:
+    """Return the ports that a Service has on every node."""
+    return {port["nodePort"] for port in spec.get("ports", []) if port.get("nodePort")}
+
+
+def completed(spec: Object, before: Object, taken: Set[int]) -> Object:
+    """Return a spec with its defaults and its node ports.
+
+    Args:
+        spec: what is asked for.
+        before: the spec that the Service has had; empty for a new one.
+        taken: the node ports of all other Services.
+
+    Raises:
+        InvalidError: no Service may be so.
+    """
+    ports = [
+        {"protocol": "TCP", "targetPort": port.get("port"), **port}
+        for port in spec.get("ports", [])
+    ]
+    spec = {"type": "ClusterIP", **spec, "ports": ports}
+    _check(spec)
+    if spec["type"] == "ClusterIP":
+        _take_node_ports(spec, before)
+    else:
+        _give_node_ports(spec, before, taken)
+    return spec
+
+
+def _check(spec: Object) -> None:
+    if spec["type"] not in _TYPES:
+        raise InvalidError(f"spec.type: Unsupported value: {spec['type']!r}")
+    is_headless = spec["clusterIP"] == "None"
+    if is_headless and spec["type"] != "ClusterIP":
+        raise InvalidError(f"spec.clusterIP: may not be set to 'None' for {spec['type']} services")
+    if not spec["ports"] and not is_headless:
+        raise InvalidError("spec.ports: Required value")
+    for port in spec["ports"]:
+        if not isinstance(port.get("port"), int) or not 1 <= port["port"] <= 65535:
+            raise InvalidError("spec.ports: Invalid value")
+        if len(spec["ports"]) > 1 and not port.get("name"):
+            raise InvalidError("spec.ports: name: Required value")
+
+
+def _take_node_ports(spec: Object, before: Object) -> None:
+    if node_ports(spec) - node_ports(before):
+        why = "may not be used when `type` is 'ClusterIP'"
+        raise InvalidError(f"spec.ports: nodePort: Forbidden: {why}")
+    for port in spec["ports"]:
+        port.pop("nodePort", None)
+
+
+def _give_node_ports(spec: Object, before: Object, taken: Set[int]) -> None:
+    """Give each port the node port that it asks for, else the one it had, else a free one."""
+    for number in node_ports(spec):
+        invalid = f"spec.ports: nodePort: Invalid value: {number}: provided port is"
+        if number not in _NODE_PORTS:
+            raise InvalidError(f"{invalid} not in the valid range")
+        if number in taken:
+            raise InvalidError(f"{invalid} already allocated")
+    had = {port.get("name"): port.get("nodePort") for port in before.get("ports", [])}
+    for port in spec["ports"]:
+        if not port.get("nodePort"):
+            free = set(_NODE_PORTS) - taken - node_ports(spec)
+            kept = had.get(port.get("name"))
+            port["nodePort"] = kept if kept in free else random.choice(list(free))

@@ -1,0 +1,136 @@
+"""Nodes, the scheduler, disruption budgets and drains."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from lab import LabError, Model
+from lab.cli import main as cli
+from lab.kubernetes import budgets
+from lab.kubernetes.errors import InvalidError
+from lab.selftests.helpers.kubernetes_api import RESOURCES, api
+from lab.selftests.helpers.probe import IDLE_S, PROBE, Recorder, lab_home
+
+__all__ = ["lab_home"]
+
+BUDGETS = "=/apis/policy/v1/namespaces/nodes/poddisruptionbudgets"
+NODES = ["node-0", "node-1", "node-2"]
+
+
+@pytest.fixture(scope="module")
+def kube() -> Iterator[Model]:
+    """Three units on three nodes."""
+    made = Model("nodes")
+    made.deploy(PROBE, units=3, resources=RESOURCES, settings={"nodes": 3})
+    made.wait_idle(IDLE_S, hold_s=0.3)
+    yield made
+    made.destroy()
+
+
+def places(model: Model) -> list[str | None]:
+    return [pod["spec"].get("nodeName") for pod in model.objects("pods").values()]
+
+
+def budget(model: Model, **limit: object) -> dict:
+    owners = model.objects("pods")["probe-0"]["metadata"]["ownerReferences"]
+    selector = {"matchLabels": {"app.kubernetes.io/name": "probe"}}
+    return {
+        "metadata": {"name": "probe", "ownerReferences": owners},
+        "spec": {"selector": selector, **limit},
+    }
+
+
+def test_pods_show_their_node_and_only_trust_shows_nodes_and_budgets(kube: Model):
+    assert places(kube) == NODES
+    pod = api(kube, "GET", "/pods/probe-1")[1]
+    for path in ("=/api/v1/nodes/node-1", BUDGETS):
+        assert api(kube, "GET", path)[0] == 403
+    kube.trust("probe")
+    node = api(kube, "GET", "=/api/v1/nodes/node-1")[1]
+    assert {"type": "InternalIP", "address": pod["status"]["hostIP"]} in node["status"][
+        "addresses"
+    ]
+    assert node["metadata"]["labels"]["kubernetes.io/hostname"] == pod["spec"]["nodeName"]
+    assert len(api(kube, "GET", "=/api/v1/nodes")[1]["items"]) == 3
+    with pytest.raises(LabError, match="cannot be lowered"):
+        kube.settings({"nodes": 2})
+    with pytest.raises(LabError, match='"node-9" not found'):
+        kube.drain("node-0", "node-9")
+    assert kube.objects("nodes")["node-0"]["spec"] == {}
+
+
+def test_a_drain_evicts_as_many_pods_at_once_as_the_budget_allows(kube: Model):
+    kube.trust("probe")
+    assert api(kube, "POST", BUDGETS, budget(kube, maxUnavailable=0))[0] == 201
+    seen = Recorder(kube)
+    with pytest.raises(LabError, match="probe-0: its eviction would violate"):
+        kube.drain("node-0", timeout_s=0)
+    assert api(kube, "PATCH", f"{BUDGETS}/probe", {"spec": {"maxUnavailable": 1}})[0] == 200
+    assert api(kube, "GET", f"{BUDGETS}/probe")[1]["status"]["disruptionsAllowed"] == 1
+    kube.drain("node-0", "node-1")
+    kube.wait_idle(IDLE_S, hold_s=0.3)
+    assert places(kube) == ["node-2"] * 3
+    ran = [(h.unit, h.name) for h in kube.hooks(seen.start) if h.name in ("stop", "start")]
+    assert ran == [(unit, name) for unit in ("probe/0", "probe/1") for name in ("stop", "start")]
+    assert api(kube, "DELETE", f"{BUDGETS}/probe")[0] == 200
+    kube.uncordon(*NODES)
+
+
+def test_pods_are_pending_while_all_nodes_are_cordoned(
+    kube: Model, capsys: pytest.CaptureFixture[str]
+):
+    kube.settings({"scheduler": "pack"})
+    assert cli(["-m", kube.name, "drain", *NODES]) == 0
+    kube.wait(lambda _: places(kube) == [None] * 3, 60)
+    assert cli(["-m", kube.name, "uncordon", "node-1", "node-2"]) == 0
+    kube.wait(lambda _: places(kube) == ["node-1"] * 3, 60)
+    assert cli(["-m", kube.name, "nodes"]) == 0
+    assert [line.split() for line in capsys.readouterr().out.splitlines()[1:3]] == [
+        ["node-0", "cordoned", "10.2.0.10"],
+        ["node-1", "ready", "10.2.0.11", "probe-0", "probe-1", "probe-2"],
+    ]
+    kube.wait_idle(IDLE_S, hold_s=0.3)
+
+
+def test_a_budget_goes_with_the_statefulset_that_owns_it(kube: Model):
+    kube.create_object("poddisruptionbudgets", budget(kube, minAvailable=3))
+    kube.create_object("poddisruptionbudgets", {"metadata": {"name": "unowned"}})
+    kube.remove_application("probe")
+    kube.wait(lambda status: status["applications"] == {}, IDLE_S)
+    assert list(kube.objects("poddisruptionbudgets")) == ["unowned"]
+    assert kube.objects("statefulsets") == {}
+
+
+@pytest.mark.parametrize(
+    ("limit", "ready", "of_a_ready_pod", "of_another"),
+    [
+        ({"maxUnavailable": 1}, 3, True, True),
+        ({"maxUnavailable": 1}, 2, False, True),
+        ({"maxUnavailable": 1}, 1, False, False),
+        ({"maxUnavailable": 1, "unhealthyPodEvictionPolicy": "AlwaysAllow"}, 1, False, True),
+        ({"maxUnavailable": "34%"}, 2, True, True),
+        ({"minAvailable": 2}, 3, True, True),
+        ({"minAvailable": "50%"}, 2, False, True),
+    ],
+)
+def test_a_budget_counts_ready_pods(
+    limit: dict, ready: int, of_a_ready_pod: bool, of_another: bool
+):
+    owned = {"labels": {}, "ownerReferences": [{"name": "app"}]}
+    pods = [{"metadata": {"name": name, **owned}} for name in "abc"]
+    found = {"spec": {"selector": {}, **limit}}
+    found["status"] = budgets.status(found, pods, set("abc"[:ready]), {"app": 3})
+    assert (budgets.allows(found, True), budgets.allows(found, False)) == (
+        of_a_ready_pod,
+        of_another,
+    )
+
+
+@pytest.mark.parametrize(
+    "spec", [{"minAvailable": 1, "maxUnavailable": 1}, {"minAvailable": -1}, {"minAvailable": "1"}]
+)
+def test_an_invalid_budget_is_refused(spec: dict):
+    with pytest.raises(InvalidError):
+        budgets.check(spec)

@@ -1,0 +1,73 @@
+"""The StatefulSet of an application: revisions, and a rollout that its partition holds."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+from lab import Model
+from lab.selftests.helpers.kubernetes_api import RESOURCES, api
+from lab.selftests.helpers.probe import IDLE_S, PROBE, Recorder, lab_home, model, sh
+
+__all__ = ["lab_home", "model"]
+
+
+def path_of(model: Model) -> str:
+    return f"=/apis/apps/v1/namespaces/{model.name}/statefulsets/probe"
+
+
+def hold_below(model: Model, partition: object) -> int:
+    patch = {"spec": {"updateStrategy": {"rollingUpdate": {"partition": partition}}}}
+    # Not from the unit that a lower partition releases: its action would end with its pod.
+    return api(model, "PATCH", path_of(model), patch, unit="probe/1")[0]
+
+
+def revisions(model: Model) -> tuple[str, str]:
+    """Return the current revision and that of the update, when the pods are at rest."""
+    model.wait_idle(IDLE_S, hold_s=0.3)
+    status = model.objects("statefulsets")["probe"]["status"]
+    return status["currentRevision"], status["updateRevision"]
+
+
+def of_pods(model: Model) -> list[str]:
+    pods = model.objects("pods").values()
+    return [pod["metadata"]["labels"]["controller-revision-hash"] for pod in pods]
+
+
+def has_new_charm(model: Model, unit: str) -> bool:
+    return sh(model, unit, "cat version || true") == "two\n"
+
+
+def test_the_partition_holds_a_refresh_and_the_way_back(model: Model, tmp_path: Path):
+    changed = shutil.copytree(PROBE, tmp_path / "changed")
+    (changed / "version").write_text("two\n")
+    model.deploy(PROBE, units=2, resources=RESOURCES)
+    old, update = revisions(model)
+    assert of_pods(model) == [old, old] and update == old
+    assert api(model, "GET", path_of(model))[0] == hold_below(model, 1) == 403
+    model.trust("probe")
+    assert api(model, "GET", path_of(model))[1]["spec"]["replicas"] == 2
+    assert api(model, "PATCH", path_of(model), {"spec": {"replicas": 1}})[0] == 400
+    assert hold_below(model, -1) == 422
+    assert hold_below(model, 1) == 200
+
+    model.refresh("probe", changed)
+    current, new = revisions(model)
+    assert current == old != new and of_pods(model) == [old, new]
+
+    seen = Recorder(model)
+    model.kill_pod("probe/0")
+    seen.wait("probe/0", "start")
+    assert of_pods(model) == [old, new]
+    assert [has_new_charm(model, unit) for unit in ("probe/0", "probe/1")] == [False, True]
+
+    # The way back is a revision of its own, and the partition holds it too.
+    model.refresh("probe", PROBE)
+    current, back = revisions(model)
+    assert current == old and back not in (old, new) and of_pods(model) == [old, back]
+    assert not has_new_charm(model, "probe/1")
+
+    seen = Recorder(model)
+    assert hold_below(model, 0) == 200
+    assert revisions(model) == (back, back) and of_pods(model) == [back, back]
+    assert "stop" in seen.names("probe/0") and "stop" not in seen.names("probe/1")
