@@ -25,6 +25,7 @@ from tests.functional.helpers.pod_agent import (
     start_alone,
 )
 from tests.functional.helpers.real_cluster import CREDENTIALS, ONCE, Node, RealCluster, patiently
+from workload.redis_node import BACKUP_PORT
 
 
 @pytest.fixture
@@ -129,6 +130,13 @@ def test_replicaof_on_the_primary_is_undone_and_reported(
     report = json.loads(primary.inside(c.REPLICAOF_REPORT).read_text())
     assert (report["address"], report["copied"]) == (f"{OUTSIDER}:{c.REDIS_PORT}", copies)
     assert real_cluster.keys(primary.host) & {"ours", "theirs"} == {"theirs" if copies else "ours"}
+
+
+def test_replicaof_to_the_port_of_restores_is_not_taken_for_a_restore(real_cluster: RealCluster):
+    primary = left_alone(real_cluster)
+    primary.client().replicaof(OUTSIDER, BACKUP_PORT)
+    says(primary, f"and is undone address={OUTSIDER}:{BACKUP_PORT}")
+    patiently(lambda: takes_writes(primary), "it serves again")
 
 
 def test_replica_pointed_at_an_outside_server_returns_to_the_primary(

@@ -169,7 +169,7 @@ def test_the_drawing_has_the_packages_of_the_charm():
 
 def test_the_drawing_has_the_packages_of_the_pod_agent():
     assert "supervisor" in drawn(1)
-    assert drawn(1) >= packages(ROOT / "agent/internal", "*.go")
+    assert drawn(1) == packages(ROOT / "agent/internal", "*.go")
 
 
 BANNED = sorted(

@@ -127,7 +127,7 @@ func closeWriters(ctx context.Context, client *redis.Client, cluster *config.Clu
 		return fmt.Errorf("list the clients that write: %w", err)
 	}
 	// During a restore the primary is a replica for a while, and keeps its clients.
-	if info := topology.ParseInfo(replication.Val()); !info.IsReplica() || info.FollowsBackup() {
+	if info := topology.ParseInfo(replication.Val()); !info.IsReplica() || info.FollowsBackup(cluster) {
 		return nil
 	}
 	clients, _ := list.Val().(string)

@@ -99,7 +99,7 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 		return poll.Long, false
 	}
 	w.wasPrimary = info.IsPrimary()
-	if info.FollowsBackup() {
+	if info.FollowsBackup(w.cluster) {
 		w.endTransfer(ctx, info)
 		return poll.Short, false
 	}

@@ -165,8 +165,10 @@ func (i Info) Follows(primary string) bool {
 	return i.IsReplica() && i.PrimaryHost == primary && i.Link == LinkUp
 }
 
-// FollowsBackup returns whether this Redis replicates from a restore.
-func (i Info) FollowsBackup() bool { return i.PrimaryPort == config.BackupPort }
+// FollowsBackup returns whether this Redis replicates from a restore, and not from an outside Redis on the same port.
+func (i Info) FollowsBackup(c *config.Cluster) bool {
+	return i.PrimaryPort == config.BackupPort && c.IsUnit(i.PrimaryHost)
+}
 
 // IsBeingDumped returns whether a backup copies this Redis.
 func (i Info) IsBeingDumped() bool {
