@@ -25,7 +25,7 @@ from model.hook import Hook
 
 logger = logging.getLogger(__name__)
 
-_INCOMING = f"{c.STORAGE_DIR}/restore-incoming"
+INCOMING = f"{c.STORAGE_DIR}/restore-incoming"
 """Exists while the pod agent works on a restore."""
 _NOTE_LIMIT_S = 24 * 3600
 """An older note of a restore is of no interest, and holds up no schedule."""
@@ -152,7 +152,7 @@ def _end_restore(hook: Hook) -> None:
     """The pod agent ends a restore also without our process or its pod, and notes how."""
     report = job.latest(Work.RESTORE)
     # Before the note is read: the pod agent writes that first, and removes its file last.
-    agent_works = bool(report and report.state is JobState.LOADS and hook.redis.exists(_INCOMING))
+    agent_works = bool(report and report.state is JobState.LOADS and hook.redis.exists(INCOMING))
     text = hook.redis.report(RESTORE_STATE)
     note = _parse_note(text)
     if report is None and note is not None:

@@ -7,7 +7,7 @@ import json
 from pathlib import Path
 
 import constants as c
-from backups.backup_jobs import _INCOMING
+from backups.backup_jobs import INCOMING
 from backups.request import RESTORE_STATE
 from workload.redis_node import BACKUP_PORT
 
@@ -18,7 +18,7 @@ def test_constants_are_those_of_the_pod_agent():
     own = {
         **vars(c),
         "BACKUP_PORT": BACKUP_PORT,
-        "RESTORE_INCOMING": _INCOMING,
+        "RESTORE_INCOMING": INCOMING,
         "RESTORE_STATE": RESTORE_STATE,
     }
     assert {name: str(own[name]) for name in SHARED} == SHARED
