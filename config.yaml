@@ -103,6 +103,13 @@ options:
       secret to the application. Users that are not in it keep their passwords. The charm combines
       those of operator, replication, sentinel and peers with a key of the application, so that
       applications with the same secret cannot log in to each other.
+  users:
+    type: secret
+    description: |
+      A secret with users of your own, one on each line as in an ACL file of Redis, such as
+      "user reports on >PASSWORD ~shop:* +@read". Up to 100 users and 64 KiB. Grant the secret to the
+      application. No rule gives access to the users, channels and settings of the charm. While a line
+      is wrong, all users stay as they are. Unset, they are removed.
   primary-name:
     type: string
     default: ""

@@ -63,6 +63,12 @@ CHOSEN_CHARACTERS = (
     "system-users: the password of {user} may have only ASCII letters, digits and symbols, and "
     "no space, quote or backslash"
 )
+USERS_BAD_LINE = "users: line {line} of {key}: {why}"
+USERS_BAD_USER = "users: user {user}: {why}"
+USERS_EMPTY = "users: {key} is empty: to remove all users, reset the option"
+USERS_NOT_UTF8 = "users: {key} is not in UTF-8: save the file in that encoding"
+USERS_TOO_LARGE = "users: the secret is larger than {most} KiB"
+USERS_TOO_MANY = "users: the secret has more than {most} users"
 BAD_SETTING = "{option} cannot be {value}: set it to {may_be}"
 NAME_STAYS = "primary-name cannot change after deployment: set it back to {name}"
 DATABASES_ALONE = (
@@ -300,7 +306,23 @@ WHY_TOO_MANY = "there are more than {most} requests"
 WHY_BAD_PREFIX = (
     "a resource is not a key prefix of letters, digits and _.:/@- with or without a * at the end"
 )
-WHY_ENTITY = "a request asks for an entity, but only users are supported"
+WHY_OWN_NAME = "a request cannot choose the name or password of its user"
+WHY_BAD_PERMISSIONS = "entity-permissions is not a list of privileges with the resource_type acl"
+WHY_OUTSIDE_PREFIX = "{pattern} is outside the prefix {prefix}"
+WHY_NO_RULE = "a word is not an ACL rule such as +get, -@write, ~keys:* or &channels:*"
+WHY_BAD_KEYS = "a key pattern is empty, or has a quote, comma, parenthesis or unusual character"
+WHY_BAD_CHANNELS = "a channel pattern is neither a name nor a prefix with * at the end"
+WHY_NO_COMMAND = "the rules allow no command: add one, such as +@read"
+WHY_UNKNOWN_COMMAND = "Redis does not know the command or category of {rule}"
+WHY_RESERVED = "{rule} is reserved for the charm and the administrator"
+WHY_NEEDS_ALL_KEYS = "{rule} ignores key patterns, so it needs all keys"
+WHY_LONG_RULES = "the rules are longer than {most} characters"
+WHY_NO_USER_LINE = "it does not begin with user and a name of letters, digits and _.@-"
+WHY_USER_TWICE = "there is another line for {user}"
+WHY_NO_PASSWORD = "it has no password: add one after >"
+WHY_BAD_PASSWORD = (
+    "a password needs {least} to {most} ASCII characters without spaces, quotes and backslashes"
+)
 WHY_CHANGED = "a request has changed its resource; its user keeps {resource}"
 
 # How a replica is not fit to take over.

@@ -9,16 +9,31 @@ rotation, actions and docs/explanation/users.md follow from both.
 
 import hashlib
 import re
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 import constants as c
+from core import commands
 
 _ALL = "~* &* +@all"
 RELATION_USER_PREFIX = "relation-"
 """Begins the names of users that come with relations, and of no others on the nodes."""
 NO_PASSWORD = "nopass"
 """In the place of a digest: the user needs no password."""
+SHORTEST, LONGEST = 12, 512
+"""Characters in a password that the operator chooses."""
+PASSWORD_FORM = re.compile(r"[!#-&(-\[\]-~]+")
+"""Printable ASCII that needs no quotes in the files of Redis."""
+_MARK = "0" * 32
+"""Begins the digest that stands for chosen rights: see ``_marked``."""
+
+
+@dataclass(frozen=True)
+class Chosen:
+    """What a request with ``entity-permissions`` asked for."""
+
+    resource: str
+    rules: str
 
 
 @dataclass(frozen=True)
@@ -39,6 +54,13 @@ class User:
     """Of a relation's user: the serial of the passwords with which it came."""
     version: int = 1
     """Of a relation's user: grows with each password, so that clients can say which they have."""
+    chosen: Chosen | None = None
+    """Of a relation's user; None: it has all rights within its prefix."""
+
+    def serves(self, resource: str) -> bool:
+        """Whether this user of a relation was made for that prefix."""
+        own = self.chosen.resource if self.chosen else resource_of(self.rights[c.REDIS])
+        return prefix(own) == prefix(resource)
 
     @property
     def listed(self) -> str:
@@ -53,6 +75,17 @@ class User:
     @property
     def in_states(self) -> str:
         return self.state_key or self.name
+
+
+@dataclass(frozen=True)
+class OperatorUser:
+    """A user of the option ``users``."""
+
+    name: str
+    digests: tuple[str, ...] = field(repr=False)
+    rules: str
+    """As they were chosen; ``rights`` follow from them."""
+    rights: Mapping[str, str] = field(hash=False)
 
 
 ADMIN = "default"
@@ -156,6 +189,46 @@ class AclRule:
     """Of the valid passwords, the current one first."""
     rights: str
 
+    def known_part(self, known: Collection[str]) -> "AclRule":
+        """Return the rule for a server that has only these commands and categories."""
+        return replace(self, rights=_without(self.rights, lambda word: is_unknown(word, known)))
+
+
+def is_unknown(word: str, known: Collection[str]) -> bool:
+    """Whether a word of ACL rules names a command or a category that is not among these."""
+    return word.startswith(("+", "-")) and word[1:].removesuffix(")") not in known
+
+
+def _without(rights: str, is_unwanted: Callable[[str], bool]) -> str:
+    """Return rights without some commands. A selector keeps the parenthesis that ends it."""
+    words = rights.replace(")", " )").split()
+    return " ".join(word for word in words if not is_unwanted(word)).replace(" )", ")")
+
+
+def _marked(name: str, digests: Iterable[str], rights: str) -> AclRule:
+    """Return the rule of a user with chosen rights.
+
+    Servers list rights in words of their own, but digests as they got them. So one more digest, to
+    which no password is known, says that the charm made the user, and with which rights.
+    """
+    return AclRule(name, (*digests, _MARK + digest(rights)[len(_MARK) :]), rights)
+
+
+def is_marked(digests: Iterable[str]) -> bool:
+    """Whether these are the digests of a user with chosen rights."""
+    return any(each.startswith(_MARK) for each in digests)
+
+
+def _at_start(rule: AclRule) -> AclRule:
+    """Return a rule that any server accepts, and that allows no more than this one."""
+    if not is_marked(rule.digests):
+        return rule
+    rights = rule.known_part(commands.EVERYWHERE).rights
+    if any(is_unknown(w, commands.EVERYWHERE) and w[0] == "-" for w in rule.rights.split()):
+        # What the missing word denies could be in any category.
+        rights = _without(rights, lambda word: word.startswith("+"))
+    return _marked(rule.name, rule.digests[:-1], rights)
+
 
 @dataclass(frozen=True)
 class AnonymousAccess:
@@ -180,6 +253,7 @@ class Credentials:
     previous: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
     """Still used by some node or client."""
     relation_users: tuple[User, ...] = ()
+    operator_users: tuple[OperatorUser, ...] = ()
     anonymous: AnonymousAccess | None = None
     """None: ``default`` has always had its password."""
 
@@ -211,6 +285,9 @@ class Credentials:
             for user in self.users
             if kind in user.rights
         }
+        chosen = [(u, self.accepted(u.name)) for u in self.relation_users if u.chosen]
+        for user, digests in (*chosen, *((u, u.digests) for u in self.operator_users)):
+            rules[user.name] = _marked(user.name, digests, user.rights[kind])
         if kind == c.REDIS and self.anonymous:
             default = rules.pop("default")
             rules[ADMIN_APART] = replace(default, name=ADMIN_APART)
@@ -218,6 +295,14 @@ class Credentials:
             rights = f"{NO_PASSWORD} {self.anonymous.rights}"
             rules["default"] = AclRule("default", (), rights) if self.is_open else default
         return tuple(rules.values())
+
+    def acl_file(self) -> tuple[AclRule, ...]:
+        """Return the users with which Redis starts.
+
+        It would not start with a command that it lacks, as after a change of image or modules.
+        So chosen rights get such commands only once it runs.
+        """
+        return tuple(_at_start(rule) for rule in self.acl(c.REDIS))
 
 
 # The rights of relation users
@@ -254,10 +339,10 @@ def channels(prefix: str) -> tuple[str, ...]:
     return tuple(_outside(own, prefix)) if own else (f"{prefix}*",)
 
 
-_COMMANDS = (
-    "+@all -@admin -@dangerous +info +role +sort +sort_ro "
-    "-function -script|flush -script|kill -script|debug"
-)
+_SHARED = ("-function", "-script|flush", "-script|kill", "-script|debug")
+LIMITS = ("-@admin", "-@dangerous", *_SHARED)
+"""What ends the commands of a user with chosen rights."""
+_COMMANDS = " ".join(("+@all -@admin -@dangerous +info +role +sort +sort_ro", *_SHARED))
 _WITH_ALL_KEYS = "+keys +flushdb +client|list"
 """These show or delete keys and clients whatever their prefix."""
 ON_SENTINEL = (
@@ -285,10 +370,6 @@ def rules(resource: str) -> dict[str, str]:
 def resource_of(rights: str) -> str:
     """Return the resource for which ``rules`` made these rules on Redis."""
     return next(word[1:] for word in rights.split() if word.startswith("~"))
-
-
-def has(rights: str, resource: str) -> bool:
-    return prefix(resource_of(rights)) == prefix(resource)
 
 
 RULES = rules("*")

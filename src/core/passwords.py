@@ -7,16 +7,20 @@ import dataclasses
 import hashlib
 import hmac
 import json
-import re
 import secrets
 from collections.abc import Mapping
 
 import messages
 from constants import OPERATOR_SECRET_KEY, REDIS
-from core import acl
-from core.acl import TABLE, AnonymousAccess, Credentials, User
+from core import acl, rights
+from core.acl import LONGEST, PASSWORD_FORM, SHORTEST, TABLE, AnonymousAccess, Credentials, User
 
 # The secret of the application
+#
+# Users with chosen rights have keys of their own. A revision that does not know these keys leaves
+# such users out; from ``users`` it would give them all rights within their prefix.
+
+_CHOSEN, _CHOSEN_PREVIOUS, _OF_OPERATOR = "chosen-users", "chosen-previous", "operator-users"
 
 
 def new_password() -> str:
@@ -48,6 +52,13 @@ def parse(content: Mapping[str, str]) -> Credentials:
         )
         for row in json.loads(content.get("users", "[]"))
     ]
+    for row in json.loads(content.get(_CHOSEN, "[]")):
+        user = rights.of_request(row["name"], row["resource"], row["rules"], row["version"])
+        relation_users.append(dataclasses.replace(user, since=row["since"]))
+    operator_users = [
+        rights.of_operator(row["name"], row["digests"], row["rules"])
+        for row in json.loads(content.get(_OF_OPERATOR, "[]"))
+    ]
     anonymous = None
     if "entrance" in content:
         row = json.loads(content["entrance"])
@@ -64,8 +75,9 @@ def parse(content: Mapping[str, str]) -> Credentials:
         seal=seal,
         serial=int(content.get("serial", "1")),
         next=others("next"),
-        previous=others("previous"),
+        previous=others("previous") | others(_CHOSEN_PREVIOUS),
         relation_users=tuple(relation_users),
+        operator_users=tuple(operator_users),
         anonymous=anonymous,
     )
 
@@ -77,17 +89,32 @@ def content(credentials: Credentials) -> dict[str, str]:
     def others(passwords: Mapping[str, str]) -> str:
         return json.dumps({keys[n]: text for n, text in passwords.items()}, sort_keys=True)
 
+    ordinary = [user for user in credentials.relation_users if not user.chosen]
+    chosen = {user.name for user in credentials.relation_users if user.chosen}
+    previous = credentials.previous.items()
     found = {user.key: credentials[user.name] for user in credentials.users}
     found |= {
         "seal": credentials.seal,
         "serial": str(credentials.serial),
         "next": others(credentials.next),
-        "previous": others(credentials.previous),
+        "previous": others({name: text for name, text in previous if name not in chosen}),
     }
-    if credentials.relation_users:
+    if ordinary:
         names = ("name", "by", "rights", "since", "version")
-        rows = [{name: getattr(u, name) for name in names} for u in credentials.relation_users]
+        rows = [{name: getattr(u, name) for name in names} for u in ordinary]
         found["users"] = json.dumps(rows, sort_keys=True)
+    if chosen:
+        rows = [
+            {"name": u.name, "since": u.since, "version": u.version} | dataclasses.asdict(u.chosen)
+            for u in credentials.relation_users
+            if u.chosen
+        ]
+        found[_CHOSEN] = json.dumps(rows, sort_keys=True)
+        found[_CHOSEN_PREVIOUS] = others({name: text for name, text in previous if name in chosen})
+    if credentials.operator_users:
+        names = ("name", "digests", "rules")
+        rows = [{name: getattr(u, name) for name in names} for u in credentials.operator_users]
+        found[_OF_OPERATOR] = json.dumps(rows, sort_keys=True)
     if credentials.anonymous:
         found["entrance"] = json.dumps(dataclasses.asdict(credentials.anonymous))
     return found
@@ -99,11 +126,6 @@ def _keyed(seal: str, text: str) -> str:
 
 
 # The passwords that the operator chose (option ``system-users``), by user
-
-SHORTEST = 12
-LONGEST = 512
-_ALLOWED = re.compile(r"[!#-&(-\[\]-~]+")
-"""Printable ASCII that needs no quotes in the files of Redis."""
 
 
 def problem(chosen: Mapping[str, str]) -> str | None:
@@ -117,7 +139,7 @@ def problem(chosen: Mapping[str, str]) -> str | None:
             return messages.CHOSEN_SHORT.format(user=user, least=SHORTEST)
         if len(password) > LONGEST:
             return messages.CHOSEN_LONG.format(user=user, most=LONGEST)
-        if not _ALLOWED.fullmatch(password):
+        if not PASSWORD_FORM.fullmatch(password):
             return messages.CHOSEN_CHARACTERS.format(user=user)
     return None
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 
 import constants as c
 from core.access import Access, TlsView, Transport
-from core.acl import Credentials
+from core.acl import Credentials, OperatorUser
 from core.backups import BackupsView
 from core.nodes import Logins, RedisView, SentinelView
 from core.observability import DashboardsView, LogsView, MetricsView
@@ -42,6 +42,9 @@ class PasswordsView:
     """By user: the passwords of the option ``system-users``. Leader only."""
     problem: str | None = None
     """What is wrong with that option."""
+    operator_users: tuple[OperatorUser, ...] | None = None
+    """Those of the option ``users``; None: not known, so the present ones stay. Leader only."""
+    users_problem: str | None = None
     redis_logins: Logins | None = None
     """Of this unit's Redis."""
     sentinel_logins: Logins | None = None

@@ -25,13 +25,9 @@ ALIASES = ("database", "subject", "topic", "index", "plugin-url", "prefix")
 """What v0 calls the resource; the first one present counts."""
 REQUEST_ID = "request-id"
 SALT = "salt"
-ENTITIES = (
-    "entity-type",
-    "entity-permissions",
-    "requested-entity-secret",
-    "secret-requested-entity",
-)
-"""With one of these a request asks for more than a user."""
+PERMISSIONS = "entity-permissions"
+OWN_NAME = ("requested-entity-secret", "secret-requested-entity")
+"""With one of these a request chooses the name or the password of its user."""
 
 ENDPOINTS = "endpoints"
 READ_ONLY = "read-only-endpoints"
@@ -52,6 +48,8 @@ class Request:
     alias: str = RESOURCE
     problem: str = ""
     """Why it is not served."""
+    rules: str = ""
+    """Its chosen rights; empty: all within its prefix."""
 
 
 @dataclass(frozen=True)

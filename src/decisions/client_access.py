@@ -10,12 +10,12 @@ that fails, Juju keeps neither, and the next hook makes another password.
 """
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import constants as c
 import messages
-from core import acl, redis_interface, valkey_interface
-from core.acl import ADMIN_APART, AnonymousAccess, User, digest, is_valkey_user
+from core import acl, redis_interface, rights, valkey_interface
+from core.acl import ADMIN_APART, AnonymousAccess, Credentials, User, digest, is_valkey_user
 from core.redis_interface import Client
 from core.state import ClusterState
 from core.steps import SetAppData, Step, publish_app_data, publish_unit_data
@@ -142,6 +142,9 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
     others = password_rotation.leader_steps(state)
     if any(isinstance(each, password_rotation.ChangeSecret) for each in others):
         return
+    if (chosen := _with_chosen_rights(state, credentials)) != credentials:
+        yield password_rotation.ChangeSecret(replace(chosen, serial=credentials.serial + 1))
+        return
     new, gone = _valkey_user_changes(state)
     present = {user.name for user in credentials.relation_users if not is_valkey_user(user.name)}
     lacking = [each for each in related if each.user not in present]
@@ -170,6 +173,31 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
         }
         if users := tuple(sorted(unwanted & present - credentials.previous.keys())):
             yield RenewPasswords(users)
+
+
+def _with_chosen_rights(state: ClusterState, credentials: Credentials) -> Credentials:
+    """Return the passwords with the operator's users, and the rights that requests have now."""
+    valid = {
+        client.user(request.id): request
+        for client in state.clients.valkey
+        for request in client.requests
+        if not request.problem
+    }
+
+    def as_requested(user: User) -> User:
+        request = valid.get(user.name)
+        rules = user.chosen.rules if user.chosen else ""
+        if request is None or request.rules == rules or not user.serves(request.resource):
+            return user
+        changed = rights.of_request(user.name, request.resource, request.rules, user.version)
+        return replace(changed, since=user.since)
+
+    wanted = state.passwords.operator_users
+    return replace(
+        credentials,
+        relation_users=tuple(map(as_requested, credentials.relation_users)),
+        operator_users=credentials.operator_users if wanted is None else wanted,
+    )
 
 
 def _client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
@@ -280,7 +308,7 @@ def _valkey_user_changes(state: ClusterState) -> tuple[tuple[User, ...], tuple[s
     """Return the users to create, and the names of those to remove."""
     assert state.credentials
     clients = state.clients.valkey
-    asked = {each.user(r.id): r.resource for each in clients for r in _served_requests(each)}
+    asked = {each.user(r.id): r for each in clients for r in _served_requests(each)}
     answered = {each.user(i): a.version for each in clients for i, a in each.answers.items()}
     # With requests that cannot be identified, any user may be needed.
     unclear = tuple(each.user_prefix for each in clients if each.problem)
@@ -292,12 +320,12 @@ def _valkey_user_changes(state: ClusterState) -> tuple[tuple[User, ...], tuple[s
         for name, user in present.items()
         if name not in answered
         and not name.startswith(unclear)
-        and not (name in asked and acl.has(user.rights[c.REDIS], asked[name]))
+        and not (name in asked and user.serves(asked[name].resource))
     )
     # A relation that was suspended comes back with the databag that it had.
     new = tuple(
-        User(name, "an application", acl.rules(resource), version=1 + answered.get(name, 0))
-        for name, resource in asked.items()
+        rights.of_request(name, request.resource, request.rules, 1 + answered.get(name, 0))
+        for name, request in asked.items()
         if name not in present
     )
     return new, gone
@@ -308,7 +336,8 @@ def _served_requests(client: ValkeyClient) -> Iterator[Request]:
     for request in client.requests:
         answer = client.answers.get(request.id)
         if answer and _request_problem(client, request):
-            yield _as_answered(answer)
+            # If its user has to be made again, it gets no rights that were not checked.
+            yield replace(_as_answered(answer), rules=rights.NOTHING if request.rules else "")
         elif not request.problem:
             yield request
 
@@ -348,7 +377,7 @@ def _replies(state: ClusterState) -> Iterator[Reply]:
         answers = tuple(
             _answer(state, request, _version(state, user, client.answers.get(i)))
             for i, request in requests.items()
-            if (user := users[i]) and acl.has(user.rights[c.REDIS], request.resource)
+            if (user := users[i]) and user.serves(request.resource)
         )
         if len(answers) == len(requests) and {a.id: a for a in answers} != client.answers:
             secrets = [(a.id, key) for a in answers for key in _outdated_secrets(client, a)]

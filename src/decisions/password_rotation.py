@@ -195,7 +195,10 @@ def login_steps(state: ClusterState) -> Iterator[Step]:
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     """Bring this unit's nodes to the state in the secret, then publish its serial."""
-    if state.credentials is None or state.stopping or not is_behind(state):
+    if state.credentials is None or state.stopping:
+        return
+    if not is_behind(state):
+        yield from (SetUser(c.REDIS, name) for name in _incomplete_users(state))
         return
     if not (state.pod.redis.ready and state.pod.sentinel.ready):
         return
@@ -218,6 +221,18 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         yield SetUnitData(c.SERIAL_KEY, str(state.credentials.serial))
 
 
+def _incomplete_users(state: ClusterState) -> list[str]:
+    """Return the users of this unit's Redis that still lack what its ACL file cannot have."""
+    credentials, now = state.credentials, state.passwords.redis_logins
+    if credentials is None or now is None:
+        return []
+    return [
+        rule.name
+        for rule, whole in zip(credentials.acl_file(), credentials.acl(c.REDIS), strict=True)
+        if rule != whole and now.accepted.get(rule.name) == frozenset(rule.digests)
+    ]
+
+
 def _node_steps(credentials: Credentials, kind: str, now: Logins | None) -> Iterator[Step]:
     if now is None:
         return
@@ -229,7 +244,7 @@ def _node_steps(credentials: Credentials, kind: str, now: Logins | None) -> Iter
             was_open = has is not None and (NO_PASSWORD in has or not has)
             yield SetUser(kind, user, disconnect=was_open and NO_PASSWORD not in digests)
     for user in sorted(now.accepted.keys() - wanted.accepted):
-        if acl.is_relation_user(user):
+        if acl.is_relation_user(user) or acl.is_marked(now.accepted[user]):
             yield RemoveUser(kind, user)
     for setting, value in wanted.used.items():
         if now.used.get(setting) != value:
@@ -374,7 +389,7 @@ def by_hand(state: ClusterState) -> str | None:
     ):
         names = {user.listed: user.name for user in acl.TABLE if kind in user.rights}
         for step in _node_steps(state.credentials, kind, now):
-            if isinstance(step, SetUser):
+            if isinstance(step, SetUser) and step.user not in _incomplete_users(state):
                 found.append(names.get(step.user, step.user))
             elif isinstance(step, UsePassword) and now and step.setting in now.used:
                 found.append(acl.logins(kind)[step.setting])

@@ -25,7 +25,7 @@ from core.triggers import Routine, Stop, Trigger
 from decisions import migration, redis_config, upgrade
 from decisions.health import is_held_up, may_be_empty, needs_all_hosts, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
-from loop import collect_relations
+from loop import collect_relations, collect_users
 from model.hook import Hook
 from model.peers import UnitPlan
 from relations import observability
@@ -59,6 +59,7 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     state = _ask(hook, state, ask_all=needs_all_hosts(state))
     if roles_disagree(state):
         state = _ask(hook, state, ask_all=True)
+    state = collect_users.add_chosen_users(hook, state)
     state = _with_causes(hook, state)
     return _with_reports(hook, state)
 

@@ -426,7 +426,7 @@ APP_RULES = Rules(
     ),
     otherwise=(
         Rule(ops.BlockedStatus, client_access.refused_clients),
-        Rule(ops.BlockedStatus, client_access.refused_request),
+        Rule(ops.BlockedStatus, lambda state: state.passwords.users_problem),
         Rule(ops.BlockedStatus, backup_progress.problem),
         Rule(ops.WaitingStatus, backup_progress.store_awaited),
         Rule(ops.MaintenanceStatus, backup_progress.loading),
@@ -440,6 +440,7 @@ APP_RULES = Rules(
         upgrade.status,
         _expires_soon,
         client_access.is_open,
+        client_access.refused_request,
         outsiders.replicas_note,
         redis_config.has_no_limit,
     ),

@@ -15,12 +15,14 @@ import ops
 
 import constants as c
 import messages
+from core import acl, rights
 from core.valkey_interface import (
     ALIASES,
     DATA,
     ENDPOINTS,
-    ENTITIES,
     MODE,
+    OWN_NAME,
+    PERMISSIONS,
     READ_ONLY,
     REQUEST_ID,
     REQUESTS,
@@ -59,10 +61,7 @@ def parse_requests(bag: Mapping[str, str]) -> tuple[tuple[Request, ...], str]:
         return (_request("", {**bag, RESOURCE: bag[alias]}, alias),), ""
     if version != "v1":
         return (), messages.WHY_BAD_VERSION
-    try:
-        entries = json.loads(bag.get(REQUESTS, "[]"))
-    except ValueError:
-        entries = None
+    entries = _from_json(bag.get(REQUESTS, "[]"))
     if not isinstance(entries, list) or not all(isinstance(each, dict) for each in entries):
         return (), messages.WHY_NOT_A_LIST
     requests: dict[str, Request] = {}
@@ -78,6 +77,16 @@ def parse_requests(bag: Mapping[str, str]) -> tuple[tuple[Request, ...], str]:
     return tuple(requests.values()), problem
 
 
+def _from_json(text: str) -> object:
+    """Return None for what is not JSON, or has characters that no databag can take back."""
+    try:
+        value = json.loads(text)
+        json.dumps(value, ensure_ascii=False).encode()
+    except (ValueError, RecursionError):
+        return None
+    return value
+
+
 def _request(request_id: str, entry: Mapping[str, object], alias: str = RESOURCE) -> Request:
     names = (RESOURCE, *ALIASES)
     resource = next((entry[key] for key in names if entry.get(key) is not None), None)
@@ -88,9 +97,35 @@ def _request(request_id: str, entry: Mapping[str, object], alias: str = RESOURCE
         resource, problem = "", messages.WHY_BAD_PREFIX
     elif salt != named_salt:
         problem = messages.WHY_BAD_ID
-    elif any(entry.get(key) for key in ENTITIES):
-        problem = messages.WHY_ENTITY
-    return Request(request_id, resource, salt, alias, problem)
+    elif any(entry.get(key) for key in OWN_NAME):
+        problem = messages.WHY_OWN_NAME
+    try:
+        rules = _rules(entry.get(PERMISSIONS) or [], acl.prefix(resource))
+    except rights.RulesError as e:
+        rules, problem = rights.NOTHING, problem or str(e)
+    return Request(request_id, resource, salt, alias, problem, rules)
+
+
+def _rules(permissions: object, prefix: str) -> str:
+    """Return the rules of ``entity-permissions``; in v0 that is a text."""
+    entries = _from_json(permissions) if isinstance(permissions, str) else permissions
+    if not isinstance(entries, list):
+        raise rights.RulesError(messages.WHY_BAD_PERMISSIONS)
+    if not entries:
+        return ""
+    # As selectors, so that the commands of one entry do not get the keys of another.
+    first, *others = map(_privileges, entries)
+    return rights.parse(" ".join([first, *(f"({each})" for each in others)]), prefix)
+
+
+def _privileges(entry: object) -> str:
+    if isinstance(entry, dict):
+        kind = entry.get("resource_type", entry.get("resource-type"))
+        words = entry.get("privileges")
+        is_text = isinstance(words, list) and all(isinstance(each, str) for each in words)
+        if str(kind).lower() == "acl" and words and is_text:
+            return " ".join(words)
+    raise rights.RulesError(messages.WHY_BAD_PERMISSIONS)
 
 
 def _request_id(entry: Mapping[str, object]) -> str | None:

@@ -12,7 +12,7 @@ import redis
 
 from constants import NODE_PORTS, REDIS
 from core.access import Access
-from core.acl import AclRule, digest, passwords_in
+from core.acl import AclRule, digest, is_marked, passwords_in
 from core.nodes import Logins
 from workload.redis_node import ask, connect, flat
 
@@ -33,6 +33,17 @@ def read(host: str, kind: str, access: Access) -> Logins:
     return Logins(accepted, {setting: digest(flat(reply)[setting])})
 
 
+def known_commands(host: str, access: Access) -> frozenset[str]:
+    """Return the commands and categories that ACL rules can name on a Redis, with its modules."""
+    with connect(host, NODE_PORTS[REDIS], access) as client:
+        return _known_commands(client)
+
+
+def _known_commands(client: redis.Redis) -> frozenset[str]:
+    categories = (f"@{name}" for name in ("all", *ask(client, "ACL CAT")))
+    return frozenset(name.lower() for name in (*ask(client, "COMMAND LIST"), *categories))
+
+
 def set_users(
     host: str, kind: str, rules: Iterable[AclRule], access: Access, disconnect: bool = False
 ) -> None:
@@ -43,7 +54,11 @@ def set_users(
                 ask(client, "ACL SETUSER", rule.name, "reset")
                 ask(client, "CLIENT KILL", "USER", rule.name)
             passwords = (f"#{each}" for each in rule.digests)
-            ask(client, "ACL SETUSER", rule.name, "reset", "on", *passwords, *rule.rights.split())
+            rights = rule.rights
+            if kind == REDIS and is_marked(rule.digests):
+                # This Redis may lack a command of the one that checked them.
+                rights = rule.known_part(_known_commands(client)).rights
+            ask(client, "ACL SETUSER", rule.name, "reset", "on", *passwords, *rights.split())
         _save(client, kind)
 
 

@@ -689,6 +689,11 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "blocked",
+        "users: the secret is larger than 64 KiB",
+        at_rest().with_passwords(users_problem=messages.USERS_TOO_LARGE.format(most=64)),
+    ),
+    (
+        "active",
         f"shop sent an invalid valkey-client request: {messages.WHY_BAD_ID}",
         BAD_REQUEST,
     ),

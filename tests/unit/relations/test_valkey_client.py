@@ -266,7 +266,7 @@ def test_both_interfaces_stand_side_by_side(juju: Juju, nodes: Nodes):
     [
         (v1({**REQUEST, "resource": "other:*"}), messages.WHY_CHANGED.format(resource="shop:*")),
         (v1({**REQUEST, "resource": ["x"]}), messages.WHY_BAD_PREFIX),
-        (v1({**REQUEST, "entity-type": "GROUP"}), messages.WHY_ENTITY),
+        (v1({**REQUEST, "entity-permissions": "x"}), messages.WHY_BAD_PERMISSIONS),
         (v1({"resource": "x"}), messages.WHY_BAD_ID),
         ({"version": "v1", "requests": "{"}, messages.WHY_NOT_A_LIST),
         ({"version": "v9"}, messages.WHY_BAD_VERSION),
@@ -278,9 +278,9 @@ def test_a_request_that_is_spoilt_is_named_and_goes_on_as_before(
     relate(juju, v1(REQUEST))
     before, given = dict(juju.related[SHOP].told), secrets(juju)
     after = ask(juju, asks)
-    blocked = testing.BlockedStatus(messages.BAD_REQUEST.format(app="shop", why=why))
-    assert after.app_status == blocked and after.unit_status == testing.ActiveStatus()
-    assert juju.update_status(0).app_status == blocked
+    noted = testing.ActiveStatus(messages.BAD_REQUEST.format(app="shop", why=why))
+    assert after.app_status == noted and after.unit_status == testing.ActiveStatus()
+    assert juju.update_status(0).app_status == noted
     assert (juju.related[SHOP].told, secrets(juju)) == (before, given)
     assert nodes.having(USER) == EVERYWHERE
     # What moves goes on being told.
@@ -288,14 +288,14 @@ def test_a_request_that_is_spoilt_is_named_and_goes_on_as_before(
     juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "another is primary")
     juju.update_status(0)
     assert answers(juju)[0]["endpoints"] == f"{host(1)}:6379"
-    assert ask(juju, v1(REQUEST)).app_status != blocked
+    assert ask(juju, v1(REQUEST)).app_status != noted
 
 
 def test_one_that_never_made_sense_is_named_and_gets_nothing(juju: Juju, nodes: Nodes):
     relate(juju, v1({**REQUEST, "resource": "a b"}))
     after = settle(juju)
     text = messages.BAD_REQUEST.format(app="shop", why=messages.WHY_BAD_PREFIX)
-    assert after.app_status == testing.BlockedStatus(text)
+    assert after.app_status == testing.ActiveStatus(text)
     assert juju.client_secrets == () and "requests" not in juju.related[SHOP].told
 
 

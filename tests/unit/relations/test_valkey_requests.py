@@ -84,14 +84,22 @@ def test_where_requests_cannot_be_told_from_each_other(bag: dict[str, str], prob
         ({"resource": "x" * 129}, messages.WHY_BAD_PREFIX),
         ({"resource": "x ~* +@all"}, messages.WHY_BAD_PREFIX),
         ({"salt": 7}, messages.WHY_BAD_ID),
-        ({"entity-type": "USER"}, messages.WHY_ENTITY),
-        ({"entity-permissions": [{}]}, messages.WHY_ENTITY),
+        ({"secret-requested-entity": "secret:a"}, messages.WHY_OWN_NAME),
+        ({"entity-permissions": [{}]}, messages.WHY_BAD_PERMISSIONS),
     ],
 )
 def test_a_request_that_makes_no_sense_says_so_and_spoils_no_other(changes, problem):
     other = {**GOOD, "request-id": "other"}
     (bad, good), _ = valkey_client.parse_requests(v1({**GOOD, **changes}, other))
     assert (bad.problem, good.problem) == (problem, "")
+
+
+@pytest.mark.parametrize(
+    "text", ["[" * 100_000, r'[{"resource": "a", "salt": "\ud800"}]'], ids=["deep", "surrogate"]
+)
+def test_json_that_python_cannot_handle_fails_no_hook(text: str):
+    bag = {"version": "v1", "requests": text}
+    assert valkey_client.parse_requests(bag) == ((), messages.WHY_NOT_A_LIST)
 
 
 def test_no_databag_at_all_raises_anything():
@@ -125,8 +133,9 @@ def test_keys_and_channels_are_those_with_the_prefix(resource: str, keys_and_cha
     words = [word for word in rules.split() if word[0] in "~&"]
     assert words == keys_and_channels.split()
     assert "psubscribe" not in rules and "-randomkey" in rules.split()
-    assert acl.has(rules, resource) and not acl.has(rules, "another")
+    user = acl.User("relation-1-a", "an application", acl.rules(resource))
+    assert user.serves(resource) and not user.serves("another")
 
 
 def test_who_asks_for_all_keys_has_what_a_client_by_the_relation_redis_has():
-    assert acl.rules("*") == acl.RULES and acl.has(acl.ON_REDIS, "*")
+    assert acl.rules("*") == acl.RULES and acl.resource_of(acl.ON_REDIS) == "*"

@@ -1,0 +1,194 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Chosen rights: from ACL rules that somebody typed to the rights of a user on the nodes.
+
+``parse`` accepts only words for keys, channels and commands, and returns them in one spelling.
+``on_nodes`` puts the charm's limits behind them, where they override whatever came before.
+"""
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+
+import constants as c
+import messages
+from core import acl, commands
+from core.options import plain
+
+LONGEST = 2000
+"""Characters in the rules of one user, since one secret has all users."""
+NOTHING = "-@all"
+
+
+class RulesError(ValueError):
+    """What is wrong with chosen rights or users. It never shows what may be a password."""
+
+
+_SYNONYMS = {
+    "allkeys": "~*",
+    "allchannels": "&*",
+    "allcommands": "+@all",
+    "nocommands": NOTHING,
+}
+_RESETS = {"resetkeys": ("~", "%"), "resetchannels": ("&",)}
+_COMMAND = re.compile(r"[+-](@[\w-]+|[\w.-]+(\|[\w-]+)?)", re.ASCII)
+_KEYS = re.compile(r"(?:%(R|W|RW|WR))?~([\w.:/@*?{}\[\]^#$%&+=|!<>~-]+)", re.ASCII | re.I)
+_CHANNELS = re.compile(r"&[\w.:/@{}#=+-]+\*?|&\*", re.ASCII)
+"""A name or a prefix: of other patterns it is hard to tell whether they match the charm's."""
+_SELECTOR = re.compile(r"\(([^()]*)\)")
+
+_TO_CONNECT = ("+@connection", "+info", "+role")
+"""Libraries send these by themselves."""
+_HARMLESS = {
+    "info": "@all @slow @dangerous",
+    "role": "@all @admin @fast @dangerous",
+    "sort": "@all @write @set @sortedset @list @slow @dangerous",
+    "sort_ro": "@all @read @set @sortedset @list @slow @dangerous",
+}
+"""Commands that ``acl.LIMITS`` denies and a user may have: by name, the words that include it."""
+_TO_READ_ALL = {
+    "keys": "@all @keyspace @read @slow @dangerous",
+    "randomkey": "@all @keyspace @read @slow",
+    "client|list": "@all @admin @slow @dangerous client",
+    "ft._list": "",
+}
+"""The same for commands that ignore key patterns. Those of modules count only by their names."""
+_TO_WRITE_ALL = {"flushdb": "@all @keyspace @write @slow @dangerous", "ft.dropindex": ""}
+
+
+def parse(text: str, prefix: str | None = None) -> str:
+    """Return rules in one spelling.
+
+    ``prefix`` is that of a request: it limits keys and channels, and is the default for both.
+
+    Raises:
+        RulesError: they are not valid, or ask for what no user may have.
+    """
+    if len(text) > LONGEST:
+        raise RulesError(messages.WHY_LONG_RULES.format(most=LONGEST))
+    root, *selectors = (_parse_group(words, prefix) for words in _groups(text))
+    if not any(word.startswith("+") for group in (root, *selectors) for word in group):
+        raise RulesError(messages.WHY_NO_COMMAND)
+    return _join([root, *selectors])
+
+
+def _groups(text: str) -> list[list[str]]:
+    """Return the words outside parentheses, then those of each selector."""
+    return [each.split() for each in (_SELECTOR.sub(" ", text), *_SELECTOR.findall(text))]
+
+
+def _join(groups: Sequence[Sequence[str]]) -> str:
+    root, *selectors = groups
+    return " ".join([*root, *(f"({' '.join(words)})" for words in selectors)])
+
+
+def _parse_group(typed: Sequence[str], prefix: str | None) -> list[str]:
+    words: list[str] = []
+    for each in map(plain, typed):
+        if each.lower() in _RESETS:
+            words = [word for word in words if not word.startswith(_RESETS[each.lower()])]
+        else:
+            words.append(_parse_word(_SYNONYMS.get(each.lower(), each), prefix or ""))
+    if prefix is not None and not any("~" in word for word in words):
+        words.append(f"~{prefix}*")
+    if prefix is not None and not any(word.startswith("&") for word in words):
+        words.append(f"&{prefix}*")
+    need_all_keys = {*_TO_READ_ALL, *_TO_WRITE_ALL} - _exceptions(words).keys()
+    for word in words:
+        if word.startswith("+") and word[1:] in need_all_keys:
+            raise RulesError(messages.WHY_NEEDS_ALL_KEYS.format(rule=word))
+    return words
+
+
+def _parse_word(word: str, prefix: str) -> str:
+    if _COMMAND.fullmatch(word):
+        word = word.lower()
+        if word.startswith("+") and word[1:] in (*commands.RESERVED, "@admin", "@dangerous"):
+            raise RulesError(messages.WHY_RESERVED.format(rule=word))
+        return word
+    if keys := _KEYS.fullmatch(word):
+        access = (keys[1] or "").upper()
+        return (f"%{access}~" if len(access) == 1 else "~") + _within(keys[2], prefix)
+    if _CHANNELS.fullmatch(word):
+        if word[1:].startswith(acl.CLUSTER_CHANNELS):
+            raise RulesError(messages.WHY_RESERVED.format(rule=word))
+        return "&" + _within(word[1:], prefix)
+    if word.lower() in ("nopass", "reset", "resetpass"):
+        raise RulesError(messages.WHY_RESERVED.format(rule=word.lower()))
+    if word.startswith("&"):
+        raise RulesError(messages.WHY_BAD_CHANNELS)
+    raise RulesError(
+        messages.WHY_BAD_KEYS if word.startswith(("~", "%")) else messages.WHY_NO_RULE
+    )
+
+
+def _within(pattern: str, prefix: str) -> str:
+    if pattern == "*":
+        return f"{prefix}*"
+    if not pattern.startswith(prefix):
+        raise RulesError(messages.WHY_OUTSIDE_PREFIX.format(pattern=pattern, prefix=prefix))
+    return pattern
+
+
+def unknown_to(known: Collection[str], rules: str) -> str:
+    """Return why a server with these commands and categories refuses rules; empty: it does not."""
+    words = (word for group in _groups(rules) for word in group)
+    unknown = next((word for word in words if acl.is_unknown(word, known)), None)
+    return messages.WHY_UNKNOWN_COMMAND.format(rule=unknown) if unknown else ""
+
+
+def on_nodes(rules: str) -> dict[str, str]:
+    """Return by kind of node the rights of a user with rules from ``parse``."""
+    root, *selectors = _groups(rules)
+    groups = [_limited(root, _TO_CONNECT), *(_limited(words, ()) for words in selectors)]
+    return {c.REDIS: _join(groups), c.SENTINEL: acl.ON_SENTINEL}
+
+
+def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
+    # Redis takes no other key pattern after the one for all.
+    keys = ["~*"] if "~*" in words else [word for word in words if word.startswith(("~", "%"))]
+    chosen = list(always)
+    for word in words:
+        if word == NOTHING:
+            chosen = list(always)
+        elif word.startswith(("+", "-")):
+            chosen.append(word)
+    exceptions = _exceptions(words).items()
+    kept = [f"+{name}" for name, by in exceptions if _allows(chosen, {name, *by.split()})]
+    patterns = dict.fromkeys([*keys, *_channels(words)])
+    return ["resetchannels", *patterns, NOTHING, *chosen, *acl.LIMITS, "-randomkey", *kept]
+
+
+def _channels(words: Sequence[str]) -> Iterator[str]:
+    for word in words:
+        if word.startswith("&") and word.endswith("*"):
+            yield from (f"&{pattern}" for pattern in acl.channels(word[1:-1]))
+        elif word.startswith("&"):
+            yield word
+
+
+def _exceptions(words: Collection[str]) -> dict[str, str]:
+    """Return the commands beyond ``acl.LIMITS`` that a user with these key patterns may have."""
+    found = dict(_HARMLESS)
+    if "~*" in words or "%R~*" in words:
+        found |= _TO_READ_ALL
+    if "~*" in words:
+        found |= _TO_WRITE_ALL
+    return found
+
+
+def _allows(chosen: Sequence[str], names: Collection[str]) -> bool:
+    """Whether the last of the words that names a command or one of its categories allows it."""
+    return next((word[0] == "+" for word in reversed(chosen) if word[1:] in names), False)
+
+
+def of_request(name: str, resource: str, rules: str, version: int) -> acl.User:
+    """Return the user of a request; without ``rules`` it has all rights within its prefix."""
+    if not rules:
+        return acl.User(name, "an application", acl.rules(resource), version=version)
+    chosen = acl.Chosen(resource, rules)
+    return acl.User(name, "an application", on_nodes(rules), version=version, chosen=chosen)
+
+
+def of_operator(name: str, digests: Sequence[str], rules: str) -> acl.OperatorUser:
+    return acl.OperatorUser(name, tuple(digests), rules, on_nodes(rules))

@@ -1,0 +1,56 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Adds to the leader's state the users with chosen rights, checked against a running Redis."""
+
+import logging
+from collections.abc import Collection
+from dataclasses import replace
+
+import messages
+from core import commands, operator_users, rights
+from core.state import ClusterState
+from core.valkey_interface import Request
+from errors import RedisClientError, SecretError
+from model.hook import Hook
+from workload import node_users
+
+logger = logging.getLogger(__name__)
+
+
+def add_chosen_users(hook: Hook, state: ClusterState) -> ClusterState:
+    if not state.is_leader:
+        return state
+    secret_id = str(hook.config.get("users", ""))
+    if not (secret_id or any(r.rules for each in state.clients.valkey for r in each.requests)):
+        return state.with_passwords(operator_users=())
+    known = _known_commands(state)
+    clients = tuple(
+        replace(client, requests=tuple(_checked(each, known) for each in client.requests))
+        for client in state.clients.valkey
+    )
+    state = replace(state, clients=replace(state.clients, valkey=clients))
+    try:
+        content = hook.peers.operators_secret("users", secret_id) if secret_id else {}
+        users = operator_users.parse(content)
+    except (SecretError, rights.RulesError) as e:
+        return state.with_passwords(users_problem=str(e))
+    for user in users:
+        if why := rights.unknown_to(known, user.rules):
+            problem = messages.USERS_BAD_USER.format(user=user.name, why=why)
+            return state.with_passwords(users_problem=problem)
+    return state.with_passwords(operator_users=users)
+
+
+def _known_commands(state: ClusterState) -> Collection[str]:
+    """Return what the primary knows, or another Redis; without an answer, what all servers do."""
+    for host in sorted(state.redis, key=lambda host: not state.redis[host].is_primary):
+        try:
+            return node_users.known_commands(host, state.access)
+        except RedisClientError as e:
+            logger.info("The commands of Redis are not known: %s", e)
+    return commands.EVERYWHERE
+
+
+def _checked(request: Request, known: Collection[str]) -> Request:
+    return replace(request, problem=request.problem or rights.unknown_to(known, request.rules))

@@ -1,0 +1,143 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The charm with users of chosen rights: of the option ``users``, and of requests."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+import pytest
+from ops import testing
+
+import constants as c
+import messages
+from core import acl, commands, passwords, rights
+from decisions import password_rotation
+from relations import valkey_client
+from tests.unit.support.juju import Juju, Related, host
+from tests.unit.support.node_users import EVERYWHERE, Nodes, content, settle
+from workload import node_users
+
+PASSWORD = "a-long-password"
+SECRET_ID = "secret:d0gq3nvmp25c77uv4k7g"
+USER = "relation-21-a"
+
+
+@pytest.fixture
+def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Nodes:
+    juju.remembers = True
+    known = commands.EVERYWHERE | {"json.get"}
+    monkeypatch.setattr(node_users, "known_commands", lambda *_: known)
+    return Nodes(juju, monkeypatch)
+
+
+def choose(juju: Juju, rules: str, name: str = "reports") -> testing.State:
+    line = f"user {name} on >{PASSWORD} {rules}"
+    juju.client_secrets = (testing.Secret({"acl": line}, id=SECRET_ID),)
+    juju.config["users"] = SECRET_ID
+    return settle(juju)
+
+
+def request(*entries: list[str]) -> dict[str, str]:
+    """Return a request as data-integrator makes it."""
+    permissions = [
+        {"resource_name": "r", "resource_type": "acl", "privileges": p} for p in entries
+    ]
+    asked = {"resource": "shop:*", "request-id": "a", "salt": "s", "entity-type": "GROUP"}
+    return {"version": "v1", "requests": json.dumps([asked | {"entity-permissions": permissions}])}
+
+
+def ask(juju: Juju, *entries: list[str]) -> testing.State:
+    if 21 not in juju.related:
+        juju.related[21] = Related("shop", {0: {}}, asks={})
+        juju.client(0, "created", 21)
+    juju.related[21].asks = request(*entries)
+    juju.client(0, "changed", 21)
+    return settle(juju)
+
+
+def on_redis(nodes: Nodes, user: str) -> set[str]:
+    return {nodes.rights[host(number), c.REDIS][user] for number in range(3)}
+
+
+def test_users_of_the_option_are_made_changed_and_removed(juju: Juju, nodes: Nodes):
+    nodes.known[host(1), c.REDIS]["by-hand"] = {acl.digest("any")}
+    assert choose(juju, "~* +@read").app_status == testing.ActiveStatus()
+    assert nodes.having("reports") == EVERYWHERE
+    assert PASSWORD not in repr((juju.secret, juju.app_data, juju.file(1, c.REDIS, c.USERS_ACL)))
+    choose(juju, "~* +get")
+    assert on_redis(nodes, "reports") == {rights.on_nodes("~* +get")[c.REDIS]}
+
+    why = messages.WHY_UNKNOWN_COMMAND.format(rule="+gett")
+    after = choose(juju, "~* +gett", "other")
+    assert after.app_status == testing.BlockedStatus(f"users: user other: {why}")
+    assert nodes.having("reports") == EVERYWHERE and not nodes.having("other")
+
+    del juju.config["users"]
+    assert settle(juju).app_status == testing.ActiveStatus()
+    assert not nodes.having("reports") and nodes.having("by-hand")
+
+
+def test_commands_of_modules_come_back_after_a_restart(juju: Juju, nodes: Nodes):
+    choose(juju, "~* +get +json.get")
+    assert "json.get" not in juju.file(1, c.REDIS, c.USERS_ACL)
+    assert juju.secret
+    from_file = passwords.parse(content(juju.secret)).acl_file()
+    nodes.set_users(host(1), c.REDIS, from_file, None)
+    assert juju.update_status(1).unit_status == testing.ActiveStatus()
+    assert on_redis(nodes, "reports") == {rights.on_nodes("~* +get +json.get")[c.REDIS]}
+
+
+def test_rights_of_a_request_change_and_its_password_stays(juju: Juju, nodes: Nodes):
+    assert ask(juju).app_status == testing.ActiveStatus()
+    assert on_redis(nodes, USER) == {acl.rules("shop:*")[c.REDIS]}
+    given = {each.label: content(each) for each in juju.client_secrets}
+    read_only = {rights.on_nodes("+@read ~shop:* &shop:*")[c.REDIS]}
+    ask(juju, ["+@read", "~*"])
+    assert on_redis(nodes, USER) == read_only
+    after = ask(juju, ["+@all", "+gett"])
+    assert after.app_status.name == "active" and "+gett" in after.app_status.message
+    assert on_redis(nodes, USER) == read_only
+    ask(juju)
+    assert on_redis(nodes, USER) == {acl.rules("shop:*")[c.REDIS]}
+    assert {each.label: content(each) for each in juju.client_secrets} == given
+
+
+def test_a_request_with_an_unknown_command_gets_no_user(juju: Juju, nodes: Nodes):
+    ask(juju, ["+gett"])
+    assert not nodes.having(USER) and not juju.client_secrets
+
+
+@pytest.mark.parametrize(
+    ("entries", "rules", "problem"),
+    [
+        (
+            [["+get ~shop:a*"], ["+set", "allkeys"]],
+            "+get ~shop:a* &shop:* (+set ~shop:* &shop:*)",
+            "",
+        ),
+        ([["+get", "~forum:*"]], rights.NOTHING, "forum:* is outside the prefix shop:"),
+        ([["+get", f">{PASSWORD}"]], rights.NOTHING, messages.WHY_NO_RULE),
+        ([["+get\nuser default on"]], rights.NOTHING, messages.WHY_NO_RULE),
+        ([[]], rights.NOTHING, messages.WHY_BAD_PERMISSIONS),
+    ],
+)
+def test_permissions_stay_within_the_prefix(entries: list[list[str]], rules: str, problem: str):
+    (found,), _ = valkey_client.parse_requests(request(*entries))
+    assert (found.rules, found.problem) == (rules, problem)
+
+
+def test_earlier_revisions_see_no_user_with_chosen_rights():
+    """They would give it all rights, and fail over a previous password of an unknown user."""
+    plain = passwords.generate({})
+    user = rights.of_request(USER, "shop:*", "+get ~shop:*", version=1)
+    with_user = password_rotation.with_relation_users(plain, {user: "old"}, gone=())
+    credentials = replace(
+        password_rotation.begin(with_user, {USER: "new"}).credentials,
+        operator_users=(rights.of_operator("reports", [acl.digest(PASSWORD)], "+get"),),
+    )
+    stored = passwords.content(credentials)
+    assert passwords.parse(stored) == credentials
+    assert "users" not in stored and (stored["next"], stored["previous"]) == ("{}", "{}")

@@ -1,0 +1,99 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The secret of the option ``users``, as people type and save it."""
+
+import pytest
+
+import messages
+from core import acl, operator_users
+from core.rights import RulesError
+
+PASSWORD = "s3cret-(Pass)#word"
+CLEAN = f"user reports on >{PASSWORD} ~* +@read\nuser shop on >{PASSWORD} ~Shop:* &* +@all -del\n"
+BAD_PASSWORD = messages.WHY_BAD_PASSWORD.format(least=12, most=512)
+
+
+def refusal(text: str) -> str:
+    with pytest.raises(RulesError) as raised:
+        operator_users.parse({"acl": text})
+    return str(raised.value)
+
+
+def test_each_line_is_a_user():
+    users = operator_users.parse({"acl": CLEAN + f"user former off >{PASSWORD} +get"})
+    assert [(user.name, user.digests, user.rules) for user in users] == [
+        ("reports", (acl.digest(PASSWORD),), "~* +@read"),
+        ("shop", (acl.digest(PASSWORD),), "~Shop:* &* +@all -del"),
+    ]
+
+
+@pytest.mark.parametrize(
+    ("clean", "typed"),
+    [
+        ("\n", "\r\n"),
+        ("\n", "\r"),
+        ("\n", "  # a comment\n\n#user old on\n"),
+        ("user", "\ufeffUSER"),
+        (" ", " \t"),
+        (" ", "\u00a0"),
+        ("-del", "\u2013DEL"),
+        ("~Shop:*", "\u201c~Shop:*\u201d"),
+        ("~* ", "%rw~* "),
+        ("&* +@all", "resetchannels AllChannels allcommands"),
+        (" on ", " "),
+        (f">{PASSWORD}", f"sanitize-payload #{acl.digest(PASSWORD).upper()}"),
+    ],
+)
+def test_other_spellings_give_the_same_users(clean: str, typed: str):
+    users = operator_users.parse({"acl": CLEAN.replace(clean, typed)})
+    assert users == operator_users.parse({"acl": CLEAN})
+
+
+@pytest.mark.parametrize(
+    ("rules", "why"),
+    [
+        *(
+            (rule, messages.WHY_RESERVED.format(rule=rule))
+            for rule in (
+                *("+acl", "+acl|setuser", "+config|get", "+replicaof", "+psync", "+module"),
+                *("+function|load", "+@admin", "+@dangerous", "nopass", "reset", "resetpass"),
+                *("&__sentinel__:hello", "&redis-k8s:*"),
+            )
+        ),
+        ("(+CONFIG ~*)", messages.WHY_RESERVED.format(rule="+config")),
+        ("%R~* +flushdb", messages.WHY_NEEDS_ALL_KEYS.format(rule="+flushdb")),
+        ("~a:* +keys", messages.WHY_NEEDS_ALL_KEYS.format(rule="+keys")),
+        ("+get &*:hello", messages.WHY_BAD_CHANNELS),
+        ("~a:*, ~b:* +get", messages.WHY_BAD_KEYS),
+        ("+get (+set", messages.WHY_NO_RULE),
+        ("+get, +set", messages.WHY_NO_RULE),
+        ("rest-of-the-password +get", messages.WHY_NO_RULE),
+        ("~*", messages.WHY_NO_COMMAND),
+        (">short +get", BAD_PASSWORD),
+        (f'>"{PASSWORD}" +get', BAD_PASSWORD),
+        (f">{PASSWORD}\u2013 +get", BAD_PASSWORD),
+        ("+get " * 401, messages.WHY_LONG_RULES.format(most=2000)),
+    ],
+    ids=lambda text: text[:30],
+)
+def test_a_wrong_rule_is_refused_with_its_line(rules: str, why: str):
+    assert refusal(f"{CLEAN}user third >{PASSWORD} {rules}") == f"users: line 3 of acl: {why}"
+
+
+@pytest.mark.parametrize("name", [*acl.NAMES, "Operator", "admin", "relation-7"])
+def test_the_names_of_the_charms_users_are_refused(name: str):
+    assert refusal(f"user {name} >{PASSWORD} +get").endswith(
+        messages.WHY_RESERVED.format(rule=name)
+    )
+
+
+def test_other_faults_of_a_file_are_named():
+    assert refusal(f"user on >{PASSWORD} +get").endswith(messages.WHY_NO_USER_LINE)
+    assert refusal("user open on nopass +get").endswith(messages.WHY_NO_PASSWORD)
+    assert refusal(CLEAN * 2).endswith("another line for reports")
+    assert "acl is empty" in refusal("\n")
+    assert "UTF-8" in refusal(CLEAN.encode("utf-16").decode(errors="replace"))
+    assert refusal("#" * (2**16 + 1)) == "users: the secret is larger than 64 KiB"
+    many = "".join(f"user u{number} >{PASSWORD} +get\n" for number in range(101))
+    assert refusal(many) == "users: the secret has more than 100 users"
