@@ -117,6 +117,20 @@ options:
       The name under which Sentinel clients ask for the primary: letters, digits and "_.-". By default
       the name of the application. Clients of charmed Valkey ask for "primary". Set it when you deploy;
       it cannot change later.
+  expose-external:
+    type: string
+    default: "false"
+    description: |
+      Access from outside the cluster: false, nodeport or loadbalancer. One Kubernetes Service of that
+      type leads to port 6379 of the primary, and one to the replicas; the action status shows their
+      addresses. Needs juju trust, or Services that you create. Refused while Redis admits clients
+      without a password.
+  loadbalancer-extra-annotations:
+    type: string
+    default: ""
+    description: |
+      Annotations for both Services of expose-external=loadbalancer, as a JSON object of up to 8000
+      characters, such as {"networking.gke.io/load-balancer-type": "Internal"}.
   enable-tls:
     type: boolean
     default: false

@@ -40,7 +40,9 @@ class RedisK8sCharm(ops.CharmBase):
         self._hook = Hook(self, cast(Memory, self._memory))
         if self._needs_certificate_library():
             extra = options_of(self._hook)[0]["certificate-extra-sans"]
-            self._hook.certificate.request(self, self._hook.host, extra)
+            was_exposed = self._hook.peers.app_data(c.EXPOSURE_KEY)
+            external = self._hook.peers.exposure().record.names if was_exposed else None
+            self._hook.certificate.request(self, self._hook.host, extra, external)
         backup_storage.observe(self._hook)
         if ops.tracing:
             self._tracing = ops.tracing.Tracing(

@@ -106,6 +106,18 @@ OLD_LIBRARY = (
     "to applications-without-password"
 )
 OLD_LIBRARY_TLS = "{apps} uses an old redis library without TLS support: refresh its charm"
+OLD_LIBRARY_EXPOSED = (
+    "{apps} uses an old redis library without password support: refresh its charm, or set "
+    "expose-external to false"
+)
+EXPOSE_WHILE_OPEN = (
+    "expose-external is refused while Redis is open without a password for {apps}: set it to "
+    "false, or applications-without-password to none"
+)
+EXPOSE_NEEDS_TRUST = (
+    "expose-external needs a Service: run juju trust {app} --scope=cluster, or create one yourself"
+)
+EXPOSE_REFUSED = "The Services of expose-external cannot be updated: {reason}"
 BAD_REQUEST = "{app} sent an invalid valkey-client request: {why}"
 BAD_STORE = "Missing or invalid backup storage credentials"
 MANY_STORES = "More than one backup storage integrator related; relate exactly one"
@@ -130,6 +142,8 @@ NO_PRIMARY = "Waiting for the leader to name a primary"
 NO_FIND = "Waiting for {units} to report the data of the previous charm"
 NO_CERTIFICATE = "Waiting for the certificate of {unit} from the relation certificates"
 STORE_AWAITED = "Waiting for the backup storage integrator to publish its settings"
+EXPOSE_PENDING = "Waiting for Kubernetes to give the Service {service} an external address"
+EXPOSE_FAILED = "Waiting for Kubernetes to answer for the Services of expose-external: {reason}"
 NO_SENTINEL = "Waiting for Sentinel to answer on port {port}"
 SENTINEL_STOPPED = "Waiting for Sentinel to answer: its service is not running"
 NO_REDIS = "Waiting for Redis..."
@@ -180,6 +194,8 @@ ROTATING = "Changing passwords"
 ROTATING_WAITS = "Changing passwords: waiting for {units}"
 ROTATING_CLIENT = "Changing passwords: waiting for {apps} to use the new one"
 DATABASES_COME = "Adding databases: waiting for {units}"
+EXPOSE_OPENING = "Opening access from outside the cluster"
+EXPOSE_CLOSING = "Closing access from outside the cluster"
 BACKUP_BEGINS = "Creating database backup..."
 BACKUP_RUNS = "Creating database backup: {percent}%, {rate} MB/s"
 RESTORE_BEGINS = "Restoring a backup..."
@@ -194,6 +210,7 @@ OPEN_STILL = (
     "Redis is still open without a password for {apps}: set applications-without-password to "
     "these names, or to none"
 )
+EXPOSED_PLAIN = "Redis is exposed outside the cluster without TLS: set enable-tls"
 EXPIRES_SOON = "The certificate of {unit} expires on {date}"
 SERVICE_STALE = (
     "The Service {app} may lead to a replica: the charm could not update it in Kubernetes "

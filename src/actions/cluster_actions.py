@@ -16,7 +16,7 @@ from core.options import plain
 from core.state import ClusterState
 from core.steps import PermitRepair
 from core.triggers import Overview, Routine, Switchover
-from decisions import password_rotation, plan, upgrade
+from decisions import external_access, password_rotation, plan, upgrade
 from decisions.recovery import START_EMPTY, has_lost_all, what_is_left, why_no_repair
 from errors import ActionError, CredentialsRefusedError, SecretRefusedError
 from loop.collect import collect
@@ -51,7 +51,8 @@ class Actions(ops.Object):
         state = collect(self._hook, Overview())
         rows = status_rows(state)
         primary = state.unit(state.agreed_primary)
-        return {"primary": primary, "table": status_table(rows), "json": json.dumps(rows)}
+        results = {"primary": primary, "table": status_table(rows), "json": json.dumps(rows)}
+        return results | external_access.action_results(state)
 
     # Passwords
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 
 import constants as c
 import messages
-from core import schedule
+from core import exposure, schedule
 
 
 @dataclass(frozen=True)
@@ -68,6 +68,8 @@ _SIZE = r"(\d{1,15}|\d{1,9}[.,]\d{1,2}(?= ?[KMGT])) ?([KMGT]?)I?B?"
 _POWERS = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
 _MOST_BYTES = 2**60
 """Redis does not start with a number of more than 64 bits."""
+_MOST_SHOWN = 200
+"""Characters of a refused value in a status."""
 _PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
 """Sentinel's manual allows these characters."""
 
@@ -179,6 +181,12 @@ _CHECKS: Mapping[str, tuple[_Check, str]] = {
     "databases": (_number_from(1, 10000), "a number from 1 to 10000"),
     "down-after": (_number_from(_LEAST_MS, _MOST_MS), f"a number from {_LEAST_MS} to {_MOST_MS}"),
     "primary-name": (_primary_name, "letters, digits, _, . and -, with a letter or digit first"),
+    "expose-external": (exposure.parse_type, "false, nodeport or loadbalancer"),
+    "loadbalancer-extra-annotations": (
+        exposure.parse_annotations,
+        f"nothing, or a JSON object of up to {exposure.MOST_ANNOTATION_CHARACTERS} characters "
+        'with annotations of Kubernetes, such as {"example.com/internal": "true"}',
+    ),
     "applications-without-password": (
         _each(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),
         "names of applications, separated by commas, or none",
@@ -212,7 +220,10 @@ def accept(*sources: OptionValues) -> tuple[dict[str, str], str | None]:
 
 
 def _refused(name: str, value: object, may_be: str) -> str:
-    shown = json.dumps(str(value), ensure_ascii=False)
+    text = str(value)
+    if len(text) > _MOST_SHOWN:
+        text = f"{text[:_MOST_SHOWN]}..."
+    shown = json.dumps(text, ensure_ascii=False)
     return messages.BAD_SETTING.format(option=name, value=shown, may_be=may_be)
 
 

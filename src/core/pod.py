@@ -7,6 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
 
+from core.exposure import ExternalReport
+
 
 @dataclass(frozen=True)
 class AofDamage:
@@ -44,6 +46,8 @@ class ServiceView:
     """Why it does not lead to the current primary; empty: it does, or will in a moment."""
     forbidden: bool = False
     """Kubernetes denies access."""
+    external: ExternalReport | None = None
+    """None: it keeps no Services for clients outside, or has not looked yet."""
 
 
 @dataclass(frozen=True)

@@ -14,6 +14,7 @@ import constants as c
 from core.access import Access, TlsView, Transport
 from core.acl import Credentials, OperatorUser
 from core.backups import BackupsView
+from core.exposure import ExposureView
 from core.nodes import Logins, RedisView, SentinelView
 from core.observability import DashboardsView, LogsView, MetricsView
 from core.options import Config
@@ -156,6 +157,7 @@ class ClusterState:
     # Relations
     tls: TlsView = TlsView()
     service: ServiceView = ServiceView()
+    exposure: ExposureView = ExposureView()
     clients: ClientsView = ClientsView()
     metrics: MetricsView = MetricsView()
     logs: LogsView = LogsView()

@@ -260,7 +260,8 @@ def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
 
 def _is_let_in(state: ClusterState, client: Client) -> bool:
     """Whether Redis is open for a client. With TLS an old one could not connect anyway."""
-    return client.is_old and may_be_open(state, client) and not state.config.tls
+    is_possible = not (state.config.tls or state.exposure.record.may_be_open)
+    return client.is_old and may_be_open(state, client) and is_possible
 
 
 def let_in(state: ClusterState) -> tuple[str, ...]:
@@ -278,8 +279,13 @@ def refused(state: ClusterState) -> tuple[str, ...]:
 
 
 def refused_clients(state: ClusterState) -> str | None:
+    if state.exposure.record.is_closing:
+        # They may be let in as soon as that is over.
+        return None
     apps = ", ".join(refused(state))
     text = messages.OLD_LIBRARY_TLS if state.config.tls else messages.OLD_LIBRARY
+    if state.exposure.record.type and not state.config.tls:
+        text = messages.OLD_LIBRARY_EXPOSED
     return text.format(apps=apps) if apps else None
 
 

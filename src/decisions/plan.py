@@ -13,6 +13,7 @@ from core.steps import Requeue, Step
 from decisions import (
     backup_progress,
     client_access,
+    external_access,
     failover,
     formation,
     logs_and_dashboards,
@@ -36,6 +37,7 @@ DECISIONS = (
     formation.own_sentinel_steps,
     upgrade.databases_unit_steps,
     client_access.unit_steps,
+    external_access.unit_steps,
     backup_progress.unit_steps,
     metrics.unit_steps,
     logs_and_dashboards.unit_steps,
@@ -49,6 +51,7 @@ DECISIONS = (
     password_rotation.waiting_steps,
     tls_rollout.leader_steps,
     client_access.leader_steps,
+    external_access.leader_steps,
     metrics.leader_steps,
     logs_and_dashboards.leader_steps,
     upgrade.leader_steps,

@@ -71,6 +71,7 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
     state = replace(
         state,
         clients=collect_relations.clients_view(hook, state),
+        exposure=hook.peers.exposure(),
         metrics=observability.metrics_view(hook),
         logs=observability.logs_view(hook),
         dashboards=observability.dashboards_view(hook),
@@ -85,6 +86,7 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         record_committed=first.recorded_primary is not None and not first.migration_pending,
         passwords=replace(state.passwords, are_committed=first.credentials is not None),
         restart_committed=first.restarting == state.restarting,
+        exposure=replace(state.exposure, is_committed=first.exposure.record.may_be_open),
         tls=replace(state.tls, waits=own.restart),
     )
 

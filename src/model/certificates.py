@@ -21,7 +21,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
 import messages
-from constants import CERTIFICATES_RELATION
+from constants import CERTIFICATES_RELATION, PEER_RELATION
 from core.access import Material, TlsRecord, digest
 from errors import SecretError
 from model.peers import translate_secret_errors
@@ -61,10 +61,17 @@ class UnitCertificate:
     def __init__(self, model: ops.Model):
         self._model = model
 
-    def request(self, charm: ops.CharmBase, host: str, extra: str) -> None:
-        """Have the library observe its events and ask; ``extra`` has more names, with commas."""
+    def request(
+        self, charm: ops.CharmBase, host: str, extra: str, external: tuple[str, ...] | None
+    ) -> None:
+        """Have the library observe its events and ask.
+
+        ``extra`` has the operator's names, with commas. ``external`` has those that the leader
+        records in the peer relation; None: the application was never exposed.
+        """
         pod, endpoints, domain = host.split(".", 2)
         names = {host, f"{endpoints}.{domain}", f"{charm.app.name}.{domain}", *extra.split(",")}
+        names.update(external or ())
         addresses = frozenset(filter(_is_address, names))
         attributes = CertificateRequestAttributes(
             # A common name has 64 characters at most; clients compare the other names.
@@ -74,11 +81,14 @@ class UnitCertificate:
             add_unique_id_to_subject_name=True,
         )
         on = charm.on
+        events = [on.config_changed, on.upgrade_charm, on.update_status]
+        if external is not None:
+            events.append(on[PEER_RELATION].relation_changed)
         self.library = TLSCertificatesRequiresV4(
             charm,
             CERTIFICATES_RELATION,
             certificate_requests=[attributes],
-            refresh_events=[on.config_changed, on.upgrade_charm, on.update_status],
+            refresh_events=events,
             renewal_relative_time=0.8,
             key_algorithm=KeyAlgorithm.ECDSA,
         )

@@ -18,6 +18,7 @@ from ops import hookcmds
 import constants as c
 import messages
 from core.access import TlsRecord
+from core.exposure import ExposureRecord, ExposureView
 from core.pod import LegacyData
 from errors import CredentialsRefusedError, SecretError, SecretRefusedError
 
@@ -159,6 +160,10 @@ class Peers:
         """Return, by host, what revision 41 left on its volume."""
         found = self.unit_data(c.LEGACY_DATA_KEY)
         return {host: LegacyData(**json.loads(text)) for host, text in found.items()}
+
+    def exposure(self) -> ExposureView:
+        record = ExposureRecord.decode(self.app_data(c.EXPOSURE_KEY))
+        return ExposureView(record, keepers=frozenset(self.unit_data(c.EXPOSURE_KEY)))
 
     def tls_records(self) -> dict[str, TlsRecord]:
         return {host: TlsRecord.decode(text) for host, text in self.unit_data(c.TLS_KEY).items()}

@@ -11,6 +11,7 @@ import re
 from datetime import datetime, timezone
 from typing import TypeVar
 
+from core.exposure import ExternalReport
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
 from errors import WorkloadError
 
@@ -42,6 +43,16 @@ class _Report:
         if not re.fullmatch(pattern, text, re.ASCII):
             raise WorkloadError(f"A report of the pod agent has no valid {name}")
         return text
+
+    def texts(self, name: str, pattern: str) -> tuple[str, ...]:
+        texts = tuple(map(str, self.value(name, list)))
+        if not all(re.fullmatch(pattern, text, re.ASCII) for text in texts):
+            raise WorkloadError(f"A report of the pod agent has no valid {name}")
+        return texts
+
+    def part(self, name: str) -> "_Report | None":
+        """Return an object that the report may lack."""
+        return _Report(json.dumps(self._fields[name])) if name in self._fields else None
 
 
 def image(text: str) -> Image:
@@ -92,10 +103,26 @@ def service(text: str) -> ServiceView:
     if not text:
         return ServiceView()
     report = _Report(text)
+    external = report.part("external")
     return ServiceView(
         leads_to=report.value("leadsTo", str),
         error=report.value("error", str),
         forbidden=report.value("forbidden", bool),
+        external=_external(external) if external else None,
+    )
+
+
+def _external(report: _Report) -> ExternalReport:
+    return ExternalReport(
+        id=report.value("id", str),
+        is_known=report.value("isKnown", bool),
+        is_closed=report.value("isClosed", bool),
+        primary=report.texts("primary", _ADDRESS),
+        replicas=report.texts("replicas", _ADDRESS),
+        pending=report.text("pending", f"({_NAME})?"),
+        needs_trust=report.value("needsTrust", bool),
+        error=report.value("error", str)[:_REASON_LIMIT],
+        is_refused=report.value("isRefused", bool),
     )
 
 

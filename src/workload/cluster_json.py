@@ -7,6 +7,8 @@ import json
 from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field
 
+from core.exposure import ExternalServices
+
 
 @dataclass(frozen=True)
 class TlsFiles:
@@ -64,6 +66,7 @@ class ClusterJson:
     repl_timeout: int
     """In seconds."""
     sentinel: TlsFiles
+    external: ExternalServices | None
     metrics: ExporterSettings
 
     def encode(self) -> str:

@@ -15,7 +15,7 @@ from core.access import PLAIN, Mode, ServedCertificate, digest, tls_settings
 from core.acl import Credentials
 from core.pod import Image
 from core.state import ClusterState
-from decisions import redis_config, tls_rollout
+from decisions import external_access, redis_config, tls_rollout
 from decisions.logs_and_dashboards import SendLogs
 from decisions.redis_config import min_replicas, pause_ms, start_down_after_ms
 from workload.cluster_json import ClusterJson, ExporterSettings, TlsFiles
@@ -49,7 +49,8 @@ def fingerprint(state: ClusterState) -> str:
         state.tls.active,
         state.tls.material and state.tls.material.name,
     )
-    return _seal(state, repr((parts, passwords, transport)))
+    external = external_access.services(state)
+    return _seal(state, repr((parts, passwords, transport, external)))
 
 
 def owner_mark(state: ClusterState) -> str:
@@ -228,6 +229,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         pause_ms=pause_ms(state),
         repl_timeout=c.REPL_TIMEOUT_S,
         sentinel=_files_of(tls_rollout.sentinel_serves(state) or PLAIN),
+        external=external_access.services(state),
         metrics=exporter,
     )
     return cluster.encode()

@@ -10,12 +10,15 @@ import os
 import signal
 import subprocess
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 import constants as c
+from core.exposure import ExposureRecord, ExposureView, ExternalReport
+from decisions import external_access
 from lab.kubernetes.api import Api
 from lab.kubernetes.authority import make_authority, write_account
 from lab.kubernetes.objects import NAME_LABEL, Objects
@@ -23,12 +26,14 @@ from lab.kubernetes.webhook import Webhook
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.pod_agent import NOTICE
 from tests.functional.helpers.real_cluster import ACCESS, PATIENCE_S, Node, patiently
+from workload import agent_reports
 from workload.redis_node import connect
 
 APP, NAMESPACE, ADDRESS = "redis-k8s", "demo", "127.0.0.1"
 HOSTS = tuple(f"{APP}-{number}.{APP}-endpoints.demo" for number in range(3))
 ADDRESSES = {host: f"{BLOCK}.{31 + number}" for number, host in enumerate(HOSTS)}
 OWNER = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": APP, "uid": "1-2"}
+PRIMARY, REPLICAS = f"{APP}-primary-external", f"{APP}-replicas-external"
 
 
 class Server:
@@ -115,6 +120,40 @@ class Server:
     def until_it_fails(self) -> dict:
         patiently(lambda: bool(self.report.get("error")), "it reports a failure")
         return self.report
+
+    def expose(self, kind: str, annotations: dict[str, str] | None = None) -> None:
+        """Write what the leader writes for Services of a type; empty: for their end."""
+        accepted = {"loadbalancer-extra-annotations": json.dumps(annotations or {})}
+        self.node.config = replace(self.node.config, accepted=accepted)
+        exposure = ExposureView(ExposureRecord(kind, is_closing=not kind))
+        self.node.write_files(is_leader=True, exposure=exposure)
+        self.wanted = external_access.services(
+            replace(self.node.state, is_leader=True, exposure=exposure)
+        )
+
+    def until_external(self, holds: Callable[[ExternalReport], object]) -> ExternalReport:
+        """Wait for an answer to the last ``expose``, as the charm reads it."""
+        found: list[ExternalReport | None] = [None]
+
+        def is_reported() -> bool:
+            text = json.dumps(self.report) if self.report else ""
+            found[0] = report = agent_reports.service(text).external
+            return bool(report and self.wanted and report.id == self.wanted.id and holds(report))
+
+        patiently(is_reported, "the report on external Services is as expected")
+        assert found[0]
+        return found[0]
+
+    def schedule(self, number: int, internal: str, external: str = "") -> None:
+        """Put a pod on a node of its own."""
+        addresses = [{"type": "InternalIP", "address": internal}]
+        addresses += [{"type": "ExternalIP", "address": external}] if external else []
+        self.objects.make("nodes", "", f"n{number}", {}, spec={}, status={"addresses": addresses})
+        self.objects.set_part("pods", f"{APP}-{number}", "spec", {"nodeName": f"n{number}"})
+        self.objects.set_part("pods", f"{APP}-{number}", "status", {"hostIP": internal})
+
+    def give_address(self, name: str, **ingress: str) -> None:
+        self.objects.set_part("services", name, "status", {"loadBalancer": {"ingress": [ingress]}})
 
     @property
     def roles(self) -> list[str | None]:
@@ -237,3 +276,124 @@ def test_api_is_not_used_without_a_service_account(server: Server, missing: str)
     server.start()
     found = server.until_it_fails()
     assert found["forbidden"] and "no service account" in found["error"]
+
+
+# Services for clients outside the cluster
+
+
+def test_load_balancers_are_made_reported_changed_and_deleted(server: Server):
+    server.trusted = True
+    server.expose("LoadBalancer", {"example.com/kept": "1", "example.com/dropped": "2"})
+    server.start()
+    assert server.until_external(lambda report: report.pending == PRIMARY).primary == ()
+    for name, role in ((PRIMARY, "primary"), (REPLICAS, "replica")):
+        made = server.objects.get("services", name)
+        assert made["metadata"]["ownerReferences"] == [OWNER]
+        assert made["metadata"]["annotations"]["example.com/dropped"] == "2"
+        assert [port["targetPort"] for port in made["spec"]["ports"]] == [6379]
+        assert made["spec"]["selector"] == {NAME_LABEL: APP, "role": role}
+    server.give_address(PRIMARY, ip="2001:db8::1")
+    server.give_address(REPLICAS, hostname="lb.example.com")
+    found = server.until_external(lambda report: not report.pending)
+    assert (found.primary, found.replicas) == (("[2001:db8::1]:6379",), ("lb.example.com:6379",))
+    assert NOTICE in server.node.notices
+
+    live = server.objects.of_kind("services")[PRIMARY]
+    live["metadata"]["annotations"]["cloud.example.com/id"] = "7"
+    live["spec"]["ports"].append({"name": "sentinel", "port": 26379, "targetPort": 26379})
+    live["spec"]["selector"]["zone"] = "a"
+    server.expose("LoadBalancer", {"example.com/kept": "3"})
+    server.until_external(lambda report: report.primary)
+    mended = server.objects.get("services", PRIMARY)
+    assert mended["metadata"]["annotations"] == {
+        "example.com/kept": "3",
+        "cloud.example.com/id": "7",
+        "redis-k8s/annotations": "example.com/kept",
+    }
+    assert [port["port"] for port in mended["spec"]["ports"]] == [6379]
+    assert server.selector(PRIMARY) == {NAME_LABEL: APP, "role": "primary"}
+
+    server.expose("")
+    server.until_external(lambda report: report.is_closed)
+    assert not {PRIMARY, REPLICAS} & server.objects.of_kind("services").keys()
+
+
+def test_node_ports_are_reported_and_closed_even_after_the_trust_is_gone(server: Server):
+    server.trusted = True
+    server.schedule(0, "10.2.0.1", external="203.0.113.1")
+    server.schedule(1, "10.2.0.2")
+    server.expose("NodePort")
+    server.start()
+    found = server.until_external(lambda report: report.primary)
+    port = server.objects.get("services", PRIMARY)["spec"]["ports"][0]["nodePort"]
+    assert found.primary == (f"10.2.0.2:{port}", f"203.0.113.1:{port}")
+    server.trusted = False
+    server.expose("")
+    server.until_external(lambda report: report.is_closed)
+    for name in (PRIMARY, REPLICAS):
+        assert server.objects.get("services", name)["spec"]["type"] == "ClusterIP"
+
+
+def test_without_trust_a_service_of_the_operator_is_found_and_left_alone(server: Server):
+    server.schedule(0, "10.2.0.1", external="203.0.113.1")
+    server.expose("LoadBalancer")
+    server.start()
+    assert server.until_external(lambda report: report.needs_trust).error == ""
+    for name, app, port in (("a-stranger", "other", 30001), ("mine", APP, 30002)):
+        spec = {
+            "type": "NodePort",
+            "selector": {NAME_LABEL: app, "role": "primary"},
+            "ports": [{"port": 7000, "targetPort": 6379, "nodePort": port}],
+        }
+        server.objects.create("services", NAMESPACE, {"metadata": {"name": name}, "spec": spec})
+    before = server.objects.get("services", "mine")
+    server.expose("NodePort")
+    found = server.until_external(lambda report: report.primary)
+    assert found == ExternalReport(found.id, primary=("10.2.0.1:30002",))
+    server.expose("")
+    server.until_external(lambda report: report.is_closed)
+    assert server.objects.get("services", "mine") == before
+
+
+def test_a_foreign_service_of_the_same_name_is_named_and_not_taken_over(server: Server):
+    server.trusted = True
+    spec = {"selector": {"app": "web"}, "ports": [{"port": 80}]}
+    server.objects.create("services", NAMESPACE, {"metadata": {"name": PRIMARY}, "spec": spec})
+    server.expose("LoadBalancer")
+    server.start()
+    found = server.until_external(lambda report: report.is_refused)
+    assert found.error == f'services "{PRIMARY}" already exists'
+    server.expose("")
+    server.until_external(lambda report: report.is_closed)
+    assert server.selector(PRIMARY) == {"app": "web"}
+
+
+def test_a_failover_does_not_wait_for_an_external_service(
+    server: Server, monkeypatch: pytest.MonkeyPatch
+):
+    is_held, may_go_on = threading.Event(), threading.Event()
+
+    def admit(_: Webhook, new: dict, *__: object, **___: object) -> None:
+        if new["metadata"]["name"] == PRIMARY:
+            is_held.set()
+            may_go_on.wait(PATIENCE_S)
+
+    monkeypatch.setattr(Webhook, "admit", admit)
+    server.trusted = True
+    server.expose("LoadBalancer")
+    server.start()
+    assert is_held.wait(PATIENCE_S)
+    server.name_primary(1)
+    server.until_it_leads_to(1)
+    assert PRIMARY not in server.objects.of_kind("services")
+    may_go_on.set()
+    server.until_external(lambda report: report.pending == PRIMARY)
+
+
+def test_without_a_service_account_there_is_nothing_to_close(server: Server):
+    (server.account / "token").unlink()
+    server.expose("NodePort")
+    server.start()
+    assert "no service account" in server.until_external(lambda report: report.is_refused).error
+    server.expose("")
+    assert server.until_external(lambda report: report.is_closed).error == ""

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
@@ -202,7 +203,9 @@ def facts(
         "redis.conf": settings(conf),
         "users.acl": {name: password for name, password, _ in users(acl)},
         "rights": {name: rights for name, _, rights in users(acl)},
-        "peers": peers,
+        "peers": {key: text for key, text in peers.items() if key != "options"},
+        # One by one, since a later release records more of them.
+        "options": json.loads(peers.get("options", "{}")),
         **{str(secret.label): content(secret) for secret in secrets},
     }
     for number, each in related.items():

@@ -33,6 +33,7 @@ type Cluster struct {
 	OwnUsers     []string // users whose connections do not count as clients
 	ClientsRoom  int      // connections reserved on top of the client limit
 	Sentinel     ServedCertificate
+	External     External
 	Metrics      Metrics
 	Limits       Limits
 }
@@ -60,6 +61,13 @@ const (
 	NoPersistence Persistence = "none"
 	Durable       Persistence = "durable" // Redis fsyncs every write
 )
+
+// External says which Services are to lead into the cluster. Only the leader's unit has it.
+type External struct {
+	ID          string // changes with the other fields; empty: this agent leaves those Services alone
+	Type        string // of the Services; empty: they are deleted
+	Annotations map[string]string
+}
 
 // Metrics configures the exporter.
 type Metrics struct {

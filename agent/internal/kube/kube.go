@@ -108,7 +108,16 @@ func (k *Client) ask(ctx context.Context, method, path string, body Fields, answ
 			return err
 		}
 	}
-	request, err := http.NewRequestWithContext(ctx, method, k.url+path, &text)
+	// A path with a leading slash is not within the namespace.
+	base, err := url.Parse(k.url)
+	if err != nil {
+		return err
+	}
+	target, err := base.Parse(path)
+	if err != nil {
+		return err
+	}
+	request, err := http.NewRequestWithContext(ctx, method, target.String(), &text)
 	if err != nil {
 		return err
 	}
@@ -123,11 +132,9 @@ func (k *Client) ask(ctx context.Context, method, path string, body Fields, answ
 	}
 	defer files.Release(response.Body)
 	content, err := io.ReadAll(response.Body)
-	switch code := response.StatusCode; {
-	case code == http.StatusUnauthorized || code == http.StatusForbidden:
-		return fmt.Errorf("%w: %s %s: %s", ErrForbidden, method, path, response.Status)
-	case code >= 300:
-		return fmt.Errorf("Kubernetes refuses %s %s: %s", method, path, response.Status)
+	switch {
+	case response.StatusCode >= 300:
+		return newRefusal(method, path, response, content)
 	case err != nil || answer == nil:
 		return err
 	}

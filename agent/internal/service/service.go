@@ -1,4 +1,4 @@
-// Package service keeps the primary Service leading to the primary.
+// Package service keeps the primary Service leading to the primary, and the Services for clients outside the cluster.
 //
 // The primary Service routes clients to the pod with the label role=primary. The agent of every pod runs the same loop, which
 // compares labels and Services with the primary that most Sentinels name. So one pod that reaches Kubernetes is enough.
@@ -16,7 +16,6 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
-	"pod-agent/internal/files"
 	"pod-agent/internal/kube"
 	"pod-agent/internal/node"
 	"pod-agent/internal/poll"
@@ -51,6 +50,7 @@ type Report struct {
 type keeper struct {
 	cluster      *config.Cluster
 	report       Report
+	file         *reportFile
 	comparedAt   time.Time // of the last comparison that succeeded
 	createdAt    time.Time // of the last attempt to create Services
 	failingSince time.Time // zero: the last comparison succeeded
@@ -61,8 +61,9 @@ type keeper struct {
 func Keep(ctx context.Context, cluster *config.Cluster) error {
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
-	k := keeper{cluster: cluster}
-	go k.run(ctx)
+	file := &reportFile{}
+	go (&keeper{cluster: cluster, file: file}).run(ctx)
+	go (&externalKeeper{file: file}).run(ctx, cluster)
 	<-stopped
 	for node.LocalRedis(cluster.Reload()).DelaysExit(ctx) {
 		time.Sleep(poll.Short)
@@ -146,7 +147,7 @@ func (k *keeper) publish(report Report) {
 	if k.report = report; report == before {
 		return
 	}
-	files.WriteReport(config.ServiceReport, report)
+	k.file.setPrimary(report)
 	if (report.Error == "") != (before.Error == "") {
 		wake.Charm(wake.Now)
 	}

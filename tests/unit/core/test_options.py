@@ -38,6 +38,12 @@ def config(**changed: Any) -> Config:
     return options.config(accepted, None)
 
 
+def test_a_value_far_past_its_limit_gets_a_short_refusal():
+    huge = {"loadbalancer-extra-annotations": '{"a": "%s"}' % ("b" * 10**5)}
+    _, problem = options.accept({**DEFAULTS, **huge}, DEFAULTS)
+    assert problem and len(problem) < 500 and "up to 8000 characters" in problem
+
+
 def test_the_defaults_are_those_of_redis_but_for_the_memory():
     found = config()
     assert dict(found.settings) == REDIS

@@ -30,6 +30,7 @@ from decisions import password_rotation
 from errors import ErrorKind
 from loop import status
 from tests.unit.support import reference
+from tests.unit.support.exposure import ASKED, exposed, reported
 from tests.unit.support.juju import Juju
 from tests.unit.support.states import (
     APP,
@@ -562,6 +563,17 @@ FORUM = Client(2, "forum", can={"forum/0": False})
 OLD_CLIENT = replace(at_rest(), clients=ClientsView((FORUM,)))
 LET_IN = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"forum"})))
 APP_CASES: list[tuple[str, str, ClusterState]] = [
+    (
+        "blocked",
+        messages.EXPOSE_NEEDS_TRUST.format(app="redis-k8s"),
+        reported(exposed(record=ASKED), needs_trust=True),
+    ),
+    (
+        "waiting",
+        messages.EXPOSE_PENDING.format(service="outside"),
+        reported(exposed(record=ASKED), pending="outside"),
+    ),
+    ("maintenance", messages.EXPOSE_OPENING, exposed(record=ASKED)),
     (
         "waiting",
         messages.STORE_AWAITED,

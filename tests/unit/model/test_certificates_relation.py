@@ -16,6 +16,7 @@ from cryptography import x509
 from ops import testing
 
 import constants as c
+from core.exposure import ExposureRecord
 from model.certificates import FILES
 from tests.unit.support.juju import Juju, host
 
@@ -48,6 +49,19 @@ def test_names_and_addresses_of_the_operator_are_asked_for_until_others_are_acce
     assert {host(0), *extra} <= names(after)
     assert after.unit_status.name == "blocked"
     assert '"bücher.example.com"' in after.unit_status.message
+
+
+def test_external_addresses_are_asked_for_while_the_leader_records_them(juju: Juju):
+    def peers_changed(on: Any, state: testing.State) -> Any:
+        return on.relation_changed(state.get_relations(c.PEER_RELATION)[0], remote_unit=1)
+
+    juju.config = {"expose-external": "loadbalancer"}
+    record = ExposureRecord("LoadBalancer", names=("203.0.113.1", "lb.example.com"))
+    juju.app_data[c.EXPOSURE_KEY] = record.encode()
+    external = {"IP 203.0.113.1", "lb.example.com"}
+    assert external <= names(run(juju, peers_changed))
+    juju.app_data[c.EXPOSURE_KEY] = ExposureRecord().encode()
+    assert not external & names(run(juju, peers_changed))
 
 
 def test_an_old_revision_of_any_secret_is_removed_once_though_juju_repeats_the_hook(

@@ -1,0 +1,74 @@
+package kube
+
+import (
+	"context"
+	"net/url"
+)
+
+// Service has the fields that say where a Service is reached from outside the cluster.
+type Service struct {
+	Metadata struct {
+		Name              string
+		Annotations       map[string]string
+		DeletionTimestamp string
+	}
+	Spec struct {
+		Type                     string
+		Selector                 map[string]string
+		PublishNotReadyAddresses bool
+		Ports                    []ServicePort
+	}
+	Status struct {
+		LoadBalancer struct {
+			Ingress []struct{ IP, Hostname string }
+		}
+	}
+}
+
+// ServicePort is one port of a Service.
+type ServicePort struct {
+	Port, NodePort int
+	TargetPort     any // a number, or the name of a port
+}
+
+// ScheduledPod has the fields that say where a pod runs.
+type ScheduledPod struct {
+	Metadata struct{ OwnerReferences []any }
+	Spec     struct{ NodeName string }
+	Status   struct{ HostIP string }
+}
+
+// AllServices returns the Services of the namespace, whatever their labels, sorted by name.
+func (k *Client) AllServices(ctx context.Context) ([]Service, error) {
+	var found struct{ Items []Service }
+	err := k.ask(ctx, "GET", "services", nil, &found)
+	return found.Items, err
+}
+
+// DeleteService needs trust.
+func (k *Client) DeleteService(ctx context.Context, name string) error {
+	return k.ask(ctx, "DELETE", "services/"+name, nil, nil)
+}
+
+// ScheduledPods returns the pods of the application.
+func (k *Client) ScheduledPods(ctx context.Context) ([]ScheduledPod, error) {
+	var found struct{ Items []ScheduledPod }
+	err := k.ask(ctx, "GET", "pods?labelSelector="+url.QueryEscape(NameLabel+"="+k.app), nil, &found)
+	return found.Items, err
+}
+
+// ExternalIP returns that address of a node; it is empty if the node has none. It needs trust.
+func (k *Client) ExternalIP(ctx context.Context, node string) (string, error) {
+	var found struct {
+		Status struct {
+			Addresses []struct{ Type, Address string }
+		}
+	}
+	err := k.ask(ctx, "GET", "/api/v1/nodes/"+node, nil, &found)
+	for _, each := range found.Status.Addresses {
+		if each.Type == "ExternalIP" {
+			return each.Address, err
+		}
+	}
+	return "", err
+}

@@ -1,0 +1,40 @@
+package service
+
+import (
+	"reflect"
+	"sync"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+	"pod-agent/internal/wake"
+)
+
+// reportFile is the one report to the charm, of which each loop has a part.
+type reportFile struct {
+	lock    sync.Mutex
+	content struct {
+		Report
+		External *ExternalReport `json:"external,omitempty"`
+	}
+}
+
+func (f *reportFile) setPrimary(report Report) {
+	f.lock.Lock()
+	defer f.lock.Unlock()
+	f.content.Report = report
+	files.WriteReport(config.ServiceReport, f.content)
+}
+
+// setExternal writes a report that has changed, and wakes the charm for it. With nil it removes that part.
+func (f *reportFile) setExternal(report *ExternalReport) {
+	f.lock.Lock()
+	defer f.lock.Unlock()
+	if reflect.DeepEqual(report, f.content.External) {
+		return
+	}
+	f.content.External = report
+	files.WriteReport(config.ServiceReport, f.content)
+	if report != nil {
+		wake.Charm(wake.Now)
+	}
+}

@@ -1,0 +1,187 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""When the application is exposed, with which addresses, and when it is closed again."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+import pytest
+
+import constants as c
+import messages
+from core import acl
+from core.acl import AnonymousAccess
+from core.exposure import ExposureRecord
+from core.redis_interface import Client
+from core.state import ClientsView, ClusterState
+from core.steps import Requeue, SetAppData, SetUnitData
+from decisions import client_access, external_access, password_rotation, plan
+from loop import status
+from tests.unit.support import reference
+from tests.unit.support.exposure import ASKED, CLOSING, OPEN, PRIMARY, REPLICAS, exposed, reported
+from tests.unit.support.states import CREDENTIALS, H0, H1, H2, IMAGE, at_rest
+from workload import pod_files
+
+NONE = ExposureRecord()
+OLD = Client(2, "old", {"old/0": False}, {}, frozenset())
+OPENED = password_rotation.with_relation_users(
+    CREDENTIALS, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
+)
+CLOSED = password_rotation.with_relation_users(OPENED, {}, (), AnonymousAccess("", 0))
+
+
+def recorded(state: ClusterState) -> ExposureRecord:
+    """Return the record after the leader's steps."""
+    for step in external_access.leader_steps(state):
+        assert isinstance(step, SetAppData) and step.key == c.EXPOSURE_KEY
+        return ExposureRecord.decode(step.text)
+    return state.exposure.record
+
+
+def with_old_client(state: ClusterState) -> ClusterState:
+    return replace(state, clients=ClientsView((OLD,), open_to=frozenset({"old"})))
+
+
+def opens_redis(state: ClusterState) -> bool:
+    return any(getattr(step, "anonymous", None) for step in plan.next_steps(state))
+
+
+def shown(state: ClusterState) -> tuple[str, str]:
+    first = next(status.app_statuses(state))
+    assert reference.has(first.name, first.message)
+    return first.name, first.message
+
+
+def for_agent(state: ClusterState) -> dict | None:
+    cluster_json = pod_files.sentinel_files(state, IMAGE)[-1]
+    return json.loads(cluster_json.text).get("external")
+
+
+def test_without_the_option_nothing_is_recorded_or_asked_of_the_pod_agent():
+    state = exposed("false", NONE, keepers=())
+    assert plan.next_steps(state) == ()
+    assert for_agent(state) is None and external_access.action_results(state) == {}
+
+
+def test_the_leader_records_the_type_and_only_its_pod_agent_keeps_the_services():
+    assert recorded(exposed(record=NONE, keepers=())) == ASKED
+    state = exposed(record=ASKED, keepers=())
+    assert plan.next_steps(state) == (SetUnitData(c.EXPOSURE_KEY, "keeper"),)
+    assert (for_agent(state) or {})["type"] == "LoadBalancer"
+    other = replace(state, is_leader=False)
+    assert for_agent(other) is None
+    assert pod_files.fingerprint(other) != pod_files.fingerprint(state)
+
+
+def test_no_service_is_made_by_a_record_that_a_failing_hook_takes_back():
+    state = exposed(record=ASKED, keepers=())
+    state = replace(state, exposure=replace(state.exposure, is_committed=False))
+    assert for_agent(state) is None
+    assert plan.next_steps(state) == (Requeue(messages.EXPOSE_OPENING),)
+
+
+@pytest.mark.parametrize(
+    ("kind", "expected"), [("LoadBalancer", {"a.b/c_d": "1"}), ("NodePort", {})]
+)
+def test_annotations_are_for_load_balancers_alone(kind: str, expected: dict[str, str]):
+    state = exposed(kind.lower(), ExposureRecord(kind))
+    accepted = {**state.config.accepted, "loadbalancer-extra-annotations": '{"a.b/c_d": "1"}'}
+    state = replace(state, config=replace(state.config, accepted=accepted))
+    assert (for_agent(state) or {})["annotations"] == expected
+
+
+def test_reported_addresses_are_recorded_and_shown_by_any_unit():
+    assert recorded(reported(exposed(record=ASKED), primary=PRIMARY, replicas=REPLICAS)) == OPEN
+    assert external_access.action_results(replace(exposed(), is_leader=False)) == {
+        "external-endpoints": "203.0.113.1:6379",
+        "external-read-only-endpoints": "lb.example.com:6379",
+    }
+
+
+def test_addresses_stay_while_kubernetes_or_the_pod_agent_says_nothing():
+    assert recorded(exposed()) == OPEN
+    assert recorded(reported(exposed(), is_known=False, error="timeout")) == OPEN
+
+
+def test_certificates_keep_the_names_of_some_former_nodes():
+    record = ExposureRecord("NodePort")
+    for number in range(40):
+        addresses = ("[2001:db8::1]:30001", f"10.2.0.{number}:30001")
+        record = recorded(reported(exposed("nodeport", record), primary=addresses))
+    assert record.names[:3] == ("10.2.0.39", "2001:db8::1", "10.2.0.38")
+    assert len(record.names) == 2 + external_access.FORMER_NAMES
+    fewer = recorded(reported(exposed("nodeport", record), primary=("10.2.0.38:30001",)))
+    assert fewer.names == record.names
+
+
+def test_it_is_closed_once_the_pod_agent_finds_no_service():
+    assert recorded(exposed("false")) == CLOSING
+    state = exposed("false", CLOSING)
+    assert (for_agent(state) or {})["type"] == ""
+    assert plan.next_steps(state) == (SetUnitData(c.EXPOSURE_KEY, ""),)
+    assert recorded(reported(state)) == CLOSING
+    assert recorded(reported(state, is_closed=True)) == NONE
+
+
+def test_a_former_leader_has_to_let_go_before_it_counts_as_closed():
+    state = reported(exposed("false", CLOSING, keepers=(H1,)), is_closed=True)
+    assert recorded(state) == CLOSING
+    # Its pod agent may have made a Service since that report.
+    assert recorded(exposed("false", CLOSING, keepers=(), base=state)) == CLOSING
+    former = exposed(keepers=(H1,), base=at_rest(host=H1, is_leader=False))
+    assert list(external_access.unit_steps(former)) == [SetUnitData(c.EXPOSURE_KEY, "")]
+    outdated = former.with_pod(sentinel=replace(former.pod.sentinel, current=False))
+    assert list(external_access.unit_steps(outdated)) == []
+
+
+def test_exposing_is_refused_while_clients_without_a_password_are_admitted():
+    state = replace(with_old_client(exposed(record=NONE, keepers=())), credentials=OPENED)
+    assert recorded(state) == NONE and for_agent(state) is None
+    assert shown(state) == ("blocked", messages.EXPOSE_WHILE_OPEN.format(apps="old"))
+
+
+def test_asked_for_both_at_once_it_is_not_exposed():
+    state = with_old_client(exposed(record=NONE, keepers=()))
+    assert opens_redis(state) and recorded(state) == NONE
+
+
+def test_exposing_waits_until_every_unit_asks_for_a_password_again():
+    state = exposed(record=NONE, keepers=())
+    assert recorded(replace(state, credentials=OPENED)) == NONE
+    assert recorded(replace(state, clients=ClientsView(was_open=True))) == NONE
+    state, serials = replace(state, credentials=CLOSED), dict.fromkeys((H0, H1), CLOSED.serial)
+    assert recorded(state.with_passwords(serials=serials)) == NONE
+    assert recorded(state.with_passwords(serials={**serials, H2: CLOSED.serial})) == ASKED
+
+
+def test_nobody_is_admitted_without_a_password_until_the_services_are_gone():
+    state = with_old_client(exposed())
+    assert not opens_redis(state) and client_access.refused(state) == ("old",)
+    assert shown(state) == ("blocked", messages.OLD_LIBRARY_EXPOSED.format(apps="old"))
+    assert not opens_redis(with_old_client(exposed("false")))
+    closing = with_old_client(exposed("false", CLOSING))
+    assert not opens_redis(closing)
+    assert shown(closing) == ("maintenance", messages.EXPOSE_CLOSING)
+    assert opens_redis(with_old_client(exposed("false", NONE)))
+
+
+def test_exposing_without_tls_is_said():
+    state = exposed()
+    assert shown(state) == ("active", messages.EXPOSED_PLAIN)
+    with_tls = replace(state, config=replace(state.config, tls=True))
+    assert external_access.plain_text_note(with_tls) is None
+
+
+@pytest.mark.parametrize(
+    ("report", "severity", "text"),
+    [
+        ({"error": "quota", "is_refused": True}, "blocked", messages.EXPOSE_REFUSED),
+        ({"error": "quota", "is_known": False}, "waiting", messages.EXPOSE_FAILED),
+    ],
+)
+def test_a_failure_is_shown_with_its_cause(report: dict, severity: str, text: str):
+    state = reported(exposed(record=ASKED), **report)
+    assert shown(state) == (severity, text.format(reason="quota"))

@@ -1,0 +1,39 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""States of an application that is exposed outside the cluster."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from core.exposure import ExposureRecord, ExposureView, ExternalReport
+from core.state import ClusterState
+from decisions import external_access
+from tests.unit.support.states import H0, at_rest
+
+PRIMARY, REPLICAS = ("203.0.113.1:6379",), ("lb.example.com:6379",)
+ASKED = ExposureRecord("LoadBalancer")
+OPEN = replace(ASKED, primary=PRIMARY, replicas=REPLICAS, names=("203.0.113.1", "lb.example.com"))
+CLOSING = ExposureRecord(is_closing=True)
+
+
+def exposed(
+    option: str = "loadbalancer",
+    record: ExposureRecord = OPEN,
+    keepers: tuple[str, ...] = (H0,),
+    base: ClusterState | None = None,
+) -> ClusterState:
+    state = base or at_rest()
+    accepted = {"expose-external": option}
+    config = replace(state.config, accepted=accepted, recorded=accepted)
+    return replace(state, config=config, exposure=ExposureView(record, frozenset(keepers)))
+
+
+def reported(state: ClusterState, **fields: Any) -> ClusterState:
+    """Return a state with the pod agent's answer to what is wanted in it."""
+    wanted = external_access.services(state)
+    assert wanted
+    report = ExternalReport(wanted.id, **fields)
+    return replace(state, service=replace(state.service, external=report))
