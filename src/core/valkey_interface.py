@@ -25,6 +25,7 @@ ALIASES = ("database", "subject", "topic", "index", "plugin-url", "prefix")
 """What v0 calls the resource; the first one present counts."""
 REQUEST_ID = "request-id"
 SALT = "salt"
+EXTERNAL = "external-node-connectivity"
 PERMISSIONS = "entity-permissions"
 OWN_NAME = ("requested-entity-secret", "secret-requested-entity")
 """With one of these a request chooses the name or the password of its user."""
@@ -50,6 +51,8 @@ class Request:
     """Why it is not served."""
     rules: str = ""
     """Its chosen rights; empty: all within its prefix."""
+    is_external: bool = False
+    """Its client is outside the cluster."""
 
 
 @dataclass(frozen=True)

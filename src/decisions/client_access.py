@@ -354,7 +354,9 @@ def _as_answered(answer: Answer) -> Request:
         (key for key in valkey_interface.ALIASES if key in values), valkey_interface.RESOURCE
     )
     salt = values.get(valkey_interface.SALT, "")
-    return Request(answer.id, values[valkey_interface.RESOURCE], salt, alias)
+    is_external = valkey_interface.SENTINELS not in values
+    resource = values[valkey_interface.RESOURCE]
+    return Request(answer.id, resource, salt, alias, is_external=is_external)
 
 
 def _request_problem(client: ValkeyClient, request: Request) -> str:
@@ -415,8 +417,21 @@ def _answer(state: ClusterState, request: Request, version: int) -> Answer:
         # "valkey 8.1.1" of Valkey, "7.2.5" of Redis.
         valkey_interface.VERSION: state.redis[primary].version.rpartition(" ")[2],
     }
+    if request.is_external and state.exposure.record.primary:
+        values |= _external_values(state)
     values = {key: text for key, text in values.items() if text}
     return Answer(request.id, values, version, digest(authorities)[:16] if authorities else "")
+
+
+def _external_values(state: ClusterState) -> dict[str, str]:
+    """Return the addresses for a client outside the cluster, which reaches no Sentinel."""
+    record = state.exposure.record
+    return {
+        valkey_interface.ENDPOINTS: ",".join(record.primary),
+        valkey_interface.READ_ONLY: ",".join(record.replicas) if len(state.planned) > 1 else "",
+        valkey_interface.SENTINELS: "",
+        valkey_interface.MODE: "standalone",
+    }
 
 
 def _outdated_secrets(client: ValkeyClient, answer: Answer) -> tuple[str, ...]:

@@ -20,6 +20,7 @@ from core.valkey_interface import (
     ALIASES,
     DATA,
     ENDPOINTS,
+    EXTERNAL,
     MODE,
     OWN_NAME,
     PERMISSIONS,
@@ -103,7 +104,9 @@ def _request(request_id: str, entry: Mapping[str, object], alias: str = RESOURCE
         rules = _rules(entry.get(PERMISSIONS) or [], acl.prefix(resource))
     except rights.RulesError as e:
         rules, problem = rights.NOTHING, problem or str(e)
-    return Request(request_id, resource, salt, alias, problem, rules)
+    # A boolean in v1, a text in v0.
+    is_external = str(entry.get(EXTERNAL)).lower() == "true"
+    return Request(request_id, resource, salt, alias, problem, rules, is_external)
 
 
 def _rules(permissions: object, prefix: str) -> str:

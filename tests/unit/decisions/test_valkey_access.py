@@ -29,7 +29,7 @@ from decisions import client_access, password_rotation, plan
 from decisions.client_access import Reply, RevokeSecret
 from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from relations import valkey_client
-from tests.unit.support import related_apps
+from tests.unit.support import exposure, related_apps
 from tests.unit.support.related_apps import HOSTS, Kept, go_on
 from tests.unit.support.states import (
     APP,
@@ -120,6 +120,24 @@ def test_where_the_service_does_not_lead_it_is_the_primarys_own_host():
     assert reply.answers[0].values[valkey_interface.ENDPOINTS] == f"{H0}:6379"
     steps = list(client_access.leader_steps(related_to(SERVED, name="")))
     assert steps[0] == SetAppData(c.NAME_KEY, NAME)
+
+
+def test_only_a_client_that_asks_gets_the_external_addresses():
+    outside = replace(SERVED, requests=(replace(REQUEST, is_external=True),))
+    assert plan.next_steps(related_to(outside)) == ()
+    assert plan.next_steps(exposure.exposed(base=related_to(SERVED))) == ()
+    (reply,) = plan.next_steps(exposure.exposed(base=related_to(outside)))
+    values = {
+        **VALUES,
+        valkey_interface.ENDPOINTS: "203.0.113.1:6379",
+        valkey_interface.READ_ONLY: "lb.example.com:6379",
+        valkey_interface.MODE: "standalone",
+    }
+    del values[valkey_interface.SENTINELS]
+    assert reply == Reply(1, (replace(ANSWER, values=values),), ())
+    # A request that becomes invalid keeps them.
+    broken = replace(SERVED, requests=(), problem="bad", answers={ID: reply.answers[0]})
+    assert plan.next_steps(exposure.exposed(base=related_to(broken))) == ()
 
 
 def test_one_unit_alone_says_nothing_of_replicas():

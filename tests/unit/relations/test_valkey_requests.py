@@ -35,6 +35,14 @@ def test_the_form_v1_has_requests_of_which_each_has_an_id():
     assert found == (requests, "")
 
 
+@pytest.mark.parametrize("asks", [True, False])
+def test_a_request_of_either_version_may_ask_for_external_addresses(asks: bool):
+    key = "external-node-connectivity"
+    for bag in (v1({**GOOD, key: asks}), {"prefix": "shop:*", key: json.dumps(asks)}):
+        (request,), _ = valkey_client.parse_requests(bag)
+        assert request.is_external is asks
+
+
 def test_without_an_id_it_is_the_one_that_the_library_makes():
     (request,), _ = valkey_client.parse_requests(v1({"resource": "shop:*", "salt": "salt"}))
     assert request.id == hashlib.sha256(b"shop:*:salt").hexdigest()[:16]
