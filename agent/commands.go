@@ -16,6 +16,7 @@ import (
 	"pod-agent/internal/image"
 	"pod-agent/internal/metrics"
 	"pod-agent/internal/names"
+	"pod-agent/internal/preflight"
 	"pod-agent/internal/service"
 	"pod-agent/internal/supervisor"
 	"pod-agent/internal/volume"
@@ -62,7 +63,11 @@ some Juju versions read only root's notices.`, wakeCharm},
 	{"wake-later", "WHEN [UNITS]", `Asks "wake-charm" for a delayed notice. WHEN is "later" (after a pause),
 "again" (after a pause as long as the last hook took) or "here" (once this pod is in sync and its Sentinel
 counts UNITS units).`, wakeLater},
-	{"inspect", "", `Prints as JSON the server, user and memory limit of this container, and what its image lacks.`, inspect},
+	{"inspect", "", `Prints as JSON the server, user, modules and memory limit of this container, and what its image lacks.`, inspect},
+	{"check-settings", "", `Reads module files and settings as JSON from stdin, tries them on a helper Redis, and prints
+as JSON what it takes and what it refuses.`, checkSettings},
+	{"check-modules-off", "", `Reads as JSON from stdin which module files are to go, and prints why the data of the
+primary need them, if they do.`, withCluster(checkModulesOff)},
 	{"check-volume", "", `Prints the first Redis or Sentinel file on the volume that this user cannot read and write.`, checkVolume},
 	{"own-volume", "USER", `Makes USER the owner of the Redis and Sentinel files on the volume.`, ownVolume},
 	{"read", "FILE", `Prints FILE. The charm runs "read" and "write" as the Redis user, because following that
@@ -138,6 +143,31 @@ func wakeLater(_ context.Context, arguments []string) error { return wake.Reques
 
 func inspect(context.Context, []string) error {
 	return json.NewEncoder(os.Stdout).Encode(image.Inspect())
+}
+
+func checkSettings(ctx context.Context, _ []string) error {
+	var question preflight.SettingsQuestion
+	if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
+		return fmt.Errorf("read the question: %w", err)
+	}
+	verdict, err := preflight.CheckSettings(ctx, question)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(verdict)
+}
+
+func checkModulesOff(ctx context.Context, c *config.Cluster, _ []string) error {
+	var question preflight.ModulesQuestion
+	if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
+		return fmt.Errorf("read the question: %w", err)
+	}
+	reason, err := preflight.CheckModulesOff(ctx, c, question)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Println(reason)
+	return err
 }
 
 func checkVolume(context.Context, []string) error {

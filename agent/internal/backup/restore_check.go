@@ -92,7 +92,11 @@ func checkBackup(ctx context.Context, c *config.Cluster, path string) error {
 		// A helper would exceed the container's memory limit. The checker has already loaded each value, one at a time.
 		return nil
 	}
-	return loadInHelper(c.Server, path, databases)
+	modules, err := own.Modules(ctx)
+	if err != nil {
+		return fmt.Errorf("Redis gives no answer: %w", err)
+	}
+	return loadInHelper(c.Server, path, databases, modules)
 }
 
 // checkEnd returns an error if a file goes on after its RDB data. The checker and Redis would ignore the rest.
@@ -127,9 +131,12 @@ func maxMatch(pattern *regexp.Regexp, text []byte) (most int) {
 }
 
 // loadInHelper loads the file in a second Redis without a TCP port, because the checker accepts module values and duplicate keys.
-func loadInHelper(server string, path string, databases int) error {
+func loadInHelper(server string, path string, databases int, modules []string) error {
 	helper := exec.Command(server, "--port", "0", "--unixsocket", config.LiveDir+"helper", "--save", "", "--crash-log-enabled", "no",
 		"--dir", filepath.Dir(path), "--dbfilename", filepath.Base(path), "--databases", strconv.Itoa(databases))
+	for _, module := range modules {
+		helper.Args = append(helper.Args, "--loadmodule", module)
+	}
 	runtime.LockOSThread()
 	helper.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	output, err := helper.StdoutPipe()
@@ -152,7 +159,7 @@ func loadInHelper(server string, path string, databases int) error {
 			return nil
 		case strings.Contains(strings.ToLower(line), "ready to accept"):
 			return errors.New("a helper Redis does not find it")
-		case strings.Contains(line, "Server initialized"), strings.Contains(line, "WARNING"):
+		case strings.Contains(line, "Server initialized"), strings.Contains(line, "WARNING"), strings.Contains(line, "' loaded from"):
 			cause = ""
 		case cause == "" && strings.Contains(line, " # "):
 			cause = rdb.LogText(line)

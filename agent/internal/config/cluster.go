@@ -145,6 +145,21 @@ func (c *Cluster) Persists() bool { return c.Persistence != NoPersistence }
 // Pause returns how long a handover or a restore may pause writes.
 func (c *Cluster) Pause() time.Duration { return time.Duration(c.PauseMS) * time.Millisecond }
 
+// RedisModules returns the lines of the charm's redis.conf that load modules.
+func RedisModules() (string, error) {
+	text, err := os.ReadFile(RedisBase)
+	if err != nil {
+		return "", err
+	}
+	var found strings.Builder
+	for line := range strings.Lines(string(text)) {
+		if strings.HasPrefix(line, "loadmodule ") {
+			found.WriteString(line)
+		}
+	}
+	return found.String(), nil
+}
+
 // RedisSetting returns a setting from the charm's redis.conf; it is empty if the file has no such line.
 func RedisSetting(name string) (string, error) {
 	text, err := os.ReadFile(RedisBase)

@@ -1,10 +1,11 @@
-// Package image finds out what the container offers: a server, a user and memory.
+// Package image finds out what the container offers: a server, a user, modules and memory.
 package image
 
 import (
 	"os"
 	"os/exec"
 	"os/user"
+	"path/filepath"
 	"strconv"
 	"strings"
 )
@@ -16,11 +17,12 @@ type Image struct {
 	Group   string   `json:"group"`
 	Memory  int64    `json:"memory"` // limit in bytes; 0: none
 	Missing []string `json:"missing"`
+	Modules []string `json:"modules,omitempty"` // paths
 }
 
 // Inspect describes this container.
 func Inspect() Image {
-	image := Image{Memory: MemoryLimit(), Missing: []string{}}
+	image := Image{Memory: MemoryLimit(), Missing: []string{}, Modules: Modules()}
 	for _, name := range []string{"valkey-server", "redis-server"} {
 		if _, err := exec.LookPath(name); err == nil {
 			image.Server = name
@@ -40,6 +42,15 @@ func Inspect() Image {
 		image.Missing = append(image.Missing, "user redis, valkey or _daemon_")
 	}
 	return image
+}
+
+// Modules returns the files that the entry points of redis:8 and valkey/valkey-bundle load. Pebble runs no entry point.
+func Modules() (paths []string) {
+	for _, dir := range []string{"/usr/local/lib/redis/modules", "/usr/lib/valkey"} {
+		found, _ := filepath.Glob(dir + "/*.so") // It fails only for a malformed pattern.
+		paths = append(paths, found...)
+	}
+	return paths
 }
 
 // MemoryLimit returns the container's memory limit in bytes, from cgroup v2 or v1; 0: no limit.

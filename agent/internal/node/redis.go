@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"path/filepath"
 	"strconv"
 
 	"pod-agent/internal/config"
@@ -99,6 +100,25 @@ func (r Redis) parseSetting(command Command, reply any, name string) (int, error
 		return 0, r.failed(command, errUnexpected)
 	}
 	return number, nil
+}
+
+// Modules returns the files from which this Redis has loaded modules. What is built into the server has none.
+func (r Redis) Modules(ctx context.Context) (paths []string, err error) {
+	command := Command{"MODULE", "LIST"}
+	replies, err := r.Ask(ctx, command)
+	if err != nil {
+		return nil, err
+	}
+	modules, isList := replies[0].([]any)
+	if !isList {
+		return nil, r.failed(command, errUnexpected)
+	}
+	for _, each := range modules {
+		if path := topology.ParsePairs(each)["path"]; filepath.IsAbs(path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths, nil
 }
 
 // SetPriority sets replica-priority.

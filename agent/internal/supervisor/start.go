@@ -48,7 +48,7 @@ func (s *start) waitForRole(ctx context.Context, stopped <-chan struct{}) (r rol
 		s.cluster = s.cluster.Reload()
 		s.volume.Server = rdb.Server(s.cluster.Server)
 		s.failures.Note(s.volume.Repair(), "guarded start: the append-only file cannot be repaired")
-		if s.volume.DatabasesChanged() {
+		if s.volume.DatabasesChanged() || s.volume.ModulesChanged() {
 			s.volume.ClearDamage()
 		}
 		sentinels, silent := node.SurveySentinels(ctx, s.cluster, s.cluster.PeersAndLeaving())

@@ -27,6 +27,7 @@ import (
 type damage struct {
 	bytes, total int64 // bytes: from the first unreadable byte to the end; equals total if truncation cannot help
 	reason       string
+	modules      string // of the configuration, when the damage was found
 }
 
 // DamageReport describes damage to the charm.
@@ -66,7 +67,9 @@ func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
 		}
 	}
 	file, bytes := filepath.Base(path), cmp.Or(bytes, total)
-	v.damage = &damage{bytes, total, reason}
+	modules, err := config.RedisModules()
+	failure.Warn(err, "guarded start: the modules are not known")
+	v.damage = &damage{bytes, total, reason, modules}
 	files.WriteReport(config.DamageReport, DamageReport{bytes, total, file, reason})
 	slog.Error("guarded start: a file is damaged", "file", file, "bytes", bytes, "total", total, "reason", reason)
 	return true
@@ -134,6 +137,15 @@ func bytesFromCommand(name, path string) (int64, error) {
 func (v *Volume) ClearDamage() {
 	v.damage = nil
 	files.Discard(config.DamageReport)
+}
+
+// ModulesChanged returns whether Redis gets other modules than when it failed. Data of a missing module look like damage.
+func (v *Volume) ModulesChanged() bool {
+	if v.damage == nil {
+		return false
+	}
+	now, err := config.RedisModules()
+	return err == nil && now != v.damage.modules
 }
 
 // DatabasesChanged returns whether Redis exited because the data need more databases, and that setting has changed since.
