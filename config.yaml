@@ -67,6 +67,21 @@ options:
     description: |
       SLOWLOG records commands that take longer than this number of microseconds. 0 records all
       commands, -1 none.
+  modules:
+    type: string
+    default: ""
+    description: |
+      Which modules of the image Redis loads: all, none, or names separated by commas, such as
+      "json, search, timeseries, bloom". Empty: a new deployment loads all, and later nothing changes.
+      A change restarts Redis on one unit after the other. A module that has data cannot be turned off.
+  redis-conf:
+    type: string
+    default: ""
+    description: |
+      Further settings, as lines of redis.conf, such as "io-threads 4"; at most 256 KiB and 300
+      settings. The server checks them first. They apply at once where Redis can change them, else it
+      restarts on one unit after the other. A removed line returns to the default. Settings that have
+      their own option, or that the charm manages, are refused.
   backup-key:
     type: secret
     description: |

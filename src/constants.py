@@ -12,6 +12,8 @@ PRIMARY_NAME_KEY = "primary-name"
 """By which name Sentinels know the primary; empty: that of the application."""
 DATABASES_KEY = "databases"
 """How many databases each Redis has; empty: DATABASES."""
+SETUP_KEY = "setup"
+"""The modules and further settings of each Redis (``core.server_setup``); empty: none."""
 OPTIONS_KEY = "options"
 """The last value of each option that was accepted, in JSON."""
 UNITS_KEY = "units"
@@ -176,6 +178,8 @@ ANSWER_BUDGET_S = 1.0
 HANDOVER_LIMIT_S = 25.0
 RESTART_LIMIT_S = 40.0
 """For Redis to hand over, stop and start."""
+MODULE_OFF_LIMIT_S = 120.0
+"""Before a module is turned off: to look at all keys, and again to rewrite an append-only file."""
 SOCKET_TIMEOUT_S = 0.8
 """Below ANSWER_BUDGET_S, so that the error of the connection is known."""
 PASS_PAUSE_S = 0.1

@@ -75,6 +75,11 @@ DATABASES_ALONE = (
     "Add a unit before you raise databases: the restart of Redis would lose the only copy of "
     "the data"
 )
+RESTART_ALONE = (
+    "Add a unit to apply modules or redis-conf: the restart of Redis would lose the only copy of "
+    "the data"
+)
+NOT_APPLIED = "{option} is not applied: {reasons}"
 TOO_FEW_DATABASES = (
     "{file} was written with more than {databases} databases: raise the option databases to "
     "that number"
@@ -196,6 +201,8 @@ ROTATING_CLIENT = "Changing passwords: waiting for {apps} to use the new one"
 DATABASES_COME = "Adding databases: waiting for {units}"
 EXPOSE_OPENING = "Opening access from outside the cluster"
 EXPOSE_CLOSING = "Closing access from outside the cluster"
+SETUP_WAITS = "Checking modules and redis-conf: waiting for all units to be ready"
+SETUP_COMES = "Restarting Redis for modules or redis-conf: waiting for {units}"
 BACKUP_BEGINS = "Creating database backup..."
 BACKUP_RUNS = "Creating database backup: {percent}%, {rate} MB/s"
 RESTORE_BEGINS = "Restoring a backup..."
@@ -294,6 +301,7 @@ WHY_LEAVES = "units are being removed: {units}"
 WHY_REFRESHING = "a refresh is in progress, waiting for {units}"
 WHY_MIXED = "a refresh is in progress, units run different versions: {versions}"
 WHY_DATABASES = "databases are being added"
+WHY_SETUP = "modules or redis-conf are being applied"
 WHY_TLS = "TLS is being turned on or off"
 WHY_ISSUE = "the certificate of this unit has not been issued yet"
 WHY_SENTINEL_RESTARTS = "the Sentinel of this unit is about to restart"

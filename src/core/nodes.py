@@ -57,6 +57,8 @@ class RedisView:
     uptime_s: int = 0
     settings: Mapping[str, str] = field(default_factory=dict)
     """The settings that the charm asked for."""
+    modules: frozenset[str] = frozenset()
+    """The names of those loaded from files, where the charm asked for them."""
 
     @property
     def is_primary(self) -> bool:

@@ -71,6 +71,8 @@ class Image:
     missing: tuple[str, ...] = ()
     memory_bytes: int | None = None
     """Memory limit of the container; None: no limit."""
+    modules: tuple[str, ...] = ()
+    """The paths of the modules that it ships."""
 
 
 @dataclass(frozen=True)

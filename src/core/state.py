@@ -20,6 +20,7 @@ from core.observability import DashboardsView, LogsView, MetricsView
 from core.options import Config
 from core.pod import ContainerView, LegacyData, PodView, ServiceView, VolumeView
 from core.redis_interface import Client
+from core.server_setup import SetupView
 from core.triggers import Routine, Stop, Switchover, Trigger
 from core.valkey_interface import ValkeyClient
 from errors import ErrorKind
@@ -118,6 +119,7 @@ class ClusterState:
     initialised: bool = False
     """There has been a primary, so there may be data to lose."""
     config: Config = Config()
+    setup: SetupView = SetupView()
 
     # Credentials
     credentials: Credentials | None = None

@@ -96,6 +96,13 @@ class StopService(Step):
 
 
 @dataclass(frozen=True)
+class RewriteLog(Step):
+    """Rewrite the append-only file of this unit, so that it has no commands of deleted keys."""
+
+    aborts_plan = True
+
+
+@dataclass(frozen=True)
 class RestartRedis(Step):
     """Restart the Redis of this unit, after a handover if it is primary."""
 

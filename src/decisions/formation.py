@@ -12,7 +12,7 @@ from core import steps as s
 from core.nodes import SentinelView
 from core.pod import ContainerView
 from core.state import ClusterState
-from decisions import failover, migration, recovery, tls_rollout
+from decisions import failover, migration, recovery, server_setup, tls_rollout
 from decisions.health import is_primary, is_serving, knows_all_units, too_few_joined, why_silent
 from decisions.password_rotation import CreateCredentials
 from decisions.redis_config import due, is_patient, max_lag_s, min_replicas, sentinel_options
@@ -71,7 +71,7 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
                 yield s.WriteSentinelConf(state.recorded_primary)
             yield s.StartService(c.SENTINEL, c.SENTINEL)
         yield from _helper_steps(c.SENTINEL, state.pod.sentinel)
-    if _can_run(state, c.REDIS):
+    if _can_run(state, c.REDIS) and not server_setup.holds_first_start(state):
         starts = c.REDIS not in state.pod.redis.running
         if starts and state.volume.data_time != state.data_times.get(state.host):
             data_time = "" if state.volume.data_time is None else str(state.volume.data_time)

@@ -19,6 +19,7 @@ from decisions import (
     logs_and_dashboards,
     metrics,
     password_rotation,
+    server_setup,
     tls_rollout,
     upgrade,
 )
@@ -26,6 +27,7 @@ from decisions import (
 DECISIONS = (
     # What the leader records: passwords, options, units, the first primary.
     formation.record_steps,
+    server_setup.leader_steps,
     # Who may log in to the nodes of this unit.
     password_rotation.unit_steps,
     # Files, services and logins of this unit.

@@ -75,6 +75,14 @@ def wanted(state: ClusterState) -> dict[str, str]:
     return settings
 
 
+def _live(state: ClusterState) -> dict[str, str]:
+    """Return the same, and those of ``redis-conf`` that the running Redis can take."""
+    # It knows the settings of a module only once it has that module.
+    known = state.own_redis.settings if state.own_redis else {}
+    further = state.setup.in_use.settings
+    return wanted(state) | {s.name: s.value for s in further if s.is_live and s.name in known}
+
+
 def due(state: ClusterState) -> dict[str, str]:
     """Return the settings from options that are still to be set on the Redis of this unit."""
     return {n: v for n, v in _differing(state).items() if state.applied_settings.get(n) != v}
@@ -87,7 +95,7 @@ def applied(state: ClusterState) -> dict[str, str]:
     differing = _differing(state)
     return {
         **state.applied_settings,
-        **{n: v for n, v in wanted(state).items() if n not in differing},
+        **{n: v for n, v in _live(state).items() if n not in differing},
     }
 
 
@@ -95,7 +103,7 @@ def _differing(state: ClusterState) -> dict[str, str]:
     """Return the wanted settings for which Redis has another value."""
     redis = state.own_redis
     found = {} if redis is None else redis.settings
-    return {n: v for n, v in wanted(state).items() if not _is_same(n, v, found.get(n))}
+    return {n: v for n, v in _live(state).items() if not _is_same(n, v, found.get(n))}
 
 
 def _is_same(name: str, value: str, found: str | None) -> bool:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Refreshes of the image and of the charm, and restarts for more databases."""
+"""Refreshes of the image and of the charm, and restarts of Redis on one unit after the other."""
 
 from collections.abc import Iterator
 
@@ -9,9 +9,17 @@ import constants as c
 import messages
 from core.nodes import RedisView
 from core.state import ClusterState, RolloutView
-from core.steps import Requeue, RestartRedis, SetAppData, SetRedis, SetUnitData, Step
-from decisions import password_rotation, take_over, tls_rollout
-from decisions.health import is_primary, needs_restart, sentinel_is_right
+from core.steps import Requeue, RestartRedis, RewriteLog, SetAppData, SetRedis, SetUnitData, Step
+from decisions import password_rotation, server_setup, take_over, tls_rollout
+from decisions.health import (
+    ENDS,
+    ON_ERROR,
+    ends_on_errors,
+    is_primary,
+    lacks_databases,
+    needs_restart,
+    sentinel_is_right,
+)
 
 _READ_BY_BOTH = "{version} or later, and Valkey"
 _READ_BY_ONE = "{version} or later; only {name} can read this data"
@@ -75,7 +83,7 @@ def way_back(state: ClusterState) -> str | None:
 
 
 def why_not_now(state: ClusterState) -> str | None:
-    return upgrade_blocker(state) or (messages.WHY_DATABASES if needs_restart(state) else None)
+    return upgrade_blocker(state) or (_why_restarts(state) if needs_restart(state) else None)
 
 
 def upgrade_blocker(state: ClusterState) -> str | None:
@@ -132,15 +140,15 @@ def outlook(state: ClusterState, written: int | None) -> dict[str, str]:
     }
 
 
-# More databases
+# Restarts
 #
-# Redis reads their number when it starts, so all restart, one after the other and the primary
-# last, after a handover. Meanwhile one that has more may become primary. A replica that has fewer
-# would put writes to the others into its last one; so it is set to end over such a write instead,
-# and Pebble restarts it with as many as the primary has.
+# Redis reads the number of databases, its modules and some settings only when it starts. So all
+# restart, one after the other and the primary last, after a handover. Meanwhile one that has more
+# databases or modules may become primary. A replica that has fewer would put writes into the wrong
+# database, or skip them; so it is set to end over such a write instead, and starts again with what
+# the primary has.
 
-_ON_ERROR, _ENDS = "propagation-error-behavior", "panic-on-replicas"
-NAMES = frozenset({"databases", _ON_ERROR})
+NAMES = frozenset({"databases", ON_ERROR})
 """The settings of Redis that are read for this."""
 
 
@@ -149,10 +157,25 @@ def databases_unit_steps(state: ClusterState) -> Iterator[Step]:
     if redis is None or state.is_leaving or state.stopping:
         return
     is_behind = state.host in needs_restart(state)
-    if (is_behind or state.config.more_databases) and redis.settings.get(_ON_ERROR) != _ENDS:
-        yield SetRedis(state.host, _ON_ERROR, _ENDS)
+    expects_more = state.config.more_databases or state.setup.changes_modules
+    if (is_behind or expects_more) and not ends_on_errors(redis):
+        yield SetRedis(state.host, ON_ERROR, ENDS)
     elif is_behind and state.restarting == state.host:
-        yield RestartRedis() if _may_end(state, redis) else Requeue(messages.WHY_DATABASES)
+        if not _may_end(state, redis):
+            yield Requeue(_why_restarts(state))
+            return
+        if redis.has_log and server_setup.drops_modules(state, state.host):
+            yield RewriteLog()
+        yield RestartRedis()
+
+
+def _adds_databases(state: ClusterState) -> bool:
+    have_fewer = any(lacks_databases(state, redis) for redis in state.redis.values())
+    return bool(state.config.more_databases) or have_fewer
+
+
+def _why_restarts(state: ClusterState) -> str:
+    return messages.WHY_DATABASES if _adds_databases(state) else messages.WHY_SETUP
 
 
 def _may_end(state: ClusterState, redis: RedisView) -> bool:
@@ -176,16 +199,20 @@ def databases_leader_steps(state: ClusterState) -> Iterator[Step]:
         return
     if state.stopping or only_copy(state):
         return
-    yield Requeue(messages.WHY_DATABASES)
+    is_held = server_setup.holds_restarts(state)
+    if is_held and state.setup.problem:
+        # The operator has to act.
+        return
+    yield Requeue(_why_restarts(state))
     all_down = not (state.redis or state.redis_refusals)
     if more and all_down and state.sentinels.keys() >= {*state.planned}:
         # As when the data need more than there are. Each starts with the new number by itself.
         if not state.config.is_recorded:
             yield SetAppData(c.DATABASES_KEY, str(more))
         return
-    if state.restarting in behind or upgrade_blocker(state) is not None:
+    if is_held or state.restarting in behind or upgrade_blocker(state) is not None:
         return
-    if any(state.redis[h].settings.get(_ON_ERROR) != _ENDS for h in behind or state.planned):
+    if not all(ends_on_errors(state.redis[h]) for h in behind or state.planned):
         # Each unit sets it on its own Redis first.
         return
     if behind:
@@ -199,12 +226,13 @@ def only_copy(state: ClusterState) -> str | None:
     wants = state.config.more_databases or needs_restart(state)
     if not wants or state.config.persists or len(state.planned) > 1:
         return None
-    return messages.DATABASES_ALONE
+    return messages.DATABASES_ALONE if _adds_databases(state) else messages.RESTART_ALONE
 
 
 def databases_status(state: ClusterState) -> str | None:
     hosts = needs_restart(state) or (state.planned if state.config.more_databases else ())
-    return messages.DATABASES_COME.format(units=state.units(hosts)) if hosts else None
+    text = messages.DATABASES_COME if _adds_databases(state) else messages.SETUP_COMES
+    return text.format(units=state.units(hosts)) if hosts else None
 
 
 # A refresh of the charm

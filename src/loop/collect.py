@@ -22,10 +22,10 @@ from core.options import Config
 from core.pod import ContainerView, LegacyData, PodView, ServiceView
 from core.state import ClusterState
 from core.triggers import Routine, Stop, Trigger
-from decisions import migration, redis_config, upgrade
+from decisions import migration, redis_config, server_setup, upgrade
 from decisions.health import is_held_up, may_be_empty, needs_all_hosts, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
-from loop import collect_relations, collect_users
+from loop import collect_relations, collect_setup, collect_users
 from model.hook import Hook
 from model.peers import UnitPlan
 from relations import observability
@@ -61,6 +61,7 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
         state = _ask(hook, state, ask_all=True)
     state = collect_users.add_chosen_users(hook, state)
     state = _with_causes(hook, state)
+    state = collect_setup.add_check(hook, state)
     return _with_reports(hook, state)
 
 
@@ -126,6 +127,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
         empty=frozenset(peers.unit_data(c.EMPTY_KEY)),
         legacy_data=peers.legacy_data(),
         config=_config(hook),
+        setup=collect_setup.setup_view(hook),
         applied_settings=dict(hook.memory.given),
     )
 
@@ -193,6 +195,8 @@ def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
     hosts = {*state.planned, *state.leaving} if ask_all else nearest
     guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority")
     settings = {*guards, *redis_config.wanted(state), *upgrade.NAMES}
+    settings |= {each.name for each in state.setup.in_use.settings}
+    asks_modules = state.setup.recorded is not None or server_setup.is_new(state)
     if not (state.pod.redis.running or state.pod.sentinel.running or state.is_leaving):
         # Nothing runs here yet, so no answer would change a decision.
         return state
@@ -202,7 +206,7 @@ def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
         kind, host = node
         if kind == c.SENTINEL:
             return sentinel.Sentinel(host, access).view()
-        return redis_node.RedisNode(host, access).view(settings)
+        return redis_node.RedisNode(host, access).view(settings, asks_modules)
 
     nodes = [(kind, host) for kind in (c.REDIS, c.SENTINEL) for host in hosts]
     answers = redis_node.ask_all(nodes, ask)
@@ -255,6 +259,8 @@ def _with_images(hook: Hook, state: ClusterState) -> ClusterState:
             logger.warning("%s", e)
             return ContainerView()
         image = hook.images[name]
+        if name == c.REDIS:
+            image = collect_setup.with_missing_modules(state, image)
         return replace(view, image=image, memory_bytes=image.memory_bytes)
 
     return state.with_pod(

@@ -33,6 +33,7 @@ from decisions import (
     primary_service,
     recovery,
     redis_config,
+    server_setup,
     tls_rollout,
     upgrade,
 )
@@ -335,6 +336,7 @@ COMMON = (
     Rule(ops.BlockedStatus, lambda state: state.tls.problem),
     Rule(ops.BlockedStatus, lambda state: state.passwords.problem),
     Rule(ops.BlockedStatus, lambda state: state.config.problem),
+    Rule(ops.BlockedStatus, lambda state: state.setup.problem),
     Rule(ops.BlockedStatus, all_lost),
     Rule(ops.BlockedStatus, damaged),
     Rule(ops.BlockedStatus, unsupported_data),
@@ -438,6 +440,7 @@ APP_RULES = Rules(
         Rule(ops.MaintenanceStatus, external_access.progress_status),
         Rule(ops.BlockedStatus, upgrade.only_copy),
         Rule(ops.MaintenanceStatus, upgrade.databases_status),
+        Rule(ops.MaintenanceStatus, server_setup.waiting_status),
     ),
     notes=(
         way_back,

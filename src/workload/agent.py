@@ -19,8 +19,9 @@ import constants as c
 from core import access
 from core.access import ServedCertificate
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
+from core.server_setup import Setting
 from errors import RefusedError, WorkloadError
-from workload import agent_reports
+from workload import agent_reports, preflight
 from workload.container import File, Workload, pebble_errors
 
 logger = logging.getLogger(__name__)
@@ -29,7 +30,9 @@ _OWNER_MARK = f"{c.SENTINEL_DIR}/owner"
 _AGENT = pathlib.Path(__file__).parents[2] / "bin/pod-agent"
 """The pod agent for the machine that the charm is packed for; charmcraft.yaml builds it."""
 _LIMIT_S = 5.0
-"""For each command but the handover."""
+"""For each command but the handover and the checks."""
+_HELPER_LIMIT_S = 30.0
+"""For the helper Redis of a check."""
 
 
 class CommandError(WorkloadError):
@@ -50,6 +53,7 @@ class PodAgent:
         self._container = container
         self._files = Workload(container)
         self.name = container.name
+        self._verdicts: dict[tuple[str, str], str] = {}
 
     # The container
 
@@ -63,6 +67,30 @@ class PodAgent:
     def image(self) -> Image:
         """Return the server, the user and the memory limit that the container offers."""
         return agent_reports.image(self._ask("inspect"))
+
+    def check_settings(
+        self, image: Image, modules: Sequence[str], settings: Sequence[Setting]
+    ) -> preflight.Verdict:
+        """Have a helper Redis start with these module files and settings."""
+        question = preflight.settings_question(modules, settings)
+        answer = self._check("check-settings", question, image, _HELPER_LIMIT_S)
+        return preflight.verdict(answer, settings)
+
+    def check_modules_off(
+        self, image: Image, primary: str, before: Sequence[str], after: Sequence[str]
+    ) -> str:
+        """Return why the data need more module files than ``after``; empty: they do not."""
+        question = preflight.modules_question(primary, before, after)
+        limit_s = c.MODULE_OFF_LIMIT_S + _HELPER_LIMIT_S
+        return self._check("check-modules-off", question, image, limit_s).strip()
+
+    def _check(self, command: str, question: str, image: Image, limit_s: float) -> str:
+        """Ask once in a hook, however many passes it has."""
+        if (command, question) not in self._verdicts:
+            answer = io.StringIO()
+            self._run([command], answer, (image.user, image.group), question, limit_s)
+            self._verdicts[command, question] = answer.getvalue()
+        return self._verdicts[command, question]
 
     # The volume
 

@@ -38,6 +38,10 @@ class _Report:
             raise WorkloadError(f"A report of the pod agent has no valid {name}")
         return value
 
+    def optional_texts(self, name: str) -> tuple[str, ...]:
+        """Return a list, which the pod agent leaves out when it is empty."""
+        return tuple(map(str, self.value(name, list))) if name in self._fields else ()
+
     def text(self, name: str, pattern: str) -> str:
         text = self.value(name, str)
         if not re.fullmatch(pattern, text, re.ASCII):
@@ -64,6 +68,7 @@ def image(text: str) -> Image:
         group=report.value("group", str),
         missing=tuple(map(str, report.value("missing", list))),
         memory_bytes=report.value("memory", int) or None,
+        modules=report.optional_texts("modules"),
     )
 
 

@@ -15,7 +15,7 @@ from core.access import PLAIN, Mode, ServedCertificate, digest, tls_settings
 from core.acl import Credentials
 from core.pod import Image
 from core.state import ClusterState
-from decisions import external_access, redis_config, tls_rollout
+from decisions import external_access, redis_config, server_setup, tls_rollout
 from decisions.logs_and_dashboards import SendLogs
 from decisions.redis_config import min_replicas, pause_ms, start_down_after_ms
 from workload.cluster_json import ClusterJson, ExporterSettings, TlsFiles
@@ -36,6 +36,8 @@ def fingerprint(state: ClusterState) -> str:
         state.config, more_databases=0, is_recorded=False, accepted={}, recorded={}, problem=None
     )
     parts = (state.master_name, state.host, state.planned, config, min_replicas(state))
+    if state.setup.recorded:
+        parts = (*parts, state.setup.recorded)
     passwords = [
         (entry.name, entry.digests, entry.rights)
         for kind in (c.REDIS, c.SENTINEL)
@@ -67,8 +69,9 @@ def redis_files(state: ClusterState, image: Image) -> tuple[File, ...]:
     """Return the files of container redis."""
     served = _served(state)
     serves = {"port": c.REDIS_PORT} if served.mode is Mode.PLAIN else tls_settings(served)
+    modules = server_setup.files_to_load(state, image.modules)
     return (
-        File(c.REDIS_CONF, _render("redis.conf.j2", state, serves=serves)),
+        File(c.REDIS_CONF, _render("redis.conf.j2", state, serves=serves, modules=modules)),
         File(c.USERS_ACL, _render("users.acl.j2", state)),
         *_tls_files(state),
         # Last, since the pod agent follows it at once.

@@ -13,6 +13,7 @@ import re
 import socket
 import ssl
 import threading
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent import futures
 from typing import Any, TypeVar
@@ -26,6 +27,7 @@ import constants as c
 import messages
 from core.access import Access, Mode, ServedCertificate, Transport, served_by, tls_settings
 from core.nodes import RedisView
+from core.server_setup import module_name
 from core.state import ClusterState
 from errors import ErrorKind, RedisClientError, RefusedError, UnreachableError
 
@@ -230,6 +232,12 @@ def _by_class(found: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:
     return settings
 
 
+def _modules(client: redis.Redis) -> frozenset[str]:
+    # What is built into the server has no file.
+    paths = (flat(each).get("path", "") for each in ask(client, "MODULE", "LIST"))
+    return frozenset(module_name(path) for path in paths if path.startswith("/"))
+
+
 class RedisNode:
     def __init__(self, host: str, access: Access):
         self.host = host
@@ -238,7 +246,7 @@ class RedisNode:
     def _connect(self) -> contextlib.AbstractContextManager[redis.Redis]:
         return connect(self.host, c.REDIS_PORT, self._access)
 
-    def view(self, settings: Iterable[str] = ()) -> RedisView:
+    def view(self, settings: Iterable[str] = (), asks_modules: bool = False) -> RedisView:
         commands: list[tuple[Any, ...]] = [
             ("ROLE",),
             ("INFO", "everything"),
@@ -256,6 +264,8 @@ class RedisNode:
             role, info, channels, latest = replies[:4]
             subscribers = dict(channels)
             handover_claims = _count_claims(client) if subscribers[c.HANDOVER_CHANNEL] else 0
+            has_modules = asks_modules and info.get("modules") and not info["loading"]
+            modules = _modules(client) if has_modules else frozenset[str]()
         if info["loading"] or info.get("master_port") == BACKUP_PORT:
             # Until then it answers as if it had no data, or were a replica.
             text = messages.NODE_LOADS.format(host=self.host, port=c.REDIS_PORT)
@@ -286,6 +296,7 @@ class RedisNode:
             version=_version(info),
             uptime_s=int(info["uptime_in_seconds"]),
             settings=_by_class(flat(replies[4]), names) if names else {},
+            modules=modules,
         )
 
     def format(self) -> int:
@@ -293,6 +304,20 @@ class RedisNode:
         with self._connect() as client:
             # A dump ends with two bytes for the format and a checksum of eight bytes.
             return int.from_bytes(client.function_dump()[-10:-8], "little")  # type: ignore
+
+    def rewrite_log(self) -> None:
+        """Rewrite the append-only file, and wait until that has ended."""
+        deadline_s = time.monotonic() + c.MODULE_OFF_LIMIT_S
+        with self._connect() as client:
+            ask(client, "BGREWRITEAOF")
+            while time.monotonic() < deadline_s:
+                info = ask(client, "INFO", "persistence")
+                if not (info["aof_rewrite_in_progress"] or info["aof_rewrite_scheduled"]):
+                    if info["aof_last_bgrewrite_status"] != "ok":
+                        raise RefusedError("the append-only file could not be rewritten")
+                    return
+                time.sleep(c.PASS_PAUSE_S)
+        raise RefusedError(f"the append-only file is not rewritten in {c.MODULE_OFF_LIMIT_S:g} s")
 
     def set(self, settings: Mapping[str, str]) -> None:
         with self._connect() as client:

@@ -58,7 +58,8 @@ def test_without_options_the_charm_goes_by_the_same_down_after():
 
 def test_every_option_is_checked_by_juju_or_here():
     by_juju = {name for name, option in OPTIONS.items() if option["type"] in ("boolean", "secret")}
-    assert options.accept(DEFAULTS)[0].keys() == OPTIONS.keys() - by_juju
+    by_server = {"modules", "redis-conf"}
+    assert options.accept(DEFAULTS)[0].keys() == OPTIONS.keys() - by_juju - by_server
 
 
 @pytest.mark.parametrize(

@@ -71,6 +71,7 @@ def test_the_leader_makes_the_passwords_and_names_itself_and_starts_nothing_yet(
         CreateCredentials(),
         SetAppData(c.PRIMARY_KEY, H0),
         SetAppData(c.UNITS_KEY, H0),
+        SetAppData(c.SETUP_KEY, "new"),
     )
     assert reasons(state) == ["the leader is recording the first primary"]
 

@@ -23,6 +23,7 @@ from core.nodes import KnownReplica, Logins
 from core.options import Config
 from core.pod import AofDamage, ContainerView, Image, UnsupportedData
 from core.redis_interface import Client
+from core.server_setup import Request, Setup, SetupView
 from core.state import ClientsView, ClusterState, RolloutView
 from core.triggers import Departure, Stop, Switchover
 from core.valkey_interface import ValkeyClient
@@ -149,6 +150,14 @@ def switching(state: ClusterState) -> ClusterState:
 
 RESTORE = Report(Work.RESTORE, "dump.rdb", 0.0)
 UNIT_CASES: list[tuple[str, str, ClusterState]] = [
+    (
+        "blocked",
+        "redis-conf is not applied: line 1 has no value",
+        replace(
+            at_rest(),
+            setup=SetupView(None, problem="redis-conf is not applied: line 1 has no value"),
+        ),
+    ),
     ("maintenance", "Creating database backup...", with_job(REPLICA, Report(Work.BACKUP, "a", 0))),
     ("maintenance", "Restoring a backup...", with_job(REPLICA, RESTORE)),
     ("maintenance", messages.RESTORE_LOADS, restoring(REPLICA)),
@@ -740,6 +749,16 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
                 },
             ),
         ),
+    ),
+    (
+        "maintenance",
+        "Checking modules and redis-conf: waiting for all units to be ready",
+        replace(at_rest(), setup=SetupView(Request("json"))),
+    ),
+    (
+        "maintenance",
+        "Restarting Redis for modules or redis-conf: waiting for redis-k8s/0",
+        replace(at_rest(1), setup=SetupView(recorded=Setup(modules=("json",)))),
     ),
     (
         "maintenance",

@@ -22,6 +22,7 @@ from core.acl import Credentials
 from core.nodes import RedisView, SentinelView
 from core.options import Config
 from core.pod import ContainerView, VolumeView
+from core.server_setup import NEW, SetupView
 from core.state import ClusterState, PasswordsView
 from core.steps import (
     AllowEmptyPrimary,
@@ -82,6 +83,7 @@ class Kept:
 
     record: str | None = None
     initialised: bool = False
+    is_marked_new: bool = False
     secret: Credentials | None = None
     serials: dict[str, int] = field(default_factory=dict)
     """By host: the state of the secret that its nodes have reached."""
@@ -336,6 +338,7 @@ class Application:
             record_committed=begun_with.record is not None,
             recorded_units=kept.units,
             initialised=kept.initialised,
+            setup=SetupView(is_marked_new=kept.is_marked_new),
             # Read once in a hook.
             credentials=credentials,
             config=Config(tls=self.wants_tls),
@@ -519,6 +522,8 @@ class Application:
                 self.kept.units = tuple(text.split())
             case c.INITIALISED_KEY:
                 self.kept.initialised = text == "true"
+            case c.SETUP_KEY:
+                self.kept.is_marked_new = text == NEW
             case c.SENTINEL_RESTART_KEY:
                 self.kept.turn = text
             case _:

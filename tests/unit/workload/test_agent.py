@@ -15,11 +15,14 @@ from ops import pebble
 import constants as c
 from errors import RefusedError, WorkloadError
 from tests.unit.support.broken_pebble import FAILURES, Broken
+from tests.unit.support.states import IMAGE
 from workload.agent import PodAgent
 from workload.container import File
 
 CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "image": lambda agent: agent.image(),
+    "check_settings": lambda agent: agent.check_settings(IMAGE, (), ()),
+    "check_modules_off": lambda agent: agent.check_modules_off(IMAGE, "a", (), ()),
     "service_report": lambda agent: agent.service_report(),
     "undone_replicaof": lambda agent: agent.undone_replicaof(),
     "allow_promotion": lambda agent: agent.allow_promotion("a"),

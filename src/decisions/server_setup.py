@@ -1,0 +1,114 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Which modules and settings the leader records, and which modules a Redis starts with.
+
+Settings that Redis can change follow in ``redis_config``, restarts for the rest in ``upgrade``.
+"""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+import constants as c
+import messages
+from core.server_setup import ALL, NEW, NONE, Request, Setup, module_files, module_name
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData, Step
+from decisions.health import ends_on_errors, is_primary, needs_restart, primary_of
+
+
+def is_new(state: ClusterState) -> bool:
+    """Whether the application is being deployed, and its modules are not recorded yet."""
+    # Not by ``initialised``, which is also false while an old application starts empty.
+    has_begun = state.recorded_primary or state.setup.recorded or state.passwords.are_in_databag
+    return state.setup.is_marked_new or not has_begun
+
+
+def holds_first_start(state: ClusterState) -> bool:
+    """Whether Redis waits for the leader's check, which spares a new application a restart."""
+    return is_new(state) and state.setup.is_pending
+
+
+def files_to_load(state: ClusterState, shipped: tuple[str, ...]) -> tuple[str, ...]:
+    """Return which module files of its image the Redis of this unit loads."""
+    if is_new(state):
+        # As the entry point of the image does.
+        return shipped
+    return module_files(state.setup.in_use.modules, shipped)
+
+
+def chosen_modules(
+    state: ClusterState, request: Request, shipped: tuple[str, ...]
+) -> tuple[str, ...]:
+    """Return the names of the modules that a request means on an image."""
+    recorded = state.setup.recorded
+    if recorded is not None and request.modules in ("", recorded.request.modules):
+        # Also "all" stays what it was, so that a new image changes nothing.
+        return recorded.modules
+    if request.modules == ALL or (not request.modules and is_new(state)):
+        return tuple(sorted({module_name(file) for file in shipped}))
+    return () if request.modules in ("", NONE) else tuple(request.modules.split(","))
+
+
+def drops_modules(state: ClusterState, host: str | None) -> bool:
+    """Whether the Redis of a host has a module that it will not have after a restart."""
+    redis, recorded = state.redis.get(host or ""), state.setup.recorded
+    return bool(redis and recorded and redis.modules - {*recorded.modules})
+
+
+def needs_check(state: ClusterState) -> bool:
+    """Whether the leader has to ask the server before it records, or orders a restart."""
+    if not state.is_leader or state.is_leaving or state.setup.request is None:
+        return False
+    # Clients can write data of a module for as long as the primary has it.
+    is_between_restarts = state.restarting not in needs_restart(state)
+    return state.setup.is_pending or (
+        is_between_restarts and drops_modules(state, primary_of(state))
+    )
+
+
+def holds_restarts(state: ClusterState) -> bool:
+    """Whether the next restart might lose data of a module."""
+    is_cleared = state.setup.checked is not None and not state.setup.is_pending
+    return drops_modules(state, primary_of(state)) and not is_cleared
+
+
+def leader_steps(state: ClusterState) -> Iterator[Step]:
+    if not state.is_leader or state.is_leaving:
+        return
+    view = state.setup
+    if view.is_marked_new and is_primary(state, state.recorded_primary):
+        # From now on another image changes nothing.
+        loaded = tuple(sorted(state.redis[str(state.recorded_primary)].modules))
+        yield SetAppData(c.SETUP_KEY, Setup(modules=loaded).encode() if loaded else "")
+    elif view.is_pending and view.checked and _may_record(state, view.checked):
+        yield SetAppData(c.SETUP_KEY, view.checked.encode())
+    elif is_new(state) and not view.is_marked_new:
+        yield SetAppData(c.SETUP_KEY, NEW)
+    elif view.is_pending and view.problem is None:
+        yield Requeue(messages.WHY_SETUP)
+    elif _have_returned(state):
+        kept = tuple(each for each in view.in_use.settings if not each.is_removed)
+        yield SetAppData(c.SETUP_KEY, replace(view.in_use, settings=kept).encode())
+
+
+def _may_record(state: ClusterState, setup: Setup) -> bool:
+    if {*setup.modules} <= {*state.setup.in_use.modules}:
+        return True
+    # From the record on, any Redis may come back with the module and become primary. Units in a
+    # refresh may have an image without it.
+    versions = {redis.version for redis in state.redis.values()}
+    return len(versions) <= 1 and all(ends_on_errors(redis) for redis in state.redis.values())
+
+
+def _have_returned(state: ClusterState) -> bool:
+    """Whether there are removed settings, and every Redis has their defaults."""
+    removed = [each for each in state.setup.in_use.settings if each.is_removed]
+    if not removed or not state.redis.keys() >= {*state.planned}:
+        return False
+    return not any(each.differs_on(redis) for each in removed for redis in state.redis.values())
+
+
+def waiting_status(state: ClusterState) -> str | None:
+    is_waiting = state.setup.is_pending and state.setup.problem is None
+    return messages.SETUP_WAITS if is_waiting else None

@@ -1,0 +1,60 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Questions to the pod agent's package ``preflight`` and its answers, in JSON."""
+
+import json
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+import constants as c
+from core.server_setup import Setting
+from errors import WorkloadError
+
+
+@dataclass(frozen=True)
+class Verdict:
+    """What a helper Redis says to modules and settings."""
+
+    settings: tuple[Setting, ...] = ()
+    """As it has taken them, without removed ones that it does not know."""
+    faults: tuple[str, ...] = ()
+    module_fault: str = ""
+
+
+def settings_question(modules: Sequence[str], settings: Sequence[Setting]) -> str:
+    def described(each: Setting) -> dict[str, str]:
+        name, _, kind = each.name.partition(" ")
+        if each.is_removed:
+            return {"name": name}
+        value = f"{kind} {each.value}" if kind else each.value
+        return {"name": name, "value": value, "line": each.line}
+
+    return json.dumps({"modules": modules, "settings": [described(each) for each in settings]})
+
+
+def modules_question(primary: str, before: Sequence[str], after: Sequence[str]) -> str:
+    limit_s = int(c.MODULE_OFF_LIMIT_S)
+    return json.dumps({"primary": primary, "before": before, "after": after, "limitS": limit_s})
+
+
+def verdict(text: str, asked: Sequence[Setting]) -> Verdict:
+    try:
+        answer = json.loads(text)
+        taken = answer.get("taken", {})
+        settings = []
+        for each in asked:
+            name, _, kind = each.name.partition(" ")
+            if name in taken:
+                value = _of_class(taken[name]["value"], kind) if kind else taken[name]["value"]
+                settings.append(replace(each, value=value, is_live=taken[name]["isLive"]))
+    except (ValueError, KeyError) as e:
+        raise WorkloadError(f"The pod agent's check of the settings cannot be read: {e}") from e
+    return Verdict(tuple(settings), tuple(answer.get("faults", ())), answer.get("moduleFault", ""))
+
+
+def _of_class(value: str, kind: str) -> str:
+    """Return the limits of one class in ``normal 0 0 0 slave 1 2 3 pubsub 4 5 6``."""
+    words = value.split()
+    at = words.index(kind) + 1
+    return " ".join(words[at : at + 3])

@@ -1,0 +1,204 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The pod agent tries modules and settings on a helper Redis; real modules on a real one."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+from collections.abc import Callable, Sequence
+from pathlib import Path
+
+import pytest
+
+import constants as c
+from core import acl, redis_conf
+from core.server_setup import Setting
+from lab.client import cache
+from lab.images import image
+from tests.functional.helpers.pod_agent import Apart, start_alone
+from tests.functional.helpers.real_cluster import Node, patiently
+from tests.functional.helpers.restore import BACKUP, keep, restored
+from workload import preflight
+
+SEARCH, AUXILIARY = f"{c.CONFIG_DIR}/redisearch.so", f"{c.CONFIG_DIR}/auxiliary.so"
+Start = Callable[..., Node]
+
+
+@pytest.fixture
+def node(make_cluster: Apart) -> Node:
+    """A pod with the files of two modules, in which nothing runs."""
+    (found,) = make_cluster(1).nodes.values()
+    return with_module_files(found)
+
+
+@pytest.fixture
+def start(make_cluster: Apart) -> Start:
+    """Start a single unit that loads some modules."""
+
+    def started(*modules: str) -> Node:
+        cluster = make_cluster(1)
+        (found,) = cluster.nodes.values()
+        with with_module_files(found).inside(c.REDIS_CONF).open("a") as conf:
+            conf.writelines(f"loadmodule {path}\n" for path in modules)
+        return start_alone(cluster)
+
+    return started
+
+
+def with_module_files(node: Node) -> Node:
+    root = Path(image("redis-modules", cache()).root)
+    shutil.copy(root / "usr/local/lib/redis/modules/redisearch.so", node.inside(SEARCH))
+    source = Path(__file__).parent / "helpers/auxiliary_module.c"
+    compiler = ["gcc", "-shared", "-fPIC", "-nostdlib", "-fno-stack-protector"]
+    subprocess.run([*compiler, "-o", node.inside(AUXILIARY), source], check=True)
+    return node
+
+
+def ask(node: Node, command: str, question: str, tools: str = "") -> str:
+    path = f"{c.CONFIG_DIR}/question"
+    node.inside(path).write_text(question)
+    (node.directory / "answer.log").unlink(missing_ok=True)
+    process = node.spawn("sh", "-c", f"{c.AGENT} {command} <{path}", log="answer", tools=tools)
+    assert process.wait(timeout=120) == 0, node.log("answer")
+    return node.log("answer").strip()
+
+
+def lines(text: str) -> list[Setting]:
+    return [Setting(name, value) for name, value in redis_conf.request("", text).lines]
+
+
+def check(
+    node: Node, settings: Sequence[Setting], modules: Sequence[str] = (), tools: str = ""
+) -> preflight.Verdict:
+    question = preflight.settings_question(modules, settings)
+    return preflight.verdict(ask(node, "check-settings", question, tools), settings)
+
+
+def why_not_off(node: Node, before: Sequence[str], after: Sequence[str]) -> str:
+    return ask(node, "check-modules-off", preflight.modules_question(node.host, before, after))
+
+
+@pytest.mark.parametrize("name", ["redis-7.0", "redis-8.0", "valkey-9"])
+def test_the_server_says_which_value_it_takes_and_whether_it_must_restart(node: Node, name: str):
+    text = """
+        tcp-backlog 128
+        proto-max-bulk-len 1GB
+        ActiveRehashing NO
+        hash-max-ziplist-entries 99
+        latency-tracking-info-percentiles 50 99
+        client-output-buffer-limit normal 1mb 0 0
+        proc-title-template "{title} \\"a b\\""
+    """
+    removed = [Setting("hz", "50", is_removed=True), Setting("gone", "1", is_removed=True)]
+    verdict = check(node, [*lines(text), *removed], tools=image(name, cache()).root)
+    assert verdict == preflight.Verdict(
+        (
+            Setting("tcp-backlog", "128", is_live=False),
+            Setting("proto-max-bulk-len", str(2**30)),
+            Setting("activerehashing", "no"),
+            Setting("hash-max-ziplist-entries", "99"),
+            Setting("latency-tracking-info-percentiles", "50 99"),
+            Setting("client-output-buffer-limit normal", f"{2**20} 0 0"),
+            Setting("proc-title-template", '{title} "a b"'),
+            Setting("hz", "10", is_removed=True),
+        )
+    )
+
+
+def test_all_wrong_settings_are_named_with_the_words_of_the_server(node: Node):
+    assert check(node, lines("hz 20 port 1\nhertz 5\nactiverehashing maybe")).faults == (
+        "hz: argument couldn't be parsed into an integer",
+        "hertz: the server has no such setting",
+        "activerehashing: argument must be 'yes' or 'no'",
+    )
+    (fault,) = check(node, lines("io-threads 0")).faults
+    assert fault.startswith("io-threads: argument must be between 1 and")
+
+
+def test_a_line_end_in_a_value_adds_no_directive(node: Node):
+    title = Setting("proc-title-template", 'a"\nhz 77\n')
+    verdict = check(node, [title, Setting("hz", "", is_removed=True)])
+    assert [each.value for each in verdict.settings] == [title.value, "10"]
+
+
+def test_what_the_charm_leaves_of_the_shipped_file_is_taken(node: Node):
+    def is_free(line: str) -> bool:
+        try:
+            return bool(lines(line))
+        except redis_conf.OptionError:
+            return False
+
+    shipped = Path(image("redis-7.0", cache()).root, "etc/redis/redis.conf").read_text()
+    with pytest.raises(redis_conf.OptionError, match="remove bind, protected-mode, port, daemon"):
+        lines(shipped)
+    rest = lines("\n".join(filter(is_free, shipped.splitlines())))
+    assert len(check(node, rest).settings) == len(rest) > 30
+
+
+def test_a_file_that_is_no_module_is_named(node: Node):
+    node.inside(SEARCH).write_text("no program")
+    assert "redisearch.so failed to load" in check(node, [], [SEARCH]).module_fault
+
+
+def test_a_module_can_go_once_it_has_no_keys(start: Start):
+    node = start(SEARCH, AUXILIARY)
+    assert node.redis.view(asks_modules=True).modules == {"search", "auxiliary"}
+    both = [SEARCH, AUXILIARY]
+    with node.client() as client:
+        client.execute_command("SELECT", 3)
+        client.mset({f"plain:{number}": "x" for number in range(5000)})
+        client.execute_command("FT.SUGADD", "words", "hello", 1)
+        reason = why_not_off(node, both, [AUXILIARY])
+        assert reason == "database 3 has keys of its type trietype0: delete them"
+        assert why_not_off(node, both, both) == ""
+        client.delete("words")
+    assert why_not_off(node, both, [AUXILIARY]) == ""
+    assert "even without keys" in why_not_off(node, both, [SEARCH])
+
+
+def test_a_related_application_may_use_the_commands_of_a_module(start: Start):
+    with start(SEARCH).client() as client:
+        client.execute_command("ACL", "SETUSER", "app", "on", ">pw", *acl.ON_REDIS.split())
+        client.execute_command("AUTH", "app", "pw")
+        assert client.execute_command("FT.SUGADD", "words", "hello", 1) == 1
+
+
+def test_data_of_a_module_are_restored_and_loaded_only_with_it(start: Start):
+    node = start(SEARCH, AUXILIARY)
+    conf = node.inside(c.REDIS_CONF)
+    with_modules = conf.read_text()
+
+    def words() -> int:
+        return node.client().execute_command("FT.SUGLEN", "words")
+
+    node.client().execute_command("FT.SUGADD", "words", "hello", 1)
+    keep(node)
+    node.client().flushall()
+    code, log = restored(node)
+    assert (code, words()) == (0, 1), log
+
+    # Without the module the files look damaged, until it is turned on again.
+    patiently(lambda: node.redis.view().is_logged, "its file has the backup")
+    node.kill("redis")
+    conf.write_text(with_modules.replace(f"loadmodule {SEARCH}\n", ""))
+    node.start_redis()
+    patiently(node.inside(c.DAMAGED).exists, "it cannot load its file")
+    conf.write_text(with_modules)
+    patiently(lambda: words() == 1, "it has its data again")
+
+
+def test_a_backup_with_data_of_another_module_is_refused(start: Start):
+    node = start()
+    node.client().set("kept", "yes")
+    write = f"""
+        redis-server --port 0 --unixsocket {c.LIVE_DIR}/s --loadmodule {SEARCH} \\
+            --dir {c.CONFIG_DIR} --dbfilename {BACKUP} &
+        until redis-cli -s {c.LIVE_DIR}/s FT.SUGADD words hello 1; do sleep 0.1; done
+        redis-cli -s {c.LIVE_DIR}/s SHUTDOWN SAVE && wait
+    """
+    assert node.run("sh", "-c", write) == 0, node.log("run")
+    code, log = restored(node)
+    assert code == 1 and "no matching module type 'trietype0'" in log
+    assert node.client().exists("kept")

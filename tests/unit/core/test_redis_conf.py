@@ -1,0 +1,117 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The options modules and redis-conf, as people type and paste them."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+import constants as c
+from core import redis_conf
+from core.access import ServedCertificate, tls_settings
+from core.server_setup import Request, Setting, Setup, module_name
+from decisions import redis_config
+from tests.unit.support.states import IMAGE, at_rest
+from workload import pod_files
+
+CLEAN = 'hz 20\nlist-max-listpack-size -2\nproc-title-template "{title} x"\n'
+LINES = (("hz", "20"), ("list-max-listpack-size", "-2"), ("proc-title-template", "{title} x"))
+
+
+def refusal(conf: str = "", modules: str = "") -> str:
+    with pytest.raises(redis_conf.OptionError) as raised:
+        redis_conf.request(modules, conf)
+    return str(raised.value)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        CLEAN,
+        CLEAN.strip(),
+        CLEAN.replace("\n", "\r\n"),
+        CLEAN.replace("\n", "\r"),
+        f"\ufeff{CLEAN}",
+        f"# Don't touch \u2014 \u00e9\n\n{CLEAN}\n\n",
+        CLEAN.replace("\n", "  # it's needed\n  "),
+        CLEAN.replace("hz 20", 'HZ\t"20"'),
+        CLEAN.replace(" ", "\u00a0"),
+        CLEAN.replace("-", "\u2013"),
+        CLEAN.replace('"', "'"),
+        CLEAN.replace('"{', "\u201c{").replace('"', "\u201d"),
+        f"hz 5\n{CLEAN}",
+    ],
+)
+def test_lines_are_the_same_however_they_were_saved(text: str):
+    assert redis_conf.request("", text).lines == LINES
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        ("hz=20", "line 1 is not a name, a space and a value"),
+        ("hz = 20", "line 1 is not a name, a space and a value"),
+        ("\nhz: 20", "line 2 is not a name, a space and a value"),
+        ("h* 20", "line 1 is not a name"),
+        ("hz", "line 1 has no value"),
+        ('hz "20', "line 1 has an unpaired quote"),
+        ('hz "20\\nport 1"', "an escape other than of a quote"),
+        ("hz 2\x070", "not printable ASCII"),
+        (CLEAN.encode("utf-16-le").decode(), "save it as UTF-8"),
+        ("client-output-buffer-limit normal 1mb", "needs a class, two sizes and seconds"),
+        ("hz 20\u2028port 1", "remove port"),
+        ("MaxMemory 1gb", "for maxmemory use the option maxmemory"),
+        ("save 60 1\nappendonly no", "for save, appendonly use the option persistence"),
+        ("loadmodule /a.so", "use the option modules"),
+        ("client-output-buffer-limit normal 0 0 0 slave 0 0 0", "buffer-limit slave, which"),
+        ("client-output-buffer-limit pubsub 0 0 0", "option client-output-buffer-limit-pubsub"),
+        ("#" * (redis_conf.MOST_BYTES + 1), "more than 256 KiB"),
+        ("".join(f"a{number} 1\n" for number in range(301)), "more than 300 settings"),
+    ],
+    ids=lambda text: ascii(text[:30]),
+)
+def test_a_refusal_names_the_cause(text: str, words: str):
+    assert words in refusal(text)
+
+
+def test_no_refusal_shows_a_value():
+    text = refusal("requirepass hunter2\nldap.bind_passwd hunter2\nmasterauth 'hunter2\nhunter2")
+    assert "requirepass" in text and "ldap.bind_passwd" in text and "hunter2" not in text
+
+
+def test_every_setting_of_the_charm_is_refused_by_name():
+    state = replace(at_rest(), config=replace(at_rest().config, memory_percent=60))
+    files = {file.path: file.text for file in pod_files.redis_files(state, IMAGE)}
+    written = [line.split()[0] for line in files[c.REDIS_CONF].splitlines() if line[0] != "#"]
+    others = "slaveof slave-priority min-slaves-to-write min-slaves-max-lag repl-ping-slave-period"
+    others += " primaryauth primaryuser include rename-command user logfile cluster-enabled"
+    tls = tls_settings(ServedCertificate("a", "b"))
+    for name in (*written, *redis_config.wanted(state), *tls, *others.split()):
+        assert name in refusal(f"{name} 1")
+
+
+@pytest.mark.parametrize(
+    "text", ["json,search", " Search  JSON\r\n", '["json", "search"]', "ReJSON; redisearch.so"]
+)
+def test_modules_are_the_same_however_they_were_typed(text: str):
+    assert redis_conf.request(text, "").modules == "json,search"
+
+
+@pytest.mark.parametrize("text", ["all, json", "/tmp/own.so", "j" * 1001])
+def test_modules_are_names(text: str):
+    assert refusal(modules=text).startswith("modules is not applied: ")
+
+
+def test_a_module_has_one_name_on_redis_and_valkey():
+    redis = ["redisbloom.so", "rejson.so", "redisearch.so", "redistimeseries.so"]
+    valkey = ["libvalkey_bloom.so", "libjson.so", "libsearch.so"]
+    assert [*map(module_name, redis)] == ["bloom", "json", "search", "timeseries"]
+    assert [*map(module_name, valkey)] == ["bloom", "json", "search"]
+
+
+def test_the_record_is_read_as_it_was_written():
+    setup = Setup(Request("all", LINES), ("json",), (Setting("hz", "10", is_removed=True),))
+    assert Setup.decode(setup.encode()) == setup

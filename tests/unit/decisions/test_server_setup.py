@@ -1,0 +1,113 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Modules and further settings: what the leader records, and who restarts."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import constants as c
+import messages
+from core.server_setup import Request, Setting, Setup, SetupView
+from core.state import ClusterState
+from core.steps import Requeue, RestartRedis, RewriteLog, SetAppData, SetRedis
+from decisions import redis_config, server_setup, upgrade
+from decisions.health import ENDS, ON_ERROR, needs_restart
+from loop.collect_setup import with_missing_modules
+from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest, with_redis
+
+SHIPPED = ("/m/redisearch.so", "/m/rejson.so")
+JSON = Setup(Request("json"), ("json",))
+OFF = Setup(Request("none"))
+AGAIN = Requeue(messages.WHY_SETUP)
+
+
+def state(
+    recorded: Setup | None,
+    has: tuple[str, ...] = (),
+    settings: dict[str, str] | None = None,
+    host: str = H0,
+    **view: Any,
+) -> ClusterState:
+    """Return an application with a record, each Redis of which has some modules and settings."""
+    rest = at_rest(host=host, is_leader=host == H0)
+    more = {ON_ERROR: ENDS, **(settings or {})}
+    redis = {
+        h: replace(each, modules=frozenset(has), settings={**each.settings, **more})
+        for h, each in rest.redis.items()
+    }
+    view.setdefault("request", (recorded or Setup()).request)
+    return replace(rest, redis=redis, setup=SetupView(recorded=recorded, **view))
+
+
+def test_a_new_application_loads_all_modules_and_records_them():
+    new = state(None, has=("json", "search"), is_marked_new=True)
+    assert server_setup.files_to_load(new, SHIPPED) == SHIPPED
+    record = Setup(modules=("json", "search")).encode()
+    assert [*server_setup.leader_steps(new)] == [SetAppData(c.SETUP_KEY, record)]
+    without = state(None, is_marked_new=True)
+    assert [*server_setup.leader_steps(without)] == [SetAppData(c.SETUP_KEY, "")]
+
+
+def test_an_existing_application_gets_no_module_from_a_new_image():
+    for old in (state(None), replace(state(None), initialised=False)):
+        assert server_setup.files_to_load(old, SHIPPED) == ()
+        assert server_setup.chosen_modules(old, Request(), SHIPPED) == ()
+        assert [*server_setup.leader_steps(old)] == []
+    had_all = state(Setup(Request("all"), ("json",)))
+    assert server_setup.chosen_modules(had_all, Request("all"), SHIPPED) == ("json",)
+
+
+def test_an_image_without_a_module_in_use_is_unsuitable():
+    assert with_missing_modules(state(JSON), IMAGE).missing == ("module json",)
+    assert with_missing_modules(state(JSON), replace(IMAGE, modules=SHIPPED)).missing == ()
+
+
+def test_no_module_comes_while_a_replica_would_skip_its_commands():
+    ready = state(None, request=JSON.request, checked=JSON)
+    assert [*server_setup.leader_steps(ready)] == [SetAppData(c.SETUP_KEY, JSON.encode())]
+    early = with_redis(ready, h1=at_rest().redis[H1])
+    assert [*server_setup.leader_steps(early)] == [AGAIN]
+    assert [*upgrade.databases_unit_steps(replace(early, host=H1))] == [
+        SetRedis(H1, ON_ERROR, ENDS)
+    ]
+
+
+def test_nothing_is_recorded_unchecked_or_refused():
+    assert [*server_setup.leader_steps(state(None, request=JSON.request))] == [AGAIN]
+    assert [*server_setup.leader_steps(state(None, request=JSON.request, problem="no"))] == []
+
+
+def test_a_module_and_a_setting_of_the_start_restart_the_primary_last():
+    threads = Setup(settings=(Setting("io-threads", "4", is_live=False),))
+    for behind in (state(JSON), state(threads, settings={"io-threads": "1"})):
+        assert needs_restart(behind) == (H1, H2, H0)
+        turn = SetAppData(c.REDIS_RESTART_KEY, H1)
+        assert [*upgrade.databases_leader_steps(behind)] == [AGAIN, turn]
+        assert redis_config.due(behind) == {}
+
+
+def test_a_removed_line_returns_to_the_default_and_then_leaves_the_record():
+    setup = Setup(settings=(Setting("hz", "10", is_removed=True),))
+    before = state(setup, settings={"hz": "50"})
+    assert (redis_config.due(before), needs_restart(before)) == ({"hz": "10"}, ())
+    assert [*server_setup.leader_steps(before)] == []
+    after = state(setup, settings={"hz": "10"})
+    assert [*server_setup.leader_steps(after)] == [SetAppData(c.SETUP_KEY, Setup().encode())]
+    assert [*server_setup.leader_steps(with_redis(after, h2=None))] == []
+
+
+def test_the_data_are_checked_again_before_each_restart_without_a_module():
+    going = state(OFF, has=("json",))
+    assert server_setup.needs_check(going)
+    assert [*upgrade.databases_leader_steps(going)] == [AGAIN]
+    assert [*upgrade.databases_leader_steps(state(OFF, has=("json",), problem="keys"))] == []
+    cleared = state(OFF, has=("json",), checked=OFF)
+    assert SetAppData(c.REDIS_RESTART_KEY, H1) in upgrade.databases_leader_steps(cleared)
+
+
+def test_the_append_only_file_is_rewritten_before_a_module_goes():
+    own = replace(state(OFF, has=("json",), host=H1), restarting=H1)
+    assert [*upgrade.databases_unit_steps(own)] == [RewriteLog(), RestartRedis()]
