@@ -138,7 +138,11 @@ class Cluster:
             "apps.kubernetes.io/pod-index": str(unit.number),
             "statefulset.kubernetes.io/pod-name": unit.pod,
         }
-        spec: Object = {"containers": [{"name": n} for n in ("charm", *revision.meta.containers)]}
+        containers = [
+            {"name": name, "image": revision.resources.get(revision.meta.images.get(name, ""), "")}
+            for name in ("charm", *revision.meta.containers)
+        ]
+        spec: Object = {"containers": containers}
         status: Object = {"phase": "Pending", "conditions": []}
         if node is not None:
             spec["nodeName"] = node

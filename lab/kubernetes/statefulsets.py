@@ -34,13 +34,16 @@ class Revision:
     meta: CharmMeta
     images: Mapping[str, Image]
     python: str
+    resources: Mapping[str, str]
 
     @classmethod
     def of(cls, app: Application) -> Revision:
         """Return what the application has now."""
         digest = hashlib.sha256(f"{app.charm_dir} {app.charm_version}".encode()).hexdigest()
         name = f"{app.name}-{digest[:10]}"
-        return cls(name, app.charm_dir, app.meta, dict(app.images), app.python)
+        return cls(
+            name, app.charm_dir, app.meta, dict(app.images), app.python, dict(app.resources)
+        )
 
 
 class StatefulSets:
