@@ -40,6 +40,38 @@ pre-refresh-check:
     leader.
   additionalProperties: false
 
+resume-refresh:
+  description: |
+    Go on with a refresh that pause-after-unit-refresh has paused: with "first" to its end, with
+    "all" by one unit. Runs on any unit, and needs trust.
+  params:
+    check-health-of-refreshed-units:
+      type: boolean
+      default: true
+      description: |
+        If false, release the next pod although a refreshed unit does not run or lacks the data.
+        This can lose data.
+  additionalProperties: false
+
+force-refresh-start:
+  description: |
+    Let a refresh go from its first unit to the second although a check fails. Set at least one
+    parameter to false. This can lose data. Runs on any unit, and needs trust.
+  params:
+    check-workload-container:
+      type: boolean
+      default: true
+      description: Fail unless Redis and Sentinel answer on the refreshed unit.
+    check-compatibility:
+      type: boolean
+      default: true
+      description: Fail unless the refreshed unit has shown that it can read the data, by copying it.
+    run-pre-refresh-checks:
+      type: boolean
+      default: true
+      description: Fail unless the other units agree on a primary and are in sync.
+  additionalProperties: false
+
 start-empty:
   description: |
     Start with an empty database after every unit has lost its data. Run it on the leader when the

@@ -109,6 +109,13 @@ options:
       For a cache: start with an empty database when every unit has lost its volume. Otherwise the
       application is blocked until you run the action start-empty. The charm never does this while a
       unit has data or does not answer.
+  pause-after-unit-refresh:
+    type: string
+    default: none
+    description: |
+      When a refresh waits for the action resume-refresh. first: after the first unit. all: after
+      each unit. none: never. first and all need "juju trust". With trust and any value, the next
+      pod is replaced only when the refreshed units have the data.
   system-users:
     type: secret
     description: |

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 
 	"pod-agent/internal/backup"
@@ -14,6 +15,7 @@ import (
 	"pod-agent/internal/files"
 	"pod-agent/internal/handover"
 	"pod-agent/internal/image"
+	"pod-agent/internal/maintenance"
 	"pod-agent/internal/metrics"
 	"pod-agent/internal/names"
 	"pod-agent/internal/preflight"
@@ -56,7 +58,11 @@ that part shows that "restore" would reject the backup.`, withCluster(canRestore
 	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
 	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, asService(names.Keep)},
 	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
-it. Creates APP-primary and APP-replicas if permitted.`, asService(service.Keep)},
+it. Creates APP-primary and APP-replicas if permitted. Also reports shared nodes, and with trust keeps the
+disruption budget and the partition of the StatefulSet.`, asService(keepKubernetes)},
+	{"show-refresh", "", `Prints as JSON where a refresh stands. Needs trust.`, withCluster(showRefresh)},
+	{"release-pod", "[resume]", `Lets Kubernetes replace the next pod of a refresh, whatever holds it, and prints its name.
+"resume" also ends the pause after the first unit. Needs trust.`, withCluster(releasePod)},
 	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withCluster(serveMetrics)},
 	{"wake-charm", "", `Sends the charm a Pebble notice when another command requests one. Runs as root, because
 some Juju versions read only root's notices.`, wakeCharm},
@@ -133,6 +139,27 @@ func openStream(port []string, fallback io.ReadWriteCloser) (io.ReadWriteCloser,
 
 func isReady(ctx context.Context, c *config.Cluster, _ []string) error {
 	return supervisor.CheckReady(ctx, c)
+}
+
+func keepKubernetes(ctx context.Context, c *config.Cluster) error {
+	go maintenance.Keep(ctx, c)
+	return service.Keep(ctx, c)
+}
+
+func showRefresh(ctx context.Context, c *config.Cluster, _ []string) error {
+	report, err := maintenance.Show(ctx, c)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(report)
+}
+
+func releasePod(ctx context.Context, c *config.Cluster, arguments []string) error {
+	pod, err := maintenance.Release(ctx, c, slices.Contains(arguments, "resume"))
+	if err == nil {
+		fmt.Println(pod)
+	}
+	return err
 }
 
 func serveMetrics(_ context.Context, c *config.Cluster, _ []string) error { return metrics.Serve(c) }

@@ -17,9 +17,11 @@ import ops
 import constants as c
 from actions.backup_actions import BackupActions
 from actions.cluster_actions import Actions
+from actions.refresh_actions import RefreshActions
 from backups import backup_jobs, backup_storage
 from core.state import ClusterState
 from core.triggers import Departure, Routine, Stop, Trigger
+from errors import WorkloadError
 from loop import reconciler, status
 from loop.collect import options_of
 from model.hook import Hook, Memory
@@ -49,6 +51,7 @@ class RedisK8sCharm(ops.CharmBase):
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
             )
         self._actions = Actions(self, self._hook)
+        self._refresh_actions = RefreshActions(self, self._hook)
         self._backup_actions = BackupActions(self, self._hook, self._reconcile)
 
         on = self.on
@@ -82,6 +85,7 @@ class RedisK8sCharm(ops.CharmBase):
             framework.observe(event, self._on_event)
         framework.observe(on.install, self._open_ports)
         framework.observe(on.upgrade_charm, self._open_ports)
+        framework.observe(on.config_changed, self._signal_trust)
         framework.observe(on.secret_remove, self._on_secret_remove)
         framework.observe(on.stop, self._on_stop)
         framework.observe(on.collect_unit_status, self._on_collect_unit_status)
@@ -137,6 +141,15 @@ class RedisK8sCharm(ops.CharmBase):
     def _open_ports(self, _: ops.EventBase) -> None:
         """Open the ports before any hook starts Redis; Juju applies them when the hook ends."""
         self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
+
+    def _signal_trust(self, _: ops.EventBase) -> None:
+        """``juju trust`` causes this event, and the pod agent does not poll for it."""
+        state = self._hook.state
+        if state and c.SERVICE_KEEPER in state.pod.sentinel.running:
+            try:
+                self._hook.sentinel_agent.signal_trust()
+            except WorkloadError as e:
+                logger.warning("The pod agent is not told that trust may have changed: %s", e)
 
     def _on_secret_remove(self, event: ops.SecretRemoveEvent) -> None:
         # Nobody reads this revision any more, so its passwords and keys leave Juju too.

@@ -237,6 +237,20 @@ NO_WAY_BACK = (
     "Refresh to {new}: the primary {unit} runs it, so rollback to {old} is no longer possible"
 )
 REFRESHING = "Refresh of the charm: waiting for {units}"
+REFRESH_WAITS = "Refresh, {done} of {all} pods: {reason}. To go back: {back}"
+REFRESH_PAUSED = (
+    "Refresh paused, {done} of {all} pods. To go on: juju run {app}/leader resume-refresh. "
+    "To go back: {back}"
+)
+PAUSE_NEEDS_TRUST = (
+    "pause-after-unit-refresh needs trust: run juju trust {app} --scope=cluster, or set it to none"
+)
+_spread = "tags=anti-pod.app.kubernetes.io/name={app},anti-pod.topology-key=kubernetes.io/hostname"
+SHARED_NODE = "A majority ({units}) shares the node {node}: add the constraint " + _spread
+ONLY_NODE = (
+    "All units run on {node}, the only node that the charm can see. If the cluster has more, add "
+    "the constraint " + _spread
+)
 BACKUP_FAILED = "Backup {name} failed: {reason}"
 """Also of an action."""
 RESTORE_FAILED = "Backup {name} was not restored: {reason}"
@@ -253,6 +267,11 @@ NOT_ON_LEADER = "Run this action on the leader"
 NO_SUCH_UNIT = "{unit} is not a unit of this application; choose from {units}"
 NOT_SWITCHED = "The primary has not changed: {reason}"
 NOT_NOW = "Do not refresh now: {reason}"
+NOTHING_HELD = "No refresh is held now"
+HOLD_NEEDS_TRUST = "Refreshes are held only with trust: run juju trust {app} --scope=cluster"
+REFRESH_STAYS = "The refresh stays held: {reason}. To go on at the risk of data, add {check}=false"
+REFRESH_STARTED = "The refresh is past its first unit: use resume-refresh"
+NOTHING_FORCED = "Set at least one of {checks} to false"
 NO_SUCH_USER = "Unknown user {user}; choose from {users}"
 CHOSEN_ELSEWHERE = "The option system-users sets the password of {user}; change it there"
 NO_SUCH_RELATION = "No application has the user {user}; existing users: {users}"
@@ -299,6 +318,9 @@ WHY_NOBODY_FIT = "no replica can take over: {units}"
 WHY_NOT_ALL_FIT = "some replicas could not take over: {units}"
 WHY_LEAVES = "units are being removed: {units}"
 WHY_REFRESHING = "a refresh is in progress, waiting for {units}"
+WHY_REPLACED = "Kubernetes replaces the pod of {unit}"
+WHY_NOT_STARTED = "Redis or Sentinel has not started on {unit}"
+WHY_NOT_COPIED = "{unit} does not have the data yet"
 WHY_MIXED = "a refresh is in progress, units run different versions: {versions}"
 WHY_DATABASES = "databases are being added"
 WHY_SETUP = "modules or redis-conf are being applied"

@@ -16,7 +16,7 @@ from core.options import plain
 from core.state import ClusterState
 from core.steps import PermitRepair
 from core.triggers import Overview, Routine, Switchover
-from decisions import external_access, password_rotation, plan, upgrade
+from decisions import external_access, password_rotation, placement, plan, upgrade
 from decisions.recovery import START_EMPTY, has_lost_all, what_is_left, why_no_repair
 from errors import ActionError, CredentialsRefusedError, SecretRefusedError
 from loop.collect import collect
@@ -52,6 +52,8 @@ class Actions(ops.Object):
         rows = status_rows(state)
         primary = state.unit(state.agreed_primary)
         results = {"primary": primary, "table": status_table(rows), "json": json.dumps(rows)}
+        if note := placement.note(state):
+            results["nodes"] = note
         return results | external_access.action_results(state)
 
     # Passwords

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 import constants as c
 import messages
 from core import exposure, schedule
+from core.maintenance import NO_PAUSE, PAUSES
 
 
 @dataclass(frozen=True)
@@ -34,6 +35,8 @@ class Config:
     """This hook has recorded the number of databases. If it fails, Juju drops the record."""
     start_empty: bool = False
     """The option ``start-empty``, or there is no persistence."""
+    pause_after: str = NO_PAUSE
+    """The option ``pause-after-unit-refresh``."""
     accepted: Mapping[str, str] = field(default_factory=dict)
     recorded: Mapping[str, str] = field(default_factory=dict)
     """The accepted options as the leader last recorded them."""
@@ -191,6 +194,7 @@ _CHECKS: Mapping[str, tuple[_Check, str]] = {
         _each(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),
         "names of applications, separated by commas, or none",
     ),
+    "pause-after-unit-refresh": (_one_of(*PAUSES), f"one of {', '.join(PAUSES)}"),
     "backup-retention": (
         lambda text: None if schedule.parse_retention(text) is None else text,
         "nothing, or a number of backups, an age in days or weeks, or both, such as 7, 30d",
@@ -267,6 +271,7 @@ def config(accepted: Mapping[str, str], databases: int | None) -> Config:
         persistence=accepted["persistence"],
         databases=present,
         more_databases=chosen if chosen > present else 0,
+        pause_after=accepted["pause-after-unit-refresh"],
         accepted=accepted,
         problem=problem,
     )

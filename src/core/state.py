@@ -15,6 +15,7 @@ from core.access import Access, TlsView, Transport
 from core.acl import Credentials, OperatorUser
 from core.backups import BackupsView
 from core.exposure import ExposureView
+from core.maintenance import MaintenanceView
 from core.nodes import Logins, RedisView, SentinelView
 from core.observability import DashboardsView, LogsView, MetricsView
 from core.options import Config
@@ -166,6 +167,7 @@ class ClusterState:
     dashboards: DashboardsView = DashboardsView()
     backups: BackupsView = BackupsView()
     rollout: RolloutView = RolloutView()
+    maintenance: MaintenanceView = MaintenanceView()
 
     @property
     def master_name(self) -> str:

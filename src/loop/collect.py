@@ -26,6 +26,7 @@ from decisions import migration, redis_config, server_setup, upgrade
 from decisions.health import is_held_up, may_be_empty, needs_all_hosts, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_relations, collect_setup, collect_users
+from loop.collect_maintenance import maintenance_view
 from model.hook import Hook
 from model.peers import UnitPlan
 from relations import observability
@@ -334,6 +335,8 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
     """Add what the pod agent reports: the primary Service, ``REPLICAOF`` by hand, a failover."""
     if c.SERVICE_KEEPER in state.pod.sentinel.running:
         state = replace(state, service=_read(hook.sentinel_agent.service_report, ServiceView()))
+    view = _read(lambda: maintenance_view(hook, state), state.maintenance)
+    state = replace(state, maintenance=view)
     undone = _read(hook.redis_agent.undone_replicaof, None) if state.own_redis else None
     if undone and time.time() < undone.time.timestamp() + c.REPLICAOF_SHOWN_S:
         state = state.with_pod(undone_replicaof=undone)

@@ -29,10 +29,12 @@ from decisions import (
     migration,
     outsiders,
     password_rotation,
+    placement,
     plan,
     primary_service,
     recovery,
     redis_config,
+    refresh_hold,
     server_setup,
     tls_rollout,
     upgrade,
@@ -152,6 +154,11 @@ def _no_majority(state: ClusterState) -> str | None:
     if len(counted) < needed:
         return messages.FEW_MET.format(unit=unit, met=len(counted), all=len(hosts), needed=needed)
     return messages.FEW_HEARD.format(unit=unit, all=len(counted), needed=needed)
+
+
+def _refresh_lacks_majority(state: ClusterState) -> str | None:
+    """Of two units, one that does not start takes the majority; the way back must still show."""
+    return refresh_hold.unit_note(state) if _no_majority(state) else None
 
 
 def _few_sentinels(state: ClusterState, hosts: set[str], needed: int) -> str:
@@ -368,6 +375,7 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, _no_primary),
         Rule(ops.WaitingStatus, tls_rollout.cannot_start),
         Rule(ops.WaitingStatus, _unless(_no_sentinel, _switches_tls)),
+        Rule(ops.WaitingStatus, _refresh_lacks_majority),
         Rule(ops.WaitingStatus, _unless(_no_majority, _switches_tls)),
         Rule(ops.WaitingStatus, _no_redis),
         Rule(ops.WaitingStatus, outsiders.promoted_status),
@@ -391,6 +399,7 @@ UNIT_RULES = Rules(
         Rule(ops.MaintenanceStatus, backup_progress.running),
     ),
     notes=(
+        refresh_hold.unit_note,
         _expires_soon,
         backup_progress.ended,
         redis_config.crowded,
@@ -432,6 +441,8 @@ APP_RULES = Rules(
         Rule(ops.BlockedStatus, external_access.blocked_status),
         Rule(ops.BlockedStatus, lambda state: state.passwords.users_problem),
         Rule(ops.BlockedStatus, backup_progress.problem),
+        Rule(ops.BlockedStatus, refresh_hold.needs_trust),
+        Rule(ops.BlockedStatus, refresh_hold.paused),
         Rule(ops.WaitingStatus, backup_progress.store_awaited),
         Rule(ops.WaitingStatus, external_access.waiting_status),
         Rule(ops.MaintenanceStatus, backup_progress.loading),
@@ -444,7 +455,8 @@ APP_RULES = Rules(
     ),
     notes=(
         way_back,
-        upgrade.status,
+        lambda state: refresh_hold.status(state) or upgrade.status(state),
+        placement.warning,
         _expires_soon,
         client_access.is_open,
         external_access.plain_text_note,

@@ -18,6 +18,7 @@ from ops import pebble
 import constants as c
 from core import access
 from core.access import ServedCertificate
+from core.maintenance import MaintenanceView
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
 from core.server_setup import Setting
 from errors import RefusedError, WorkloadError
@@ -30,9 +31,11 @@ _OWNER_MARK = f"{c.SENTINEL_DIR}/owner"
 _AGENT = pathlib.Path(__file__).parents[2] / "bin/pod-agent"
 """The pod agent for the machine that the charm is packed for; charmcraft.yaml builds it."""
 _LIMIT_S = 5.0
-"""For each command but the handover and the checks."""
+"""For each command that has no limit of its own."""
 _HELPER_LIMIT_S = 30.0
 """For the helper Redis of a check."""
+_KUBERNETES_LIMIT_S = 60.0
+"""For the commands that ask Kubernetes, where Juju's webhook may hold each change for 10 s."""
 
 
 class CommandError(WorkloadError):
@@ -138,6 +141,25 @@ class PodAgent:
         except CommandError as e:
             raise RefusedError(e.cause) from e
 
+    # Nodes and refreshes
+
+    def maintenance_report(self) -> MaintenanceView:
+        return agent_reports.maintenance(self._files.report(c.MAINTENANCE_REPORT))
+
+    def show_refresh(self) -> MaintenanceView:
+        """Ask Kubernetes where a refresh stands."""
+        return agent_reports.maintenance(self._ask("show-refresh", limit_s=_KUBERNETES_LIMIT_S))
+
+    def release_pod(self, ends_pause: bool) -> str:
+        """Let Kubernetes replace the next pod, and return its name."""
+        words = ("release-pod", "resume") if ends_pause else ("release-pod",)
+        return self._ask(*words, limit_s=_KUBERNETES_LIMIT_S).strip()
+
+    def signal_trust(self) -> None:
+        """Have it ask Kubernetes again for what was denied."""
+        with pebble_errors(self._container) as container:
+            container.push(c.TRUST_SIGNAL, "", permissions=0o600)
+
     # Waking the charm
 
     def notify_later(self, units: int | None = None, again: bool = False) -> None:
@@ -196,10 +218,12 @@ class PodAgent:
     def _write_as_user(self, file: File) -> None:
         self._order("write", file.path, run_as=self._server_user(), stdin=file.text)
 
-    def _ask(self, *words: str, run_as: tuple[str, str] | None = None) -> str:
+    def _ask(
+        self, *words: str, run_as: tuple[str, str] | None = None, limit_s: float = _LIMIT_S
+    ) -> str:
         """Run a command and return its output, which may have passwords and is never logged."""
         result = io.StringIO()
-        self._run(words, result, run_as, None, _LIMIT_S)
+        self._run(words, result, run_as, None, limit_s)
         return result.getvalue()
 
     def _order(

@@ -12,6 +12,7 @@ from datetime import datetime, timezone
 from typing import TypeVar
 
 from core.exposure import ExternalReport
+from core.maintenance import MaintenanceView, Phase, Refresh, SharedNode
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
 from errors import WorkloadError
 
@@ -55,8 +56,9 @@ class _Report:
         return texts
 
     def part(self, name: str) -> "_Report | None":
-        """Return an object that the report may lack."""
-        return _Report(json.dumps(self._fields[name])) if name in self._fields else None
+        """Return an object within the report; None: it has none of that name."""
+        fields = self._fields.get(name)
+        return None if fields is None else _Report(json.dumps(fields))
 
 
 def image(text: str) -> Image:
@@ -129,6 +131,34 @@ def _external(report: _Report) -> ExternalReport:
         error=report.value("error", str)[:_REASON_LIMIT],
         is_refused=report.value("isRefused", bool),
     )
+
+
+def maintenance(text: str) -> MaintenanceView:
+    """Parse a ``maintenance.Report``."""
+    if not text:
+        return MaintenanceView()
+    report = _Report(text)
+    refresh, node = report.part("refresh"), report.part("sharedNode")
+    return MaintenanceView(
+        is_forbidden=report.value("forbidden", bool),
+        refresh=_refresh(refresh) if refresh else None,
+        shared_node=_shared_node(node) if node else None,
+    )
+
+
+def _refresh(report: _Report) -> Refresh:
+    return Refresh(
+        phase=Phase(report.text("phase", "|".join(phase.value for phase in Phase))),
+        pod=report.text("pod", _NAME),
+        refreshed=tuple(map(str, report.value("refreshed", list))),
+        pods=report.value("pods", int),
+        old_image=report.value("oldImage", str),
+    )
+
+
+def _shared_node(report: _Report) -> SharedNode:
+    pods = tuple(map(str, report.value("pods", list)))
+    return SharedNode(report.text("name", _NAME), pods, report.value("isOnlyNode", bool))
 
 
 def undone_replicaof(text: str) -> UndoneReplicaOf | None:

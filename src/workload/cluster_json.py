@@ -63,6 +63,8 @@ class ClusterJson:
     persistence: str
     min_replicas: int
     pause_ms: int
+    pause_after: str
+    """The option ``pause-after-unit-refresh``."""
     repl_timeout: int
     """In seconds."""
     sentinel: TlsFiles

@@ -230,6 +230,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         persistence=state.config.persistence,
         min_replicas=min_replicas(state),
         pause_ms=pause_ms(state),
+        pause_after=state.config.pause_after,
         repl_timeout=c.REPL_TIMEOUT_S,
         sentinel=_files_of(tls_rollout.sentinel_serves(state) or PLAIN),
         external=external_access.services(state),

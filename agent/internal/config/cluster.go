@@ -30,6 +30,7 @@ type Cluster struct {
 	MinReplicas  int    // replicas that must be in sync for the primary to accept writes
 	PauseMS      int    // how long a handover may pause writes
 	Persistence  Persistence
+	PauseAfter   PauseAfter
 	OwnUsers     []string // users whose connections do not count as clients
 	ClientsRoom  int      // connections reserved on top of the client limit
 	Sentinel     ServedCertificate

@@ -15,6 +15,12 @@ const (
 	ServiceReport = Dir + "service.json"
 )
 
+// Of the package maintenance.
+const (
+	MaintenanceReport = Dir + "maintenance.json"
+	TrustSignal       = Dir + "trust-signal" // written by the charm when trust may have changed
+)
+
 // The Redis user can write here, so root trusts nothing in this directory.
 const (
 	LiveDir = Dir + "live/"

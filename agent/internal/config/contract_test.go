@@ -19,6 +19,8 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"SENTINEL_BASE":        SentinelBase,
 		"SENTINEL_CONF":        SentinelConf,
 		"ALARM":                Alarm,
+		"MAINTENANCE_REPORT":   MaintenanceReport,
+		"TRUST_SIGNAL":         TrustSignal,
 		"SERVICE_REPORT":       ServiceReport,
 		"EMPTY_PRIMARY_PERMIT": EmptyPrimaryPermit,
 		"REPAIR_PERMIT":        RepairPermit,

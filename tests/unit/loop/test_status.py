@@ -19,6 +19,7 @@ from core import acl
 from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
 from core.acl import User, digest
 from core.backups import BackupsView, JobState, Report, Work
+from core.maintenance import MaintenanceView, Phase, Refresh
 from core.nodes import KnownReplica, Logins
 from core.options import Config
 from core.pod import AofDamage, ContainerView, Image, UnsupportedData
@@ -156,6 +157,15 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         replace(
             at_rest(),
             setup=SetupView(None, problem="redis-conf is not applied: line 1 has no value"),
+        ),
+    ),
+    (
+        "waiting",
+        f"Refresh, 1 of 2 pods: Redis or Sentinel has not started on {APP}/1. "
+        f"To go back: juju refresh {APP} --path OLD_FILE",
+        replace(
+            all_sentinels(at_rest(2), has_majority=False),
+            maintenance=MaintenanceView(refresh=Refresh(Phase.STARTING, H1, (H1,), 2)),
         ),
     ),
     ("maintenance", "Creating database backup...", with_job(REPLICA, Report(Work.BACKUP, "a", 0))),
@@ -583,6 +593,24 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         reported(exposed(record=ASKED), pending="outside"),
     ),
     ("maintenance", messages.EXPOSE_OPENING, exposed(record=ASKED)),
+    (
+        "blocked",
+        messages.PAUSE_NEEDS_TRUST.format(app=APP),
+        replace(
+            at_rest(),
+            config=Config(pause_after="all"),
+            maintenance=MaintenanceView(is_forbidden=True),
+        ),
+    ),
+    (
+        "blocked",
+        messages.REFRESH_PAUSED.format(
+            done=1, all=3, app=APP, back=f"juju refresh {APP} --path OLD_FILE"
+        ),
+        replace(
+            at_rest(), maintenance=MaintenanceView(refresh=Refresh(Phase.PAUSED, H1, (H2,), 3))
+        ),
+    ),
     (
         "waiting",
         messages.STORE_AWAITED,

@@ -1,0 +1,159 @@
+package kube
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+)
+
+// Metadata is what all objects have.
+type Metadata struct {
+	Name              string
+	Labels            map[string]string
+	OwnerReferences   []any
+	DeletionTimestamp string // empty: it is not being deleted
+}
+
+// Pod says where a pod runs, and what.
+type Pod struct {
+	Metadata Metadata
+	Spec     struct {
+		NodeName   string // empty: it is not scheduled
+		Containers []struct{ Name, Image string }
+	}
+}
+
+// Revision returns the revision of the StatefulSet that the pod was made of.
+func (p Pod) Revision() string { return p.Metadata.Labels["controller-revision-hash"] }
+
+// Image returns the image of a container; empty: the pod has no such container.
+func (p Pod) Image(container string) string {
+	for _, each := range p.Spec.Containers {
+		if each.Name == container {
+			return each.Image
+		}
+	}
+	return ""
+}
+
+// StatefulSet is that of the application.
+type StatefulSet struct {
+	Spec struct {
+		Replicas       int
+		Ordinals       struct{ Start int }
+		UpdateStrategy struct{ RollingUpdate struct{ Partition int } }
+	}
+	Status struct {
+		Replicas, UpdatedReplicas       int
+		CurrentRevision, UpdateRevision string
+	}
+}
+
+// Partition returns how many pods, from the lowest, keep the current revision.
+func (s StatefulSet) Partition() int { return s.Spec.UpdateStrategy.RollingUpdate.Partition }
+
+// Budget is a PodDisruptionBudget.
+type Budget struct {
+	Metadata Metadata
+	Spec     struct {
+		MaxUnavailable any // a number or a percentage
+		Selector       *Selector
+	}
+}
+
+// Selector selects objects by their labels.
+type Selector struct {
+	MatchLabels      map[string]string
+	MatchExpressions []struct {
+		Key, Operator string
+		Values        []string
+	}
+}
+
+// Matches returns whether an object with these labels is selected. A missing selector selects none, an empty one all.
+func (s *Selector) Matches(labels map[string]string) bool {
+	if s == nil {
+		return false
+	}
+	for key, value := range s.MatchLabels {
+		if found, exists := labels[key]; !exists || found != value {
+			return false
+		}
+	}
+	for _, each := range s.MatchExpressions {
+		value, exists := labels[each.Key]
+		isIn := exists && slices.Contains(each.Values, value)
+		holds := map[string]bool{"In": isIn, "NotIn": !isIn, "Exists": exists, "DoesNotExist": !exists} // codespell:ignore
+		if !holds[each.Operator] {
+			return false
+		}
+	}
+	return true
+}
+
+// Pods returns the pods of the application.
+func (k *Client) Pods(ctx context.Context) ([]Pod, error) {
+	return items[Pod](ctx, k, "pods?labelSelector="+url.QueryEscape(NameLabel+"="+k.app))
+}
+
+// PodsOfModel returns the pods of all applications in the namespace.
+func (k *Client) PodsOfModel(ctx context.Context) ([]Pod, error) { return items[Pod](ctx, k, "pods") }
+
+// The requests below need trust.
+
+// HasSeveralNodes returns whether the cluster has more than one node.
+func (k *Client) HasSeveralNodes(ctx context.Context) (bool, error) {
+	cluster := *k
+	cluster.url, _, _ = strings.Cut(k.url, "namespaces/")
+	nodes, err := items[struct{}](ctx, &cluster, "nodes?limit=2")
+	return len(nodes) > 1, err
+}
+
+// StatefulSet returns that of the application.
+func (k *Client) StatefulSet(ctx context.Context) (set StatefulSet, err error) {
+	err = k.inGroup("apps").ask(ctx, "GET", "statefulsets/"+k.app, nil, &set)
+	return set, err
+}
+
+// SetPartition lets Kubernetes replace all pods but so many of the lowest.
+func (k *Client) SetPartition(ctx context.Context, partition int) error {
+	spec := Fields{"updateStrategy": Fields{"rollingUpdate": Fields{"partition": partition}}}
+	return k.inGroup("apps").Patch(ctx, "statefulsets/"+k.app, Fields{"spec": spec})
+}
+
+const budgets = "poddisruptionbudgets"
+
+// Budgets returns all budgets of the namespace.
+func (k *Client) Budgets(ctx context.Context) ([]Budget, error) {
+	return items[Budget](ctx, k.inGroup("policy"), budgets)
+}
+
+// CreateBudget creates a budget from its metadata and its spec.
+func (k *Client) CreateBudget(ctx context.Context, metadata, spec Fields) error {
+	budget := Fields{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": metadata, "spec": spec}
+	return k.inGroup("policy").Create(ctx, budgets, budget)
+}
+
+// PatchBudget merges a change into the spec of a budget.
+func (k *Client) PatchBudget(ctx context.Context, name string, spec Fields) error {
+	return k.inGroup("policy").Patch(ctx, budgets+"/"+name, Fields{"spec": spec})
+}
+
+// DeleteBudget deletes a budget.
+func (k *Client) DeleteBudget(ctx context.Context, name string) error {
+	return k.inGroup("policy").ask(ctx, "DELETE", budgets+"/"+name, nil, nil)
+}
+
+// inGroup returns a client for another API group, with the same connections.
+func (k *Client) inGroup(group string) *Client {
+	other := *k
+	other.url = strings.Replace(k.url, "/api/v1/", "/apis/"+group+"/v1/", 1)
+	return &other
+}
+
+func items[T any](ctx context.Context, k *Client, path string) ([]T, error) {
+	var found struct{ Items []T }
+	err := k.ask(ctx, "GET", path, nil, &found)
+	return found.Items, err
+}

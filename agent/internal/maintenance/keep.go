@@ -1,0 +1,160 @@
+// Package maintenance keeps drains and refreshes from taking more pods than the application can spare.
+//
+// The agent of every pod reports where the pods run and how far a refresh is. Only that of the lowest unit changes the budget and
+// the partition: Kubernetes replaces its pod last, so it runs the revision that is known to work until the refresh is over.
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
+	"pod-agent/internal/files"
+	"pod-agent/internal/kube"
+	"pod-agent/internal/wake"
+)
+
+const (
+	// The lowest unit has to raise the partition before the first new pod of a refresh is ready.
+	keeperInterval   = time.Second
+	observerInterval = 5 * time.Second
+	// Between two looks at the nodes and the budget.
+	nodesInterval = 15 * time.Second
+)
+
+// Report is what the charm shows.
+type Report struct {
+	Forbidden  bool        `json:"forbidden"`  // Kubernetes denies access to the StatefulSet
+	Refresh    *Refresh    `json:"refresh"`    // nil: the partition leads none
+	SharedNode *SharedNode `json:"sharedNode"` // nil: no node has a majority of the units
+}
+
+// keeper is the state of the loop.
+type keeper struct {
+	cluster                    *config.Cluster
+	api                        *kube.Client
+	statefulSet, budget, nodes permission
+	published                  Report
+	failures                   failure.Log
+}
+
+// Keep runs until ctx is done.
+func Keep(ctx context.Context, cluster *config.Cluster) {
+	k := keeper{cluster: cluster}
+	// An earlier process may have left one.
+	files.WriteReport(config.MaintenanceReport, k.published)
+	var nodesSeenAt time.Time
+	for ctx.Err() == nil {
+		k.cluster = k.cluster.Reload()
+		report := k.published
+		areNodesDue := time.Since(nodesSeenAt) >= nodesInterval
+		if areNodesDue {
+			nodesSeenAt = time.Now()
+			report.Forbidden = k.connect() != nil || report.Forbidden
+		}
+		if k.api != nil {
+			k.followRefresh(ctx, &report)
+			if areNodesDue || report.Forbidden != k.published.Forbidden {
+				k.followNodes(ctx, &report)
+			}
+		}
+		k.publish(report)
+		if isKeeper(k.cluster) {
+			time.Sleep(keeperInterval)
+		} else {
+			time.Sleep(observerInterval)
+		}
+	}
+}
+
+func isKeeper(c *config.Cluster) bool { return len(c.Peers) > 0 && c.Peers[0] == c.Host }
+
+// connect reads the service account again, because Kubernetes replaces its token from time to time.
+func (k *keeper) connect() (err error) {
+	if k.api != nil {
+		k.api.CloseIdleConnections()
+	}
+	k.api, err = kube.Open(k.cluster.App)
+	k.failures.Note(err, "maintenance: Kubernetes cannot be asked")
+	return err
+}
+
+func (k *keeper) followRefresh(ctx context.Context, report *Report) {
+	err := k.statefulSet.try(func() error {
+		refresh, err := keepPartition(ctx, k.api, k.cluster)
+		if err == nil {
+			report.Forbidden, report.Refresh = false, refresh
+		}
+		return err
+	})
+	if errors.Is(err, kube.ErrForbidden) {
+		// The application is not trusted, and works without a partition.
+		report.Forbidden, report.Refresh = true, nil
+		return
+	}
+	k.failures.Note(err, "refresh: the partition cannot be kept; trying again")
+}
+
+func (k *keeper) followNodes(ctx context.Context, report *Report) {
+	pods, err := k.api.Pods(ctx)
+	k.failures.Note(err, "nodes: the pods cannot be listed; trying again")
+	if err != nil {
+		return
+	}
+	if isKeeper(k.cluster) && !report.Forbidden {
+		err := k.budget.try(func() error { return keepBudget(ctx, k.api, k.cluster, pods) })
+		k.failures.Note(err, "nodes: the disruption budget cannot be kept")
+	}
+	shared := findSharedNode(pods, k.cluster.Peers)
+	if shared != nil {
+		shared.IsOnlyNode, err = k.isOnlyNode(ctx, shared.Name, pods, !report.Forbidden)
+		k.failures.Note(err, "nodes: they cannot be counted; trying again")
+	}
+	if err == nil {
+		report.SharedNode = shared
+	}
+}
+
+// isOnlyNode returns whether no other node is known. Without trust, only nodes with a pod of the model are.
+func (k *keeper) isOnlyNode(ctx context.Context, name string, pods []kube.Pod, isTrusted bool) (bool, error) {
+	if !allRunOn(name, pods) {
+		return false, nil
+	}
+	if isTrusted {
+		var hasSeveral bool
+		err := k.nodes.try(func() (err error) {
+			hasSeveral, err = k.api.HasSeveralNodes(ctx)
+			return err
+		})
+		if !errors.Is(err, kube.ErrForbidden) {
+			return !hasSeveral, err
+		}
+	}
+	pods, err := k.api.PodsOfModel(ctx)
+	return allRunOn(name, pods), err
+}
+
+// publish writes a report that has changed, and wakes the charm if a status changes with it.
+func (k *keeper) publish(report Report) {
+	before := k.published
+	if reflect.DeepEqual(report, before) {
+		return
+	}
+	k.published = report
+	files.WriteReport(config.MaintenanceReport, report)
+	if pause := k.cluster.PauseAfter; !reflect.DeepEqual(report.inStatus(pause), before.inStatus(pause)) {
+		wake.Charm(wake.Now)
+	}
+}
+
+// inStatus returns the report without what no status shows.
+func (r Report) inStatus(pause config.PauseAfter) Report {
+	r.Forbidden = r.Forbidden && pause.Pauses()
+	if r.SharedNode != nil && r.SharedNode.IsOnlyNode {
+		r.SharedNode = nil
+	}
+	return r
+}

@@ -1,0 +1,58 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the pod agent reports of nodes and of a refresh, as values."""
+
+import enum
+from dataclasses import dataclass
+
+NO_PAUSE = "none"
+PAUSES = (NO_PAUSE, "first", "all")
+"""The values of the option ``pause-after-unit-refresh``."""
+
+
+class Phase(enum.Enum):
+    """Where a refresh stands."""
+
+    REPLACING = "replacing"
+    """Kubernetes may replace the pod."""
+    STARTING = "starting"
+    """Redis or Sentinel does not answer in the refreshed pod."""
+    COPYING = "copying"
+    """The refreshed pod lacks the data."""
+    PAUSED = "paused"
+    """The pod is replaced when the operator says so."""
+
+
+@dataclass(frozen=True)
+class Refresh:
+    """A refresh that the partition of the StatefulSet leads."""
+
+    phase: Phase
+    pod: str
+    """The pod that the phase is about."""
+    refreshed: tuple[str, ...]
+    """The pods that have the new revision, or get it when they start."""
+    pods: int
+    old_image: str = ""
+    """Empty: the refresh keeps the image."""
+
+
+@dataclass(frozen=True)
+class SharedNode:
+    """A node with a majority of the units."""
+
+    name: str
+    pods: tuple[str, ...]
+    is_only_node: bool
+    """No other node is known."""
+
+
+@dataclass(frozen=True)
+class MaintenanceView:
+    is_forbidden: bool = False
+    """Kubernetes denies access to the StatefulSet."""
+    refresh: Refresh | None = None
+    shared_node: SharedNode | None = None
+    charmhub_revision: int | None = None
+    """Of this unit's charm, during a refresh; None: it is from a file."""

@@ -1,0 +1,22 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What to say when a majority of the units share a node."""
+
+import messages
+from core.state import ClusterState
+
+
+def warning(state: ClusterState) -> str | None:
+    """Return the text for the application's status; None also if no other node is known."""
+    node = state.maintenance.shared_node
+    return None if node is None or node.is_only_node else note(state)
+
+
+def note(state: ClusterState) -> str | None:
+    """Return the text for the action ``status``."""
+    node = state.maintenance.shared_node
+    if node is None:
+        return None
+    text = messages.ONLY_NODE if node.is_only_node else messages.SHARED_NODE
+    return text.format(units=state.units(node.pods), node=node.name, app=state.app)

@@ -1,0 +1,115 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Where a refresh stands, and how to go on or back. The pod agent keeps the partition itself."""
+
+import messages
+from core.maintenance import NO_PAUSE, Phase, Refresh
+from core.state import ClusterState
+from decisions import take_over
+
+CHECK_WORKLOAD = "check-workload-container"
+CHECK_DATA = "check-compatibility"
+CHECK_OTHERS = "run-pre-refresh-checks"
+START_CHECKS = (CHECK_WORKLOAD, CHECK_DATA, CHECK_OTHERS)
+"""The parameters of ``force-refresh-start``."""
+
+
+def is_refreshed_last(state: ClusterState) -> bool:
+    """Whether this unit keeps the old revision to the end, and so can show the way back."""
+    return state.planned[:1] == (state.host,)
+
+
+def needs_trust(state: ClusterState) -> str | None:
+    if state.config.pause_after == NO_PAUSE or not state.maintenance.is_forbidden:
+        return None
+    return messages.PAUSE_NEEDS_TRUST.format(app=state.app)
+
+
+def paused(state: ClusterState) -> str | None:
+    refresh = state.maintenance.refresh
+    return status(state) if refresh and refresh.phase is Phase.PAUSED else None
+
+
+def unit_note(state: ClusterState) -> str | None:
+    return status(state) if is_refreshed_last(state) else None
+
+
+def status(state: ClusterState) -> str | None:
+    refresh = state.maintenance.refresh
+    if refresh is None:
+        return None
+    text = messages.REFRESH_PAUSED if refresh.phase is Phase.PAUSED else messages.REFRESH_WAITS
+    return text.format(
+        done=len(refresh.refreshed),
+        all=refresh.pods,
+        app=state.app,
+        reason=_awaited(state, refresh),
+        back=_way_back(state, refresh),
+    )
+
+
+def _awaited(state: ClusterState, refresh: Refresh) -> str:
+    texts = {Phase.STARTING: messages.WHY_NOT_STARTED, Phase.COPYING: messages.WHY_NOT_COPIED}
+    return texts.get(refresh.phase, messages.WHY_REPLACED).format(unit=state.unit(refresh.pod))
+
+
+def _way_back(state: ClusterState, refresh: Refresh) -> str:
+    """Return the command that goes back. Only a unit with the old revision knows it."""
+    if state.unit(state.host) in map(state.unit, refresh.refreshed):
+        return f"see the status of {state.units(state.planned[:1])}"
+    revision = state.maintenance.charmhub_revision
+    charm = "--path OLD_FILE" if revision is None else f"--revision {revision}"
+    image = f" --resource redis-image={refresh.old_image}" if refresh.old_image else ""
+    return f"juju refresh {state.app} {charm}{image}"
+
+
+# The actions
+
+
+def why_not_resume(state: ClusterState, check_health: bool) -> str | None:
+    """Return why ``resume-refresh`` fails."""
+    refresh = state.maintenance.refresh
+    if refresh is None or refresh.phase is Phase.REPLACING:
+        return _nothing_held(state)
+    if check_health and refresh.phase is not Phase.PAUSED:
+        return _failed(_awaited(state, refresh), "check-health-of-refreshed-units")
+    return None
+
+
+def why_not_force(state: ClusterState, checks: frozenset[str]) -> str | None:
+    """Return why ``force-refresh-start`` fails, with those of ``START_CHECKS`` that are on."""
+    refresh = state.maintenance.refresh
+    if checks == frozenset(START_CHECKS):
+        return messages.NOTHING_FORCED.format(checks=", ".join(START_CHECKS))
+    if refresh is None or refresh.phase is Phase.REPLACING:
+        return _nothing_held(state)
+    if len(refresh.refreshed) > 1:
+        return messages.REFRESH_STARTED
+    if CHECK_WORKLOAD in checks and refresh.phase is Phase.STARTING:
+        return _failed(_awaited(state, refresh), CHECK_WORKLOAD)
+    if CHECK_DATA in checks and refresh.phase is not Phase.PAUSED:
+        return _failed(messages.WHY_NOT_COPIED.format(unit=state.unit(refresh.pod)), CHECK_DATA)
+    if CHECK_OTHERS in checks and (reason := _why_others_are_unfit(state, refresh)):
+        return _failed(reason, CHECK_OTHERS)
+    return None
+
+
+def _why_others_are_unfit(state: ClusterState, refresh: Refresh) -> str | None:
+    primary = state.agreed_primary
+    if primary is None:
+        return messages.WHY_NO_MAJORITY
+    skipped = {state.unit(primary), *map(state.unit, refresh.refreshed)}
+    replicas = [host for host in state.planned if state.unit(host) not in skipped]
+    unfit = [h for h in replicas if take_over.verdict(state, primary, h) != take_over.Verdict.FIT]
+    return messages.WHY_NOT_ALL_FIT.format(units=state.units(unfit)) if unfit else None
+
+
+def _nothing_held(state: ClusterState) -> str:
+    if state.maintenance.is_forbidden:
+        return messages.HOLD_NEEDS_TRUST.format(app=state.app)
+    return messages.NOTHING_HELD
+
+
+def _failed(reason: str, check: str) -> str:
+    return messages.REFRESH_STAYS.format(reason=reason, check=check)

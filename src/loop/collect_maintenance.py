@@ -1,0 +1,29 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Collects what the statuses say of nodes and of a refresh."""
+
+import re
+from dataclasses import replace
+
+import constants as c
+from core.maintenance import MaintenanceView
+from core.state import ClusterState
+from decisions.refresh_hold import is_refreshed_last
+from model.hook import Hook
+
+
+def maintenance_view(hook: Hook, state: ClusterState) -> MaintenanceView:
+    """Return the pod agent's report, in the units that show it."""
+    shows = state.asked_all or is_refreshed_last(state)
+    if not shows or c.SERVICE_KEEPER not in state.pod.sentinel.running:
+        return MaintenanceView()
+    view = hook.sentinel_agent.maintenance_report()
+    return replace(view, charmhub_revision=_charmhub_revision(hook)) if view.refresh else view
+
+
+def _charmhub_revision(hook: Hook) -> int | None:
+    # No hook tool names the revision. Juju writes the charm's URL into this file.
+    file = hook.charm.charm_dir / ".juju-charm"
+    found = re.fullmatch(r"ch:.*-(\d+)", file.read_text().strip()) if file.exists() else None
+    return int(found[1]) if found else None

@@ -1,0 +1,156 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Nodes are drained and refreshes are held, while clients write."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from trials import rollouts
+
+UNITS = [f"{APP}/{number}" for number in range(3)]
+PAUSE = "pause-after-unit-refresh"
+BUDGET = f"{APP}-majority"
+WAY_BACK = f"To go back: juju refresh {APP} --path OLD_FILE"
+HELD_S = 20.0
+"""Without a hold, Kubernetes stops the next pod within a few seconds."""
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    """Three units on three nodes."""
+    found = Cluster("maintenance", tmp_path_factory.mktemp("maintenance"), nodes=3)
+    try:
+        found.form(3)
+        yield found
+    finally:
+        found.destroy()
+
+
+def budgets(cluster: Cluster) -> dict[str, int]:
+    found = cluster.model.objects("poddisruptionbudgets")
+    return {name: budget["spec"]["maxUnavailable"] for name, budget in found.items()}
+
+
+def partition(cluster: Cluster) -> int:
+    spec = cluster.model.objects("statefulsets")[APP]["spec"]
+    return spec["updateStrategy"]["rollingUpdate"]["partition"]
+
+
+def pod_ids(cluster: Cluster, *numbers: int) -> list[str | None]:
+    pods = cluster.model.objects("pods")
+    return [pods.get(f"{APP}-{n}", {}).get("metadata", {}).get("uid") for n in numbers]
+
+
+def differs(found: object, wanted: object) -> list[str]:
+    return [] if found == wanted else [f"{found}, not {wanted}"]
+
+
+def trust(cluster: Cluster) -> None:
+    cluster.model.trust(APP)
+    cluster.until(lambda: differs(budgets(cluster), {BUDGET: 1}))
+
+
+def wait_for_end_of_refresh(cluster: Cluster) -> None:
+    def unfinished() -> list[str]:
+        status = cluster.model.objects("statefulsets")[APP]["status"]
+        return differs(status["currentRevision"], status["updateRevision"])
+
+    cluster.until(unfinished)
+    cluster.settle()
+
+
+def test_two_nodes_are_drained_one_after_the_other(cluster: Cluster):
+    assert "nodes" not in cluster.model.run(UNITS[1], "status").results
+    trust(cluster)
+    fewest = len(UNITS)
+
+    with ThreadPoolExecutor() as pool:
+        drain = pool.submit(cluster.model.drain, "node-0", "node-1")
+        while not drain.done():
+            fewest = min(fewest, sum(v.sentinel is not None for v in cluster.views().values()))
+        drain.result()
+
+    assert fewest == 2
+    cluster.settle()
+    warning = (
+        f"shares the node node-2: add the constraint tags=anti-pod.app.kubernetes.io/name={APP}"
+    )
+    cluster.until(lambda: cluster.shows(APP, "active", warning))
+    cluster.model.uncordon("node-0", "node-1")
+
+
+@pytest.mark.long
+def test_a_broken_revision_takes_one_pod_and_one_refresh_goes_back(cluster: Cluster):
+    trust(cluster)
+    fill(cluster, megabytes=500)
+    kept = pod_ids(cluster, 0, 1)
+
+    with rollouts.broken(ROOT) as broken:
+        cluster.model.refresh(APP, broken)
+    cluster.until(lambda: cluster.shows(UNITS[2], "blocked", "Redis exits on every start"))
+    stands = f"Refresh, 1 of 3 pods: Redis or Sentinel has not started on {UNITS[2]}. {WAY_BACK}"
+    cluster.until(
+        lambda: (
+            cluster.shows(UNITS[0], "active", stands)
+            + cluster.shows(UNITS[1], "active", "")
+            + cluster.not_served()
+        ),
+        hold_s=HELD_S,
+    )
+    assert pod_ids(cluster, 0, 1) == kept
+    refused = cluster.model.run(UNITS[1], "resume-refresh")
+    assert refused.status == "failed"
+    assert "The refresh stays held" in refused.message
+
+    cluster.model.refresh(APP, ROOT)
+    wait_for_end_of_refresh(cluster)
+    assert cluster.ask(UNITS[2], "redis", "STRLEN filler:499") == [str(2**20)]
+    cluster.ask(cluster.primary(), "redis", *(f"UNLINK filler:{n}" for n in range(500)))
+    cluster.until(lambda: differs(partition(cluster), 0))
+
+
+@pytest.mark.long
+def test_a_refresh_pauses_until_it_is_resumed(cluster: Cluster):
+    model = cluster.model
+    model.trust(APP, trusted=False)
+    model.config(APP, {PAUSE: "first"})
+    cluster.until(lambda: cluster.shows(APP, "blocked", f"{PAUSE} needs trust"))
+    trust(cluster)
+    cluster.until(lambda: differs(partition(cluster), 2) + cluster.not_active(3))
+    held = pod_ids(cluster, 0, 1)
+
+    model.refresh(APP, ROOT)
+    cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 1 of 3 pods"), hold_s=HELD_S)
+    assert cluster.shows(UNITS[0], "active", WAY_BACK) == []
+    assert pod_ids(cluster, 0, 1) == held
+    resumed = model.run(cluster.leader(), "resume-refresh")
+    assert resumed.results["result"] == f"Kubernetes replaces the pod of {UNITS[1]}"
+    wait_for_end_of_refresh(cluster)
+
+    cluster.until(lambda: differs(partition(cluster), 2))
+    model.scale_application(APP, 2)
+    cluster.settle(2)
+    assert partition(cluster) == 1
+    model.config(APP, {PAUSE: "none"})
+    cluster.until(lambda: differs(partition(cluster), 0))
+
+
+def fill(cluster: Cluster, megabytes: int) -> None:
+    # Random bytes, which Redis cannot compress when it copies them.
+    script = (
+        "local parts = {} "
+        "for i = 1, 2^18 do parts[i] = struct.pack('I4', math.random(2^31 - 1)) end "
+        "return redis.call('SET', KEYS[1], table.concat(parts))"
+    )
+    primary = cluster.primary()
+    assert cluster.ask(primary, "redis", f'EVAL "{script}" 1 filler:0') == ["OK"]
+    for first in range(1, megabytes, 20):
+        copies = [f"COPY filler:0 filler:{n}" for n in range(first, min(first + 20, megabytes))]
+        assert set(cluster.ask(primary, "redis", *copies)) == {"1"}
+    cluster.settle()

@@ -1,0 +1,160 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the whole charm makes of the pod agent's report on nodes and refreshes."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+from ops import testing
+
+import constants as c
+from tests.unit.support import reference
+from tests.unit.support.juju import APP, Juju, host, image_of
+from workload.agent import PodAgent
+
+PAUSE = "pause-after-unit-refresh"
+CONSTRAINT = (
+    f"tags=anti-pod.app.kubernetes.io/name={APP},anti-pod.topology-key=kubernetes.io/hostname"
+)
+NO_WORKLOAD, NO_DATA = {"check-workload-container": False}, {"check-compatibility": False}
+NO_OTHERS = {"run-pre-refresh-checks": False}
+
+
+def config_dir(juju: Juju, number: int) -> Path:
+    return Path(juju.container(number, c.SENTINEL).mounts["etc"].source)
+
+
+def report(juju: Juju, **fields: Any) -> None:
+    """Have the agent of each pod report this, in its file and when it is asked."""
+    text = json.dumps({"forbidden": False, "refresh": None, "sharedNode": None, **fields})
+    for number in range(juju.size):
+        (config_dir(juju, number) / Path(c.MAINTENANCE_REPORT).name).write_text(text)
+        shows = testing.Exec([c.AGENT, "show-refresh"], stdout=text)
+        juju.set_container(number, c.SENTINEL, execs={shows, *image_of()})
+
+
+def refresh(phase: str, refreshed: tuple[int, ...] = (2,), image: str = "") -> dict[str, Any]:
+    pod = min(refreshed) - (phase in ("paused", "replacing"))
+    pods = [f"{APP}-{number}" for number in refreshed]
+    return {"phase": phase, "pod": f"{APP}-{pod}", "refreshed": pods, "pods": 3, "oldImage": image}
+
+
+@pytest.fixture
+def released(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
+    """For each pod that is released: whether that ends the pause."""
+    found: list[bool] = []
+
+    def release(_: PodAgent, ends_pause: bool) -> str:
+        found.append(ends_pause)
+        return f"{APP}-1"
+
+    monkeypatch.setattr(PodAgent, "release_pod", release)
+    return found
+
+
+def test_a_pause_names_the_commands_that_go_on_and_back(juju: Juju):
+    report(juju, refresh=refresh("paused", image="redis:7.2.16"))
+    Path(juju.context(0).charm_root, ".juju-charm").write_text("ch:amd64/redis-k8s-57\n")
+    text = (
+        f"Refresh paused, 1 of 3 pods. To go on: juju run {APP}/leader resume-refresh. "
+        f"To go back: juju refresh {APP} --revision 57 --resource redis-image=redis:7.2.16"
+    )
+    after = juju.update_status(0)
+    assert after.app_status == testing.BlockedStatus(text)
+    assert after.unit_status == testing.ActiveStatus(text)
+    assert juju.update_status(1).unit_status == testing.ActiveStatus()
+
+
+def test_a_refreshed_leader_leaves_the_way_back_to_the_lowest_unit(juju: Juju):
+    report(juju, refresh=refresh("copying"))
+    juju.leader = 2
+    stands = f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet. To go back: "
+    assert juju.update_status(2).app_status.message == f"{stands}see the status of {APP}/0"
+    shown = juju.update_status(0).unit_status.message
+    assert shown == f"{stands}juju refresh {APP} --path OLD_FILE"
+
+
+def test_only_a_pause_needs_trust(juju: Juju):
+    report(juju, forbidden=True)
+    assert juju.update_status(0).app_status == testing.ActiveStatus()
+    juju.config = {PAUSE: " First"}
+    shown = juju.run(0, lambda on, _: on.config_changed()).app_status
+    assert (shown.name, shown.message.split(":")[0]) == ("blocked", f"{PAUSE} needs trust")
+    assert json.loads((config_dir(juju, 0) / "cluster.json").read_text())["pauseAfter"] == "first"
+
+
+def test_the_pod_agent_is_told_when_trust_may_have_changed(juju: Juju):
+    signal = config_dir(juju, 1) / Path(c.TRUST_SIGNAL).name
+    juju.update_status(1)
+    assert not signal.exists()
+    juju.run(1, lambda on, _: on.config_changed())
+    assert signal.exists()
+
+
+@pytest.mark.parametrize("is_only_node", [False, True])
+def test_a_shared_node_is_a_warning_only_if_there_is_another(juju: Juju, is_only_node: bool):
+    pods = [f"{APP}-0", f"{APP}-2"]
+    report(juju, sharedNode={"name": "worker-1", "pods": pods, "isOnlyNode": is_only_node})
+    note = juju.action(1, "status")["nodes"]
+    assert "worker-1" in note and note.endswith(CONSTRAINT)
+    assert juju.update_status(0).app_status == testing.ActiveStatus("" if is_only_node else note)
+
+
+@pytest.mark.parametrize(
+    ("action", "params", "phase"),
+    [
+        ("resume-refresh", {}, "paused"),
+        ("resume-refresh", {"check-health-of-refreshed-units": False}, "starting"),
+        ("force-refresh-start", NO_DATA, "copying"),
+        ("force-refresh-start", NO_DATA | NO_WORKLOAD, "starting"),
+    ],
+)
+def test_an_action_releases_the_next_pod(
+    juju: Juju, released: list[bool], action: str, params: dict[str, bool], phase: str
+):
+    report(juju, refresh=refresh(phase))
+    results = juju.action(1, action, **params)
+    assert results == {"result": f"Kubernetes replaces the pod of {APP}/1"}
+    assert released == [action == "resume-refresh"]
+
+
+@pytest.mark.parametrize(
+    ("action", "params", "fields", "words"),
+    [
+        ("resume-refresh", {}, {}, "No refresh is held"),
+        ("resume-refresh", {}, {"refresh": refresh("replacing")}, "No refresh is held"),
+        ("resume-refresh", {}, {"forbidden": True}, "juju trust"),
+        ("resume-refresh", {}, {"refresh": refresh("copying")}, "does not have the data"),
+        ("force-refresh-start", {}, {"refresh": refresh("paused")}, "at least one"),
+        ("force-refresh-start", NO_DATA, {"refresh": refresh("starting")}, "container=false"),
+        ("force-refresh-start", NO_OTHERS, {"refresh": refresh("copying")}, "compatibility=false"),
+        ("force-refresh-start", NO_DATA, {"refresh": refresh("copying", (1, 2))}, "past its"),
+    ],
+)
+def test_an_action_says_why_it_releases_nothing(
+    juju: Juju,
+    released: list[bool],
+    action: str,
+    params: dict[str, bool],
+    fields: dict[str, Any],
+    words: str,
+):
+    report(juju, **fields)
+    with pytest.raises(testing.ActionFailed, match=words) as failure:
+        juju.action(0, action, **params)
+    assert reference.has("failed", failure.value.message)
+    assert released == []
+
+
+def test_a_forced_start_asks_for_the_other_units(juju: Juju, released: list[bool]):
+    report(juju, refresh=refresh("copying"))
+    juju.cluster.redises[host(1)].frozen = True
+    with pytest.raises(testing.ActionFailed, match=f"{APP}/1.*run-pre-refresh-checks=false"):
+        juju.action(0, "force-refresh-start", **NO_DATA)
+    juju.action(0, "force-refresh-start", **NO_DATA, **NO_OTHERS)
+    assert released == [False]
