@@ -104,9 +104,7 @@ func (k *Client) PodsOfModel(ctx context.Context) ([]Pod, error) { return items[
 
 // HasSeveralNodes returns whether the cluster has more than one node.
 func (k *Client) HasSeveralNodes(ctx context.Context) (bool, error) {
-	cluster := *k
-	cluster.url, _, _ = strings.Cut(k.url, "namespaces/")
-	nodes, err := items[struct{}](ctx, &cluster, "nodes?limit=2")
+	nodes, err := items[struct{}](ctx, k, "/api/v1/nodes?limit=2")
 	return len(nodes) > 1, err
 }
 
