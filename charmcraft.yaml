@@ -65,7 +65,8 @@ parts:
       find . -name "*.pyi" -delete -o -name py.typed -delete
       find . -path "./*.dist-info/*" "(" -name INSTALLER -o -name RECORD -o -name REQUESTED -o -name WHEEL ")" -delete
       # What nothing imports; of cffi, cryptography needs the compiled part alone.
-      rm -rf cffi pycparser websocket/tests
+      rm -rf cffi pycparser websocket/tests _yaml markupsafe/_speedups.c
+      rm -rf ops/lib ops/testing.py ops/_private/harness.py cryptography/fernet.py cryptography/hazmat/primitives/twofactor
       cd ..
       # The charm's own source stays, for tracebacks and for who edits it in a pod. That of packages goes.
       python3 -m compileall -q --invalidation-mode checked-hash src
