@@ -5,10 +5,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from pathlib import Path
+
 import pytest
 
 from lab import LabError
-from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
+from trials import object_store
 from trials.cluster import ClusterError
 
 PASSWORD = "a-long-password"
@@ -54,3 +58,28 @@ def test_a_user_is_on_every_unit_outlives_a_pod_and_can_be_changed_and_removed(p
     model.config(APP, {"users": None})
     pair.until(lambda: listing(pair))
     pair.settle()
+
+
+@pytest.mark.long
+def test_a_user_outlives_a_refresh_and_the_restore_of_a_backup_from_before_it(
+    make_cluster: Callable[..., Cluster], tmp_path: Path
+):
+    cluster = make_cluster(2)
+    model = cluster.model
+    with object_store.related(model, APP, tmp_path):
+        model.wait_idle(60, hold_s=1.0)
+        cluster.ask(cluster.primary(), "redis", "SET a:colour blue")
+        backup = model.run(cluster.leader(), "create-backup").results["backup-id"]
+        secret = model.add_secret({"acl": f"user reports on >{PASSWORD} ~a:* +@read"})
+        model.grant_secret(secret, APP)
+        model.config(APP, {"users": secret})
+        cluster.ask(cluster.primary(), "redis", "SET a:colour red")
+        cluster.until(lambda: differing(cluster, "GET a:colour", "red"))
+
+        model.refresh(APP, ROOT)
+        cluster.settle()
+        assert differing(cluster, "GET a:colour", "red") == []
+
+        assert model.run(cluster.leader(), "restore", {"backup-id": backup}).status == "completed"
+        cluster.until(lambda: differing(cluster, "GET a:colour", "blue"))
+        assert differing(cluster, "SET a:colour green", "NOPERM") == []
