@@ -19,7 +19,7 @@ from trials.writers import named
 
 @pytest.mark.long
 @pytest.mark.parametrize("families", ["ipv6,ipv4", "ipv4,ipv6", "ipv6"])
-def test_failover_service_and_restore_work(
+def test_the_service_follows_a_failover(
     make_cluster: Callable[..., Cluster], tmp_path: Path, families: str
 ):
     cluster = make_cluster(3, ip_families=families, reuse_addresses=True)
@@ -34,6 +34,13 @@ def test_failover_service_and_restore_work(
         )
     finally:
         writer.stop()
+
+
+# The lab's object store has only an IPv4 address.
+@pytest.mark.long
+@pytest.mark.parametrize("families", ["ipv6,ipv4", "ipv4,ipv6"])
+def test_a_backup_is_restored(make_cluster: Callable[..., Cluster], tmp_path: Path, families: str):
+    cluster = make_cluster(3, ip_families=families)
     with object_store.related(cluster.model, APP, tmp_path):
         cluster.model.wait_idle(60, hold_s=1.0)
         leader = cluster.leader()
