@@ -67,6 +67,8 @@ parts:
       # What nothing imports; of cffi, cryptography needs the compiled part alone.
       rm -rf cffi pycparser websocket/tests _yaml markupsafe/_speedups.c
       rm -rf ops/lib ops/testing.py ops/_private/harness.py cryptography/fernet.py cryptography/hazmat/primitives/twofactor
+      # Its Python goes into the archive below, and looks for its machine code in the folder of the same name beside it.
+      sed -i '$a __path__.append(__path__[0].replace("packages.zip/", ""))' cryptography/hazmat/bindings/__init__.py
       cd ..
       # The charm's own source stays, for tracebacks and for who edits it in a pod. That of packages goes.
       python3 -m compileall -q --invalidation-mode checked-hash src
@@ -78,8 +80,10 @@ parts:
       mv ops_tracing* opentelemetry_sdk-* opentelemetry_semantic_conventions-* tracing
       mv opentelemetry/_logs opentelemetry/metrics opentelemetry/sdk opentelemetry/semconv tracing/opentelemetry
       # Not ops, by whose folder charmcraft knows the framework.
-      mv ./*.dist-info annotated_types charmlibs cronsim jinja2 object_storage opentelemetry pydantic redis tenacity \
-        typing_extensions.pyc typing_inspection websocket packages
+      mv ./*.dist-info annotated_types charmlibs cronsim cryptography jinja2 object_storage opentelemetry pydantic redis \
+        tenacity typing_extensions.pyc typing_inspection websocket packages
+      mkdir -p cryptography/hazmat/bindings
+      mv packages/cryptography/hazmat/bindings/*.so cryptography/hazmat/bindings
       python3 - <<'END'
       import pathlib, shutil, zipfile
       for folder in map(pathlib.Path, ("packages", "tracing")):

@@ -48,6 +48,14 @@ for name in sys.argv[1:]:
         print(name)
 """
 """Prints the names of the modules that cannot be the first to be imported."""
+_CERTIFIES = """
+from datetime import timedelta
+from charmlibs.interfaces import tls_certificates as tls
+key, days = tls.PrivateKey.generate(), timedelta(days=1)
+names = tls.CertificateRequestAttributes(common_name="redis")
+authority = tls.Certificate.generate_self_signed_ca(names, key, days)
+print(names.generate_csr(key).sign(authority, key, days).matches_private_key(key))
+"""
 
 
 @pytest.fixture(scope="module")
@@ -160,6 +168,12 @@ def test_the_pod_agent_is_one_static_program(packed: Packed):
 def test_every_module_is_imported_on_the_base_by_itself(packed: Packed):
     done = packed.run("python3", "-c", _EACH, *MODULES, PYTHONPATH=PATH)
     assert (done.returncode, done.stdout) == (0, ""), done.stderr
+
+
+def test_certificates_are_made_and_read_by_the_packed_cryptography(packed: Packed):
+    """Its Python is in the archive, and its machine code beside it."""
+    done = packed.run("python3", "-c", _CERTIFIES, PYTHONPATH=PATH)
+    assert (done.stdout, done.stderr) == ("True\n", "")
 
 
 def test_dispatch_starts_the_charm(packed: Packed):
