@@ -24,7 +24,7 @@ from tests.fakes import Cluster
 from tests.functional.helpers.addresses import OUTSIDER, UNUSED_HOST
 from tests.functional.helpers.charm_options import DEFAULTS
 from tests.functional.helpers.pod_agent import claim
-from tests.functional.helpers.real_cluster import CREDENTIALS, RealCluster, patiently
+from tests.functional.helpers.real_cluster import CREDENTIALS, PATIENCE_S, RealCluster, patiently
 from workload.redis_node import RedisNode, ask_all, connect
 
 AnyCluster = Cluster | RealCluster
@@ -234,11 +234,12 @@ def test_error_reply_of_a_node_is_kept(real_cluster: RealCluster):
 
 def test_a_redis_that_runs_a_script_says_so(real_cluster: RealCluster):
     host = real_cluster.replicas[0]
-    node = real_cluster.nodes[host].client(timeout_s=0.5)
+    node = real_cluster.nodes[host].client()
     node.config_set("busy-reply-threshold", 50)
     try:
-        with pytest.raises(redis.TimeoutError):
-            node.eval("while true do end", 0)
+        script = real_cluster.nodes[host].client().connection_pool.get_connection()
+        script.send_command("EVAL", "while true do end", 0)
+        patiently(lambda: is_busy(node), "the script runs")
         with pytest.raises(RefusedError) as busy:
             real_cluster.redis(host).view()
         assert busy.value.refusal is ErrorKind.OTHER
@@ -395,7 +396,8 @@ def test_a_dead_primary_is_replaced_and_comes_back_as_a_replica(cluster: AnyClus
     old = cluster.primary
     cluster.write(old, "before-the-crash")
     cluster.eventually(
-        lambda: "before-the-crash" in cluster.keys(cluster.hosts[1]), "it is replicated"
+        lambda: all("before-the-crash" in cluster.keys(h) for h in cluster.hosts),
+        "it is replicated",
     )
     cluster.kill(old, "redis")
     cluster.eventually(lambda: old not in cluster.named, "all Sentinels name another")
@@ -418,7 +420,7 @@ def test_a_departed_node_is_remembered_until_it_is_forgotten(cluster: AnyCluster
     with pytest.raises(UnreachableError):
         cluster.redis(OUTSIDER).view()
     assert knows_it()
-    watcher.reset(replicas=2, others=2, budget_s=10.0)
+    watcher.reset(replicas=2, others=2, budget_s=PATIENCE_S)
     view = watcher.view()
     assert view.others == set(cluster.hosts) - {cluster.primary}
     assert {r.host for r in view.replicas} == set(cluster.replicas)
@@ -460,7 +462,8 @@ def test_cluster_settles_after_a_handover(cluster: AnyCluster):
 
 
 def is_writable(cluster: AnyCluster, host: str) -> bool:
-    cluster.write(host, "is-writable")
+    write = cluster.write_at_once if isinstance(cluster, RealCluster) else cluster.write
+    write(host, "is-writable")
     return True
 
 

@@ -20,6 +20,7 @@ from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
 
 COPY = "copy.rdb"
 PART_BYTES = 4_000_000
+SYNC_DELAY = "repl-diskless-sync-delay"
 
 
 def copy(node: Node) -> tuple[int, str]:
@@ -147,8 +148,10 @@ def test_only_one_dump_runs_at_a_time(real_cluster: RealCluster):
         "all have it",
     )
     slow = [real_cluster.nodes[host].client() for host in real_cluster.replicas]
+    usual = slow[0].config_get(SYNC_DELAY)[SYNC_DELAY]
+    # The first one lasts until the others have been tried, however long they take.
     for client in slow:
-        client.config_set("rdb-key-save-delay", 500)
+        client.config_set(SYNC_DELAY, 3600)
     process = node.spawn("sh", "-c", f"{c.AGENT} dump >/dev/null", log="slow")
     try:
         patiently(lambda: any("slave0" in each.info("replication") for each in slow), "it begins")
@@ -156,7 +159,7 @@ def test_only_one_dump_runs_at_a_time(real_cluster: RealCluster):
             assert copy(each) == (1, "another backup is in progress\n")
     finally:
         for client in slow:
-            client.config_set("rdb-key-save-delay", 0)
+            client.config_set(SYNC_DELAY, usual)
     assert process.wait(timeout=60) == 0, node.log("slow")
     found(node)
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 import signal
 import subprocess
@@ -109,7 +108,7 @@ def test_aborted_handover_lowers_the_write_guard_again(real_cluster: RealCluster
     assert f"CONFIG SET min-replicas-to-write {c.START_GUARD}" in proxy.words(node.host)
     assert "NOGOODSLAVE No suitable replica" in node.log("hand-over").splitlines()[-1]
     assert asks_for(node) == guard
-    real_cluster.write(node.host, "taken at once")
+    real_cluster.write_at_once(node.host, "taken at once")
     # Each of them has the data, and this node may go.
     assert {real_cluster.redis(host).view().priority for host in real_cluster.replicas} == {
         c.ELIGIBLE
@@ -332,15 +331,18 @@ def test_a_primary_that_refuses_writes_does_not_delay_its_stop(real_cluster: Rea
 def test_no_handover_to_a_replica_whose_pod_begins_to_stop_meanwhile(real_cluster: RealCluster):
     source = real_cluster.nodes[real_cluster.primary]
     target, other = (real_cluster.nodes[host] for host in real_cluster.replicas)
-    with target.client() as client, client.pubsub() as stopping:
-        process = source.spawn(c.AGENT, "hand-over", source.host, target.host, log="stopping")
-        patiently(lambda: other.redis.view().priority == c.NOT_ELIGIBLE, "the target is chosen")
-        os.kill(process.pid, signal.SIGSTOP)
-        stopping.subscribe(c.STAY_CHANNEL)
-        assert stopping.get_message(timeout=PATIENCE_S)
-        os.kill(process.pid, signal.SIGCONT)
-        assert process.wait(timeout=PATIENCE_S) == 1
-    assert f"the pod of {target.host} is stopping" in source.log("stopping")
+    stopping = target.client().pubsub()
+
+    def stops_once_chosen(command: Command) -> None:
+        is_chosen = (command.host, command.words) == (other.host, "CONFIG SET replica-priority 0")
+        if is_chosen and not stopping.subscribed:
+            stopping.subscribe(c.STAY_CHANNEL)
+            assert stopping.get_message(timeout=PATIENCE_S)
+
+    with stopping, proxy_for(source, real_cluster.hosts, stops_once_chosen):
+        source.set(answer=PATIENCE_S)
+        assert hand_over(source, target.host) == 1
+    assert f"the pod of {target.host} is stopping" in source.log("hand-over")
     assert real_cluster.primary == source.host
 
 
@@ -437,7 +439,7 @@ def test_target_with_an_unknown_offset_does_not_count_as_caught_up(real_cluster:
     assert "did not catch up" in node.log("hand-over")
     assert ASKED not in node.log("hand-over")
     assert node.redis.view().is_primary
-    real_cluster.write(node.host, "taken at once")
+    real_cluster.write_at_once(node.host, "taken at once")
 
 
 @pytest.mark.long

@@ -28,9 +28,13 @@ def injected(pid: int, calls: str, effect: str, *options: str) -> Iterator[None]
     """Have strace change how some system calls of a process end."""
     argv = ["strace", "-f", "-q", "-o", "/dev/null", "-p", str(pid), "-e", f"trace={calls}"]
     tracer = subprocess.Popen([*argv, "-e", f"inject={calls}:{effect}", *options])
-    status = Path(f"/proc/{pid}/status")
+
+    def has_all_threads() -> bool:
+        threads = Path(f"/proc/{pid}/task").glob("*/status")
+        return all(f"TracerPid:\t{tracer.pid}\n" in each.read_text() for each in threads)
+
     try:
-        patiently(lambda: f"TracerPid:\t{tracer.pid}\n" in status.read_text(), "strace is there")
+        patiently(has_all_threads, "strace is there")
         yield
     finally:
         # Asked to end, strace waits for each thread by itself, and for good if one was killed.

@@ -9,7 +9,14 @@ import os
 import signal
 
 import constants as c
-from tests.functional.helpers.pod_agent import Apart, forget_log, persist, says, start_alone
+from tests.functional.helpers.pod_agent import (
+    Apart,
+    forget_log,
+    persist,
+    says,
+    serves,
+    start_alone,
+)
 from tests.functional.helpers.real_cluster import Node, patiently
 
 
@@ -70,7 +77,7 @@ def test_stale_files_are_not_loaded_after_running_without_persistence(make_clust
     cluster.write(node.host, "without")
     begin_again(node)
     says(node, "alone, and without persistence")
-    patiently(lambda: node.redis.view().is_primary, "it serves")
+    patiently(lambda: serves(node), "it serves")
     assert cluster.keys(node.host) == set()
     cluster.write(node.host, "first")
     persist(cluster, "fast")

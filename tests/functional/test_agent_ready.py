@@ -45,7 +45,7 @@ def test_a_redis_that_is_down_or_loads_is_not_ready(real_cluster: RealCluster):
     real_cluster.nodes[real_cluster.primary].client().eval(
         "for n = 1, 2000 do redis.call('SET', 'filler:' .. n, n) end", 0
     )
-    real_cluster.settle()
+    patiently(lambda: "filler:2000" in real_cluster.keys(node.host), "it is replicated")
     node.kill("redis")
     assert not is_ready(node)
     text = filled.read_text()

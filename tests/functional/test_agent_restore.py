@@ -19,7 +19,7 @@ import constants as c
 from errors import ErrorKind, RefusedError
 from tests.functional.helpers.pod_agent import KEYS, Apart, fill, start_alone
 from tests.functional.helpers.proxy import proxy_for
-from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import PATIENCE_S, Node, RealCluster, patiently
 from tests.functional.helpers.restore import (
     BACKUP,
     KEY,
@@ -81,6 +81,7 @@ def test_primary_serves_the_restored_data_to_its_existing_clients(real_cluster, 
     before = [(each.client_id(), each.acl_list()) for each in clients]
     with client.pubsub() as subscriber, ThreadPoolExecutor() as pool:
         subscriber.subscribe("news")
+        assert subscriber.get_message(timeout=PATIENCE_S)
         written = pool.submit(write_until_restored, primary.client())
         assert restored(node) == (0, "")
         assert client.publish("news", "restored") == 1
@@ -112,7 +113,7 @@ def test_a_restore_listens_on_each_address_of_its_pod(
     through = ["sh", "-c", f'ip link set lo up && {network} exec "$@"', "sh"]
     process = node.spawn("bash", "-c", script, log="restore", through=through)
     try:
-        assert process.wait(timeout=30) == 0, node.log("restore")
+        assert process.wait(timeout=PATIENCE_S) == 0, node.log("restore")
     finally:
         os.killpg(process.pid, signal.SIGKILL)
 

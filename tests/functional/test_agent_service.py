@@ -25,7 +25,13 @@ from lab.kubernetes.objects import NAME_LABEL, Objects
 from lab.kubernetes.webhook import Webhook
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.pod_agent import NOTICE
-from tests.functional.helpers.real_cluster import ACCESS, PATIENCE_S, Node, patiently
+from tests.functional.helpers.real_cluster import (
+    ACCESS,
+    PATIENCE_S,
+    Node,
+    patiently,
+    until_it_listens,
+)
 from workload import agent_reports
 from workload.redis_node import connect
 
@@ -85,6 +91,7 @@ class Server:
         """Start a Sentinel that names the first pod, and the agent's loop."""
         self.node.write_sentinel_conf(HOSTS[0])
         self._spawn("redis-server", c.SENTINEL_CONF, "--sentinel", log="sentinel")
+        until_it_listens(ADDRESSES[HOSTS[0]], c.SENTINEL_PORT)
         env = f"KUBERNETES_SERVICE_HOST={ADDRESS} KUBERNETES_SERVICE_PORT={self.api.port}"
         self._spawn("env", *env.split(), c.AGENT, "keep-service", log="service")
 
@@ -224,19 +231,24 @@ def test_services_are_made_with_trust(server: Server):
 
 
 def test_only_the_service_of_the_replicas_waits_for_ready_pods(server: Server):
+    flag = "publishNotReadyAddresses"
+    wanted = {APP: True, f"{APP}-primary": True, f"{APP}-replicas": False}
+
+    def flags() -> dict[str, bool]:
+        services = dict(server.objects.of_kind("services"))
+        return {name: each["spec"].get(flag, False) for name, each in services.items()}
+
     server.trusted = True
     # The second time they are there, as an earlier revision has left them.
     for _ in range(2):
         server.node.inside(c.SERVICE_REPORT).unlink(missing_ok=True)
         server.start()
         server.until_it_leads_to(0)
-        patiently(lambda: len(server.objects.of_kind("services")) == 3, "there are two more")
+        patiently(lambda: flags() == wanted, "all three are as wanted")
         server.stop()
-        services = server.objects.of_kind("services")
-        flags = {
-            n: each["spec"].pop("publishNotReadyAddresses", False) for n, each in services.items()
-        }
-        assert flags == {APP: True, f"{APP}-primary": True, f"{APP}-replicas": False}
+        assert flags() == wanted
+        for each in server.objects.of_kind("services").values():
+            each["spec"].pop(flag, None)
 
 
 def test_a_refusal_is_logged_once_and_tried_until_it_ends(server: Server):
@@ -296,7 +308,7 @@ def test_load_balancers_are_made_reported_changed_and_deleted(server: Server):
     server.give_address(REPLICAS, hostname="lb.example.com")
     found = server.until_external(lambda report: not report.pending)
     assert (found.primary, found.replicas) == (("[2001:db8::1]:6379",), ("lb.example.com:6379",))
-    assert NOTICE in server.node.notices
+    patiently(lambda: NOTICE in server.node.notices, "the charm is told")
 
     live = server.objects.of_kind("services")[PRIMARY]
     live["metadata"]["annotations"]["cloud.example.com/id"] = "7"

@@ -19,6 +19,7 @@ from tests.functional.helpers.pod_agent import (
     forget_log,
     left_alone,
     says,
+    serves,
     started_as,
 )
 from tests.functional.helpers.proxy import Command, proxy_for
@@ -158,6 +159,7 @@ def test_rdb_file_without_an_aof_counts_as_data(make_cluster: Apart, size: int):
     for each in cluster.nodes.values():
         each.start_redis()
     patiently(lambda: node.redis.view().connected_replicas == size - 1, "all are there")
+    patiently(lambda: serves(node), "it takes writes")
     cluster.write(node.host, "restored")
     node.client().save()
     snapshot = node.inside(f"{c.STORAGE_DIR}/dump.rdb").read_bytes()
@@ -256,7 +258,8 @@ def test_a_named_but_empty_node_has_a_peer_promoted_and_follows_it(real_cluster:
     node = left_alone(real_cluster)
     real_cluster.write(node.host, "precious")
     patiently(
-        lambda: "precious" in real_cluster.keys(real_cluster.replicas[0]), "it is replicated"
+        lambda: all("precious" in real_cluster.keys(h) for h in real_cluster.replicas),
+        "it is replicated",
     )
     node.kill("redis")
     node.wipe()

@@ -22,9 +22,8 @@ def test_notice_requested_for_this_pod_is_sent_when_it_is_healthy(real_cluster: 
         notices = len(node.notices)
 
         def took_s(units: int) -> float:
-            began_s = time.monotonic()
+            began_s, before = time.monotonic(), len(node.notices)
             assert node.run(c.AGENT, "wake-later", "here", str(units)) == 0
-            before = len(node.notices)
             patiently(lambda: len(node.notices) > before, "the charm is told")
             return time.monotonic() - began_s
 

@@ -122,7 +122,7 @@ def test_commands_of_existing_clients_work(real_cluster: RealCluster, user: str)
     assert message["data"] == "x"
     listener.close()
     client.execute_command("SELECT", 5)
-    assert client.execute_command("WAIT", 2, 1000) == 2
+    assert client.execute_command("WAIT", 2, 60_000) == 2
     client.set("b", 1)
     assert list(client.scan_iter("b*")) == ["b"]
     assert client.info("replication")["role"] == "master"

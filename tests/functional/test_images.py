@@ -44,9 +44,11 @@ def name(request: pytest.FixtureRequest) -> Iterator[str]:
     command += ["chroot", str(root), program, "--bind", HOST, "--save", ""]
     command += ["--user", c.OPERATOR_USER, "on", ">pw", "~*", "&*", "+@all"]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
-        patiently(lambda: NODE.view().is_primary, "it answers")
-        yield request.param
-        process.terminate()
+        try:
+            patiently(lambda: NODE.view().is_primary, "it answers")
+            yield request.param
+        finally:
+            process.terminate()
 
 
 def test_juju_is_told_which_server_it_is(name: str):
@@ -96,9 +98,11 @@ def test_a_client_may_do_the_same_on_the_sentinel_of_each_image(name: str):
         assert process.stdin is not None
         process.stdin.write(conf)
         process.stdin.close()
-        patiently(lambda: may(c.SENTINEL, "relation-1", "PING"), "it answers")
-        allowed, denied = commands.SENTINEL_ALLOWED, commands.SENTINEL_DENIED
-        wrong = [each for each in allowed if not may(c.SENTINEL, "relation-1", each)]
-        wrong += [each for each in denied if may(c.SENTINEL, "relation-1", each)]
-        process.terminate()
+        try:
+            patiently(lambda: may(c.SENTINEL, "relation-1", "PING"), "it answers")
+            allowed, denied = commands.SENTINEL_ALLOWED, commands.SENTINEL_DENIED
+            wrong = [each for each in allowed if not may(c.SENTINEL, "relation-1", each)]
+            wrong += [each for each in denied if may(c.SENTINEL, "relation-1", each)]
+        finally:
+            process.terminate()
     assert wrong == []

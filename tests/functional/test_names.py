@@ -191,8 +191,8 @@ def test_removed_name_gets_an_unreachable_address_after_some_seconds(keeper: Kee
     keeper.change(one=["10.1.0.11"], two=["10.1.0.12"])
     keeper.start()
     keeper.until(one="10.1.0.11", two="10.1.0.12")
-    keeper.change(one=None)
     begun_s = time.monotonic()
+    keeper.change(one=None)
     keeper.until(one=NOWHERE[ONE], two="10.1.0.12")
     # It is asked for once a second, the first time at any moment of it.
     assert time.monotonic() - begun_s >= DENIALS - 1

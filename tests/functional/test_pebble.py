@@ -23,6 +23,7 @@ from tests.functional.helpers.container import (
     Container,
     container,
 )
+from tests.functional.helpers.pod_agent import has_reader
 from tests.functional.helpers.real_cluster import patiently
 from tests.unit.support.states import CREDENTIALS, H0, at_rest
 from workload import pod_files
@@ -132,7 +133,7 @@ def test_only_the_services_for_hosts_labels_and_notices_run_as_root(written: Con
 def test_redis_user_sends_notices_through_root(written: Container):
     written.as_root("mkdir -p /charm/bin; ln -sf /charm/pebble /charm/bin/pebble")
     written.ops.start(c.WAKE_SERVICE)
-    patiently(lambda: (written.path(c.CONFIG_DIR) / "requests").is_fifo(), "the service runs")
+    patiently(lambda: has_reader(written.path(c.CONFIG_DIR) / "requests"), "the service listens")
     written.as_user(f"{c.AGENT} +reboot ''")
     # Without asking for those of all users, as Juju did for long.
     patiently(

@@ -18,11 +18,12 @@ import pytest
 import constants as c
 from core.access import Access, Mode, Transport
 from errors import UnreachableError
+from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.real_cluster import ROOT, patiently
 from trials.authority import Authority, Issued
 from workload.redis_node import RedisNode, connect
 
-HOST = "127.0.0.14"
+HOST = f"{BLOCK}.16"
 
 
 @pytest.fixture(scope="module")
@@ -62,10 +63,10 @@ def tls_redis(authority: Authority, tmp_path_factory: pytest.TempPathFactory) ->
         yield
 
 
-def node(authorities: str, names_hosts: bool = False) -> RedisNode:
+def node(authorities: str, names_hosts: bool = False, host: str = HOST) -> RedisNode:
     """Return the node, spoken to with trust in these authorities."""
     transport = Transport(Mode.TLS, authorities, names_hosts)
-    return RedisNode(HOST, Access("redis-k8s", "pw", transport=transport))
+    return RedisNode(host, Access("redis-k8s", "pw", transport=transport))
 
 
 def test_only_the_authorities_of_the_application_are_trusted(
@@ -82,7 +83,8 @@ def test_only_the_authorities_of_the_application_are_trusted(
     charm.write_text(
         f"#!{sys.executable}\nimport sys\nsys.path += {sys.path}\n"
         "from tests.functional.test_tls_trust import Authority, node\n"
-        "node(Authority('another').pem).view()\n"
+        # Another process has another block of addresses.
+        f"node(Authority('another').pem, host={HOST!r}).view()\n"
     )
     charm.chmod(0o755)
     env = {**os.environ, "SSL_CERT_FILE": str(system)}

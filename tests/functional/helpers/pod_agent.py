@@ -12,6 +12,7 @@ import signal
 import subprocess
 from collections.abc import Callable, Iterator
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import constants as c
@@ -54,7 +55,7 @@ def start_alone(cluster: RealCluster, tools: str = "") -> Node:
     cluster.start_sentinels()
     node.inside(c.EMPTY_PRIMARY_PERMIT).touch()
     node.start_redis(tools)
-    patiently(lambda: node.redis.view().is_primary, "it is primary")
+    patiently(lambda: serves(node), "it takes writes")
     return node
 
 
@@ -81,20 +82,21 @@ def claim(node: Node) -> Iterator[None]:
         yield
 
 
+def has_reader(pipe: Path) -> bool:
+    """Whether somebody has opened a named pipe, which is later than it exists."""
+    try:
+        os.close(os.open(pipe, os.O_WRONLY | os.O_NONBLOCK))
+    except OSError:
+        return False
+    return True
+
+
 @contextlib.contextmanager
 def waking(node: Node) -> Iterator[subprocess.Popen[bytes]]:
     """Run the service that sends the charm notices."""
-
-    def listens() -> bool:
-        try:
-            os.close(os.open(node.inside(f"{c.CONFIG_DIR}/requests"), os.O_WRONLY | os.O_NONBLOCK))
-        except OSError:
-            return False
-        return True
-
     process = node.spawn(c.AGENT, "wake-charm", log="wake")
     try:
-        patiently(listens, "it listens")
+        patiently(lambda: has_reader(node.inside(f"{c.CONFIG_DIR}/requests")), "it listens")
         yield process
     finally:
         os.killpg(process.pid, signal.SIGKILL)
@@ -110,6 +112,12 @@ def answers(node: Node) -> bool:
         return is_up(node)
     except Exception:
         return False
+
+
+def serves(node: Node) -> bool:
+    """Whether its Redis is a primary that takes writes."""
+    view = node.redis.view(["min-replicas-to-write"])
+    return view.is_primary and not view.refuses_writes
 
 
 def asks_for(node: Node) -> int:

@@ -16,6 +16,7 @@ import json
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import threading
 import time
@@ -95,6 +96,14 @@ def patiently(condition: Callable[[], bool], what: str, within_s: float = PATIEN
         if time.monotonic() > deadline:
             raise AssertionError(f"not within {within_s} s: {what} ({error})") from error
         time.sleep(0.05)
+
+
+def until_it_listens(address: str, port: int) -> None:
+    def listens() -> bool:
+        with socket.socket() as probe:
+            return probe.connect_ex((address, port)) == 0
+
+    patiently(listens, f"{address}:{port} takes connections")
 
 
 def _is_dead(process: Path) -> bool:
@@ -220,8 +229,9 @@ class Node:
         self._start("redis", c.AGENT, "run-redis", tools=tools)
 
     def start_sentinel(self, *argv: str) -> None:
-        """Start Sentinel, by default from its file as it is."""
+        """Start Sentinel, by default from its file as it is; return when it can be asked."""
         self._start("sentinel", *(argv or ("redis-server", c.SENTINEL_CONF, "--sentinel")))
+        until_it_listens(self.host, c.SENTINEL_PORT)
 
     def _start(self, name: str, *argv: str, tools: str = "") -> None:
         if not self.runs(name):
@@ -459,6 +469,10 @@ class RealCluster:
 
     def write(self, host: str, key: str) -> None:
         """Write a key; raises redis.RedisError when the node does not take it."""
+        self.nodes[host].client().set(key, "1")
+
+    def write_at_once(self, host: str, key: str) -> None:
+        """Write a key; a pause that a handover has left behind fails it, and is not sat out."""
         self.nodes[host].client(timeout_s=0.5).set(key, "1")
 
     def eventually(self, condition: Callable[[], bool], what: str) -> None:
