@@ -228,11 +228,15 @@ def _xml_character(found: re.Match[str]) -> str:
 
 def _split(blocks: Iterable[bytes], part_bytes: int) -> Iterator[bytes]:
     """Yield parts of one size, as some stores demand, and last the shorter rest."""
-    buffer = bytearray()
-    for block in blocks:
-        buffer += block
-        while len(buffer) >= part_bytes:
-            yield bytes(buffer[:part_bytes])
-            del buffer[:part_bytes]
-    if buffer:
-        yield bytes(buffer)
+    # Views, so that each byte is copied once.
+    pieces: list[memoryview] = []
+    missing_bytes = part_bytes
+    for block in map(memoryview, blocks):
+        while len(block) >= missing_bytes:
+            part = b"".join([*pieces, block[:missing_bytes]])
+            pieces, block, missing_bytes = [], block[missing_bytes:], part_bytes
+            yield part
+        pieces.append(block)
+        missing_bytes -= len(block)
+    if rest := b"".join(pieces):
+        yield rest
