@@ -1,10 +1,16 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A gigabyte is saved and restored while clients write: ``make backups``."""
+"""A gigabyte is saved and restored while clients write: ``make backups``.
+
+Each is compared with what Redis does alone: ``redis-cli --rdb`` from the same replica, and a start
+from the file that this has written. ``BACKUP_MB`` gives another size.
+"""
 
 from __future__ import annotations
 
+import json
+import os
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -14,22 +20,24 @@ from pathlib import Path
 
 import pytest
 
+import constants as c
 from tests.lab.helpers.backups import done, listed, lost_of_backup
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from trials import object_store
 from trials.authority import Authority
-from trials.clients import checker
+from trials.clients import checker, wire
 from trials.filling import VALUE_BYTES, fill_mb
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
 
-SIZE_MB = 1000
+SIZE_MB = int(os.environ.get("BACKUP_MB", "1000"))
 MEMORY_MB = 200
 """What the container with the charm may take at most."""
 GAP_S = 0.2
 """The longest time without a write while a backup is made, on a machine that does nothing else."""
 LIMIT_S = 600.0
-ASK_EVERY_S = 3.0
+ASK_EVERY_S = 1.0
+PLAIN_FILE = "plain.rdb"
 AT_ONCE = 1000
 DIGEST = (
     "local all = {} for n = ARGV[1], ARGV[2] do "
@@ -64,21 +72,67 @@ class Figures:
     gap_s: float = 0.0
     memory_mb: float = 0.0
 
+    def __str__(self) -> str:
+        return f"gap {self.gap_s:.2f} s, memory {self.memory_mb:.0f} MB"
+
 
 def digests(cluster: Cluster, unit: str) -> list[str]:
     """Return a digest for each thousand of the keys that fill the application."""
     last = SIZE_MB * 1_000_000 // VALUE_BYTES
     firsts = range(1, last + 1, AT_ONCE)
     return cluster.ask(
-        unit, "redis", *(f'EVAL "{DIGEST}" 0 {n} {n + AT_ONCE - 1}' for n in firsts)
+        unit, "redis", *(f'EVAL "{DIGEST}" 0 {n} {min(n + AT_ONCE - 1, last)}' for n in firsts)
     )
 
 
-def not_listed(cluster: Cluster, backup: str) -> list[str]:
-    """Return that a backup is not listed; rarely, since each question costs a hook."""
-    time.sleep(ASK_EVERY_S)
-    found = listed(cluster)
-    return [] if backup in found else [f"{backup} is not listed: {found}"]
+def seconds_of(cluster: Cluster, unit: str, script: str, stdin: str = "") -> float:
+    """Return how long a shell script takes in the container with Redis."""
+    timed = f"set -e; date +%s.%N; {{ {script}\n}} >&2; date +%s.%N"
+    ran = cluster.model.exec(unit, "redis", ["sh", "-c", timed], stdin, LIMIT_S)
+    assert ran.returncode == 0, ran.stderr
+    began_s, ended_s = map(float, ran.stdout.split())
+    return ended_s - began_s
+
+
+def plain_copy_s(cluster: Cluster, unit: str) -> float:
+    """Have ``redis-cli`` copy the Redis of a unit to its volume."""
+    script = f"""
+        read -r REDISCLI_AUTH; export REDISCLI_AUTH
+        {wire.CLI} --user {cluster.access.redis_user} --rdb {c.STORAGE_DIR}/{PLAIN_FILE}
+    """
+    return seconds_of(cluster, unit, script, stdin=cluster.password("redis") + "\n")
+
+
+def plain_start_s(cluster: Cluster, unit: str) -> float:
+    """Start a Redis with the default settings from that copy, until it takes commands."""
+    script = f"""
+        mkfifo /tmp/plain.log
+        redis-server --port 0 --unixsocket /tmp/plain.socket --save '' \\
+            --dir {c.STORAGE_DIR} --dbfilename {PLAIN_FILE} >/tmp/plain.log &
+        grep -m 1 'DB loaded from disk' /tmp/plain.log
+        kill -KILL $!
+    """
+    seconds = seconds_of(cluster, unit, script)
+    cluster.model.exec(unit, "redis", ["rm", f"{c.STORAGE_DIR}/{PLAIN_FILE}"])
+    return seconds
+
+
+def backup_end_s(cluster: Cluster, unit: str) -> float:
+    """Wait for the backup of a unit; return when it ended, by the clock of the day.
+
+    Its own report says so: ``list-backups`` would cost a hook each time, and be late.
+    """
+    path = f"/var/lib/juju/agents/unit-{unit.replace('/', '-')}/charm/job/backup.json"
+
+    def report() -> dict:
+        return json.loads(cluster.model.exec(unit, "charm", ["cat", path]).stdout)
+
+    def runs() -> list[str]:
+        time.sleep(ASK_EVERY_S)
+        return [] if report()["ended_s"] else ["the backup runs"]
+
+    cluster.until(runs, LIMIT_S)
+    return report()["ended_s"]
 
 
 @contextmanager
@@ -97,7 +151,6 @@ def measured(cluster: Cluster, unit: str) -> Iterator[Figures]:
         figures.memory_mb = int(most.result().stdout) / 1000
     figures.seconds = end_s - start_s
     figures.gap_s = checker.longest_gap_s(cluster.logs["follow"].read(), start_s, end_s)
-    print(figures)
 
 
 def test_a_gigabyte_is_saved_and_restored(tmp_path: Path):
@@ -109,10 +162,22 @@ def test_a_gigabyte_is_saved_and_restored(tmp_path: Path):
             cluster.settle()
             before = digests(cluster, cluster.primary())
 
-            unit, asked_s = cluster.replicas()[0], time.monotonic()
+            unit = cluster.replicas()[0]
+            # The measuring takes processor time, so the baselines have it beside them too.
+            with measured(cluster, unit) as copied:
+                copy_s = plain_copy_s(cluster, unit)
+            with measured(cluster, unit):
+                start_s = plain_start_s(cluster, unit)
+            cluster.settle()
+
+            asked_s = time.monotonic()
             with measured(cluster, unit) as saved:
+                ordered_s = time.time()
                 backup = done(cluster, unit, "create-backup")["backup-id"]
-                cluster.until(lambda: not_listed(cluster, backup))
+                backup_s = backup_end_s(cluster, unit) - ordered_s
+            print(f"\nredis-cli --rdb: {copy_s:.1f} s, gap {copied.gap_s:.2f} s")
+            print(f"create-backup: {backup_s:.1f} s, {backup_s / copy_s:.2f} times; {saved}")
+            assert listed(cluster) == [backup]
             cluster.check()
 
             assert cluster.ask(cluster.primary(), "redis", "FLUSHALL") == ["OK"]
@@ -121,6 +186,9 @@ def test_a_gigabyte_is_saved_and_restored(tmp_path: Path):
                 done(cluster, leader, "restore", **{"backup-id": backup})
                 cluster.until(lambda: cluster.shows(leader, "active", f"{backup} was restored"))
                 cluster.until(lambda: cluster.wrong(3))
+            print(f"a start of Redis: {start_s:.1f} s")
+            print(f"restore: {restored.seconds:.1f} s; {restored}")
+            print(f"its gap: {restored.gap_s / start_s:.2f} times a start")
             assert [unit for unit in cluster.units() if digests(cluster, unit) != before] == []
             assert lost_of_backup(cluster, asked_s) == {}
 
