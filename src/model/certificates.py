@@ -6,7 +6,6 @@
 import datetime
 import ipaddress
 import logging
-import re
 from dataclasses import dataclass
 
 import ops
@@ -22,6 +21,7 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 
 import messages
 from constants import CERTIFICATES_RELATION, PEER_RELATION
+from core import pem
 from core.access import Material, TlsRecord, digest
 from errors import SecretError
 from model.peers import translate_secret_errors
@@ -29,7 +29,6 @@ from model.peers import translate_secret_errors
 logger = logging.getLogger(__name__)
 
 FILES = ("cert-file", "key-file", "ca-cert-file")
-_PEM = re.compile(rb"-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----", re.DOTALL)
 _LABELS = (b"CERTIFICATE", b"PRIVATE KEY", b"CERTIFICATE")
 """How the PEM labels end that each of the files must have."""
 _LEAST_RSA_BITS = 2048
@@ -173,23 +172,10 @@ def _attached(model: ops.Model, name: str) -> bytes:
 
 
 def _blocks(data: bytes, name: str, label: bytes) -> str:
-    """Return the PEM blocks whose labels end with ``label``, without anything around them.
-
-    A file may have comments in any language, a byte order mark, or a private key beside the
-    certificate, which is published.
-    """
-    # UTF-16 has a zero beside each letter, JSON has its own line ends.
-    plain = data.replace(b"\0", b"").replace(b"\\r", b"").replace(b"\\n", b"\n")
-    found = _PEM.findall(plain)
-    if not found:
+    found = pem.blocks(data, label)
+    if found is None:
         raise MaterialError(messages.NOT_PEM.format(name=name))
-    # OpenSSL needs the line ends, which a form or a shell may have turned into spaces.
-    blocks = [
-        (b"-----BEGIN %b-----" % kind, *content.split(), b"-----END %b-----" % kind)
-        for kind, content in found
-        if kind.endswith(label)
-    ]
-    return b"\n".join(line for block in blocks for line in block).decode(errors="replace")
+    return found
 
 
 # The unit's secret with the last usable certificate

@@ -34,6 +34,7 @@ PURE = sorted(name for name in MODULES if name.partition(".")[0] in ("core", "de
 PURE_IMPORTS = {
     *("collections", "dataclasses", "enum", "functools", "itertools", "typing"),
     *("cronsim", "datetime", "hashlib", "hmac", "ipaddress", "json", "re", "unicodedata"),
+    *("base64", "urllib.parse"),
 }
 """All that pure modules may reach outside ``src/``: no ops, no redis, no file, no clock."""
 IMPURE_CALLS = {"open", "now", "utcnow", "today"}
@@ -65,7 +66,8 @@ def imports(name: str) -> set[str]:
             for alias in node.names:
                 full_name = f"{node.module}.{alias.name}"
                 found.add(full_name if full_name in MODULES else str(node.module))
-    return {each if each in MODULES else each.partition(".")[0] for each in found}
+    whole = MODULES.keys() | PURE_IMPORTS
+    return {each if each in whole else each.partition(".")[0] for each in found}
 
 
 def reaches(name: str) -> set[str]:

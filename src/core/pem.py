@@ -1,0 +1,28 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Finds certificates and keys in PEM files, however an editor, a form or a shell has left them."""
+
+import re
+
+_BLOCK = re.compile(rb"-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----).)*)-----END \1-----", re.DOTALL)
+
+
+def blocks(data: bytes, label: bytes) -> str | None:
+    """Return the blocks whose labels end with ``label``; None: the data has no block at all.
+
+    A file may have comments in any language, a byte order mark, or a private key beside the
+    certificate, which is published.
+    """
+    # UTF-16 has a zero beside each letter, JSON has its own line ends.
+    plain = data.replace(b"\0", b"").replace(b"\\r", b"").replace(b"\\n", b"\n")
+    found = _BLOCK.findall(plain)
+    if not found:
+        return None
+    # OpenSSL needs the line ends, which a form or a shell may have turned into spaces.
+    wanted = [
+        (b"-----BEGIN %b-----" % kind, *content.split(), b"-----END %b-----" % kind)
+        for kind, content in found
+        if kind.endswith(label)
+    ]
+    return b"\n".join(line for block in wanted for line in block).decode(errors="replace")

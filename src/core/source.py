@@ -1,0 +1,246 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Reads the secret of the option ``replicate-from``: where the source is, and how to log in.
+
+No error quotes a value, since a mistyped URL may have its password anywhere.
+"""
+
+import base64
+import ipaddress
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from urllib.parse import unquote
+
+import constants as c
+import messages
+from core import pem
+from core.options import plain
+from errors import SecretError
+
+LARGEST_KIB = 256
+LONGEST = 2048
+"""Characters in each value but the PEM texts."""
+MOST_ADDRESSES = 16
+
+_PEM_LABELS = {"tls-ca": b"CERTIFICATE", "tls-cert": b"CERTIFICATE", "tls-key": b"PRIVATE KEY"}
+KEYS = (
+    *("url", "address", "replicas", "username", "password"),
+    *("sentinels", "primary-name", "sentinel-username", "sentinel-password"),
+    *("tls", *_PEM_LABELS),
+)
+_PLACES = ("url", "address", "sentinels")
+_NEEDS = (
+    ("sentinels", "primary-name"),
+    ("primary-name", "sentinels"),
+    ("sentinel-password", "sentinels"),
+    ("sentinel-username", "sentinel-password"),
+    ("username", "password"),
+    ("tls-cert", "tls-key"),
+    ("tls-key", "tls-cert"),
+)
+_TLS_BY_SCHEME = {"redis": False, "rediss": True, "valkey": False, "valkeys": True}
+_BOOLEANS = {
+    **dict.fromkeys(("true", "yes", "on", "1"), True),
+    **dict.fromkeys(("false", "no", "off", "0"), False),
+}
+_AROUND = " \t\r\n\u00a0\u200b\ufeff"
+_QUOTES = "\"'`‘’“”<>"  # noqa: RUF001
+
+# The parsers of the standard library cut a password at an unencoded "#", "/" or "?".
+_URL = re.compile(
+    r"""
+    (?:(?:export\ )?\w+=["']?(?=[a-z]+://))?    # as in a file of variables
+    (?:(?P<scheme>[a-z+-]+)://)?
+    (?:(?P<login>(?:(?![?&]password=).)*)@)?    # up to the last @
+    (?P<address>[^/?@]*)
+    (?:/\d*/?)?                                 # a replica copies all databases
+    (?:\?(?P<query>.*))?
+    """,
+    re.VERBOSE | re.IGNORECASE,
+)
+_ADDRESS = re.compile(r"(?:\[(?P<ipv6>.+)\]|(?P<name>[^: ]+))(?:(?: ?: ?| )(?P<port>[0-9]{1,5}))?")
+_HOST_NAME = re.compile(r"(?:[\w-]{1,63}\.)*(?![0-9]+\.?$)[\w-]{1,63}\.?", re.ASCII)
+
+
+@dataclass(frozen=True)
+class Source:
+    """The Redis that an application follows. An address is ``host:port``, IPv6 in brackets."""
+
+    address: str = ""
+    """Empty: the Sentinels know it."""
+    sentinels: tuple[str, ...] = ()
+    primary_name: str = ""
+    replicas: tuple[str, ...] = ()
+    """Addresses that lead to the replicas of a source of this charm."""
+    user: str = ""
+    """Empty: ``default``."""
+    password: str = field(default="", repr=False)
+    sentinel_user: str = ""
+    sentinel_password: str = field(default="", repr=False)
+    tls: bool = False
+    authorities: str = field(default="", repr=False)
+    """In PEM, as are the next two; empty: those of the image."""
+    cert: str = field(default="", repr=False)
+    key: str = field(default="", repr=False)
+
+    @property
+    def name(self) -> str:
+        """What statuses call it."""
+        return self.address or f"{self.primary_name} at {self.sentinels[0]}"
+
+
+def parse(content: Mapping[str, str]) -> Source:
+    """Return the source that a secret describes.
+
+    Raises:
+        SecretError: with the status to show.
+    """
+    values = _values(content)
+    places = [key for key in _PLACES if key in values]
+    if not places:
+        raise SecretError(messages.SOURCE_NO_PLACE)
+    if len(places) > 1:
+        raise _contradiction(*places[:2])
+    if "sentinels" not in values:
+        values = _with_url(values, places[0])
+    for key, other in _NEEDS:
+        if key in values and other not in values:
+            raise SecretError(messages.SOURCE_NEEDS.format(key=key, other=other))
+    return Source(
+        address=values.get("address", ""),
+        sentinels=_addresses(values, "sentinels", c.SENTINEL_PORT),
+        primary_name=plain(values.get("primary-name", "")),
+        replicas=_addresses(values, "replicas", c.REDIS_PORT),
+        user=values.get("username", ""),
+        password=values.get("password", ""),
+        sentinel_user=values.get("sentinel-username", ""),
+        sentinel_password=values.get("sentinel-password", ""),
+        tls=_has_tls(values),
+        authorities=_pem(values, "tls-ca"),
+        cert=_pem(values, "tls-cert"),
+        key=_pem(values, "tls-key"),
+    )
+
+
+def _contradiction(key: str, other: str) -> SecretError:
+    return SecretError(messages.SOURCE_CONTRADICTS.format(key=key, other=other))
+
+
+def _values(content: Mapping[str, str]) -> dict[str, str]:
+    """Return the values that are not empty, without what a file or a copy leaves around them."""
+    if sum(len(text.encode(errors="replace")) for text in content.values()) > LARGEST_KIB * 1024:
+        raise SecretError(messages.SOURCE_TOO_LARGE.format(most=LARGEST_KIB))
+    values = {key: text.strip(_AROUND) for key, text in sorted(content.items())}
+    for key, text in values.items():
+        if key not in KEYS:
+            raise SecretError(messages.SOURCE_UNKNOWN_KEY.format(key=key, keys=", ".join(KEYS)))
+        if key not in _PEM_LABELS and (len(text) > LONGEST or "\0" in text):
+            raise SecretError(messages.SOURCE_BAD_TEXT.format(key=key, most=LONGEST))
+    return {key: text for key, text in values.items() if text}
+
+
+def _with_url(values: Mapping[str, str], key: str) -> dict[str, str]:
+    """Return the values with what the URL of this key says, each under its own key."""
+    url = _URL.fullmatch(values[key].strip(_QUOTES + _AROUND))
+    if url is None:
+        raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key))
+    scheme = (url["scheme"] or "redis").lower()
+    if scheme not in _TLS_BY_SCHEME:
+        raise SecretError(messages.SOURCE_BAD_SCHEME.format(key=key))
+    user, colon, password = (url["login"] or "").partition(":")
+    pairs = (each.partition("=") for each in (url["query"] or "").split("&"))
+    query = {name.lower(): text for name, _, text in pairs}
+    if not (colon or "password" in values or "password" in query):
+        # As redis-cli reads it.
+        user, password = "", user
+    merged = {**values, "address": _address(url["address"], key, c.REDIS_PORT)}
+    for name, encoded in (
+        ("username", user or query.get("username")),
+        ("password", password or query.get("password")),
+    ):
+        text = _decoded(encoded or "", key)
+        if text and merged.setdefault(name, text) != text:
+            raise _contradiction(key, name)
+    tls_in_query = query.get("ssl") or query.get("tls", "")
+    asks_for_tls = _TLS_BY_SCHEME[scheme] or _BOOLEANS.get(tls_in_query.lower())
+    if asks_for_tls and not _boolean(merged.setdefault("tls", "true")):
+        raise _contradiction(key, "tls")
+    return merged
+
+
+def _decoded(text: str, key: str) -> str:
+    try:
+        return unquote(text, errors="strict")
+    except UnicodeDecodeError:
+        # The error holds the password.
+        raise SecretError(messages.SOURCE_BAD_ESCAPE.format(key=key)) from None
+
+
+def _addresses(values: Mapping[str, str], key: str, default_port: int) -> tuple[str, ...]:
+    if key not in values:
+        return ()
+    words = re.findall(r"[^\s,;]+", values[key])
+    if not words:
+        raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key))
+    if len(words) > MOST_ADDRESSES:
+        raise SecretError(messages.SOURCE_TOO_MANY.format(key=key, most=MOST_ADDRESSES))
+    return tuple(dict.fromkeys(_address(word, key, default_port) for word in words))
+
+
+def _address(typed: str, key: str, default_port: int) -> str:
+    """Return an address in one spelling."""
+    found = _ADDRESS.fullmatch(plain(typed).lower())
+    port = int(found["port"] or default_port) if found else 0
+    if found is None or not 0 < port < 2**16:
+        raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key))
+    host = found["ipv6"] or found["name"]
+    if _HOST_NAME.fullmatch(host):
+        is_local = host == "localhost"
+    else:
+        try:
+            ip = ipaddress.ip_address(host)
+        except ValueError:
+            raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key)) from None
+        host = f"[{ip}]" if ip.version == 6 else str(ip)
+        is_local = ip.is_loopback or ip.is_unspecified
+    if is_local:
+        raise SecretError(messages.SOURCE_IS_LOCAL.format(key=key))
+    return f"{host}:{port}"
+
+
+def _boolean(text: str) -> bool:
+    value = _BOOLEANS.get(plain(text).lower())
+    if value is None:
+        raise SecretError(messages.SOURCE_BAD_TLS)
+    return value
+
+
+def _has_tls(values: Mapping[str, str]) -> bool:
+    files = [key for key in _PEM_LABELS if key in values]
+    if "tls" not in values:
+        return bool(files)
+    has_tls = _boolean(values["tls"])
+    if files and not has_tls:
+        raise _contradiction("tls", files[0])
+    return has_tls
+
+
+def _pem(values: Mapping[str, str], key: str) -> str:
+    if key not in values:
+        return ""
+    data, label = values[key].encode(errors="replace"), _PEM_LABELS[key]
+    text = pem.blocks(data, label) or pem.blocks(_from_base64(data), label)
+    if not text or re.search(r"\bENCRYPTED\b", text):
+        message = messages.NOT_A_KEY if key == "tls-key" else messages.NOT_A_CERTIFICATE
+        raise SecretError(message.format(name=f"replicate-from: {key}"))
+    return text + "\n"
+
+
+def _from_base64(data: bytes) -> bytes:
+    """Return a file as a secret of Kubernetes shows it; empty: it is not in base64."""
+    try:
+        return base64.b64decode(data)
+    except ValueError:
+        return b""

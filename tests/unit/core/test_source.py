@@ -1,0 +1,166 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The secret of the option ``replicate-from``, as people fill it in."""
+
+import base64
+import traceback
+
+import pytest
+
+from core import source
+from core.source import Source
+from errors import SecretError
+from tests.unit.support import reference
+
+PASSWORD = "s3cret"
+PLAIN = Source("old.example:6379", password=PASSWORD)
+SECURE = Source("old.example:6380", user="copy", password=PASSWORD, tls=True)
+SENTINELS = {"sentinels": "a", "primary-name": "mymaster"}
+CERTIFICATE = "-----BEGIN CERTIFICATE-----\nQUJD\nREVG\n-----END CERTIFICATE-----\n"
+KEY = CERTIFICATE.replace("CERTIFICATE", "EC PRIVATE KEY")
+
+
+@pytest.mark.parametrize(
+    ("url", "expected"),
+    [
+        ("redis://:s3cret@old.example:6379", PLAIN),
+        ("redis://s3cret@old.example", PLAIN),
+        ("valkey://:s3cret@old.example/", PLAIN),
+        ("REDIS://:s3cret@Old.Example:6379/0", PLAIN),
+        (":s3cret@old.example:6379/3", PLAIN),
+        ('\ufeff "redis://:s3cret@old.example/0?timeout=5s"\r\n', PLAIN),
+        ("“redis://:s%33cret@old.example”", PLAIN),
+        ("export REDIS_URL='redis://:s3cret@old.example'", PLAIN),
+        ("redis://old.example?db=0&password=s3cret", PLAIN),
+        ("rediss://copy:s3cret@old.example:6380", SECURE),
+        ("valkeys://copy:s3cret@old.example:6380/0?ssl_cert_reqs=required", SECURE),
+        ("redis://copy@old.example:6380?ssl=True&password=s3cret", SECURE),
+        ("old.example", Source("old.example:6379")),
+        ("10.1.2.3 7000", Source("10.1.2.3:7000")),
+        ("redis://[FD00:0::1]:7000/0", Source("[fd00::1]:7000")),
+        ("[fd00::1]", Source("[fd00::1]:6379")),
+    ],
+)
+@pytest.mark.parametrize("key", ["url", "address"])
+def test_a_url_is_read_as_people_copy_it(key: str, url: str, expected: Source):
+    assert source.parse({key: url}) == expected
+
+
+@pytest.mark.parametrize("password", ["a@b", "a#b", "a/b?c=d", "a:b", "50%", "a+b ", "x://y", "Ü"])
+def test_a_password_needs_no_encoding(password: str):
+    expected = Source("old:6379", user="copy", password=password)
+    assert source.parse({"url": f"redis://copy:{password}@old/0"}) == expected
+
+
+def test_an_at_sign_in_the_query_does_not_make_a_host_of_the_password():
+    assert source.parse({"url": "redis://old?password=a@b"}) == Source("old:6379", password="a@b")
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        {"address": "old.example:6380", "username": "copy", "tls": " Yes"},
+        {"url": "rediss://copy@old.example:6380"},
+        {"url": "redis://copy:s3cret@old.example:6380", "tls": "true", "replicas": ""},
+    ],
+)
+def test_other_keys_add_to_the_address(content: dict[str, str]):
+    assert source.parse({**content, "password": "s3cret\r\n"}) == SECURE
+
+
+def test_the_key_password_is_not_decoded():
+    assert source.parse({"address": "old", "password": '"%41"'}).password == '"%41"'
+
+
+def test_sentinels_and_replicas_are_lists():
+    found = source.parse(
+        {
+            "sentinels": "A, b:5000;\r\n[fd00::1] a:26379,",
+            "primary-name": '"MyMaster"',
+            "sentinel-username": "watch",
+            "sentinel-password": PASSWORD,
+            "replicas": "r1,r2:7000",
+        }
+    )
+    assert found == Source(
+        sentinels=("a:26379", "b:5000", "[fd00::1]:26379"),
+        primary_name="MyMaster",
+        replicas=("r1:6379", "r2:7000"),
+        sentinel_user="watch",
+        sentinel_password=PASSWORD,
+    )
+    assert found.name == "MyMaster at a:26379"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        CERTIFICATE,
+        CERTIFICATE.replace("\n", "\r\n"),
+        CERTIFICATE.replace("\n", " "),
+        CERTIFICATE.replace("\n", "\\n"),
+        f"subject=CN = old\n{CERTIFICATE}{KEY}",
+        base64.encodebytes(CERTIFICATE.encode()).decode(),
+    ],
+)
+def test_an_authority_is_read_in_any_form_and_turns_tls_on(text: str):
+    expected = Source("old:6379", tls=True, authorities=CERTIFICATE)
+    assert source.parse({"address": "old", "tls-ca": text}) == expected
+
+
+def test_neither_the_name_nor_the_value_shows_a_secret():
+    both = CERTIFICATE + KEY
+    found = source.parse({"url": "redis://:s3cret@old", "tls-cert": both, "tls-key": both})
+    assert (found.name, found.cert, found.key) == ("old:6379", CERTIFICATE, KEY)
+    assert PASSWORD not in repr(found)
+    assert "QUJD" not in repr(found)
+
+
+@pytest.mark.parametrize(
+    ("content", "cause"),
+    [
+        ({"password": PASSWORD}, "needs url, address or sentinels"),
+        ({"address": "old", "pasword": PASSWORD}, "unknown key pasword"),
+        ({"address": "old", "url": "old"}, "url contradicts address"),
+        ({"url": "old", **SENTINELS}, "url contradicts sentinels"),
+        ({"url": "redis://:s3cret@old", "password": "other"}, "url contradicts password"),
+        ({"url": "redis://a:s3cret@old", "username": "b"}, "url contradicts username"),
+        ({"url": "rediss://old", "tls": "false"}, "url contradicts tls"),
+        ({"url": "old", "tls": "no", "tls-ca": CERTIFICATE}, "tls contradicts tls-ca"),
+        ({"url": "old", "tls": "maybe"}, "tls is neither true nor false"),
+        ({"sentinels": "a"}, "sentinels needs the key primary-name"),
+        ({"url": "old", "primary-name": "a"}, "primary-name needs the key sentinels"),
+        ({"url": "old", "sentinel-password": PASSWORD}, "needs the key sentinels"),
+        ({"url": "old", "username": "copy"}, "username needs the key password"),
+        ({"url": "old", "tls-cert": CERTIFICATE}, "tls-cert needs the key tls-key"),
+        ({"url": "redis+sentinel://:s3cret@old"}, "url has an unknown scheme"),
+        ({"url": "redis://copy:s3cret"}, "url has no valid host"),
+        ({"url": "redis://:s3cret@"}, "url has no valid host"),
+        ({"url": "redis://:s3cret@old/zero"}, "url has no valid host"),
+        ({"url": "old:6380,password=s3cret,ssl=True"}, "url has no valid host"),
+        ({"url": "redis://:s3cret%ff@old"}, "not valid percent-encoding"),
+        ({"address": "old:65536"}, "address has no valid host"),
+        ({"address": "10.1.2.300"}, "address has no valid host"),
+        ({"address": "fd00::1:6379"}, "address has no valid host"),
+        ({**SENTINELS, "sentinels": "a 26379"}, "sentinels has no valid host"),
+        ({**SENTINELS, "sentinels": ","}, "sentinels has no valid host"),
+        ({**SENTINELS, "sentinels": "a " * 17}, "more than 16 addresses"),
+        ({"url": "redis://localhost:6379"}, "url names the pod itself"),
+        ({"address": "old", "replicas": "[::1]"}, "replicas names the pod itself"),
+        ({"url": "old", "tls-ca": "/etc/ssl/ca.pem"}, "tls-ca is not a certificate"),
+        (
+            {"url": "old", "tls-cert": CERTIFICATE, "tls-key": KEY.replace("EC", "ENCRYPTED")},
+            "tls-key is not an unencrypted private key",
+        ),
+        ({"url": "o\0l\0d\0"}, "url is not UTF-8"),
+        ({"url": "old", "password": "x" * 2049}, "at most 2048 characters"),
+        ({"url": "old", "tls-ca": CERTIFICATE * 5000}, "larger than 256 KiB"),
+    ],
+    ids=lambda each: each if isinstance(each, str) else "",
+)
+def test_a_refusal_names_its_cause_and_no_password(content: dict[str, str], cause: str):
+    with pytest.raises(SecretError, match=cause) as refusal:
+        source.parse(content)
+    assert reference.has("blocked", str(refusal.value))
+    assert PASSWORD not in "".join(traceback.format_exception(refusal.value))
