@@ -20,6 +20,25 @@ get-sentinel-password:
   description: Return the password of the user "default" on Sentinel.
   additionalProperties: false
 
+get-follower-credentials:
+  description: |
+    Return what another application of this charm needs to follow this one: the keys of the secret for
+    its option replicate-from. The first call creates the user charmed-follower, which may copy all data
+    and, for a promotion, hold the writes of this application. Run it on the leader.
+  params:
+    rotate:
+      type: boolean
+      default: false
+      description: |
+        Replace the password. A follower keeps its link, and needs the new password for the next one.
+  additionalProperties: false
+
+revoke-follower-credentials:
+  description: |
+    Remove the user charmed-follower, which ends the links of all followers. They keep their data. Run
+    it on the leader.
+  additionalProperties: false
+
 switchover:
   description: |
     Make another unit the primary without losing an acknowledged write. Run it on the leader.

@@ -17,6 +17,7 @@ import ops
 import constants as c
 from actions.backup_actions import BackupActions
 from actions.cluster_actions import Actions
+from actions.follower_credentials import FollowerCredentialsActions
 from actions.refresh_actions import RefreshActions
 from backups import backup_jobs, backup_storage
 from core.state import ClusterState
@@ -51,6 +52,7 @@ class RedisK8sCharm(ops.CharmBase):
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
             )
         self._actions = Actions(self, self._hook)
+        self._follower_credentials_actions = FollowerCredentialsActions(self, self._hook)
         self._refresh_actions = RefreshActions(self, self._hook)
         self._backup_actions = BackupActions(self, self._hook, self._reconcile)
 

@@ -174,6 +174,8 @@ SENTINEL_USER = "sentinel"
 PEERS_USER = "peers"
 """The login of one Sentinel to another."""
 EXPORTER_USER = "exporter"
+FOLLOWER_USER = "charmed-follower"
+"""The login of other applications that follow this one. By this name they know the charm."""
 
 # Time budgets.
 HOOK_BUDGET_S = 5.0
@@ -220,6 +222,8 @@ HANDOVER_CHANNEL = "redis-k8s:handover"
 """The handover lock: its holder subscribes to this channel on the primary."""
 STAY_CHANNEL = "redis-k8s:stay"
 """A client of this name that subscribes to it keeps a stopping pod for a while."""
+YIELD_CHANNEL = "redis-k8s:yield"
+"""A follower that is being promoted subscribes to it, to have its source hold the writes."""
 CLAIM_LIMIT_S = 30
 """An older lock is of a pod that died. TCP closes its connection only minutes later."""
 

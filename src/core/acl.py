@@ -157,6 +157,7 @@ NAMES = tuple(user.name for user in TABLE)
 BETWEEN_UNITS = frozenset({c.OPERATOR_USER} | {user.name for user in TABLE if user.login})
 """With these a unit logs in to the nodes of another."""
 ADMINS = {c.REDIS: ADMIN, c.SENTINEL: SENTINEL_ADMIN}
+FOLLOWER_RIGHTS = f"resetchannels &{c.YIELD_CHANNEL} -@all +psync +replconf +ping +info +subscribe"
 
 
 def is_relation_user(name: str) -> bool:
@@ -256,6 +257,8 @@ class Credentials:
     operator_users: tuple[OperatorUser, ...] = ()
     anonymous: AnonymousAccess | None = None
     """None: ``default`` has always had its password."""
+    follower_password: str = field(default="", repr=False)
+    """Empty: there is no user for applications that follow this one."""
 
     def __getitem__(self, name: str) -> str:
         return self.passwords[name]
@@ -288,6 +291,10 @@ class Credentials:
         chosen = [(u, self.accepted(u.name)) for u in self.relation_users if u.chosen]
         for user, digests in (*chosen, *((u, u.digests) for u in self.operator_users)):
             rules[user.name] = _marked(user.name, digests, user.rights[kind])
+        if kind == c.REDIS and self.follower_password:
+            # Marked, so that units remove it once it is revoked.
+            digests = [digest(self.follower_password)]
+            rules[c.FOLLOWER_USER] = _marked(c.FOLLOWER_USER, digests, FOLLOWER_RIGHTS)
         if kind == c.REDIS and self.anonymous:
             default = rules.pop("default")
             rules[ADMIN_APART] = replace(default, name=ADMIN_APART)

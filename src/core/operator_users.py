@@ -8,6 +8,7 @@ import unicodedata
 from collections.abc import Mapping, Sequence
 
 import messages
+from constants import FOLLOWER_USER
 from core import acl, rights
 from core.acl import OperatorUser
 from core.options import plain
@@ -64,7 +65,8 @@ def _name(words: Sequence[str]) -> str:
     name = plain(words[1]) if words[1:] else ""
     if plain(words[0]).lower() != "user" or not _NAME.fullmatch(name) or name.lower() == "on":
         raise RulesError(messages.WHY_NO_USER_LINE)
-    if name.lower() in (*acl.NAMES, acl.ADMIN_APART) or acl.is_relation_user(name.lower()):
+    reserved = (*acl.NAMES, acl.ADMIN_APART, FOLLOWER_USER)
+    if name.lower() in reserved or acl.is_relation_user(name.lower()):
         raise RulesError(messages.WHY_RESERVED.format(rule=name))
     return name
 

@@ -21,6 +21,7 @@ from core.acl import LONGEST, PASSWORD_FORM, SHORTEST, TABLE, AnonymousAccess, C
 # such users out; from ``users`` it would give them all rights within their prefix.
 
 _CHOSEN, _CHOSEN_PREVIOUS, _OF_OPERATOR = "chosen-users", "chosen-previous", "operator-users"
+_FOLLOWER = "follower-password"
 
 
 def new_password() -> str:
@@ -79,6 +80,7 @@ def parse(content: Mapping[str, str]) -> Credentials:
         relation_users=tuple(relation_users),
         operator_users=tuple(operator_users),
         anonymous=anonymous,
+        follower_password=content.get(_FOLLOWER, ""),
     )
 
 
@@ -117,6 +119,8 @@ def content(credentials: Credentials) -> dict[str, str]:
         found[_OF_OPERATOR] = json.dumps(rows, sort_keys=True)
     if credentials.anonymous:
         found["entrance"] = json.dumps(dataclasses.asdict(credentials.anonymous))
+    if credentials.follower_password:
+        found[_FOLLOWER] = credentials.follower_password
     return found
 
 

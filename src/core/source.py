@@ -138,7 +138,8 @@ def _values(content: Mapping[str, str]) -> dict[str, str]:
             raise SecretError(messages.SOURCE_UNKNOWN_KEY.format(key=key, keys=", ".join(KEYS)))
         if key not in _PEM_LABELS and (len(text) > LONGEST or "\0" in text):
             raise SecretError(messages.SOURCE_BAD_TEXT.format(key=key, most=LONGEST))
-    return {key: text for key, text in values.items() if text}
+    # An empty certificate is refused later: without it the link would have no TLS.
+    return {key: text for key, text in values.items() if text or key in _PEM_LABELS}
 
 
 def _with_url(values: Mapping[str, str], key: str) -> dict[str, str]:

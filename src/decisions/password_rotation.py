@@ -334,6 +334,15 @@ def with_relation_users(
     )
 
 
+def set_follower_password(credentials: Credentials, password: str) -> ChangeSecret:
+    """Return the step that gives followers this password and no other; empty: removes their user.
+
+    No node logs in with it, so a rotation that is under way goes on.
+    """
+    serial = credentials.serial + 1
+    return ChangeSecret(replace(credentials, serial=serial, follower_password=password))
+
+
 def for_clients(state: ClusterState) -> Credentials | None:
     """Return the passwords to give to clients.
 

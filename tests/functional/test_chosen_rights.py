@@ -33,6 +33,7 @@ OF_THE_CHARM = (
     *("ACL SETUSER operator off", "ACL LIST", "CONFIG GET masterauth", "CONFIG SET port 1"),
     *("REPLICAOF NO ONE", "PSYNC ? -1", "MODULE LIST", "FUNCTION FLUSH", "MONITOR"),
     *("PUBLISH __sentinel__:hello x", f"SUBSCRIBE {c.HANDOVER_CHANNEL}", "PSUBSCRIBE *"),
+    *(f"SUBSCRIBE {c.YIELD_CHANNEL}", f"PUBLISH {c.YIELD_CHANNEL} x"),
 )
 
 
@@ -95,6 +96,21 @@ def test_a_user_may_do_what_was_chosen(server: redis.Redis, rules: str, allowed:
     assert [command for command in denied.split(", ") if may(command)] == []
     with connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, USER)) as client:
         assert client.ping()
+
+
+def test_a_follower_may_replicate_and_ask_for_the_writes_and_no_more(server: redis.Redis):
+    credentials = replace(CREDENTIALS, follower_password=PASSWORD)
+    rule = credentials.acl_file()[-1]
+    assert rule == credentials.acl(c.REDIS)[-1]
+    node_users.set_users(HOST, c.REDIS, [rule], ACCESS)
+    needed = ["PSYNC ? -1", "REPLCONF ACK 1", "PING", "INFO", f"SUBSCRIBE {c.YIELD_CHANNEL}"]
+    others = ["GET a", "SET a b", "SUBSCRIBE news", "CLIENT PAUSE 1", *OF_THE_CHARM]
+    allowed = {
+        command
+        for command in (*needed, *others)
+        if ask(server, "ACL DRYRUN", c.FOLLOWER_USER, *command.split()) == "OK"
+    }
+    assert allowed == set(needed)
 
 
 def test_the_server_says_which_commands_it_knows(server: redis.Redis):

@@ -121,7 +121,7 @@ def test_neither_the_name_nor_the_value_shows_a_secret():
     ("content", "cause"),
     [
         ({"password": PASSWORD}, "needs url, address or sentinels"),
-        ({"address": "old", "pasword": PASSWORD}, "unknown key pasword"),
+        ({"address": "old", "pass": PASSWORD}, "unknown key pass;"),
         ({"address": "old", "url": "old"}, "url contradicts address"),
         ({"url": "old", **SENTINELS}, "url contradicts sentinels"),
         ({"url": "redis://:s3cret@old", "password": "other"}, "url contradicts password"),
@@ -148,6 +148,7 @@ def test_neither_the_name_nor_the_value_shows_a_secret():
         ({**SENTINELS, "sentinels": "a " * 17}, "more than 16 addresses"),
         ({"url": "redis://localhost:6379"}, "url names the pod itself"),
         ({"address": "old", "replicas": "[::1]"}, "replicas names the pod itself"),
+        ({"url": "old", "tls-ca": "\n"}, "tls-ca is not a certificate"),
         ({"url": "old", "tls-ca": "/etc/ssl/ca.pem"}, "tls-ca is not a certificate"),
         (
             {"url": "old", "tls-cert": CERTIFICATE, "tls-key": KEY.replace("EC", "ENCRYPTED")},

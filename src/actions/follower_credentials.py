@@ -1,0 +1,80 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The actions of a source: they give out and revoke the login of applications that follow it."""
+
+import ops
+
+import constants as c
+import messages
+from actions.handling import action, must_lead
+from core import passwords
+from core.source import MOST_ADDRESSES
+from core.state import ClusterState
+from decisions import password_rotation, primary_service, tls_rollout
+from errors import ActionError, SecretRefusedError
+from loop.collect import collect
+from loop.reconciler import ask_again, execute
+from model.hook import Hook
+
+NAMED_UNITS = 3
+"""Followers get the hosts of the first units, whether these exist or not. So the list stays right
+through failovers and scaling; the Service of the replicas would need trust."""
+
+
+class FollowerCredentialsActions(ops.Object):
+    """Observes the actions."""
+
+    def __init__(self, charm: ops.CharmBase, hook: Hook):
+        super().__init__(charm, "follower-credentials-actions")
+        self._hook = hook
+        self.framework.observe(charm.on.get_follower_credentials_action, self._on_get)
+        self.framework.observe(charm.on.revoke_follower_credentials_action, self._on_revoke)
+
+    @action
+    def _on_get(self, event: ops.ActionEvent) -> dict[str, str]:
+        state, password = self._collect()
+        if not password or event.params.get("rotate"):
+            password = passwords.new_password()
+            self._set_password(state, password)
+        external = state.exposure.record
+        results = {
+            "address": f"{primary_service.service_host(state)}:{c.REDIS_PORT}",
+            "replicas": ",".join(self._address(number) for number in range(NAMED_UNITS)),
+            "username": c.FOLLOWER_USER,
+            "password": password,
+            "tls-ca": tls_rollout.authorities_of(state, state.host),
+            "external.address": external.primary[0] if external.primary else "",
+            "external.replicas": ",".join(external.replicas[:MOST_ADDRESSES]),
+        }
+        return {key: text for key, text in results.items() if text}
+
+    @action
+    def _on_revoke(self, _: ops.ActionEvent) -> dict[str, str]:
+        state, password = self._collect()
+        if password:
+            self._set_password(state, "")
+        return {"revoked": c.FOLLOWER_USER if password else "none"}
+
+    def _address(self, number: int) -> str:
+        host = self._hook.hosts.of(f"{self._hook.model.app.name}/{number}")
+        return f"{host}:{c.REDIS_PORT}"
+
+    def _collect(self) -> tuple[ClusterState, str]:
+        """Return the state, and the password of the followers; empty: they have none."""
+        must_lead(self._hook)
+        state = collect(self._hook)
+        if state.passwords.are_refused:
+            raise ActionError(messages.PASSWORDS_REFUSED)
+        if state.credentials is None:
+            raise ActionError(messages.PASSWORDS_NOT_MADE)
+        return state, state.credentials.follower_password
+
+    def _set_password(self, state: ClusterState, password: str) -> None:
+        assert state.credentials
+        step = password_rotation.set_follower_password(state.credentials, password)
+        try:
+            execute(self._hook, step, state)
+        except SecretRefusedError as e:
+            raise ActionError(messages.REFUSED_SECRET.format(reason=e)) from e
+        ask_again(self._hook, (messages.WHY_ROTATING,), state)
