@@ -76,6 +76,7 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
             series("redis_aof_last_write_status", unit): steady(1),
             series("redis_aof_last_bgrewrite_status", unit): steady(1),
             series("redis_loading_dump_file", unit): steady(),
+            series("redis_writes_held", unit): steady(),
             series("redis_replica_resyncs_full", unit): steady(2 if leads else 0),
             series("redis_latest_fork_seconds", unit): steady(0.01),
             series("redis_uptime_in_seconds", unit): f"5+60x{MINUTES}",
@@ -107,6 +108,23 @@ def ended(first: str = "1", minutes: int = 30) -> str:
     return f"{first}x{minutes - 1} stale"
 
 
+def on_all(name: str, samples: str) -> dict[str, str]:
+    return {series(name, unit): samples for unit in UNITS}
+
+
+HOLDS = {
+    **on_all("redis_writes_held", after("0", "1")),
+    **on_all("redis_sentinel_master_ckquorum_status", after("1", "0")),
+    series("redis_errors_total", "0", err="NOREPLICAS"): after("0", "0+1"),
+}
+FOLLOWS = {
+    **HOLDS,
+    **on_all("redis_source_link_up", after("_", "1")),
+    **on_all("redis_source_lag_seconds", after("_", "1")),
+    role("0", "master"): ended(),
+    role("0", "slave"): after("_", "1"),
+    series("redis_master_link_up", "0"): after("_", "1"),
+}
 GROWS = after("0", "0+1")
 FAULTS: dict[str, Mapping[str, str]] = {
     "RedisDown": {
@@ -149,6 +167,14 @@ FAULTS: dict[str, Mapping[str, str]] = {
     "RedisForkSlow": {series("redis_latest_fork_seconds", "0"): after("0.01", "2")},
     "RedisBackupFailed": {series("redis_last_backup_failed", ""): after("0", "1")},
     "RedisBackupOverdue": {series("redis_next_backup_timestamp_seconds", ""): steady(-60)},
+    "RedisSourceLinkDown": {
+        **FOLLOWS,
+        **on_all("redis_source_link_up", after("_", "0")),
+        **on_all("redis_source_lag_seconds", after("_", "0+60")),
+        series("redis_master_link_up", "0"): after("_", "0"),
+    },
+    "RedisSourceLag": {**FOLLOWS, **on_all("redis_source_lag_seconds", after("_", "20"))},
+    "RedisWritesHeld": HOLDS,
     "SentinelDown": {series("redis_up", "2", kind="sentinel"): after("1", "0")},
     "SentinelNoQuorum": {series("redis_sentinel_master_ckquorum_status", "2"): after("1", "0")},
     "SentinelMissesNodes": {series("redis_sentinel_master_ok_slaves", "2"): after("2", "1")},
@@ -165,6 +191,10 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
     "a rewrite that fails": (
         "RedisCannotPersist",
         {series("redis_aof_last_bgrewrite_status", "1"): after("1", "0")},
+    ),
+    "a replica of a follower without its link": (
+        "RedisReplicaLinkDown",
+        {**FOLLOWS, series("redis_master_link_up", "1"): after("1", "0")},
     ),
     "no first backup": (
         "RedisBackupOverdue",
@@ -215,6 +245,11 @@ def test_every_rule_has_a_fault_here():
 def test_no_alert_fires_in_normal_operation(tmp_path: Path):
     for minute in (1, 6, 30, 60, MINUTES - 1):
         assert firing(tmp_path, normal(), minute, []) == ""
+
+
+def test_no_alert_fires_on_a_healthy_follower(tmp_path: Path):
+    for minute in (32, 60):
+        assert firing(tmp_path, {**normal(), **FOLLOWS}, minute, []) == ""
 
 
 def test_nothing_fires_at_the_first_start(tmp_path: Path):
