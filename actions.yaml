@@ -51,6 +51,38 @@ switchover:
         that is in sync.
   additionalProperties: false
 
+follow:
+  description: |
+    Follow the source that the option replicate-from names. Run it on the leader. It is needed if the
+    application has data, after a promotion, and to accept a source that has lost its data.
+  params:
+    replace-data:
+      type: boolean
+      default: false
+      description: |
+        Confirm that the data of the source replace all data of this application. If a store is
+        related, they are saved as a backup first.
+    skip-backup:
+      type: boolean
+      default: false
+      description: |
+        Do not save the present data first, so there is no way back.
+  additionalProperties: false
+
+promote-to-primary:
+  description: |
+    Stop following the source, and accept writes. Run it on the leader. It holds the writes of the
+    source, waits for the last one, and leaves them held. If the user on the source may not hold
+    them, its writers must have stopped.
+  params:
+    force:
+      type: boolean
+      default: false
+      description: |
+        Go on although the source is gone, or cannot be held. Its last writes may be lost. This also
+        makes an application serve again that holds its writes for a promoted follower.
+  additionalProperties: false
+
 pre-refresh-check:
   description: |
     Prepare a refresh. Fails unless all units are in sync and no other change is in progress. Makes

@@ -132,6 +132,14 @@ options:
       "user reports on >PASSWORD ~shop:* +@read". Up to 100 users and 64 KiB. Grant the secret to the
       application. No rule gives access to the users, channels and settings of the charm. While a line
       is wrong, all users stay as they are. Unset, they are removed.
+  replicate-from:
+    type: secret
+    description: |
+      A secret that names another Redis, of which this application is to keep a read-only copy: the key
+      url, such as rediss://user:password@host:6379, or the keys address or sentinels and primary-name,
+      with username, password and tls-ca. Grant the secret to the application. An empty application
+      begins by itself; one with data waits for the action follow. Only the action promote-to-primary
+      makes it accept writes again.
   primary-name:
     type: string
     default: ""

@@ -13,6 +13,7 @@ import (
 	"pod-agent/internal/backup"
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
+	"pod-agent/internal/follow"
 	"pod-agent/internal/handover"
 	"pod-agent/internal/image"
 	"pod-agent/internal/maintenance"
@@ -46,6 +47,9 @@ without losing a write. Prints its steps to stdout. If it fails, or its outcome 
 it says why on stderr.`, withCluster(handOver)},
 	{"allow-promotion", "HOST", `Makes the Redis on HOST eligible for promotion although it has not been in sync.
 This is a last resort.`, withCluster(allowPromotion)},
+	{"promote", "[force]", `Makes an application that follows a source accept writes: holds the writes of the source, waits
+for the last one, and begins a new term. With "force" it goes on whatever fails before the new term. Prints the result
+as JSON.`, withCluster(promote)},
 	{"dump", "[PORT]", `Writes all data as an RDB file to stdout, or to PORT of this pod, and checks the file. The source
 is a replica if there is one. The first key in BACKUP_KEYS, if any, encrypts the file. Prints a JSON summary to
 stderr at the end.`, withCluster(dump)},
@@ -88,6 +92,14 @@ func handOver(ctx context.Context, c *config.Cluster, arguments []string) error 
 
 func allowPromotion(ctx context.Context, c *config.Cluster, arguments []string) error {
 	return handover.AllowPromotion(ctx, c, arguments[0])
+}
+
+func promote(ctx context.Context, c *config.Cluster, arguments []string) error {
+	result, err := follow.Promote(ctx, c, slices.Contains(arguments, "force"))
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(result)
 }
 
 func dump(ctx context.Context, c *config.Cluster, arguments []string) error {

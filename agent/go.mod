@@ -6,6 +6,7 @@ require (
 	filippo.io/age v1.3.2
 	github.com/miekg/dns v1.1.74
 	github.com/oliver006/redis_exporter v1.99.0
+	github.com/prometheus/client_golang v1.25.0
 	github.com/redis/go-redis/v9 v9.24.1
 )
 
@@ -19,7 +20,6 @@ require (
 	github.com/klauspost/compress v1.20.1 // indirect
 	github.com/mna/redisc v1.4.0 // indirect
 	github.com/munnerz/goautoneg v0.0.0-20191010083416-a7dc8b61c822 // indirect
-	github.com/prometheus/client_golang v1.25.0 // indirect
 	github.com/prometheus/client_model v0.6.3 // indirect
 	github.com/prometheus/common v0.72.0 // indirect
 	github.com/prometheus/procfs v0.22.0 // indirect

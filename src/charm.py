@@ -18,6 +18,7 @@ import constants as c
 from actions.backup_actions import BackupActions
 from actions.cluster_actions import Actions
 from actions.follower_credentials import FollowerCredentialsActions
+from actions.following_actions import FollowingActions
 from actions.refresh_actions import RefreshActions
 from backups import backup_jobs, backup_storage
 from core.state import ClusterState
@@ -53,6 +54,7 @@ class RedisK8sCharm(ops.CharmBase):
             )
         self._actions = Actions(self, self._hook)
         self._follower_credentials_actions = FollowerCredentialsActions(self, self._hook)
+        self._following_actions = FollowingActions(self, self._hook)
         self._refresh_actions = RefreshActions(self, self._hook)
         self._backup_actions = BackupActions(self, self._hook, self._reconcile)
 

@@ -24,6 +24,10 @@ NAME_KEY = "one-name"
 """The host that leads clients to every primary; empty: there is none."""
 EXPOSURE_KEY = "exposure"
 """An ``ExposureRecord``; of a unit: its pod agent may create Services for clients outside."""
+TERM_KEY = "term"
+"""The latest term (docs/explanation/following.md); empty: 0."""
+ORDER_KEY = "follow"
+"""The latest ``core.following.Order``."""
 REDIS_RESTART_KEY = "restart"
 """The host whose Redis is to restart."""
 SENTINEL_RESTART_KEY = "tls-turn"
@@ -110,6 +114,13 @@ START_GUARD = "1000"
 FAILOVER_GUARD = "1001"
 """The same of a primary that is being replaced, in case it only stood still."""
 
+TERM_SETTING = "cluster-link-sendbuf-limit"
+"""Has the term in each Redis. It has no effect without Redis Cluster."""
+HELD_QUORUM = 1000
+"""Added to the quorum in a term that holds writes, so that no Sentinel fails over by itself."""
+RELAY_PORT = 6381
+"""From this port of its pod agent the primary of a follower replicates."""
+
 START_DOWN_AFTER_MS = 10_000
 """``down-after-milliseconds`` of a Sentinel that has just started. Where all pods start at once, a
 failover would find no replica to promote and hold the primary back."""
@@ -160,6 +171,8 @@ DATABASES = 16
 """The default of Redis."""
 OUTDATED = f"{STORAGE_DIR}/outdated"
 """While it exists, the files of the volume are older than what Redis has copied."""
+SOURCE_REPORT = f"{STORAGE_DIR}/source.json"
+"""How the source is: ``follow.Report`` of the pod agent."""
 MIN_FREE_BYTES = 1 << 20
 """With less the volume counts as full."""
 

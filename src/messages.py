@@ -69,6 +69,22 @@ USERS_EMPTY = "users: {key} is empty: to remove all users, reset the option"
 USERS_NOT_UTF8 = "users: {key} is not in UTF-8: save the file in that encoding"
 USERS_TOO_LARGE = "users: the secret is larger than {most} KiB"
 USERS_TOO_MANY = "users: the secret has more than {most} users"
+SOURCE_REFUSED = "Cannot follow {source}: {reason}"
+SOURCE_LOST = "Writes are refused, and no data come from {source}: {reason}"
+SOURCE_EMPTIED = (
+    "Writes are refused, and {source} is back with fewer keys: keep the data here by "
+    "promote-to-primary force=true on {leader}, or replace them by follow replace-data=true"
+)
+HAS_DATA = (
+    "To follow {source} replaces the data of this application: run follow replace-data=true on "
+    "{leader}, or reset replicate-from"
+)
+NOT_SAVED = "Writes are held, and the data are not saved: run follow again. {reason}"
+HOLDS_WRITES = (
+    "Writes are held, since another application may accept them: follow that one, or run "
+    "promote-to-primary force=true on {leader}"
+)
+ALSO_HELD = "Writes are held. {problem}"
 SOURCE_NO_PLACE = "replicate-from: the secret needs url, address or sentinels"
 SOURCE_UNKNOWN_KEY = "replicate-from: unknown key {key}; choose from {keys}"
 SOURCE_CONTRADICTS = "replicate-from: {key} contradicts {other}: remove one"
@@ -151,6 +167,7 @@ BY_HAND = "Changed at runtime, lost on restart: {settings}; changing the option 
 
 # Waiting: another unit, Juju or time acts.
 
+SOURCE_NO_LINK = "Writes are refused; waiting for the link to {source}"
 NO_UNITS = "No units: add some with juju scale-application"
 NO_PEERS = "Waiting for Juju to set up the peer relation"
 NO_PEBBLE = "Waiting for Kubernetes to start {containers}"
@@ -204,6 +221,9 @@ LEAVING_WAITS = "Leaving: {reason}"
 
 # Maintenance: at work, and nothing of the above holds.
 
+SOURCE_CHECKED = "Checking {source}"
+SOURCE_PREPARED = "Writes are held; preparing to follow {source}"
+SOURCE_COPIED = "Writes are refused; copying {source}"
 LOADING = "Redis is loading its data"
 LEAVING = "Leaving"
 STOPPING = "The pod is stopping"
@@ -224,6 +244,7 @@ TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 
 # Active, with something to know.
 
+FOLLOWS = "follows {source}, read-only"
 OPEN = "Redis is open without a password for {apps}"
 OPEN_STILL = (
     "Redis is still open without a password for {apps}: set applications-without-password to "
@@ -278,6 +299,17 @@ SLOW_VOLUME = "The volume is slow: Redis waited {seconds:.1f} s for a write"
 NOT_ON_LEADER = "Run this action on the leader"
 NO_SUCH_UNIT = "{unit} is not a unit of this application; choose from {units}"
 NOT_SWITCHED = "The primary has not changed: {reason}"
+NO_SOURCE = "Set the option replicate-from first"
+NOT_CHECKED = "The source is still being checked: run the action again"
+NOT_FOLLOWING_NOW = "The application cannot begin to follow now: {reason}"
+NEEDS_CONSENT = "This application has data, which following replaces: add replace-data=true"
+SERVES_ALREADY = "This application neither follows a source nor holds its writes"
+NEEDS_FORCE = (
+    "This application follows no source, so another may accept writes: make sure that none does, "
+    "and add force=true"
+)
+NOT_PROMOTED = "Not promoted: {reason}"
+NOT_WHILE_HELD = "the application holds its writes: run promote-to-primary first"
 NOT_NOW = "Do not refresh now: {reason}"
 NOTHING_HELD = "No refresh is held now"
 HOLD_NEEDS_TRUST = "Refreshes are held only with trust: run juju trust {app} --scope=cluster"
@@ -319,6 +351,7 @@ WHY_STILL_FAILS_OVER = "the Sentinel of this unit is still running a failover"
 WHY_NO_MAJORITY = "the Sentinels have no majority"
 WHY_FAILING_OVER = "a failover is in progress"
 WHY_BY_ITSELF = "{unit} is being removed and hands over by itself"
+WHY_NOT_HELD = "the primary and the Sentinels do not hold writes and failovers yet"
 WHY_NOT_NAMED = "the Sentinels have not recorded the new primary yet"
 WHY_NO_OTHER = "waiting for the primary to come back, since no replica was in sync"
 WHY_DATA_UNKNOWN = "waiting for all units to report their data: no answer from {units}"
@@ -383,6 +416,19 @@ WHY_BAD_PASSWORD = (
     "a password needs {least} to {most} ASCII characters without spaces, quotes and backslashes"
 )
 WHY_CHANGED = "a request has changed its resource; its user keeps {resource}"
+
+# Results of promote-to-primary.
+
+SOURCE_NOT_HELD = "not held: make sure that no client writes to it"
+SOURCE_YIELDED = "holds its writes until it follows, or is promoted by force"
+SOURCE_GUARDED = (
+    "refuses writes until it restarts or fails over, or min-replicas-to-write is set back"
+)
+SOURCE_PAUSED = "pauses writes for a day, or until it restarts, fails over or gets CLIENT UNPAUSE"
+SOURCE_QUIET = "got no writes, but still accepts them"
+LOST_SINCE = "what the source took after {time} UTC, if anything: {reason}"
+LOST_UNKNOWN = "not known, since this unit has not seen the application in sync: {reason}"
+NOT_SERVING_YET = "the primary does not accept writes yet: see the status"
 
 # How a replica is not fit to take over.
 

@@ -8,6 +8,7 @@ https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/.
 """
 
 import contextlib
+import re
 from collections.abc import Mapping
 
 import redis
@@ -59,17 +60,20 @@ class Sentinel:
         options = {name: state[name] for name in names}
         debug_values = {name.lower(): value for name, value in flat(debug).items()}
         options |= {name: debug_values[name] for name in c.SENTINEL_PERIODS_MS}
+        held, quorum = divmod(int(state["quorum"]), c.HELD_QUORUM)
+        down_ms = _down_ms(state, is_held=bool(held))
         return SentinelView(
             primary_host=state["ip"],
             config_epoch=int(state["config-epoch"]),
-            quorum=int(state["quorum"]),
-            unusual_flags=frozenset(flags) - {"master"},
+            quorum=quorum,
+            is_held=bool(held),
+            sees_replica=state["role-reported"] == "slave",
+            unusual_flags=frozenset(flags) - ({"master"} if down_ms else {"master", "s_down"}),
             failing_over="failover_in_progress" in flags,
-            # The key exists only while the primary is down, and may be 0.
-            primary_down_ms=max(1, int(state.get("s-down-time", 1))) if "s_down" in flags else 0,
+            primary_down_ms=down_ms,
             hears_primary="disconnected" not in flags
             and int(state["last-ok-ping-reply"]) < c.HEARD_MS,
-            has_majority=not isinstance(majority, Exception),
+            has_majority=_has_majority(majority, quorum),
             in_tilt=str(info.get("sentinel_tilt", "0")) != "0",
             replicas=tuple(_known_replica(flat(reply)) for reply in replicas),
             others=frozenset(flat(reply)["ip"] for reply in others),
@@ -115,6 +119,25 @@ class Sentinel:
             )
             if not poll(known_again):
                 raise UnreachableError(f"{self.host}: not all nodes are known again after a reset")
+
+
+def _down_ms(primary: Mapping[str, str], is_held: bool) -> int:
+    """Return how long a Sentinel has reported the primary as down; 0: it does not."""
+    if "s_down" not in primary["flags"].split(","):
+        return 0
+    if is_held:
+        # It also reports a primary that follows a source as down, so only silence counts.
+        return max(0, int(primary["last-ok-ping-reply"]) - int(primary["down-after-milliseconds"]))
+    # The key exists only while the primary is down, and may be 0.
+    return max(1, int(primary.get("s-down-time", 1)))
+
+
+def _has_majority(reply: object, quorum: int) -> bool:
+    """Read the reply to ``SENTINEL CKQUORUM`` as if the quorum were not held."""
+    if not isinstance(reply, Exception):
+        return True
+    usable = re.search(r"(\d+) usable Sentinels", str(reply))
+    return usable is not None and int(usable[1]) >= quorum and "majority" not in str(reply)
 
 
 def _known_replica(state: Mapping[str, str]) -> KnownReplica:

@@ -18,7 +18,7 @@ from backups.job import JobError
 from backups.request import Manifest, Request
 from core.backups import JobState, Report, Work, name_at
 from core.options import plain
-from decisions import backup_progress, upgrade
+from decisions import backup_progress, following, upgrade
 from errors import ActionError, AdapterError
 from loop.collect import collect
 from model.hook import Hook
@@ -104,6 +104,8 @@ class BackupActions(ops.Object):
             if units := state.units(upgrade.hosts_not_refreshed(state)):
                 # The agent of each pod takes part.
                 raise JobError(messages.WHY_REFRESHING.format(units=units))
+            if following.is_held(state):
+                raise JobError(messages.NOT_WHILE_HELD)
             found = backup_storage.request(self._hook, Work.RESTORE)
             return replace(found, began_s=now_s, restores=name, saves=saves)
 

@@ -4,6 +4,7 @@
 """The actions on the state of the application, its passwords, its primary and its data."""
 
 import json
+import time
 
 import ops
 
@@ -16,7 +17,7 @@ from core.options import plain
 from core.state import ClusterState
 from core.steps import PermitRepair
 from core.triggers import Overview, Routine, Switchover
-from decisions import external_access, password_rotation, placement, plan, upgrade
+from decisions import external_access, following, password_rotation, placement, plan, upgrade
 from decisions.recovery import START_EMPTY, has_lost_all, what_is_left, why_no_repair
 from errors import ActionError, CredentialsRefusedError, SecretRefusedError
 from loop.collect import collect
@@ -54,6 +55,7 @@ class Actions(ops.Object):
         results = {"primary": primary, "table": status_table(rows), "json": json.dumps(rows)}
         if note := placement.note(state):
             results["nodes"] = note
+        results |= following.action_results(state, time.time())
         return results | external_access.action_results(state)
 
     # Passwords

@@ -102,6 +102,8 @@ def _missed(state: ClusterState, kind: str, host: str) -> str:
 
 
 def _link(redis: RedisView) -> str:
+    if redis.is_primary and not redis.should_accept_writes:
+        return "follows source" if redis.follows_source else "holds writes"
     if redis.is_primary:
         return "refuses writes" if redis.refuses_writes else "-"
     return "up" if redis.link_up else "down"

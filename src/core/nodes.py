@@ -6,6 +6,9 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+import constants as c
+from core.following import holds_writes
+
 
 @dataclass(frozen=True)
 class Logins:
@@ -20,9 +23,13 @@ class Logins:
 @dataclass(frozen=True)
 class RedisView:
     role: str
+    """``primary`` or ``replica``: its place in the application. The others replicate from the
+    primary. Redis itself calls that master, unless it follows a source."""
     primary_host: str | None = None
     link_up: bool = False
     """Of a replica: connected to its primary and in sync."""
+    follows_source: bool = False
+    """Of a primary: it replicates from the relay in its pod agent."""
     offset_bytes: int = 0
     history: str = ""
     """Replication ID. Offsets of two nodes can be compared only where it is the same."""
@@ -75,8 +82,22 @@ class RedisView:
         return int(self.settings.get("min-replicas-to-write", "0"))
 
     @property
+    def is_guarded(self) -> bool:
+        """Whether its write guard is one that no number of replicas meets."""
+        return self.write_guard >= int(c.START_GUARD)
+
+    @property
+    def term(self) -> int:
+        return int(self.settings.get(c.TERM_SETTING, "0"))
+
+    @property
+    def should_accept_writes(self) -> bool:
+        return self.is_primary and not holds_writes(self.term)
+
+    @property
     def refuses_writes(self) -> bool:
-        return self.is_primary and self.connected_replicas < self.write_guard
+        """Whether it should accept writes, and does not."""
+        return self.should_accept_writes and self.connected_replicas < self.write_guard
 
 
 @dataclass(frozen=True)
@@ -95,6 +116,10 @@ class SentinelView:
     """None: it does not watch this application."""
     config_epoch: int = 0
     quorum: int = 0
+    is_held: bool = False
+    """``HELD_QUORUM`` is added to that quorum, so it does not fail over by itself."""
+    sees_replica: bool = False
+    """It has last seen the primary as a replica, and reports it as down for that."""
     unusual_flags: frozenset[str] = frozenset()
     """Its flags of the primary other than ``master``, such as ``s_down``."""
     failing_over: bool = False

@@ -15,6 +15,7 @@ from core.access import Access, TlsView, Transport
 from core.acl import Credentials, OperatorUser
 from core.backups import BackupsView
 from core.exposure import ExposureView
+from core.following import FollowingView, holds_writes
 from core.maintenance import MaintenanceView
 from core.nodes import Logins, RedisView, SentinelView
 from core.observability import DashboardsView, LogsView, MetricsView
@@ -168,6 +169,7 @@ class ClusterState:
     backups: BackupsView = BackupsView()
     rollout: RolloutView = RolloutView()
     maintenance: MaintenanceView = MaintenanceView()
+    following: FollowingView = FollowingView()
 
     @property
     def master_name(self) -> str:
@@ -223,6 +225,15 @@ class ClusterState:
     @property
     def quorum(self) -> int:
         return len(self.planned) // 2 + 1
+
+    @property
+    def holds_failovers(self) -> bool:
+        """Whether Sentinels must not fail over: they take a follower's primary for down."""
+        return holds_writes(self.following.term)
+
+    @property
+    def quorum_setting(self) -> int:
+        return self.quorum + (c.HELD_QUORUM if self.holds_failovers else 0)
 
     def with_pod(self, **changes: object) -> "ClusterState":
         return replace(self, pod=replace(self.pod, **changes))

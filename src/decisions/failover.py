@@ -11,11 +11,12 @@ Juju's goal-state, not the event, says which units stay (``planned``) and which 
 last hook of its pod.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 
 import constants as c
 import messages
 from core import steps as s
+from core.nodes import SentinelView
 from core.state import ClusterState
 from core.triggers import Departure
 from decisions import health, outsiders, take_over
@@ -39,9 +40,10 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
         yield s.Requeue(messages.WHY_UNITS_UNKNOWN)
     answering = {h: state.sentinels[h] for h in state.planned if h in state.sentinels}
     watching = {h: view for h, view in answering.items() if view.primary_host}
-    quorums = {h: view.quorum for h, view in watching.items()}
     # Lower the quorum at once: the units that stay may be too few for the old one.
-    yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q > state.quorum)
+    yield from _quorum_steps(
+        state, {h: v for h, v in watching.items() if v.quorum >= state.quorum}
+    )
     primary = state.agreed_primary
     if primary is None or not any(view.has_majority for view in watching.values()):
         yield from _no_majority_steps(state, primary)
@@ -49,8 +51,18 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
         if primary is None or primary in state.planned:
             return
     # Raise it only now: a higher one could keep too few Sentinels from failing over.
-    yield from (s.SetQuorum(h, state.quorum) for h, q in quorums.items() if q < state.quorum)
+    yield from _quorum_steps(state, {h: v for h, v in watching.items() if v.quorum < state.quorum})
     yield from _primary_steps(state, primary)
+
+
+def _quorum_steps(state: ClusterState, sentinels: Mapping[str, SentinelView]) -> Iterator[s.Step]:
+    for host, view in sentinels.items():
+        # After a promotion it would fail over, until it has seen the new role of the primary.
+        is_held = state.holds_failovers or (view.is_held and view.sees_replica)
+        if (view.quorum, view.is_held) != (state.quorum, is_held):
+            yield s.SetQuorum(host, state.quorum + (c.HELD_QUORUM if is_held else 0))
+        if is_held and not state.holds_failovers:
+            yield s.Requeue(messages.WHY_NOT_NAMED)
 
 
 def _no_majority_steps(state: ClusterState, primary: str | None) -> Iterator[s.Step]:
@@ -207,10 +219,16 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
     # waited for, since it has all the data. A unit without a majority may be cut off.
     waited_ms = down_ms(state)
     alone = not all(view.has_majority for view in state.sentinels.values())
+    is_held = any(view.is_held for view in state.sentinels.values())
+    if is_held and not (primary in state.redis or state.is_loading(primary) or waited_ms):
+        # Sentinel has reported it as down all along, so its silence causes no event.
+        yield s.Requeue(messages.WHY_NOT_NOTICED.format(units=state.units(state.sentinels)))
     if primary in state.redis or alone or waited_ms == 0:
         return
     best = best_replica(state)
-    if waited_ms < REVIVE_AFTER_MS:
+    if is_held and best is not None:
+        yield s.ForceFailover(best)
+    elif waited_ms < REVIVE_AFTER_MS:
         if best is None:
             yield s.Requeue(messages.WHY_NO_OTHER)
     elif best is None:

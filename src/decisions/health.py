@@ -69,7 +69,7 @@ def is_held_up(state: ClusterState) -> bool:
 def has_start_guard(redis: RedisView) -> bool:
     """Whether a primary refuses writes until most Sentinels have heard it, or have replaced it."""
     guards = (c.START_GUARD, c.FAILOVER_GUARD)
-    return redis.is_primary and redis.settings.get("min-replicas-to-write") in guards
+    return redis.should_accept_writes and redis.settings.get("min-replicas-to-write") in guards
 
 
 def needs_all_hosts(state: ClusterState) -> bool:

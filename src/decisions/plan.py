@@ -15,6 +15,7 @@ from decisions import (
     client_access,
     external_access,
     failover,
+    following,
     formation,
     logs_and_dashboards,
     metrics,
@@ -28,6 +29,7 @@ DECISIONS = (
     # What the leader records: passwords, options, units, the first primary.
     formation.record_steps,
     server_setup.leader_steps,
+    following.leader_steps,
     # Who may log in to the nodes of this unit.
     password_rotation.unit_steps,
     # Files, services and logins of this unit.

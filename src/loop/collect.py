@@ -26,6 +26,7 @@ from decisions import migration, redis_config, server_setup, upgrade
 from decisions.health import is_held_up, may_be_empty, needs_all_hosts, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_relations, collect_setup, collect_users
+from loop.collect_following import following_view
 from loop.collect_maintenance import maintenance_view
 from model.hook import Hook
 from model.peers import UnitPlan
@@ -79,6 +80,7 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         dashboards=observability.dashboards_view(hook),
         backups=backup_storage.view(hook, state),
         rollout=collect_relations.rollout_view(hook),
+        following=following_view(hook),
     )
     first = hook.first_state = hook.first_state or state
     own = first.tls.records.get(state.host, TlsRecord())
@@ -194,7 +196,7 @@ def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
 def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
     nearest = {state.host, state.recorded_primary or state.host}
     hosts = {*state.planned, *state.leaving} if ask_all else nearest
-    guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority")
+    guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority", c.TERM_SETTING)
     settings = {*guards, *redis_config.wanted(state), *upgrade.NAMES}
     settings |= {each.name for each in state.setup.in_use.settings}
     asks_modules = state.setup.recorded is not None or server_setup.is_new(state)
@@ -332,7 +334,7 @@ def _with_causes(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
-    """Add what the pod agent reports: the primary Service, ``REPLICAOF`` by hand, a failover."""
+    """Add what the pod agent reports: the primary Service, a source, a failover, and more."""
     if c.SERVICE_KEEPER in state.pod.sentinel.running:
         state = replace(state, service=_read(hook.sentinel_agent.service_report, ServiceView()))
     view = _read(lambda: maintenance_view(hook, state), state.maintenance)
@@ -340,6 +342,9 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
     undone = _read(hook.redis_agent.undone_replicaof, None) if state.own_redis else None
     if undone and time.time() < undone.time.timestamp() + c.REPLICAOF_SHOWN_S:
         state = state.with_pod(undone_replicaof=undone)
+    if state.following.secret and state.pod.redis.ready:
+        report = _read(hook.redis_agent.source_report, None)
+        state = replace(state, following=replace(state.following, report=report))
     if state.metrics.collectors and state.pod.sentinel.ready:
         led = _read(hook.sentinel_agent.led_failover, "")
         state = replace(state, metrics=replace(state.metrics, led=led))

@@ -4,6 +4,7 @@
 """The units of the application, their DNS names, and what they share: a databag and a secret."""
 
 import contextlib
+import enum
 import json
 import logging
 import pathlib
@@ -96,6 +97,14 @@ def translate_secret_errors() -> Iterator[None]:
     except (ops.ModelError, hookcmds.Error) as e:
         reason = e.stderr if isinstance(e, hookcmds.Error) else str(e)
         raise SecretRefusedError(reason.strip().removeprefix("ERROR ")) from e
+
+
+class Revision(enum.Enum):
+    """Which revision of a secret to read."""
+
+    LATEST = "the latest, which the unit thereby takes"
+    PEEKED = "the latest, without taking it"
+    TAKEN = "the one that the unit has taken last"
 
 
 class Peers:
@@ -204,10 +213,16 @@ class Peers:
         # It causes an event on all units.
         self.set_app_data(c.SERIAL_KEY, content["serial"])
 
-    def operators_secret(self, option: str, secret_id: str) -> dict[str, str]:
+    def operators_secret(
+        self, option: str, secret_id: str, revision: Revision = Revision.LATEST
+    ) -> dict[str, str]:
         """Return the content of the secret that an option names."""
         try:
-            content = self._model.get_secret(id=secret_id).get_content(refresh=True)
+            secret = self._model.get_secret(id=secret_id)
+            if revision is Revision.PEEKED:
+                content = secret.peek_content()
+            else:
+                content = secret.get_content(refresh=revision is Revision.LATEST)
             # Juju keeps the line end of a file, which is no part of a password.
             return {key: text.strip() for key, text in content.items()}
         except ops.SecretNotFoundError as e:

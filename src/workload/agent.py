@@ -18,6 +18,7 @@ from ops import pebble
 import constants as c
 from core import access
 from core.access import ServedCertificate
+from core.following import Promotion, SourceReport
 from core.maintenance import MaintenanceView
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
 from core.server_setup import Setting
@@ -34,6 +35,8 @@ _LIMIT_S = 5.0
 """For each command that has no limit of its own."""
 _HELPER_LIMIT_S = 30.0
 """For the helper Redis of a check."""
+_PROMOTION_LIMIT_S = 120.0
+"""More than the sum of the limits that the pod agent has for its steps."""
 _KUBERNETES_LIMIT_S = 60.0
 """For the commands that ask Kubernetes, where Juju's webhook may hold each change for 10 s."""
 
@@ -141,6 +144,18 @@ class PodAgent:
         except CommandError as e:
             raise RefusedError(e.cause) from e
 
+    def promote(self, is_forced: bool) -> Promotion:
+        """End a term in which the application holds its writes.
+
+        Raises:
+            RefusedError: it still holds them, or the outcome is open.
+        """
+        words = ("promote", "force") if is_forced else ("promote",)
+        try:
+            return agent_reports.promotion(self._ask(*words, limit_s=_PROMOTION_LIMIT_S))
+        except CommandError as e:
+            raise RefusedError(e.cause) from e
+
     # Nodes and refreshes
 
     def maintenance_report(self) -> MaintenanceView:
@@ -196,6 +211,9 @@ class PodAgent:
 
     def undone_replicaof(self) -> UndoneReplicaOf | None:
         return agent_reports.undone_replicaof(self._files.report(c.REPLICAOF_REPORT))
+
+    def source_report(self) -> SourceReport | None:
+        return agent_reports.source(self._files.report(c.SOURCE_REPORT))
 
     def led_failover(self) -> str:
         """Return the last failover that this Sentinel has led: see ``constants.FAILOVER``."""

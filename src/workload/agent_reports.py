@@ -12,6 +12,7 @@ from datetime import datetime, timezone
 from typing import TypeVar
 
 from core.exposure import ExternalReport
+from core.following import Hold, Link, Promotion, SourceReport
 from core.maintenance import MaintenanceView, Phase, Refresh, SharedNode
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
 from errors import WorkloadError
@@ -22,6 +23,7 @@ _NAME = r"[\w.-]{1,253}"
 _SERVER = r"(Redis|Valkey) [\w.]{1,20}"
 _ADDRESS = r"[\w.:\[\]-]{1,300}"
 _REASON_LIMIT = 200
+_PROBLEM_LIMIT = 400
 
 
 class _Report:
@@ -159,6 +161,40 @@ def _refresh(report: _Report) -> Refresh:
 def _shared_node(report: _Report) -> SharedNode:
     pods = tuple(map(str, report.value("pods", list)))
     return SharedNode(report.text("name", _NAME), pods, report.value("isOnlyNode", bool))
+
+
+def source(text: str) -> SourceReport | None:
+    """Parse a ``follow.Report``."""
+    if not text:
+        return None
+    report = _Report(text)
+    return SourceReport(
+        id=report.value("id", str),
+        term=report.value("term", int),
+        link=Link(report.text("link", "|".join(link.value for link in Link))),
+        problem=_printable(report.value("problem", str)),
+        may_pass=report.value("mayPass", bool),
+        is_emptied=report.value("isEmptied", bool),
+        run_id=report.text("runId", r"\w{0,64}"),
+        lag_bytes=report.value("lagBytes", int),
+        in_sync_s=report.value("inSync", int),
+    )
+
+
+def promotion(text: str) -> Promotion:
+    """Parse a ``follow.Promotion``."""
+    report = _Report(text)
+    return Promotion(
+        term=report.value("term", int),
+        hold=Hold(report.text("hold", "|".join(hold.value for hold in Hold))),
+        skipped=_printable(report.value("skipped", str)),
+        serves=report.value("serves", bool),
+    )
+
+
+def _printable(text: str) -> str:
+    """A source may answer with anything."""
+    return re.sub("[^ -~]", "?", text)[:_PROBLEM_LIMIT]
 
 
 def undone_replicaof(text: str) -> UndoneReplicaOf | None:

@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from dataclasses import asdict, dataclass, field
 
 from core.exposure import ExternalServices
+from core.following import AgentSource
 
 
 @dataclass(frozen=True)
@@ -70,6 +71,9 @@ class ClusterJson:
     sentinel: TlsFiles
     external: ExternalServices | None
     metrics: ExporterSettings
+    term: int | None = None
+    """None: the first, 0."""
+    source: AgentSource | None = None
 
     def encode(self) -> str:
         return json.dumps(asdict(self, dict_factory=_json_object), indent=2)

@@ -15,7 +15,7 @@ from core.access import PLAIN, Mode, ServedCertificate, digest, tls_settings
 from core.acl import Credentials
 from core.pod import Image
 from core.state import ClusterState
-from decisions import external_access, redis_config, server_setup, tls_rollout
+from decisions import external_access, following, redis_config, server_setup, tls_rollout
 from decisions.logs_and_dashboards import SendLogs
 from decisions.redis_config import min_replicas, pause_ms, start_down_after_ms
 from workload.cluster_json import ClusterJson, ExporterSettings, TlsFiles
@@ -38,6 +38,8 @@ def fingerprint(state: ClusterState) -> str:
     parts = (state.master_name, state.host, state.planned, config, min_replicas(state))
     if state.setup.recorded:
         parts = (*parts, state.setup.recorded)
+    if state.following.term or state.following.source:
+        parts = (*parts, state.following.term, following.agent_source(state))
     passwords = [
         (entry.name, entry.digests, entry.rights)
         for kind in (c.REDIS, c.SENTINEL)
@@ -235,6 +237,8 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         sentinel=_files_of(tls_rollout.sentinel_serves(state) or PLAIN),
         external=external_access.services(state),
         metrics=exporter,
+        term=state.following.term or None,
+        source=following.agent_source(state),
     )
     return cluster.encode()
 

@@ -201,13 +201,17 @@ def replicas_in_sync(info: Mapping[str, Any]) -> int:
 
 def _listed_replicas(info: Mapping[str, Any]) -> list[Mapping[str, Any]]:
     replicas = (info.get(f"slave{number}") for number in range(int(info["connected_slaves"])))
-    return [each for each in replicas if isinstance(each, dict)]
+    # A backup and a follower read like replicas, and announce no valid port.
+    return [each for each in replicas if isinstance(each, dict) and 0 < int(each["port"]) < 2**16]
 
 
 def _replica_hosts(info: Mapping[str, Any]) -> frozenset[str]:
-    # A backup copies the data like a replica, and announces no valid port.
-    listed = _listed_replicas(info)
-    return frozenset(str(each["ip"]) for each in listed if 0 < int(each["port"]) < 2**16)
+    return frozenset(str(each["ip"]) for each in _listed_replicas(info))
+
+
+def _follows_source(info: Mapping[str, Any]) -> bool:
+    is_local = str(info.get("master_host")).startswith("127.")
+    return is_local and info.get("master_port") == c.RELAY_PORT
 
 
 def _slow_write_ms(latest: Iterable[Any], now_s: int) -> int:
@@ -270,11 +274,13 @@ class RedisNode:
             # Until then it answers as if it had no data, or were a replica.
             text = messages.NODE_LOADS.format(host=self.host, port=c.REDIS_PORT)
             raise RefusedError(text, ErrorKind.LOADING)
-        is_primary = role[0] == "master"
+        follows_source = _follows_source(info)
+        is_primary = role[0] == "master" or follows_source
         return RedisView(
             role="primary" if is_primary else "replica",
             primary_host=None if is_primary else str(info["master_host"]),
             link_up=not is_primary and info["master_link_status"] == "up",
+            follows_source=follows_source,
             offset_bytes=int(info["master_repl_offset" if is_primary else "slave_repl_offset"]),
             history=str(info.get("master_replid", "")),
             priority=int(info.get("slave_priority", -1)),

@@ -36,6 +36,8 @@ type Cluster struct {
 	Sentinel     ServedCertificate
 	External     External
 	Metrics      Metrics
+	Term         Term    // the latest that the leader has recorded
+	Source       *Source // nil: there is none
 	Limits       Limits
 }
 
@@ -99,6 +101,9 @@ type Limits struct {
 	Ready   time.Duration // from the start of Redis until Kubernetes marks its pod ready
 	Source  time.Duration // how long a replica waits for a primary before it loads its own data
 
+	// How long the primary of a follower waits for its source before it takes the role master.
+	LinkDown time.Duration
+
 	// A killed primary with more data than this is replaced, because a failover is faster than loading.
 	LargeBytes int64
 }
@@ -116,6 +121,7 @@ var DefaultLimits = Limits{
 	Noticed:       4 * time.Second,
 	Ready:         8 * time.Second,
 	Source:        10 * time.Second,
+	LinkDown:      time.Minute,
 	LargeBytes:    32 << 20,
 }
 

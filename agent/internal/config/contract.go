@@ -51,6 +51,10 @@ const (
 	RestoreIncoming = DataDir + "restore-incoming"
 	// RestoreState is read by the charm, also after the pod is replaced: a line from the charm, then the state.
 	RestoreState = DataDir + "restore-state"
+	// TermFile has the latest Term that this unit has learnt.
+	TermFile = DataDir + "term"
+	// SourceReport is read by the charm and the exporter.
+	SourceReport = DataDir + "source.json"
 )
 
 // Values of replica-priority. Sentinel prefers the lowest number but 0, so it prefers a unit to an outside replica, which has 100.
@@ -71,6 +75,21 @@ const (
 	PingSetting = "repl-ping-replica-period"
 	// PingSeconds is the value of PingSetting outside a handover.
 	PingSeconds = 1
+)
+
+// Of an application that follows another Redis, or is followed.
+const (
+	// TermSetting has the Term in each Redis. It has no effect without Redis Cluster.
+	TermSetting = "cluster-link-sendbuf-limit"
+	// HeldQuorum is added to the quorum of the Sentinels in a term that holds writes, so that they do not fail over by themselves.
+	HeldQuorum = 1000
+	// RelayPort is where the primary replicates from its own agent.
+	RelayPort = 6381
+	// FollowerPort is the port that the relay announces. It is invalid, so no Sentinel of the source monitors it.
+	FollowerPort = 70044
+	// FollowerUser is the user that this charm hands out to followers. It subscribes to YieldChannel to have writes held.
+	FollowerUser = "charmed-follower"
+	YieldChannel = "redis-k8s:yield"
 )
 
 const (

@@ -83,6 +83,11 @@ func (h *Handover) Run(ctx context.Context) error {
 			return fmt.Errorf("%s does not answer as the primary: %w", config.ShortName(h.source), err)
 		} else if !info.IsPrimary() {
 			return fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
+		} else if info.FollowsSource {
+			// No pause stops the writes of a source. The next primary follows it again.
+			if err := h.redis.TakeMasterRole(ctx); err != nil {
+				return err
+			}
 		}
 		target, executor := remaining[0], remaining[len(remaining)-1]
 		err := h.tryTarget(ctx, target, executor)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/oliver006/redis_exporter/exporter"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"pod-agent/internal/config"
 )
@@ -28,8 +29,11 @@ func Serve(cluster *config.Cluster) error {
 		slog.Info("metrics: the settings have changed; starting anew")
 		os.Exit(0)
 	}()
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(&sourceCollector{cluster: cluster})
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
-		User: m.User,
+		Registry: registry,
+		User:     m.User,
 		// Passwords are per address, so a scrape of any other target sends none.
 		PasswordMap: passwords,
 		Namespace:   "redis",

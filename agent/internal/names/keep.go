@@ -134,7 +134,11 @@ func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, o
 // resetReplTimeout restores the configured repl-timeout, retrying until Redis accepts it.
 func resetReplTimeout(ctx context.Context, c *config.Cluster) error {
 	return poll.Retry(50*time.Second, 500*time.Millisecond, func() error {
-		return node.LocalRedis(c).Set(ctx, "repl-timeout", c.ReplTimeout)
+		term, err := node.LocalRedis(c).Term(ctx)
+		if err != nil {
+			return err
+		}
+		return node.LocalRedis(c).Set(ctx, "repl-timeout", c.ReplTimeoutIn(term))
 	})
 }
 

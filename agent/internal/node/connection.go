@@ -89,16 +89,22 @@ func (s Server) verify(state tls.ConnectionState) error {
 	if err != nil {
 		return err
 	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(text)
+	return VerifyChain(state, roots)
+}
+
+// VerifyChain returns an error unless one of the roots vouches for a server, whatever hosts its certificate names.
+func VerifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
 	options := x509.VerifyOptions{
-		Roots:         x509.NewCertPool(),
+		Roots:         roots,
 		Intermediates: x509.NewCertPool(),
 		KeyUsages:     []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
 	}
-	options.Roots.AppendCertsFromPEM(text)
 	for _, each := range state.PeerCertificates[1:] {
 		options.Intermediates.AddCert(each)
 	}
-	_, err = state.PeerCertificates[0].Verify(options)
+	_, err := state.PeerCertificates[0].Verify(options)
 	return err
 }
 

@@ -129,8 +129,15 @@ func (r Redis) SetPriority(ctx context.Context, priority int) error {
 // Guard returns the write guard.
 func (r Redis) Guard(ctx context.Context) (int, error) { return r.Setting(ctx, config.GuardSetting) }
 
-// SetGuard sets the write guard.
+// SetGuard sets the write guard. In a term that holds writes, it stays raised.
 func (r Redis) SetGuard(ctx context.Context, guard int) error {
+	if guard < config.StartGuard {
+		if term, err := r.Term(ctx); err != nil {
+			return err
+		} else if term.HoldsWrites() {
+			guard = config.StartGuard
+		}
+	}
 	return r.Set(ctx, config.GuardSetting, guard)
 }
 
@@ -182,6 +189,11 @@ func (r Redis) Demote(ctx context.Context, primary string) error {
 func (r Redis) StepDown(ctx context.Context, primary string) error {
 	demoteErr := r.Demote(ctx, primary)
 	return failure.Join(demoteErr, r.SetPriority(ctx, config.NotEligible))
+}
+
+// TakeMasterRole makes a primary stop following its source.
+func (r Redis) TakeMasterRole(ctx context.Context) error {
+	return r.Do(ctx, Command{"REPLICAOF", "NO", "ONE"})
 }
 
 // Promote makes a replica a primary, and returns its replication section from just before.

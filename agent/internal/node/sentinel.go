@@ -76,7 +76,14 @@ func (s Sentinel) list(ctx context.Context, commands ...Command) (nodes []topolo
 }
 
 // HasQuorum returns whether this Sentinel can reach a majority. No reply counts as no.
-func (s Sentinel) HasQuorum(ctx context.Context) bool { return s.Do(ctx, s.command("CKQUORUM")) == nil }
+func (s Sentinel) HasQuorum(ctx context.Context) bool {
+	refusal := s.Do(ctx, s.command("CKQUORUM"))
+	if !IsReply(refusal) {
+		return refusal == nil
+	}
+	state, err := s.State(ctx)
+	return err == nil && state.LacksOnlyHeldQuorum(failure.RootCause(refusal).Error())
+}
 
 // FailOver sends SENTINEL FAILOVER. Unless the error is a reply, Sentinel may fail over all the same.
 func (s Sentinel) FailOver(ctx context.Context) error { return s.confirm(ctx, s.command("FAILOVER")) }

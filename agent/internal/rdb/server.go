@@ -1,6 +1,7 @@
 package rdb
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -39,6 +40,15 @@ func (s Server) Is(version string) bool {
 	return err == nil && own == version
 }
 
+// ValkeyVersion returns a version such as "9.1.2"; it is empty unless the server says that it is Valkey.
+func (s Server) ValkeyVersion() string {
+	version, err := s.Version()
+	if number, isValkey := strings.CutPrefix(version, "Valkey "); err == nil && isValkey {
+		return number
+	}
+	return ""
+}
+
 // RDBChecker returns the executable that checks RDB files.
 func (s Server) RDBChecker() string { return strings.TrimSuffix(string(s), "-server") + "-check-rdb" }
 
@@ -58,6 +68,15 @@ func (s Server) CanRead(format string) bool {
 	}
 	output, err := exec.Command(checker, probe).CombinedOutput()
 	return err == nil && !strings.Contains(string(output), "rdb-version-check relaxed")
+}
+
+// CheckReads is CanRead with an error that names both servers.
+func (s Server) CheckReads(origin Origin) error {
+	if s.CanRead(origin.Format) {
+		return nil
+	}
+	version, _ := s.Version() // The name of the executable stands in.
+	return fmt.Errorf("%s does not read the data of %s", cmp.Or(version, string(s)), origin)
 }
 
 // CheckerCause returns why the RDB checker has failed. Its last lines are statistics; the cause follows a heading.

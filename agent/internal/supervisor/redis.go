@@ -14,6 +14,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
+	"pod-agent/internal/follow"
 	"pod-agent/internal/node"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/volume"
@@ -29,6 +30,8 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	runtime.LockOSThread()
 	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.EndedReport)
 	go backup.ConcludeKilledRestores(ctx, cluster)
+	follower := &follow.Follower{}
+	go follower.Run(ctx, cluster)
 	s := &start{cluster: cluster}
 	// The first start in a pod happens during a hook, which checks the result itself.
 	wakesCharm := files.Exists(config.RedisConf)
@@ -46,7 +49,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 		if err != nil {
 			return err
 		}
-		w := &watch{cluster: s.cluster, redis: redis, role: role, wakesCharm: wakesCharm}
+		w := &watch{cluster: s.cluster, redis: redis, role: role, wakesCharm: wakesCharm, follower: follower, term: s.term}
 		wakesCharm = true
 		go w.run(ctx)
 		go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })

@@ -102,6 +102,10 @@ func (s *shutdown) refusesWrites(ctx context.Context) bool {
 	if err != nil || !info.IsPrimary() {
 		return false
 	}
+	if term, err := s.own().Term(ctx); err != nil || term.HoldsWrites() {
+		// It serves reads, which is all that its clients expect.
+		return false
+	}
 	needs, err := s.own().Guard(ctx)
 	return err == nil && !info.AcceptsWrites(needs)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,6 +30,7 @@ type start struct {
 	yieldReason string           // why a replica should replace this node, if possible; empty: no reason
 	waitReason  string           // the last one that was logged
 	unreadable  UnreadableReport // the last one
+	term        config.Term      // with which Redis starts
 	failures    failure.Log
 }
 
@@ -232,6 +234,11 @@ func (s *start) writeConf(r role) error {
 		}
 	}
 	lines = append(lines, r.settings...)
+	if s.term = max(s.term, startTerm(s.cluster)); s.term > 0 {
+		for pair := range slices.Chunk(s.cluster.TermSettings(s.term), 2) {
+			lines = append(lines, fmt.Sprintf("%v %v", pair...))
+		}
+	}
 	return files.WriteAtomic(config.RedisConf, strings.Join(lines, "\n")+"\n")
 }
 

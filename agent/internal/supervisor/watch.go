@@ -10,6 +10,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
+	"pod-agent/internal/follow"
 	"pod-agent/internal/node"
 	"pod-agent/internal/poll"
 	"pod-agent/internal/topology"
@@ -20,7 +21,8 @@ import (
 // from a primary that loads slowly, lifts the write guard of a restarted primary once no Sentinel reports it down, and turns on
 // the append-only file if Redis started without it. After that, watch reverts the settings of an interrupted handover, guards a
 // primary that is cut off or cannot write to its volume, kills one that is stalled and replaced, and adjusts the write guard to
-// the number of units. The checks for each role are in watch_primary.go and watch_replica.go.
+// the number of units. The checks for each role are in watch_primary.go and watch_replica.go, and those for a
+// follower in watch_term.go.
 type watch struct {
 	cluster    *config.Cluster
 	redis      *process
@@ -45,6 +47,12 @@ type watch struct {
 
 	restoring bool // Redis has synced from a backup and accepted no write since
 	transfer  transfer
+
+	follower      *follow.Follower
+	term          config.Term // the latest that is known
+	storedTerm    config.Term
+	hadKeys       bool      // when Redis last had the data
+	linkDownSince time.Time // since when the primary waits for its source
 }
 
 const (
@@ -107,10 +115,16 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 	if !w.succeeded(w.allowReadsAfterSync(ctx, info), "watch: this replica has the data, but still refuses reads") {
 		return poll.Short, false
 	}
+	if !w.succeeded(w.syncTerm(ctx, info), "term: Redis does not take it") {
+		return poll.Long, false
+	}
+	if info.Progress() == topology.HasData {
+		w.hadKeys = info.HasKeys
+	}
 	switch {
 	case info.Loading:
 		// A primary that was already replaced is loading the data of its full sync.
-		if w.role.guarded && info.IsPrimary() && w.loadsSlowly(info) {
+		if w.role.guarded && info.IsMaster() && w.loadsSlowly(info) {
 			w.yieldToReplica(ctx)
 		}
 	case info.IsPrimary():
@@ -121,6 +135,9 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 		w.leaveOutsider(ctx, info)
 	case info.IsReplica():
 		w.hasLoaded.Store(true)
+		if w.term.HoldsWrites() {
+			w.turnToPrimary(ctx, info)
+		}
 		if w.tendReplica(ctx, info) {
 			return w.cluster.Limits.Tend, true
 		}

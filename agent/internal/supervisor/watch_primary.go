@@ -27,7 +27,13 @@ func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time
 		return poll.Long, false
 	}
 	w.hasLoaded.Store(true)
-	if !w.ensureAOF(ctx, info) {
+	isPersisted := w.ensureAOF(ctx, info)
+	switch {
+	case w.term.HoldsWrites():
+		return w.stepHeld(ctx, info)
+	case info.FollowsSource:
+		return w.stepPromoted(ctx, info)
+	case !isPersisted:
 		w.dropUnwrittenBackup(info)
 		return poll.Short, false
 	}
@@ -58,6 +64,7 @@ func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time
 		return poll.Short, true
 	}
 	w.tendPrimary(ctx, info)
+	w.failures.Note(w.yieldIfAsked(ctx), "term: a follower cannot be told that writes are held")
 	return w.cluster.Limits.Tend, true
 }
 

@@ -4,6 +4,7 @@ package topology
 
 import (
 	"net"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,7 +13,8 @@ import (
 	"pod-agent/internal/config"
 )
 
-// Role is the replication role of a Redis.
+// Role is the place of a Redis in its application. The primary is the one from which the others replicate. Redis itself calls it
+// master, unless it follows a source.
 type Role string
 
 const (
@@ -20,7 +22,7 @@ const (
 	RoleReplica Role = "slave"
 )
 
-// Link is the state of the link from a replica to its primary. A primary has neither value.
+// Link is the state of the link from a replica to its primary. A primary has a value only if it follows a source.
 type Link string
 
 const (
@@ -43,6 +45,8 @@ type Info struct {
 	Server string // such as "Redis 7.0.15"
 	Uptime time.Duration
 
+	IsCluster bool
+
 	// Section clients.
 	Clients, MaxClients int
 
@@ -55,6 +59,8 @@ type Info struct {
 	HasLoadedPercent bool
 	Saving           bool // a child writes an RDB file
 	ForkPercent      int  // progress of the current child
+	Changes          int  // to keys, since LastSave
+	LastSave         int
 	AOFEnabled       bool
 	AOFRewriting     bool
 	AOFRewriteDue    bool
@@ -62,10 +68,13 @@ type Info struct {
 	LastAOFWrite     WriteStatus
 
 	// Section replication.
-	Role         Role
-	Offset       int
-	Replicas     []Replica
-	GoodReplicas int // Redis counts them only with a write guard
+	Role                   Role
+	FollowsSource          bool   // a primary that replicates from the relay in its agent
+	History, FormerHistory string // replication IDs
+	Offset                 int
+	Replicas               []Replica
+	HasGuard               bool
+	GoodReplicas           int // Redis counts them only with a write guard
 
 	// Section replication, of a replica.
 	PrimaryHost   string
@@ -80,8 +89,13 @@ type Info struct {
 	// Section errorstats.
 	ReadOnlyErrors int
 
+	// Section modules.
+	Modules []string
+
 	// Section keyspace.
-	HasKeys bool
+	HasKeys      bool
+	Keys         int
+	LastDatabase int // the highest that has keys
 }
 
 // Replica is an entry in the list of a primary.
@@ -92,12 +106,19 @@ type Replica struct {
 	LagSeconds int
 }
 
+// HasValidPort returns whether a replica is a Redis. What only reads like one, such as a backup, announces an invalid port.
+func (r Replica) HasValidPort() bool { return r.Port < 1<<16 }
+
+var moduleLine = regexp.MustCompile(`(?m)^module:name=([^,\s]+)`)
+
 // ParseInfo parses the reply to INFO.
 func ParseInfo(text string) Info {
 	f := splitFields(strings.Split(text, "\n"), ":")
 	info := Info{
 		RunID:  f["run_id"],
 		Uptime: time.Duration(f.number("uptime_in_seconds")) * time.Second,
+
+		IsCluster: f.flag("cluster_enabled"),
 
 		Clients:    f.number("connected_clients"),
 		MaxClients: f.number("maxclients"),
@@ -112,15 +133,20 @@ func ParseInfo(text string) Info {
 		HasLoadedPercent: f["loading_loaded_perc"] != "",
 		Saving:           f.flag("rdb_bgsave_in_progress"),
 		ForkPercent:      f.number("current_fork_perc"),
+		Changes:          f.number("rdb_changes_since_last_save"),
+		LastSave:         f.number("rdb_last_save_time"),
 		AOFEnabled:       f.flag("aof_enabled"),
 		AOFRewriting:     f.flag("aof_rewrite_in_progress"),
 		AOFRewriteDue:    f.flag("aof_rewrite_scheduled"),
 		LastAOFRewrite:   WriteStatus(f["aof_last_bgrewrite_status"]),
 		LastAOFWrite:     WriteStatus(f["aof_last_write_status"]),
 
-		Role:         Role(f["role"]),
-		Offset:       f.number("master_repl_offset"),
-		GoodReplicas: f.number("min_slaves_good_slaves"),
+		Role:          Role(f["role"]),
+		History:       f["master_replid"],
+		FormerHistory: f["master_replid2"],
+		HasGuard:      f["min_slaves_good_slaves"] != "",
+		Offset:        f.number("master_repl_offset"),
+		GoodReplicas:  f.number("min_slaves_good_slaves"),
 
 		PrimaryHost:   f["master_host"],
 		PrimaryPort:   f.number("master_port"),
@@ -148,14 +174,29 @@ func ParseInfo(text string) Info {
 			LagSeconds: replica.number("lag"),
 		})
 	}
-	for _, value := range f {
-		info.HasKeys = info.HasKeys || strings.HasPrefix(value, "keys=")
+	if info.IsReplica() && info.PrimaryPort == config.RelayPort && net.ParseIP(info.PrimaryHost).IsLoopback() {
+		info.Role, info.FollowsSource = RolePrimary, true
+	}
+	for name, value := range f {
+		if number, err := strconv.Atoi(strings.TrimPrefix(name, "db")); err == nil && strings.HasPrefix(value, "keys=") {
+			info.HasKeys, info.Keys = true, info.Keys+f.nested(name).number("keys")
+			info.LastDatabase = max(info.LastDatabase, number)
+		}
+	}
+	for _, found := range moduleLine.FindAllStringSubmatch(text, -1) {
+		// Valkey lists its engine for scripts, which Redis has built in.
+		if found[1] != "lua" {
+			info.Modules = append(info.Modules, found[1])
+		}
 	}
 	return info
 }
 
 func (i Info) IsPrimary() bool { return i.Role == RolePrimary }
 func (i Info) IsReplica() bool { return i.Role == RoleReplica }
+
+// IsMaster returns whether this Redis replicates from nobody. Only then can it accept writes.
+func (i Info) IsMaster() bool { return i.IsPrimary() && !i.FollowsSource }
 
 // IsEligible returns whether the priority of this replica lets Sentinel promote it.
 func (i Info) IsEligible() bool { return i.Priority != config.NotEligible }
@@ -182,7 +223,7 @@ func (i Info) HasCompleteAOF() bool { return i.AOFEnabled && !i.AOFRewriting && 
 func (i Info) IsPersisted(c *config.Cluster) bool { return !c.Persists() || i.HasCompleteAOF() }
 
 // AcceptsWrites returns whether this Redis is a primary whose write guard is met.
-func (i Info) AcceptsWrites(guard int) bool { return i.IsPrimary() && i.GoodReplicas >= guard }
+func (i Info) AcceptsWrites(guard int) bool { return i.IsMaster() && i.GoodReplicas >= guard }
 
 // OnlineReplicas returns the hosts of the online replicas, units or not.
 func (i Info) OnlineReplicas() (hosts []string) {
@@ -202,7 +243,7 @@ func (i Info) OnlineUnits(c *config.Cluster) []string {
 // Outsiders returns the sorted addresses of the online replicas that are no units.
 func (i Info) Outsiders(c *config.Cluster) (addresses []string) {
 	for _, replica := range i.Replicas {
-		if replica.Online && !c.IsUnit(replica.Host) {
+		if replica.Online && replica.HasValidPort() && !c.IsUnit(replica.Host) {
 			addresses = append(addresses, net.JoinHostPort(replica.Host, strconv.Itoa(replica.Port)))
 		}
 	}
@@ -228,7 +269,7 @@ func (i Info) Progress() Progress {
 		return ProgressUnknown
 	case i.Loading:
 		return Loads
-	case i.IsPrimary() || i.Link == LinkUp:
+	case i.IsMaster() || i.Link == LinkUp:
 		return HasData
 	case i.Syncing:
 		return Copies

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -28,7 +29,7 @@ type Sentinel struct {
 	Flags             []Flag
 	Epoch             int
 	PongAgeMS         int // since the last valid PING reply of the recorded primary
-	Quorum            int
+	Quorum            int // without config.HeldQuorum
 	DownAfterMS       int
 	Replicas          []KnownNode
 	NumOtherSentinels int
@@ -53,7 +54,7 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 		return Sentinel{}, errors.New("the reply names no primary")
 	}
 	advertised, _ := address[0].(string)
-	return Sentinel{
+	s := Sentinel{
 		Host:              host,
 		Advertised:        advertised,
 		Recorded:          primary["ip"],
@@ -65,7 +66,15 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 		Replicas:          ParseKnownNodes(replicasReply),
 		NumOtherSentinels: primary.number("num-other-sentinels"),
 		NumReplicas:       primary.number("num-slaves"),
-	}, nil
+	}
+	if s.Quorum > config.HeldQuorum {
+		s.Quorum -= config.HeldQuorum
+		// Sentinel reports a primary that follows a source as down, although it replies.
+		if s.PongAgeMS < s.DownAfterMS {
+			s.Flags = slices.DeleteFunc(s.Flags, func(flag Flag) bool { return flag == flagDown })
+		}
+	}
+	return s, nil
 }
 
 // ParseKnownNodes parses the reply to SENTINEL MASTERS, REPLICAS or SENTINELS.
@@ -101,6 +110,13 @@ func parseFlags(text string) (flags []Flag) {
 func (s Sentinel) ReportsDown() bool { return slices.Contains(s.Flags, flagDown) }
 
 func (s Sentinel) IsFailingOver() bool { return slices.Contains(s.Flags, flagFailingOver) }
+
+// LacksOnlyHeldQuorum returns whether SENTINEL CKQUORUM has refused only because of config.HeldQuorum.
+func (s Sentinel) LacksOnlyHeldQuorum(refusal string) bool {
+	var usable int
+	_, err := fmt.Sscanf(refusal, "NOQUORUM %d usable", &usable)
+	return err == nil && usable >= s.Quorum && !strings.Contains(refusal, "majority")
+}
 
 // IsSteady returns whether this Sentinel records the given primary with no flag for a fault or a failover.
 func (s Sentinel) IsSteady(primary string) bool {

@@ -1,0 +1,133 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+	"pod-agent/internal/image"
+	"pod-agent/internal/node"
+	"pod-agent/internal/poll"
+	"pod-agent/internal/rdb"
+	"pod-agent/internal/replication"
+	"pod-agent/internal/topology"
+	"pod-agent/internal/volume"
+)
+
+// checkFit returns an error unless the local Redis can hold a full copy of a source.
+func checkFit(ctx context.Context, c *config.Cluster, source topology.Info) error {
+	own := node.LocalRedis(c)
+	info, err := own.Info(ctx, node.DefaultSections)
+	if err != nil {
+		return err
+	}
+	databases, err := own.Setting(ctx, "databases")
+	if err != nil {
+		return err
+	}
+	room, err := volume.Room()
+	if err != nil {
+		return err
+	}
+	return topology.CheckFit(source, topology.Capacity{
+		MemoryBytes: cmp.Or(info.MaxMemory, int(image.MemoryLimit())),
+		VolumeBytes: int(room),
+		Databases:   databases,
+		Modules:     info.Modules,
+	})
+}
+
+// checkIsOther returns an error if a source is a unit of this application.
+func checkIsOther(ctx context.Context, c *config.Cluster, source topology.Info) error {
+	same := poll.Filter(c.PeersAndLeaving(), func(host string) bool {
+		info, err := node.RedisAt(c, host).Info(ctx, node.General)
+		return err == nil && info.RunID == source.RunID
+	})
+	if len(same) > 0 {
+		return errors.New("it is this application itself")
+	}
+	return nil
+}
+
+// errFormat marks data that this image does not read.
+var errFormat = errors.New("choose a newer image")
+
+// checkReplication returns an error unless a Redis lets this application replicate, in a format that it reads. Only a copy shows
+// the format, and costs the source a fork. So a release that is not newer than this one is taken at its word.
+func checkReplication(ctx context.Context, c *config.Cluster, sender remote) error {
+	upstream, end, err := sender.greet(ctx, c)
+	if err != nil {
+		return err
+	}
+	defer end()
+	if own, err := rdb.Server(c.Server).Version(); err == nil && isNotNewer(sender.info.Server, own) {
+		return explainSync(upstream.CheckRight())
+	}
+	origin, err := upstream.Sample()
+	if err != nil {
+		return explainSync(err)
+	}
+	return checkFormat(c, origin)
+}
+
+func checkFormat(c *config.Cluster, origin rdb.Origin) error {
+	if err := rdb.Server(c.Server).CheckReads(origin); err != nil {
+		return fmt.Errorf("%w: %w", err, errFormat)
+	}
+	return nil
+}
+
+// isNotNewer compares two texts such as "Redis 7.0.15". It is false for different servers.
+func isNotNewer(theirs, own string) bool {
+	parse := func(text string) (server string, release []int) {
+		server, version, _ := strings.Cut(text, " ")
+		for part := range strings.SplitSeq(version, ".") {
+			number, _ := strconv.Atoi(part) // What is no number counts as 0.
+			release = append(release, number)
+		}
+		// A patch keeps the format.
+		return server, release[:min(2, len(release))]
+	}
+	theirServer, theirRelease := parse(theirs)
+	ownServer, ownRelease := parse(own)
+	return theirServer == ownServer && slices.Compare(theirRelease, ownRelease) <= 0
+}
+
+// greet opens a connection as a replica. end closes it, and so does the end of ctx.
+func (r remote) greet(ctx context.Context, c *config.Cluster) (upstream *replication.Upstream, end func(), err error) {
+	connection, err := dial(ctx, r.source, r.address)
+	if err != nil {
+		return nil, nil, explain(err)
+	}
+	stop := context.AfterFunc(ctx, func() { files.Release(connection) })
+	end = func() {
+		stop()
+		files.Release(connection)
+	}
+	upstream, err = replication.Greet(connection, r.source.User, r.source.Password, rdb.Server(c.Server).ValkeyVersion())
+	if err != nil {
+		end()
+		return nil, nil, explainSync(err)
+	}
+	return upstream, end, nil
+}
+
+var isBusy = regexp.MustCompile(`\b(NOMASTERLINK|LOADING|BUSY)\b`)
+
+// explainSync says what a refusal of REPLCONF or PSYNC means for the operator.
+func explainSync(err error) error {
+	if replication.IsRefusal(err) && isBusy.MatchString(err.Error()) {
+		return passingError{err}
+	} else if replication.IsRefusal(err) {
+		return fmt.Errorf("it does not let this application replicate (%w): "+
+			"give its user +psync +replconf, or move an RDB file by the action restore", err)
+	}
+	return err
+}

@@ -1,0 +1,84 @@
+package follow
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+	"pod-agent/internal/topology"
+)
+
+// Link is the state of the link from the source to the primary of this application.
+type Link string
+
+const (
+	LinkDown    Link = "down"
+	LinkCopying Link = "copying" // a full copy is in progress
+	LinkUp      Link = "up"
+)
+
+// Report tells the charm and the exporter how the source is. It is on the volume, because a new pod needs Known and InSync.
+type Report struct {
+	ID        string      `json:"id"`   // of the config.Source
+	Term      config.Term `json:"term"` // of the config.Source
+	Link      Link        `json:"link"`
+	Problem   string      `json:"problem"`   // why the source cannot be followed; empty: it can
+	MayPass   bool        `json:"mayPass"`   // that problem may end without the operator
+	IsEmptied bool        `json:"isEmptied"` // it is topology.ErrEmptied
+	RunID     string      `json:"runId"`     // of the source
+
+	LagBytes int   `json:"lagBytes"`
+	InSync   int64 `json:"inSync"` // the primary has all writes until then, in seconds since 1970; 0: not known
+
+	Known topology.Lineage `json:"known"`
+}
+
+// ReadReport returns the latest report; an empty one if there is none.
+func ReadReport() (report Report, err error) {
+	text, err := files.ReadIfExists(config.SourceReport)
+	if err != nil || text == "" {
+		return Report{}, err
+	}
+	if err := json.Unmarshal([]byte(text), &report); err != nil {
+		return Report{}, fmt.Errorf("read %s: %w", config.SourceReport, err)
+	}
+	return report, nil
+}
+
+func linkOf(primary topology.Info) Link {
+	switch {
+	case !primary.FollowsSource:
+		return LinkDown
+	case primary.Link == topology.LinkUp:
+		return LinkUp
+	case primary.Syncing:
+		return LinkCopying
+	}
+	return LinkDown
+}
+
+// sample is the offset that the source had at one time.
+type sample struct {
+	offset int
+	time   time.Time
+}
+
+// lagMeter finds the last time until which a follower has all writes.
+type lagMeter struct{ pending []sample }
+
+// Beyond this many samples, a follower that catches up is shown as further behind than it is.
+const mostSamples = 3600
+
+// note takes a sample of the source and the follower's offset after it. isReached is false if the follower has reached no sample.
+func (m *lagMeter) note(source sample, follower int) (inSync time.Time, isReached bool) {
+	if len(m.pending) < mostSamples {
+		m.pending = append(m.pending, source)
+	}
+	for len(m.pending) > 0 && m.pending[0].offset <= follower {
+		inSync, isReached = m.pending[0].time, true
+		m.pending = m.pending[1:]
+	}
+	return inSync, isReached
+}

@@ -1,0 +1,64 @@
+package metrics
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
+	"pod-agent/internal/follow"
+	"pod-agent/internal/volume"
+)
+
+var (
+	writesHeld = prometheus.NewDesc("redis_writes_held", "1 if the application follows a source or holds its writes.", nil, nil)
+	linkUp     = prometheus.NewDesc("redis_source_link_up", "1 if the primary is in sync with the source.", nil, nil)
+	lagBytes   = prometheus.NewDesc("redis_source_lag_bytes", "Bytes that the source has sent and the primary lacks.", nil, nil)
+	lagSeconds = prometheus.NewDesc("redis_source_lag_seconds", "Since the primary last had all writes of the source.", nil, nil)
+)
+
+// sourceCollector has the metrics of an application that follows another Redis.
+type sourceCollector struct {
+	cluster  *config.Cluster
+	failures failure.Log
+}
+
+func (s *sourceCollector) Describe(descriptions chan<- *prometheus.Desc) {
+	for _, each := range []*prometheus.Desc{writesHeld, linkUp, lagBytes, lagSeconds} {
+		descriptions <- each
+	}
+}
+
+func (s *sourceCollector) Collect(metrics chan<- prometheus.Metric) {
+	gauge := func(description *prometheus.Desc, value float64) {
+		metrics <- prometheus.MustNewConstMetric(description, prometheus.GaugeValue, value)
+	}
+	c := s.cluster.Reload()
+	stored, err := volume.Term()
+	s.failures.Note(err, "metrics: the term cannot be read")
+	term := max(stored, c.Term)
+	gauge(writesHeld, oneIf(term.HoldsWrites()))
+	if !c.FollowsIn(term) {
+		return
+	}
+	report, err := follow.ReadReport()
+	s.failures.Note(err, "metrics: the report on the source cannot be read")
+	if report.Term != term {
+		report = follow.Report{}
+	}
+	gauge(linkUp, oneIf(report.Link == follow.LinkUp))
+	if report.Link == follow.LinkUp {
+		gauge(lagBytes, float64(report.LagBytes))
+	}
+	if report.InSync > 0 {
+		gauge(lagSeconds, float64(max(0, time.Now().Unix()-report.InSync)))
+	}
+}
+
+func oneIf(holds bool) float64 {
+	if holds {
+		return 1
+	}
+	return 0
+}

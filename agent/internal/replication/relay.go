@@ -1,0 +1,357 @@
+package replication
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+	"pod-agent/internal/rdb"
+)
+
+// Sentinels find each other by messages on this channel, which are replicated. The other name is as long, so offsets stay valid.
+const helloChannel, renamedChannel = "__sentinel__:hello", "__upstream__:hello"
+
+const (
+	// Redis ends a silent link itself, sooner than this.
+	silenceLimit = 2 * time.Minute
+	bufferBytes  = 64 << 10
+	// The commands of a replica are short.
+	mostWords, mostWordBytes = 16, 1024
+)
+
+// Upstream is a connection to another Redis, on which this side is a replica.
+type Upstream struct {
+	connection net.Conn
+	link       primaryLink
+}
+
+// Greet logs in and announces a replica. valkeyVersion is as for Fetch.
+func Greet(connection net.Conn, user, password, valkeyVersion string) (*Upstream, error) {
+	timed := timedConnection{connection, silenceLimit}
+	u := &Upstream{connection, primaryLink{timed, bufio.NewReaderSize(timed, bufferBytes)}}
+	commands := [][]string{
+		{"REPLCONF", "listening-port", strconv.Itoa(config.FollowerPort)},
+		{"REPLCONF", "capa", "eof", "capa", "psync2"},
+	}
+	if user != "" {
+		commands = append([][]string{{"AUTH", user, password}}, commands...)
+	} else if password != "" {
+		commands = append([][]string{{"AUTH", password}}, commands...)
+	}
+	for _, words := range commands {
+		if _, err := u.link.ask(words...); err != nil {
+			return nil, err
+		}
+	}
+	if valkeyVersion != "" {
+		if _, err := u.link.ask("REPLCONF", "version", valkeyVersion); err != nil && !IsRefusal(err) {
+			return nil, err
+		}
+	}
+	return u, nil
+}
+
+// IsRefusal returns whether err is an error reply, as opposed to a connection failure.
+func IsRefusal(err error) bool { return errors.As(err, new(errorReply)) }
+
+// CheckRight returns an error unless PSYNC is allowed. Its offset is no number, so Redis 7 and later make no copy.
+func (u *Upstream) CheckRight() error {
+	if _, err := u.link.ask("PSYNC", "?", "none"); err != nil && !strings.Contains(err.Error(), "not an integer") {
+		return err
+	}
+	return nil
+}
+
+// Sample begins a full copy, and returns the origin that its first bytes name.
+func (u *Upstream) Sample() (rdb.Origin, error) {
+	if _, err := u.link.ask("PSYNC", "?", "-1"); err != nil {
+		return rdb.Origin{}, err
+	}
+	_, origin, err := u.beginCopy(io.Discard)
+	return origin, err
+}
+
+// nextLine returns the next line that has text. The empty lines before it keep a replica waiting, so they are passed on.
+func (u *Upstream) nextLine(replica io.Writer) (string, error) {
+	for {
+		line, err := u.link.replies.ReadString('\n')
+		if err != nil {
+			return "", err
+		}
+		if text := strings.TrimSpace(line); strings.HasPrefix(text, "-") {
+			return "", errorReply(text[1:])
+		} else if text != "" {
+			return text, nil
+		}
+		if _, err := io.WriteString(replica, "\n"); err != nil {
+			return "", err
+		}
+	}
+}
+
+// beginCopy reads the line with the size of a full copy, and looks at the head of the file.
+func (u *Upstream) beginCopy(replica io.Writer) (size string, origin rdb.Origin, err error) {
+	if size, err = u.nextLine(replica); err != nil {
+		return "", rdb.Origin{}, err
+	}
+	head, err := u.link.replies.Peek(rdb.HeadBytes)
+	return size, rdb.OriginIn(head), err
+}
+
+// Downstream is a connection from the local Redis, which has asked for data.
+type Downstream struct {
+	connection net.Conn
+	commands   *bufio.Reader
+	psync      []string
+}
+
+// Welcome answers a replica's PING, AUTH and REPLCONF up to its PSYNC.
+func Welcome(connection net.Conn, password string) (*Downstream, error) {
+	if err := connection.SetDeadline(time.Now().Add(StallLimit)); err != nil {
+		return nil, err
+	}
+	d := &Downstream{connection: connection, commands: bufio.NewReader(connection)}
+	for isAuthenticated := false; ; {
+		words, err := readWords(d.commands)
+		switch {
+		case err != nil:
+			return nil, err
+		case len(words) == 0:
+			continue
+		case strings.EqualFold(words[0], "AUTH"):
+			isAuthenticated = subtle.ConstantTimeCompare([]byte(words[len(words)-1]), []byte(password)) == 1
+		case strings.EqualFold(words[0], "PSYNC") && !isAuthenticated:
+			return nil, errors.New("a client without the password asks for the data")
+		case strings.EqualFold(words[0], "PSYNC"):
+			d.psync = words
+			return d, connection.SetDeadline(time.Time{})
+		}
+		if _, err := io.WriteString(connection, "+OK\r\n"); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Relay passes the data of another Redis to the local one.
+type Relay struct {
+	From *Upstream
+	To   *Downstream
+	// CheckCopy may refuse a full copy before Redis gets any of it.
+	CheckCopy func(rdb.Origin) error
+	// HidesOffset acknowledges only offset 0, so that WAIT never counts this replica.
+	HidesOffset bool
+
+	isFullCopy      bool
+	hasAcknowledged atomic.Bool
+}
+
+// Run ends when either side does, and closes the connection to the other Redis.
+func (r *Relay) Run() error {
+	defer files.Release(r.From.connection)
+	replica := timedConnection{r.To.connection, silenceLimit}
+	if _, err := io.WriteString(r.From.link.commands, encodeWords(r.To.psync...)); err != nil {
+		return err
+	}
+	go r.passAcknowledgements()
+	answer, err := r.From.nextLine(replica)
+	if err != nil {
+		return fmt.Errorf("PSYNC: %w", err)
+	}
+	if _, err := io.WriteString(replica, answer+"\r\n"); err != nil {
+		return err
+	}
+	if r.isFullCopy = strings.HasPrefix(answer, "+FULLRESYNC"); r.isFullCopy {
+		if err := r.passCopy(replica); err != nil {
+			return fmt.Errorf("the full copy has failed: %w", err)
+		}
+	}
+	return passCommands(replica, r.From.link.replies)
+}
+
+// HasWastedCopy returns whether the other Redis has made a full copy that the local one has not loaded.
+func (r *Relay) HasWastedCopy() bool { return r.isFullCopy && !r.hasAcknowledged.Load() }
+
+func (r *Relay) passCopy(replica io.Writer) error {
+	size, origin, err := r.From.beginCopy(replica)
+	if err != nil {
+		return err
+	}
+	if err := r.CheckCopy(origin); err != nil {
+		return err
+	}
+	if _, err := io.WriteString(replica, size+"\r\n"); err != nil {
+		return err
+	}
+	if marker, isMarker := strings.CutPrefix(size, "$EOF:"); isMarker {
+		if err := copyUntil(replica, r.From.link.replies, []byte(marker)); err != nil {
+			return err
+		}
+		_, err := io.WriteString(replica, marker)
+		return err
+	}
+	length, err := strconv.ParseInt(strings.TrimPrefix(size, "$"), 10, 64)
+	if err != nil {
+		return fmt.Errorf("read its size: %w", err)
+	}
+	_, err = io.CopyN(replica, r.From.link.replies, length)
+	return err
+}
+
+// passAcknowledgements sends on what Redis says to its primary. When Redis has gone, it ends Run, which reports that.
+func (r *Relay) passAcknowledgements() {
+	defer files.Release(r.From.connection)
+	for {
+		words, err := readWords(r.To.commands)
+		if err != nil {
+			return
+		}
+		// Redis sends empty lines while it loads.
+		text := "\n"
+		if len(words) > 0 {
+			r.hasAcknowledged.Store(true)
+			if r.HidesOffset {
+				words = []string{"REPLCONF", "ACK", "0"}
+			}
+			text = encodeWords(words...)
+		}
+		if _, err := io.WriteString(r.From.link.commands, text); err != nil {
+			return
+		}
+	}
+}
+
+// passCommands copies a replication stream byte for byte, except for the name of the Sentinels' channel.
+func passCommands(to io.Writer, from io.Reader) error {
+	output := bufio.NewWriterSize(to, bufferBytes)
+	input := bufio.NewReaderSize(flushingReader{from, output}, bufferBytes)
+	for {
+		count, err := passHeader(output, input, '*')
+		if err != nil {
+			return err
+		}
+		for position, isPublish := 0, false; position < count; position++ {
+			length, err := passHeader(output, input, '$')
+			if err != nil {
+				return err
+			}
+			// A longer word is neither of the two.
+			word, err := input.Peek(min(length, len(helloChannel)+1))
+			if err != nil {
+				return err
+			}
+			if position == 0 {
+				isPublish = bytes.EqualFold(word, []byte("PUBLISH"))
+			} else if position == 1 && isPublish && string(word) == helloChannel {
+				copy(word, renamedChannel)
+			}
+			if err := passBytes(output, input, length+len("\r\n")); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// passHeader copies a line such as "*3", and returns its number; 0 for an empty line.
+func passHeader(output *bufio.Writer, input *bufio.Reader, kind byte) (int, error) {
+	line, err := input.ReadSlice('\n')
+	if err != nil {
+		return 0, err
+	}
+	number, err := parseHeader(line, kind)
+	if err == nil {
+		_, err = output.Write(line)
+	}
+	return number, err
+}
+
+func passBytes(output *bufio.Writer, input *bufio.Reader, count int) error {
+	for count > 0 {
+		part, err := input.Peek(min(count, max(input.Buffered(), 1)))
+		if err != nil {
+			return err
+		}
+		if _, err := output.Write(part); err != nil {
+			return err
+		}
+		count -= len(part)
+		_, _ = input.Discard(len(part)) // These bytes are in the buffer.
+	}
+	return nil
+}
+
+// flushingReader passes on what was read before it waits for more.
+type flushingReader struct {
+	from   io.Reader
+	output *bufio.Writer
+}
+
+func (f flushingReader) Read(block []byte) (int, error) {
+	if err := f.output.Flush(); err != nil {
+		return 0, err
+	}
+	return f.from.Read(block)
+}
+
+var errProtocol = errors.New("this is not the protocol of Redis")
+
+func parseHeader(line []byte, kind byte) (int, error) {
+	text := bytes.TrimSpace(line)
+	if len(text) == 0 {
+		return 0, nil
+	}
+	number, err := strconv.Atoi(string(text[1:]))
+	if text[0] != kind || err != nil || number < 0 {
+		return 0, errProtocol
+	}
+	return number, nil
+}
+
+// readWords reads one command of a replica. An empty line has no words.
+func readWords(input *bufio.Reader) ([]string, error) {
+	header := func(kind byte, most int) (int, error) {
+		line, err := input.ReadSlice('\n')
+		if err != nil {
+			return 0, err
+		}
+		number, err := parseHeader(line, kind)
+		if number > most {
+			return 0, errProtocol
+		}
+		return number, err
+	}
+	count, err := header('*', mostWords)
+	if err != nil {
+		return nil, err
+	}
+	words := make([]string, count)
+	for i := range words {
+		length, err := header('$', mostWordBytes)
+		if err != nil {
+			return nil, err
+		}
+		word := make([]byte, length+len("\r\n"))
+		if _, err := io.ReadFull(input, word); err != nil {
+			return nil, err
+		}
+		words[i] = string(word[:length])
+	}
+	return words, nil
+}
+
+func encodeWords(words ...string) string {
+	command := fmt.Sprintf("*%d\r\n", len(words))
+	for _, word := range words {
+		command += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
+	}
+	return command
+}

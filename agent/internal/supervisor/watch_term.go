@@ -1,0 +1,171 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
+	"pod-agent/internal/guard"
+	"pod-agent/internal/node"
+	"pod-agent/internal/poll"
+	"pod-agent/internal/topology"
+	"pod-agent/internal/volume"
+	"pod-agent/internal/wake"
+)
+
+// The part of watch for an application that follows a source or holds its writes; docs/explanation/following.md has the rules.
+
+// startTerm returns the latest term that is known before Redis runs.
+func startTerm(c *config.Cluster) config.Term {
+	stored, err := volume.Term()
+	failure.Warn(err, "term: that of the volume cannot be read")
+	return max(stored, c.Term)
+}
+
+// syncTerm finds the latest term, stores it and gives it to Redis.
+func (w *watch) syncTerm(ctx context.Context, info topology.Info) error {
+	told, err := w.own().Term(ctx)
+	if err != nil {
+		return err
+	}
+	term := max(w.term, w.cluster.Term, told)
+	// A replica may have missed the order to promote, and one that was away must know the term before it is eligible.
+	if info.IsReplica() && (term.HoldsWrites() || !info.IsEligible()) {
+		theirs, _ := node.RedisAt(w.cluster, info.PrimaryHost).Term(ctx) // Without a reply this replica is not in sync either.
+		term = max(term, theirs)
+	}
+	return w.enterTerm(ctx, term, told)
+}
+
+// enterTerm stores a term before Redis gets it; told is the one that Redis has. A full volume must not keep writes from being held.
+func (w *watch) enterTerm(ctx context.Context, term, told config.Term) error {
+	if term > w.storedTerm && w.succeeded(volume.StoreTerm(term), "term: it cannot be stored") {
+		w.storedTerm = term
+	}
+	if term > w.term {
+		slog.Info("term: a new one has begun", "term", term, "holds_writes", term.HoldsWrites())
+		// The charm itself knows the terms that it has recorded.
+		if term > w.cluster.Term {
+			wake.Charm(wake.Soon)
+		}
+		w.term = term
+	}
+	if term == told {
+		return nil
+	}
+	return w.own().RaiseTerm(ctx, term)
+}
+
+// stepHeld is step for a primary in a term that holds writes.
+func (w *watch) stepHeld(ctx context.Context, info topology.Info) (pause time.Duration, serves bool) {
+	c, own := w.cluster, w.own()
+	// When the term ends, the guard is lifted as after a start.
+	w.role.guarded = true
+	w.failures.Note(own.RaiseGuard(ctx, config.StartGuard), "write guard: it cannot be raised")
+	if info.FollowsSource && info.Link != topology.LinkUp {
+		// The data of a full sync are not in the append-only file until that is rewritten.
+		w.aofComplete = false
+	}
+	if info.FollowsSource && !c.FollowsIn(w.term) {
+		w.leaveSource(ctx, info, "the application only holds its writes")
+	} else if info.Progress() != topology.Waits {
+		w.linkDownSince = time.Time{}
+	} else if w.linkDownSince.IsZero() {
+		w.linkDownSince = time.Now()
+	} else if time.Since(w.linkDownSince) >= c.Limits.LinkDown {
+		w.leaveSource(ctx, info, "there is no link, and replicas get no data meanwhile")
+	}
+	w.failures.Note(own.DropSilentHolders(ctx), "watch: the holders of the handover lock cannot be checked")
+	if !own.IsLocked(ctx) {
+		w.failures.Note(own.SetPriority(ctx, config.Eligible), "watch: the priority cannot be set")
+		w.followSuccessor(ctx)
+		// Sentinel must see the role master before it ends a failover.
+		if !info.FollowsSource && c.FollowsIn(w.term) && w.follower.Admits(c.Source) && w.isAccepted(ctx) {
+			w.joinSource(ctx)
+		}
+	}
+	w.failures.Note(w.yieldIfAsked(ctx), "term: a follower cannot be told that writes are held")
+	w.waitForTerm(ctx)
+	return 0, true
+}
+
+// waitForTerm is the pause between two steps. It ends early at a promotion, for which clients wait.
+func (w *watch) waitForTerm(ctx context.Context) {
+	poll.Until(time.Second/2, poll.Short, func() bool {
+		told, err := w.own().Term(ctx)
+		return err == nil && told != w.term
+	})
+}
+
+func (w *watch) joinSource(ctx context.Context) {
+	err := w.own().Do(ctx, node.Command{"REPLICAOF", w.cluster.Local, config.RelayPort})
+	if w.succeeded(err, "source: this primary cannot follow it") {
+		slog.Info("source: this primary follows it", "term", w.term)
+	}
+}
+
+// leaveSource gives the primary the role master. Its write guard stays.
+func (w *watch) leaveSource(ctx context.Context, info topology.Info, why string) {
+	if info.Link != topology.LinkUp && !info.HasKeys && w.hadKeys {
+		// As a master it would empty its replicas. Its volume or a replica still has the data.
+		w.restart("Redis has dropped its data, and has not loaded those of the source")
+		return
+	}
+	if w.succeeded(w.own().TakeMasterRole(ctx), "source: this primary cannot stop following it") {
+		slog.Info("source: this primary no longer follows it: " + why)
+	}
+}
+
+// stepPromoted is step for a primary that still follows its source, in a term that accepts writes.
+func (w *watch) stepPromoted(ctx context.Context, info topology.Info) (pause time.Duration, serves bool) {
+	c := w.cluster
+	// A replica that is promoted later must not follow the source again. One that does not reply asks for the term when it is back.
+	poll.Each(info.OnlineUnits(c), func(host string) {
+		failure.Warn(node.RedisAt(c, host).RaiseTerm(ctx, w.term), "term: a replica is not told", "replica", host)
+	})
+	w.role.guarded, w.reachedSince = true, time.Time{}
+	w.leaveSource(ctx, info, "it is promoted")
+	return poll.Fast, false
+}
+
+// yieldIfAsked holds the writes of this application for a follower that is being promoted, and tells the follower once no failover
+// can undo that.
+func (w *watch) yieldIfAsked(ctx context.Context) error {
+	c := w.cluster
+	if isAsked, err := w.own().IsAskedToYield(ctx); err != nil || !isAsked {
+		return err
+	}
+	if !w.term.HoldsWrites() {
+		slog.Warn("term: a follower is being promoted; this application holds its writes")
+		if err := w.enterTerm(ctx, w.term+1, w.term); err != nil {
+			return err
+		}
+	}
+	if w.storedTerm != w.term {
+		return fmt.Errorf("term %d is not on the volume", w.term)
+	}
+	others := config.Without(c.PeersAndLeaving(), c.Host)
+	untold := poll.Filter(others, func(host string) bool {
+		replica := node.RedisAt(c, host)
+		return replica.RaiseTerm(ctx, w.term) != nil || !replica.IsReplica(ctx)
+	})
+	if guard.Eligibilities(ctx, c, untold, c.Host).Count(topology.Unpromotable) < len(untold) {
+		return fmt.Errorf("no answer as a replica from %v", untold)
+	}
+	return w.own().Do(ctx, node.Command{"PUBLISH", config.YieldChannel, int(w.term)})
+}
+
+// turnToPrimary points a replica at the primary after a failover that it has missed. Sentinel does that only for a primary with the
+// role master.
+func (w *watch) turnToPrimary(ctx context.Context, info topology.Info) {
+	if node.LocalSentinel(w.cluster).Advertises(ctx, info.PrimaryHost) {
+		return
+	}
+	primary, isServing := w.servingSuccessor(ctx)
+	if isServing && primary != info.PrimaryHost && w.succeeded(w.own().Demote(ctx, primary), "watch: this replica cannot turn") {
+		slog.Info("watch: this replica has missed a failover, and follows the primary again", "primary", primary)
+	}
+}

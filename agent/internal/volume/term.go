@@ -1,0 +1,44 @@
+package volume
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+)
+
+// Term returns the term that is stored on the volume; 0 if there is none.
+func Term() (config.Term, error) {
+	text, err := files.ReadIfExists(config.TermFile)
+	if err != nil || text == "" {
+		return 0, err
+	}
+	number, err := strconv.Atoi(strings.TrimSpace(text))
+	if err != nil {
+		return 0, fmt.Errorf("read %s: %w", config.TermFile, err)
+	}
+	return config.Term(number), nil
+}
+
+// StoreTerm writes the term so that it survives a loss of power.
+func StoreTerm(term config.Term) error {
+	if err := files.WriteAtomic(config.TermFile, fmt.Sprintln(int(term))); err != nil {
+		return err
+	}
+	if err := files.Flush(config.TermFile); err != nil {
+		return err
+	}
+	return files.Flush(config.DataDir)
+}
+
+// Room returns how many bytes the data files may take: those that are free, and those that they have.
+func Room() (int64, error) {
+	var volume syscall.Statfs_t
+	if err := syscall.Statfs(config.DataDir, &volume); err != nil {
+		return 0, fmt.Errorf("ask for the free space of %s: %w", config.DataDir, err)
+	}
+	return int64(volume.Bavail)*volume.Bsize + AOFSize() + files.Size(config.Snapshot), nil
+}

@@ -1,0 +1,131 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The actions that begin and end following a source."""
+
+import logging
+import time
+from dataclasses import replace
+
+import ops
+
+import constants as c
+import messages
+from actions.handling import action, must_lead
+from backups import backup_storage
+from core.backups import Work
+from core.following import Hold, Promotion, SourceReport
+from core.state import ClusterState
+from core.steps import SetAppData
+from core.triggers import Routine
+from decisions import following
+from errors import ActionError, RefusedError
+from loop.reconciler import execute, reconcile
+from model.hook import Hook
+
+logger = logging.getLogger(__name__)
+
+CHECK_LIMIT_S = 30.0
+"""How long an action waits for the pod agent to check a source."""
+
+_HOLDS = {
+    Hold.NONE: messages.SOURCE_NOT_HELD,
+    Hold.YIELDED: messages.SOURCE_YIELDED,
+    Hold.GUARDED: messages.SOURCE_GUARDED,
+    Hold.PAUSED: messages.SOURCE_PAUSED,
+    Hold.QUIET: messages.SOURCE_QUIET,
+}
+
+
+class FollowingActions(ops.Object):
+    """Observes the actions."""
+
+    def __init__(self, charm: ops.CharmBase, hook: Hook):
+        super().__init__(charm, "following-actions")
+        self._hook = hook
+        self.framework.observe(charm.on.follow_action, self._on_follow)
+        self.framework.observe(charm.on.promote_to_primary_action, self._on_promote)
+
+    @action
+    def _on_follow(self, event: ops.ActionEvent) -> dict[str, str]:
+        must_lead(self._hook)
+        replaces_data = bool(event.params.get("replace-data"))
+        state, report = self._check_source()
+        primary = following.primary_view(state)
+        if reason := following.why_not_now(state):
+            raise ActionError(messages.NOT_FOLLOWING_NOW.format(reason=reason))
+        has_data = primary is not None and primary.has_keys
+        if has_data and not replaces_data:
+            raise ActionError(messages.NEEDS_CONSENT)
+        saves = has_data and bool(self._hook.stores) and not event.params.get("skip-backup")
+        if saves:
+            # A store that cannot be used fails the action, before any write is refused.
+            backup_storage.request(self._hook, Work.BACKUP)
+        for step in following.begin_steps(state, report, replaces_data, saves):
+            execute(self._hook, step, state)
+        reconcile(self._hook, Routine())
+        assert state.following.source
+        return {"source": state.following.source.name, "saves-first": "yes" if saves else "no"}
+
+    def _check_source(self) -> tuple[ClusterState, SourceReport]:
+        """Return the state, with a report that the source can be followed."""
+        state = reconcile(self._hook, Routine())
+        if not state.following.secret:
+            raise ActionError(messages.NO_SOURCE)
+        if state.following.order and not following.current_order(state):
+            # The pod agent checks only a source that the application is to follow.
+            execute(self._hook, SetAppData(c.ORDER_KEY, ""), state)
+            state = reconcile(self._hook, Routine())
+        deadline_s = time.monotonic() + CHECK_LIMIT_S
+        while not (state.following.problem or following.current_report(state)):
+            if time.monotonic() > deadline_s:
+                raise ActionError(messages.NOT_CHECKED)
+            time.sleep(c.PASS_PAUSE_S)
+            view = replace(state.following, report=self._hook.redis_agent.source_report())
+            state = replace(state, following=view)
+        report = following.current_report(state)
+        is_confirmable = report and report.is_emptied and not state.following.problem
+        if (refusal := following.why_refused(state)) and not is_confirmable:
+            raise ActionError(refusal)
+        assert report
+        return state, report
+
+    @action
+    def _on_promote(self, event: ops.ActionEvent) -> dict[str, str]:
+        must_lead(self._hook)
+        is_forced, state = bool(event.params.get("force")), reconcile(self._hook, Routine())
+        if not following.is_held(state):
+            raise ActionError(messages.SERVES_ALREADY)
+        if not (is_forced or following.follows(state)):
+            raise ActionError(messages.NEEDS_FORCE)
+        try:
+            promotion = self._hook.any_agent(state).promote(is_forced)
+        except RefusedError as e:
+            text = messages.NOT_PROMOTED.format(reason=state.in_units(str(e)))
+            logger.warning("%s", text)
+            raise ActionError(text) from e
+        # The primary may not have learnt of a term that has only just begun.
+        term = max(promotion.term, following.term(state) + 1)
+        execute(self._hook, SetAppData(c.TERM_KEY, str(term)), state)
+        results = _results(state, promotion)
+        logger.info("Promoted in term %d: %s", term, results)
+        reconcile(self._hook, Routine())
+        return results
+
+
+def _results(before: ClusterState, promotion: Promotion) -> dict[str, str]:
+    results = {"primary": before.unit(before.agreed_primary), "source": _HOLDS[promotion.hold]}
+    if not promotion.serves:
+        results["warning"] = messages.NOT_SERVING_YET
+    if not following.follows(before):
+        return results
+    if not promotion.skipped:
+        return results | {"lost": "nothing"}
+    report = before.following.report
+    if report is None or report.term != following.term(before) or not report.in_sync_s:
+        return results | {"lost": messages.LOST_UNKNOWN.format(reason=promotion.skipped)}
+    since = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(report.in_sync_s))
+    return results | {
+        "lost": messages.LOST_SINCE.format(time=since, reason=promotion.skipped),
+        "last-write-age-seconds": str(max(0, int(time.time()) - report.in_sync_s)),
+    }

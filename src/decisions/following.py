@@ -1,0 +1,256 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""How an application begins to follow a source, and what it shows meanwhile.
+
+The leader's pod agent checks the source. Then the leader records an ``Order`` with a new term, in
+which all units hold their writes. Once the data are saved or confirmed lost, it marks the order as
+ready, and the pod agents do the rest.
+"""
+
+import hashlib
+import hmac
+from collections.abc import Iterator
+from dataclasses import asdict, astuple, dataclass, replace
+
+import constants as c
+import messages
+from core.backups import JobState, Report, Work
+from core.following import AgentSource, Link, Order, SourceReport, holds_writes
+from core.nodes import RedisView
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData, Step
+from decisions import backup_progress, upgrade
+from decisions.health import primary_of
+
+
+@dataclass(frozen=True)
+class StartBackup(Step):
+    leader_only = True
+
+
+def term(state: ClusterState) -> int:
+    """Return the latest term. A pod agent may have begun one that is not recorded yet."""
+    return max([state.following.term, *(view.term for view in state.redis.values())])
+
+
+def is_held(state: ClusterState) -> bool:
+    return holds_writes(term(state))
+
+
+def current_order(state: ClusterState) -> Order | None:
+    """Return the order in force. A later term ends it, and so does another value of the option."""
+    view = state.following
+    is_current = view.order and (view.order.term, view.order.secret) == (term(state), view.secret)
+    return view.order if is_current else None
+
+
+def follows(state: ClusterState) -> bool:
+    order = current_order(state)
+    return order is not None and order.is_ready
+
+
+def has_new_source(state: ClusterState) -> bool:
+    """Whether the option names a source for which there has been no order."""
+    view = state.following
+    return bool(view.secret) and (view.order is None or view.order.secret != view.secret)
+
+
+def agent_source(state: ClusterState) -> AgentSource | None:
+    """Return the source that the pod agent is to follow or to check, by what is recorded."""
+    view, order = state.following, state.following.order
+    if view.source is None or state.credentials is None:
+        return None
+    # Keyed, since the report with this ID is no secret.
+    text, key = repr(astuple(view.source)).encode(), state.credentials.seal.encode()
+    source = AgentSource(**asdict(view.source), id=hmac.new(key, text, hashlib.sha256).hexdigest())
+    is_ordered = order is not None and (order.term, order.secret) == (view.term, view.secret)
+    if order and is_ordered and order.is_ready:
+        return replace(source, term=order.term, confirmed=order.confirmed)
+    return source if state.is_leader and (is_ordered or has_new_source(state)) else None
+
+
+def current_report(state: ClusterState) -> SourceReport | None:
+    """Return the pod agent's report, if it is about what the agent is to do now."""
+    source, report = agent_source(state), state.following.report
+    is_current = source and report and (report.id, report.term) == (source.id, source.term)
+    return report if is_current else None
+
+
+def primary_view(state: ClusterState) -> RedisView | None:
+    host = primary_of(state)
+    return state.redis[host] if host else None
+
+
+# Steps
+
+
+def leader_steps(state: ClusterState) -> Iterator[Step]:
+    view = state.following
+    if not state.is_leader or state.is_leaving:
+        return
+    if term(state) > view.term:
+        yield SetAppData(c.TERM_KEY, str(term(state)))
+    elif view.order and not view.secret:
+        yield SetAppData(c.ORDER_KEY, "")
+    elif has_new_source(state):
+        yield from _begin_if_empty(state)
+    elif (order := current_order(state)) and not order.is_ready:
+        yield from _prepare_steps(state, order)
+
+
+def why_not_now(state: ClusterState) -> str | None:
+    """Return what keeps the application itself from beginning to follow."""
+    if units := state.units(upgrade.hosts_not_refreshed(state)):
+        # The agent of each pod takes part.
+        return messages.WHY_REFRESHING.format(units=units)
+    restores = any(r.work is Work.RESTORE and not r.has_ended for r in state.backups.reports)
+    if restores or backup_progress.loading(state):
+        return messages.JOB_RUNS
+    return messages.WHY_NO_MAJORITY if primary_view(state) is None else None
+
+
+def begin_steps(
+    state: ClusterState, report: SourceReport, replaces_data: bool = False, saves: bool = False
+) -> tuple[Step, ...]:
+    """Record an order in the next term that holds writes."""
+    new_term = term(state) + (2 if is_held(state) else 1)
+    order = Order(new_term, state.following.secret, report.run_id, replaces_data, saves)
+    return SetAppData(c.TERM_KEY, str(new_term)), SetAppData(c.ORDER_KEY, order.encode())
+
+
+def _begin_if_empty(state: ClusterState) -> Iterator[Step]:
+    # The pod agent wakes the charm for each new result of its check.
+    report, primary = current_report(state), primary_view(state)
+    if report is None or report.problem or (primary is not None and primary.has_keys):
+        return
+    if reason := why_not_now(state):
+        yield Requeue(reason)
+    else:
+        yield from begin_steps(state, report)
+
+
+def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
+    """Wait until writes are held and no Sentinel would fail over, save the data, and begin."""
+    primary = primary_view(state)
+    sentinels = (view for host, view in state.sentinels.items() if host in state.planned)
+    is_guarded = primary and primary.term == order.term and primary.is_guarded
+    if not (primary and is_guarded and all(view.is_held for view in sentinels)):
+        yield Requeue(messages.WHY_NOT_HELD)
+    elif primary.has_keys and not order.replaces_data:
+        # A client has written between the check and the hold. The status asks for a confirmation.
+        return
+    elif primary.has_keys and order.saves and not _is_saved(state, order):
+        yield from _backup_steps(state, order)
+    else:
+        yield SetAppData(c.ORDER_KEY, replace(order, is_ready=True).encode())
+
+
+def _backup_steps(state: ClusterState, order: Order) -> Iterator[Step]:
+    if not order.held_s:
+        yield SetAppData(c.ORDER_KEY, replace(order, held_s=state.backups.now_s).encode())
+    elif _backup(state, order) is None and all(r.has_ended for r in state.backups.reports):
+        # The end of each job wakes the charm.
+        yield StartBackup()
+
+
+def _backup(state: ClusterState, order: Order) -> Report | None:
+    """Return the backup that this pod has begun since the writes are held."""
+    for report in state.backups.reports:
+        is_copy = report.work is not Work.RESTORE and report.stored in ("", report.name)
+        if is_copy and report.began_s >= order.held_s > 0:
+            return report
+    return None
+
+
+def _is_saved(state: ClusterState, order: Order) -> bool:
+    backup = _backup(state, order)
+    return backup is not None and backup.state is JobState.DONE
+
+
+# What statuses show; None: nothing
+
+
+def _name(state: ClusterState) -> str:
+    source = state.following.source
+    return source.name if source else "the source"
+
+
+def _problem(state: ClusterState, report: SourceReport) -> str:
+    if report.is_emptied:
+        return messages.SOURCE_EMPTIED.format(source=_name(state), leader=f"{state.app}/leader")
+    form = messages.SOURCE_LOST if report.term else messages.SOURCE_REFUSED
+    return form.format(source=_name(state), reason=report.problem)
+
+
+def why_refused(state: ClusterState) -> str | None:
+    """Return what is wrong with the secret or the source."""
+    report = current_report(state)
+    has_problem = report is not None and report.problem
+    return state.following.problem or (_problem(state, report) if report and has_problem else None)
+
+
+def blocked_status(state: ClusterState) -> str | None:
+    report, order, primary = current_report(state), current_order(state), primary_view(state)
+    leader = f"{state.app}/leader"
+    may_pass = follows(state) and report is not None and report.may_pass
+    if refusal := state.following.problem or (None if may_pass else why_refused(state)):
+        is_only_held = is_held(state) and not follows(state)
+        return messages.ALSO_HELD.format(problem=refusal) if is_only_held else refusal
+    lacks_consent = has_new_source(state) or (
+        order and not (order.is_ready or order.replaces_data)
+    )
+    if lacks_consent and report and primary and primary.has_keys:
+        text = messages.HAS_DATA.format(source=_name(state), leader=leader)
+        return messages.ALSO_HELD.format(problem=text) if is_held(state) else text
+    if order and not order.is_ready and (backup := _backup(state, order)):
+        has_failed = backup.has_ended and backup.state is not JobState.DONE
+        return messages.NOT_SAVED.format(reason=backup.text) if has_failed else None
+    if is_held(state) and order is None and not has_new_source(state):
+        return messages.HOLDS_WRITES.format(leader=leader)
+    return None
+
+
+def waiting_status(state: ClusterState) -> str | None:
+    report = current_report(state)
+    if not follows(state) or (report and report.link is not Link.DOWN):
+        return None
+    return why_refused(state) or messages.SOURCE_NO_LINK.format(source=_name(state))
+
+
+def progress_status(state: ClusterState) -> str | None:
+    report = current_report(state)
+    if follows(state):
+        is_copying = report is not None and report.link is Link.COPYING
+        return messages.SOURCE_COPIED.format(source=_name(state)) if is_copying else None
+    if current_order(state):
+        return messages.SOURCE_PREPARED.format(source=_name(state))
+    return messages.SOURCE_CHECKED.format(source=_name(state)) if has_new_source(state) else None
+
+
+def note(state: ClusterState) -> str | None:
+    return messages.FOLLOWS.format(source=_name(state)) if follows(state) else None
+
+
+def relay_note(state: ClusterState) -> str | None:
+    """Show a problem on the primary's unit too: only its relay learns why a copy fails."""
+    is_primary = state.own_redis is not None and state.own_redis.is_primary
+    return why_refused(state) if is_primary and follows(state) else None
+
+
+def action_results(state: ClusterState, now_s: float) -> dict[str, str]:
+    """Return what the action ``status`` adds."""
+    if not is_held(state):
+        return {}
+    results, report = {"writes": "held"}, current_report(state)
+    if follows(state):
+        link = report.link if report else Link.DOWN
+        results |= {"source": _name(state), "source-link": link.value}
+    if follows(state) and report:
+        if report.link is Link.UP:
+            results["source-lag-bytes"] = str(report.lag_bytes)
+        if report.in_sync_s:
+            results["source-lag-seconds"] = str(max(0, int(now_s) - report.in_sync_s))
+        if report.problem:
+            results["source-problem"] = report.problem
+    return results
