@@ -24,7 +24,7 @@ class Logins:
 class RedisView:
     role: str
     """``primary`` or ``replica``: its place in the application. The others replicate from the
-    primary. Redis itself calls that master, unless it follows a source."""
+    primary. Redis itself calls that ``master``, unless it follows a source."""
     primary_host: str | None = None
     link_up: bool = False
     """Of a replica: connected to its primary and in sync."""

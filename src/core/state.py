@@ -228,7 +228,7 @@ class ClusterState:
 
     @property
     def holds_failovers(self) -> bool:
-        """Whether Sentinels must not fail over: they take a follower's primary for down."""
+        """Whether Sentinels must not fail over: they report a follower's primary as down."""
         return holds_writes(self.following.term)
 
     @property

@@ -137,8 +137,11 @@ class Answers(Processes):
             "connected_slaves": in_step,
             "master_repl_offset": node.offset,
             "used_memory": 1_000_000,
-            **{f"slave{number}": {"state": "online", "port": 0} for number in range(in_step)},
         }
+        for number, host in enumerate(self._in_step(node.host)):
+            info[f"slave{number}"] = {"ip": host, "port": 6379, "state": "online"}
+        if node.keys:
+            info["db0"] = {"keys": len(node.keys)}
         if node.primary is not None:
             info |= {
                 "master_host": node.primary,
@@ -185,9 +188,9 @@ class Answers(Processes):
                 awake = 1 + sum(not node.is_down(at, self.now) for at in node.others.values())
                 majority = (1 + len(node.others)) // 2 + 1
                 if awake < max(node.quorum, majority):
-                    raise redis.ResponseError(
-                        f"NOQUORUM {awake} usable Sentinels. Not enough available Sentinels"
-                    )
+                    lacks = "the majority" if awake < majority else "the specified quorum"
+                    text = f"Not enough available Sentinels to reach {lacks}"
+                    raise redis.ResponseError(f"NOQUORUM {awake} usable Sentinels. {text}")
                 return f"OK {awake} usable Sentinels."
             case ["SENTINEL", "SET", _, *pairs]:
                 for name, value in itertools.zip_longest(pairs[::2], pairs[1::2]):
@@ -234,6 +237,7 @@ class Answers(Processes):
             "ip": str(node.primary),
             "flags": flags,
             "last-ok-ping-reply": str(int((self.now - node.ok_at) * 1000)),
+            "role-reported": "master",
             "config-epoch": str(node.epoch),
             "num-slaves": str(len(node.replicas)),
             "num-other-sentinels": str(len(node.others)),

@@ -150,6 +150,7 @@ def default_settings() -> dict[str, str]:
         "tcp-keepalive": "300",
         "slowlog-log-slower-than": "10000",
         "maxclients": "10000",
+        "cluster-link-sendbuf-limit": "0",
         "appendfsync": "no",
         "notify-keyspace-events": "",
         "client-output-buffer-limit": "normal 0 0 0 slave 9 8 60 pubsub 33554432 8388608 60",

@@ -12,7 +12,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 	"syscall"
 	"time"
 
@@ -65,7 +64,7 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	store := &storeWriter{to: stored}
 	progress := startProgress(ctx, source)
 	defer progress.end()
-	err = replication.Fetch(ctx, c, source, io.MultiWriter(&begin, store, checkerInput, progress), valkeyVersion(server))
+	err = replication.Fetch(ctx, c, source, io.MultiWriter(&begin, store, checkerInput, progress), server.ValkeyVersion())
 	files.Release(checkerInput)
 	checkErr := checker.Wait()
 	switch {
@@ -89,15 +88,6 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	origin := rdb.OriginIn(begin)
 	found.Format, found.Server = origin.Format, origin.Server
 	return found, nil
-}
-
-// valkeyVersion returns a version such as "9.1.2"; it is empty unless the server says that it is Valkey.
-func valkeyVersion(server rdb.Server) string {
-	version, err := server.Version()
-	if number, isValkey := strings.CutPrefix(version, "Valkey "); err == nil && isValkey {
-		return number
-	}
-	return ""
 }
 
 // A store that takes nothing for this long may be why Redis ends a copy. Redis waits for repl-timeout, which is longer.

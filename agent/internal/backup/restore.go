@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -136,7 +135,7 @@ func findServingPrimary(ctx context.Context, c *config.Cluster) (node.Redis, err
 
 // newSource offers the received file in the way in which the primary replicates.
 func newSource(ctx context.Context, c *config.Cluster, primary node.Redis, port *net.TCPListener) (*replication.Source, error) {
-	settings, err := primary.Settings(ctx, "masterauth", "tls-replication")
+	password, tlsConfig, err := replication.PrimaryLogin(ctx, primary)
 	if err != nil {
 		return nil, err
 	}
@@ -148,13 +147,9 @@ func newSource(ctx context.Context, c *config.Cluster, primary node.Redis, port 
 		Port:     port,
 		Size:     files.Size(config.RestoreIncoming),
 		Offset:   int64(info.Offset) + offsetLead,
-		Password: settings["masterauth"],
+		Password: password,
+		TLSConfig: tlsConfig,
 		Timeout:  c.Limits.Patient,
-	}
-	if settings["tls-replication"] == "yes" {
-		if source.TLSConfig, err = loadTLSConfig(); err != nil {
-			return nil, fmt.Errorf("load the certificate of Redis: %w", err)
-		}
 	}
 	// Once unlinked, the file frees its space as soon as it is closed or this process is killed.
 	defer files.Discard(config.RestoreIncoming)
@@ -162,18 +157,3 @@ func newSource(ctx context.Context, c *config.Cluster, primary node.Redis, port 
 	return source, err
 }
 
-func loadTLSConfig() (*tls.Config, error) {
-	certFile, err := config.RedisSetting("tls-cert-file")
-	if err != nil {
-		return nil, err
-	}
-	keyFile, err := config.RedisSetting("tls-key-file")
-	if err != nil {
-		return nil, err
-	}
-	certificate, err := tls.LoadX509KeyPair(certFile, keyFile)
-	if err != nil {
-		return nil, err
-	}
-	return &tls.Config{Certificates: []tls.Certificate{certificate}}, nil
-}

@@ -42,15 +42,7 @@ func CanRestore(c *config.Cluster, from io.Reader) error {
 	if err != nil {
 		return err
 	}
-	return checkOrigin(rdb.Server(c.Server), origin)
-}
-
-func checkOrigin(server rdb.Server, origin rdb.Origin) error {
-	if server.CanRead(origin.Format) {
-		return nil
-	}
-	version, _ := server.Version() // The name of the executable stands in.
-	return fmt.Errorf("%s does not read the data of %s", cmp.Or(version, string(server)), origin)
+	return rdb.Server(c.Server).CheckReads(origin)
 }
 
 // checkBackup returns an error if a Redis configured like the local one could not load an RDB file and keep its data.
@@ -60,7 +52,7 @@ func checkBackup(ctx context.Context, c *config.Cluster, path string) error {
 	if err != nil {
 		return fmt.Errorf("it cannot be checked: %w", err)
 	}
-	if err := checkOrigin(server, origin); err != nil {
+	if err := server.CheckReads(origin); err != nil {
 		return err
 	}
 	output, err := exec.Command(server.RDBChecker(), path).CombinedOutput()

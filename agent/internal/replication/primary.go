@@ -1,15 +1,12 @@
 package replication
 
 import (
-	"bufio"
 	"crypto/rand"
-	"crypto/subtle"
 	"crypto/tls"
 	"fmt"
 	"io"
 	"net"
 	"os"
-	"strings"
 	"time"
 
 	"pod-agent/internal/files"
@@ -46,43 +43,13 @@ func (s *Source) Serve(beforeLastBlock func() error) error {
 		if s.TLSConfig != nil {
 			connection = tls.Server(connection, s.TLSConfig)
 		}
-		if s.handshake(connection) {
+		// Anybody in the cluster may connect, so a refusal is no failure.
+		if _, err := Welcome(connection, s.Password); err == nil {
 			defer files.Release(connection)
 			return s.send(connection, beforeLastBlock)
 		}
 		files.Release(connection)
 	}
-}
-
-// handshake answers a replica's PING, AUTH and REPLCONF up to its PSYNC, and returns whether the replica authenticated.
-func (s *Source) handshake(connection net.Conn) (isAuthenticated bool) {
-	if err := connection.SetDeadline(time.Now().Add(StallLimit / 2)); err != nil {
-		return false
-	}
-	lines := bufio.NewScanner(io.LimitReader(connection, 4096))
-	for lines.Scan() {
-		var count int
-		var words []string
-		if _, err := fmt.Sscanf(lines.Text(), "*%d", &count); err != nil {
-			return false
-		}
-		// Each argument follows a line with its length.
-		for len(words) < count && lines.Scan() && lines.Scan() {
-			words = append(words, lines.Text())
-		}
-		switch {
-		case len(words) == 0:
-			return false
-		case strings.EqualFold(words[0], "AUTH"):
-			isAuthenticated = subtle.ConstantTimeCompare([]byte(words[len(words)-1]), []byte(s.Password)) == 1
-		case strings.EqualFold(words[0], "PSYNC"):
-			return isAuthenticated
-		}
-		if _, err := io.WriteString(connection, "+OK\r\n"); err != nil {
-			return false
-		}
-	}
-	return false
 }
 
 func (s *Source) send(connection net.Conn, beforeLastBlock func() error) error {

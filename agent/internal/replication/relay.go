@@ -117,7 +117,7 @@ type Downstream struct {
 
 // Welcome answers a replica's PING, AUTH and REPLCONF up to its PSYNC.
 func Welcome(connection net.Conn, password string) (*Downstream, error) {
-	if err := connection.SetDeadline(time.Now().Add(StallLimit)); err != nil {
+	if err := connection.SetDeadline(time.Now().Add(StallLimit / 2)); err != nil {
 		return nil, err
 	}
 	d := &Downstream{connection: connection, commands: bufio.NewReader(connection)}

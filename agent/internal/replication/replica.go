@@ -1,11 +1,10 @@
-// Package replication speaks the part of Redis' replication protocol that transfers an RDB file, as a replica and as a primary.
+// Package replication speaks the part of Redis' replication protocol that the agent needs, as a replica and as a primary.
 package replication
 
 import (
 	"bufio"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -43,7 +42,7 @@ func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer
 	if valkeyVersion != "" {
 		// Without it Valkey 9 sends the format of Valkey 7, and fails at a value which that format lacks. Servers that do not
 		// know the option have only one format.
-		if _, err := primary.ask("REPLCONF", "version", valkeyVersion); err != nil && !errors.As(err, new(errorReply)) {
+		if _, err := primary.ask("REPLCONF", "version", valkeyVersion); err != nil && !IsRefusal(err) {
 			return err
 		}
 	}
@@ -70,11 +69,7 @@ type primaryLink struct {
 
 // ask sends a command and returns the first line of the reply. An error names only the first word, because AUTH has a password.
 func (l primaryLink) ask(words ...string) (string, error) {
-	command := fmt.Sprintf("*%d\r\n", len(words))
-	for _, word := range words {
-		command += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
-	}
-	if _, err := io.WriteString(l.commands, command); err != nil {
+	if _, err := io.WriteString(l.commands, encodeWords(words...)); err != nil {
 		return "", fmt.Errorf("%s: %w", words[0], err)
 	}
 	// Redis sends empty lines until the transfer begins.

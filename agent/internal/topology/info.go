@@ -4,7 +4,6 @@ package topology
 
 import (
 	"net"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -109,8 +108,6 @@ type Replica struct {
 // HasValidPort returns whether a replica is a Redis. What only reads like one, such as a backup, announces an invalid port.
 func (r Replica) HasValidPort() bool { return r.Port < 1<<16 }
 
-var moduleLine = regexp.MustCompile(`(?m)^module:name=([^,\s]+)`)
-
 // ParseInfo parses the reply to INFO.
 func ParseInfo(text string) Info {
 	f := splitFields(strings.Split(text, "\n"), ":")
@@ -183,10 +180,11 @@ func ParseInfo(text string) Info {
 			info.LastDatabase = max(info.LastDatabase, number)
 		}
 	}
-	for _, found := range moduleLine.FindAllStringSubmatch(text, -1) {
+	for line := range strings.Lines(text) {
+		module, isModule := strings.CutPrefix(line, "module:name=")
 		// Valkey lists its engine for scripts, which Redis has built in.
-		if found[1] != "lua" {
-			info.Modules = append(info.Modules, found[1])
+		if name, _, _ := strings.Cut(module, ","); isModule && name != "lua" {
+			info.Modules = append(info.Modules, name)
 		}
 	}
 	return info

@@ -19,6 +19,7 @@ from core import acl
 from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
 from core.acl import User, digest
 from core.backups import BackupsView, JobState, Report, Work
+from core.following import Link
 from core.maintenance import MaintenanceView, Phase, Refresh
 from core.nodes import KnownReplica, Logins
 from core.options import Config
@@ -31,7 +32,7 @@ from core.valkey_interface import ValkeyClient
 from decisions import password_rotation
 from errors import ErrorKind
 from loop import status
-from tests.unit.support import reference
+from tests.unit.support import following, reference
 from tests.unit.support.exposure import ASKED, exposed, reported
 from tests.unit.support.juju import Juju
 from tests.unit.support.states import (
@@ -582,6 +583,18 @@ FORUM = Client(2, "forum", can={"forum/0": False})
 OLD_CLIENT = replace(at_rest(), clients=ClientsView((FORUM,)))
 LET_IN = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"forum"})))
 APP_CASES: list[tuple[str, str, ClusterState]] = [
+    ("blocked", messages.HOLDS_WRITES.format(leader=f"{APP}/leader"), following.held()),
+    (
+        "waiting",
+        messages.SOURCE_NO_LINK.format(source="old:6379"),
+        following.following(link=Link.DOWN),
+    ),
+    ("maintenance", messages.SOURCE_CHECKED.format(source="old:6379"), following.asked()),
+    (
+        "maintenance",
+        messages.SOURCE_COPIED.format(source="old:6379"),
+        following.following(link=Link.COPYING),
+    ),
     (
         "blocked",
         messages.EXPOSE_NEEDS_TRUST.format(app="redis-k8s"),

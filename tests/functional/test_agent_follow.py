@@ -1,0 +1,284 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The pod agent checks a source, follows it, and promotes the follower."""
+
+from __future__ import annotations
+
+import contextlib
+import subprocess
+import threading
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+import redis
+
+import constants as c
+from core.following import FollowingView, Hold, Link, Order, Promotion, SourceReport
+from core.source import Source
+from decisions.following import agent_source
+from tests.functional.helpers.addresses import HOSTS, OUTSIDER, UNUSED_HOST
+from tests.functional.helpers.pod_agent import Apart, says, start_alone
+from tests.functional.helpers.real_cluster import ONCE, PATIENCE_S, Node, RealCluster, patiently
+from workload import agent_reports
+
+SOURCE = Source(address=f"{OUTSIDER}:{c.REDIS_PORT}", user="mover", password="a pass#word")
+TO_REPLICATE = ("+psync", "+replconf", "+ping", "+info")
+
+
+class Bare:
+    """A Redis of somebody else, without persistence."""
+
+    def __init__(self, folder: Path, *options: str):
+        self._command = ["redis-server", "--bind", OUTSIDER, "--protected-mode", "no", *options]
+        self._command += ["--dir", str(folder), "--save", "", "--repl-diskless-sync-delay", "0"]
+        self.client = redis.Redis(OUTSIDER, c.REDIS_PORT, decode_responses=True, retry=ONCE)
+        self.start()
+
+    def start(self) -> None:
+        self._process = subprocess.Popen(self._command, stdout=subprocess.DEVNULL)
+        patiently(self.client.ping, "the source answers")
+        self.allow(*TO_REPLICATE)
+
+    def kill(self) -> None:
+        self._process.kill()
+        self._process.wait()
+
+    def allow(self, *rights: str) -> None:
+        rules = ("reset", "on", f">{SOURCE.password}", *rights)
+        self.client.execute_command("ACL", "SETUSER", SOURCE.user, *rules)
+
+
+@pytest.fixture
+def bare(tmp_path: Path) -> Iterator[Bare]:
+    source = Bare(tmp_path, "--databases", "32")
+    yield source
+    source.kill()
+
+
+def tell(cluster: RealCluster, term: int, source: Source = SOURCE, confirmed: str = "") -> str:
+    """Do what the charm does to follow in a term, or with 0 to check; return the source's ID."""
+    order = Order(term, "secret:1", confirmed, is_ready=True) if term else None
+    view = FollowingView(term, order, "secret:1", source)
+    for node in cluster.nodes.values():
+        state = replace(node.state, following=view, is_leader=True)
+        node.sentinel.set_quorum(state.quorum_setting)
+    for node in cluster.nodes.values():
+        node.write_files(following=view, is_leader=True)
+    return agent_source(state).id
+
+
+def report(node: Node) -> SourceReport:
+    path = node.inside(c.SOURCE_REPORT)
+    return agent_reports.source(path.read_text()) if path.exists() else SourceReport("", 0)
+
+
+def until_report(node: Node, holds: Callable[[SourceReport], object]) -> SourceReport:
+    try:
+        patiently(lambda: bool(holds(report(node))), "the report is as expected")
+    except AssertionError as e:
+        raise AssertionError(report(node)) from e
+    return report(node)
+
+
+def promote(node: Node, *force: str) -> Promotion | str:
+    """Return the result, or the cause of a refusal."""
+    (node.directory / "promote.log").unlink(missing_ok=True)
+    code = node.spawn(c.AGENT, "promote", *force, log="promote").wait(timeout=PATIENCE_S)
+    return node.log("promote") if code else agent_reports.promotion(node.log("promote"))
+
+
+def accepts_writes(client: redis.Redis) -> bool:
+    try:
+        return bool(client.set("probe", 1))
+    except redis.ResponseError as e:
+        assert "read only replica" in str(e) or "NOREPLICAS" in str(e)
+        return False
+
+
+def has_all(cluster: RealCluster, bare: Bare, key: str) -> None:
+    bare.client.set(key, 1)
+    patiently(lambda: all(key in cluster.keys(h) for h in cluster.hosts), f"all have {key}")
+
+
+@contextlib.contextmanager
+def counting(client: redis.Redis) -> Iterator[list[int]]:
+    """Count up until the block ends; the list has the last number that was acknowledged."""
+    last, ended = [0], threading.Event()
+
+    def count() -> None:
+        while not ended.wait(0.001):
+            with contextlib.suppress(redis.ResponseError):
+                last[0] = client.incr("count")
+
+    thread = threading.Thread(target=count)
+    thread.start()
+    try:
+        yield last
+    finally:
+        ended.set()
+        thread.join()
+
+
+def test_a_check_names_each_cause_and_copies_nothing(make_cluster: Apart, bare: Bare):
+    cluster = make_cluster(1)
+    node = start_alone(cluster)
+    node.client().set("own", 1)
+
+    def refuses(words: str, source: Source = SOURCE) -> SourceReport:
+        wanted = tell(cluster, 0, source)
+        return until_report(node, lambda found: found.id == wanted and words in found.problem)
+
+    silent = replace(SOURCE, address=f"{UNUSED_HOST}:{c.REDIS_PORT}")
+    assert refuses("does not answer", silent).may_pass
+    assert not refuses("refuses the user or the password", replace(SOURCE, password="x")).may_pass
+    refuses("TLS fails", replace(SOURCE, tls=True))
+    own = Source(f"{node.host}:{c.REDIS_PORT}", password=node.state.credentials["default"])
+    refuses("this application itself", own)
+    bare.allow("+ping")
+    refuses("needs the rights +psync +replconf +ping +info")
+    bare.allow("+ping", "+info", "+replconf")
+    refuses("move an RDB file by the action restore")
+    bare.allow(*TO_REPLICATE)
+    with redis.Redis(OUTSIDER, c.REDIS_PORT, db=20) as high:
+        high.setrange("large", 20 << 20, "x")
+        refuses("raise the option databases to 21")
+        node.client().config_set("maxmemory", 10 << 20)
+        refuses("Redis may take 10")
+        high.flushall()
+    until_report(node, lambda found: not found.problem)
+    assert bare.client.info()["sync_full"] == 0
+    assert cluster.keys(node.host) == {"own"}
+    assert accepts_writes(node.client())
+    assert SOURCE.password not in node.log("redis")
+
+
+def test_three_units_follow_through_a_handover_and_are_promoted_without_a_loss(
+    make_cluster: Apart, bare: Bare
+):
+    cluster = make_cluster()
+    cluster.form()
+    first, second, third = cluster.nodes.values()
+    tell(cluster, 1)
+    has_all(cluster, bare, "first")
+    assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
+    assert bare.client.info()["slave0"]["port"] > 2**16, "no Sentinel of the source monitors it"
+    # The hello of a Sentinel of the source that has the same name for its primary.
+    hello = f"{HOSTS[0]},26379,{'a' * 40},99,{cluster.app},{OUTSIDER},6379,99"
+    bare.client.publish("__sentinel__:hello", hello)
+    bare.client.client_kill_filter(_type="replica")
+    has_all(cluster, bare, "second")
+    assert (bare.client.info()["sync_full"], bare.client.info()["sync_partial_ok"]) == (1, 1)
+    assert cluster.named == {first.host}
+    assert first.sentinel.view().others == {second.host, third.host}
+
+    def is_reported_down(node: Node) -> bool:
+        return node.client(c.SENTINEL_PORT).sentinel_master(cluster.app)["is_sdown"]
+
+    patiently(lambda: all(map(is_reported_down, cluster.nodes.values())), "it counts as down")
+    patiently(cluster.is_at_rest, "the charm sees nothing wrong")
+    cluster.hand_over(first.host, second.host)
+    has_all(cluster, bare, "third")
+    assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
+
+    with counting(bare.client) as last:
+        assert "still gets writes" in promote(third)
+        bare.allow(*TO_REPLICATE, "+config")
+        assert promote(third) == Promotion(2, Hold.GUARDED, skipped="", serves=True)
+    assert int(second.client().get("count")) == last[0] > 0
+    assert not accepts_writes(bare.client)
+    assert accepts_writes(second.client())
+    # The charm has not learnt of it, and its files still say to follow.
+    for node in cluster.nodes.values():
+        patiently(lambda n=node: n.inside(f"{c.STORAGE_DIR}/term").read_text() == "2\n", "stored")
+    cluster.close()
+    for host in cluster.hosts:
+        cluster.start(host)
+    patiently(lambda: accepts_writes(second.client()), "it serves after a restart")
+    assert bare.client.info()["connected_slaves"] == 0
+
+
+def test_a_source_that_comes_back_empty_is_copied_only_when_confirmed(
+    make_cluster: Apart, bare: Bare
+):
+    cluster = make_cluster(1)
+    node = start_alone(cluster)
+    tell(cluster, 1)
+    has_all(cluster, bare, "precious")
+    until_report(node, lambda found: found.in_sync_s)
+    bare.kill()
+    bare.start()
+    until_report(node, lambda found: found.is_emptied)
+    # Neither more keys there nor a restart here ends the refusal.
+    bare.client.mset({"new": 1, "newer": 1})
+    node.kill("redis")
+    node.start_redis()
+    patiently(lambda: cluster.keys(node.host) == {"precious"}, "it has loaded its data")
+    patiently(lambda: node.log("redis").count("with fewer keys") >= 2, "it is refused again")
+    assert not accepts_writes(node.client())
+    tell(cluster, 3, confirmed=report(node).run_id)
+    patiently(lambda: cluster.keys(node.host) == {"new", "newer"}, "it is copied")
+
+
+def test_without_its_source_a_follower_is_promoted_only_by_force(make_cluster: Apart, bare: Bare):
+    cluster = make_cluster(1)
+    node = start_alone(cluster)
+    bare.client.config_set("repl-diskless-sync", "no")
+    tell(cluster, 1)
+    has_all(cluster, bare, "last")
+    node.set(linkDown=0.5)
+    bare.kill()
+    says(node, "there is no link")
+    assert not node.redis.view().follows_source
+    assert not accepts_writes(node.client())
+    until_report(node, lambda found: found.link is Link.DOWN and found.may_pass)
+    assert "the source cannot be asked" in promote(node)
+    forced = promote(node, "force")
+    assert (forced.term, forced.hold, forced.serves) == (2, Hold.NONE, True)
+    assert "does not answer" in forced.skipped
+    assert accepts_writes(node.client())
+    assert "last" in cluster.keys(node.host)
+
+
+@pytest.mark.parametrize(("right", "hold"), [("+client|pause", Hold.PAUSED), ("", Hold.QUIET)])
+def test_a_promotion_uses_the_right_that_it_has(
+    make_cluster: Apart, bare: Bare, right: str, hold: Hold
+):
+    cluster = make_cluster(1)
+    node = start_alone(cluster)
+    bare.allow(*TO_REPLICATE, *right.split())
+    tell(cluster, 1)
+    has_all(cluster, bare, "last")
+    assert promote(node) == Promotion(2, hold, skipped="", serves=True)
+    with redis.Redis(OUTSIDER, c.REDIS_PORT, socket_timeout=1, retry=ONCE) as client:
+        is_paused = hold is Hold.PAUSED
+        with pytest.raises(redis.TimeoutError) if is_paused else contextlib.nullcontext():
+            client.set("late", 1)
+
+
+def test_a_source_of_this_charm_yields_only_to_its_follower_and_for_good(make_cluster: Apart):
+    cluster = make_cluster()
+    cluster.form()
+    first = cluster.nodes[cluster.primary]
+    rules = ("on", ">login", "+subscribe", f"&{c.YIELD_CHANNEL}")
+    first.client().execute_command("ACL", "SETUSER", c.FOLLOWER_USER, *rules)
+    follower = redis.Redis(first.host, username=c.FOLLOWER_USER, password="login", protocol=2)
+    with first.client().pubsub() as stranger, cluster.writer() as writer:
+        stranger.subscribe(c.YIELD_CHANNEL)
+        writer.go_on(500)
+        with follower.pubsub() as asked:
+            asked.subscribe(c.YIELD_CHANNEL)
+            replies = [asked.get_message(timeout=PATIENCE_S)["type"] for _ in range(2)]
+            assert replies == ["subscribe", "message"]
+        assert not accepts_writes(first.client())
+    cluster.kill(first.host)
+    others = set(cluster.hosts) - {first.host}
+    patiently(lambda: cluster.named_by_others(first.host) <= others, "another is the primary")
+    cluster.start(first.host)
+    patiently(cluster.is_at_rest, "all are in sync")
+    assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
+    assert promote(first, "force").serves
+    assert accepts_writes(cluster.nodes[cluster.primary].client())
+    assert writer.lost() == set()

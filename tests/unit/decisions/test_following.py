@@ -1,0 +1,168 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The way of an application into following a source and out of it, and what it shows."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import ops
+import pytest
+
+import constants as c
+import messages
+from core.backups import BackupsView, JobState, Report, Work
+from core.following import Order
+from core.state import ClusterState, RolloutView
+from core.steps import ForceFailover, Requeue, SetAppData, SetQuorum
+from decisions import plan
+from decisions.following import StartBackup, action_results, agent_source
+from loop import status
+from tests.unit.support import reference
+from tests.unit.support.following import (
+    ORDER,
+    SECRET,
+    SOURCE,
+    asked,
+    following,
+    held,
+    in_term,
+    reported,
+)
+from tests.unit.support.states import H0, H1, H2, all_sentinels, at_rest, with_redis
+from workload import pod_files
+
+SAVES = replace(ORDER, replaces_data=True, saves=True, held_s=100.0)
+
+
+def records(order: Order) -> SetAppData:
+    return SetAppData(c.ORDER_KEY, order.encode())
+
+
+def with_view(state: ClusterState, **changes: object) -> ClusterState:
+    return replace(state, following=replace(state.following, **changes))
+
+
+def backed_up(state: JobState, began_s: float = 101.0) -> ClusterState:
+    report = Report(Work.BACKUP, "name", began_s, state, text="It has failed", is_logged=True)
+    return replace(held(SAVES), backups=BackupsView(reports=(report,)))
+
+
+def test_an_empty_application_begins_once_the_source_has_passed_its_check():
+    assert plan.next_steps(asked()) == ()
+    assert plan.next_steps(reported(asked(), problem="it refuses")) == ()
+    assert plan.next_steps(reported(asked())) == (SetAppData(c.TERM_KEY, "1"), records(ORDER))
+
+
+def test_an_application_with_data_never_begins_by_itself():
+    assert plan.next_steps(reported(asked(has_keys=True))) == ()
+    assert plan.next_steps(reported(held(ORDER))) == (), "a write came just before the hold"
+
+
+def test_a_report_on_other_content_of_the_secret_does_not_count():
+    state = with_view(reported(asked()), source=replace(SOURCE, password="another"))
+    assert plan.next_steps(state) == ()
+
+
+def test_it_does_not_begin_while_a_unit_has_another_revision():
+    state = replace(reported(asked()), rollout=RolloutView("new", "old", {H2: "new"}))
+    assert not any(isinstance(step, SetAppData) for step in plan.next_steps(state))
+
+
+def test_the_pod_agent_follows_only_when_writes_and_failovers_are_held():
+    ready, waits = held(ORDER, has_keys=False), Requeue(messages.WHY_NOT_HELD)
+    assert agent_source(ready).term == 0
+    assert plan.next_steps(ready) == (records(replace(ORDER, is_ready=True)),)
+    assert waits in plan.next_steps(in_term(ready, 0))
+    holds = tuple(SetQuorum(host, c.HELD_QUORUM + 2) for host in (H0, H1, H2))
+    assert plan.next_steps(all_sentinels(ready, is_held=False)) == (waits, *holds)
+    assert (agent_source(following()).term, agent_source(following()).confirmed) == (1, "run")
+
+
+def test_data_are_saved_after_the_hold_and_before_they_are_replaced():
+    first = replace(held(replace(SAVES, held_s=0.0)), backups=BackupsView(now_s=100.0))
+    assert plan.next_steps(first) == (records(SAVES),)
+    assert plan.next_steps(held(SAVES)) == (StartBackup(),)
+    assert plan.next_steps(backed_up(JobState.DONE, began_s=99.0)) == (StartBackup(),)
+    assert plan.next_steps(backed_up(JobState.RUNS)) == ()
+    assert plan.next_steps(backed_up(JobState.FAILED)) == ()
+    assert plan.next_steps(backed_up(JobState.DONE)) == (records(replace(SAVES, is_ready=True)),)
+
+
+@pytest.mark.parametrize("state", [following(), held()], ids=["follows", "holds"])
+@pytest.mark.parametrize("host", [H0, H1])
+def test_no_unit_of_a_held_application_waits_for_writes(state: ClusterState, host: str):
+    state = replace(state, host=host, is_leader=host == H0)
+    assert plan.next_steps(state) == ()
+    assert list(status.unit_statuses(state)) == [ops.ActiveStatus()]
+
+
+def test_the_leader_records_a_term_that_a_pod_agent_has_begun():
+    assert SetAppData(c.TERM_KEY, "1") in plan.next_steps(in_term(at_rest(), 1))
+    assert SetAppData(c.TERM_KEY, "2") in plan.next_steps(in_term(following(), 2))
+
+
+def test_after_a_promotion_the_option_has_no_effect_and_sentinels_fail_over_again():
+    state = with_view(in_term(replace(following(), redis=at_rest().redis), 2), term=2)
+    assert agent_source(state) is None
+    assert set(plan.next_steps(state)) == {Requeue(messages.WHY_NOT_NAMED)}
+    state = all_sentinels(state, sees_replica=False)
+    assert plan.next_steps(state) == tuple(SetQuorum(host, 2) for host in (H0, H1, H2))
+    assert list(status.app_statuses(state)) == [ops.ActiveStatus()]
+
+
+def test_without_the_option_or_with_another_secret_writes_stay_held():
+    reset = with_view(following(), secret="", source=None)
+    assert plan.next_steps(reset) == (SetAppData(c.ORDER_KEY, ""),)
+    assert agent_source(with_view(following(), secret="secret:another")).term == 0
+
+
+def test_the_leader_replaces_a_silent_primary_since_no_sentinel_does():
+    state = with_redis(replace(following(), host=H1), h0=None)
+    assert any(isinstance(step, Requeue) for step in plan.next_steps(state))
+    assert ForceFailover(H1) in plan.next_steps(all_sentinels(state, primary_down_ms=1))
+
+
+def test_the_files_change_with_the_source_and_the_report_does_not_give_it_away():
+    other = with_view(following(), source=replace(SOURCE, password="another"))
+    assert len({pod_files.fingerprint(each) for each in (at_rest(), following(), other)}) == 3
+    assert SOURCE.password not in repr(following())
+
+
+def test_an_order_of_a_later_revision_is_read():
+    assert Order.decode(ORDER.encode().replace("{", '{"later": 1, ')) == ORDER
+
+
+@pytest.mark.parametrize(
+    ("state", "severity", "begins"),
+    [
+        (reported(asked(), problem="it refuses"), "blocked", "Cannot follow old:6379: it refuses"),
+        (reported(asked(has_keys=True)), "blocked", "To follow old:6379 replaces"),
+        (reported(held(ORDER)), "blocked", "Writes are held. To follow"),
+        (with_view(held(), secret=SECRET, problem="bad"), "blocked", "Writes are held. bad"),
+        (backed_up(JobState.RUNS), "maintenance", "Writes are held; preparing"),
+        (backed_up(JobState.FAILED), "blocked", "Writes are held, and the data are not saved"),
+        (following(problem="it refuses"), "blocked", "Writes are refused, and no data come"),
+        (following(problem="few", is_emptied=True), "blocked", "Writes are refused, and old:6379"),
+        (following(), "active", "follows old:6379"),
+    ],
+)
+def test_the_status_says_whether_writes_are_accepted(
+    state: ClusterState, severity: str, begins: str
+):
+    shown = next(status.app_statuses(state))
+    assert (shown.name, shown.message[: len(begins)]) == (severity, begins)
+    assert reference.has(severity, shown.message)
+
+
+def test_the_action_status_has_source_link_and_lag():
+    assert action_results(at_rest(), 0) == {}
+    assert action_results(held(), 0) == {"writes": "held"}
+    assert action_results(following(lag_bytes=7, in_sync_s=98), 100.5) == {
+        "writes": "held",
+        "source": "old:6379",
+        "source-link": "up",
+        "source-lag-bytes": "7",
+        "source-lag-seconds": "2",
+    }

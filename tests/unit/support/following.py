@@ -1,0 +1,59 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""States of an application that checks a source, holds its writes, or follows."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import constants as c
+from core.following import FollowingView, Link, Order, SourceReport
+from core.source import Source
+from core.state import ClusterState
+from decisions.following import agent_source
+from tests.unit.support.states import H0, all_sentinels, at_rest, with_redis
+
+SECRET = "secret:source"
+SOURCE = Source(address="old:6379", password="of-the-source")
+ORDER = Order(1, SECRET, confirmed="run")
+
+
+def reported(state: ClusterState, **changes: Any) -> ClusterState:
+    """Add the pod agent's answer to what the state asks of it."""
+    source = agent_source(state)
+    report = SourceReport(source.id, source.term, **{"run_id": "run", **changes})
+    return replace(state, following=replace(state.following, report=report))
+
+
+def with_keys(state: ClusterState, has_keys: bool = True) -> ClusterState:
+    return with_redis(state, h0=replace(state.redis[H0], has_keys=has_keys))
+
+
+def asked(has_keys: bool = False) -> ClusterState:
+    """The option has just been set."""
+    view = FollowingView(secret=SECRET, source=SOURCE)
+    return with_keys(replace(at_rest(), following=view), has_keys)
+
+
+def in_term(state: ClusterState, term: int) -> ClusterState:
+    """Give each Redis a term, as its pod agent does."""
+    settings = {c.TERM_SETTING: str(term)}
+    if term % 2:
+        settings["min-replicas-to-write"] = c.START_GUARD
+    views = {h: replace(v, settings={**v.settings, **settings}) for h, v in state.redis.items()}
+    return replace(state, redis=views)
+
+
+def held(order: Order | None = None, has_keys: bool = True) -> ClusterState:
+    """All hold their writes in term 1, for an order or for a promoted follower."""
+    view = FollowingView(1, order, SECRET, SOURCE) if order else FollowingView(1)
+    state = in_term(replace(at_rest(), following=view), 1)
+    return with_keys(all_sentinels(state, is_held=True), has_keys)
+
+
+def following(**report: Any) -> ClusterState:
+    state = held(replace(ORDER, is_ready=True))
+    state = with_redis(state, h0=replace(state.redis[H0], follows_source=True))
+    return reported(all_sentinels(state, sees_replica=True), **{"link": Link.UP, **report})
