@@ -22,6 +22,7 @@ from decisions.following import agent_source
 from tests.functional.helpers.addresses import HOSTS, OUTSIDER, UNUSED_HOST
 from tests.functional.helpers.pod_agent import Apart, says, start_alone
 from tests.functional.helpers.real_cluster import ONCE, PATIENCE_S, Node, RealCluster, patiently
+from trials.authority import Authority
 from workload import agent_reports
 
 SOURCE = Source(address=f"{OUTSIDER}:{c.REDIS_PORT}", user="mover", password="a pass#word")
@@ -42,7 +43,7 @@ class Bare:
         patiently(self.client.ping, "the source answers")
         self.allow(*TO_REPLICATE)
 
-    def kill(self) -> None:
+    def close(self) -> None:
         self._process.kill()
         self._process.wait()
 
@@ -55,7 +56,7 @@ class Bare:
 def bare(tmp_path: Path) -> Iterator[Bare]:
     source = Bare(tmp_path, "--databases", "32")
     yield source
-    source.kill()
+    source.close()
 
 
 def tell(cluster: RealCluster, term: int, source: Source = SOURCE, confirmed: str = "") -> str:
@@ -208,7 +209,7 @@ def test_a_source_that_comes_back_empty_is_copied_only_when_confirmed(
     tell(cluster, 1)
     has_all(cluster, bare, "precious")
     until_report(node, lambda found: found.in_sync_s)
-    bare.kill()
+    bare.close()
     bare.start()
     until_report(node, lambda found: found.is_emptied)
     # Neither more keys there nor a restart here ends the refusal.
@@ -229,7 +230,7 @@ def test_without_its_source_a_follower_is_promoted_only_by_force(make_cluster: A
     tell(cluster, 1)
     has_all(cluster, bare, "last")
     node.set(linkDown=0.5)
-    bare.kill()
+    bare.close()
     says(node, "there is no link")
     assert not node.redis.view().follows_source
     assert not accepts_writes(node.client())
@@ -282,3 +283,19 @@ def test_a_source_of_this_charm_yields_only_to_its_follower_and_for_good(make_cl
     assert promote(first, "force").serves
     assert accepts_writes(cluster.nodes[cluster.primary].client())
     assert writer.lost() == set()
+
+
+def test_a_source_with_tls_and_an_authority_of_its_own(make_cluster: Apart, tmp_path: Path):
+    authority = Authority("theirs")
+    paths = authority.issue("another.name").write(tmp_path / "tls")
+    options = ["--tls-port", "6390", "--tls-cert-file", paths["cert-file"]]
+    options += ["--tls-key-file", paths["key-file"], "--tls-ca-cert-file", paths["ca-cert-file"]]
+    own = authority.issue("follower")
+    source = replace(SOURCE, address=f"{OUTSIDER}:6390", tls=True, cert=own.cert, key=own.key)
+    cluster = make_cluster(1)
+    node = start_alone(cluster)
+    with contextlib.closing(Bare(tmp_path, *options)) as bare:
+        tell(cluster, 0, replace(source, authorities=Authority("wrong").pem))
+        until_report(node, lambda found: "unknown authority" in found.problem)
+        tell(cluster, 1, replace(source, authorities=authority.pem))
+        has_all(cluster, bare, "secret")

@@ -42,6 +42,27 @@ def test_a_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealClust
     patiently(lambda: NOTICE in node.notices, "the charm is told")
 
 
+def test_after_a_full_sync_a_replica_is_eligible_only_with_the_data_on_its_volume(
+    real_cluster: RealCluster,
+):
+    primary = left_alone(real_cluster)
+    node = real_cluster.nodes[real_cluster.replicas[0]]
+    primary.client().set("copied", 1)
+    # Both the copy and the rewrite after it last for several checks of the pod agent.
+    delay_us = 1_500_000 // primary.client().dbsize()
+    for each in (primary, node):
+        each.client().config_set("rdb-key-save-delay", delay_us)
+    try:
+        # The pod agent makes it an ineligible replica again, which has another history.
+        node.client().replicaof("NO", "ONE")
+        patiently(lambda: node.redis.view().priority == c.NOT_ELIGIBLE, "it has stepped down")
+        patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "it is eligible")
+        assert node.redis.view().is_logged
+    finally:
+        for each in (primary, node):
+            each.client().config_set("rdb-key-save-delay", 0)
+
+
 def test_the_charm_is_told_when_a_primary_serves(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.primary]
     node.kill("redis")

@@ -144,16 +144,15 @@ func newSource(ctx context.Context, c *config.Cluster, primary node.Redis, port 
 		return nil, err
 	}
 	source := &replication.Source{
-		Port:     port,
-		Size:     files.Size(config.RestoreIncoming),
-		Offset:   int64(info.Offset) + offsetLead,
-		Password: password,
+		Port:      port,
+		Size:      files.Size(config.RestoreIncoming),
+		Offset:    int64(info.Offset) + offsetLead,
+		Password:  password,
 		TLSConfig: tlsConfig,
-		Timeout:  c.Limits.Patient,
+		Timeout:   c.Limits.Patient,
 	}
 	// Once unlinked, the file frees its space as soon as it is closed or this process is killed.
 	defer files.Discard(config.RestoreIncoming)
 	source.File, err = os.Open(config.RestoreIncoming)
 	return source, err
 }
-

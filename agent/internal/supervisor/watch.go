@@ -123,6 +123,7 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 	}
 	switch {
 	case info.Loading:
+		w.aofComplete = false
 		// A primary that was already replaced is loading the data of its full sync.
 		if w.role.guarded && info.IsMaster() && w.loadsSlowly(info) {
 			w.yieldToReplica(ctx)
@@ -159,8 +160,10 @@ func (w *watch) ensureAOF(ctx context.Context, info topology.Info) bool {
 		w.failures.Note(w.own().Set(ctx, "appendonly", "yes"), "watch: the append-only file cannot be turned on")
 		return false
 	}
-	w.aofComplete = w.aofComplete || info.IsPersisted(w.cluster)
-	return w.aofComplete
+	isComplete := w.aofComplete || info.IsPersisted(w.cluster)
+	// The file is complete with the old data until a full sync has been loaded.
+	w.aofComplete = isComplete && !info.Syncing
+	return isComplete
 }
 
 // loadsSlowly estimates from the progress so far whether promoting a replica is faster than loading the rest.
