@@ -38,7 +38,7 @@ CHARMLINT := .cache/charmlint/bin/python
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
 
-.PHONY: all setup tools pack release controller demo bench throughput faults stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
+.PHONY: all setup tools pack release controller demo bench throughput move faults stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
 
 all: setup
 
@@ -62,6 +62,10 @@ bench: $(setup_done)
 
 throughput: $(setup_done)
 	@$(BIN)/python -m trials.throughput
+
+# 500 MB move in from a bare Redis under writes; nothing else may run. ARGS: --mb, --units.
+move: $(setup_done)
+	@$(BIN)/python -m trials.move_in $(ARGS)
 
 # ARGS takes options, see docs/contribute/run-the-faults.md.
 faults: $(setup_done)

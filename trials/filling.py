@@ -3,6 +3,8 @@
 
 """Data that an application has before something is done to it."""
 
+from collections.abc import Iterator
+
 from trials.cluster import Cluster, ClusterError
 from trials.waiting import until
 
@@ -19,6 +21,13 @@ _SCRIPT = (
 )
 
 
+def scripts(keys: int, value_bytes: int) -> Iterator[str]:
+    """Yield the commands that write so many keys."""
+    at_once = max(1, BATCH_BYTES // value_bytes)
+    for first in range(1, keys + 1, at_once):
+        yield f'EVAL "{_SCRIPT}" 0 {first} {min(first + at_once - 1, keys)} {value_bytes}'
+
+
 def fill(cluster: Cluster, keys: int, value_bytes: int) -> None:
     """Give the application so many keys more, if it has not got them from here before.
 
@@ -30,17 +39,10 @@ def fill(cluster: Cluster, keys: int, value_bytes: int) -> None:
         raise ClusterError("There is not one primary")
     if cluster.ask(unit, "redis", f"STRLEN filler-{value_bytes}:{keys}") == [str(value_bytes)]:
         return
-    at_once = max(1, BATCH_BYTES // value_bytes)
     replicas = len(cluster.alive()) - 1
-    for first in range(1, keys + 1, at_once):
-        last = min(first + at_once - 1, keys)
+    for script in scripts(keys, value_bytes):
         # A replica that lags by more than its buffer would have to copy all anew.
-        said = cluster.ask(
-            unit,
-            "redis",
-            f'EVAL "{_SCRIPT}" 0 {first} {last} {value_bytes}',
-            f"WAIT {replicas} 10000",
-        )
+        said = cluster.ask(unit, "redis", script, f"WAIT {replicas} 10000")
         if said[-1:] != [str(replicas)]:
             raise ClusterError(f"{unit} was not filled: {said}")
     # A Redis answers while it loads what a rewrite has left, and rarely while it reads commands.

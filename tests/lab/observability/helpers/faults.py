@@ -9,12 +9,16 @@ import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from dataclasses import dataclass
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 from lab import LabError
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from tests.lab.security.helpers.authority import follow_renewal, go_to_tls, served
 from tests.lab.security.helpers.tls_cluster import TlsCluster
+from trials import sides
 from trials.clients import wire
 
 AGENT = "/opt/redis-k8s/pod-agent"
@@ -270,6 +274,42 @@ def _come_back(cluster: Cluster) -> None:
     cluster.model.add_unit(APP, 3)
 
 
+class _Following:
+    """The application follows a bare Redis, until ``end``."""
+
+    def __init__(self) -> None:
+        self._stack = ExitStack()
+
+    def _begin(self, cluster: Cluster) -> sides.Node:
+        folder = Path(self._stack.enter_context(TemporaryDirectory()))
+        source = self._stack.enter_context(sides.bare_redis(cluster.model, folder))
+        app = sides.Application(cluster.model, APP)
+        app.name_source(sides.secret_of(source))
+        cluster.until(lambda: app.shows("blocked", "replace-data=true"))
+        app.run("follow", {"replace-data": True})
+        app.until_following()
+        return source
+
+    def lose_the_source(self, cluster: Cluster) -> None:
+        self._begin(cluster).ask("SHUTDOWN NOSAVE")
+
+    def fall_behind(self, cluster: Cluster) -> None:
+        source, app = self._begin(cluster), sides.Application(cluster.model, APP)
+        app.redis(app.primary()).ask("CLIENT PAUSE 20000 WRITE")
+        source.ask("SET a b")
+
+    def forget_the_source(self, cluster: Cluster) -> None:
+        self._begin(cluster)
+        cluster.model.config(APP, {"replicate-from": None})
+
+    def end(self, cluster: Cluster) -> None:
+        self._stack.close()
+        sides.Application(cluster.model, APP).run("promote-to-primary", {"force": True})
+        cluster.model.config(APP, {"replicate-from": None})
+
+
+_FOLLOWING = _Following()
+
 FAULTS = (
     Fault(
         "the Redis of a replica is gone",
@@ -327,6 +367,16 @@ FAULTS = (
         ("RedisBackupFailed", "RedisBackupOverdue"),
         _schedule_backups_without_a_store,
         _schedule_no_backups,
+    ),
+    Fault(
+        "the source is gone", ("RedisSourceLinkDown",), _FOLLOWING.lose_the_source, _FOLLOWING.end
+    ),
+    Fault("a follower is paused", ("RedisSourceLag",), _FOLLOWING.fall_behind, _FOLLOWING.end),
+    Fault(
+        "replicate-from is reset",
+        ("RedisWritesHeld",),
+        _FOLLOWING.forget_the_source,
+        _FOLLOWING.end,
     ),
     Fault("no unit is left", ("HostMetricsMissing",), _leave, _come_back),
     Fault(
