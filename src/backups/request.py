@@ -10,6 +10,7 @@ from typing import Any
 import constants as c
 from core.backups import Work, name_at
 from core.schedule import Retention
+from core.timelines import Base
 
 BACKUP_STATE = f"{c.STORAGE_DIR}/backup-state"
 """The name of a backup in progress, so that the next pod finds one that was lost."""
@@ -92,6 +93,19 @@ class Manifest(Origin):
     host: str = ""
     """Of the Redis that was copied."""
     encrypted: bool = False
+    history: str = ""
+    """The replication ID of the stream that goes on from it; empty: it is no base of a period."""
+    offset: int | None = None
+    database: int | None = None
+    """The one that is selected in the stream at ``offset``."""
+    copied: int | None = None
+    """The second, since 1970, in which Redis took the copy."""
+
+    @property
+    def base(self) -> Base | None:
+        if not self.history or self.offset is None or self.copied is None:
+            return None
+        return Base(self.backup_id, self.history, self.offset, (self.copied + 1) * 1000)
 
     def encode(self) -> str:
         return json.dumps({k.replace("_", "-"): v for k, v in asdict(self).items()}, indent=2)

@@ -35,6 +35,7 @@ type Summary struct {
 	Host   string `json:"host"` // of the Redis that was copied
 
 	Encrypted bool `json:"encrypted"`
+	rdb.Place
 }
 
 var keysRead = regexp.MustCompile(`(\d+) keys read`)
@@ -88,6 +89,7 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	}
 	origin := rdb.OriginIn(begin)
 	found.Format, found.Server = origin.Format, origin.Server
+	found.Place = rdb.PlaceIn(begin)
 	return found, nil
 }
 
@@ -162,10 +164,10 @@ func askInfos(ctx context.Context, c *config.Cluster, hosts []string, section no
 	})
 }
 
-// head keeps the first rdb.HeadBytes written to it.
+// head keeps the first rdb.PlaceBytes written to it.
 type head []byte
 
 func (h *head) Write(text []byte) (int, error) {
-	*h = append(*h, text[:min(len(text), rdb.HeadBytes-len(*h))]...)
+	*h = append(*h, text[:min(len(text), rdb.PlaceBytes-len(*h))]...)
 	return len(text), nil
 }

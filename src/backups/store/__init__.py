@@ -47,9 +47,10 @@ class Store:
         else:
             self._bucket = AzureOrGcsBucket(parsed, Retries(retry_s))
 
-    def names(self) -> list[str]:
-        """Return the objects at the path itself; those further down belong to others."""
-        names = [key.removeprefix(self._prefix) for key in self._bucket.keys(self._prefix)]
+    def names(self, folder: str = "") -> list[str]:
+        """Return the objects at the path itself, or in a folder of it; not those further down."""
+        prefix = f"{self._prefix}{folder}/" if folder else self._prefix
+        names = [key.removeprefix(prefix) for key in self._bucket.keys(prefix)]
         return [name for name in names if name and "/" not in name]
 
     def read(self, name: str) -> bytes:

@@ -1,0 +1,76 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The stored format of continuous backup, and what follows from a listing."""
+
+from dataclasses import replace
+
+import pytest
+
+from core import timelines
+from core.timelines import Base, Flush, Gap, History, Segment, Timeline
+
+A, B = "a" * 40, "b" * 40
+LINE = Timeline("t", "redis", "prod", "uuid/1", 100, 1000, 0, (History(A, 100), History(B, 300)))
+
+
+def segment(first: int, last: int, history: str = A) -> Segment:
+    return Segment("t", first, last, 10 * last, history)
+
+
+def test_names_and_descriptions_stay_as_they_are_stored():
+    path = f"continuous/t/1970-01-01T00/0000000000000100-0000000000000200-2000-{A}"
+    stored = (
+        '{"format": 1, "name": "t", "application": "redis", "model": "prod", '
+        '"deployment": "uuid/1", "first": 100, "first_ms": 1000, "last_hour_ms": 0, '
+        f'"histories": [{{"id": "{A}", "first": 100}}, {{"id": "{B}", "first": 300}}], '
+        '"flushes": [{"command": "FLUSHDB", "offset": 150, "time_ms": 1500}]}'
+    )
+    line = replace(LINE, flushes=(Flush("FLUSHDB", 150, 1500),))
+
+    assert segment(100, 200).path == path
+    assert Segment.named("t", path.rpartition("/")[2]) == segment(100, 200)
+    assert (line.encode(), Timeline.decode(stored)) == (stored, line)
+
+
+@pytest.mark.parametrize("text", ["", "[]", "{}", LINE.encode().replace(": 1,", ": 2,", 1)])
+def test_a_damaged_or_later_description_is_not_used(text):
+    assert Timeline.decode(text) is None
+
+
+@pytest.mark.parametrize(
+    ("history", "offset", "is_base"),
+    [(A, 99, False), (A, 100, True), (A, 301, False), (B, 301, True), ("c" * 40, 200, False)],
+)
+def test_a_base_lies_on_the_stream_of_its_timeline(history, offset, is_base):
+    assert LINE.has(Base("name", history, offset, 0)) is is_base
+
+
+def test_a_segment_that_goes_back_undoes_what_was_noted_after_it():
+    line = replace(LINE, flushes=(Flush("FLUSHDB", 150, 1500), Flush("FLUSHALL", 250, 2500)))
+
+    after = line.with_segment(segment(200, 400, "c" * 40))
+
+    assert after.histories == (History(A, 100), History("c" * 40, 200))
+    assert after.flushes == line.flushes[:1]
+
+
+def test_periods_begin_at_a_base_and_holes_lie_between_those_of_one_application():
+    bases = [Base("1", A, 150, 1500), Base("2", A, 250, 2500), Base("3", B, 600, 6000)]
+    first = timelines.period_of(LINE, segment(300, 400), bases)
+    second = timelines.period_of(replace(LINE, first=500), segment(600, 700), bases)
+    other = replace(second, timeline=replace(LINE, deployment="other"))
+
+    assert (first.from_ms, first.until_ms) == (1500, 4000)
+    assert [first.base_for(time_ms).name for time_ms in (2499, 2500)] == ["1", "2"]
+    assert [(h.from_ms, h.until_ms) for h in timelines.holes([second, first])] == [(4000, 6000)]
+    assert timelines.holes([first, other]) == []
+    assert timelines.period_of(LINE, segment(100, 140), bases) is None
+
+
+def test_a_chain_passes_over_segments_that_lead_nowhere_and_names_a_gap():
+    whole = [segment(100, 200), segment(200, 300), segment(300, 400), segment(400, 500)]
+
+    assert timelines.chain([*whole, segment(200, 320, B)], 250, 3500) == whole[1:3]
+    assert timelines.chain([whole[0], *whole[2:]], 150, 4500) == Gap(200, 300)
+    assert timelines.chain(whole[:2], 150, 4500) == Gap(300, None)
