@@ -1,0 +1,65 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Times as people write them."""
+
+import pytest
+
+from core.moments import parse_ms, text_of
+from core.options import plain
+
+NOON = "2026-07-20T12:30:00.000Z"
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [
+        ("2026-07-20 12:30:00", NOON),
+        ("2026-07-20T12:30:00Z", NOON),
+        ("2026-07-20t12:30:00z", NOON),
+        (' "2026-07-20  12:30:00 UTC"\n', NOON),
+        ("2026-7-20 12:30", NOON),
+        ("2026-07-20 14:30:00+02", NOON),
+        ("2026-07-20 14:30:00 +0200", NOON),
+        ("2026-07-20 14:30:00 UTC+2", NOON),
+        ("2026-07-20 18:00:00+05:30", NOON),
+        ("2026-07-20 18:00:00+530", NOON),
+        ("2026-07-20 9:00:00-03:30", NOON),
+        ("2026-07-20 07:30:00\N{MINUS SIGN}05:00", NOON),
+        ("2026-07-21 01:30:00+13:00", NOON),
+        ("2026-07-20 12:30:00 +0000 UTC", NOON),
+        ("2026-07-20 12:30:00.5", "2026-07-20T12:30:00.500Z"),
+        ("2026-07-20 12:30:00,025", "2026-07-20T12:30:00.025Z"),
+        ("2026-07-20 14:30:00.999999999+02:00", "2026-07-20T12:30:00.999Z"),
+    ],
+)
+def test_a_time_is_understood_as_people_write_it(typed: str, meant: str):
+    time_ms = parse_ms(plain(typed))
+    assert text_of(time_ms) == meant
+    assert parse_ms(meant) == time_ms
+
+
+def test_a_time_counts_milliseconds_since_1970():
+    assert parse_ms("1970-01-01 00:00:01.5") == 1500
+
+
+@pytest.mark.parametrize(
+    "typed",
+    [
+        "",
+        "yesterday",
+        "2026-07-20",
+        "12:30:00",
+        "1784550600",
+        "20.07.2026 12:30:00",
+        "2026-02-30 12:30:00",
+        "2026-07-20 25:30:00",
+        "2026-07-20 12:30:00 CEST",
+        "2026-07-20 02:30:00 PM",
+        "2026-07-20 12:30:00+24:00",
+        "2026-07-20 12:30:00+02:75",
+        "0001-01-01 00:00:00+02:00",
+    ],
+)
+def test_what_could_mean_several_times_or_none_is_refused(typed: str):
+    assert parse_ms(typed) is None
