@@ -162,7 +162,8 @@ cancel-backup:
 list-backups:
   description: |
     List the backups in the related object store, the newest first, each with its application, size and
-    number of keys. Runs on any unit.
+    number of keys. With continuous backup, also list the periods that can be restored, the holes between
+    them, and when FLUSHALL and FLUSHDB ran. Runs on any unit.
   params:
     output:
       type: string
@@ -173,22 +174,35 @@ list-backups:
 
 restore:
   description: |
-    Replace all data by a backup. Run it on the leader. What is there now is saved as a backup first,
-    whose name the action returns. It returns after ten seconds at most; the restore goes on, and the
-    status of the leader shows it. Clients stay connected, and cannot write while the primary loads it.
+    Replace all data by a backup, or by the data of a point in time. Run it on the leader. What is there
+    now is saved as a backup first, whose name the action returns. It returns after ten seconds at most;
+    the restore goes on, and the status of the leader shows it. Clients stay connected, and cannot write
+    while the primary loads it.
   params:
     backup-id:
       type: string
       minLength: 1
       description: |
-        A name that list-backups shows, or that of any RDB file beside the backups.
+        A name that list-backups shows, or that of any RDB file beside the backups. With restore-to-time it
+        is optional, and names the backup from which the writes are played back.
+    restore-to-time:
+      type: string
+      description: |
+        A time within a period that list-backups shows, such as "2026-07-20 12:30:00" (UTC) or
+        2026-07-20T14:30:00.250+02:00; or latest. The time that list-backups shows for a FLUSHALL or
+        FLUSHDB restores every write before that command. Needs the option continuous-backup to have
+        been on at that time.
+    timeline:
+      type: string
+      description: |
+        With restore-to-time, a timeline that list-backups shows: that of another application, or an
+        earlier one for latest. Without it the time decides, among the timelines of this application.
     skip-backup:
       type: boolean
       default: false
       description: |
         Do not save the present data first, so there is no way back. For a store that is full, or
         keys that may only read.
-  required: [backup-id]
   additionalProperties: false
 
 rotate-passwords:

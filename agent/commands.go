@@ -57,6 +57,9 @@ stderr at the end.`, withCluster(dump)},
 	{"restore", "BYTES DIGEST [PORT]", `Reads an RDB file of BYTES bytes from stdin, or from PORT of this pod, and
 replaces all data of the primary with it. DIGEST is the file's SHA-256, or "-" if unknown. The file may be encrypted
 with any key in BACKUP_KEYS, and compressed with gzip.`, withCluster(restore)},
+	{"restore-to", "TIMELINE TIME BYTES DIGEST [PORT]", `Reads a full backup as "restore" does, and then segments of
+TIMELINE, each after a line of JSON with its name, first, last and bytes. Replaces all data of the primary with those
+of TIME, in milliseconds since 1970.`, withCluster(restoreTo)},
 	{"can-restore", "[PORT]", `Reads the first megabyte of a backup from stdin, or from PORT of this pod, and fails if
 that part shows that "restore" would reject the backup.`, withCluster(canRestore)},
 	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
@@ -130,6 +133,22 @@ func restore(ctx context.Context, c *config.Cluster, arguments []string) error {
 	}
 	defer files.Release(from)
 	return backup.Restore(ctx, c, from, size, arguments[1])
+}
+
+func restoreTo(ctx context.Context, c *config.Cluster, arguments []string) (err error) {
+	point := backup.Point{Timeline: arguments[0], BaseDigest: arguments[3]}
+	if point.TimeMS, err = strconv.ParseInt(arguments[1], 10, 64); err != nil {
+		return fmt.Errorf("read TIME: %w", err)
+	}
+	if point.BaseBytes, err = strconv.ParseInt(arguments[2], 10, 64); err != nil {
+		return fmt.Errorf("read BYTES: %w", err)
+	}
+	from, err := openStream(arguments[4:], os.Stdin)
+	if err != nil {
+		return err
+	}
+	defer files.Release(from)
+	return backup.RestorePoint(ctx, c, from, point)
 }
 
 func canRestore(_ context.Context, c *config.Cluster, arguments []string) error {

@@ -11,11 +11,14 @@ from dataclasses import replace
 
 import ops
 
+import constants as c
 import messages
 from actions.handling import action, must_lead
 from backups import backup_jobs, backup_storage, job
+from backups.history import Deletion, History, Span
 from backups.job import JobError
 from backups.request import Manifest, Request
+from core import moments
 from core.backups import JobState, Report, Work, name_at
 from core.options import plain
 from decisions import backup_progress, following, upgrade
@@ -32,6 +35,8 @@ ASK_LIMIT_S = 100.0
 FINISHED = "finished"
 RESULT_LIMIT_BYTES = 130_000
 """A result is one argument of action-set, and Linux allows 128 KiB for that."""
+MOST_HISTORY_ROWS = 300
+"""So many periods, or flushes, fit a result with the longest names."""
 
 Row = dict[str, str | int]
 
@@ -86,18 +91,38 @@ class BackupActions(ops.Object):
             text = messages.NOT_LISTED.format(reason=e)
             logger.warning("%s", text)
             raise ActionError(text) from e
-        rows = [_row(Manifest.decode(each), self.model.name) for each in json.loads(printed)]
-        text, left_out = _fitted(rows, _json if event.params.get("output") == "json" else _table)
-        if warning := "; ".join(part for part in (logged, left_out) if part):
+        manifests, history_line = printed.splitlines()
+        history, model = History.decode(history_line), self.model.name
+        as_json = event.params.get("output") == "json"
+        rows = [_row(Manifest.decode(each), model) for each in json.loads(manifests)]
+        text, left_out = _fitted(rows, _json if as_json else _table)
+        results, warnings = {"backups": text}, [logged, left_out]
+        periods = [_period_row(each, model) for each in history.spans]
+        flushes = [_flush_row(each, model) for each in history.deletions]
+        for name, rows, table in (
+            ("periods", periods, _period_table),
+            ("flushes", flushes, _flush_table),
+        ):
+            if listed := rows[:MOST_HISTORY_ROWS]:
+                results[name] = _json(listed) if as_json else table(listed)
+            if len(listed) < len(rows):
+                cut = messages.HISTORY_CUT.format(all=len(rows), what=name, listed=len(listed))
+                warnings.append(cut)
+        if warning := "; ".join(part for part in warnings if part):
             logger.warning("%s", warning)
-            return {"backups": text, "warning": warning}
-        return {"backups": text}
+            results["warning"] = warning
+        return results
 
     @action
     def _on_restore(self, event: ops.ActionEvent) -> dict[str, str]:
         must_lead(self._hook)
-        name, saves = plain(event.params["backup-id"]), not event.params.get("skip-backup")
-        now_s = backup_storage.now_s()
+        name, timeline = (plain(event.params.get(key, "")) for key in ("backup-id", "timeline"))
+        to_time = _time_to_restore(event.params.get("restore-to-time"))
+        if timeline and not to_time:
+            raise ActionError(messages.TIMELINE_ALONE)
+        if not (name or to_time):
+            raise ActionError(messages.NOTHING_TO_RESTORE)
+        saves, now_s = not event.params.get("skip-backup"), backup_storage.now_s()
 
         def request() -> Request:
             state = collect(self._hook)
@@ -106,12 +131,19 @@ class BackupActions(ops.Object):
                 raise JobError(messages.WHY_REFRESHING.format(units=units))
             if following.is_held(state):
                 raise JobError(messages.NOT_WHILE_HELD)
-            found = backup_storage.request(self._hook, Work.RESTORE)
-            return replace(found, began_s=now_s, restores=name, saves=saves)
+            return replace(
+                backup_storage.request(self._hook, Work.RESTORE),
+                began_s=now_s,
+                restores=name,
+                to_time=to_time,
+                timeline=timeline,
+                started_empty_ms=int(self._hook.peers.app_data(c.STARTED_EMPTY_KEY) or 0),
+                saves=saves,
+            )
 
-        report = self._run(Report(Work.RESTORE, name, now_s), request)
+        report = self._run(Report(Work.RESTORE, to_time or name, now_s), request)
         saved_as = name_at(now_s) if saves else "none"
-        results = {"restore": f"initiated for {name}", "saved-as": saved_as}
+        results = {"restore": f"initiated for {report.name}", "saved-as": saved_as}
         return {**results, "warning": report.warning} if report.warning else results
 
     def _run(self, report: Report, make_request: Callable[[], Request]) -> Report:
@@ -138,6 +170,19 @@ class BackupActions(ops.Object):
         return report
 
 
+def _time_to_restore(typed: object) -> str:
+    """Return ``latest``, or a time as the charm shows it; empty: the parameter is not given."""
+    if typed is None:
+        return ""
+    text = plain(typed)
+    if text.lower() == moments.LATEST:
+        return moments.LATEST
+    time_ms = moments.parse_ms(text)
+    if time_ms is None:
+        raise ActionError(messages.BAD_TIME)
+    return moments.text_of(time_ms)
+
+
 # The list
 
 
@@ -157,6 +202,31 @@ def _row(manifest: Manifest, own_model: str) -> Row:
     return {**_bare_row(manifest.backup_id), **known}
 
 
+def _owner(entry: Span | Deletion, own_model: str) -> Row:
+    model: Row = {} if entry.model == own_model else {"model": entry.model}
+    return {"application": entry.application, **model}
+
+
+def _period_row(span: Span, own_model: str) -> Row:
+    timeline: Row = {"timeline": span.timeline} if span.timeline else {}
+    return {
+        "from": moments.text_of(span.from_ms),
+        "to": moments.text_of(span.until_ms),
+        "restorable": bool(span.timeline),
+        **timeline,
+        **_owner(span, own_model),
+    }
+
+
+def _flush_row(deletion: Deletion, own_model: str) -> Row:
+    return {
+        "restore-to-time": moments.text_of(deletion.time_ms),
+        "before": deletion.command,
+        "timeline": deletion.timeline,
+        **_owner(deletion, own_model),
+    }
+
+
 def _json(rows: Sequence[Row]) -> str:
     return json.dumps(rows, separators=(",", ":"))
 
@@ -165,16 +235,37 @@ def _table(rows: Sequence[Row]) -> str:
     if not rows:
         return "No backups found."
     head = ["backup-id", "backup-status", "application", "size", "keys"]
-    cells = [head, *map(_cells, rows)]
+    return _columns(head, [_cells(row) for row in rows])
+
+
+def _period_table(rows: Sequence[Row]) -> str:
+    cells = [
+        [str(row["from"]), str(row["to"]), str(row.get("timeline", "hole")), _application(row)]
+        for row in rows
+    ]
+    return _columns(["from", "to", "timeline", "application"], cells)
+
+
+def _flush_table(rows: Sequence[Row]) -> str:
+    head = ["restore-to-time", "before", "timeline"]
+    cells = [[*(str(row[key]) for key in head), _application(row)] for row in rows]
+    return _columns([*head, "application"], cells)
+
+
+def _columns(head: list[str], body: Sequence[list[str]]) -> str:
+    cells = [head, *body]
     widths = [max(len(line[column]) for line in cells) for column in range(len(head))]
     lines = [" | ".join(map(str.ljust, line, widths)).rstrip(" |") for line in cells]
     return "\n".join([lines[0], "-" * len(lines[0]), *lines[1:]])
 
 
+def _application(row: Row) -> str:
+    return ".".join(str(row[key]) for key in ("model", "application") if key in row)
+
+
 def _cells(row: Row) -> list[str]:
-    application = ".".join(str(row[key]) for key in ("model", "application") if key in row)
     size = _size(int(row["size"])) if "size" in row else ""
-    return [str(row["backup-id"]), FINISHED, application, size, str(row.get("keys", ""))]
+    return [str(row["backup-id"]), FINISHED, _application(row), size, str(row.get("keys", ""))]
 
 
 def _size(size_bytes: int) -> str:

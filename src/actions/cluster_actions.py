@@ -15,7 +15,7 @@ from actions.overview import service_results, status_rows, status_table
 from core import acl, passwords
 from core.options import plain
 from core.state import ClusterState
-from core.steps import PermitRepair
+from core.steps import PermitRepair, SetAppData
 from core.triggers import Overview, Routine, Switchover
 from decisions import external_access, following, password_rotation, placement, plan, upgrade
 from decisions.recovery import START_EMPTY, has_lost_all, what_is_left, why_no_repair
@@ -157,6 +157,7 @@ class Actions(ops.Object):
         state = collect(self._hook)
         if not has_lost_all(state):
             raise ActionError(messages.NOT_ALL_LOST.format(reason=what_is_left(state)))
+        execute(self._hook, SetAppData(c.STARTED_EMPTY_KEY, str(int(time.time() * 1000))), state)
         execute(self._hook, START_EMPTY, state)
         reconcile(self._hook, Routine())
         return {"primary": state.unit(state.recorded_primary)}

@@ -51,7 +51,13 @@ class Request:
     began_s: float = 0.0
     """A backup that this request makes is named after it."""
     restores: str = ""
-    """The name of the backup to restore."""
+    """The name of the backup to restore; with ``to_time``, of the one to begin with, if any."""
+    to_time: str = ""
+    """The time to restore, or ``latest``."""
+    timeline: str = ""
+    """Of that time, if the operator has chosen one."""
+    started_empty_ms: int = 0
+    """When the action ``start-empty`` last ran."""
     saves: bool = True
     """A restore first stores the current data."""
     due_s: float = 0.0
@@ -60,8 +66,10 @@ class Request:
 
     @property
     def name(self) -> str:
-        """The backup that this is about."""
-        return self.restores if self.work is Work.RESTORE else name_at(self.began_s)
+        """The backup that this is about, or the time."""
+        if self.work is Work.RESTORE:
+            return self.to_time or self.restores
+        return name_at(self.began_s)
 
     def encode(self) -> str:
         return json.dumps(asdict(self))

@@ -28,11 +28,13 @@ from ops import pebble
 
 import constants as c
 import messages
-from backups import job
+from backups import archive, job, point_in_time
+from backups.history import History
 from backups.job import JobError
 from backups.request import BACKUP_STATE, RESTORE_STATE, Manifest, Origin, Request
 from backups.store import MissingError, Store, StoreError
 from core.backups import JobState, Report, Work, name_at, time_of
+from core.moments import text_of
 from core.schedule import Retention
 from errors import AdapterError
 
@@ -400,13 +402,23 @@ def check(store: Store, agent: Agent, name: str) -> Manifest:
 
 
 def restore(store: Store, agent: Agent, request: Request, reporter: Reporter) -> None:
-    """Have the primary serve a backup."""
-    manifest = check(store, agent, request.name)
+    """Have the primary serve a backup, or the data of a time."""
+    name, command, route = request.restores, ["restore"], None
+    if request.to_time:
+        route = point_in_time.find_route(store, read_manifests(store, listed(store)), request)
+        name, time_ms = route.point.base.name, route.point.time_ms
+        command = ["restore-to", route.point.period.timeline.name, str(time_ms)]
+        logger.info("It begins with backup %s, in timeline %s", name, command[1])
+        reporter.save(replace(reporter.report, name=text_of(time_ms)))
+    manifest = check(store, agent, name)
     size, warning = manifest.bytes or 0, ""
     if manifest.deployment not in ("", request.origin.deployment):
         warning = messages.FOREIGN_BACKUP.format(app=manifest.application, model=manifest.model)
-    reporter.save(replace(reporter.report, warning=warning, restores_keys=bool(manifest.keys)))
-    agent.note(RESTORE_STATE, f"{name_at(request.began_s)} {request.name}")
+    if route:
+        warning = "; ".join(part for part in (warning, route.warning) if part)
+    has_keys = bool(manifest.keys) and not route
+    reporter.save(replace(reporter.report, warning=warning, restores_keys=has_keys))
+    agent.note(RESTORE_STATE, f"{name_at(request.began_s)} {reporter.report.name}")
     if request.saves:
         create(store, agent, request, reporter)
         reporter.show("")
@@ -416,13 +428,15 @@ def restore(store: Store, agent: Agent, request: Request, reporter: Reporter) ->
         reporter.show(messages.RESTORE_RUNS.format(percent=percent, rate=rate))
 
     def blocks() -> Iterator[bytes]:
-        yield from Transfer(store.stream(request.name), show_progress)
+        yield from Transfer(store.stream(name), show_progress)
+        if route:
+            yield from point_in_time.segment_blocks(store, route, reporter.show)
         # From now on the pod agent brings it to an end, with this process or without.
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
         reporter.save(replace(reporter.report, state=JobState.LOADS, text=""))
         agent.notify()
 
-    list(agent.run("restore", str(size), manifest.sha256, stdin=blocks(), end=_log))
+    list(agent.run(*command, str(size), manifest.sha256, stdin=blocks(), end=_log))
 
 
 def _log(said: str) -> None:
@@ -480,21 +494,34 @@ def run(request: Request, agent: Agent) -> None:
     agent.notify()
 
 
+def _history(store: Store, manifests: Sequence[Manifest]) -> History:
+    try:
+        return History.of(archive.periods(store, manifests))
+    except StoreError as e:
+        logger.warning("%s", messages.PERIODS_NOT_LISTED.format(reason=e))
+        return History()
+
+
 def print_list(request: Request) -> int:
-    """Print the manifests of all backups as a JSON list of texts; return the exit code."""
+    """Print a line with all manifests as a JSON list of texts, and one with the ``History``.
+
+    Returns the exit code.
+    """
     deadline_s = time.monotonic() + _LIST_LIMIT_S
     try:
         settings = request.store
         store = Store(settings.kind, settings.info, settings.proxies, _LIST_RETRY_S)
         names = listed(store)
         manifests = read_manifests(store, names, max(0.0, deadline_s - time.monotonic()))
+        history = _history(store, manifests)
     except AdapterError as e:
         logger.error("%s", e)
         return 1
     except BaseException as e:
         logger.error("%s", _log_crash(e, request))
         return 1
-    print(json.dumps([each.encode() for each in manifests]), flush=True)
+    print(json.dumps([each.encode() for each in manifests]))
+    print(history.encode(), flush=True)
     return 0
 
 

@@ -323,7 +323,7 @@ def test_a_list_names_a_closed_port_before_the_action_gives_up(info: dict[str, A
 def ask_for_list(info: dict[str, Any]) -> list[Manifest]:
     request = Request(Work.LIST, StoreSettings("s3", info, {}), ABOUT)
     printed, _ = job.ask("backups.worker", request.encode(), 60)
-    return [Manifest.decode(each) for each in json.loads(printed)]
+    return [Manifest.decode(each) for each in json.loads(printed.splitlines()[0])]
 
 
 def test_a_backup_that_is_cancelled_ends_and_nothing_stays(store: Store):

@@ -29,6 +29,11 @@ const offsetLead = 1 << 30
 
 // Restore reads a backup, checks size, digest ("-": unknown) and content, and replaces all data with it.
 func Restore(ctx context.Context, c *config.Cluster, from io.Reader, size int64, digest string) error {
+	return restoreFile(ctx, c, func() error { return receive(from, config.RestoreIncoming, size, digest) })
+}
+
+// restoreFile replaces all data with config.RestoreIncoming, which write makes.
+func restoreFile(ctx context.Context, c *config.Cluster, write func() error) error {
 	port, err := openBackupPort(c)
 	if err != nil {
 		return err
@@ -36,7 +41,7 @@ func Restore(ctx context.Context, c *config.Cluster, from io.Reader, size int64,
 	defer files.Release(port)
 	syscall.Umask(0o077)
 	defer files.Discard(config.RestoreIncoming)
-	if err := receive(from, config.RestoreIncoming, size, digest); err != nil {
+	if err := write(); err != nil {
 		return err
 	}
 	// From here on, the restore does not depend on the charm's process.

@@ -170,7 +170,7 @@ func ConcludeKilledRestores(ctx context.Context, c *config.Cluster) {
 		if err != nil {
 			continue // The command still runs.
 		}
-		files.Discard(config.RestoreIncoming)
+		files.Discard(playbackDir, config.RestoreIncoming)
 		if files.Exists(markFile) {
 			if err := conclude(ctx, c.Reload(), nil); err != nil {
 				slog.Warn("restore: its command was killed, and it has failed", "error", err)

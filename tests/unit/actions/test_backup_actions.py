@@ -23,10 +23,13 @@ import constants as c
 import messages
 from actions.backup_actions import RESULT_LIMIT_BYTES
 from backups import backup_storage, job
+from backups.history import History
 from backups.job import JobError
 from backups.request import BACKUP_STATE, RESTORE_STATE, Manifest, Request, StoreSettings
 from core.backups import JobState, Report, Work, name_at, time_of
+from core.moments import parse_ms
 from core.schedule import Retention
+from core.timelines import Base, Flush, Period, Segment, Timeline
 from tests.unit.support.juju import CHARM, MODEL, Juju, Related, host
 from tests.unit.support.whole_charm import Deploy
 
@@ -445,8 +448,10 @@ def test_what_looks_like_a_number_stays_text(juju: Juju, jobs: Jobs):
 OWN = Manifest("redis-k8s", MODEL, backup_id=NAMES[0], bytes=48_200_000, keys=120433)
 
 
-def store_has(monkeypatch: pytest.MonkeyPatch, *manifests: Manifest) -> None:
-    printed = json.dumps([each.encode() for each in manifests])
+def store_has(monkeypatch: pytest.MonkeyPatch, *manifests: Manifest, periods=()) -> None:
+    printed = (
+        f"{json.dumps([each.encode() for each in manifests])}\n{History.of(periods).encode()}"
+    )
     monkeypatch.setattr(job, "ask", lambda *_: (printed, ""))
 
 
@@ -480,6 +485,73 @@ def test_a_long_list_fits_the_result_of_an_action(stored, monkeypatch, output, c
     assert len(text) <= RESULT_LIMIT_BYTES
     assert (text.count("finished") == count) == (count < 9000)
     assert ("warning" in results) == (text.count("120433") < count) == (count > 1000)
+
+
+def period(name: str, from_s: int, until_s: int, *flushes: Flush, model: str = MODEL) -> Period:
+    timeline = Timeline(name, "redis-k8s", model, model, 0, 0, 0, flushes=flushes)
+    base = Base("base", "id", 0, (NOW_S + from_s) * 1000)
+    return Period(timeline, (base,), Segment(name, 0, 1, (NOW_S + until_s) * 1000, "id"))
+
+
+FLUSH = Flush("FLUSHALL", 1, NOW_S * 1000 + 1250)
+
+
+def test_the_list_has_periods_holes_and_flushes(stored: Juju, jobs: Jobs, monkeypatch: Any):
+    periods = [period("one", 0, 2, FLUSH), period("two", 4, 5), period("far", 1, 3, model="prod")]
+    store_has(monkeypatch, OWN, periods=periods)
+    results = stored.action(2, "list-backups")
+    assert results["periods"].splitlines()[2:] == [
+        "2026-07-20T02:03:08.000Z | 2026-07-20T02:03:09.000Z | two      | redis-k8s",
+        "2026-07-20T02:03:06.000Z | 2026-07-20T02:03:08.000Z | hole     | redis-k8s",
+        "2026-07-20T02:03:05.000Z | 2026-07-20T02:03:07.000Z | far      | prod.redis-k8s",
+        "2026-07-20T02:03:04.000Z | 2026-07-20T02:03:06.000Z | one      | redis-k8s",
+    ]
+    assert results["flushes"].splitlines()[::2] == [
+        "restore-to-time          | before   | timeline | application",
+        "2026-07-20T02:03:05.250Z | FLUSHALL | one      | redis-k8s",
+    ]
+    as_json = stored.action(2, "list-backups", output="json")
+    listed = json.loads(as_json["periods"])
+    assert [each["restorable"] for each in listed] == [True, False, True, True]
+    assert (listed[2]["timeline"], listed[2]["model"]) == ("far", "prod")
+    (flush,) = json.loads(as_json["flushes"])
+    stored.action(0, "restore", **{"restore-to-time": flush["restore-to-time"]})
+    assert parse_ms(jobs.started[0].to_time) == FLUSH.time_ms
+
+
+def test_many_flushes_fit_the_result_of_an_action(stored: Juju, monkeypatch: Any):
+    store_has(monkeypatch, periods=[period("t" * 100, 0, 2, *[FLUSH] * 1000, model="m" * 63)])
+    results = stored.action(2, "list-backups", output="json")
+    assert len(results["flushes"]) <= RESULT_LIMIT_BYTES
+    assert results["warning"] == "of 1000 flushes the newest 300 are listed"
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [("2026-07-20 14:30:00+02", "2026-07-20T12:30:00.000Z"), (" Latest\n", "latest")],
+)
+def test_a_restore_takes_a_time(stored: Juju, jobs: Jobs, typed: str, meant: str):
+    results = stored.action(0, "restore", **{"restore-to-time": typed, "timeline": " one "})
+    (request,) = jobs.started
+    assert (request.to_time, request.timeline, request.restores) == (meant, "one", "")
+    assert results == {"restore": f"initiated for {meant}", "saved-as": NAME}
+    assert stored.update_status(0).unit_status.message == f"Backup {meant} was restored"
+
+
+@pytest.mark.parametrize(
+    ("params", "text"),
+    [
+        ({}, messages.NOTHING_TO_RESTORE),
+        ({"backup-id": " "}, messages.NOTHING_TO_RESTORE),
+        ({"restore-to-time": "yesterday"}, messages.BAD_TIME),
+        ({"restore-to-time": "", "backup-id": NAMES[0]}, messages.BAD_TIME),
+        ({"timeline": "one", "backup-id": NAMES[0]}, messages.TIMELINE_ALONE),
+    ],
+)
+def test_a_restore_does_not_guess_what_is_meant(stored: Juju, jobs: Jobs, params, text):
+    with pytest.raises(testing.ActionFailed) as failed:
+        stored.action(0, "restore", **params)
+    assert (failed.value.message, jobs.started) == (text, [])
 
 
 def test_a_restore_of_another_application_says_so(stored: Juju, jobs: Jobs, logged):

@@ -1,0 +1,135 @@
+package backup
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+	"pod-agent/internal/playback"
+	"pod-agent/internal/rdb"
+	"pod-agent/internal/segment"
+)
+
+// A restore to a time makes an RDB file of a full backup and the segments after it. From there on it is any other restore.
+
+const playbackDir = config.DataDir + "restore-playback"
+
+// Point is what to restore.
+type Point struct {
+	Timeline string
+	TimeMS   int64
+	// Of the full backup, as Restore takes them.
+	BaseBytes  int64
+	BaseDigest string
+}
+
+// announcement is a line of JSON before each segment: what the store calls it, and what that name says.
+type announcement struct {
+	Name  string `json:"name"`
+	First int64  `json:"first"`
+	Last  int64  `json:"last"`
+	Bytes int64  `json:"bytes"`
+}
+
+// RestorePoint reads a full backup and then segments, and replaces all data with those of a time.
+func RestorePoint(ctx context.Context, c *config.Cluster, from io.Reader, point Point) error {
+	return restoreFile(ctx, c, func() error { return playBack(ctx, c, bufio.NewReader(from), point) })
+}
+
+// playBack writes the data of a point to config.RestoreIncoming.
+func playBack(ctx context.Context, c *config.Cluster, from *bufio.Reader, point Point) error {
+	// While it exists, the charm knows of this work, and the agent cleans up if this process is killed.
+	if err := errors.Join(os.WriteFile(config.RestoreIncoming, nil, 0o600), os.MkdirAll(playbackDir, 0o700)); err != nil {
+		return fmt.Errorf("the volume does not take it: %w", err)
+	}
+	defer files.Discard(playbackDir)
+	path := filepath.Join(playbackDir, playback.File)
+	if err := receiveBase(c, from, path, point); err != nil {
+		return fmt.Errorf("its full backup: %w", err)
+	}
+	player, err := playback.Start(ctx, c, playbackDir, spareBytes)
+	if err != nil {
+		return err
+	}
+	defer player.Stop()
+	if err := playSegments(from, player, point); err != nil {
+		return err
+	}
+	if err := player.Save(ctx); err != nil {
+		return err
+	}
+	// As in receive, the data have to fit twice. They are there once.
+	if free, err := freeBytes(); err != nil {
+		return err
+	} else if size := files.Size(path); size+spareBytes > free {
+		return fmt.Errorf("the volume has %d MiB free, %d are needed", (free+size)>>20, (2*size+spareBytes)>>20)
+	}
+	return os.Rename(path, config.RestoreIncoming)
+}
+
+func receiveBase(c *config.Cluster, from io.Reader, path string, point Point) error {
+	if err := receive(io.LimitReader(from, point.BaseBytes), path, point.BaseBytes, point.BaseDigest); err != nil {
+		return err
+	}
+	origin, err := rdb.OriginOf(path)
+	if err != nil {
+		return err
+	}
+	return rdb.Server(c.Server).CheckReads(origin)
+}
+
+// playSegments reads all segments, and gives the player the commands between its base and the point.
+func playSegments(from *bufio.Reader, player *playback.Player, point Point) error {
+	keys, err := backupKeys()
+	if err != nil {
+		return err
+	}
+	var before *segment.Header
+	for {
+		line, err := from.ReadBytes('\n')
+		if err == io.EOF && len(line) == 0 && before != nil && before.To.TimeMS >= point.TimeMS {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("the segments end before that time: %w", err)
+		}
+		var announced announcement
+		if err := json.Unmarshal(line, &announced); err != nil {
+			return fmt.Errorf("read the name of a segment: %w", err)
+		}
+		next, err := segment.Read(io.LimitReader(from, announced.Bytes), keys)
+		if err == nil {
+			err = checkPlace(next.Header, announced, before, player, point.Timeline)
+		}
+		if err != nil {
+			return fmt.Errorf("segment %s: %w", announced.Name, err)
+		}
+		if _, err := player.Write(next.Between(player.Offset, next.OffsetAt(point.TimeMS))); err != nil {
+			return err
+		}
+		before = &next.Header
+	}
+}
+
+// checkPlace returns an error unless a segment continues the one before; the first continues the base of the player.
+func checkPlace(next segment.Header, announced announcement, before *segment.Header, player *playback.Player, timeline string) error {
+	hasBase := next.From.Offset <= player.Offset && player.Offset <= next.To.Offset &&
+		(player.ReplicationID == next.From.History || player.ReplicationID == next.To.History)
+	switch {
+	case next.Timeline != timeline:
+		return fmt.Errorf("it belongs to another timeline, %s", next.Timeline)
+	case next.From.Offset != announced.First || next.To.Offset != announced.Last:
+		return fmt.Errorf("it has other offsets than its name, %d to %d", next.From.Offset, next.To.Offset)
+	case before == nil && !hasBase:
+		return errors.New("it does not continue the full backup")
+	case before != nil && !next.Follows(*before):
+		return errors.New("it does not continue the segment before it")
+	}
+	return nil
+}

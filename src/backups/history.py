@@ -1,0 +1,69 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What ``list-backups`` shows of continuous backup, as ``backups.worker`` passes it on."""
+
+import json
+from collections.abc import Sequence
+from dataclasses import asdict, dataclass
+
+from core import timelines
+from core.timelines import Period
+
+
+@dataclass(frozen=True)
+class Span:
+    """A period, or a hole."""
+
+    from_ms: int
+    until_ms: int
+    timeline: str
+    """Empty: it is a hole."""
+    application: str
+    model: str
+
+
+@dataclass(frozen=True)
+class Deletion:
+    """A ``FLUSHALL`` or ``FLUSHDB``, with the time that restores what was there before it."""
+
+    time_ms: int
+    command: str
+    timeline: str
+    application: str
+    model: str
+
+
+@dataclass(frozen=True)
+class History:
+    """Of all applications in a store, the newest first."""
+
+    spans: tuple[Span, ...] = ()
+    deletions: tuple[Deletion, ...] = ()
+
+    @classmethod
+    def of(cls, periods: Sequence[Period]) -> "History":
+        spans, deletions = [], []
+        for period in periods:
+            line = period.timeline
+            names = (line.name, line.application, line.model)
+            spans.append(Span(period.from_ms, period.until_ms, *names))
+            deletions += [Deletion(each.time_ms, each.command, *names) for each in period.flushes]
+        for hole in timelines.holes(periods):
+            line = hole.after.timeline
+            spans.append(Span(hole.from_ms, hole.until_ms, "", line.application, line.model))
+        return cls(
+            tuple(sorted(spans, key=lambda each: (each.from_ms, each.until_ms), reverse=True)),
+            tuple(sorted(deletions, key=lambda each: each.time_ms, reverse=True)),
+        )
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def decode(cls, text: str) -> "History":
+        found = json.loads(text)
+        return cls(
+            tuple(Span(**each) for each in found["spans"]),
+            tuple(Deletion(**each) for each in found["deletions"]),
+        )

@@ -1,0 +1,104 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Which period and which full backup a restore to a time takes, or why there is none."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import messages
+from core import timelines
+from core.moments import text_of
+from core.timelines import Base, Period
+from errors import AdapterError
+
+AFTER_LOSS_MS = 24 * timelines.HOUR_MS
+"""For so long after ``start-empty``, ``latest`` means the data that were lost."""
+
+
+class NoPointError(AdapterError):
+    """That time cannot be restored; the text says why."""
+
+
+@dataclass(frozen=True)
+class Wish:
+    """What the operator asks for, and who that is."""
+
+    time_ms: int | None
+    """None: the latest."""
+    application: str
+    model: str
+    timeline: str = ""
+    base: str = ""
+    """The name of the full backup to begin with."""
+    lost_ms: int | None = None
+    """When ``start-empty`` ran, if that was within ``AFTER_LOSS_MS``."""
+
+
+@dataclass(frozen=True)
+class Point:
+    period: Period
+    base: Base
+    time_ms: int
+
+
+def choose(periods: Sequence[Period], wish: Wish) -> Point:
+    """Return what to restore. Raises NoPointError."""
+    candidates = sorted(_candidates(periods, wish), key=lambda each: each.from_ms)
+    if wish.time_ms is None:
+        period = _latest(candidates, wish.lost_ms)
+        time_ms = period.until_ms
+    else:
+        period, time_ms = _containing(candidates, wish.time_ms), wish.time_ms
+    base = next((b for b in period.bases if b.name == wish.base), period.base_for(time_ms))
+    has_later_flush = any(f.time_ms >= time_ms and f.offset < base.offset for f in period.flushes)
+    if base.time_ms > time_ms or has_later_flush:
+        raise NoPointError(messages.BASE_TOO_NEW.format(name=base.name))
+    return Point(period, base, time_ms)
+
+
+def _candidates(periods: Sequence[Period], wish: Wish) -> Sequence[Period]:
+    """Return the periods that can be meant: at least one, and all of one application."""
+    if not periods:
+        raise NoPointError(messages.NO_PERIOD)
+    if wish.timeline:
+        periods = [each for each in periods if each.timeline.name.lower() == wish.timeline.lower()]
+        if not periods:
+            raise NoPointError(messages.NO_SUCH_TIMELINE)
+    if wish.base:
+        periods = [each for each in periods if any(b.name == wish.base for b in each.bases)]
+        if not periods:
+            raise NoPointError(messages.NOT_A_BASE.format(name=wish.base))
+    # By names, so that an application that is deployed again finds what it had.
+    own = [each for each in periods if _owner(each) == (wish.model, wish.application)]
+    if not own and len({_owner(each) for each in periods}) > 1:
+        raise NoPointError(messages.MANY_SOURCES)
+    return own or periods
+
+
+def _owner(period: Period) -> tuple[str, str]:
+    return period.timeline.model, period.timeline.application
+
+
+def _latest(periods: Sequence[Period], lost_ms: int | None) -> Period:
+    # The recording goes on after start-empty. A restore since then has begun a second period.
+    earlier = [each for each in periods if lost_ms is not None and each.from_ms < lost_ms]
+    if earlier and len(periods) - len(earlier) == 1:
+        periods = earlier
+    return max(periods, key=lambda each: each.until_ms)
+
+
+def _containing(periods: Sequence[Period], time_ms: int) -> Period:
+    if found := [each for each in periods if each.from_ms <= time_ms <= each.until_ms]:
+        # Periods overlap if two primaries were recorded. The time of a flush means its period.
+        flushed = [each for each in found if any(f.time_ms == time_ms for f in each.flushes)]
+        return (flushed or found)[-1]
+    ends = [each.until_ms for each in periods if each.until_ms < time_ms]
+    begins = [each.from_ms for each in periods if each.from_ms > time_ms]
+    if not ends:
+        raise NoPointError(messages.BEFORE_PERIODS.format(first=text_of(min(begins))))
+    if not begins:
+        raise NoPointError(messages.AFTER_PERIODS.format(last=text_of(max(ends))))
+    raise NoPointError(
+        messages.IN_HOLE.format(last=text_of(max(ends)), first=text_of(min(begins)))
+    )

@@ -1,0 +1,119 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The stream of a real Redis in a store, cut where a test says, and restores from it."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import signal
+import socket
+import time
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
+
+import constants as c
+from backups import worker
+from backups.job import JobError
+from backups.request import Origin, Request, StoreSettings
+from backups.store import Store
+from core.backups import Report, Work
+from core.moments import text_of
+from core.timelines import Segment, Timeline
+from tests.functional.helpers.real_cluster import CREDENTIALS, PATIENCE_S, Node
+
+ORIGIN = Origin("redis-k8s", "prod", "redis-k8s/0", deployment="prod/1")
+
+
+class NodeAgent:
+    """In place of ``worker.Agent``: runs the real pod agent of a node, without Pebble."""
+
+    def __init__(self, node: Node, tools: str = ""):
+        self._node, self._tools = node, tools
+        self.before = "true"
+        """A shell command that runs first, with the root of the agent."""
+
+    def run(
+        self, *words: str, stdin: Iterable[bytes] = (), end: Callable[[str], None]
+    ) -> Iterator[bytes]:
+        node, given, sent = self._node, f"{c.CONFIG_DIR}/given", f"{c.CONFIG_DIR}/sent"
+        node.inside(given).write_bytes(b"".join(stdin))
+        (node.directory / "agent.log").unlink(missing_ok=True)
+        command = f"{self.before} && exec {c.AGENT} {' '.join(words)} <{given} >{sent}"
+        if node.spawn("sh", "-c", command, log="agent", tools=self._tools).wait(timeout=120):
+            raise JobError(node.log("agent").strip())
+        yield node.inside(sent).read_bytes()
+        end(node.log("agent"))
+
+    def measure(self) -> worker.Measure:
+        return worker.Measure(0, 0)
+
+    def notify(self) -> None: ...
+
+    def note(self, path: str, line: str) -> None: ...
+
+
+class Recording:
+    """A timeline that begins with a full backup of a node. Its clock is the test's."""
+
+    def __init__(self, node: Node, store: Store, tools: str = ""):
+        self.node, self.store, self.agent = node, store, NodeAgent(node, tools)
+        self.segments: list[Segment] = []
+        request = self._request(Work.BACKUP)
+        worker.create(store, self.agent, request, worker.Reporter(request))
+        self.base = worker.read_manifests(store, [request.name])[0].base
+        self._now_ms, self._marks = self.base.time_ms, []
+        self._from = self._position(self.base.offset)
+        times = (self._now_ms, self._now_ms)
+        self.timeline = Timeline("one", "redis-k8s", "prod", "prod/1", self.base.offset, *times)
+
+    def _request(self, work: Work) -> Request:
+        return Request(work, StoreSettings("s3", {}, {}), ORIGIN, began_s=time.time())
+
+    def _position(self, offset: int) -> dict[str, object]:
+        return {"history": self.base.history, "offset": offset, "time-ms": self._now_ms}
+
+    def mark(self, bytes_early: int = 0) -> str:
+        """Return a time that has all writes so far."""
+        offset = self.node.client().info("replication")["master_repl_offset"]
+        self._now_ms += 100
+        self._marks.append({"offset": offset - bytes_early, "time-ms": self._now_ms})
+        return text_of(self._now_ms)
+
+    def cut(self) -> str:
+        """Store a segment with the writes since the last one; return its time."""
+        moment = self.mark()
+        first, last = self._from["offset"], self._marks[-1]["offset"]
+        to = self._position(last)
+        header = {"format": 1, "timeline": "one", "from": self._from, "to": to}
+        line = json.dumps({**header, "marks": self._marks}) + "\n"
+        segment = Segment("one", first, last, self._now_ms, self.base.history)
+        self.timeline = self.timeline.with_segment(segment)
+        self.store.write(self.timeline.path, self.timeline.encode().encode())
+        self.store.write(segment.path, gzip.compress(line.encode() + self._stream(first, last)))
+        self.segments.append(segment)
+        self._from, self._marks = to, []
+        return moment
+
+    def _stream(self, first: int, last: int) -> bytes:
+        with socket.create_connection((self.node.host, c.REDIS_PORT), PATIENCE_S) as link:
+            replies = link.makefile("rb")
+            for command in (
+                f"AUTH {c.REPLICATION_USER} {CREDENTIALS[c.REPLICATION_USER]}",
+                "REPLCONF listening-port 65536",
+                f"PSYNC {self.base.history} {first + 1}",
+            ):
+                link.sendall(f"{command}\r\n".encode())
+                assert replies.readline().startswith((b"+OK", b"+CONTINUE"))
+            return replies.read(last - first)
+
+    def restore(self, moment: str, **more: str) -> Report:
+        """Raises AdapterError."""
+        request = replace(self._request(Work.RESTORE), to_time=moment, saves=False, **more)
+        reporter, handler = worker.Reporter(request), signal.getsignal(signal.SIGTERM)
+        try:
+            worker.restore(self.store, self.agent, request, reporter)
+        finally:
+            signal.signal(signal.SIGTERM, handler)
+        return reporter.report

@@ -1,0 +1,243 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The worker and the pod agent play a stored stream back, and a real Redis serves the result."""
+
+from __future__ import annotations
+
+import gzip
+import os
+import re
+import shutil
+import signal
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+import redis
+
+import constants as c
+from backups import job
+from backups.store import Store
+from core.moments import text_of
+from errors import AdapterError
+from lab.client import cache
+from lab.images import image
+from tests.functional.helpers.fake_store import BUCKET, FakeStore
+from tests.functional.helpers.pod_agent import Apart, start_alone
+from tests.functional.helpers.real_cluster import Node, patiently
+from tests.functional.helpers.recording import Recording
+from tests.functional.test_agent_restore_types import write_each_type
+
+LATER_MS = 4102444800_000
+IMAGES = [
+    "redis-7.0",
+    *(
+        pytest.param(name, marks=pytest.mark.long)
+        for name in ("charmed-redis", "redis-7.2", "redis-8.0", "valkey-8.1", "valkey-9")
+    ),
+]
+
+
+@pytest.fixture
+def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Store]:
+    monkeypatch.setattr(job, "FOLDER", tmp_path / "job")
+    with FakeStore() as server, server.listening():
+        keys = {"access-key": "who", "secret-key": "the-key"}
+        yield Store("s3", {"endpoint": server.endpoint, "bucket": BUCKET, **keys}, {})
+
+
+@pytest.fixture
+def recording(make_cluster: Apart, store: Store) -> Recording:
+    """Return three segments with a key each, of a Redis that has only the key ``present`` now."""
+    node = start_alone(make_cluster(1))
+    node.client().set("base", 1)
+    made = Recording(node, store)
+    for number in range(3):
+        node.client().set(f"key:{number}", 1)
+        made.cut()
+    node.client().flushall()
+    node.client().set("present", 1)
+    return made
+
+
+def leftovers(node: Node) -> list[str]:
+    return [path.name for path in node.inside(c.STORAGE_DIR).glob("restore-*")]
+
+
+def refusal(recording: Recording, moment: str = "latest") -> str:
+    """Return why a restore fails, which has touched nothing."""
+    with pytest.raises(AdapterError) as failed:
+        recording.restore(moment)
+    assert recording.node.client().keys() == ["present"]
+    assert leftovers(recording.node) == []
+    return str(failed.value)
+
+
+@pytest.mark.parametrize("name", IMAGES)
+def test_a_time_has_what_redis_had_then(make_cluster: Apart, store: Store, name: str):
+    cluster = make_cluster(1)
+    (node,) = cluster.nodes.values()
+    node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
+    tools = str(image(name, cache()).root)
+    client = start_alone(cluster, tools).client()
+    client.set_response_callback("COMMAND", lambda reply: reply)
+    client.set("extended:base", 1, px=600_000)
+    recording = Recording(node, store, tools)
+
+    # By the time of the restore, the first expiry of these has passed.
+    expiry_s = time.time() + 0.2
+    with client.pipeline() as batch:
+        batch.set("extended", 1, pxat=int(expiry_s * 1000)).incr("extended")
+        batch.pexpireat("extended:base", int(expiry_s * 1000))
+        batch.pexpireat("extended", LATER_MS).persist("extended:base")
+        batch.execute()
+    reads = [*write_each_type(client), "GET extended", "GET extended:base", "MGET a b"]
+
+    def data() -> dict[str, object]:
+        return {each: client.execute_command(*each.split()) for each in reads}
+
+    recording.cut()
+    client.eval("redis.call('INCR', 'a') redis.call('INCR', 'b')", 0)
+    before = data()
+    client.eval("redis.call('INCR', 'a') redis.call('INCR', 'b')", 0)
+    # No recorder marks such a place.
+    within_script = recording.mark(bytes_early=len("*1\r\n$4\r\nEXEC\r\n"))
+    client.flushall()
+    client.set("after", 1)
+    end = recording.cut()
+    patiently(lambda: time.time() > expiry_s, "the first expiry has passed")
+
+    recording.restore(within_script)
+    assert data() == before
+    assert (before["GET extended"], before["MGET a b"]) == ("2", ["1", "1"])
+    assert recording.restore("latest").name == end
+    assert client.keys() == ["after"]
+    assert leftovers(node) == []
+
+
+def test_a_key_that_has_expired_in_the_full_backup_lives_on_if_it_was_extended(
+    make_cluster: Apart, store: Store
+):
+    node = start_alone(make_cluster(1))
+    client = node.client()
+    # The stream has selected another database before the backup, and does not say so again.
+    Recording(node, store)
+    time.sleep(1)  # Backups are named by the second.
+    client.execute_command("SELECT", 3)
+    expiry_s = time.time() + 4
+    client.set("session", 1, pxat=int(expiry_s * 1000))
+    recording = Recording(node, store)
+    assert client.persist("session")
+    client.incr("session")
+    recording.cut()
+    patiently(lambda: time.time() > expiry_s, "the first expiry has passed")
+    client.flushall()
+    recording.restore("latest")
+    assert client.info("keyspace").keys() == {"db3"}
+    assert client.get("session") == "2"
+
+
+def changed(old: bytes, new: bytes) -> Callable[[bytes], bytes]:
+    return lambda stored: gzip.compress(gzip.decompress(stored).replace(old, new, 1))
+
+
+def test_a_missing_damaged_or_foreign_segment_is_named(recording: Recording):
+    store, history = recording.store, recording.base.history.encode()
+    first, second, third = recording.segments
+    other_history = lambda stored: gzip.compress(  # noqa: E731
+        gzip.decompress(stored).replace(history, b"0" * 40)
+    )
+    for segment, change, reason in (
+        (second, lambda stored: stored[:-1], "it is damaged"),
+        (third, lambda stored: stored[:-8] + bytes(8), "it is damaged"),
+        (second, lambda _: b"", "it is damaged"),
+        (second, lambda _: store.read(first.path), "it has other offsets than its name"),
+        (second, changed(b'"one"', b'"two"'), "it belongs to another timeline, two"),
+        (second, other_history, "it does not continue the segment before it"),
+        (first, other_history, "it does not continue the full backup"),
+    ):
+        whole = store.read(segment.path)
+        store.write(segment.path, change(whole))
+        assert refusal(recording).startswith(f"segment {segment.path}: {reason}")
+        store.write(segment.path, whole)
+
+    store.delete(second.path)
+    offsets = f"{second.first:016d}-{second.last:016d}"
+    assert refusal(recording) == f"segment continuous/one/*/{offsets}-* is missing"
+    store.write(recording.timeline.path, b"{")
+    assert "continuous/one.json is damaged" in refusal(recording)
+    store.write(recording.timeline.path, recording.timeline.encode().encode())
+    store.write(recording.base.name, store.read(recording.base.name)[:-1])
+    assert refusal(recording, text_of(first.until_ms)).startswith("its full backup: ")
+
+
+def test_a_command_that_fails_in_the_playback_fails_the_restore(recording: Recording):
+    segment, store = recording.segments[1], recording.store
+    whole = store.read(segment.path)
+    store.write(segment.path, changed(b"$3\r\nSET\r\n", b"$3\r\nNEW\r\n")(whole))
+    assert refusal(recording) == "a helper Redis cannot apply the writes: unknown command 'NEW'"
+    store.write(segment.path, changed(b"$3\r\nSET\r\n", b"$3\r\nGET\r\n")(whole))
+    assert "wrong number of arguments for 'get'" in refusal(recording)
+
+
+def test_the_playback_leaves_redis_its_memory_and_its_volume(make_cluster: Apart, store: Store):
+    node = start_alone(make_cluster(1))
+    recording = Recording(node, store)
+    node.client().config_set("rdbcompression", "no")
+    with node.inside(c.REDIS_CONF).open("a") as conf:
+        conf.write("rdbcompression no\n")
+    # A short stream, and large data.
+    for number in range(30):
+        node.client().setrange(f"large:{number}", 2_000_000, "x")
+    node.client().flushall()
+    node.client().set("present", 1)
+    moment = recording.mark(bytes_early=100)
+    recording.cut()
+    node.client().memory_purge()
+    limit = node.client().info("memory")["used_memory_rss"] + 40_000_000
+    recording.agent.before = f"mkdir -p /sys/fs/cgroup && echo {limit} >/sys/fs/cgroup/memory.max"
+    assert re.search(r"more than the \d+ MiB of memory that are free", refusal(recording, moment))
+    recording.agent.before = f"mount -t tmpfs -o size=150m tmpfs {c.STORAGE_DIR}"
+    assert refusal(recording, moment).startswith("the volume has ")
+
+
+def test_a_killed_playback_leaves_the_old_data_and_no_helper(recording: Recording):
+    node, pipe = recording.node, f"{c.CONFIG_DIR}/pipe"
+    os.mkfifo(node.inside(pipe))
+    base = recording.store.read(recording.base.name)
+    command = f"exec {c.AGENT} restore-to one 1 {len(base)} - <{pipe}"
+    process = node.spawn("sh", "-c", command, log="restore")
+    socket = node.inside(f"{c.LIVE_DIR}/playback")
+    with node.inside(pipe).open("wb", buffering=0) as given:
+        given.write(base)
+        patiently(socket.exists, "the helper runs")
+        helper = redis.Redis(unix_socket_path=os.path.relpath(socket), retry=None)
+        patiently(lambda: helper.info()["master_link_status"] == "up", "it waits for segments")
+        assert helper.info()["tcp_port"] == 0
+        status = Path(f"/proc/{helper.info()['process_id']}/cmdline")
+        process.send_signal(signal.SIGKILL)
+        process.wait()
+    patiently(lambda: not (status.exists() and status.read_bytes()), "the helper has ended")
+    patiently(lambda: leftovers(node) == [], "its files are gone")
+    assert node.client().keys() == ["present"]
+
+
+@pytest.mark.long
+def test_the_commands_of_a_module_are_played_back(make_cluster: Apart, store: Store):
+    cluster = make_cluster(1)
+    (node,) = cluster.nodes.values()
+    module = f"{c.CONFIG_DIR}/search.so"
+    root = Path(image("redis-modules", cache()).root)
+    shutil.copy(root / "usr/local/lib/redis/modules/redisearch.so", node.inside(module))
+    with node.inside(c.REDIS_CONF).open("a") as conf:
+        conf.write(f"loadmodule {module}\n")
+    client = start_alone(cluster).client()
+    client.execute_command("FT.SUGADD", "words", "hello", 1)
+    recording = Recording(node, store)
+    client.execute_command("FT.SUGADD", "words", "help", 1)
+    recording.cut()
+    client.flushall()
+    recording.restore("latest")
+    assert client.execute_command("FT.SUGLEN", "words") == 2

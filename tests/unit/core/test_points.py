@@ -1,0 +1,91 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Which timeline and which full backup a time means."""
+
+from dataclasses import replace
+
+import pytest
+
+import messages
+from core.moments import text_of
+from core.points import NoPointError, Wish, choose
+from core.timelines import Base, Flush, Period, Segment, Timeline
+
+
+def period(name: str, *times_ms: int, application: str = "app", flushes=()) -> Period:
+    """Return one with a backup at each time but the last, which is its end. Offsets are times."""
+    *bases_ms, end_ms = times_ms
+    timeline = Timeline(name, application, "prod", name, 0, 0, 0, flushes=tuple(flushes))
+    bases = tuple(Base(f"{name}-{each}", "id", each, each) for each in bases_ms)
+    return Period(timeline, bases, Segment(name, 0, end_ms, end_ms, "id"))
+
+
+OLD, NEW = period("old", 100, 150, 200), period("new", 300, 400)
+SHOP = period("shop", 50, 900, application="shop")
+ALL = [NEW, SHOP, OLD]
+
+
+def chosen(periods, time_ms, **wished) -> tuple[str, int]:
+    point = choose(periods, Wish(time_ms, "app", "prod", **wished))
+    return point.base.name, point.time_ms
+
+
+@pytest.mark.parametrize(
+    ("time_ms", "wished", "expected"),
+    [
+        (100, {}, ("old-100", 100)),
+        (149, {}, ("old-100", 149)),
+        (200, {}, ("old-150", 200)),
+        (300, {}, ("new-300", 300)),
+        (None, {}, ("new-300", 400)),
+        (None, {"timeline": "OLD"}, ("old-150", 200)),
+        (None, {"base": "old-100"}, ("old-100", 200)),
+        (250, {"timeline": "shop"}, ("shop-50", 250)),
+        (250, {"base": "shop-50"}, ("shop-50", 250)),
+    ],
+)
+def test_a_time_is_restored_from_the_newest_backup_before_it(time_ms, wished, expected):
+    assert chosen(ALL, time_ms, **wished) == expected
+
+
+@pytest.mark.parametrize(
+    ("time_ms", "wished", "reason"),
+    [
+        (99, {}, messages.BEFORE_PERIODS.format(first=text_of(100))),
+        (201, {}, messages.IN_HOLE.format(last=text_of(200), first=text_of(300))),
+        (401, {}, messages.AFTER_PERIODS.format(last=text_of(400))),
+        (350, {"timeline": "old"}, messages.AFTER_PERIODS.format(last=text_of(200))),
+        (120, {"base": "old-150"}, messages.BASE_TOO_NEW.format(name="old-150")),
+        (120, {"base": "dump.rdb"}, messages.NOT_A_BASE.format(name="dump.rdb")),
+        (120, {"timeline": "other"}, messages.NO_SUCH_TIMELINE),
+    ],
+)
+def test_a_time_outside_the_periods_is_refused_though_another_application_has_it(
+    time_ms, wished, reason
+):
+    with pytest.raises(NoPointError) as refused:
+        chosen(ALL, time_ms, **wished)
+    assert str(refused.value) == reason
+
+
+def test_an_application_without_periods_takes_those_of_the_only_other_one():
+    assert chosen([SHOP], None) == ("shop-50", 900)
+    with pytest.raises(NoPointError, match=messages.MANY_SOURCES):
+        chosen([SHOP, period("blog", 1, 2, application="blog")], None)
+    with pytest.raises(NoPointError, match=messages.NO_PERIOD):
+        chosen([], None)
+
+
+def test_after_the_loss_of_all_data_latest_means_the_lost_data_until_they_are_restored():
+    assert chosen([OLD], None, lost_ms=250) == ("old-150", 200)
+    assert chosen([OLD, NEW], None, lost_ms=250) == ("old-150", 200)
+    assert chosen([OLD, NEW, period("restored", 500, 600)], None, lost_ms=250)[1] == 600
+    assert chosen([OLD, NEW], None, lost_ms=250, timeline="new")[1] == 400
+
+
+def test_the_time_of_a_flush_never_gives_a_backup_from_after_it():
+    flushed = period("old", 100, 150, 200, flushes=[Flush("FLUSHALL", 140, 160)])
+    assert chosen([flushed, period("twin", 155, 170)], 160) == ("old-100", 160)
+    with pytest.raises(NoPointError, match="has writes from after that time"):
+        chosen([replace(flushed, bases=flushed.bases[1:])], 160)
