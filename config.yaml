@@ -102,6 +102,14 @@ options:
       When to store a backup, in the five fields of cron and in UTC, such as "0 2 * * *" for each night
       at two; or @hourly, @daily, @weekly, @monthly or @yearly. It begins within a minute; a missed one is
       made up for. Needs a related object store. Empty for no schedule.
+  continuous-backup:
+    type: boolean
+    default: false
+    description: |
+      Store every write within seconds, so that the action restore can go back to any point in time.
+      Needs a related object store. A first full backup starts by itself. Set backup-schedule and
+      backup-retention too: a restore plays all writes since the last full backup, and without a
+      retention the store keeps them all.
   start-empty:
     type: boolean
     default: false

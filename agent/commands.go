@@ -20,6 +20,7 @@ import (
 	"pod-agent/internal/metrics"
 	"pod-agent/internal/names"
 	"pod-agent/internal/preflight"
+	"pod-agent/internal/recording"
 	"pod-agent/internal/service"
 	"pod-agent/internal/supervisor"
 	"pod-agent/internal/volume"
@@ -53,6 +54,8 @@ as JSON.`, withCluster(promote)},
 	{"dump", "[PORT]", `Writes all data as an RDB file to stdout, or to PORT of this pod, and checks the file. The source
 is a replica if there is one. The first key in BACKUP_KEYS, if any, encrypts the file. Prints a JSON summary to
 stderr at the end.`, withCluster(dump)},
+	{"record", "PORT", `Reads as JSON from PORT of this pod where continuous backup stands, and sends there the segments
+of the replication stream from then on. The first key in BACKUP_KEYS, if any, encrypts them.`, withCluster(record)},
 	{"measure", "", `Prints as JSON the bytes of memory that the data use, and the percent done of a "dump".`, withCluster(measure)},
 	{"restore", "BYTES DIGEST [PORT]", `Reads an RDB file of BYTES bytes from stdin, or from PORT of this pod, and
 replaces all data of the primary with it. DIGEST is the file's SHA-256, or "-" if unknown. The file may be encrypted
@@ -116,6 +119,23 @@ func dump(ctx context.Context, c *config.Cluster, arguments []string) error {
 		return err
 	}
 	return json.NewEncoder(os.Stderr).Encode(summary)
+}
+
+func record(ctx context.Context, c *config.Cluster, arguments []string) error {
+	charm, err := openStream(arguments, nil)
+	if err != nil {
+		return err
+	}
+	defer files.Release(charm)
+	var order recording.Order
+	if err := json.NewDecoder(charm).Decode(&order); err != nil {
+		return fmt.Errorf("read the order: %w", err)
+	}
+	keys, err := backup.Keys()
+	if err != nil {
+		return err
+	}
+	return recording.Record(ctx, c, order, keys, charm)
 }
 
 func measure(ctx context.Context, c *config.Cluster, _ []string) error {

@@ -20,7 +20,7 @@ from actions.cluster_actions import Actions
 from actions.follower_credentials import FollowerCredentialsActions
 from actions.following_actions import FollowingActions
 from actions.refresh_actions import RefreshActions
-from backups import backup_jobs, backup_storage
+from backups import backup_jobs, backup_storage, continuous
 from core.state import ClusterState
 from core.triggers import Departure, Routine, Stop, Trigger
 from errors import WorkloadError
@@ -136,7 +136,8 @@ class RedisK8sCharm(ops.CharmBase):
         state = reconciler.reconcile(self._hook, trigger)
         if state.stopping:
             return state
-        if backup_jobs.start_due(self._hook, state):
+        continuous.keep_recorder(self._hook, state)
+        if backup_jobs.start_due(self._hook, state) or continuous.start_base(self._hook, state):
             # The statuses and the metrics follow from the new report.
             state = reconciler.reconcile(self._hook, trigger)
         backup_jobs.set_alarm(self._hook, state)

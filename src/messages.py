@@ -285,6 +285,7 @@ ONLY_NODE = (
     "All units run on {node}, the only node that the charm can see. If the cluster has more, add "
     "the constraint " + _spread
 )
+RECORDER_STALLED = "Continuous backup stores nothing: {reason}"
 BACKUP_FAILED = "Backup {name} failed: {reason}"
 """Also of an action."""
 RESTORE_FAILED = "Backup {name} was not restored: {reason}"

@@ -31,6 +31,7 @@ _NOTE_LIMIT_S = 24 * 3600
 """An older note of a restore is of no interest, and holds up no schedule."""
 _LEAST_PAUSE_S, _MOST_PAUSE_S = 10.0, 60.0
 """Between the hooks that show the progress of a job, and notice if it was killed."""
+_BASE_WAIT_S = 20.0
 _SOURCE_PAUSE_S = 30.0
 """Between the hooks that look for a Redis to copy."""
 
@@ -65,6 +66,9 @@ def refuse(hook: Hook, report: Report, reason: AdapterError) -> None:
 
 
 def _make_way(hook: Hook) -> None:
+    if (latest := job.latest(Work.BACKUP)) and latest.work is Work.BASE:
+        # The operator cannot know that it has begun.
+        job.wait(_BASE_WAIT_S)
     if job.runs():
         raise JobError(messages.JOB_RUNS)
     log_ends(hook)
@@ -207,7 +211,7 @@ def _next_start_s(state: ClusterState, latest: Report | None) -> float:
     return min(due_s, latest.retry_s)
 
 
-def _has_source(state: ClusterState) -> bool:
+def has_source(state: ClusterState) -> bool:
     """Whether the pod agent finds a Redis to copy: not yet in a new pod, or in a failover."""
     if not state.pod.redis.current or state.own_sentinel is None:
         return False
@@ -229,7 +233,7 @@ def start_due(hook: Hook, state: ClusterState) -> bool:
     is_busy = job.runs() or not all(each.is_logged for each in job.reports())
     if is_busy or backup_progress.loading(state) or view.now_s < _next_start_s(state, latest):
         return False
-    if not (view.problem or _has_source(state)):
+    if not (view.problem or has_source(state)):
         logger.info("The schedule of backups waits for a Redis that is in sync")
         return False
     now_s = view.now_s

@@ -15,10 +15,10 @@ import ops
 
 import constants as c
 import messages
-from backups import job
+from backups import job, recorder_process
 from backups.job import JobError
 from backups.request import Origin, Request, StoreSettings
-from core.backups import BackupsView, Work
+from core.backups import BackupsView, RecorderReport, Work
 from core.state import ClusterState
 from errors import AdapterError
 from model.hook import Hook
@@ -60,7 +60,8 @@ def now_s() -> float:
 
 
 def view(hook: Hook, state: ClusterState) -> BackupsView:
-    is_wanted = bool(hook.stores or state.config.accepted["backup-schedule"])
+    is_continuous = state.config.continuous_backup
+    is_wanted = bool(hook.stores or state.config.accepted["backup-schedule"] or is_continuous)
     problem, is_store_awaited = None, False
     # Only the leader shows it, and reading secrets takes time.
     if is_wanted and state.is_leader:
@@ -71,7 +72,10 @@ def view(hook: Hook, state: ClusterState) -> BackupsView:
         except AdapterError as e:
             problem = str(e)
     restoring = frozenset(hook.peers.unit_data(c.RESTORING_KEY))
-    return BackupsView(is_wanted, problem, is_store_awaited, job.reports(), restoring, now_s())
+    recorder = recorder_process.report() if is_continuous and state.is_leader else RecorderReport()
+    return BackupsView(
+        is_wanted, problem, is_store_awaited, job.reports(), restoring, now_s(), recorder
+    )
 
 
 def request(hook: Hook, work: Work) -> Request:

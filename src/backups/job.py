@@ -58,7 +58,7 @@ def cancelled(report: Report) -> Report:
     return replace(failed(report, messages.JOB_CANCELLED), state=JobState.CANCELLED)
 
 
-def _environment() -> dict[str, str]:
+def environment() -> dict[str, str]:
     # Nothing of the hook: its tools end with it.
     path = os.pathsep.join(os.path.abspath(each) for each in sys.path)
     return {"PYTHONPATH": path, "PATH": os.environ.get("PATH", os.defpath)}
@@ -77,7 +77,7 @@ def ask(module: str, request: str, limit_s: float) -> tuple[str, str]:
             capture_output=True,
             text=True,
             timeout=limit_s,
-            env=_environment(),
+            env=environment(),
         )
     except subprocess.TimeoutExpired:
         raise JobError(messages.JOB_SLOW.format(seconds=limit_s)) from None
@@ -108,7 +108,7 @@ def start(module: str, request: str, report: Report) -> None:
                 stdin=subprocess.PIPE,
                 stdout=log,
                 stderr=log,
-                env=_environment(),
+                env=environment(),
                 # Juju ends the processes of a hook by their group.
                 start_new_session=True,
                 # The lock lasts as long as anybody has the file open.

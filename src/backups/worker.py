@@ -28,7 +28,7 @@ from ops import pebble
 
 import constants as c
 import messages
-from backups import archive, job, point_in_time
+from backups import archive, job, point_in_time, timeline_retention
 from backups.history import History
 from backups.job import JobError
 from backups.request import BACKUP_STATE, RESTORE_STATE, Manifest, Origin, Request
@@ -105,6 +105,11 @@ class Agent:
                 self._start("write", path, stdin=line.encode()).wait_output()
             else:
                 self._client.remove_path(path, recursive=True)
+
+    def publish(self, path: str, text: str) -> None:
+        """Write a file that only root may change, and all may read."""
+        with _pebble_errors():
+            self._client.push(path, text, permissions=0o644)
 
     def run(
         self, *words: str, stdin: Iterable[bytes] = (), end: Callable[[str], None]
@@ -287,7 +292,8 @@ def delete_outdated(store: Store, request: Request) -> str:
         scheduled = [each for each in own if each.made_by == Work.SCHEDULE.value]
         last_with_keys = next((each.backup_id for each in scheduled if each.keys), None)
         names = [each.backup_id for each in scheduled]
-        for name in outdated(names, request.retention, request.began_s):
+        old = outdated(names, request.retention, request.began_s)
+        for name in timeline_retention.apply(store, request, own, old):
             if name != last_with_keys:
                 store.delete(name)
                 store.delete(f"{name}{MANIFEST}")
@@ -466,7 +472,7 @@ def _without_secrets(text: str, request: Request) -> str:
     return text
 
 
-def _log_crash(error: BaseException, request: Request) -> str:
+def log_crash(error: BaseException, request: Request) -> str:
     """Log the traceback; return the reason to show."""
     logger.error("%s", _without_secrets("".join(traceback.format_exception(error)), request))
     summary = " ".join(_without_secrets(f"{type(error).__name__}: {error}", request).split())
@@ -488,7 +494,7 @@ def run(request: Request, agent: Agent) -> None:
     except AdapterError as e:
         end = job.failed(reporter.report, e)
     except BaseException as e:  # A panic of a compiled library is no Exception.
-        end = job.failed(reporter.report, _log_crash(e, request))
+        end = job.failed(reporter.report, log_crash(e, request))
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
     reporter.save(end)
     agent.notify()
@@ -518,7 +524,7 @@ def print_list(request: Request) -> int:
         logger.error("%s", e)
         return 1
     except BaseException as e:
-        logger.error("%s", _log_crash(e, request))
+        logger.error("%s", log_crash(e, request))
         return 1
     print(json.dumps([each.encode() for each in manifests]))
     print(history.encode(), flush=True)

@@ -28,6 +28,8 @@ class Work(str, enum.Enum):
 
     BACKUP = "create-backup"
     SCHEDULE = "schedule"
+    BASE = "continuous-backup"
+    """A backup that starts by itself, since a timeline has none."""
     RESTORE = "restore"
     LIST = "list"
 
@@ -70,9 +72,23 @@ class Report:
 
 
 @dataclass(frozen=True)
+class RecorderReport:
+    """How continuous backup goes."""
+
+    store_problem: str = ""
+    redis_problem: str = ""
+    lacks_base_s: float | None = None
+    """When the store was last found without a backup from which the timeline goes on."""
+
+    @property
+    def problem(self) -> str:
+        return self.store_problem or self.redis_problem
+
+
+@dataclass(frozen=True)
 class BackupsView:
     is_wanted: bool = False
-    """A store is related, or there is a schedule."""
+    """A store is related, or there is a schedule, or continuous backup is on."""
     problem: str | None = None
     """Why nothing can be stored until the operator acts."""
     is_store_awaited: bool = False
@@ -81,3 +97,4 @@ class BackupsView:
     restoring: frozenset[str] = frozenset()
     """The hosts that have published that Redis loads their backup."""
     now_s: float = 0.0
+    recorder: RecorderReport = RecorderReport()

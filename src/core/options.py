@@ -35,6 +35,7 @@ class Config:
     """This hook has recorded the number of databases. If it fails, Juju drops the record."""
     start_empty: bool = False
     """The option ``start-empty``, or there is no persistence."""
+    continuous_backup: bool = False
     pause_after: str = NO_PAUSE
     """The option ``pause-after-unit-refresh``."""
     accepted: Mapping[str, str] = field(default_factory=dict)

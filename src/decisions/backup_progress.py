@@ -34,6 +34,11 @@ def store_awaited(state: ClusterState) -> str | None:
     return messages.STORE_AWAITED if state.backups.is_store_awaited else None
 
 
+def recorder_stalled(state: ClusterState) -> str | None:
+    reason = state.backups.recorder.problem
+    return messages.RECORDER_STALLED.format(reason=reason) if reason else None
+
+
 def loading(state: ClusterState) -> str | None:
     """Show a restore of any unit, from when it concerns clients."""
     replicas = state.own_sentinel.replicas if state.own_sentinel else ()
@@ -71,7 +76,7 @@ def ended(state: ClusterState) -> str | None:
         return None
     is_empty = state.own_redis is not None and not state.own_redis.has_keys
     for report in reversed(view.reports):
-        is_routine = report.work is Work.SCHEDULE and not report.text
+        is_routine = report.work in (Work.SCHEDULE, Work.BASE) and not report.text
         was_flushed = report.state is JobState.DONE and report.restores_keys and is_empty
         is_current = report.has_ended and view.now_s < shown_until_s(report)
         if is_current and not (is_routine or was_flushed):

@@ -166,6 +166,7 @@ def _config(hook: Hook) -> Config:
         recorded=peers.options,
         is_recorded=databases != peers.databases,
         tls=bool(hook.config["enable-tls"]),
+        continuous_backup=bool(hook.config["continuous-backup"]),
         start_empty=bool(hook.config["start-empty"]) or not config.persists,
     )
 

@@ -402,6 +402,7 @@ UNIT_RULES = Rules(
     notes=(
         refresh_hold.unit_note,
         _expires_soon,
+        backup_progress.recorder_stalled,
         backup_progress.ended,
         redis_config.crowded,
         recovery.slow,

@@ -194,6 +194,11 @@ class PodAgent:
             with pebble_errors(self._container) as container:
                 container.push(c.ALARM, text, permissions=0o600)
 
+    def set_stored_until(self, time_ms: int) -> None:
+        """Have it measure the lag of continuous backup from a time."""
+        with pebble_errors(self._container) as container:
+            container.push(c.STORED_UNTIL, str(time_ms), permissions=0o644)
+
     # What it reports in files
 
     def last_output(self) -> str | None:

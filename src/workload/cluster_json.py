@@ -62,6 +62,8 @@ class ClusterJson:
     authorities: str
     """The path of those to trust; empty: none."""
     persistence: str
+    continuous_backup: bool | None
+    """None: it is off."""
     min_replicas: int
     pause_ms: int
     pause_after: str

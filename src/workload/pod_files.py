@@ -230,6 +230,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         tls=tls_rollout.transport_mode(state).value if state.tls.active else "never",
         authorities=authorities,
         persistence=state.config.persistence,
+        continuous_backup=state.config.continuous_backup or None,
         min_replicas=min_replicas(state),
         pause_ms=pause_ms(state),
         pause_after=state.config.pause_after,

@@ -53,6 +53,7 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
     """Return the samples of units of which nothing is wrong."""
     found = {series("redis_planned_units", ""): steady(len(units))}
     found[series("redis_last_backup_failed", "")] = steady()
+    found[series("redis_continuous_backup_lag_seconds", "0")] = steady(9)
     # A backup every 20 minutes, which takes a quarter of an hour.
     due = (str((minute + 5) // 20 * 1200) for minute in range(MINUTES + 1))
     found[series("redis_next_backup_timestamp_seconds", "")] = " ".join(due)
@@ -166,6 +167,9 @@ FAULTS: dict[str, Mapping[str, str]] = {
     },
     "RedisForkSlow": {series("redis_latest_fork_seconds", "0"): after("0.01", "2")},
     "RedisBackupFailed": {series("redis_last_backup_failed", ""): after("0", "1")},
+    "RedisContinuousBackupBehind": {
+        series("redis_continuous_backup_lag_seconds", "0"): after("9", "9+60")
+    },
     "RedisBackupOverdue": {series("redis_next_backup_timestamp_seconds", ""): steady(-60)},
     "RedisSourceLinkDown": {
         **FOLLOWS,
@@ -199,6 +203,10 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
     "no first backup": (
         "RedisBackupOverdue",
         {series("redis_next_backup_timestamp_seconds", ""): steady(-DAY_S)},
+    ),
+    "continuous backup in place of a replica": (
+        "RedisReplicasMissing",
+        {series("redis_connected_slave_lag_seconds", "0", slave_port="65537"): after("_", "0")},
     ),
     "many clients": (
         "RedisConnectionsNearlyFull",

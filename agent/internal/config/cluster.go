@@ -39,6 +39,8 @@ type Cluster struct {
 	Term         Term    // the latest that the leader has recorded
 	Source       *Source // nil: there is none
 	Limits       Limits
+
+	ContinuousBackup bool
 }
 
 // ServedCertificate names the TLS files of a server. Empty paths mean plain text.

@@ -11,6 +11,7 @@ const (
 	RedisBase     = Dir + "redis.conf"
 	SentinelBase  = Dir + "sentinel.conf"
 	Alarm         = Dir + "alarm"
+	StoredUntil   = Dir + "stored-until" // the time up to which continuous backup is in the store, in ms since 1970
 	RequestPipe   = Dir + "requests"
 	ServiceReport = Dir + "service.json"
 )
@@ -109,6 +110,8 @@ const (
 	BackupPort = 6380
 	// DumpPort is the port that a dump announces. It is invalid, so Sentinel does not monitor the dump as a replica.
 	DumpPort = 1 << 16
+	// RecorderPort is the same for continuous backup.
+	RecorderPort = DumpPort + 1
 	// FirstValkeyFormat is the first RDB version that exists only in Valkey.
 	FirstValkeyFormat = 80
 

@@ -19,6 +19,7 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"SENTINEL_BASE":        SentinelBase,
 		"SENTINEL_CONF":        SentinelConf,
 		"ALARM":                Alarm,
+		"STORED_UNTIL":         StoredUntil,
 		"MAINTENANCE_REPORT":   MaintenanceReport,
 		"TRUST_SIGNAL":         TrustSignal,
 		"SERVICE_REPORT":       ServiceReport,

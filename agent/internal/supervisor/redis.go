@@ -16,6 +16,7 @@ import (
 	"pod-agent/internal/files"
 	"pod-agent/internal/follow"
 	"pod-agent/internal/node"
+	"pod-agent/internal/recording"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/volume"
 )
@@ -55,6 +56,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 		go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
 		go closeRefusedWriters(ctx, redis, s.cluster)
 		go maintainAOF(ctx, redis)
+		go recording.PublishTime(ctx, s.cluster, redis.exited)
 		select {
 		case <-stopped:
 			shutDown(ctx, s.cluster, redis)

@@ -43,6 +43,8 @@ type Info struct {
 	RunID  string
 	Server string // such as "Redis 7.0.15"
 	Uptime time.Duration
+	// It waits for its replicas, and then exits.
+	ShutsDown bool
 
 	IsCluster bool
 
@@ -71,9 +73,10 @@ type Info struct {
 	FollowsSource          bool   // a primary that replicates from the relay in its agent
 	History, FormerHistory string // replication IDs
 	Offset                 int
-	Replicas               []Replica
+	Stream       Stream
+	Replicas               []Replica // without the recorder of continuous backup
 	HasGuard               bool
-	GoodReplicas           int // Redis counts them only with a write guard
+	GoodReplicas           int       // Redis counts them only with a write guard
 
 	// Section replication, of a replica.
 	PrimaryHost   string
@@ -116,6 +119,7 @@ func ParseInfo(text string) Info {
 		Uptime: time.Duration(f.number("uptime_in_seconds")) * time.Second,
 
 		IsCluster: f.flag("cluster_enabled"),
+		ShutsDown: f["shutdown_in_milliseconds"] != "",
 
 		Clients:    f.number("connected_clients"),
 		MaxClients: f.number("maxclients"),
@@ -143,6 +147,7 @@ func ParseInfo(text string) Info {
 		FormerHistory: f["master_replid2"],
 		HasGuard:      f["min_slaves_good_slaves"] != "",
 		Offset:        f.number("master_repl_offset"),
+		Stream:       parseStream(f),
 		GoodReplicas:  f.number("min_slaves_good_slaves"),
 
 		PrimaryHost:   f["master_host"],
@@ -164,6 +169,9 @@ func ParseInfo(text string) Info {
 	}
 	for number := range f.number("connected_slaves") {
 		replica := f.nested("slave" + strconv.Itoa(number))
+		if replica.number("port") == config.RecorderPort {
+			continue
+		}
 		info.Replicas = append(info.Replicas, Replica{
 			Host:       replica["ip"],
 			Port:       replica.number("port"),

@@ -28,12 +28,25 @@ func (a *alarm) rings(setting string, now time.Time) bool {
 	return true
 }
 
+// recorderOverdue returns the setting of an alarm for when continuous backup should have stored more. Its process may have died,
+// and a hook starts the next one.
+func recorderOverdue(storedUntil string) string {
+	const patience = 15 * time.Second
+	timeMS, err := strconv.ParseInt(storedUntil, 10, 64)
+	if err != nil {
+		return ""
+	}
+	return strconv.FormatInt(time.UnixMilli(timeMS).Add(patience).Unix(), 10)
+}
+
 func ringAlarm() {
-	var ringer alarm
+	var ringer, recorder alarm
 	for now := range time.Tick(time.Second) {
 		setting, err := files.ReadIfExists(config.Alarm)
 		failures.Note(err, "wake-charm: the alarm cannot be read")
-		if ringer.rings(setting, now) {
+		storedUntil, err := files.ReadIfExists(config.StoredUntil)
+		failures.Note(err, "wake-charm: the progress of continuous backup cannot be read")
+		if ringer.rings(setting, now) || recorder.rings(recorderOverdue(storedUntil), now) {
 			sendNotice()
 		}
 	}

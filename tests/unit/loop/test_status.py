@@ -18,7 +18,7 @@ from backups import job
 from core import acl
 from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
 from core.acl import User, digest
-from core.backups import BackupsView, JobState, Report, Work
+from core.backups import BackupsView, JobState, RecorderReport, Report, Work
 from core.following import Link
 from core.maintenance import MaintenanceView, Phase, Refresh
 from core.nodes import KnownReplica, Logins
@@ -181,6 +181,11 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         "maintenance",
         messages.RESTORE_LOADS,
         with_job(REPLICA, replace(RESTORE, state=JobState.LOADS)),
+    ),
+    (
+        "active",
+        "Continuous backup stores nothing: it is full",
+        replace(at_rest(), backups=BackupsView(recorder=RecorderReport("it is full"))),
     ),
     ("active", "Backup dump.rdb was restored", with_job(at_rest(), job.done(RESTORE))),
     (

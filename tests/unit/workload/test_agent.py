@@ -39,6 +39,7 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "sentinel_conf": lambda agent: agent.sentinel_conf(),
     "sentinel_serves": lambda agent: agent.sentinel_serves(),
     "set_alarm": lambda agent: agent.set_alarm(1),
+    "set_stored_until": lambda agent: agent.set_stored_until(1),
     "notify_later": lambda agent: agent.notify_later(),
     "is_installed": lambda agent: agent.is_installed(),
     "install": lambda agent: agent.install(),

@@ -1,0 +1,262 @@
+// Package recording reads the replication stream as a replica does, and turns it into the segments of continuous backup.
+// docs/explanation/continuous-backup.md has the design.
+package recording
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"filippo.io/age"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+	"pod-agent/internal/node"
+	"pod-agent/internal/replication"
+	"pod-agent/internal/segment"
+)
+
+const (
+	segmentBytes = 4 << 20
+	busyAge      = 2 * time.Second  // of a segment with writes
+	idleAge      = 10 * time.Second // of one without
+	// The first segments of a timeline count as busy, so that its period is listed soon after its base.
+	eagerSegments = 10
+	mostPositions = 1000
+
+	lookPeriod = 250 * time.Millisecond
+	// Fewer and larger reads cost less processor time.
+	readPause = 5 * time.Millisecond
+	// After this long without a byte, no tick is on its way, and the source may be the wrong one.
+	silenceLimit = time.Second
+	// Redis keeps for a replica what it does not read. So one whose segments are not taken lets go.
+	blockedLimit = time.Second
+)
+
+// Order says where the recording is.
+type Order struct {
+	Timeline  string             `json:"timeline"`
+	Positions []segment.Position `json:"positions"` // the ends of its latest segments, the latest first; none: there is no timeline
+}
+
+// Frame is a line of the output. Bytes of a stored segment follow it.
+type Frame struct {
+	Segment *segment.Header `json:"segment,omitempty"` // without marks
+	Bytes   int             `json:"bytes,omitempty"`
+	Waits   string          `json:"waits,omitempty"` // why nothing is read
+	Note    string          `json:"note,omitempty"`  // for the log
+}
+
+type recorder struct {
+	cluster   *config.Cluster
+	keys      []age.Identity
+	to        io.Writer
+	failed    error   // of a write to that
+	cutter    *cutter // nil: there is no timeline
+	positions []segment.Position
+	lastCut   time.Time
+	source    string
+	packed    bytes.Buffer
+}
+
+// Record writes frames until that fails.
+func Record(ctx context.Context, c *config.Cluster, order Order, keys []age.Identity, to io.Writer) error {
+	r := &recorder{cluster: c, keys: keys, to: to, positions: order.Positions}
+	if len(order.Positions) > 0 {
+		r.cutter = newCutter(order.Timeline, order.Positions[0])
+	}
+	for r.failed == nil {
+		r.cluster = r.cluster.Reload()
+		if err := r.connectAndRead(ctx); err != nil {
+			if r.cutter != nil {
+				r.cut()
+			}
+			r.send(Frame{Waits: err.Error()}, nil)
+			time.Sleep(lookPeriod)
+		}
+	}
+	return r.failed
+}
+
+func (r *recorder) connectAndRead(ctx context.Context) error {
+	s, err := takeSurvey(ctx, r.cluster)
+	if err != nil {
+		return err
+	}
+	if r.cutter == nil {
+		if err := r.beginTimeline(ctx, s); err != nil {
+			return err
+		}
+	}
+	end := r.cutter.end()
+	found, err := s.choose(r.candidates(), provesByTick(ctx, r.cluster))
+	if errors.Is(err, errBroken) {
+		r.cutter.settleByArrival()
+		r.cut()
+		r.send(Frame{Note: fmt.Sprintf("Timeline %s ends at offset %d: %v", r.cutter.timeline, end.Offset, err)}, nil)
+		r.cutter = nil
+		return nil
+	} else if err != nil {
+		return err
+	}
+	redis := node.RedisAt(r.cluster, found.host)
+	stream, err := replication.Continue(ctx, r.cluster, redis, found.history, found.position.Offset)
+	if err != nil {
+		return fmt.Errorf("%s: %w", redis, err)
+	}
+	defer files.Release(stream)
+	if found.position.Offset != end.Offset {
+		r.positions = r.positions[slices.Index(r.positions, found.position):]
+		r.cutter = newCutter(r.cutter.timeline, found.position)
+	}
+	r.cutter.resume(stream.History)
+	if r.source != found.host {
+		r.source = found.host
+		r.send(Frame{Note: fmt.Sprintf("Reading from %s, at offset %d", redis, found.position.Offset)}, nil)
+	}
+	if err := r.read(ctx, stream, found); err != nil {
+		return fmt.Errorf("%s: %w", redis, err)
+	}
+	return nil
+}
+
+// candidates returns from where the recording could go on, the latest first.
+func (r *recorder) candidates() []segment.Position {
+	if end := r.cutter.end(); end.Offset != r.positions[0].Offset {
+		return append([]segment.Position{end}, r.positions...)
+	}
+	return r.positions
+}
+
+func (r *recorder) beginTimeline(ctx context.Context, s survey) error {
+	sources := s.sources()
+	if !s.serves() || len(sources) == 0 {
+		return errNoSource
+	}
+	stream := sources[0].info.Stream
+	if !stream.HasBacklog {
+		redis := node.RedisAt(r.cluster, sources[0].host)
+		if err := replication.StartBacklog(ctx, r.cluster, redis); err != nil {
+			return fmt.Errorf("%s: %w", redis, err)
+		}
+		return fmt.Errorf("%s begins its backlog", redis)
+	}
+	now := time.Now()
+	name := now.UTC().Format("2006-01-02T15:04:05Z-") + strings.ToLower(rand.Text()[:8])
+	begin := segment.Position{History: stream.History, Offset: stream.Offset, TimeMS: now.UnixMilli()}
+	r.cutter, r.positions, r.lastCut = newCutter(name, begin), []segment.Position{begin}, time.Time{}
+	r.send(Frame{Note: "Timeline " + name + " begins"}, nil)
+	return nil
+}
+
+// read returns nil when another source is due.
+func (r *recorder) read(ctx context.Context, stream *replication.Stream, source link) error {
+	block := make([]byte, 256<<10)
+	heard, looked, surveyed := time.Now(), time.Now(), time.Now()
+	for r.failed == nil && (source.until == 0 || r.cutter.end().Offset < source.until) {
+		size, err := stream.ReadWithin(block, lookPeriod)
+		if size > 0 {
+			heard = time.Now()
+			err = r.cutter.feed(block[:size], heard.UnixMilli()+1)
+		}
+		if err != nil && !os.IsTimeout(err) {
+			return err
+		}
+		isSilent := size == 0 && time.Since(heard) > silenceLimit
+		if isSilent {
+			r.cutter.settleByArrival()
+		}
+		letGo := time.AfterFunc(blockedLimit, func() { files.Release(stream) })
+		r.cutIfDue()
+		letGo.Stop()
+		if time.Since(looked) > lookPeriod {
+			looked = time.Now()
+			if err := r.acknowledge(stream, source); err != nil {
+				return err
+			}
+		}
+		if (isSilent || source.info.IsPrimary()) && time.Since(surveyed) > silenceLimit {
+			if !r.isStillBest(ctx, source) {
+				return nil
+			}
+			surveyed = time.Now()
+		}
+		if size < len(block)/8 {
+			time.Sleep(readPause)
+		}
+	}
+	return nil
+}
+
+// acknowledge tells a primary nothing, so that WAIT never counts the recorder. A replica would wait for it when it shuts down.
+func (r *recorder) acknowledge(stream *replication.Stream, source link) error {
+	if source.info.IsPrimary() {
+		return stream.Acknowledge(0)
+	}
+	return stream.Acknowledge(r.cutter.from.Offset + int64(len(r.cutter.stream)))
+}
+
+// isStillBest returns whether to stay with a source. A survey that fails is a no.
+func (r *recorder) isStillBest(ctx context.Context, source link) bool {
+	r.cluster = r.cluster.Reload()
+	s, err := takeSurvey(ctx, r.cluster)
+	if err != nil {
+		return false
+	} else if source.until != 0 {
+		return s.mayCatchUp()
+	}
+	sources, end := s.sources(), r.cutter.end()
+	best := slices.IndexFunc(sources, func(each member) bool {
+		// It may have sent more since it replied.
+		return each.info.Stream.History == end.History && each.info.Stream.BacklogFrom <= end.Offset
+	})
+	return best >= 0 && sources[best].host == source.host
+}
+
+func (r *recorder) cutIfDue() {
+	age := idleAge
+	if r.cutter.hasWrites() || len(r.positions) <= eagerSegments {
+		age = busyAge
+	}
+	if time.Since(r.lastCut) >= age || r.cutter.settledBytes() >= segmentBytes {
+		r.cut()
+	}
+}
+
+func (r *recorder) cut() {
+	if r.cutter.settledBytes() == 0 {
+		return
+	}
+	err := r.cutter.cut(func(s segment.Segment) error {
+		r.packed.Reset()
+		if err := segment.Write(&r.packed, s, r.keys); err != nil {
+			return fmt.Errorf("pack a segment: %w", err)
+		}
+		s.Marks = nil
+		r.send(Frame{Segment: &s.Header, Bytes: r.packed.Len()}, r.packed.Bytes())
+		return nil
+	})
+	r.failed = errors.Join(r.failed, err)
+	if r.packed.Cap() > 4*segmentBytes {
+		r.packed = bytes.Buffer{}
+	}
+	r.positions = slices.Insert(r.positions[:min(len(r.positions), mostPositions)], 0, r.cutter.from)
+	r.lastCut = time.Now()
+}
+
+func (r *recorder) send(frame Frame, content []byte) {
+	if r.failed == nil {
+		r.failed = json.NewEncoder(r.to).Encode(frame)
+	}
+	if r.failed == nil && content != nil {
+		_, r.failed = r.to.Write(content)
+	}
+}

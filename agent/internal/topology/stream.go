@@ -1,0 +1,36 @@
+package topology
+
+// Stream is the replication stream of a Redis. An offset is the number of bytes before a place in it.
+type Stream struct {
+	History     string // the replication ID
+	Offset      int64
+	Former      string // the ID before the last failover
+	FormerUntil int64
+	HasBacklog  bool
+	BacklogFrom int64
+}
+
+func parseStream(f fields) Stream {
+	return Stream{
+		History:     f["master_replid"],
+		Offset:      int64(f.number("master_repl_offset")),
+		Former:      f["master_replid2"],
+		FormerUntil: int64(f.number("second_repl_offset")) - 1,
+		HasBacklog:  f.flag("repl_backlog_active"),
+		BacklogFrom: int64(f.number("repl_backlog_first_byte_offset")) - 1,
+	}
+}
+
+// Continues returns whether PSYNC would continue from a place, without a full sync.
+func (s Stream) Continues(history string, offset int64) bool {
+	return s.keeps(offset) && (history == s.History || history == s.Former && offset <= s.FormerUntil)
+}
+
+// HasForgotten returns whether the backlog has an offset from before the last failover, and does not know the ID given for it.
+func (s Stream) HasForgotten(history string, offset int64) bool {
+	return s.keeps(offset) && offset < s.FormerUntil && history != s.History && history != s.Former
+}
+
+func (s Stream) keeps(offset int64) bool {
+	return s.HasBacklog && s.BacklogFrom <= offset && offset <= s.Offset
+}

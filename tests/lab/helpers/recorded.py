@@ -1,0 +1,67 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What continuous backup has stored, read without the charm. It runs on the model's network."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import re
+import subprocess
+import sys
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from backups import archive, worker
+from backups.store import Store
+from core.timelines import Gap, Period
+from lab import Model
+from trials import object_store
+
+ROOT = Path(__file__).parents[3]
+_PUSH = re.compile(rb"RPUSH\r\n\$6\r\nfollow\r\n\$\d+\r\n(\d+)\r\n", re.IGNORECASE)
+
+
+@dataclass(frozen=True)
+class Recorded:
+    """A period."""
+
+    from_ms: int
+    until_ms: int
+    flushes: list[str]
+    times_ms: dict[str, int]
+    """By number that the client of Sentinel has written: the first time that restores it."""
+
+
+def recorded(model: Model) -> list[Recorded]:
+    """Return the periods, the oldest first; a segment that is missing fails the test."""
+    command = ["env", f"PYTHONPATH={ROOT}:{ROOT}/src", sys.executable, "-m", __name__]
+    process = model.spawn(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    printed, _ = process.communicate(model.config(object_store.APP)["info"], timeout=120)
+    assert process.returncode == 0
+    return [Recorded(**each) for each in json.loads(printed)]
+
+
+def _read(store: Store, period: Period) -> Recorded:
+    segments = archive.chain(store, period, period.bases[0], period.until_ms)
+    assert not isinstance(segments, Gap), segments
+    times_ms, end = {}, None
+    for segment in segments:
+        line, _, commands = gzip.decompress(store.read(segment.path)).partition(b"\n")
+        header, begin = json.loads(line), 0
+        assert end in (None, header["from"])
+        end = header["to"]
+        for mark in header["marks"]:
+            until = mark["offset"] - segment.first
+            for number in _PUSH.findall(commands[begin:until]):
+                times_ms[number.decode()] = mark["time-ms"]
+            begin = until
+    flushes = [each.command for each in period.flushes]
+    return Recorded(period.from_ms, period.until_ms, flushes, times_ms)
+
+
+if __name__ == "__main__":
+    opened = Store("s3", json.load(sys.stdin), {})
+    periods = archive.periods(opened, worker.read_manifests(opened, worker.listed(opened)))
+    print(json.dumps([asdict(_read(opened, each)) for each in periods]))

@@ -1,0 +1,162 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Continuous backup records every write with its time, whatever happens to the units."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Iterator
+
+import pytest
+
+from tests.lab.helpers.backups import done
+from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.helpers.recorded import Recorded, recorded
+from trials import object_store
+
+pytestmark = pytest.mark.long
+
+LIMIT_S = 180.0
+RECORDER_PORT = "port=65537"
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+    folder = tmp_path_factory.mktemp("recording")
+    made = Cluster("recording", folder)
+    try:
+        made.form(3)
+        with object_store.related(made.model, APP, folder):
+            made.model.config(APP, {"continuous-backup": True})
+            up_to_now(made)
+            yield made
+    finally:
+        made.destroy()
+
+
+def up_to_now(cluster: Cluster) -> list[Recorded]:
+    """Return the periods once they have reached the present."""
+    now_ms, periods = time.time() * 1000, []
+
+    def missing() -> list[str]:
+        periods[:] = recorded(cluster.model)
+        if periods and periods[-1].until_ms >= now_ms:
+            return []
+        return [f"the periods end at {[each.until_ms for each in periods]}, before {now_ms}"]
+
+    cluster.until(missing, LIMIT_S)
+    return periods
+
+
+def assert_has_every_write(cluster: Cluster) -> None:
+    """There is one period, in which each acknowledged write has its time within a second."""
+    stored = set(cluster.writers.stored(cluster.access)["follow"])
+    (period,) = up_to_now(cluster)
+    epoch_s = time.time() - time.monotonic()
+    writes = [
+        each
+        for each in cluster.writers.written()["follow"]
+        if each.number in stored and each.error is None
+        if (epoch_s + each.start_s) * 1000 > period.from_ms
+    ]
+    assert writes
+    for write in writes:
+        time_s = period.times_ms[str(write.number)] / 1000 - epoch_s
+        assert write.start_s - 1 < time_s < write.end_s + 1, write
+
+
+def lag_s(cluster: Cluster, unit: str) -> list[float]:
+    code = (
+        "import http.client; link = http.client.HTTPConnection('127.0.0.1', 9121); "
+        "link.request('GET', '/metrics'); print(link.getresponse().read().decode())"
+    )
+    lines = cluster.model.exec(unit, "charm", ["python3", "-c", code]).stdout.splitlines()
+    assert "redis_up 1" in lines
+    return [float(each.split()[1]) for each in lines if each.startswith("redis_continuous_")]
+
+
+def test_it_is_no_replica_of_the_primary_and_only_the_leader_measures_it(cluster: Cluster):
+    cluster.settle()
+    info = cluster.ask(cluster.primary(), "redis", "INFO replication")
+
+    assert "min_slaves_good_slaves:2" in info
+    assert RECORDER_PORT not in "".join(info)
+    assert [unit for unit in cluster.units() if lag_s(cluster, unit)] == [cluster.leader()]
+    assert_has_every_write(cluster)
+    cluster.tick(cluster.leader())
+    assert sum("Continuous backup started" in line for line in cluster.model.log()) == 1
+
+
+def test_a_flush_in_a_script_is_noted(cluster: Cluster):
+    script = "redis.call('SET', 'a', 1) redis.call('flushdb') redis.call('SET', 'b', 1)"
+    cluster.ask(cluster.primary(), "redis", "SELECT 5", f'EVAL "{script}" 0')
+
+    assert up_to_now(cluster)[0].flushes == ["FLUSHDB"]
+
+
+def test_a_killed_recorder_comes_back_without_any_event(cluster: Cluster):
+    unit = cluster.leader()
+    lock = f"/var/lib/juju/agents/unit-{unit.replace('/', '-')}/charm/job/recorder.lock"
+    killed = cluster.model.exec(unit, "charm", ["sh", "-c", f"kill -9 $(cut -d' ' -f1 {lock})"])
+
+    assert killed.returncode == 0, killed
+    assert_has_every_write(cluster)
+
+
+def test_wrong_keys_are_shown_and_two_failovers_meanwhile_leave_no_hole(cluster: Cluster):
+    right = cluster.model.config(object_store.APP)["info"]
+    wrong = json.dumps({**json.loads(right), "secret-key": "no"})
+    cluster.model.config(object_store.APP, {"info": wrong})
+    stalled = "Continuous backup stores nothing"
+    cluster.until(lambda: cluster.shows(cluster.leader(), "active", stalled), LIMIT_S)
+    for unit in cluster.replicas():
+        cluster.move_primary(unit)
+    assert lag_s(cluster, cluster.leader())[0] > 1
+    cluster.model.config(object_store.APP, {"info": right})
+
+    assert_has_every_write(cluster)
+    cluster.settle()
+
+
+def test_the_lost_pod_of_a_leader_that_is_primary_leaves_no_hole(cluster: Cluster):
+    cluster.move_primary(cluster.leader())
+    cluster.model.kill_pod(cluster.leader())
+    cluster.settle(limit_s=LIMIT_S)
+
+    assert_has_every_write(cluster)
+
+
+def test_a_refresh_leaves_no_hole(cluster: Cluster):
+    cluster.model.refresh(APP, cluster.charm)
+    cluster.settle(limit_s=LIMIT_S)
+
+    assert_has_every_write(cluster)
+
+
+def test_a_restore_begins_a_timeline_with_a_base_of_its_own(cluster: Cluster):
+    name = done(cluster, cluster.leader(), "create-backup")["backup-id"]
+    done(cluster, cluster.leader(), "restore", **{"backup-id": name})
+    cluster.until(lambda: cluster.showed(cluster.leader(), "active", "was restored"), LIMIT_S)
+
+    before, after = up_to_now(cluster)
+    assert before.until_ms < after.from_ms
+
+
+def test_a_single_unit_is_recorded_and_wait_does_not_count_that(cluster: Cluster):
+    cluster.restore(1)
+    (unit,) = cluster.alive()
+    assert len(up_to_now(cluster)) == 2
+    cluster.until(cluster.not_served)
+    assert cluster.ask(unit, "redis", "SET waited 1", "WAIT 1 1500") == ["OK", "0"]
+
+    cluster.model.kill_pod(unit)
+    cluster.until(lambda: cluster.not_active(1) + cluster.not_served(), LIMIT_S)
+    assert len(up_to_now(cluster)) == 3
+
+    cluster.model.config(APP, {"continuous-backup": False})
+    cluster.until(
+        lambda: [each for each in cluster.ask(unit, "redis", "INFO") if RECORDER_PORT in each]
+    )
+    assert lag_s(cluster, unit) == []
