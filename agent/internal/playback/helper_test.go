@@ -1,0 +1,24 @@
+package playback
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestTheCauseOfAFailureHasNoDataOfUsers(t *testing.T) {
+	const (
+		prefix   = "7:S 20 Jul 2026 12:30:00.000 # "
+		start    = prefix + "Server initialized\n" + prefix + "WARNING Memory overcommit must be enabled!\n"
+		critical = prefix + "== CRITICAL == This replica is sending an error to its master: "
+	)
+	for output, want := range map[string]string{
+		"": "",
+		prefix + "Short read or OOM loading DB\n" + prefix + "Exiting\n":                                                        "Short read or OOM loading DB",
+		critical + "'DB index is out of range' after processing the command 'select'\n":                                         "select: DB index is out of range",
+		critical + "'unknown command 'BF.ADD', with args beginning with: 'secret' ' after processing the command '<unknown>'\n": "unknown command 'BF.ADD'",
+	} {
+		if got := causeIn(strings.NewReader(start + output)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
