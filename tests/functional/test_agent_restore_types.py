@@ -6,51 +6,14 @@
 from __future__ import annotations
 
 import pytest
-import redis
 
 from lab.client import cache
 from lab.images import image
+from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.pod_agent import Apart, start_alone
 from tests.functional.helpers.real_cluster import patiently
 from tests.functional.helpers.restore import BACKUP, keep, restoring
 
-LATER = 4102444800
-MANY = range(1000)
-"""So many elements get another encoding than a few."""
-PAIRS = " ".join(f"{number} m{number}" for number in MANY)
-WORDS = " ".join(f"m{number}" for number in MANY)
-COMMON = [
-    ("SET text precious", "GET text"),
-    ("SET number 12345", "GET number"),
-    (f"SET compressed {'x' * 1000}", "GET compressed"),
-    (f"SET expiring 1 PXAT {LATER * 1000}", "EXPIRETIME expiring"),
-    ("SETBIT bits 100 1", "BITPOS bits 1"),
-    ("PFADD estimate a b c", "PFCOUNT estimate"),
-    (f"PFADD estimate:large {WORDS} {PAIRS.replace('m', 'n')}", "PFCOUNT estimate:large"),
-    ("GEOADD places 13.4 52.5 berlin", "GEOHASH places berlin"),
-    ("RPUSH list a b", "LRANGE list 0 -1"),
-    (f"RPUSH list:large {PAIRS} {PAIRS}", "LRANGE list:large 0 -1"),
-    ("SADD set a b", "SMEMBERS set"),
-    ("SADD set:numbers 1 2", "SMEMBERS set:numbers"),
-    (f"SADD set:large {WORDS}", "SMEMBERS set:large"),
-    ("HSET hash a 1", "HGETALL hash"),
-    (f"HSET hash:large {PAIRS}", "HGETALL hash:large"),
-    ("ZADD sorted 1.5 a", "ZRANGE sorted 0 -1 WITHSCORES"),
-    (f"ZADD sorted:large {PAIRS}", "ZRANGE sorted:large 0 -1 WITHSCORES"),
-    ("XADD stream 1-1 a 1", "XRANGE stream - +"),
-    ("XGROUP CREATE stream workers 0", "XLEN stream"),
-    ("XREADGROUP GROUP workers first STREAMS stream >", "XPENDING stream workers"),
-]
-"""A command that writes, and one that reads what it has written."""
-BY_COMMAND = {
-    "HEXPIREAT": [
-        (f"HEXPIREAT hash {LATER} FIELDS 1 a", "HEXPIRETIME hash FIELDS 1 a"),
-        (f"HEXPIREAT hash:large {LATER} FIELDS 1 7", "HEXPIRETIME hash:large FIELDS 2 7 8"),
-    ],
-    "VADD": [("VADD vectors VALUES 2 1 0 east", "VEMB vectors east")],
-}
-"""The same for types that only a server with that command has."""
-LIBRARY = "#!lua name=kept\nredis.register_function('answer', function() return 42 end)"
 IMAGES = [
     "redis-7.0",
     "charmed-redis",
@@ -60,16 +23,6 @@ IMAGES = [
     "valkey-9",
 ]
 WITH_EXPIRING_FIELDS = {"redis-8.0", "valkey-9"}
-
-
-def write_each_type(client: redis.Redis) -> list[str]:
-    """Return the commands that read what was written."""
-    known = {name.upper() for name in client.execute_command("COMMAND", "LIST")}
-    cases = COMMON + [case for name in BY_COMMAND if name in known for case in BY_COMMAND[name]]
-    for write, _ in cases:
-        client.execute_command(*write.split())
-    client.function_load(LIBRARY)
-    return [*(read for _, read in cases), "FCALL answer 0", "DBSIZE"]
 
 
 @pytest.mark.parametrize("name", IMAGES)

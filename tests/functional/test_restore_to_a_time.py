@@ -24,11 +24,11 @@ from core.moments import text_of
 from errors import AdapterError
 from lab.client import cache
 from lab.images import image
+from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.fake_store import BUCKET, FakeStore
 from tests.functional.helpers.pod_agent import Apart, start_alone
 from tests.functional.helpers.real_cluster import Node, patiently
 from tests.functional.helpers.recording import Recording
-from tests.functional.test_agent_restore_types import write_each_type
 
 LATER_MS = 4102444800_000
 IMAGES = [
