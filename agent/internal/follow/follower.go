@@ -183,8 +183,8 @@ func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Repor
 		}
 		return nil
 	}
-	if report.Link == LinkUp && primary.History == source.info.History {
-		report.Known = topology.Lineage{History: source.info.History, RunID: source.info.RunID}
+	if report.Link == LinkUp && primary.Stream.History == source.info.Stream.History {
+		report.Known = topology.Lineage{History: source.info.Stream.History, RunID: source.info.RunID}
 		report.LagBytes = max(0, source.info.Offset-primary.Offset)
 		if inSync, isReached := f.lag.note(sample{source.info.Offset, asked}, primary.Offset); isReached {
 			report.InSync = inSync.Unix()
@@ -205,7 +205,7 @@ func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Repor
 
 // admit returns an error unless the data of a source may replace those of the primary.
 func admit(ctx context.Context, c *config.Cluster, source, primary topology.Info, known topology.Lineage) error {
-	if source.Continues(primary.History) {
+	if source.Continues(primary.Stream.History) {
 		return nil
 	}
 	if err := topology.CheckLineage(source, primary, known, c.Source.Confirmed); err != nil {

@@ -127,7 +127,7 @@ func waitForLastByte(ctx context.Context, c *config.Cluster, primary node.Redis,
 
 // checkHas returns an error unless a Redis has all that a source had.
 func checkHas(own, source topology.Info) error {
-	if own.History != source.History {
+	if own.Stream.History != source.Stream.History {
 		return errors.New("the application has no current copy of the source")
 	} else if own.Offset < source.Offset {
 		return fmt.Errorf("the application is %d bytes behind the source", source.Offset-own.Offset)

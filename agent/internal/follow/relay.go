@@ -39,7 +39,7 @@ func (l *link) isOutdated(wanted *config.Source, source remote, err error) bool 
 	case l.sender.info.IsPrimary():
 		return source.info.RunID != l.sender.info.RunID || source.wouldCountFollower()
 	}
-	return source.info.History != l.sender.info.History
+	return source.info.Stream.History != l.sender.info.Stream.History
 }
 
 func (f *Follower) dropLinkIf(isOutdated func(*link) bool) {

@@ -145,7 +145,7 @@ func chooseSender(ctx context.Context, primary remote) (remote, error) {
 	for _, address := range addresses {
 		// One that does not answer is like one that is not in sync: the next may do.
 		replica, err := askRemote(ctx, primary.source, address)
-		if err == nil && replica.info.IsReplica() && replica.info.History == primary.info.History {
+		if err == nil && replica.info.IsReplica() && replica.info.Stream.History == primary.info.Stream.History {
 			return replica, nil
 		}
 	}

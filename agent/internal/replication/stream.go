@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"strconv"
@@ -93,8 +92,7 @@ func (s *Stream) Read(block []byte) (int, error) { return s.ReadWithin(block, s.
 
 // Acknowledge keeps the link alive. WAIT counts this replica for the writes up to the offset.
 func (s *Stream) Acknowledge(offset int64) error {
-	text := strconv.FormatInt(offset, 10)
-	_, err := fmt.Fprintf(s.link.commands, "*3\r\n$8\r\nREPLCONF\r\n$3\r\nACK\r\n$%d\r\n%s\r\n", len(text), text)
+	_, err := io.WriteString(s.link.commands, encodeWords("REPLCONF", "ACK", strconv.FormatInt(offset, 10)))
 	return err
 }
 

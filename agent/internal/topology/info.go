@@ -69,14 +69,13 @@ type Info struct {
 	LastAOFWrite     WriteStatus
 
 	// Section replication.
-	Role                   Role
-	FollowsSource          bool   // a primary that replicates from the relay in its agent
-	History, FormerHistory string // replication IDs
-	Offset                 int
-	Stream       Stream
-	Replicas               []Replica // without the recorder of continuous backup
-	HasGuard               bool
-	GoodReplicas           int       // Redis counts them only with a write guard
+	Role          Role
+	FollowsSource bool // a primary that replicates from the relay in its agent
+	Offset        int
+	Stream        Stream
+	Replicas      []Replica // without the recorder of continuous backup
+	HasGuard      bool
+	GoodReplicas  int // Redis counts them only with a write guard
 
 	// Section replication, of a replica.
 	PrimaryHost   string
@@ -142,13 +141,11 @@ func ParseInfo(text string) Info {
 		LastAOFRewrite:   WriteStatus(f["aof_last_bgrewrite_status"]),
 		LastAOFWrite:     WriteStatus(f["aof_last_write_status"]),
 
-		Role:          Role(f["role"]),
-		History:       f["master_replid"],
-		FormerHistory: f["master_replid2"],
-		HasGuard:      f["min_slaves_good_slaves"] != "",
-		Offset:        f.number("master_repl_offset"),
+		Role:         Role(f["role"]),
+		HasGuard:     f["min_slaves_good_slaves"] != "",
+		Offset:       f.number("master_repl_offset"),
 		Stream:       parseStream(f),
-		GoodReplicas:  f.number("min_slaves_good_slaves"),
+		GoodReplicas: f.number("min_slaves_good_slaves"),
 
 		PrimaryHost:   f["master_host"],
 		PrimaryPort:   f.number("master_port"),

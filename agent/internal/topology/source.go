@@ -40,7 +40,7 @@ func CheckFit(source Info, own Capacity) error {
 
 // Continues returns whether this Redis has the history with a replication ID, or has taken over from one that had it.
 func (i Info) Continues(history string) bool {
-	return history != "" && (history == i.History || history == i.FormerHistory)
+	return history != "" && (history == i.Stream.History || history == i.Stream.Former)
 }
 
 // Lineage is what a follower knows of the source from which it has its data.
@@ -57,7 +57,7 @@ var ErrEmptied = errors.New("it has restarted or was replaced, with fewer keys t
 // Once a source was found emptied, it does not help that its clients fill it again.
 func CheckLineage(source, primary Info, known Lineage, confirmed string) error {
 	isSameProcess := source.RunID != "" && (source.RunID == confirmed || source.RunID == known.RunID)
-	if isSameProcess || source.Continues(known.History) || source.Continues(primary.History) {
+	if isSameProcess || source.Continues(known.History) || source.Continues(primary.Stream.History) {
 		return nil
 	}
 	// A source that has loaded its data lacks only the keys that have expired meanwhile.

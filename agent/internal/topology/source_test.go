@@ -33,22 +33,23 @@ func TestCheckFit(t *testing.T) {
 }
 
 func TestCheckLineage(t *testing.T) {
-	primary, known := Info{History: "own", Keys: 100}, Lineage{History: "old", RunID: "first"}
+	own, fresh, failedOver := Stream{History: "own"}, Stream{History: "new"}, Stream{History: "new", Former: "old"}
+	primary, known := Info{Stream: own, Keys: 100}, Lineage{History: "old", RunID: "first"}
 	emptied := Lineage{History: "old", RunID: "first", IsEmptied: true}
 	for name, each := range map[string]struct {
 		source    Info
 		known     Lineage
 		isRefused bool
 	}{
-		"flushed while the link was down": {Info{RunID: "first", History: "new"}, known, false},
-		"failed over":                     {Info{RunID: "second", History: "new", FormerHistory: "old"}, known, false},
-		"has the primary's history":       {Info{RunID: "second", History: "own"}, Lineage{}, false},
-		"restarted with its data":         {Info{RunID: "second", History: "new", Keys: 90}, known, false},
-		"restarted with fewer":            {Info{RunID: "second", History: "new", Keys: 89}, known, true},
-		"restarted, and nothing is known": {Info{RunID: "second", History: "new"}, Lineage{}, true},
-		"emptied and filled again":        {Info{RunID: "second", History: "new", Keys: 500}, emptied, true},
-		"emptied, then failed over":       {Info{RunID: "third", History: "new", FormerHistory: "old"}, emptied, false},
-		"emptied and confirmed":           {Info{RunID: "confirmed", History: "new"}, emptied, false},
+		"flushed while the link was down": {Info{RunID: "first", Stream: fresh}, known, false},
+		"failed over":                     {Info{RunID: "second", Stream: failedOver}, known, false},
+		"has the primary's history":       {Info{RunID: "second", Stream: own}, Lineage{}, false},
+		"restarted with its data":         {Info{RunID: "second", Stream: fresh, Keys: 90}, known, false},
+		"restarted with fewer":            {Info{RunID: "second", Stream: fresh, Keys: 89}, known, true},
+		"restarted, and nothing is known": {Info{RunID: "second", Stream: fresh}, Lineage{}, true},
+		"emptied and filled again":        {Info{RunID: "second", Stream: fresh, Keys: 500}, emptied, true},
+		"emptied, then failed over":       {Info{RunID: "third", Stream: failedOver}, emptied, false},
+		"emptied and confirmed":           {Info{RunID: "confirmed", Stream: fresh}, emptied, false},
 	} {
 		if err := CheckLineage(each.source, primary, each.known, "confirmed"); errors.Is(err, ErrEmptied) != each.isRefused {
 			t.Errorf("%s: %v", name, err)
