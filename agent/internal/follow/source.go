@@ -78,6 +78,9 @@ func askRemote(ctx context.Context, source *config.Source, address string) (remo
 		return remote{}, errors.New("it is a node of Redis Cluster, which has only a part of the keys")
 	case info.Loading:
 		return remote{}, passing("it loads its data")
+	case info.ShutsDown && source.IsThisCharm():
+		// It would wait for a relay that acknowledges nothing, and a silent source ends the link.
+		return remote{}, passing("%w: it shuts down", errSilent)
 	case info.FollowsSource:
 		return remote{}, errors.New("it follows another Redis itself")
 	case info.Progress() != topology.HasData:
