@@ -274,10 +274,17 @@ def test_a_named_but_empty_node_has_a_peer_promoted_and_follows_it(real_cluster:
     assert "precious" in real_cluster.keys(real_cluster.primary)
 
 
-def test_killed_primary_with_a_large_dataset_is_replaced_by_a_synced_replica(
-    real_cluster: RealCluster,
+@pytest.mark.parametrize(
+    ("setting", "reason"),
+    [
+        # It would take no write before it has loaded all, and a replica has copied them.
+        ({"largeBytes": 1}, "with much to load and to copy"),
+        ({"continuousBackup": True}, "a hole in continuous backup"),
+    ],
+)
+def test_killed_primary_with_much_data_or_continuous_backup_is_replaced_by_a_synced_replica(
+    real_cluster: RealCluster, setting: dict[str, object], reason: str
 ):
-    """It would take no write before it has loaded all, and a replica has copied them."""
     node = left_alone(real_cluster)
     real_cluster.write(node.host, "much")
     patiently(
@@ -286,10 +293,10 @@ def test_killed_primary_with_a_large_dataset_is_replaced_by_a_synced_replica(
     )
     node.kill("redis")
     forget_log(node)
-    node.set(largeBytes=1)
+    node.set(**setting)
     try:
         node.start_redis()
-        says(node, "with much to load and to copy")
+        says(node, reason)
         patiently(lambda: not node.redis.view().is_primary, "it runs")
     finally:
         node.write_files()

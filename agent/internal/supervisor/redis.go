@@ -64,7 +64,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 		case <-redis.exited:
 		}
 		slog.Warn("watch: Redis has ended, and is started again", "status", redis.exitStatus())
-		s = &start{cluster: s.cluster, isSlow: w.isSlow.Load()}
+		s = &start{cluster: s.cluster.Reload(), isSlow: w.isSlow.Load()}
 		if w.hasLoaded.Load() && time.Since(redis.started) > time.Second {
 			pause = 0
 			continue

@@ -109,6 +109,9 @@ func (s *start) examineVolume() {
 	s.volume.DetectForeign()
 	if s.isLarge() {
 		s.yieldReason = "with much to load and to copy"
+	} else if s.cluster.ContinuousBackup {
+		// An append-only file has no place in the stream, so a Redis that has loaded one begins another.
+		s.yieldReason = "whose restart would leave a hole in continuous backup"
 	}
 	if s.crashed != nil && !s.volume.IsForeign() {
 		s.yieldReason = "whose Redis ended before it served"

@@ -170,7 +170,8 @@ class Node:
         path = self.inside(c.CLUSTER_JSON)
         cluster = json.loads(path.read_text())
         for name, value in values.items():
-            if name in cluster:
+            # A switch that is off is left out of the file.
+            if name in cluster or isinstance(value, bool):
                 cluster[name] = value
             else:
                 limit = value if name == "largeBytes" else round(float(str(value)) * 10**9)
