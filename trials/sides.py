@@ -47,6 +47,8 @@ class Node:
     host: str
     password: str = field(repr=False)
     port: int = wire.REDIS_PORT
+    tls: bool = False
+    """For ``ask``, which does not check the certificate."""
 
     @property
     def access(self) -> wire.Access:
@@ -54,8 +56,9 @@ class Node:
 
     def ask(self, *commands: str, limit_s: float = 10.0) -> list[str]:
         """Return the lines of all replies; none if it does not answer."""
+        where = ["-h", self.host, "-p", str(self.port), *(["--tls", "--insecure"] * self.tls)]
         process = self.model.spawn(
-            ["timeout", str(limit_s), "redis-cli", "-h", self.host, "-p", str(self.port)],
+            ["timeout", str(limit_s), "redis-cli", *where],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
@@ -109,6 +112,7 @@ class Application:
     def __init__(self, model: Model, name: str):
         self.model = model
         self.name = name
+        self.tls = False
 
     def deploy(
         self, units: int, config: Mapping[str, Any] | None = None, charm: Path = ROOT
@@ -145,15 +149,17 @@ class Application:
     def service(self) -> Node:
         """Its primary Service."""
         domain = self.access.hosts[0].split(".", 2)[2]
-        return Node(self.model, f"{self.name}.{domain}", str(self.access.redis_password))
+        return self._redis_at(f"{self.name}.{domain}")
 
     def redis(self, unit: str) -> Node:
-        host = self._status()["units"][unit]["host"]
-        return Node(self.model, host, str(self.access.redis_password))
+        return self._redis_at(self._status()["units"][unit]["host"])
+
+    def _redis_at(self, host: str) -> Node:
+        return Node(self.model, host, str(self.access.redis_password), tls=self.tls)
 
     def sentinel(self, unit: str) -> Node:
         password = str(self.access.sentinel_password)
-        return Node(self.model, self.redis(unit).host, password, wire.SENTINEL_PORT)
+        return replace(self.redis(unit), password=password, port=wire.SENTINEL_PORT)
 
     def primary(self) -> str:
         """Return the unit that its Sentinels name, once all that answer agree."""

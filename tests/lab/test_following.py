@@ -19,6 +19,7 @@ import constants as c
 from lab import Model
 from tests.lab.helpers.charmhub import CHARMHUB_CHARM
 from tests.lab.helpers.shared_cluster import FAILED
+from tests.lab.security.helpers import authority
 from trials import bench, object_store, servers, sides
 from trials.cluster import ROOT, ClusterError
 from trials.sides import Application, Node, SideWriters, until
@@ -304,9 +305,10 @@ def says_whether_it_accepts_writes(app: Application) -> list[str]:
 
 def cut_at_its_end(app: Application, action: str, params: dict[str, bool] | None = None) -> None:
     """Run an action whose process fails when it sets its results, so that Juju keeps nothing."""
-    app.model.settings({"tool_faults": f"action-set@{app.name}:1"})
+    app.model.settings({"tool_faults": f"action-set@{app.name}:always"})
     with pytest.raises(ClusterError):
         app.run(action, params)
+    app.model.settings({"tool_faults": ""})
 
 
 # From the previous charm
@@ -496,3 +498,62 @@ def test_a_promotion_that_is_cut_off_leaves_one_side_that_accepts_writes_or_none
     standby.until_serving()
     until_all_have(standby, writers)
     assert writers.order() == ["main", "standby"]
+
+
+def test_a_standby_goes_on_through_tls_on_each_side_and_the_removal_of_its_primary(model: Model):
+    model.deploy(authority.CHARM, app="ca")
+    main = Application(model, "main").deploy(1)
+    standby = Application(model, "standby").deploy(3)
+    main.until_serving()
+    secret = standby.name_source(main.run("get-follower-credentials"))
+
+    def gets(key: str) -> None:
+        assert main.service.ask(f"SET {key} 1") == ["OK"]
+        until(lambda: [u for u in standby.units() if standby.redis(u).ask(f"GET {key}") != ["1"]])
+        standby.until_following()
+
+    def turn_on_tls(app: Application) -> None:
+        model.integrate(f"{app.name}:certificates", "ca:certificates")
+        model.wait_idle(sides.LIMIT_S)
+        model.config(app.name, {"enable-tls": True})
+        app.tls = True
+        until(lambda: [u for u in app.units() if app.redis(u).ask("PING") != ["PONG"]])
+        app.until_active()
+
+    gets("plain")
+    turn_on_tls(standby)
+    gets("standby-has-tls")
+    turn_on_tls(main)
+    model.update_secret(secret, main.run("get-follower-credentials"))
+    gets("both-have-tls")
+
+    if standby.primary() != "standby/2":
+        standby.run("switchover", {"unit": "standby/2"})
+    model.scale_application(standby.name, 2)
+    gets("primary-is-removed")
+    assert standby.run(PROMOTE)["lost"] == "nothing"
+    assert standby.service.ask("SET own 1") == ["OK"]
+    assert "NOREPLICAS" in main.service.ask("SET own 1")[0]
+
+
+def test_continuous_backup_of_a_follower_undoes_a_flush_at_its_source(
+    model: Model, old: Node, writers: SideWriters, tmp_path: Path
+):
+    app = following(model, old, writers)
+
+    def listed(result: str) -> list[dict[str, str]]:
+        return json.loads(app.run("list-backups", {"output": "json"}).get(result, "[]"))
+
+    with object_store.related(model, app.name, tmp_path):
+        model.config(app.name, {"continuous-backup": True})
+        model.wait_idle(sides.LIMIT_S)
+        until(lambda: [] if listed("periods") else ["there is no period"])
+        writers.stop()
+        wanted = old.checksum()
+        old.ask("FLUSHALL")
+        until(lambda: [] if listed("flushes") else ["FLUSHALL is not listed"])
+        app.run(PROMOTE)
+        app.until_serving()
+        app.run("restore", {"restore-to-time": listed("flushes")[0]["restore-to-time"]})
+        until_all_have(app, writers)
+    assert app.service.checksum() == wanted

@@ -15,6 +15,8 @@ import (
 
 const (
 	timeChannel = "redis-k8s:time"
+	// The last message when the option is turned off. What follows it has no times, so no timeline may go on there.
+	offMessage = "off"
 	// Redis reads the clock itself: a time that was read before the command was sent would be older than writes before it.
 	tickScript = `local now = redis.call('TIME')
 return redis.call('PUBLISH', ARGV[1], string.format('%.0f', now[1] * 1000 + math.ceil(now[2] / 1000)))`
@@ -42,7 +44,11 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 		case <-time.After(pause):
 		}
 		if time.Since(loaded) >= time.Second {
+			wasOn := c.ContinuousBackup
 			c, loaded = c.Reload(), time.Now()
+			if wasOn && !c.ContinuousBackup {
+				failure.Warn(clock.Publish(ctx, timeChannel, offMessage).Err(), "continuous backup: its end is not published")
+			}
 		}
 	}
 }
@@ -54,6 +60,10 @@ func timeOf(command segment.Command) (timeMS int64, isTick bool) {
 	}
 	timeMS, err := strconv.ParseInt(string(command.Words[2]), 10, 64)
 	return timeMS, err == nil
+}
+
+func isOff(command segment.Command) bool {
+	return command.Is("PUBLISH") && string(command.Words[1]) == timeChannel && string(command.Words[2]) == offMessage
 }
 
 // tickAt returns the tick of a time as it is in the stream.

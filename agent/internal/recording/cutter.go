@@ -1,6 +1,7 @@
 package recording
 
 import (
+	"errors"
 	"slices"
 
 	"pod-agent/internal/segment"
@@ -57,6 +58,8 @@ func (c *cutter) resume(history string) {
 	c.inTransaction, c.flushCommand = false, ""
 }
 
+var errOff = errors.New("continuous backup was turned off there")
+
 // feed takes the next bytes of the stream.
 func (c *cutter) feed(block []byte, nowMS int64) error {
 	c.stream = append(c.stream, block...)
@@ -67,6 +70,8 @@ func (c *cutter) feed(block []byte, nowMS int64) error {
 			return err
 		} else if command.Size == 0 {
 			break
+		} else if isOff(command) && !c.inTransaction {
+			return errOff
 		}
 		c.parsed += command.Size
 		c.take(command, nowMS)

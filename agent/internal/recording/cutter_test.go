@@ -1,6 +1,7 @@
 package recording
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"strings"
@@ -135,4 +136,13 @@ func TestOnlyWritesMakeASegmentUrgent(t *testing.T) {
 	if err := c.feed([]byte(tickAt(1200)), 1200); err != nil || !c.hasWrites() {
 		t.Errorf("the write after the cut does not count: %v", err)
 	}
+}
+
+func TestNothingIsRecordedFromWhileTheOptionWasOff(t *testing.T) {
+	c := fed(t)
+	stream := setA + tickAt(1100) + commands("PUBLISH "+timeChannel+" off") + setB + tickAt(8000)
+	if err := c.feed([]byte(stream), 9000); !errors.Is(err, errOff) {
+		t.Errorf("got %v", err)
+	}
+	wantAt(t, cut(t, c), 9000, setA+tickAt(1100))
 }

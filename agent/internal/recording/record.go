@@ -39,6 +39,8 @@ const (
 	silenceLimit = time.Second
 	// Redis keeps for a replica what it does not read. So one whose segments are not taken lets go.
 	blockedLimit = time.Second
+	// If the option has just been turned off, the charm ends this process meanwhile.
+	offPause = 5 * time.Second
 )
 
 // Order says where the recording is.
@@ -100,9 +102,7 @@ func (r *recorder) connectAndRead(ctx context.Context) error {
 	found, err := s.choose(r.candidates(), provesByTick(ctx, r.cluster))
 	if errors.Is(err, errBroken) {
 		r.cutter.settleByArrival()
-		r.cut()
-		r.send(Frame{Note: fmt.Sprintf("Timeline %s ends at offset %d: %v", r.cutter.timeline, end.Offset, err)}, nil)
-		r.cutter = nil
+		r.endTimeline(err)
 		return nil
 	} else if err != nil {
 		return err
@@ -122,10 +122,20 @@ func (r *recorder) connectAndRead(ctx context.Context) error {
 		r.source = found.host
 		r.send(Frame{Note: fmt.Sprintf("Reading from %s, at offset %d", redis, found.position.Offset)}, nil)
 	}
-	if err := r.read(ctx, stream, found); err != nil {
+	if err := r.read(ctx, stream, found); errors.Is(err, errOff) {
+		r.endTimeline(err)
+		files.Release(stream)
+		time.Sleep(offPause)
+	} else if err != nil {
 		return fmt.Errorf("%s: %w", redis, err)
 	}
 	return nil
+}
+
+func (r *recorder) endTimeline(why error) {
+	r.cut()
+	r.send(Frame{Note: fmt.Sprintf("Timeline %s ends at offset %d: %v", r.cutter.timeline, r.cutter.from.Offset, why)}, nil)
+	r.cutter = nil
 }
 
 // candidates returns from where the recording could go on, the latest first.

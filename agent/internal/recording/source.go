@@ -63,10 +63,13 @@ func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
 	return s, nil
 }
 
-// serves returns whether the primary takes writes, from clients or from a Redis that it follows. Only then is its stream final.
+// serves returns whether the primary takes writes, from clients or from its source. Only then is its stream final.
 func (s survey) serves() bool {
 	info := s.primary.info
-	return s.guard < config.StartGuard && (info.AcceptsWrites(s.guard) || info.Link == topology.LinkUp)
+	if info.FollowsSource {
+		return info.Link == topology.LinkUp
+	}
+	return s.guard < config.StartGuard && info.AcceptsWrites(s.guard)
 }
 
 // sources returns those on which the recorder counts for no write guard, the best first.

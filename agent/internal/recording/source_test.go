@@ -18,6 +18,8 @@ func backlog(host string, role topology.Role, from int64, goodReplicas int) memb
 func TestChoose(t *testing.T) {
 	primary, alone := backlog("primary", topology.RolePrimary, 1000, 1), backlog("primary", topology.RolePrimary, 1000, 0)
 	replica, fresh := backlog("replica", topology.RoleReplica, 1000, 0), backlog("fresh", topology.RoleReplica, 8000, 0)
+	follower := primary
+	follower.info.FollowsSource, follower.info.Link = true, topology.LinkUp
 	at := func(history string, offsets ...int64) (positions []segment.Position) {
 		for _, offset := range offsets {
 			positions = append(positions, segment.Position{History: history, Offset: offset, TimeMS: 1})
@@ -42,6 +44,7 @@ func TestChoose(t *testing.T) {
 		{"across two failovers", survey{primary, 1, []member{replica}}, at("older", 3000), "replica", 3000, 0},
 		{"other bytes at the offset", survey{primary, 1, []member{replica}}, at("foreign", 3000), broken, 0, 0},
 		{"beyond the backlog", survey{primary, 1, []member{replica}}, at("old", 999), broken, 0, 0},
+		{"a follower after a full copy", survey{follower, config.StartGuard, nil}, at("other", 9999), broken, 0, 0},
 		{"no end while no primary serves", survey{primary, config.StartGuard, nil}, at("old", 999), waits, 0, 0},
 	} {
 		found, err := each.survey.choose(each.positions, func(_ member, position segment.Position) (bool, error) {

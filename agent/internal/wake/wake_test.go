@@ -74,3 +74,16 @@ func TestAlarmRingsUntilItIsSetAnew(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCharmIsWokenWhenTheRecorderIsOverdue(t *testing.T) {
+	var recorder alarm
+	for _, each := range []struct {
+		storedUntil string
+		now         int64
+		rings       bool
+	}{{"", 1000, false}, {"1000000", 1014, false}, {"1000000", 1015, true}, {"1000000", 1016, false}, {"1000000", 1045, true}} {
+		if got := recorder.rings(recorderOverdue(each.storedUntil), time.Unix(each.now, 0)); got != each.rings {
+			t.Errorf("%+v: %t", each, got)
+		}
+	}
+}
