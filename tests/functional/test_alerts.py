@@ -208,6 +208,10 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
         "RedisReplicasMissing",
         {series("redis_connected_slave_lag_seconds", "0", slave_port="65537"): after("_", "0")},
     ),
+    "a follower in place of a replica": (
+        "RedisReplicasMissing",
+        {series("redis_connected_slave_lag_seconds", "0", slave_port="70044"): after("_", "0")},
+    ),
     "many clients": (
         "RedisConnectionsNearlyFull",
         {series("redis_connected_clients", "0"): after("30", "9500")},

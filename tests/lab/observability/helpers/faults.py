@@ -265,6 +265,14 @@ def _schedule_no_backups(cluster: Cluster) -> None:
     cluster.model.config(APP, {"backup-schedule": ""})
 
 
+def _record_without_a_store(cluster: Cluster) -> None:
+    cluster.model.config(APP, {"continuous-backup": True})
+
+
+def _record_nothing(cluster: Cluster) -> None:
+    cluster.model.config(APP, {"continuous-backup": False})
+
+
 def _leave(cluster: Cluster) -> None:
     cluster.model.remove_unit(APP, len(cluster.units()))
 
@@ -367,6 +375,12 @@ FAULTS = (
         ("RedisBackupFailed", "RedisBackupOverdue"),
         _schedule_backups_without_a_store,
         _schedule_no_backups,
+    ),
+    Fault(
+        "continuous backup without a store",
+        ("RedisContinuousBackupBehind",),
+        _record_without_a_store,
+        _record_nothing,
     ),
     Fault(
         "the source is gone", ("RedisSourceLinkDown",), _FOLLOWING.lose_the_source, _FOLLOWING.end
