@@ -27,6 +27,7 @@ BUCKET = "backups"
 KEYS = {"access-key": "the-charm", "secret-key": "of-the-charm-alone"}
 READ_KEYS = {"access-key": "a-reader", "secret-key": "may-only-read"}
 TLS_PORT = 21834
+_PID_FILE = "store.pid"
 _PORTS = [
     f"{part}.{port}"
     for part in ("master", "volume", "filer", "s3")
@@ -61,6 +62,7 @@ def running(
     with ExitStack() as stack:
         ports = {name: _own_port(stack) for name in _PORTS}
         command = [
+            *("sh", "-c", 'echo $$ >"$0"; exec "$@"', str(folder / _PID_FILE)),
             program,
             "server",
             f"-dir={folder}/data",
@@ -106,6 +108,20 @@ def running(
         # It would take its time to end, and nobody reads what it has.
         stack.callback(server.kill)
         yield {**KEYS, "endpoint": address, "bucket": BUCKET, "path": "redis"}
+
+
+@contextmanager
+def frozen(folder: Path, spawn: Spawn) -> Iterator[None]:
+    """Have the one that runs with that folder answer nothing until the block ends."""
+
+    def send(name: str) -> None:
+        spawn(["sh", "-c", f'kill -{name} $(cat "$0")', str(folder / _PID_FILE)]).wait()
+
+    send("STOP")
+    try:
+        yield
+    finally:
+        send("CONT")
 
 
 def _own_port(stack: ExitStack) -> int:

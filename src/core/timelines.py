@@ -140,8 +140,13 @@ class Timeline:
             if found["format"] != _FORMAT:
                 return None
             return cls(
-                *(str(found[key]) for key in ("name", "application", "model", "deployment")),
-                *(int(found[key]) for key in ("first", "first_ms", "last_hour_ms")),
+                str(found["name"]),
+                str(found["application"]),
+                str(found["model"]),
+                str(found["deployment"]),
+                int(found["first"]),
+                int(found["first_ms"]),
+                int(found["last_hour_ms"]),
                 tuple(History(str(each["id"]), int(each["first"])) for each in found["histories"]),
                 tuple(
                     Flush(str(each["command"]), int(each["offset"]), int(each["time_ms"]))

@@ -203,7 +203,9 @@ def test_the_playback_leaves_redis_its_memory_and_its_volume(make_cluster: Apart
     assert refusal(recording, moment).startswith("the volume has ")
 
 
-def test_a_killed_playback_leaves_the_old_data_and_no_helper(recording: Recording):
+def test_a_killed_playback_leaves_the_old_data_and_no_helper(
+    recording: Recording, monkeypatch: pytest.MonkeyPatch
+):
     node, pipe = recording.node, f"{c.CONFIG_DIR}/pipe"
     os.mkfifo(node.inside(pipe))
     base = recording.store.read(recording.base.name)
@@ -213,7 +215,9 @@ def test_a_killed_playback_leaves_the_old_data_and_no_helper(recording: Recordin
     with node.inside(pipe).open("wb", buffering=0) as given:
         given.write(base)
         patiently(socket.exists, "the helper runs")
-        helper = redis.Redis(unix_socket_path=os.path.relpath(socket), retry=None)
+        # The path of a socket has 107 bytes at most.
+        monkeypatch.chdir(socket.parent)
+        helper = redis.Redis(unix_socket_path=socket.name, retry=None)
         patiently(lambda: helper.info()["master_link_status"] == "up", "it waits for segments")
         assert helper.info()["tcp_port"] == 0
         status = Path(f"/proc/{helper.info()['process_id']}/cmdline")

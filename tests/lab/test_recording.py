@@ -8,23 +8,31 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
 from tests.lab.helpers.backups import done
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.helpers.recorded import Recorded, recorded
-from trials import object_store
+from trials import object_store, rewinding
+from trials.clients import wire
+from trials.filling import fill
 
 pytestmark = pytest.mark.long
 
 LIMIT_S = 180.0
+STALLED = "Continuous backup stores nothing"
 RECORDER_PORT = "port=65537"
 
 
 @pytest.fixture(scope="module")
-def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
-    folder = tmp_path_factory.mktemp("recording")
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return tmp_path_factory.mktemp("recording")
+
+
+@pytest.fixture(scope="module")
+def cluster(folder: Path) -> Iterator[Cluster]:
     made = Cluster("recording", folder)
     try:
         made.form(3)
@@ -109,8 +117,7 @@ def test_wrong_keys_are_shown_and_two_failovers_meanwhile_leave_no_hole(cluster:
     right = cluster.model.config(object_store.APP)["info"]
     wrong = json.dumps({**json.loads(right), "secret-key": "no"})
     cluster.model.config(object_store.APP, {"info": wrong})
-    stalled = "Continuous backup stores nothing"
-    cluster.until(lambda: cluster.shows(cluster.leader(), "active", stalled), LIMIT_S)
+    cluster.until(lambda: cluster.shows(cluster.leader(), "active", STALLED), LIMIT_S)
     for unit in cluster.replicas():
         cluster.move_primary(unit)
     assert lag_s(cluster, cluster.leader())[0] > 1
@@ -120,9 +127,24 @@ def test_wrong_keys_are_shown_and_two_failovers_meanwhile_leave_no_hole(cluster:
     cluster.settle()
 
 
+def test_a_store_that_is_away_within_the_buffer_leaves_no_hole(cluster: Cluster, folder: Path):
+    with object_store.frozen(folder, cluster.model.spawn):
+        cluster.until(lambda: cluster.shows(cluster.leader(), "active", STALLED), LIMIT_S)
+
+    assert_has_every_write(cluster)
+    cluster.settle()
+
+
 def test_the_lost_pod_of_a_leader_that_is_primary_leaves_no_hole(cluster: Cluster):
     cluster.move_primary(cluster.leader())
     cluster.model.kill_pod(cluster.leader())
+    cluster.settle(limit_s=LIMIT_S)
+
+    assert_has_every_write(cluster)
+
+
+def test_a_killed_redis_of_the_primary_leaves_no_hole(cluster: Cluster):
+    cluster.model.kill_process(cluster.primary(), "redis", wire.SERVER)
     cluster.settle(limit_s=LIMIT_S)
 
     assert_has_every_write(cluster)
@@ -160,3 +182,32 @@ def test_a_single_unit_is_recorded_and_wait_does_not_count_that(cluster: Cluster
         lambda: [each for each in cluster.ask(unit, "redis", "INFO") if RECORDER_PORT in each]
     )
     assert lag_s(cluster, unit) == []
+
+    # The backlog has the writes since, but not their times.
+    cluster.until(lambda: [] if stands_still(cluster, unit) else ["the time is still published"])
+    cluster.model.config(APP, {"continuous-backup": True})
+    assert len(up_to_now(cluster)) == 4
+
+
+def test_beyond_the_buffer_a_hole_is_listed_and_refused(cluster: Cluster, folder: Path):
+    cluster.restore(3)
+    count = len(up_to_now(cluster))
+    with object_store.frozen(folder, cluster.model.spawn):
+        # More than the buffer of the recorder and the backlog of Redis take together. The values
+        # are alike, and too long for gzip to see that.
+        fill(cluster, keys=2000, value_bytes=100_000)
+        inside = rewinding.moment_at(time.monotonic())
+        assert cluster.ask(cluster.primary(), "redis", "SET served 1") == ["OK"]
+
+    assert len(up_to_now(cluster)) == count + 1
+    hole = rewinding.listed(cluster, "periods")[1]
+    assert not hole["restorable"] and hole["from"] < inside < hole["to"]
+    refused = cluster.model.run(cluster.leader(), "restore", {"restore-to-time": inside})
+    assert "in a hole" in refused.message
+
+
+def stands_still(cluster: Cluster, unit: str) -> bool:
+    return not any(
+        "name=redis-k8s:time" in line and " idle=0 " in line
+        for line in cluster.ask(unit, "redis", "CLIENT LIST")
+    )

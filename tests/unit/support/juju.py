@@ -35,6 +35,7 @@ from workload.container import File, Workload
 
 APP = "redis-k8s"
 MODEL = "demo"
+MODEL_UUID = "00000000-0000-4000-8000-000000000000"
 DOWN_AFTER_MS = Config().down_after_ms
 PASSWORDS = {
     "redis-password": "admin-pw",
@@ -282,7 +283,7 @@ class Juju:
         whole: dict[str, Any] = {
             "leader": number == self.leader,
             "planned_units": self.size - len(self.gone | self.dying),
-            "model": testing.Model(name=MODEL),
+            "model": testing.Model(name=MODEL, uuid=MODEL_UUID),
             "relations": {relation, *self._clients(number)},
             "containers": {self.container(number, name) for name in (c.REDIS, c.SENTINEL)},
             "storages": {testing.Storage(c.STORAGE, index=0)},

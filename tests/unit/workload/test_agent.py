@@ -48,6 +48,8 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "unsupported_data": lambda agent: agent.unsupported_data(),
     "led_failover": lambda agent: agent.led_failover(),
     "hand_over": lambda agent: agent.hand_over("a", "b"),
+    "promote": lambda agent: agent.promote(is_forced=False),
+    "source_report": lambda agent: agent.source_report(),
 }
 
 
