@@ -6,8 +6,8 @@
 ``make demo``. One client follows Sentinel, one holds on to the address it has, and two know only
 the primary Service: one of them reconnects after an error, one keeps its connection. All number
 their writes, and after every step all that was acknowledged must be there, and every Sentinel
-must be right. In the end somebody deletes all data, and a backup brings back what it has. Ends
-with 1 when something is wrong.
+must be right. In the end somebody deletes all data, and a restore to just before that brings
+back every write. Ends with 1 when something is wrong.
 """
 
 import argparse
@@ -23,7 +23,7 @@ from pathlib import Path
 
 from lab.client import LabError, Model
 from lab.packing import read_meta
-from trials import object_store
+from trials import object_store, rewinding
 from trials.clients import chart, checker, table, wire
 from trials.clients.writer import Write
 from trials.cluster import APP, ROOT, TROUBLE, Cluster, ClusterError
@@ -50,6 +50,7 @@ CLIENT_NOTES = tuple(f"The {TITLES[client]} {text}." for client, text in CLIENTS
 COLUMN_NOTES = (
     "Gap: the longest time for which that client could not write.",
     "Lost: acknowledged writes of any client that are gone. Deleted: on purpose, by the step.",
+    "The restore brings back all that FLUSHALL has deleted, and deletes what was written since.",
 )
 
 
@@ -85,7 +86,7 @@ class Step:
         settled_s: seconds until every Sentinel was right and the clients wrote; ``None`` if that
             never came.
         gaps_s: by client, the longest time without an acknowledged write.
-        deletes: by the records of a client and what is stored, the numbers that the step deletes.
+        deletes: by a client, its records and what is stored, the numbers that the step deletes.
         lost: by client, how many acknowledged writes are gone.
         deleted: by client, those that the step itself has deleted, which are not lost.
         wrong: what was not as it must be, in sentences.
@@ -96,7 +97,7 @@ class Step:
     end_s: float = 0.0
     settled_s: float | None = None
     gaps_s: dict[str, float] = field(default_factory=dict)
-    deletes: Callable[[Sequence[Write], Sequence[int]], Collection[int]] = lambda *_: ()
+    deletes: Callable[[str, Sequence[Write], Sequence[int]], Collection[int]] = lambda *_: ()
     lost: Counter[str] = field(default_factory=Counter)
     deleted: Counter[str] = field(default_factory=Counter)
     wrong: list[str] = field(default_factory=list)
@@ -190,26 +191,39 @@ class Demo:
             self._until_right(step, units=3)
 
     def _lose_all_and_restore(self) -> None:
-        with self._step("back up to an S3 server") as step:
-            asked_s = time.monotonic()
-            backup = self._act(step, f"{APP}/0", "create-backup").get("backup-id", "")
-            self._until_right(step, units=3)
+        cluster = self._cluster
+        with self._step("turn on continuous backup to S3") as step:
+            self._model.config(APP, {"continuous-backup": True})
+            now = rewinding.moment_at(step.start_s)
+            self._until_right(step, units=3, more=lambda: rewinding.not_recorded(cluster, now))
         with self._step("FLUSHALL deletes all data") as step:
-            step.deletes = lambda writes, _: {write.number for write in writes}
-            self._cluster.ask(self._primary(), "redis", "FLUSHALL")
-            self._until_right(step, units=3)
-        with self._step("restore the backup") as step:
-            step.deletes = lambda writes, stored: checker.newer_than(writes, stored, asked_s)
-            leader = self._cluster.leader()
-            self._act(step, leader, "restore", {"backup-id": backup})
+            cluster.ask(self._primary(), "redis", "FLUSHALL")
+            self._until_right(step, units=3, more=self._flush_not_listed)
+            # So it is known to the write which of them came before the command.
+            left = self._writers.stored(cluster.access)
+            first = {client: left[key][0] for client, key in self._writers.keys.items()}
+            step.deletes = lambda client, *_: range(first[client])
+        with self._step("restore to just before FLUSHALL") as step:
 
-            def restored() -> list[str]:
-                shown = self._cluster.units()[leader]["workload"]["message"]
-                if f"{backup} was restored" in shown:
-                    return []
-                return [f"{leader}: {shown or 'the restore is not reported yet'}"]
+            def since_flush(
+                client: str, writes: Sequence[Write], stored: Sequence[int]
+            ) -> set[int]:
+                if first[client] in stored:
+                    step.wrong.append(f"the {TITLES[client]} has a write from after FLUSHALL")
+                later = [write for write in writes if write.number >= first[client]]
+                return checker.newer_than(later, stored, 0.0)
 
-            self._until_right(step, units=3, more=restored)
+            step.deletes = since_flush
+            leader = cluster.leader()
+            moment = rewinding.listed(cluster, "flushes")[0]["restore-to-time"]
+            self._progress.say(f"   list-backups shows FLUSHALL: restore restore-to-time={moment}")
+            self._act(step, leader, "restore", {"restore-to-time": moment})
+            self._until_right(
+                step, units=3, more=lambda: rewinding.not_restored(cluster, leader, moment)
+            )
+
+    def _flush_not_listed(self) -> list[str]:
+        return [] if rewinding.listed(self._cluster, "flushes") else ["FLUSHALL is not listed yet"]
 
     def _primary(self) -> str:
         primary = self._cluster.primary()
@@ -283,7 +297,7 @@ class Demo:
         for client, key in self._writers.keys.items():
             writes = written[client]
             missing = set(checker.lost(writes, stored[key])) - self._lost[client]
-            own = missing.intersection(step.deletes(writes, stored[key]))
+            own = missing.intersection(step.deletes(client, writes, stored[key]))
             missing -= own
             self._lost[client] |= missing
             step.lost[client] += len(missing)
@@ -308,13 +322,12 @@ def picture(demo: Demo) -> str:
     if acked:
         end_s = acked[-1].end_s
     lost = sum(step.lost["follow"] for step in demo.steps)
-    newer = demo.steps[-1].deleted["follow"] if demo.steps else 0
     gaps = checker.gaps(writes, acked[0].end_s if acked else start_s, end_s, GAP_SHOWN_S)
     return chart.draw(
         chart.Chart(
             title="Writes to redis-k8s while it is killed, grown, shrunk and restored",
-            subtitle=f"{len(acked):,} writes acknowledged to the Sentinel client: {lost} "
-            f"lost, {newer:,} deleted after the backup. Red: over {GAP_SHOWN_S} s without one.",
+            subtitle=f"{lost} acknowledged writes lost, of the Sentinel client's {len(acked):,}. "
+            f"Red: over {GAP_SHOWN_S} s without one.",
             unit="writes per second",
             rates=checker.per_second(writes, start_s, end_s, 0.5),
             gaps=[(gap.start_s - start_s, gap.end_s - start_s) for gap in gaps],
@@ -367,10 +380,12 @@ def show(demo: Demo, svg: Path, progress: Progress) -> bool:
     acknowledged = sum(len(checker.acknowledged(log.read())) for log in demo.logs.values())
     lost = sum(step.lost.total() for step in demo.steps)
     print(f"Redis acknowledged {acknowledged:,} writes of the four clients, and lost {lost}.")
-    if demo.steps and (deleted := demo.steps[-1].deleted.total()):
+    deleted = [step.deleted.total() for step in demo.steps if step.deleted.total()]
+    if len(deleted) == 2 and not wrong:
         print(
-            "After FLUSHALL, the restore brought back all writes from before the backup.\n"
-            f"The {deleted:,} writes between the backup and the restore are in no backup."
+            f"FLUSHALL deleted {deleted[0]:,} writes, and the restore brought back all of them: "
+            "0 acknowledged writes lost.\n"
+            f"It undid the {deleted[1]:,} writes since FLUSHALL, which the old timeline keeps."
         )
     progress.say(f"A picture of the writes over time: {svg}")
     return not wrong
