@@ -38,7 +38,7 @@ CHARMLINT := .cache/charmlint/bin/python
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
 
-.PHONY: all setup tools pack release controller demo bench throughput move faults stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
+.PHONY: all setup tools pack release controller demo bench throughput move faults rewinds recording stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
 
 all: setup
 
@@ -70,6 +70,14 @@ move: $(setup_done)
 # ARGS takes options, see docs/contribute/run-the-faults.md.
 faults: $(setup_done)
 	@$(BIN)/python -m trials.faults $(if $(IMAGE),--image $(IMAGE)) $(ARGS)
+
+# Ten minutes of random trouble with continuous backup, then restores to five times; see the same page.
+rewinds: $(setup_done)
+	@$(BIN)/python -m trials.points_in_time $(if $(IMAGE),--image $(IMAGE)) $(ARGS)
+
+# What continuous backup costs, and what it loses with all pods and volumes; nothing else may run.
+recording: $(setup_done)
+	@$(BIN)/python -m trials.recording $(ARGS)
 
 # What keeps a Redis from answering, and which down-after that takes; see the same page.
 stalls: $(setup_done)
