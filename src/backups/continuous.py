@@ -28,17 +28,13 @@ def _records(state: ClusterState) -> bool:
 
 def keep_recorder(hook: Hook, state: ClusterState) -> None:
     """Have the recorder run with the present settings, or not at all."""
-    if not (_records(state) or recorder_process.was_started()):
-        return
-    _log_output()
-    try:
-        _keep_lag_metric(hook, state)
-    except WorkloadError as e:
-        logger.debug("The metric of continuous backup follows in a later hook: %s", e)
     if not _records(state):
-        recorder_process.stop()
-        logger.info("Continuous backup stopped on this unit")
+        if recorder_process.was_wanted():
+            _end(hook)
         return
+    recorder_process.mark_wanted(True)
+    _log_output()
+    _begin_lag_metric(hook, state)
     try:
         request = backup_storage.request(hook, Work.BASE)
     except StoreAwaitedError:
@@ -52,12 +48,26 @@ def keep_recorder(hook: Hook, state: ClusterState) -> None:
         logger.info("Continuous backup started on this unit")
 
 
-def _keep_lag_metric(hook: Hook, state: ClusterState) -> None:
+def _begin_lag_metric(hook: Hook, state: ClusterState) -> None:
     """The lag counts from now on, until the recorder knows better; also if it never does."""
-    if not _records(state):
+    try:
+        if not hook.redis.exists(c.STORED_UNTIL):
+            hook.redis_agent.set_stored_until(int(state.backups.now_s * 1000))
+    except WorkloadError as e:
+        logger.debug("The metric of continuous backup begins in a later hook: %s", e)
+
+
+def _end(hook: Hook) -> None:
+    # First, or it would write the metric again.
+    recorder_process.stop()
+    _log_output()
+    try:
         hook.redis.remove(c.STORED_UNTIL)
-    elif not hook.redis.exists(c.STORED_UNTIL):
-        hook.redis_agent.set_stored_until(int(state.backups.now_s * 1000))
+    except WorkloadError as e:
+        logger.debug("The metric of continuous backup ends in a later hook: %s", e)
+        return
+    recorder_process.mark_wanted(False)
+    logger.info("Continuous backup stopped on this unit")
 
 
 def _log_output() -> None:

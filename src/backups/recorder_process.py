@@ -27,9 +27,17 @@ def _file(suffix: str) -> pathlib.Path:
     return job.FOLDER / f"recorder.{suffix}"
 
 
-def was_started() -> bool:
-    """Whether this pod has started one, and has not stopped it."""
-    return _file("lock").exists()
+def was_wanted() -> bool:
+    """Whether this pod was to record, and has not yet cleared up after that."""
+    return _file("wanted").exists()
+
+
+def mark_wanted(is_wanted: bool) -> None:
+    if is_wanted:
+        job.FOLDER.mkdir(mode=0o700, exist_ok=True)
+        _file("wanted").touch()
+    else:
+        _file("wanted").unlink(missing_ok=True)
 
 
 def _running() -> tuple[int, str] | None:

@@ -78,10 +78,14 @@ def test_the_recorder_and_its_metric_end_with_the_option_or_the_lead(juju: Juju,
     assert not juju.path(0, c.REDIS, c.STORED_UNTIL).exists()
 
 
-def test_without_a_store_the_option_blocks(juju: Juju):
+def test_without_a_store_the_option_blocks_and_the_metric_ends_with_it(juju: Juju):
     juju.config["continuous-backup"] = True
     assert juju.update_status(0).app_status == testing.BlockedStatus(messages.NO_STORE)
-    assert not recorder_process.was_started()
+    assert juju.path(0, c.REDIS, c.STORED_UNTIL).exists()
+
+    juju.config["continuous-backup"] = False
+    juju.update_status(0)
+    assert not juju.path(0, c.REDIS, c.STORED_UNTIL).exists()
 
 
 def test_one_base_is_made_for_each_time_that_the_recorder_has_looked(juju, started, monkeypatch):
