@@ -32,6 +32,7 @@ _NOTE_LIMIT_S = 24 * 3600
 _LEAST_PAUSE_S, _MOST_PAUSE_S = 10.0, 60.0
 """Between the hooks that show the progress of a job, and notice if it was killed."""
 _BASE_WAIT_S = 20.0
+"""How long an action waits for a full backup that continuous backup has started."""
 _SOURCE_PAUSE_S = 30.0
 """Between the hooks that look for a Redis to copy."""
 

@@ -110,8 +110,8 @@ func (w *storeWriter) Write(block []byte) (written int, err error) {
 	return written, w.err
 }
 
-// backupKeys returns the keys from BACKUP_KEYS; the first encrypts new backups. An argument would be visible to other processes.
-func backupKeys() ([]age.Identity, error) {
+// Keys returns the keys from BACKUP_KEYS; the first encrypts new backups. An argument would be visible to other processes.
+func Keys() ([]age.Identity, error) {
 	text := os.Getenv("BACKUP_KEYS")
 	if text == "" {
 		return nil, nil
@@ -125,7 +125,7 @@ func backupKeys() ([]age.Identity, error) {
 
 // encrypted wraps a writer in age encryption, or returns it unchanged if there is no key.
 func encrypted(to io.WriteCloser) (io.WriteCloser, error) {
-	keys, err := backupKeys()
+	keys, err := Keys()
 	if err != nil || keys == nil {
 		return to, err
 	}

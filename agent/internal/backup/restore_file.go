@@ -153,7 +153,7 @@ func unwrap(from io.Reader) (io.Reader, rdb.Origin, error) {
 func unreadable(cause error) error { return fmt.Errorf("it is damaged or incomplete: %w", cause) }
 
 func decrypted(from io.Reader) (io.Reader, error) {
-	keys, err := backupKeys()
+	keys, err := Keys()
 	if err != nil {
 		return nil, err
 	} else if len(keys) == 0 {

@@ -87,7 +87,7 @@ func receiveBase(c *config.Cluster, from io.Reader, path string, point Point) er
 
 // playSegments reads all segments, and gives the player the commands between its base and the point.
 func playSegments(from *bufio.Reader, player *playback.Player, point Point) error {
-	keys, err := backupKeys()
+	keys, err := Keys()
 	if err != nil {
 		return err
 	}

@@ -191,7 +191,7 @@ func (r Redis) StepDown(ctx context.Context, primary string) error {
 	return failure.Join(demoteErr, r.SetPriority(ctx, config.NotEligible))
 }
 
-// TakeMasterRole makes a primary stop following its source.
+// TakeMasterRole makes a primary stop replicating from its source, or from a backup.
 func (r Redis) TakeMasterRole(ctx context.Context) error {
 	return r.Do(ctx, Command{"REPLICAOF", "NO", "ONE"})
 }

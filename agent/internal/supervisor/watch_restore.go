@@ -8,7 +8,6 @@ import (
 	"pod-agent/internal/backup"
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
-	"pod-agent/internal/node"
 	"pod-agent/internal/replication"
 	"pod-agent/internal/topology"
 )
@@ -43,7 +42,7 @@ func (w *watch) endTransfer(ctx context.Context, info topology.Info) {
 		w.restart("Redis has dropped its data, and has not loaded the backup")
 		return
 	}
-	if w.succeeded(w.own().Do(ctx, node.Command{"REPLICAOF", "NO", "ONE"}), "restore: this Redis cannot become the primary again") {
+	if w.succeeded(w.own().TakeMasterRole(ctx), "restore: this Redis cannot become the primary again") {
 		// Redis stored the received backup in this file, and the append-only file needs the space.
 		files.Discard(config.Snapshot)
 		slog.Info("restore: this Redis is the primary again", "restored", hasBackup)
