@@ -535,6 +535,30 @@ def test_a_handover_to_a_named_target_makes_the_other_replica_eligible_again(
     assert real_cluster.redis(other).view().priority == c.ELIGIBLE
 
 
+def test_a_sentinel_that_notices_the_promotion_late_leaves_no_replica_ineligible(
+    real_cluster: RealCluster,
+):
+    """The other replica follows the new primary only when that Sentinel tells it to."""
+    node = real_cluster.nodes[real_cluster.primary]
+    _, other = sorted(real_cluster.replicas)
+    executor = real_cluster.nodes[other]
+    thaw = threading.Timer(1.3, executor.thaw)
+
+    def delays(command: Command) -> str | None:
+        if "SENTINEL FAILOVER" in command.words:
+            # Past its next INFO, so that it has not seen the promotion when it is stopped.
+            time.sleep(0.4)
+        elif "REPLICAOF" in command.words:
+            executor.freeze("sentinel")
+            thaw.start()
+        return None
+
+    real_cluster.leave_settings()
+    with proxy_for(node, real_cluster.hosts, delays):
+        assert hand_over(node) == 0, node.log("hand-over")
+    assert real_cluster.redis(other).view().priority == c.ELIGIBLE, node.log("hand-over")
+
+
 def test_two_handovers_at_once_move_the_primary_once_and_lose_nothing(real_cluster: RealCluster):
     source, target = real_cluster.primary, real_cluster.replicas[0]
     problems: list[str] = []

@@ -189,15 +189,16 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	}
 	slog.Info("handover: done", "primary", chosen, "paused", time.Since(pausedAt).Round(time.Millisecond))
 
-	// A host that was tried earlier may be gone. If it is not, its own agent makes it eligible.
-	h.restorePriorities(ctx, config.Without(h.candidates, append(h.tried, chosen)...), chosen)
-	// Wait until Sentinel records the new primary, so that clients of the source find it before the source stops.
+	// Wait until Sentinel records the new primary, so that clients of the source find it before the source stops. By then it
+	// has told the other replicas whom to follow, which can be a second after the promotion.
 	if !poll.Until(config.SentinelWait, poll.Fast, func() bool {
 		state, err := sentinel.State(ctx)
 		return err == nil && state.Recorded != h.source
 	}) {
 		slog.Warn("handover: the Sentinel has not recorded the new primary yet", "sentinel", executor)
 	}
+	// A host that was tried earlier may be gone. If it is not, its own agent makes it eligible.
+	h.restorePriorities(ctx, config.Without(h.candidates, append(h.tried, chosen)...), chosen)
 	return nil
 }
 
