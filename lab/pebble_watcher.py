@@ -196,6 +196,10 @@ class Watcher:
         connection = _Connection(self._path, timeout_s + POLL_S)
         self._polling = connection
         try:
+            connection.connect()
+            # Who came before this moment found no connection to interrupt.
+            if self._again or self._stopped:
+                return []
             status, found = _ask(connection, f"/v1/notices?{urllib.parse.urlencode(query)}")
         finally:
             self._polling = None

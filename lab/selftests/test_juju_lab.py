@@ -114,7 +114,7 @@ def test_ops_handles_every_hook_of_a_new_pod(shared: Model):
     on_hooks(shared, ops="")
     seen = Recorder(shared)
     shared.kill_pod("probe/2", graceful=True)
-    assert len(seen.settled("probe/2")) == 6
+    assert len(seen.started("probe/2")) == 6
     assert {h.rc for h in shared.hooks(seen.start)} == {0}
     text = "\n".join(shared.log())
     for event in ("stop", "upgrade_charm", "config_changed", "start", "one_pebble_ready"):
@@ -303,7 +303,7 @@ def test_an_agent_that_restarts_starts_and_replays_everything(shared: Model):
     seen = Recorder(shared)
     shared.kill_process("probe/2", "charm", "lab-init")
     seen.wait("probe/2", "one-pebble-custom-notice")
-    names = seen.settled("probe/2")
+    names = seen.started("probe/2")
     assert names[0] == "start" and "upgrade-charm" not in names
     assert sorted(names[1:]) == [
         "one-pebble-custom-notice",

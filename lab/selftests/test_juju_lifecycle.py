@@ -41,7 +41,7 @@ def test_a_killed_pod_comes_back_new_with_its_storage(shared: Model):
     sh(shared, unit, "touch /srv/data/kept charm-file /tmp/pod-file")
     seen = Recorder(shared)
     shared.kill_pod(unit)
-    names = seen.settled(unit)
+    names = seen.started(unit)
     assert names[:3] == ["upgrade-charm", "config-changed", "start"]
     assert sorted(names[3:]) == ["one-pebble-ready", "two-pebble-ready"]
     assert seen.names("probe/0") == []
@@ -54,7 +54,7 @@ def test_a_killed_pod_comes_back_new_with_its_storage(shared: Model):
 def test_a_deleted_pod_runs_stop_first(shared: Model):
     seen = Recorder(shared)
     shared.kill_pod("probe/1", graceful=True)
-    names = seen.settled("probe/1")
+    names = seen.started("probe/1")
     assert names[:4] == ["stop", "upgrade-charm", "config-changed", "start"]
 
 
@@ -68,7 +68,7 @@ def test_a_hook_that_a_killed_pod_cuts_off_is_run_again_first(shared: Model):
         lambda _: "second" in shared.exec("probe/2", "one", ["ls", "/srv/data"]).stdout, IDLE_S
     )
     shared.kill_pod("probe/2")
-    names = seen.settled("probe/2")
+    names = seen.started("probe/2")
     assert names[:3] == ["update-status", "update-status", "start"]
     assert "upgrade-charm" not in names
     on_hooks(shared)
@@ -78,7 +78,7 @@ def test_a_stop_hook_that_a_forced_deletion_cuts_off_is_run_again_before_start(s
     on_hooks(shared, stop="test -e /srv/data/cut || { touch /srv/data/cut; sleep 60; }")
     seen = Recorder(shared)
     shared.kill_pod("probe/2", graceful=True, grace_s=1.0)
-    names = seen.settled("probe/2")
+    names = seen.started("probe/2")
     assert names[:3] == ["stop", "stop", "start"]
     assert sorted(names[3:]) == ["one-pebble-ready", "two-pebble-ready"]
     assert [h.rc for h in shared.hooks(seen.start)][:3] == [-signal.SIGKILL, 0, 0]
@@ -150,7 +150,7 @@ def test_a_cut_unit_loses_its_controller_and_starts_again_when_healed(shared: Mo
     seen.wait("probe/0", "config-changed")
     assert seen.names("probe/2") == ["update-status"]
     shared.heal("probe/2")
-    names = seen.settled("probe/2")
+    names = seen.started("probe/2")
     assert names[:3] == ["update-status", "update-status", "start"]
     assert "config-changed" in names and "one-pebble-ready" in names
     on_hooks(shared)

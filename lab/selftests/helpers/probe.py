@@ -67,6 +67,12 @@ class Recorder:
         self.model.wait_idle(IDLE_S, hold_s=0.5)
         return self.names(unit)
 
+    def started(self, unit: str) -> list[str]:
+        """Return the hooks of an agent that starts; it may be idle until a Pebble answers."""
+        for container in ("one", "two"):
+            self.wait(unit, f"{container}-pebble-ready")
+        return self.settled(unit)
+
 
 def on_hooks(model: Model, **commands: str) -> None:
     """Let hooks run shell commands; ``_`` in a hook's name stands for ``-``."""
