@@ -37,28 +37,14 @@ type Upstream struct {
 
 // Greet logs in and announces a replica. valkeyVersion is as for Fetch.
 func Greet(connection net.Conn, user, password, valkeyVersion string) (*Upstream, error) {
-	timed := timedConnection{connection, silenceLimit}
-	u := &Upstream{connection, primaryLink{timed, bufio.NewReaderSize(timed, bufferBytes)}}
-	commands := [][]string{
-		{"REPLCONF", "listening-port", strconv.Itoa(config.FollowerPort)},
-		{"REPLCONF", "capa", "eof", "capa", "psync2"},
+	link := newPrimaryLink(connection, silenceLimit)
+	if err := link.greet(greeting{
+		user: user, password: password, port: config.FollowerPort, valkeyVersion: valkeyVersion,
+		options: []string{"capa", "eof", "capa", "psync2"},
+	}); err != nil {
+		return nil, err
 	}
-	if user != "" {
-		commands = append([][]string{{"AUTH", user, password}}, commands...)
-	} else if password != "" {
-		commands = append([][]string{{"AUTH", password}}, commands...)
-	}
-	for _, words := range commands {
-		if _, err := u.link.ask(words...); err != nil {
-			return nil, err
-		}
-	}
-	if valkeyVersion != "" {
-		if _, err := u.link.ask("REPLCONF", "version", valkeyVersion); err != nil && !IsRefusal(err) {
-			return nil, err
-		}
-	}
-	return u, nil
+	return &Upstream{connection, link}, nil
 }
 
 // IsRefusal returns whether err is an error reply, as opposed to a connection failure.
@@ -192,18 +178,12 @@ func (r *Relay) passCopy(replica io.Writer) error {
 	if _, err := io.WriteString(replica, size+"\r\n"); err != nil {
 		return err
 	}
-	if marker, isMarker := strings.CutPrefix(size, "$EOF:"); isMarker {
-		if err := copyUntil(replica, r.From.link.replies, []byte(marker)); err != nil {
-			return err
-		}
-		_, err := io.WriteString(replica, marker)
+	if err := r.From.link.copyFile(replica, size); err != nil {
 		return err
 	}
-	length, err := strconv.ParseInt(strings.TrimPrefix(size, "$"), 10, 64)
-	if err != nil {
-		return fmt.Errorf("read its size: %w", err)
+	if marker, isMarker := strings.CutPrefix(size, markerPrefix); isMarker {
+		_, err = io.WriteString(replica, marker)
 	}
-	_, err = io.CopyN(replica, r.From.link.replies, length)
 	return err
 }
 

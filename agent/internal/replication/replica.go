@@ -26,45 +26,82 @@ func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer
 		return err
 	}
 	defer files.Release(connection)
-	timed := timedConnection{connection, c.Limits.Patient}
-	primary := primaryLink{timed, bufio.NewReaderSize(timed, 64<<10)}
-	for _, words := range [][]string{
-		{"AUTH", c.User, c.Password},
-		{"REPLCONF", "listening-port", strconv.Itoa(config.DumpPort)},
-		{"REPLCONF", "capa", "eof"},
-		// Redis buffers no later writes for this connection.
-		{"REPLCONF", "rdb-only", "1"},
-	} {
-		if _, err := primary.ask(words...); err != nil {
-			return err
-		}
-	}
-	if valkeyVersion != "" {
-		// Without it Valkey 9 sends the format of Valkey 7, and fails at a value which that format lacks. Servers that do not
-		// know the option have only one format.
-		if _, err := primary.ask("REPLCONF", "version", valkeyVersion); err != nil && !IsRefusal(err) {
-			return err
-		}
+	primary := newPrimaryLink(connection, c.Limits.Patient)
+	if err := primary.greet(greeting{
+		user: c.User, password: c.Password, port: config.DumpPort, valkeyVersion: valkeyVersion,
+		// With rdb-only, Redis buffers no later writes for this connection.
+		options: []string{"capa", "eof", "rdb-only", "1"},
+	}); err != nil {
+		return err
 	}
 	size, err := primary.ask("SYNC")
 	if err != nil {
 		return err
 	}
-	if marker, isMarker := strings.CutPrefix(size, "$EOF:"); isMarker {
-		return copyUntil(to, primary.replies, []byte(marker))
-	}
-	length, err := strconv.ParseInt(strings.TrimPrefix(size, "$"), 10, 64)
-	if err != nil {
-		return fmt.Errorf("read the size of the copy: %w", err)
-	}
-	_, err = io.CopyN(to, primary.replies, length)
-	return err
+	return primary.copyFile(to, size)
 }
 
 // primaryLink is the connection of a replica.
 type primaryLink struct {
 	commands io.Writer
 	replies  *bufio.Reader
+}
+
+// newPrimaryLink returns a link on which a read or a write fails after limit.
+func newPrimaryLink(connection net.Conn, limit time.Duration) primaryLink {
+	timed := timedConnection{connection, limit}
+	return primaryLink{timed, bufio.NewReaderSize(timed, bufferBytes)}
+}
+
+// greeting is what a replica says of itself before it asks for data.
+type greeting struct {
+	user, password string
+	port           int      // by which the primary's INFO tells this kind of replica
+	options        []string // of REPLCONF
+	valkeyVersion  string
+}
+
+// greet logs in and announces a replica.
+func (l primaryLink) greet(g greeting) error {
+	var commands [][]string
+	if g.user != "" {
+		commands = append(commands, []string{"AUTH", g.user, g.password})
+	} else if g.password != "" {
+		commands = append(commands, []string{"AUTH", g.password})
+	}
+	commands = append(commands,
+		[]string{"REPLCONF", "listening-port", strconv.Itoa(g.port)},
+		append([]string{"REPLCONF"}, g.options...),
+	)
+	for _, words := range commands {
+		if _, err := l.ask(words...); err != nil {
+			return err
+		}
+	}
+	if g.valkeyVersion != "" {
+		// Without it Valkey 9 sends the format of Valkey 7, and fails at a value which that format lacks. Servers that do not
+		// know the option have only one format.
+		if _, err := l.ask("REPLCONF", "version", g.valkeyVersion); err != nil && !IsRefusal(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// markerPrefix begins the line before a file that has a marker at its end, in place of a known size.
+const markerPrefix = "$EOF:"
+
+// copyFile copies the RDB file that the line size has announced, without its marker.
+func (l primaryLink) copyFile(to io.Writer, size string) error {
+	if marker, isMarker := strings.CutPrefix(size, markerPrefix); isMarker {
+		return copyUntil(to, l.replies, []byte(marker))
+	}
+	length, err := strconv.ParseInt(strings.TrimPrefix(size, "$"), 10, 64)
+	if err != nil {
+		return fmt.Errorf("read the size of the copy: %w", err)
+	}
+	_, err = io.CopyN(to, l.replies, length)
+	return err
 }
 
 // ask sends a command and returns the first line of the reply. An error names only the first word, because AUTH has a password.

@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"io"
@@ -25,7 +24,7 @@ type Stream struct {
 
 // Continue asks a Redis for its stream after an offset.
 func Continue(ctx context.Context, c *config.Cluster, from node.Redis, history string, offset int64) (*Stream, error) {
-	s, err := openStream(ctx, c, from, []string{"REPLCONF", "capa", "psync2"})
+	s, err := openStream(ctx, c, from, "capa", "psync2")
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +42,7 @@ func Continue(ctx context.Context, c *config.Cluster, from node.Redis, history s
 
 // StartBacklog makes a Redis that has had no replica keep a backlog, by asking it for a copy without any data.
 func StartBacklog(ctx context.Context, c *config.Cluster, from node.Redis) error {
-	s, err := openStream(ctx, c, from, []string{"REPLCONF", "capa", "eof", "rdb-only", "1", "rdb-filter-only", ""})
+	s, err := openStream(ctx, c, from, "capa", "eof", "rdb-only", "1", "rdb-filter-only", "")
 	if err != nil {
 		return err
 	}
@@ -56,7 +55,7 @@ func StartBacklog(ctx context.Context, c *config.Cluster, from node.Redis) error
 	return err
 }
 
-func openStream(ctx context.Context, c *config.Cluster, from node.Redis, options []string) (*Stream, error) {
+func openStream(ctx context.Context, c *config.Cluster, from node.Redis, options ...string) (*Stream, error) {
 	s := &Stream{limit: 3 * c.Limits.Answer}
 	ctx, cancel := context.WithTimeout(ctx, s.limit)
 	defer cancel()
@@ -64,14 +63,10 @@ func openStream(ctx context.Context, c *config.Cluster, from node.Redis, options
 	if s.connection, err = from.Dial(ctx); err != nil {
 		return nil, err
 	}
-	timed := timedConnection{s.connection, s.limit}
-	s.link = primaryLink{timed, bufio.NewReader(timed)}
-	port := []string{"REPLCONF", "listening-port", strconv.Itoa(config.RecorderPort)}
-	for _, words := range [][]string{{"AUTH", c.User, c.Password}, port, options} {
-		if _, err := s.link.ask(words...); err != nil {
-			files.Release(s)
-			return nil, err
-		}
+	s.link = newPrimaryLink(s.connection, s.limit)
+	if err := s.link.greet(greeting{user: c.User, password: c.Password, port: config.RecorderPort, options: options}); err != nil {
+		files.Release(s)
+		return nil, err
 	}
 	return s, nil
 }
