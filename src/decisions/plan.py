@@ -39,7 +39,7 @@ DECISIONS = (
     # Role and settings of its Redis and its Sentinel, and what it publishes.
     formation.own_redis_steps,
     formation.own_sentinel_steps,
-    upgrade.databases_unit_steps,
+    upgrade.restart_unit_steps,
     client_access.unit_steps,
     external_access.unit_steps,
     backup_progress.unit_steps,
@@ -50,7 +50,7 @@ DECISIONS = (
     failover.leaving_steps,
     # What the leader does for all.
     failover.leader_steps,
-    upgrade.databases_leader_steps,
+    upgrade.restart_leader_steps,
     password_rotation.leader_steps,
     password_rotation.waiting_steps,
     tls_rollout.leader_steps,

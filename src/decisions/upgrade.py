@@ -152,7 +152,7 @@ NAMES = frozenset({"databases", ON_ERROR})
 """The settings of Redis that are read for this."""
 
 
-def databases_unit_steps(state: ClusterState) -> Iterator[Step]:
+def restart_unit_steps(state: ClusterState) -> Iterator[Step]:
     redis = state.own_redis
     if redis is None or state.is_leaving or state.stopping:
         return
@@ -189,7 +189,7 @@ def _may_end(state: ClusterState, redis: RedisView) -> bool:
     return not redis.is_primary or redis.connected_replicas > 0
 
 
-def databases_leader_steps(state: ClusterState) -> Iterator[Step]:
+def restart_leader_steps(state: ClusterState) -> Iterator[Step]:
     if not (state.is_leader and state.asked_all and state.initialised) or state.is_leaving:
         return
     behind, more = needs_restart(state), state.config.more_databases
@@ -229,7 +229,7 @@ def only_copy(state: ClusterState) -> str | None:
     return messages.DATABASES_ALONE if _adds_databases(state) else messages.RESTART_ALONE
 
 
-def databases_status(state: ClusterState) -> str | None:
+def restart_status(state: ClusterState) -> str | None:
     hosts = needs_restart(state) or (state.planned if state.config.more_databases else ())
     text = messages.DATABASES_COME if _adds_databases(state) else messages.SETUP_COMES
     return text.format(units=state.units(hosts)) if hosts else None

@@ -456,7 +456,7 @@ APP_RULES = Rules(
         Rule(ops.MaintenanceStatus, tls_rollout.changes),
         Rule(ops.MaintenanceStatus, external_access.progress_status),
         Rule(ops.BlockedStatus, upgrade.only_copy),
-        Rule(ops.MaintenanceStatus, upgrade.databases_status),
+        Rule(ops.MaintenanceStatus, upgrade.restart_status),
         Rule(ops.MaintenanceStatus, server_setup.waiting_status),
     ),
     notes=(

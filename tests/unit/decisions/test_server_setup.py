@@ -70,9 +70,7 @@ def test_no_module_comes_while_a_replica_would_skip_its_commands():
     assert [*server_setup.leader_steps(ready)] == [SetAppData(c.SETUP_KEY, JSON.encode())]
     early = with_redis(ready, h1=at_rest().redis[H1])
     assert [*server_setup.leader_steps(early)] == [AGAIN]
-    assert [*upgrade.databases_unit_steps(replace(early, host=H1))] == [
-        SetRedis(H1, ON_ERROR, ENDS)
-    ]
+    assert [*upgrade.restart_unit_steps(replace(early, host=H1))] == [SetRedis(H1, ON_ERROR, ENDS)]
 
 
 def test_nothing_is_recorded_unchecked_or_refused():
@@ -85,7 +83,7 @@ def test_a_module_and_a_setting_of_the_start_restart_the_primary_last():
     for behind in (state(JSON), state(threads, settings={"io-threads": "1"})):
         assert needs_restart(behind) == (H1, H2, H0)
         turn = SetAppData(c.REDIS_RESTART_KEY, H1)
-        assert [*upgrade.databases_leader_steps(behind)] == [AGAIN, turn]
+        assert [*upgrade.restart_leader_steps(behind)] == [AGAIN, turn]
         assert redis_config.due(behind) == {}
 
 
@@ -102,12 +100,12 @@ def test_a_removed_line_returns_to_the_default_and_then_leaves_the_record():
 def test_the_data_are_checked_again_before_each_restart_without_a_module():
     going = state(OFF, has=("json",))
     assert server_setup.needs_check(going)
-    assert [*upgrade.databases_leader_steps(going)] == [AGAIN]
-    assert [*upgrade.databases_leader_steps(state(OFF, has=("json",), problem="keys"))] == []
+    assert [*upgrade.restart_leader_steps(going)] == [AGAIN]
+    assert [*upgrade.restart_leader_steps(state(OFF, has=("json",), problem="keys"))] == []
     cleared = state(OFF, has=("json",), checked=OFF)
-    assert SetAppData(c.REDIS_RESTART_KEY, H1) in upgrade.databases_leader_steps(cleared)
+    assert SetAppData(c.REDIS_RESTART_KEY, H1) in upgrade.restart_leader_steps(cleared)
 
 
 def test_the_append_only_file_is_rewritten_before_a_module_goes():
     own = replace(state(OFF, has=("json",), host=H1), restarting=H1)
-    assert [*upgrade.databases_unit_steps(own)] == [RewriteLog(), RestartRedis()]
+    assert [*upgrade.restart_unit_steps(own)] == [RewriteLog(), RestartRedis()]
