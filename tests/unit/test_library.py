@@ -17,6 +17,7 @@ import pytest
 from ops import testing
 
 from charms.redis_k8s.v0 import redis
+from tests.unit.support.client_charm import META, Client
 
 HOST = "redis-k8s.demo.svc.cluster.local"
 USER = {"username": "relation-1", "password": "p@ss/wörd", "version": "4"}
@@ -24,26 +25,7 @@ LOGIN = "relation-1:p%40ss%2Fw%C3%B6rd"
 UNIT_BEFORE = {"hostname": HOST, "port": "6379"}
 UNIT = {**UNIT_BEFORE, "user-secrets": "1"}
 APP = {"leader-host": HOST, "user-secrets": "1", "tls": "false"}
-META = {"name": "client", "requires": {"redis": {"interface": "redis"}}}
 JUJU_WITHOUT_SECRETS = "2.9.50"
-
-
-class Client(ops.CharmBase):
-    """Notes what it could read at each event of the library."""
-
-    fails = False
-    on = redis.RedisRelationCharmEvents()  # type: ignore[assignment]
-
-    def __init__(self, framework: ops.Framework):
-        super().__init__(framework)
-        self.seen: list[str | None] = []
-        self.redis = redis.RedisRequires(self)
-        framework.observe(self.on.redis_relation_updated, self._on_updated)
-
-    def _on_updated(self, _: ops.EventBase) -> None:
-        self.seen.append(self.redis.url)
-        if self.fails:
-            raise RuntimeError("not today")
 
 
 @pytest.fixture

@@ -11,9 +11,8 @@ import signal
 import subprocess
 import sys
 from contextlib import nullcontext
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -22,33 +21,19 @@ from ops import testing
 import constants as c
 import messages
 from actions.backup_actions import RESULT_LIMIT_BYTES
-from backups import backup_storage, job
+from backups import job
 from backups.history import History
 from backups.job import JobError
-from backups.request import BACKUP_STATE, RESTORE_STATE, Manifest, Request, StoreSettings
-from core.backups import JobState, Report, Work, name_at, time_of
+from backups.request import BACKUP_STATE, RESTORE_STATE, Manifest, StoreSettings
+from core.backups import JobState, Report, Work, name_at
 from core.moments import parse_ms
 from core.schedule import Retention
 from core.timelines import Base, Flush, Period, Segment, Timeline
-from tests.unit.support.juju import CHARM, MODEL, Juju, Related, host
+from tests.unit.support.juju import CHARM, MODEL, Juju, host
+from tests.unit.support.stores import KEYS, NOW_S, S3, STORE, Jobs, relate
 from tests.unit.support.whole_charm import Deploy
 
-S3 = {"bucket": "backups", "endpoint": "http://store:9000", "path": "redis"}
-KEYS = {"access-key": "who", "secret-key": "the key"}
-"""Integrators of the first version publish them with the rest."""
-STORE = 31
 NAMES = ["2026-07-20T12:30:00Z", "2026-07-19T12:30:00Z"]
-NOW_S = time_of("2026-07-20T02:03:04Z")
-
-
-@dataclass
-class Integrator(Related):
-    endpoint: str = ""  # type: ignore[assignment]
-
-
-def relate(juju: Juju, name: str = "s3-credentials", number: int = STORE, /, **says: str) -> None:
-    units: dict[int, dict[str, str]] = {0: {}}
-    juju.related[number] = Integrator(f"store-{number}", units, asks=says, endpoint=name)
 
 
 @pytest.fixture
@@ -93,31 +78,6 @@ def test_without_a_store_or_a_schedule_their_packages_are_not_imported():
         [sys.executable, "-c", lines], cwd=Path(job.__file__).parents[1]
     )
     assert printed == b"set()\n"
-
-
-class Jobs:
-    """In place of processes and the clock, in one pod: what was started, and how it goes."""
-
-    def __init__(self, monkeypatch: pytest.MonkeyPatch):
-        self.started: list[Request] = []
-        self.runs = False
-        self.ends = lambda report: job.done(replace(report, stored=report.name, stored_bytes=7))
-        """What becomes of a report while an action waits; None: the job goes on."""
-        self.now_s = NOW_S
-        monkeypatch.setattr(backup_storage, "now_s", lambda: self.now_s)
-        monkeypatch.setattr(job, "time", SimpleNamespace(time=lambda: self.now_s))
-        monkeypatch.setattr(job, "start", self._start)
-        monkeypatch.setattr(job, "runs", lambda: self.runs)
-        monkeypatch.setattr(job, "wait", lambda _: self.ends and self.end(self.ends))
-
-    def _start(self, _: str, request: str, report: Report) -> None:
-        self.started.append(Request.decode(request))
-        job.save(report)
-        self.runs = True
-
-    def end(self, change=None) -> None:
-        job.save((change or self.ends)(job.reports()[-1]))
-        self.runs = False
 
 
 @pytest.fixture

@@ -18,8 +18,8 @@ import constants as c
 import messages
 from backups import job, recorder_process
 from core.backups import RecorderReport, Work
-from tests.unit.actions.test_backup_actions import KEYS, S3, Jobs, relate
 from tests.unit.support.juju import Juju
+from tests.unit.support.stores import KEYS, S3, Jobs, relate
 
 
 @pytest.fixture

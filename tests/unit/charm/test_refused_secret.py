@@ -11,7 +11,7 @@ import ops
 import pytest
 from ops import testing
 
-from tests.unit.relations.test_redis_relation import relate
+from tests.unit.support.client_charm import relate
 from tests.unit.support.juju import Juju
 from tests.unit.support.node_users import EVERYWHERE, Nodes, settle
 

@@ -19,28 +19,16 @@ from charms.redis_k8s.v0 import redis as library
 from core import acl, redis_interface
 from core.acl import NO_PASSWORD
 from model import app_secrets
+from tests.unit.support.client_charm import ABLE, META, SHOP, relate
+from tests.unit.support.client_charm import Client as Shop
 from tests.unit.support.juju import APP, Juju, Related, host
 from tests.unit.support.node_users import EVERYWHERE, Nodes, content, juju_password, settle
-from tests.unit.test_library import META
-from tests.unit.test_library import Client as Shop
-
-ABLE = {"user-secrets": "1"}
-SHOP = 11
 
 
 @pytest.fixture
 def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Nodes:
     juju.remembers = True
     return Nodes(juju, monkeypatch)
-
-
-def relate(juju: Juju, number: int = SHOP, app: str = "shop", says: Any = ABLE) -> None:
-    """Run the hooks of a new relation on all units."""
-    juju.related[number] = Related(app, {})
-    for unit in range(juju.size):
-        juju.client(unit, "created", number)
-    juju.related[number].units[0] = dict(says)
-    juju.client(0, "changed", number, remote_unit=0)
 
 
 def part(juju: Juju, number: int = SHOP) -> None:

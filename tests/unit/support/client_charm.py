@@ -1,0 +1,44 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A charm that uses the library, and its relation to Redis."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import ops
+
+from charms.redis_k8s.v0 import redis
+from tests.unit.support.juju import Juju, Related
+
+META = {"name": "client", "requires": {"redis": {"interface": "redis"}}}
+ABLE = {"user-secrets": "1"}
+SHOP = 11
+
+
+class Client(ops.CharmBase):
+    """Notes what it could read at each event of the library."""
+
+    fails = False
+    on = redis.RedisRelationCharmEvents()  # type: ignore[assignment]
+
+    def __init__(self, framework: ops.Framework):
+        super().__init__(framework)
+        self.seen: list[str | None] = []
+        self.redis = redis.RedisRequires(self)
+        framework.observe(self.on.redis_relation_updated, self._on_updated)
+
+    def _on_updated(self, _: ops.EventBase) -> None:
+        self.seen.append(self.redis.url)
+        if self.fails:
+            raise RuntimeError("not today")
+
+
+def relate(juju: Juju, number: int = SHOP, app: str = "shop", says: Any = ABLE) -> None:
+    """Run the hooks of a new relation on all units."""
+    juju.related[number] = Related(app, {})
+    for unit in range(juju.size):
+        juju.client(unit, "created", number)
+    juju.related[number].units[0] = dict(says)
+    juju.client(0, "changed", number, remote_unit=0)

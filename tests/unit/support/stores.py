@@ -1,0 +1,57 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""An integrator of an object store, and the jobs that a hook starts for it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from types import SimpleNamespace
+
+import pytest
+
+from backups import backup_storage, job
+from backups.request import Request
+from core.backups import Report, time_of
+from tests.unit.support.juju import Juju, Related
+
+S3 = {"bucket": "backups", "endpoint": "http://store:9000", "path": "redis"}
+KEYS = {"access-key": "who", "secret-key": "the key"}
+"""Integrators of the first version publish them with the rest."""
+STORE = 31
+NOW_S = time_of("2026-07-20T02:03:04Z")
+
+
+@dataclass
+class Integrator(Related):
+    endpoint: str = ""  # type: ignore[assignment]
+
+
+def relate(juju: Juju, name: str = "s3-credentials", number: int = STORE, /, **says: str) -> None:
+    units: dict[int, dict[str, str]] = {0: {}}
+    juju.related[number] = Integrator(f"store-{number}", units, asks=says, endpoint=name)
+
+
+class Jobs:
+    """In place of processes and the clock, in one pod: what was started, and how it goes."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch):
+        self.started: list[Request] = []
+        self.runs = False
+        self.ends = lambda report: job.done(replace(report, stored=report.name, stored_bytes=7))
+        """What becomes of a report while an action waits; None: the job goes on."""
+        self.now_s = NOW_S
+        monkeypatch.setattr(backup_storage, "now_s", lambda: self.now_s)
+        monkeypatch.setattr(job, "time", SimpleNamespace(time=lambda: self.now_s))
+        monkeypatch.setattr(job, "start", self._start)
+        monkeypatch.setattr(job, "runs", lambda: self.runs)
+        monkeypatch.setattr(job, "wait", lambda _: self.ends and self.end(self.ends))
+
+    def _start(self, _: str, request: str, report: Report) -> None:
+        self.started.append(Request.decode(request))
+        job.save(report)
+        self.runs = True
+
+    def end(self, change=None) -> None:
+        job.save((change or self.ends)(job.reports()[-1]))
+        self.runs = False
