@@ -103,7 +103,7 @@ def test_a_time_has_what_redis_had_then(make_cluster: Apart, store: Store, name:
     before = data()
     client.eval("redis.call('INCR', 'a') redis.call('INCR', 'b')", 0)
     # No recorder marks such a place.
-    within_script = recording.mark(bytes_early=len("*1\r\n$4\r\nEXEC\r\n"))
+    within_script = recording.mark(before=b"*1\r\n$4\r\nEXEC\r\n")
     client.flushall()
     client.set("after", 1)
     end = recording.cut()
@@ -191,12 +191,12 @@ def test_the_playback_leaves_redis_its_memory_and_its_volume(make_cluster: Apart
     # A short stream, and large data.
     for number in range(30):
         node.client().setrange(f"large:{number}", 2_000_000, "x")
+    moment = recording.mark()
     node.client().flushall()
     node.client().set("present", 1)
-    moment = recording.mark(bytes_early=100)
     recording.cut()
-    node.client().memory_purge()
-    limit = node.client().info("memory")["used_memory_rss"] + 40_000_000
+    # Less than the data alone, whatever Redis has given back of its own memory by now.
+    limit = 50_000_000
     recording.agent.before = f"mkdir -p /sys/fs/cgroup && echo {limit} >/sys/fs/cgroup/memory.max"
     assert re.search(r"more than the \d+ MiB of memory that are free", refusal(recording, moment))
     recording.agent.before = f"mount -t tmpfs -o size=150m tmpfs {c.STORAGE_DIR}"

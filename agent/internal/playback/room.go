@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -22,23 +23,29 @@ const memoryPercent = 85
 // watchRoom returns when the helper has exited.
 func watchRoom(ctx context.Context, c *config.Cluster, h *helper, spareBytes int64) {
 	limit := image.MemoryLimit()
-	var serving int64
-	var asked time.Time
+	var serving atomic.Int64
+	if limit > 0 {
+		// Apart, so that a Redis that is slow to answer does not leave the helper unwatched.
+		go watchServing(ctx, c, h, &serving)
+	}
 	for ; !h.hasExited(); time.Sleep(poll.Fast) {
-		if limit > 0 && time.Since(asked) > time.Second {
-			// Without an answer the last figure stays.
-			if info, err := node.LocalRedis(c).Info(ctx, node.Memory); err == nil {
-				serving = int64(info.ResidentMemory)
-			}
-			asked = time.Now()
-		}
-		if room := limit*memoryPercent/100 - serving; limit > 0 && residentBytes(h.process.Pid) > room {
+		if room := limit*memoryPercent/100 - serving.Load(); limit > 0 && residentBytes(h.process.Pid) > room {
 			h.refuse(fmt.Errorf("the data of that time need more than the %d MiB of memory that are free beside Redis, of %d",
 				max(room, 0)>>20, limit>>20))
 		}
 		var volume syscall.Statfs_t
 		if syscall.Statfs(config.DataDir, &volume) == nil && int64(volume.Bavail)*volume.Bsize < spareBytes {
 			h.refuse(fmt.Errorf("the volume has less than %d MiB free while the writes are played back", spareBytes>>20))
+		}
+	}
+}
+
+// watchServing notes the resident memory of the Redis that serves, until the helper has exited.
+func watchServing(ctx context.Context, c *config.Cluster, h *helper, bytes *atomic.Int64) {
+	for ; !h.hasExited(); time.Sleep(time.Second) {
+		// Without an answer the last figure stays.
+		if info, err := node.LocalRedis(c).Info(ctx, node.Memory); err == nil {
+			bytes.Store(int64(info.ResidentMemory))
 		}
 	}
 }

@@ -74,11 +74,15 @@ class Recording:
     def _position(self, offset: int) -> dict[str, object]:
         return {"history": self.base.history, "offset": offset, "time-ms": self._now_ms}
 
-    def mark(self, bytes_early: int = 0) -> str:
-        """Return a time that has all writes so far."""
+    def mark(self, before: bytes = b"") -> str:
+        """Return a time that has all writes so far, or those before the last such bytes."""
         offset = self.node.client().info("replication")["master_repl_offset"]
+        if before:
+            # They need not be at the end: Sentinel's messages are in the stream too.
+            first = self._from["offset"]
+            offset = first + self._stream(first, offset).rindex(before)
         self._now_ms += 100
-        self._marks.append({"offset": offset - bytes_early, "time-ms": self._now_ms})
+        self._marks.append({"offset": offset, "time-ms": self._now_ms})
         return text_of(self._now_ms)
 
     def cut(self) -> str:
