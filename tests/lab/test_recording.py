@@ -167,15 +167,16 @@ def test_a_restore_begins_a_timeline_with_a_base_of_its_own(cluster: Cluster):
 
 
 def test_a_single_unit_is_recorded_and_wait_does_not_count_that(cluster: Cluster):
+    count = len(up_to_now(cluster))
     cluster.restore(1)
     (unit,) = cluster.alive()
-    assert len(up_to_now(cluster)) == 2
+    assert len(up_to_now(cluster)) == count
     cluster.until(cluster.not_served)
     assert cluster.ask(unit, "redis", "SET waited 1", "WAIT 1 1500") == ["OK", "0"]
 
     cluster.model.kill_pod(unit)
     cluster.until(lambda: cluster.not_active(1) + cluster.not_served(), LIMIT_S)
-    assert len(up_to_now(cluster)) == 3
+    assert len(up_to_now(cluster)) == count + 1
 
     cluster.model.config(APP, {"continuous-backup": False})
     cluster.until(
@@ -186,7 +187,7 @@ def test_a_single_unit_is_recorded_and_wait_does_not_count_that(cluster: Cluster
     # The backlog has the writes since, but not their times.
     cluster.until(lambda: [] if stands_still(cluster, unit) else ["the time is still published"])
     cluster.model.config(APP, {"continuous-backup": True})
-    assert len(up_to_now(cluster)) == 4
+    assert len(up_to_now(cluster)) == count + 2
 
 
 def test_beyond_the_buffer_a_hole_is_listed_and_refused(cluster: Cluster, folder: Path):
