@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 import signal
 import subprocess
@@ -205,6 +206,21 @@ def test_a_replica_whose_pod_is_stopped_has_nothing_to_hand_over(real_cluster: R
     assert end(node) == 0
     assert real_cluster.primary != node.host
     assert node.log("redis").count("handover:") == before
+
+
+def test_primary_does_not_raise_its_guard_for_replicas_that_stop(real_cluster: RealCluster):
+    """The last one lowers the guard as it goes, and is online for a moment longer."""
+    primary = real_cluster.nodes[real_cluster.primary]
+    with contextlib.ExitStack() as stopping:
+        for host in real_cluster.replicas:
+            listener = stopping.enter_context(real_cluster.nodes[host].client().pubsub())
+            listener.subscribe(c.STAY_CHANNEL)
+            assert listener.get_message(timeout=PATIENCE_S)
+        primary.client().config_set("min-replicas-to-write", 0)
+        # Its agent looks five times a second.
+        time.sleep(1.0)
+        assert asks_for(primary) == 0
+    patiently(lambda: asks_for(primary) == 1, "replicas that stay are counted")
 
 
 def test_primary_takes_writes_after_its_last_replica_stops(real_cluster: RealCluster):

@@ -191,7 +191,7 @@ func (w *watch) tendPrimary(ctx context.Context, info topology.Info) {
 		slog.Info("write guard: it is raised, and no handover runs; it is lifted as after a start", "guard", needs)
 		w.role.guarded = true
 		return
-	case needs > c.MinReplicas || needs < c.MinReplicas && online >= c.MinReplicas:
+	case needs > c.MinReplicas || needs < c.MinReplicas && online >= c.MinReplicas && w.enoughStay(ctx):
 		// Raise the guard only when enough replicas are online, so that scaling up refuses no writes.
 		w.failures.Note(own.SetGuard(ctx, c.MinReplicas), "write guard: it cannot be set")
 	case needs > online:
@@ -199,6 +199,11 @@ func (w *watch) tendPrimary(ctx context.Context, info topology.Info) {
 	}
 	w.reportOutsiders(info)
 	w.followSuccessor(ctx)
+}
+
+// enoughStay counts the replicas anew, without those that stop: the last of them lowers the guard while it is still online.
+func (w *watch) enoughStay(ctx context.Context) bool {
+	return len(guard.StayingReplicas(ctx, w.cluster, w.cluster.Host)) >= w.cluster.MinReplicas
 }
 
 // followSuccessor demotes a primary that was replaced, for example while it was stalled. Sentinel would wait 8 s.
