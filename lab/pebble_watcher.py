@@ -197,7 +197,7 @@ class Watcher:
         self._polling = connection
         try:
             connection.connect()
-            # Who came before this moment found no connection to interrupt.
+            # A replay or a stop just before this point had no connection to interrupt.
             if self._again or self._stopped:
                 return []
             status, found = _ask(connection, f"/v1/notices?{urllib.parse.urlencode(query)}")

@@ -25,7 +25,7 @@ func watchRoom(ctx context.Context, c *config.Cluster, h *helper, spareBytes int
 	limit := image.MemoryLimit()
 	var serving atomic.Int64
 	if limit > 0 {
-		// Apart, so that a Redis that is slow to answer does not leave the helper unwatched.
+		// In its own goroutine, so that a Redis that is slow to answer does not leave the helper unwatched.
 		go watchServing(ctx, c, h, &serving)
 	}
 	for ; !h.hasExited(); time.Sleep(poll.Fast) {
