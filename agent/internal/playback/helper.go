@@ -138,12 +138,8 @@ func (h *helper) failure(task string, err error) error {
 	return fmt.Errorf("a helper Redis cannot %s: %s", task, cmp.Or(h.logged, err.Error()))
 }
 
-var (
-	// The arguments of a command are data of users, and are left out.
-	failedCommand = regexp.MustCompile(`sending an error to its \w+: '-?(.*?)(?:, with args beginning .*)?' after processing the command '(.*?)'`)
-	// At the level "warning" a start without any fault prints these.
-	routine = regexp.MustCompile(`(?i)warning|oO0Oo|version=|configuration loaded|server initialized|maximum number of open files`)
-)
+// At the level "warning" a start without any fault prints these.
+var routine = regexp.MustCompile(`(?i)warning|oO0Oo|version=|configuration loaded|server initialized|maximum number of open files`)
 
 // causeIn reads the output of a helper to its end, and returns the first command that has failed, or else the first complaint.
 func causeIn(output io.Reader) string {
@@ -151,8 +147,8 @@ func causeIn(output io.Reader) string {
 	lines := bufio.NewScanner(output)
 	for lines.Scan() {
 		line := lines.Text()
-		if found := failedCommand.FindStringSubmatch(line); found != nil {
-			command = cmp.Or(command, strings.TrimPrefix(found[2]+": "+found[1], "<unknown>: "))
+		if failed := rdb.FailedCommand(line); failed != "" {
+			command = cmp.Or(command, failed)
 		} else if strings.Contains(line, " # ") && !routine.MatchString(line) {
 			complaint = cmp.Or(complaint, rdb.LogText(line))
 		}

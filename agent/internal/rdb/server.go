@@ -18,7 +18,9 @@ var (
 	version = regexp.MustCompile(`^(\w+) .*?v=(\S+)`)
 	// Some causes begin with a place in the source of Redis.
 	checkerError = regexp.MustCompile(`--- RDB ERROR DETECTED ---\n\[offset (\d+)\] (?:Internal error in RDB reading .*? -> )?(.*)`)
-	logPrefix    = regexp.MustCompile(`^\d+:\w (\d+ \w+ \d+ )?[\d:.]+ [-.*#] `)
+	// The arguments of a command are data of users, and are left out.
+	failedCommand = regexp.MustCompile(`sending an error to its \w+: '-?(.*?)(?:, with args beginning .*)?' after processing the command '(.*?)'`)
+	logPrefix     = regexp.MustCompile(`^\d+:\w (\d+ \w+ \d+ )?[\d:.]+ [-.*#] `)
 )
 
 // Version returns a text such as "Redis 7.0.15".
@@ -90,3 +92,12 @@ func CheckerCause(output string, exit error) string {
 
 // LogText returns a line of the server's log without the PID and timestamp.
 func LogText(line string) string { return logPrefix.ReplaceAllString(line, "") }
+
+// FailedCommand returns the replicated command and its error that a line of the server's log reports; empty for any other line.
+func FailedCommand(line string) string {
+	found := failedCommand.FindStringSubmatch(line)
+	if found == nil {
+		return ""
+	}
+	return strings.TrimPrefix(found[2]+": "+found[1], "<unknown>: ")
+}
