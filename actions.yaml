@@ -54,7 +54,8 @@ switchover:
 follow:
   description: |
     Follow the source that the option replicate-from names. Run it on the leader. It is needed if the
-    application has data, after a promotion, and to accept a source that has lost its data.
+    application has data, after a promotion, after a replicated command has failed, and to accept a
+    source that may have lost writes.
   params:
     replace-data:
       type: boolean
@@ -71,9 +72,9 @@ follow:
 
 promote-to-primary:
   description: |
-    Stop following the source, and accept writes. Run it on the leader. It holds the writes of the
-    source, waits for the last one, and leaves them held. If the user on the source may not hold
-    them, its writers must have stopped.
+    Stop following the source, and accept writes. Run it on the leader. It fences the source, waits
+    for its last write, and leaves it fenced. If the source cannot be fenced, its writers must have
+    stopped. The result "lost" is "nothing" only if the fence and the last write were verified.
   params:
     force:
       type: boolean

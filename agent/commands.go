@@ -48,9 +48,9 @@ without losing a write. Prints its steps to stdout. If it fails, or its outcome 
 it says why on stderr.`, withCluster(handOver)},
 	{"allow-promotion", "HOST", `Makes the Redis on HOST eligible for promotion although it has not been in sync.
 This is a last resort.`, withCluster(allowPromotion)},
-	{"promote", "[force]", `Makes an application that follows a source accept writes: holds the writes of the source, waits
-for the last one, and begins a new term. With "force" it goes on whatever fails before the new term. Prints the result
-as JSON.`, withCluster(promote)},
+	{"promote", "[force]", `Makes an application that follows a source accept writes: fences the source, waits for its last
+write, verifies the fence, and begins a new term. With "force" it continues whatever fails before the new term. Logs each
+stage, and prints the result as JSON in the last line.`, withCluster(promote)},
 	{"dump", "[PORT]", `Writes all data as an RDB file to stdout, or to PORT of this pod, and checks the file. The source
 is a replica if there is one. The first key in BACKUP_KEYS, if any, encrypts the file. Prints a JSON summary to
 stderr at the end.`, withCluster(dump)},

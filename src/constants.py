@@ -239,6 +239,8 @@ HANDOVER_CHANNEL = "redis-k8s:handover"
 """The handover lock: its holder subscribes to this channel on the primary."""
 STAY_CHANNEL = "redis-k8s:stay"
 """A client of this name that subscribes to it keeps a stopping pod for a while."""
+PROBE_KEY = "redis-k8s:probe"
+"""It does not exist. The reply to its deletion shows whether a source accepts writes."""
 YIELD_CHANNEL = "redis-k8s:yield"
 """A follower that is being promoted subscribes to it, to have its source hold the writes."""
 CLAIM_LIMIT_S = 30

@@ -71,9 +71,17 @@ USERS_TOO_LARGE = "users: the secret is larger than {most} KiB"
 USERS_TOO_MANY = "users: the secret has more than {most} users"
 SOURCE_REFUSED = "Cannot follow {source}: {reason}"
 SOURCE_LOST = "Writes are refused, and no data come from {source}: {reason}"
-SOURCE_EMPTIED = (
-    "Writes are refused, and {source} is back with fewer keys: keep the data here by "
-    "promote-to-primary force=true on {leader}, or replace them by follow replace-data=true"
+SOURCE_DIVERGED = (
+    "Read-only: {source} may lack writes that this application has. Keep the data here with "
+    "promote-to-primary force=true on {leader}, or replace it with follow replace-data=true"
+)
+SOURCE_COMMAND_FAILED = (
+    "Read-only: the data differs from {source}, since a replicated command failed ({cause}). "
+    "Remove the cause, then run follow replace-data=true on {leader}"
+)
+SPLIT_BRAIN = (
+    "Split brain: the former source {source} accepts writes, which are not replicated. Stop it "
+    "or make it a standby, or reset replicate-from if that is intended"
 )
 HAS_DATA = (
     "To follow {source} replaces the data of this application: run follow replace-data=true on "
@@ -246,6 +254,8 @@ TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 # Active, with something to know.
 
 FOLLOWS = "follows {source}, read-only"
+SOURCE_WARNING = "about the source: {warning}"
+SOURCE_UNWATCHED = "cannot check the former source for writes: {reason}"
 OPEN = "Redis is open without a password for {apps}"
 OPEN_STILL = (
     "Redis is still open without a password for {apps}: set applications-without-password to "
@@ -446,7 +456,10 @@ SOURCE_GUARDED = (
     "refuses writes until it restarts or fails over, or min-replicas-to-write is set back"
 )
 SOURCE_PAUSED = "pauses writes for a day, or until it restarts, fails over or gets CLIENT UNPAUSE"
+SOURCE_PARTLY_GUARDED = "refuses writes, except those of scripts"
 SOURCE_QUIET = "got no writes, but still accepts them"
+LOST_UNFENCED = "what the source takes after {time} UTC, if anything: it could not be fenced"
+LOST_BY_FAILURE = "not known, since a replicated command failed ({cause}): keys may be wrong"
 LOST_SINCE = "what the source took after {time} UTC, if anything: {reason}"
 LOST_UNKNOWN = "not known, since this unit has not seen the application in sync: {reason}"
 NOT_SERVING_YET = "the primary does not accept writes yet: see the status"

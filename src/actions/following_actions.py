@@ -33,6 +33,7 @@ _HOLDS = {
     Hold.YIELDED: messages.SOURCE_YIELDED,
     Hold.GUARDED: messages.SOURCE_GUARDED,
     Hold.PAUSED: messages.SOURCE_PAUSED,
+    Hold.PARTLY_GUARDED: messages.SOURCE_PARTLY_GUARDED,
     Hold.QUIET: messages.SOURCE_QUIET,
 }
 
@@ -65,7 +66,8 @@ class FollowingActions(ops.Object):
             execute(self._hook, step, state)
         reconcile(self._hook, Routine())
         assert state.following.source
-        return {"source": state.following.source.name, "saves-first": "yes" if saves else "no"}
+        results = {"source": state.following.source.name, "saves-first": "yes" if saves else "no"}
+        return results | ({"warning": report.warning} if report.warning else {})
 
     def _check_source(self) -> tuple[ClusterState, SourceReport]:
         """Return the state, with a report that the source can be followed."""
@@ -119,13 +121,27 @@ def _results(before: ClusterState, promotion: Promotion) -> dict[str, str]:
         results["warning"] = messages.NOT_SERVING_YET
     if not following.follows(before):
         return results
+    return results | _lost(before, promotion)
+
+
+def _lost(before: ClusterState, promotion: Promotion) -> dict[str, str]:
+    """Say "nothing" only with evidence of the last byte, and of a fence that stops all writes."""
     if not promotion.skipped:
-        return results | {"lost": "nothing"}
+        if promotion.hold.stops_all_writes:
+            return {"lost": "nothing"}
+        return {"lost": messages.LOST_UNFENCED.format(time=_utc(promotion.checked_s))}
     report = before.following.report
-    if report is None or report.term != following.term(before) or not report.in_sync_s:
-        return results | {"lost": messages.LOST_UNKNOWN.format(reason=promotion.skipped)}
-    since = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(report.in_sync_s))
-    return results | {
-        "lost": messages.LOST_SINCE.format(time=since, reason=promotion.skipped),
+    if report is None or report.term != following.term(before):
+        return {"lost": messages.LOST_UNKNOWN.format(reason=promotion.skipped)}
+    if report.failure:
+        return {"lost": messages.LOST_BY_FAILURE.format(cause=report.failure)}
+    if not report.in_sync_s:
+        return {"lost": messages.LOST_UNKNOWN.format(reason=promotion.skipped)}
+    return {
+        "lost": messages.LOST_SINCE.format(time=_utc(report.in_sync_s), reason=promotion.skipped),
         "last-write-age-seconds": str(max(0, int(time.time()) - report.in_sync_s)),
     }
+
+
+def _utc(time_s: int) -> str:
+    return time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(time_s))

@@ -157,7 +157,10 @@ NAMES = tuple(user.name for user in TABLE)
 BETWEEN_UNITS = frozenset({c.OPERATOR_USER} | {user.name for user in TABLE if user.login})
 """With these a unit logs in to the nodes of another."""
 ADMINS = {c.REDIS: ADMIN, c.SENTINEL: SENTINEL_ADMIN}
-FOLLOWER_RIGHTS = f"resetchannels &{c.YIELD_CHANNEL} -@all +psync +replconf +ping +info +subscribe"
+FOLLOWER_RIGHTS = (
+    f"resetchannels ~{c.PROBE_KEY} &{c.YIELD_CHANNEL} -@all +psync +replconf +ping +info "
+    "+subscribe +del"
+)
 
 
 def is_relation_user(name: str) -> bool:

@@ -5,7 +5,7 @@
 
 import enum
 import json
-from dataclasses import asdict, dataclass, fields
+from dataclasses import asdict, dataclass, field, fields
 
 from core.source import Source
 
@@ -23,7 +23,7 @@ class Order:
     secret: str
     """The value of the option ``replicate-from``."""
     confirmed: str
-    """The run ID of the source that was checked. Its data may be fewer than the application's."""
+    """The run ID of the source that was checked. Its data may replace that of the application."""
     replaces_data: bool = False
     """The operator has agreed to lose the data of the application."""
     saves: bool = False
@@ -54,6 +54,8 @@ class AgentSource(Source):
     term: int = 0
     """In which the application follows; 0: the source is only checked."""
     confirmed: str = ""
+    is_former: bool = False
+    """The application was promoted, so the source is only watched for writes."""
 
 
 class Link(str, enum.Enum):
@@ -76,7 +78,13 @@ class SourceReport:
     may_pass: bool = False
     """That problem may end without the operator."""
     is_emptied: bool = False
-    """The source is refused since it seems to have lost its data."""
+    """The source is refused, since it may lack writes that this application has."""
+    failure: str = ""
+    """A replicated command that has failed, so that the data differs from that of the source."""
+    warning: str = ""
+    """What may go wrong later."""
+    accepts_writes: bool = False
+    """The source does, although this application was promoted."""
     run_id: str = ""
     lag_bytes: int = 0
     in_sync_s: int = 0
@@ -90,7 +98,12 @@ class Hold(str, enum.Enum):
     YIELDED = "yielded"
     GUARDED = "guarded"
     PAUSED = "paused"
+    PARTLY_GUARDED = "partly-guarded"
     QUIET = "quiet"
+
+    @property
+    def stops_all_writes(self) -> bool:
+        return self in (Hold.YIELDED, Hold.GUARDED, Hold.PAUSED)
 
 
 @dataclass(frozen=True)
@@ -101,6 +114,8 @@ class Promotion:
     """Why a forced promotion may have lost writes; empty: it has the last one."""
     serves: bool
     """The primary accepts writes."""
+    checked_s: int = field(default=0, compare=False)
+    """The source took no other write until then, in seconds since 1970; 0 with ``skipped``."""
 
 
 @dataclass(frozen=True)

@@ -56,8 +56,14 @@ def has_new_source(state: ClusterState) -> bool:
     return bool(view.secret) and (view.order is None or view.order.secret != view.secret)
 
 
+def was_promoted(state: ClusterState) -> bool:
+    """Whether the application accepts writes, and the option still names the source it had."""
+    view = state.following
+    return bool(view.secret) and not has_new_source(state) and not holds_writes(view.term)
+
+
 def agent_source(state: ClusterState) -> AgentSource | None:
-    """Return the source that the pod agent is to follow or to check, by what is recorded."""
+    """Return the source that the pod agent is to follow, check or watch, by what is recorded."""
     view, order = state.following, state.following.order
     if view.source is None or state.credentials is None:
         return None
@@ -67,6 +73,9 @@ def agent_source(state: ClusterState) -> AgentSource | None:
     is_ordered = order is not None and (order.term, order.secret) == (view.term, view.secret)
     if order and is_ordered and order.is_ready:
         return replace(source, term=order.term, confirmed=order.confirmed)
+    if state.is_leader and was_promoted(state):
+        # Another ID, so that its report does not pass for a check.
+        return replace(source, id=f"former-{source.id}", is_former=True)
     return source if state.is_leader and (is_ordered or has_new_source(state)) else None
 
 
@@ -178,7 +187,7 @@ def _name(state: ClusterState) -> str:
 
 def _problem(state: ClusterState, report: SourceReport) -> str:
     if report.is_emptied:
-        return messages.SOURCE_EMPTIED.format(source=_name(state), leader=f"{state.app}/leader")
+        return messages.SOURCE_DIVERGED.format(source=_name(state), leader=f"{state.app}/leader")
     form = messages.SOURCE_LOST if report.term else messages.SOURCE_REFUSED
     return form.format(source=_name(state), reason=report.problem)
 
@@ -186,13 +195,28 @@ def _problem(state: ClusterState, report: SourceReport) -> str:
 def why_refused(state: ClusterState) -> str | None:
     """Return what is wrong with the secret or the source."""
     report = current_report(state)
-    has_problem = report is not None and report.problem
+    has_problem = report is not None and report.problem and not was_promoted(state)
     return state.following.problem or (_problem(state, report) if report and has_problem else None)
+
+
+def _lost_data_status(state: ClusterState, report: SourceReport) -> str | None:
+    """Return why the application and its source have different data."""
+    if report.accepts_writes and not is_held(state):
+        return messages.SPLIT_BRAIN.format(source=_name(state))
+    # A full sync replaces the wrong data, and a source that has lost data needs another remedy.
+    if not report.failure or report.link is Link.COPYING or report.is_emptied:
+        return None
+    remedy = report.warning if report.may_pass or not report.problem else report.problem
+    cause = f"{report.failure}; {remedy}" if remedy else report.failure
+    leader = f"{state.app}/leader"
+    return messages.SOURCE_COMMAND_FAILED.format(source=_name(state), cause=cause, leader=leader)
 
 
 def blocked_status(state: ClusterState) -> str | None:
     report, order, primary = current_report(state), current_order(state), primary_view(state)
     leader = f"{state.app}/leader"
+    if report and (lost := _lost_data_status(state, report)):
+        return lost
     may_pass = follows(state) and report is not None and report.may_pass
     if refusal := state.following.problem or (None if may_pass else why_refused(state)):
         is_only_held = is_held(state) and not follows(state)
@@ -232,6 +256,15 @@ def note(state: ClusterState) -> str | None:
     return messages.FOLLOWS.format(source=_name(state)) if follows(state) else None
 
 
+def warning_note(state: ClusterState) -> str | None:
+    report = current_report(state)
+    if report and report.problem and was_promoted(state):
+        return messages.SOURCE_UNWATCHED.format(reason=report.problem)
+    if report and report.warning:
+        return messages.SOURCE_WARNING.format(warning=report.warning)
+    return None
+
+
 def relay_note(state: ClusterState) -> str | None:
     """Show a problem on the primary's unit too: only its relay learns why a copy fails."""
     is_primary = state.own_redis is not None and state.own_redis.is_primary
@@ -253,4 +286,8 @@ def action_results(state: ClusterState, now_s: float) -> dict[str, str]:
             results["source-lag-seconds"] = str(max(0, int(now_s) - report.in_sync_s))
         if report.problem:
             results["source-problem"] = report.problem
+        if report.failure:
+            results["source-failed-command"] = report.failure
+        if report.warning:
+            results["source-warning"] = report.warning
     return results

@@ -461,6 +461,7 @@ APP_RULES = Rules(
     ),
     notes=(
         following.note,
+        following.warning_note,
         way_back,
         lambda state: refresh_hold.status(state) or upgrade.status(state),
         placement.warning,

@@ -151,10 +151,12 @@ class PodAgent:
             RefusedError: it still holds them, or the outcome is open.
         """
         words = ("promote", "force") if is_forced else ("promote",)
+        output = _LoggedOutput("promote")
         try:
-            return agent_reports.promotion(self._ask(*words, limit_s=_PROMOTION_LIMIT_S))
+            self._run(words, output, None, None, _PROMOTION_LIMIT_S)
         except CommandError as e:
             raise RefusedError(e.cause) from e
+        return agent_reports.promotion(output.getvalue())
 
     # Nodes and refreshes
 
@@ -291,6 +293,18 @@ class PodAgent:
                 cause = stderr.getvalue().strip() or f"it ended with {e.exit_code}"
                 raise CommandError(self.name, words[0], cause) from None
         _log_output(words[0], stderr.getvalue())
+
+
+class _LoggedOutput(io.StringIO):
+    """Logs the output of a command as it comes, so the log has it even if the pod dies."""
+
+    def __init__(self, command: str):
+        super().__init__()
+        self._command = command
+
+    def write(self, text: str, /) -> int:
+        _log_output(self._command, text)
+        return super().write(text)
 
 
 def _log_output(command: str, text: str) -> None:

@@ -41,6 +41,10 @@ class _Report:
             raise WorkloadError(f"A report of the pod agent has no valid {name}")
         return value
 
+    def optional(self, name: str, default: T) -> T:
+        """Return a field that an earlier revision did not write."""
+        return self.value(name, type(default)) if name in self._fields else default
+
     def optional_texts(self, name: str) -> tuple[str, ...]:
         """Return a list, which the pod agent leaves out when it is empty."""
         return tuple(map(str, self.value(name, list))) if name in self._fields else ()
@@ -175,6 +179,9 @@ def source(text: str) -> SourceReport | None:
         problem=_printable(report.value("problem", str)),
         may_pass=report.value("mayPass", bool),
         is_emptied=report.value("isEmptied", bool),
+        failure=_printable(report.optional("failure", "")),
+        warning=_printable(report.optional("warning", "")),
+        accepts_writes=report.optional("acceptsWrites", False),
         run_id=report.text("runId", r"\w{0,64}"),
         lag_bytes=report.value("lagBytes", int),
         in_sync_s=report.value("inSync", int),
@@ -182,13 +189,14 @@ def source(text: str) -> SourceReport | None:
 
 
 def promotion(text: str) -> Promotion:
-    """Parse a ``follow.Promotion``."""
-    report = _Report(text)
+    """Parse a ``follow.Promotion``, which comes after the lines of the log."""
+    report = _Report(text.rstrip().rpartition("\n")[2])
     return Promotion(
         term=report.value("term", int),
         hold=Hold(report.text("hold", "|".join(hold.value for hold in Hold))),
         skipped=_printable(report.value("skipped", str)),
         serves=report.value("serves", bool),
+        checked_s=report.optional("checked", 0),
     )
 
 

@@ -15,6 +15,7 @@ from tests.functional.helpers.addresses import (
     HOSTS,
 )
 from tests.functional.helpers.real_cluster import ROOT, RealCluster
+from tests.functional.helpers.source import Bare
 from workload import agent
 
 
@@ -88,3 +89,23 @@ def make_cluster(tmp_path: Path) -> Iterator[Callable[..., RealCluster]]:
     finally:
         for cluster in made:
             cluster.close()
+
+
+@pytest.fixture
+def make_bare(tmp_path: Path) -> Iterator[Callable[..., Bare]]:
+    """Return a maker of servers for a source; the first has the address of ``SOURCE``."""
+    made: list[Bare] = []
+
+    def make(*options: str, image: str = "") -> Bare:
+        port = 7000 + len(made) if made else 6379
+        made.append(Bare(tmp_path / f"source-{port}", *options, port=port, image=image))
+        return made[-1]
+
+    yield make
+    for each in made:
+        each.close()
+
+
+@pytest.fixture
+def bare(make_bare: Callable[..., Bare]) -> Bare:
+    return make_bare("--databases", "32")

@@ -6,12 +6,9 @@
 from __future__ import annotations
 
 import contextlib
-import threading
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-import pytest
 import redis
 
 import constants as c
@@ -19,49 +16,19 @@ from core.following import Hold, Link, Promotion, SourceReport
 from core.source import Source
 from tests.functional.helpers.addresses import HOSTS, OUTSIDER, UNUSED_HOST
 from tests.functional.helpers.pod_agent import Apart, says, start_alone
-from tests.functional.helpers.real_cluster import ONCE, PATIENCE_S, Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import PATIENCE_S, Node, patiently
 from tests.functional.helpers.source import (
     SOURCE,
     TO_REPLICATE,
     Bare,
     accepts_writes,
+    counting,
+    has_all,
     promote,
-    report,
     tell,
     until_report,
 )
 from trials.authority import Authority
-
-
-@pytest.fixture
-def bare(tmp_path: Path) -> Iterator[Bare]:
-    source = Bare(tmp_path, "--databases", "32")
-    yield source
-    source.close()
-
-
-def has_all(cluster: RealCluster, bare: Bare, key: str) -> None:
-    bare.client.set(key, 1)
-    patiently(lambda: all(key in cluster.keys(h) for h in cluster.hosts), f"all have {key}")
-
-
-@contextlib.contextmanager
-def counting(client: redis.Redis) -> Iterator[list[int]]:
-    """Count up until the block ends; the list has the last number that was acknowledged."""
-    last, ended = [0], threading.Event()
-
-    def count() -> None:
-        while not ended.wait(0.001):
-            with contextlib.suppress(redis.ResponseError):
-                last[0] = client.incr("count")
-
-    thread = threading.Thread(target=count)
-    thread.start()
-    try:
-        yield last
-    finally:
-        ended.set()
-        thread.join()
 
 
 def test_a_check_names_each_cause_and_copies_nothing(make_cluster: Apart, bare: Bare):
@@ -142,28 +109,6 @@ def test_three_units_follow_through_a_handover_and_are_promoted_without_a_loss(
     assert bare.client.info()["connected_slaves"] == 0
 
 
-def test_a_source_that_comes_back_empty_is_copied_only_when_confirmed(
-    make_cluster: Apart, bare: Bare
-):
-    cluster = make_cluster(1)
-    node = start_alone(cluster)
-    tell(cluster, 1)
-    has_all(cluster, bare, "precious")
-    until_report(node, lambda found: found.in_sync_s)
-    bare.close()
-    bare.start()
-    until_report(node, lambda found: found.is_emptied)
-    # Neither more keys there nor a restart here ends the refusal.
-    bare.client.mset({"new": 1, "newer": 1})
-    node.kill("redis")
-    node.start_redis()
-    patiently(lambda: cluster.keys(node.host) == {"precious"}, "it has loaded its data")
-    patiently(lambda: node.log("redis").count("with fewer keys") >= 2, "it is refused again")
-    assert not accepts_writes(node.client())
-    tell(cluster, 3, confirmed=report(node).run_id)
-    patiently(lambda: cluster.keys(node.host) == {"new", "newer"}, "it is copied")
-
-
 def test_without_its_source_a_follower_is_promoted_only_by_force(make_cluster: Apart, bare: Bare):
     cluster = make_cluster(1)
     node = start_alone(cluster)
@@ -182,22 +127,6 @@ def test_without_its_source_a_follower_is_promoted_only_by_force(make_cluster: A
     assert "does not answer" in forced.skipped
     assert accepts_writes(node.client())
     assert "last" in cluster.keys(node.host)
-
-
-@pytest.mark.parametrize(("right", "hold"), [("+client|pause", Hold.PAUSED), ("", Hold.QUIET)])
-def test_a_promotion_uses_the_right_that_it_has(
-    make_cluster: Apart, bare: Bare, right: str, hold: Hold
-):
-    cluster = make_cluster(1)
-    node = start_alone(cluster)
-    bare.allow(*TO_REPLICATE, *right.split())
-    tell(cluster, 1)
-    has_all(cluster, bare, "last")
-    assert promote(node) == Promotion(2, hold, skipped="", serves=True)
-    with redis.Redis(OUTSIDER, c.REDIS_PORT, socket_timeout=1, retry=ONCE) as client:
-        is_paused = hold is Hold.PAUSED
-        with pytest.raises(redis.TimeoutError) if is_paused else contextlib.nullcontext():
-            client.set("late", 1)
 
 
 def test_a_source_of_this_charm_yields_only_to_its_follower_and_for_good(make_cluster: Apart):

@@ -179,6 +179,8 @@ FAULTS: dict[str, Mapping[str, str]] = {
     },
     "RedisSourceLag": {**FOLLOWS, **on_all("redis_source_lag_seconds", after("_", "20"))},
     "RedisWritesHeld": HOLDS,
+    "RedisSourceDiverged": {**FOLLOWS, **on_all("redis_source_diverged", after("_", "1"))},
+    "RedisSourceAcceptsWrites": {series("redis_source_accepts_writes", "0"): after("0", "1")},
     "SentinelDown": {series("redis_up", "2", kind="sentinel"): after("1", "0")},
     "SentinelNoQuorum": {series("redis_sentinel_master_ckquorum_status", "2"): after("1", "0")},
     "SentinelMissesNodes": {series("redis_sentinel_master_ok_slaves", "2"): after("2", "1")},

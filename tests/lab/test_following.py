@@ -186,7 +186,14 @@ def test_each_refusal_names_its_cause_and_touches_nothing(
         app.run(PROMOTE)
     goes_on(app, writers)
     writers.stop("old")
-    promote(app, writers)
+    assert app.run(PROMOTE)["lost"].endswith("it could not be fenced")
+    writers.until_served("new")
+    assert writers.lost(app.service) == []
+    until(lambda: old.ask("SET late 1") and app.shows("blocked", "Split brain"))
+    assert metrics(app, "new/0")["redis_source_accepts_writes"] == "1"
+    assert any("promotion: verified the fence" in line for line in model.log())
+    model.config(app.name, {"replicate-from": None})
+    app.until_serving()
 
 
 def test_a_follower_goes_on_through_lost_pods_scaling_and_a_refresh(
@@ -259,6 +266,29 @@ def test_a_source_that_comes_back_empty_does_not_wipe_the_follower(
     assert writers.order() == ["old"]
 
 
+def test_a_failed_command_blocks_until_its_cause_is_removed(model: Model, tmp_path: Path):
+    with sides.bare_redis(model, tmp_path / "old", "--databases", "32") as old:
+        old.ask("SET balance 100")
+        app = Application(model, "new").deploy(3)
+        app.name_source(sides.secret_of(old))
+        app.until_following()
+        if app.primary() == app.leader():
+            app.run("switchover")
+            app.until_following()
+        old.ask("SELECT 20", "SET balance of-another-tenant")
+        until(lambda: app.shows("blocked", "DB index is out of range; it has keys in database 20"))
+        with pytest.raises(ClusterError, match="a replicated command has failed"):
+            app.run(PROMOTE)
+        assert {app.redis(unit).ask("GET balance")[0] for unit in app.units()} == {"100"}
+        assert metrics(app, app.leader())["redis_source_diverged"] == "1"
+
+        model.config(app.name, {"databases": 32})
+        until(lambda: [] if app.service.info().get("db20") else app.shows("active") or ["no copy"])
+        app.until_following()
+        assert app.run(PROMOTE)["lost"] == "nothing"
+        assert app.service.ask("SELECT 20", "GET balance") == ["OK", "of-another-tenant"]
+
+
 def test_each_step_of_a_move_can_be_cut_off(model: Model, old: Node, writers: SideWriters):
     app = Application(model, "new").deploy(3)
     app.until_serving()
@@ -299,7 +329,7 @@ def test_each_step_of_a_move_can_be_cut_off(model: Model, old: Node, writers: Si
 def says_whether_it_accepts_writes(app: Application) -> list[str]:
     accepts = app.service.ask("SET probe 1") == ["OK"]
     message = app.model.status()["applications"][app.name]["status"]["message"]
-    denies = message.startswith((HOLDS, "Writes are refused", "follows "))
+    denies = message.startswith((HOLDS, "Writes are refused", "Read-only", "follows "))
     return [f"{app.name} accepts writes: {accepts}, and says: {message}"] * (accepts == denies)
 
 
@@ -456,11 +486,13 @@ def test_after_a_forced_promotion_the_first_returns_as_a_follower(
     for unit in main.units():
         model.heal(unit)
     main.until_serving()
+    until(lambda: standby.shows("blocked", "Split brain"))
     main.service.ask("SET stray 1")
     main.name_source(standby.run("get-follower-credentials"))
     until(lambda: main.shows("blocked", "replace-data=true"))
     main.run(FOLLOW, REPLACE)
     main.until_following()
+    standby.until_active()
     until_all_have(main, writers, "standby")
     assert main.service.ask("EXISTS stray") == ["0"]
     assert writers.order() == ["main", "standby"]

@@ -178,7 +178,7 @@ BANNED = sorted(
 
 
 def test_the_table_of_words_bans_some():
-    assert {"master", "slave", "in step", "fence"} <= set(BANNED)
+    assert {"master", "slave", "in step"} <= set(BANNED)
 
 
 @pytest.mark.parametrize("page", DOCS, ids=lambda page: str(page.relative_to(ROOT)))

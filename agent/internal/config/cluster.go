@@ -105,6 +105,8 @@ type Limits struct {
 
 	// How long the primary of a follower waits for its source before it takes the role master.
 	LinkDown time.Duration
+	// How long a source that cannot be fenced must get no write before a promotion.
+	Quiet time.Duration
 
 	// A killed primary with more data than this is replaced, because a failover is faster than loading.
 	LargeBytes int64
@@ -124,6 +126,7 @@ var DefaultLimits = Limits{
 	Ready:         8 * time.Second,
 	Source:        10 * time.Second,
 	LinkDown:      time.Minute,
+	Quiet:         5 * time.Second,
 	LargeBytes:    32 << 20,
 }
 

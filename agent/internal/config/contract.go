@@ -91,6 +91,8 @@ const (
 	// FollowerUser is the user that this charm hands out to followers. It subscribes to YieldChannel to have writes held.
 	FollowerUser = "charmed-follower"
 	YieldChannel = "redis-k8s:yield"
+	// ProbeKey does not exist. The reply to its deletion shows whether a source accepts writes.
+	ProbeKey = "redis-k8s:probe"
 )
 
 const (
@@ -100,6 +102,9 @@ const (
 	StoppingChannel = "redis-k8s:stay"
 	// WithdrawalName is the client name under which a stopping replica holds the handover lock. A stopping primary ignores it.
 	WithdrawalName = "redis-k8s:withdrawal"
+
+	// HelloChannel is where Sentinels find each other.
+	HelloChannel = "__sentinel__:hello"
 
 	// NoticeKey is the key of every Pebble notice.
 	NoticeKey = "charmhub.io/redis-k8s/look-again"

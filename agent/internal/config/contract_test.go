@@ -49,6 +49,7 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"SOURCE_REPORT":        SourceReport,
 		"FOLLOWER_USER":        FollowerUser,
 		"YIELD_CHANNEL":        YieldChannel,
+		"PROBE_KEY":            ProbeKey,
 		"NOTICE_KEY":           NoticeKey,
 		"VALKEY_FORMAT":        FirstValkeyFormat,
 		"BACKUP_PORT":          BackupPort,

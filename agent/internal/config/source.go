@@ -2,9 +2,10 @@ package config
 
 // Source is another Redis, which this application follows or is asked to follow.
 type Source struct {
-	ID        string // changes with the fields from Address on
+	ID        string // changes with the fields from IsFormer on
 	Term      Term   // in which the application follows; 0: the source is only checked
-	Confirmed string // run ID of a source whose data may replace the application's, however few they are
+	Confirmed string // run ID of the source whose data may replace what the application had before Term
+	IsFormer  bool   // the application was promoted, so the source is only watched for writes
 
 	Address     string // host and port; empty: Sentinels name it
 	Sentinels   []string

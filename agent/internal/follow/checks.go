@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 
 	"pod-agent/internal/config"
@@ -37,6 +35,7 @@ func checkFit(ctx context.Context, c *config.Cluster, source topology.Info) erro
 		return err
 	}
 	return topology.CheckFit(source, topology.Capacity{
+		Server:      topology.ReleaseOf(info.Server),
 		MemoryBytes: cmp.Or(info.MaxMemory, int(image.MemoryLimit())),
 		VolumeBytes: int(room),
 		Databases:   databases,
@@ -57,52 +56,49 @@ func checkIsOther(ctx context.Context, c *config.Cluster, source topology.Info) 
 }
 
 // errFormat marks data that this image does not read.
-var errFormat = errors.New("choose a newer image")
+var errFormat = errors.New("use the image")
 
 // checkReplication returns an error unless a Redis lets this application replicate, in a format that it reads. Only a copy shows
 // the format, and costs the source a fork. So a release that is not newer than this one is taken at its word.
-func checkReplication(ctx context.Context, c *config.Cluster, sender remote) error {
-	upstream, end, err := sender.greet(ctx, c)
+func checkReplication(ctx context.Context, c *config.Cluster, source remote, sender string) error {
+	upstream, end, err := greet(ctx, c, sender)
 	if err != nil {
 		return err
 	}
 	defer end()
-	if own, err := rdb.Server(c.Server).Version(); err == nil && isNotNewer(sender.info.Server, own) {
+	if own, err := rdb.Server(c.Server).Version(); err == nil && topology.ReleaseOf(own).Covers(topology.ReleaseOf(source.info.Server)) {
 		return explainSync(upstream.CheckRight())
 	}
 	origin, err := upstream.Sample()
 	if err != nil {
 		return explainSync(err)
 	}
-	return checkFormat(c, origin)
+	return checkFormat(c, origin, source.info)
 }
 
-func checkFormat(c *config.Cluster, origin rdb.Origin) error {
+func checkFormat(c *config.Cluster, origin rdb.Origin, source topology.Info) error {
 	if err := rdb.Server(c.Server).CheckReads(origin); err != nil {
-		return fmt.Errorf("%w: %w", err, errFormat)
+		return fmt.Errorf("%w: %w %s or a later one", err, errFormat, topology.ReleaseOf(source.Server).Image(false))
 	}
 	return nil
 }
 
-// isNotNewer compares two texts such as "Redis 7.0.15". It is false for different servers.
-func isNotNewer(theirs, own string) bool {
-	parse := func(text string) (server string, release []int) {
-		server, version, _ := strings.Cut(text, " ")
-		for part := range strings.SplitSeq(version, ".") {
-			number, _ := strconv.Atoi(part) // What is no number counts as 0.
-			release = append(release, number)
-		}
-		// A patch keeps the format.
-		return server, release[:min(2, len(release))]
+// warningAbout returns what may go wrong later with a source that can be replicated; empty: nothing is known.
+func warningAbout(source remote, own topology.Info) string {
+	var warnings []string
+	if theirs := topology.ReleaseOf(source.info.Server); !topology.ReleaseOf(own.Server).Covers(theirs) {
+		warnings = append(warnings, fmt.Sprintf("it runs %s, whose newer commands would fail on %s: use the image %s",
+			source.info.Server, own.Server, theirs.Image(false)))
 	}
-	theirServer, theirRelease := parse(theirs)
-	ownServer, ownRelease := parse(own)
-	return theirServer == ownServer && slices.Compare(theirRelease, ownRelease) <= 0
+	if source.info.RunsThisCharm && !source.source.IsThisCharm() {
+		warnings = append(warnings, "a promotion cannot fence it: "+useFollowerCredentials)
+	}
+	return strings.Join(warnings, "; ")
 }
 
 // greet opens a connection as a replica. end closes it, and so does the end of ctx.
-func (r remote) greet(ctx context.Context, c *config.Cluster) (upstream *replication.Upstream, end func(), err error) {
-	connection, err := dial(ctx, r.source, r.address)
+func greet(ctx context.Context, c *config.Cluster, address string) (upstream *replication.Upstream, end func(), err error) {
+	connection, err := dial(ctx, c.Source, address)
 	if err != nil {
 		return nil, nil, explain(err)
 	}
@@ -111,7 +107,7 @@ func (r remote) greet(ctx context.Context, c *config.Cluster) (upstream *replica
 		stop()
 		files.Release(connection)
 	}
-	upstream, err = replication.Greet(connection, r.source.User, r.source.Password, rdb.Server(c.Server).ValkeyVersion())
+	upstream, err = replication.Greet(connection, c.Source.User, c.Source.Password, rdb.Server(c.Server).ValkeyVersion())
 	if err != nil {
 		end()
 		return nil, nil, explainSync(err)

@@ -3,17 +3,10 @@ package follow
 import (
 	"testing"
 	"time"
-)
 
-func TestIsNotNewer(t *testing.T) {
-	for theirs, wanted := range map[string]bool{
-		"Redis 6.2.14": true, "Redis 7.2.99": true, "Redis 7.4.0": false, "Redis 10.0.0": false, "Valkey 7.2.0": false, "": false,
-	} {
-		if isNotNewer(theirs, "Redis 7.2.4") != wanted {
-			t.Errorf("%q: not %t", theirs, wanted)
-		}
-	}
-}
+	"pod-agent/internal/config"
+	"pod-agent/internal/topology"
+)
 
 func TestTheLagIsTheAgeOfTheLastSampleThatWasReached(t *testing.T) {
 	var meter lagMeter
@@ -29,5 +22,21 @@ func TestAProblemLosesTheArgumentsOfARefusedCommand(t *testing.T) {
 	problem := "it refuses (ERR unknown command 'AUTH', with args beginning with: 'user' 'secret' ): see"
 	if got := quotedArguments.ReplaceAllString(problem, ""); got != "it refuses (ERR unknown command 'AUTH' ): see" {
 		t.Error(got)
+	}
+}
+
+func TestAStandbyReadsAGuardedPrimaryOfThisCharmOnlyIfThatIsASingleUnit(t *testing.T) {
+	const guard, replica = "min_slaves_good_slaves:0\n", "connected_slaves:1\nslave0:ip=b,port=6379,state=online\n"
+	const standby = "connected_slaves:1\nslave0:ip=b,port=70044,state=online\n"
+	source, wasAlone := &config.Source{User: config.FollowerUser}, false
+	for step, each := range []struct {
+		info   string
+		counts bool
+	}{{guard, true}, {"", false}, {guard + standby, false}, {guard, false}, {guard + replica, true}, {guard, true}} {
+		primary := topology.ParseInfo("role:master\n" + each.info)
+		if wouldCountStandby(source, primary, wasAlone) != each.counts {
+			t.Errorf("step %d: not %t", step, each.counts)
+		}
+		wasAlone = isAlone(primary, wasAlone)
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
+	"pod-agent/internal/files"
 	"pod-agent/internal/node"
 	"pod-agent/internal/poll"
 	"pod-agent/internal/topology"
@@ -25,6 +27,7 @@ type Promotion struct {
 	Term    config.Term `json:"term"`
 	Hold    Hold        `json:"hold"`
 	Skipped string      `json:"skipped"` // why a forced promotion may have lost writes; empty: it has the last byte
+	Checked int64       `json:"checked"` // until then the source took no other write, in seconds since 1970; 0 with Skipped
 	Serves  bool        `json:"serves"`  // false: the primary does not accept writes yet
 }
 
@@ -41,96 +44,192 @@ func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, 
 		return Promotion{}, err
 	}
 	result := Promotion{Term: term, Hold: NotHeld}
+	slog.Info("promotion: started", "primary", host, "term", term, "forced", isForced)
 	if term.HoldsWrites() {
 		err = errors.New("the application follows no source")
 		if c.FollowsIn(term) {
-			result.Hold, err = takeOver(ctx, c, primary, isForced)
+			err = takeOver(ctx, c, primary, isForced, &result)
 		}
 		if err != nil && !isForced {
 			return Promotion{}, err
 		} else if err != nil {
-			result.Skipped = err.Error()
+			result.Skipped = withoutArguments(err)
+			slog.Warn("promotion: it is forced, and may lose writes", "cause", result.Skipped)
 		}
 		result.Term++
 		if err := primary.RaiseTerm(ctx, result.Term); err != nil {
 			return Promotion{}, fmt.Errorf("the outcome is open, and the status will show it: %w", err)
 		}
+		slog.Info("promotion: the primary has the new term", "term", result.Term)
 	}
 	result.Serves = poll.Until(serveLimit, poll.Fast, func() bool { return acceptsWrites(ctx, primary) })
+	slog.Info("promotion: finished", "accepts_writes", result.Serves)
 	return result, nil
 }
 
-// takeOver holds the writes of the source, and waits until this application has them all.
-func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForced bool) (Hold, error) {
-	source, err := findSource(ctx, c.Source)
+// takeOver fences the primary of the source, waits until this application has all its writes, and verifies the fence. All requests
+// to that server use one connection. It sets Hold and Checked of the result.
+func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForced bool, result *Promotion) error {
+	source, err := findPrimary(ctx, c.Source)
 	if err != nil {
-		return NotHeld, fmt.Errorf("the source cannot be asked: %w", err)
-	} else if !source.info.IsPrimary() {
-		return NotHeld, errors.New("the source is a replica, which cannot hold writes: name its primary in the secret")
+		return err
 	}
+	defer files.Release(source)
+	slog.Info("promotion: found the primary of the source",
+		"address", source.address, "server", source.info.Server, "run_id", source.info.RunID, "offset", source.info.Offset)
 	// A forced promotion takes place anyway, so the source had better stop.
 	if !isForced {
-		if err := poll.Retry(readyLimit, poll.Short, func() error { return checkReady(ctx, c, primary, source.info) }); err != nil {
-			return NotHeld, err
+		if err := retryWhilePassing(readyLimit, poll.Short, func() error { return checkReady(ctx, c, primary, source) }); err != nil {
+			return err
 		}
+		slog.Info("promotion: the application is in sync")
 	}
-	hold, undo, err := holdWrites(ctx, source)
+	raised, err := raiseFence(ctx, c, source)
 	if err != nil {
-		return NotHeld, failure.Join(fmt.Errorf("the source does not hold its writes: %w", err), undo())
+		return failure.Join(fmt.Errorf("the source cannot be fenced: %w", err), lift(raised))
 	}
-	if err = waitForLastByte(ctx, c, primary, source); err != nil && !isForced {
-		err = failure.Join(err, undo())
+	slog.Info("promotion: fenced the source", "fence", raised.hold)
+	lastByteErr := waitForLastByte(ctx, c, primary, source)
+	checked := time.Now()
+	if err := verify(ctx, source, raised); err != nil {
+		if isForced {
+			return failure.Join(lastByteErr, err)
+		}
+		return failure.Join(lastByteErr, err, lift(raised))
 	}
-	return hold, err
+	slog.Info("promotion: verified the fence")
+	result.Hold = raised.hold
+	if lastByteErr == nil {
+		result.Checked = checked.Unix()
+	} else if !isForced {
+		return failure.Join(lastByteErr, lift(raised))
+	}
+	return lastByteErr
+}
+
+func lift(raised fence) error {
+	err := raised.lift()
+	if err == nil {
+		slog.Info("promotion: the source is as it was before")
+	}
+	return err
+}
+
+// retryWhilePassing is poll.Retry that gives up at once for an error that needs the operator.
+func retryWhilePassing(limit, pause time.Duration, attempt func() error) (err error) {
+	poll.Until(limit, pause, func() bool {
+		err = attempt()
+		return !isPassing(err) && !errors.As(err, new(*node.RequestError))
+	})
+	return err
+}
+
+// findPrimary returns the server that takes the writes of a source.
+func findPrimary(ctx context.Context, source *config.Source) (remote, error) {
+	// findSource takes an address for that of a replica after a few tries, which chance may explain.
+	for range mostTries / triesOfOneServer {
+		found, err := findSource(ctx, source)
+		if err != nil {
+			return remote{}, fmt.Errorf("the source cannot be asked: %w", err)
+		} else if found.info.IsPrimary() {
+			return found, nil
+		}
+		files.Release(found)
+	}
+	return remote{}, errors.New("the address of the source reaches only replicas: name its primary or its Sentinels in the secret")
 }
 
 // checkReady returns an error unless writes would stand still only for a moment.
-func checkReady(ctx context.Context, c *config.Cluster, primary node.Redis, source topology.Info) error {
+func checkReady(ctx context.Context, c *config.Cluster, primary node.Redis, source remote) error {
 	info, err := primary.Info(ctx, node.DefaultSections)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case linkOf(info) != LinkUp:
-		return fmt.Errorf("the link to the source is %s", linkOf(info))
-	case !info.IsPersisted(c):
-		return errors.New("the primary is still writing its append-only file")
-	case len(info.OnlineUnits(c)) < c.MinReplicas:
-		return errors.New("too few replicas are in sync")
 	}
-	return checkHas(info, source)
+	// Each request also keeps the connection from being closed as idle.
+	now, err := source.askAgain(ctx)
+	if err != nil {
+		return fmt.Errorf("the source cannot be asked: %s", err)
+	}
+	switch {
+	case info.FailedCommands > 0:
+		return errFailedCommand
+	case linkOf(info) != LinkUp:
+		return passing("the link to the source is %s", linkOf(info))
+	case !info.IsPersisted(c):
+		return passing("the primary is still writing its append-only file")
+	case len(info.OnlineUnits(c)) < c.MinReplicas:
+		return passing("too few replicas are in sync")
+	}
+	// A replica ignores maxmemory, and a primary would evict keys or refuse writes.
+	if err := topology.CheckMemory(info, info.MaxMemory); err != nil {
+		return fmt.Errorf("the source has grown: %w", err)
+	}
+	// The offset from the start is one that the application can reach while the source takes writes.
+	return checkHas(info, topology.Position{History: now.Stream.History, Offset: source.info.Stream.Offset})
 }
 
-func waitForLastByte(ctx context.Context, c *config.Cluster, primary node.Redis, held remote) error {
-	// By the secret again: a source that has failed over meanwhile takes writes elsewhere.
-	last, err := findSource(ctx, c.Source)
+var errFailedCommand = errors.New("a replicated command has failed, so the data differs from that of the source; see the status")
+
+func waitForLastByte(ctx context.Context, c *config.Cluster, primary node.Redis, fenced remote) error {
+	info, err := fenced.askAgain(ctx)
 	if err != nil {
 		return fmt.Errorf("the source cannot be asked: %w", err)
-	} else if last.info.RunID != held.info.RunID || !last.info.IsPrimary() {
-		return errors.New("the source has another primary by now")
 	}
-	return poll.Retry(lastByteLimit, poll.Fast, func() error {
-		info, err := primary.Info(ctx, node.Replication)
+	last := topology.Position{History: info.Stream.History, Offset: info.Stream.Offset}
+	err = retryWhilePassing(lastByteLimit, poll.Fast, func() error {
+		info, err := primary.Info(ctx, node.DefaultSections)
 		if err != nil {
+			return err
+		} else if info.FailedCommands > 0 {
+			return errFailedCommand
+		} else if err := checkHas(info, last); err != nil {
 			return err
 		}
 		// As many units must have the last write as any write needs.
 		have := poll.Filter(info.OnlineUnits(c), func(host string) bool {
 			replica, err := node.RedisAt(c, host).Info(ctx, node.Replication)
-			return err == nil && checkHas(replica, last.info) == nil
+			return err == nil && checkHas(replica, last) == nil
 		})
-		if err := checkHas(info, last.info); err != nil || len(have) >= c.MinReplicas {
-			return err
+		if len(have) < c.MinReplicas {
+			return passing("too few replicas have the last write")
 		}
-		return errors.New("too few replicas have the last write")
+		return nil
 	})
+	if err == nil {
+		slog.Info("promotion: applied the last byte without an error", "replication_id", last.History, "offset", last.Offset)
+	}
+	return err
 }
 
-// checkHas returns an error unless a Redis has all that a source had.
-func checkHas(own, source topology.Info) error {
-	if own.Stream.History != source.Stream.History {
-		return errors.New("the application has no current copy of the source")
-	} else if own.Offset < source.Offset {
-		return fmt.Errorf("the application is %d bytes behind the source", source.Offset-own.Offset)
+// checkHas returns an error unless a Redis has the stream of a source up to a position.
+func checkHas(own topology.Info, source topology.Position) error {
+	if own.Stream.History != source.History {
+		return passing("the application has no current copy of the source")
+	} else if own.Stream.Offset < source.Offset {
+		return passing("the application is %d bytes behind the source", source.Offset-own.Stream.Offset)
+	}
+	return nil
+}
+
+// verify returns an error unless the fence has held, and the source takes its writes nowhere else.
+func verify(ctx context.Context, fenced remote, raised fence) error {
+	if err := raised.verify(); err != nil {
+		return fmt.Errorf("the source cannot be fenced: %w", err)
+	}
+	if len(fenced.source.Sentinels) > 0 {
+		if _, isFailingOver, err := askSentinels(ctx, fenced.source); err != nil {
+			return fmt.Errorf("the source cannot be asked: %w", err)
+		} else if isFailingOver {
+			return errors.New("the Sentinels of the source are failing over")
+		}
+	}
+	now, err := findPrimary(ctx, fenced.source)
+	if err != nil {
+		return err
+	}
+	defer files.Release(now)
+	if now.info.RunID != fenced.info.RunID {
+		return errors.New("the source has another primary by now")
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"pod-agent/internal/poll"
 	"pod-agent/internal/rdb"
 	"pod-agent/internal/replication"
+	"pod-agent/internal/topology"
 )
 
 // Each full copy costs the source a fork. After one that Redis has not loaded, the pause doubles from the first to the last.
@@ -24,22 +25,24 @@ const firstPause, lastPause = 2 * time.Second, 5 * time.Minute
 
 // link is the connection by which the relay reads from the source.
 type link struct {
-	sender remote
-	end    context.CancelFunc
+	sourceID string
+	sender   topology.Info
+	end      context.CancelFunc
 }
 
 // isOutdated returns whether a link must end, given what findSource has just returned for the source that is wanted.
-func (l *link) isOutdated(wanted *config.Source, source remote, err error) bool {
+func (l *link) isOutdated(wanted *config.Source, source topology.Info, err error, wasAlone bool) bool {
 	switch {
-	case wanted.ID != l.sender.source.ID:
+	case wanted.ID != l.sourceID:
 		return true
 	case err != nil:
 		// A connection to a host that is gone would stay open until Redis gives up. A replica may still have data to send.
-		return errors.Is(err, errSilent) && l.sender.info.IsPrimary()
-	case l.sender.info.IsPrimary():
-		return source.info.RunID != l.sender.info.RunID || source.wouldCountFollower()
+		return errors.Is(err, errSilent) && l.sender.IsPrimary()
+	case source.RunID == l.sender.RunID:
+		// A primary gets a new replication ID with its first replica.
+		return wouldCountStandby(wanted, source, wasAlone)
 	}
-	return source.info.Stream.History != l.sender.info.Stream.History
+	return source.Stream.History != l.sender.Stream.History
 }
 
 func (f *Follower) dropLinkIf(isOutdated func(*link) bool) {
@@ -131,34 +134,50 @@ func (f *Follower) open(ctx context.Context, c *config.Cluster, end context.Canc
 	if err != nil {
 		return nil, err
 	}
-	sender, err := chooseSender(ctx, source)
+	defer files.Release(source)
+	wasAlone := f.lastReport().IsAlone
+	address, err := chooseSender(ctx, source, wasAlone)
 	if err != nil {
 		return nil, err
 	}
-	upstream, _, err := sender.greet(ctx, c) // The end of ctx closes it.
+	upstream, _, err := greet(ctx, c, address) // The end of ctx closes it.
 	if err != nil {
 		return nil, err
 	}
-	// A source that restarts from here on closes the connection. So one that is the same now is the one that sends.
-	if again, err := askRemote(ctx, c.Source, source.address); err != nil {
-		return nil, err
-	} else if again.info.RunID != source.info.RunID {
-		return nil, passing("it has changed just now")
+	// A server that restarts from here on closes the connection. So the one that answers now is the one that sends.
+	sender, err := upstream.Info()
+	if err != nil {
+		return nil, passing("%w: %w", errSilent, failure.RootCause(err))
 	}
-	own, err := node.LocalRedis(c).Info(ctx, node.DefaultSections)
+	if err := checkSends(source, sender, wasAlone); err != nil {
+		return nil, err
+	}
+	own, _, err := ownPrimary(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	if err := admit(ctx, c, source.info, own, f.lastReport().Known); err != nil {
+	databases, err := node.LocalRedis(c).Setting(ctx, "databases")
+	if err != nil {
+		return nil, err
+	}
+	if own.FailedCommands > 0 {
+		return nil, passing("a replicated command has failed")
+	} else if sender.Stream.History == own.Stream.History && sender.Offset < own.Offset {
+		// It would answer with a full sync of older data.
+		return nil, passing("its replica is behind this application")
+	}
+	if err := f.admit(ctx, c, source.info, own); err != nil {
 		return nil, err
 	}
 	f.lock.Lock()
 	defer f.lock.Unlock()
-	f.current, f.linkErr = &link{sender, end}, nil
+	f.current, f.linkErr = &link{c.Source.ID, sender, end}, nil
 	return &replication.Relay{
 		From:        upstream,
-		CheckCopy:   func(origin rdb.Origin) error { return checkFormat(c, origin) },
-		HidesOffset: c.Source.IsThisCharm() && sender.info.IsPrimary(),
+		CheckCopy:   func(origin rdb.Origin) error { return checkFormat(c, origin, sender) },
+		HidesOffset: c.Source.IsThisCharm() && sender.IsPrimary(),
+		Databases:   databases,
+		Tail:        &f.tail,
 	}, nil
 }
 

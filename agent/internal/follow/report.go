@@ -19,20 +19,34 @@ const (
 	LinkUp      Link = "up"
 )
 
-// Report tells the charm and the exporter how the source is. It is on the volume, because a new pod needs Known and InSync.
+// Report tells the charm and the exporter how the source is. It is on the volume, because a new pod needs Memory.
 type Report struct {
-	ID        string      `json:"id"`   // of the config.Source
-	Term      config.Term `json:"term"` // of the config.Source
-	Link      Link        `json:"link"`
-	Problem   string      `json:"problem"`   // why the source cannot be followed; empty: it can
-	MayPass   bool        `json:"mayPass"`   // that problem may end without the operator
-	IsEmptied bool        `json:"isEmptied"` // it is topology.ErrEmptied
-	RunID     string      `json:"runId"`     // of the source
+	ID         string      `json:"id"`   // of the config.Source
+	Term       config.Term `json:"term"` // of the config.Source
+	Link       Link        `json:"link"`
+	Problem    string      `json:"problem"`   // why the source cannot be followed; empty: it can
+	MayPass    bool        `json:"mayPass"`   // that problem may end without the operator
+	IsDiverged bool        `json:"isEmptied"` // it is topology.ErrDiverged
+	Warning    string      `json:"warning"`   // what may go wrong later
+	RunID      string      `json:"runId"`     // of the source
+	LagBytes   int         `json:"lagBytes"`
 
-	LagBytes int   `json:"lagBytes"`
-	InSync   int64 `json:"inSync"` // the primary has all writes until then, in seconds since 1970; 0: not known
+	// AcceptsWrites is for the former source of a promoted application.
+	AcceptsWrites bool `json:"acceptsWrites"`
+	// IsAlone says that the primary of the source has had no replica since it was last seen without a write guard.
+	IsAlone bool `json:"isAlone"`
 
-	Known topology.Lineage `json:"known"`
+	Memory
+}
+
+// Memory is what cannot be asked for after a restart of Redis. It is valid for one term.
+type Memory struct {
+	InSync int64 `json:"inSync"` // the primary has all writes until then, in seconds since 1970; 0: not known
+	// Failure is a replicated command that has failed since the last full sync, so that the data differs from that of the source.
+	Failure string `json:"failure"`
+	Known   struct {
+		History string `json:"history"` // of topology.Lineage
+	} `json:"known"`
 }
 
 // ReadReport returns the latest report; an empty one if there is none.

@@ -4,8 +4,6 @@ package follow
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -26,9 +23,6 @@ import (
 	"pod-agent/internal/topology"
 )
 
-// answerLimit is for each request to the source, which may be far away.
-const answerLimit = 3 * time.Second
-
 // errSilent marks the failure to reach a source.
 var errSilent = errors.New("it does not answer")
 
@@ -39,54 +33,134 @@ func (e passingError) Unwrap() error { return e.error }
 
 func passing(format string, values ...any) error { return passingError{fmt.Errorf(format, values...)} }
 
-// remote is one Redis of the source.
+func isPassing(err error) bool { return errors.As(err, new(passingError)) }
+
+// remote is a connection to one Redis of the source. Whoever gets one closes it.
 type remote struct {
 	source  *config.Source
 	address string
-	info    topology.Info
+	client  *redis.Client
+	info    topology.Info // as of the first request
 }
 
-// findSource returns the Redis that the secret or its Sentinels name.
+func (r remote) Close() error { return r.client.Close() }
+
+// An address may be that of a Service in front of all servers of the source. It is tried so often for a certain one, and is taken
+// for that of a single server when only that one has answered the first tries.
+const mostTries, triesOfOneServer = 40, 6
+
+// findSource returns the primary that the Sentinels of the secret name, or that its address reaches. If the address reaches no
+// primary, it returns a replica that is in sync.
 func findSource(ctx context.Context, source *config.Source) (remote, error) {
-	if source.Address != "" {
-		return askRemote(ctx, source, source.Address)
+	if source.Address == "" {
+		return findBySentinels(ctx, source)
 	}
-	address, err := askSentinels(ctx, source)
+	var replica remote
+	seen := map[string]bool{}
+	for try := 1; ; try++ {
+		found, err := askRemote(ctx, source, source.Address)
+		answers := err == nil
+		if answers {
+			seen[found.info.RunID] = true
+			if err = checkServes(source, found.info); err != nil {
+				files.Release(found)
+			} else {
+				if replica.client != nil {
+					files.Release(replica)
+				}
+				if found.info.IsPrimary() {
+					return found, nil
+				}
+				replica = found
+			}
+		}
+		if answers && try < mostTries && (try < triesOfOneServer || len(seen) > 1) {
+			continue
+		} else if replica.client != nil {
+			return replica, nil
+		}
+		return remote{}, err
+	}
+}
+
+func findBySentinels(ctx context.Context, source *config.Source) (remote, error) {
+	address, _, err := askSentinels(ctx, source)
 	if err != nil {
 		return remote{}, err
 	}
 	found, err := askRemote(ctx, source, address)
-	if err == nil && !found.info.IsPrimary() {
+	if err != nil {
+		return remote{}, err
+	}
+	if err = checkServes(source, found.info); err == nil && !found.info.IsPrimary() {
 		err = passing("its Sentinels name %s, which is a replica", address)
 	}
-	return found, err
-}
-
-func askRemote(ctx context.Context, source *config.Source, address string) (remote, error) {
-	found := remote{source: source, address: address}
-	client := found.connect()
-	defer files.Release(client)
-	text, err := client.Info(ctx).Result()
 	if err != nil {
-		return remote{}, explain(err)
-	}
-	found.info = topology.ParseInfo(text)
-	switch info := found.info; {
-	case info.Role == "":
-		return remote{}, errors.New("it is no Redis; a Sentinel belongs under the key sentinels")
-	case info.IsCluster:
-		return remote{}, errors.New("it is a node of Redis Cluster, which has only a part of the keys")
-	case info.Loading:
-		return remote{}, passing("it loads its data")
-	case info.ShutsDown && source.IsThisCharm():
-		// It would wait for a relay that acknowledges nothing, and a silent source ends the link.
-		return remote{}, passing("%w: it shuts down", errSilent)
-	case info.FollowsSource:
-		return remote{}, errors.New("it follows another Redis itself")
-	case info.Progress() != topology.HasData:
-		return remote{}, passing("it is a replica that is not in sync")
+		files.Release(found)
+		return remote{}, err
 	}
 	return found, nil
+}
+
+func askRemote(ctx context.Context, source *config.Source, address string) (found remote, err error) {
+	found = remote{source: source, address: address, client: connect(source, address, source.User, source.Password)}
+	if found.info, err = found.askAgain(ctx); err != nil {
+		files.Release(found)
+		return remote{}, err
+	}
+	return found, nil
+}
+
+// askAgain returns what the same server says now.
+func (r remote) askAgain(ctx context.Context) (topology.Info, error) {
+	text, err := r.client.Info(ctx).Result()
+	if err != nil {
+		return topology.Info{}, explain(err)
+	}
+	return topology.ParseInfo(text), nil
+}
+
+// undo sends the commands that lift a fence, to the server that has it and to no other.
+func (r remote) undo(ctx context.Context, commands ...node.Command) error {
+	for _, command := range commands {
+		err := r.client.Do(ctx, command...).Err()
+		for try := 0; err != nil && !node.IsReply(err) && try < mostTries; try++ {
+			again, askErr := askRemote(ctx, r.source, r.address)
+			if askErr != nil {
+				break
+			}
+			if again.info.RunID == r.info.RunID {
+				err = again.client.Do(ctx, command...).Err()
+			}
+			files.Release(again)
+		}
+		if err != nil {
+			return fmt.Errorf("the source may still be fenced; send its primary %s: %w", command, failure.RootCause(err))
+		}
+	}
+	return nil
+}
+
+var errIsStandby = errors.New("it follows another Redis itself")
+
+// checkServes returns an error unless a server can send the data of the source.
+func checkServes(source *config.Source, info topology.Info) error {
+	switch {
+	case info.Role == "":
+		return errors.New("it is not a Redis; a Sentinel belongs under the key sentinels")
+	case info.IsCluster:
+		return errors.New("it is a node of Redis Cluster, which has only a part of the keys")
+	case info.Loading:
+		return passing("it loads its data")
+	case info.ShutsDown && source.IsThisCharm():
+		// It would wait for a relay that acknowledges nothing, and a silent source ends the link.
+		return passing("%w: it shuts down", errSilent)
+	case info.FollowsSource:
+		return errIsStandby
+	case info.Progress() != topology.HasData:
+		return passing("it is a replica that is not in sync")
+	}
+	return nil
 }
 
 // explain says what a failed request means for the operator.
@@ -107,8 +181,8 @@ func explain(err error) error {
 	return passing("%w: %w", errSilent, failure.RootCause(err))
 }
 
-// askSentinels returns the primary that the Sentinel with the latest epoch names.
-func askSentinels(ctx context.Context, source *config.Source) (string, error) {
+// askSentinels returns the primary that the Sentinel with the latest epoch names, and whether any is about to replace its primary.
+func askSentinels(ctx context.Context, source *config.Source) (address string, isFailingOver bool, err error) {
 	type answer struct {
 		primary map[string]string
 		err     error
@@ -119,8 +193,10 @@ func askSentinels(ctx context.Context, source *config.Source) (string, error) {
 		reply, err := client.Do(ctx, "SENTINEL", "MASTER", source.PrimaryName).Result()
 		return answer{topology.ParsePairs(reply), err}
 	})
-	address, latest, refusal := "", -1, answers[0].err
+	latest, refusal := -1, answers[0].err
 	for _, each := range answers {
+		flags := strings.Split(each.primary["flags"], ",")
+		isFailingOver = isFailingOver || slices.Contains(flags, "o_down") || slices.Contains(flags, "failover_in_progress")
 		if epoch, err := strconv.Atoi(each.primary["config-epoch"]); err == nil && epoch > latest {
 			address, latest = net.JoinHostPort(each.primary["ip"], each.primary["port"]), epoch
 		} else if node.IsReply(each.err) {
@@ -128,16 +204,15 @@ func askSentinels(ctx context.Context, source *config.Source) (string, error) {
 		}
 	}
 	if address == "" {
-		return "", passing("none of its Sentinels names the primary %s: %w", source.PrimaryName, failure.RootCause(refusal))
+		return "", false, passing("none of its Sentinels names the primary %s: %w", source.PrimaryName, failure.RootCause(refusal))
 	}
-	return address, nil
+	return address, isFailingOver, nil
 }
 
-// chooseSender returns the Redis from which to read the data of a source. A primary counts every replica for its write guard, so
-// that of this charm sends them only if it has no guard.
-func chooseSender(ctx context.Context, primary remote) (remote, error) {
-	if !primary.wouldCountFollower() {
-		return primary, nil
+// chooseSender returns the address from which to read the data of a source. wasAlone is Report.IsAlone.
+func chooseSender(ctx context.Context, primary remote, wasAlone bool) (string, error) {
+	if !wouldCountStandby(primary.source, primary.info, wasAlone) {
+		return primary.address, nil
 	}
 	addresses := slices.Clone(primary.source.Replicas)
 	for _, each := range primary.info.Replicas {
@@ -148,83 +223,34 @@ func chooseSender(ctx context.Context, primary remote) (remote, error) {
 	for _, address := range addresses {
 		// One that does not answer is like one that is not in sync: the next may do.
 		replica, err := askRemote(ctx, primary.source, address)
-		if err == nil && replica.info.IsReplica() && replica.info.Stream.History == primary.info.Stream.History {
-			return replica, nil
-		}
-	}
-	return remote{}, passing("no replica of it is reached and in sync; from another cluster the secret needs the key replicas")
-}
-
-func (r remote) wouldCountFollower() bool {
-	return r.source.IsThisCharm() && r.info.IsPrimary() && r.info.HasGuard
-}
-
-func (r remote) connect() *redis.Client {
-	return connect(r.source, r.address, r.source.User, r.source.Password)
-}
-
-func connect(source *config.Source, address, user, password string) *redis.Client {
-	return redis.NewClient(&redis.Options{
-		Addr:     address,
-		Dialer:   func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, source, address) },
-		Username: user,
-		Password: password,
-		Protocol: 2,
-		PoolSize: 1,
-		// No retries: the caller decides how to handle a missing reply.
-		MaxRetries:      -1,
-		DialerRetries:   1,
-		DialTimeout:     answerLimit,
-		ReadTimeout:     answerLimit,
-		WriteTimeout:    answerLimit,
-		DisableIdentity: true,
-	})
-}
-
-// handshakeError is a failure of TLS. It does not wrap its cause, because go-redis would pass on only that.
-type handshakeError struct{ cause error }
-
-func (e handshakeError) Error() string {
-	return fmt.Sprintf("TLS fails; see the keys tls and tls-ca: %v", failure.RootCause(e.cause))
-}
-
-func dial(ctx context.Context, source *config.Source, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
-	defer cancel()
-	connection, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-	if err != nil || !source.TLS {
-		return connection, err
-	}
-	settings, err := tlsSettings(source, address)
-	if err == nil {
-		secure := tls.Client(connection, settings)
-		if err = secure.HandshakeContext(ctx); err == nil {
-			return secure, nil
-		}
-	}
-	files.Release(connection)
-	return nil, handshakeError{err}
-}
-
-// tlsSettings trusts the authorities of the secret for any host, as Redis does. Those of the system must name the host.
-func tlsSettings(source *config.Source, address string) (*tls.Config, error) {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return nil, err
-	}
-	settings := &tls.Config{ServerName: strings.TrimSuffix(host, ".")}
-	if source.Cert != "" {
-		certificate, err := tls.X509KeyPair([]byte(source.Cert), []byte(source.Key))
 		if err != nil {
-			return nil, err
+			continue
 		}
-		settings.Certificates = []tls.Certificate{certificate}
+		files.Release(replica)
+		if replica.info.IsReplica() && checkSends(primary, replica.info, wasAlone) == nil {
+			return address, nil
+		}
 	}
-	if source.Authorities != "" {
-		roots := x509.NewCertPool()
-		roots.AppendCertsFromPEM([]byte(source.Authorities))
-		settings.InsecureSkipVerify = true
-		settings.VerifyConnection = func(state tls.ConnectionState) error { return node.VerifyChain(state, roots) }
+	return "", passing("no replica of it is reached and in sync; from another cluster the secret needs the key replicas")
+}
+
+// checkSends returns an error unless a server may send the data of the source that was found.
+func checkSends(found remote, sender topology.Info, wasAlone bool) error {
+	if err := checkServes(found.source, sender); err != nil {
+		return err
+	} else if sender.Stream.History != found.info.Stream.History || wouldCountStandby(found.source, sender, wasAlone) {
+		return passing("it has changed just now")
 	}
-	return settings, nil
+	return nil
+}
+
+// wouldCountStandby returns whether a server of this charm could accept writes only because a standby replicates from it: a
+// primary counts every replica for its write guard. A single unit has a guard only to be read-only, and no replica satisfies that.
+func wouldCountStandby(source *config.Source, server topology.Info, wasAlone bool) bool {
+	return source.IsThisCharm() && server.IsPrimary() && server.HasGuard && !isAlone(server, wasAlone)
+}
+
+// isAlone returns whether a primary has had no replica since it was last seen without a write guard.
+func isAlone(primary topology.Info, wasAlone bool) bool {
+	return !primary.HasReplicas() && (wasAlone || !primary.HasGuard)
 }

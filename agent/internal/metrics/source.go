@@ -15,6 +15,8 @@ var (
 	writesHeld = prometheus.NewDesc("redis_writes_held", "1 if the application follows a source or holds its writes.", nil, nil)
 	linkUp     = prometheus.NewDesc("redis_source_link_up", "1 if the primary is in sync with the source.", nil, nil)
 	lagBytes   = prometheus.NewDesc("redis_source_lag_bytes", "Bytes that the source has sent and the primary lacks.", nil, nil)
+	diverged   = prometheus.NewDesc("redis_source_diverged", "1 if a replicated command has failed, or the source may lack writes.", nil, nil)
+	splitBrain = prometheus.NewDesc("redis_source_accepts_writes", "1 if the source accepts writes after a promotion.", nil, nil)
 	lagSeconds = prometheus.NewDesc("redis_source_lag_seconds", "Since the primary last had all writes of the source.", nil, nil)
 )
 
@@ -25,7 +27,7 @@ type sourceCollector struct {
 }
 
 func (s *sourceCollector) Describe(descriptions chan<- *prometheus.Desc) {
-	for _, each := range []*prometheus.Desc{writesHeld, linkUp, lagBytes, lagSeconds} {
+	for _, each := range []*prometheus.Desc{writesHeld, linkUp, lagBytes, lagSeconds, diverged, splitBrain} {
 		descriptions <- each
 	}
 }
@@ -39,14 +41,20 @@ func (s *sourceCollector) Collect(metrics chan<- prometheus.Metric) {
 	s.failures.Note(err, "metrics: the term cannot be read")
 	term := max(stored, c.Term)
 	gauge(writesHeld, oneIf(term.HoldsWrites()))
-	if !c.FollowsIn(term) {
+	isPromoted := c.Source != nil && c.Source.IsFormer && !term.HoldsWrites()
+	if !c.FollowsIn(term) && !isPromoted {
 		return
 	}
 	report, err := follow.ReadReport()
 	s.failures.Note(err, "metrics: the report on the source cannot be read")
+	if isPromoted {
+		gauge(splitBrain, oneIf(report.AcceptsWrites))
+		return
+	}
 	if report.Term != term {
 		report = follow.Report{}
 	}
+	gauge(diverged, oneIf(report.IsDiverged || report.Failure != ""))
 	gauge(linkUp, oneIf(report.Link == follow.LinkUp))
 	if report.Link == follow.LinkUp {
 		gauge(lagBytes, float64(report.LagBytes))

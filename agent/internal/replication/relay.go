@@ -16,10 +16,8 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
 	"pod-agent/internal/rdb"
+	"pod-agent/internal/topology"
 )
-
-// Sentinels find each other by messages on this channel, which are replicated. The other name is as long, so offsets stay valid.
-const helloChannel, renamedChannel = "__sentinel__:hello", "__upstream__:hello"
 
 const (
 	// Redis ends a silent link itself, sooner than this.
@@ -27,6 +25,7 @@ const (
 	bufferBytes  = 64 << 10
 	// The commands of a replica are short.
 	mostWords, mostWordBytes = 16, 1024
+	mostInfoBytes            = 1 << 20
 )
 
 // Upstream is a connection to another Redis, on which this side is a replica.
@@ -49,6 +48,23 @@ func Greet(connection net.Conn, user, password, valkeyVersion string) (*Upstream
 
 // IsRefusal returns whether err is an error reply, as opposed to a connection failure.
 func IsRefusal(err error) bool { return errors.As(err, new(errorReply)) }
+
+// Info asks the Redis at the other end. Behind a load balancer, another connection may reach another one.
+func (u *Upstream) Info() (topology.Info, error) {
+	header, err := u.link.ask("INFO")
+	if err != nil {
+		return topology.Info{}, err
+	}
+	length, err := parseHeader([]byte(header), '$')
+	if err != nil || length > mostInfoBytes {
+		return topology.Info{}, errProtocol
+	}
+	text := make([]byte, length+len("\r\n"))
+	if _, err := io.ReadFull(u.link.replies, text); err != nil {
+		return topology.Info{}, fmt.Errorf("INFO: %w", err)
+	}
+	return topology.ParseInfo(string(text)), nil
+}
 
 // CheckRight returns an error unless PSYNC is allowed. Its offset is no number, so Redis 7 and later make no copy.
 func (u *Upstream) CheckRight() error {
@@ -136,6 +152,10 @@ type Relay struct {
 	CheckCopy func(rdb.Origin) error
 	// HidesOffset acknowledges only offset 0, so that WAIT never counts this replica.
 	HidesOffset bool
+	// Databases is how many the local Redis has.
+	Databases int
+	// Tail follows the end of the stream, from one link to the next.
+	Tail *Tail
 
 	isFullCopy      bool
 	hasAcknowledged atomic.Bool
@@ -161,7 +181,21 @@ func (r *Relay) Run() error {
 			return fmt.Errorf("the full copy has failed: %w", err)
 		}
 	}
-	return passCommands(replica, r.From.link.replies)
+	r.Tail.begin(startOf(r.To.psync, answer))
+	return passCommands(replica, r.From.link.replies, r.Databases, r.Tail)
+}
+
+// startOf returns where the stream starts, given PSYNC and its answer. The history is empty if they do not tell.
+func startOf(psync []string, answer string) topology.Position {
+	var start topology.Position
+	if _, err := fmt.Sscanf(answer, "+FULLRESYNC %s %d", &start.History, &start.Offset); err == nil {
+		return start
+	}
+	if _, err := fmt.Sscanf(strings.Join(psync[1:], " ")+answer, "%s %d+CONTINUE %s", new(string), &start.Offset, &start.History); err != nil {
+		return topology.Position{}
+	}
+	start.Offset-- // PSYNC names the first byte that is wanted.
+	return start
 }
 
 // HasWastedCopy returns whether the other Redis has made a full copy that the local one has not loaded.
@@ -208,78 +242,6 @@ func (r *Relay) passAcknowledgements() {
 			return
 		}
 	}
-}
-
-// passCommands copies a replication stream byte for byte, except for the name of the Sentinels' channel.
-func passCommands(to io.Writer, from io.Reader) error {
-	output := bufio.NewWriterSize(to, bufferBytes)
-	input := bufio.NewReaderSize(flushingReader{from, output}, bufferBytes)
-	for {
-		count, err := passHeader(output, input, '*')
-		if err != nil {
-			return err
-		}
-		for position, isPublish := 0, false; position < count; position++ {
-			length, err := passHeader(output, input, '$')
-			if err != nil {
-				return err
-			}
-			// A longer word is neither of the two.
-			word, err := input.Peek(min(length, len(helloChannel)+1))
-			if err != nil {
-				return err
-			}
-			if position == 0 {
-				isPublish = bytes.EqualFold(word, []byte("PUBLISH"))
-			} else if position == 1 && isPublish && string(word) == helloChannel {
-				copy(word, renamedChannel)
-			}
-			if err := passBytes(output, input, length+len("\r\n")); err != nil {
-				return err
-			}
-		}
-	}
-}
-
-// passHeader copies a line such as "*3", and returns its number; 0 for an empty line.
-func passHeader(output *bufio.Writer, input *bufio.Reader, kind byte) (int, error) {
-	line, err := input.ReadSlice('\n')
-	if err != nil {
-		return 0, err
-	}
-	number, err := parseHeader(line, kind)
-	if err == nil {
-		_, err = output.Write(line)
-	}
-	return number, err
-}
-
-func passBytes(output *bufio.Writer, input *bufio.Reader, count int) error {
-	for count > 0 {
-		part, err := input.Peek(min(count, max(input.Buffered(), 1)))
-		if err != nil {
-			return err
-		}
-		if _, err := output.Write(part); err != nil {
-			return err
-		}
-		count -= len(part)
-		_, _ = input.Discard(len(part)) // These bytes are in the buffer.
-	}
-	return nil
-}
-
-// flushingReader passes on what was read before it waits for more.
-type flushingReader struct {
-	from   io.Reader
-	output *bufio.Writer
-}
-
-func (f flushingReader) Read(block []byte) (int, error) {
-	if err := f.output.Flush(); err != nil {
-		return 0, err
-	}
-	return f.from.Read(block)
 }
 
 var errProtocol = errors.New("this is not the protocol of Redis")

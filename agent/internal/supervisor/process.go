@@ -24,9 +24,11 @@ type process struct {
 	last    lastLines
 }
 
-// launch starts the server in its own process group, so that Pebble's stop signal reaches only the agent.
-func launch(cluster *config.Cluster, conf string, options ...string) (*process, error) {
+// launch starts the server in its own process group, so that Pebble's stop signal reaches only the agent. readLog gets its
+// output too.
+func launch(cluster *config.Cluster, readLog func(output string), conf string, options ...string) (*process, error) {
 	child := &process{started: time.Now(), exited: make(chan struct{})}
+	child.last.read = readLog
 	child.command = exec.Command(cluster.Server, append([]string{conf}, options...)...)
 	child.command.Stdout = &child.last
 	child.command.Stderr = &child.last
@@ -102,6 +104,7 @@ func (p *process) lastLogLine() string {
 type lastLines struct {
 	lock sync.Mutex
 	text []byte
+	read func(output string) // may be nil
 }
 
 const keptBytes = 16 << 10
@@ -112,6 +115,9 @@ func (l *lastLines) Write(text []byte) (int, error) {
 	l.text = append(l.text, text...)
 	if len(l.text) > 2*keptBytes {
 		l.text = append([]byte{}, l.text[len(l.text)-keptBytes:]...)
+	}
+	if l.read != nil {
+		l.read(string(text))
 	}
 	return os.Stdout.Write(text)
 }

@@ -46,7 +46,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 		if !isReady {
 			return nil
 		}
-		redis, err := launch(s.cluster, config.RedisConf)
+		redis, err := launch(s.cluster, follower.ReadLog, config.RedisConf)
 		if err != nil {
 			return err
 		}

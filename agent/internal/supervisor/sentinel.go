@@ -35,7 +35,7 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	if err := files.WriteAtomic(config.SentinelServes, c.Sentinel.Text+"\n"); err != nil {
 		return fmt.Errorf("record the certificate of Sentinel: %w", err)
 	}
-	sentinel, err := launch(c, conf, append([]string{"--sentinel"}, sentinelOptions(c)...)...)
+	sentinel, err := launch(c, nil, conf, append([]string{"--sentinel"}, sentinelOptions(c)...)...)
 	if err != nil {
 		return err
 	}

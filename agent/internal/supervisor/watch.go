@@ -51,8 +51,9 @@ type watch struct {
 	follower      *follow.Follower
 	term          config.Term // the latest that is known
 	storedTerm    config.Term
-	hadKeys       bool      // when Redis last had the data
-	linkDownSince time.Time // since when the primary waits for its source
+	joinedTerm    config.Term // in which this primary last began to replicate from the source
+	hadKeys       bool        // when Redis last had the data
+	linkDownSince time.Time   // since when the primary waits for its source
 }
 
 const (
@@ -136,6 +137,7 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 		w.leaveOutsider(ctx, info)
 	case info.IsReplica():
 		w.hasLoaded.Store(true)
+		w.joinedTerm = 0
 		if w.term.HoldsWrites() {
 			w.turnToPrimary(ctx, info)
 		}

@@ -37,6 +37,16 @@ func (w *watch) syncTerm(ctx context.Context, info topology.Info) error {
 		theirs, _ := node.RedisAt(w.cluster, info.PrimaryHost).Term(ctx) // Without a reply this replica is not in sync either.
 		term = max(term, theirs)
 	}
+	if term != told && term.HoldsWrites() {
+		// The link and the failed commands of an earlier term must not pass for those of this one.
+		if info.FollowsSource {
+			w.leaveSource(ctx, info, "a new term has begun")
+			return nil // The next step finds the role master, and enters the new term.
+		}
+		if err := w.forgetFailedCommands(ctx, info); err != nil {
+			return err
+		}
+	}
 	return w.enterTerm(ctx, term, told)
 }
 
@@ -71,6 +81,11 @@ func (w *watch) stepHeld(ctx context.Context, info topology.Info) (pause time.Du
 	}
 	if info.FollowsSource && !c.FollowsIn(w.term) {
 		w.leaveSource(ctx, info, "the application only holds its writes")
+	} else if info.FollowsSource && info.FailedCommands > 0 {
+		// That also changes its replication ID, so only a full sync can follow.
+		w.leaveSource(ctx, info, "a replicated command has failed")
+	} else if info.Progress() == topology.Waits && w.follower.HasDiverged(c.Source) {
+		w.leaveSource(ctx, info, "it may lack writes that this application has")
 	} else if info.Progress() != topology.Waits {
 		w.linkDownSince = time.Time{}
 	} else if w.linkDownSince.IsZero() {
@@ -84,7 +99,7 @@ func (w *watch) stepHeld(ctx context.Context, info topology.Info) (pause time.Du
 		w.followSuccessor(ctx)
 		// Sentinel must see the role master before it ends a failover.
 		if !info.FollowsSource && c.FollowsIn(w.term) && w.follower.Admits(c.Source) && w.isAccepted(ctx) {
-			w.joinSource(ctx)
+			w.joinSource(ctx, info)
 		}
 	}
 	w.failures.Note(w.yieldIfAsked(ctx), "term: a follower cannot be told that writes are held")
@@ -100,11 +115,28 @@ func (w *watch) waitForTerm(ctx context.Context) {
 	})
 }
 
-func (w *watch) joinSource(ctx context.Context) {
-	err := w.own().Do(ctx, node.Command{"REPLICAOF", w.cluster.Local, config.RelayPort})
+// joinSource points the primary at the relay. After a failed command that takes a new term or another process, since the same
+// command would probably come again.
+func (w *watch) joinSource(ctx context.Context, info topology.Info) {
+	if info.FailedCommands > 0 && w.joinedTerm == w.term {
+		return
+	}
+	err := w.forgetFailedCommands(ctx, info)
+	if err == nil {
+		err = w.own().Do(ctx, node.Command{"REPLICAOF", w.cluster.Local, config.RelayPort})
+	}
 	if w.succeeded(err, "source: this primary cannot follow it") {
+		w.joinedTerm = w.term
 		slog.Info("source: this primary follows it", "term", w.term)
 	}
+}
+
+// forgetFailedCommands resets their counter, before a full sync replaces the data on which they failed.
+func (w *watch) forgetFailedCommands(ctx context.Context, info topology.Info) error {
+	if info.FailedCommands == 0 {
+		return nil
+	}
+	return w.own().Do(ctx, node.Command{"CONFIG", "RESETSTAT"})
 }
 
 // leaveSource gives the primary the role master. Its write guard stays.

@@ -43,6 +43,8 @@ type Info struct {
 	RunID  string
 	Server string // such as "Redis 7.0.15"
 	Uptime time.Duration
+	// Its configuration file is that of a unit, of whichever application.
+	RunsThisCharm bool
 	// It waits for its replicas, and then exits.
 	ShutsDown bool
 
@@ -53,6 +55,7 @@ type Info struct {
 
 	// Section memory, in bytes.
 	UsedMemory, ResidentMemory, DatasetMemory, MaxMemory int
+	Libraries                                            int // of functions
 
 	// Section persistence.
 	Loading          bool
@@ -67,6 +70,11 @@ type Info struct {
 	AOFRewriteDue    bool
 	LastAOFRewrite   WriteStatus
 	LastAOFWrite     WriteStatus
+
+	// Section stats.
+	FailedCommands int // of the replication stream or the append-only file; Redis only logs these, and continues
+	ExpiredFields  int // of hashes
+	Channels       int // that have a subscriber
 
 	// Section replication.
 	Role          Role
@@ -117,6 +125,8 @@ func ParseInfo(text string) Info {
 		RunID:  f["run_id"],
 		Uptime: time.Duration(f.number("uptime_in_seconds")) * time.Second,
 
+		RunsThisCharm: f["config_file"] == config.RedisConf,
+
 		IsCluster: f.flag("cluster_enabled"),
 		ShutsDown: f["shutdown_in_milliseconds"] != "",
 
@@ -127,6 +137,11 @@ func ParseInfo(text string) Info {
 		ResidentMemory: f.number("used_memory_rss"),
 		DatasetMemory:  f.number("used_memory_dataset"),
 		MaxMemory:      f.number("maxmemory"),
+		Libraries:      f.number("number_of_libraries"),
+
+		FailedCommands: f.number("unexpected_error_replies"),
+		ExpiredFields:  f.number("expired_subkeys") + f.number("expired_fields"),
+		Channels:       f.number("pubsub_channels"),
 
 		Loading:          f.flag("loading"),
 		LoadedPercent:    f.number("loading_loaded_perc"),
@@ -227,6 +242,9 @@ func (i Info) IsPersisted(c *config.Cluster) bool { return !c.Persists() || i.Ha
 
 // AcceptsWrites returns whether this Redis is a primary whose write guard is met.
 func (i Info) AcceptsWrites(guard int) bool { return i.IsMaster() && i.GoodReplicas >= guard }
+
+// HasReplicas returns whether any Redis replicates from this one, or is about to.
+func (i Info) HasReplicas() bool { return slices.ContainsFunc(i.Replicas, Replica.HasValidPort) }
 
 // OnlineReplicas returns the hosts of the online replicas, units or not.
 func (i Info) OnlineReplicas() (hosts []string) {

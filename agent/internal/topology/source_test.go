@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"errors"
 	"strings"
 	"testing"
 )
@@ -20,11 +19,11 @@ func TestCheckFit(t *testing.T) {
 	source := ParseInfo("used_memory:1000\nused_memory_dataset:800\nmodule:name=ReJSON,ver=1\nmodule:name=lua,ver=1\ndb3:keys=2\n")
 	modules := []string{"search", "ReJSON"}
 	for cause, own := range map[string]Capacity{
-		"":               {0, 1600, 4, modules},
-		"memory":         {899, 1600, 4, modules},
-		"volume":         {900, 1599, 4, modules},
-		"databases to 4": {900, 1600, 3, modules},
-		"(ReJSON)":       {900, 1600, 4, nil},
+		"":               {Release{}, 0, 1600, 4, modules},
+		"memory":         {Release{}, 899, 1600, 4, modules},
+		"volume":         {Release{}, 900, 1599, 4, modules},
+		"databases to 4": {Release{}, 900, 1600, 3, modules},
+		"(ReJSON)":       {Release{}, 900, 1600, 4, nil},
 	} {
 		if err := CheckFit(source, own); (err == nil) != (cause == "") || err != nil && !strings.Contains(err.Error(), cause) {
 			t.Errorf("%q: %v", cause, err)
@@ -32,27 +31,53 @@ func TestCheckFit(t *testing.T) {
 	}
 }
 
-func TestCheckLineage(t *testing.T) {
-	own, fresh, failedOver := Stream{History: "own"}, Stream{History: "new"}, Stream{History: "new", Former: "old"}
-	primary, known := Info{Stream: own, Keys: 100}, Lineage{History: "old", RunID: "first"}
-	emptied := Lineage{History: "old", RunID: "first", IsEmptied: true}
-	for name, each := range map[string]struct {
-		source    Info
-		known     Lineage
-		isRefused bool
-	}{
-		"flushed while the link was down": {Info{RunID: "first", Stream: fresh}, known, false},
-		"failed over":                     {Info{RunID: "second", Stream: failedOver}, known, false},
-		"has the primary's history":       {Info{RunID: "second", Stream: own}, Lineage{}, false},
-		"restarted with its data":         {Info{RunID: "second", Stream: fresh, Keys: 90}, known, false},
-		"restarted with fewer":            {Info{RunID: "second", Stream: fresh, Keys: 89}, known, true},
-		"restarted, and nothing is known": {Info{RunID: "second", Stream: fresh}, Lineage{}, true},
-		"emptied and filled again":        {Info{RunID: "second", Stream: fresh, Keys: 500}, emptied, true},
-		"emptied, then failed over":       {Info{RunID: "third", Stream: failedOver}, emptied, false},
-		"emptied and confirmed":           {Info{RunID: "confirmed", Stream: fresh}, emptied, false},
+func TestLackingModulesNameAnImageThatHasThem(t *testing.T) {
+	for theirs, advice := range map[string]string{
+		"redis_version:8.2.1":  "use the image redis:8.2 or a later one",
+		"redis_version:7.4.0":  "use the image redis:8 or a later one",
+		"valkey_version:8.1.0": "use the image valkey/valkey-bundle",
+		"redis_version:7.2.0":  "option modules, with an image that has them, such as redis:8",
 	} {
-		if err := CheckLineage(each.source, primary, each.known, "confirmed"); errors.Is(err, ErrEmptied) != each.isRefused {
-			t.Errorf("%s: %v", name, err)
+		err := CheckFit(ParseInfo(theirs+"\nmodule:name=any,ver=1\n"), Capacity{Server: ReleaseOf("Redis 7.2.4"), Databases: 1})
+		if err == nil || !strings.Contains(err.Error(), advice) {
+			t.Errorf("%s: %v", theirs, err)
+		}
+	}
+}
+
+func TestWhichReleasesCoverOthers(t *testing.T) {
+	for own, others := range map[string]map[string]bool{
+		"Redis 7.2.4":  {"Redis 6.2.14": true, "Redis 7.2.99": true, "Redis 7.4.0": false, "Redis 10.0.0": false, "Valkey 7.2.5": true, "": false},
+		"Redis 7.0.15": {"Valkey 7.2.5": false},
+		"Redis 8.2.0":  {"Valkey 8.1.0": false},
+		"Valkey 8.1.0": {"Redis 7.2.4": true, "Redis 7.4.0": false, "Valkey 8.0.1": true, "Valkey 9.0.0": false},
+	} {
+		for other, wanted := range others {
+			if ReleaseOf(own).Covers(ReleaseOf(other)) != wanted {
+				t.Errorf("%s, %q: not %t", own, other, wanted)
+			}
+		}
+	}
+}
+
+func TestOnlyWritesCountAsActivity(t *testing.T) {
+	sample := func(info, stats string) Activity {
+		return ActivityOf(ParseInfo(info), stats, []string{"set", "xgroup|create"})
+	}
+	before := sample("rdb_changes_since_last_save:5", "cmdstat_set:calls=1")
+	for _, each := range []struct {
+		info, stats string
+		isWrite     bool
+	}{
+		{"rdb_changes_since_last_save:5", "cmdstat_set:calls=1,rejected_calls=9\ncmdstat_get:calls=9", false},
+		{"rdb_changes_since_last_save:7\nexpired_subkeys:2", "cmdstat_set:calls=1", false},
+		{"rdb_last_save_time:9", "cmdstat_set:calls=1", false},
+		{"run_id:other", "cmdstat_set:calls=9", false},
+		{"rdb_last_save_time:9", "cmdstat_set:calls=1\ncmdstat_xgroup|create:calls=1", true},
+		{"rdb_changes_since_last_save:6", "cmdstat_set:calls=1\ncmdstat_unknown:calls=1", true},
+	} {
+		if sample(each.info, each.stats).HasWritesSince(before) != each.isWrite {
+			t.Errorf("%+v", each)
 		}
 	}
 }

@@ -34,3 +34,14 @@ func (s Stream) HasForgotten(history string, offset int64) bool {
 func (s Stream) keeps(offset int64) bool {
 	return s.HasBacklog && s.BacklogFrom <= offset && offset <= s.Offset
 }
+
+// Position is a place in a replication stream.
+type Position struct {
+	History string
+	Offset  int64
+}
+
+// Includes returns whether a primary with this stream has every write up to a position. It may have a backlog or not.
+func (s Stream) Includes(p Position) bool {
+	return p.History != "" && (p.History == s.History || p.History == s.Former && p.Offset <= s.FormerUntil)
+}

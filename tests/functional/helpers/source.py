@@ -5,8 +5,13 @@
 
 from __future__ import annotations
 
+import contextlib
+import random
+import select
+import socket
 import subprocess
-from collections.abc import Callable
+import threading
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
 
@@ -18,6 +23,7 @@ from core.source import Source
 from decisions.following import agent_source
 from tests.functional.helpers.addresses import OUTSIDER
 from tests.functional.helpers.real_cluster import ONCE, PATIENCE_S, Node, RealCluster, patiently
+from trials.servers import server_of
 from workload import agent_reports
 
 SOURCE = Source(address=f"{OUTSIDER}:{c.REDIS_PORT}", user="mover", password="a pass#word")
@@ -25,12 +31,17 @@ TO_REPLICATE = ("+psync", "+replconf", "+ping", "+info")
 
 
 class Bare:
-    """A Redis of somebody else, without persistence."""
+    """A Redis of somebody else, which saves only when it is told to."""
 
-    def __init__(self, folder: Path, *options: str):
-        self._command = ["redis-server", "--bind", OUTSIDER, "--protected-mode", "no", *options]
-        self._command += ["--dir", str(folder), "--save", "", "--repl-diskless-sync-delay", "0"]
-        self.client = redis.Redis(OUTSIDER, c.REDIS_PORT, decode_responses=True, retry=ONCE)
+    def __init__(self, folder: Path, *options: str, port: int = c.REDIS_PORT, image: str = ""):
+        folder.mkdir(exist_ok=True)
+        self.port = port
+        self._command = [*(server_of(image) if image else ["redis-server"]), "--port", str(port)]
+        self._command += ["--bind", OUTSIDER, "--protected-mode", "no", "--dir", str(folder)]
+        self._command += ["--save", "", "--repl-diskless-sync-delay", "0", *options]
+        self.client = redis.Redis(
+            OUTSIDER, port, decode_responses=True, retry=ONCE, socket_timeout=PATIENCE_S
+        )
         self.start()
 
     def start(self) -> None:
@@ -46,10 +57,58 @@ class Bare:
         rules = ("reset", "on", f">{SOURCE.password}", *rights)
         self.client.execute_command("ACL", "SETUSER", SOURCE.user, *rules)
 
+    def replicate(self, primary: Bare) -> None:
+        """Become a replica, and return when that is in sync."""
+        self.client.config_set("replica-announce-ip", OUTSIDER)
+        self.client.replicaof(OUTSIDER, primary.port)
+        patiently(lambda: self.client.info()["master_link_status"] == "up", "it is in sync")
+
+    @property
+    def guard(self) -> str:
+        return self.client.config_get("min-replicas-to-write")["min-replicas-to-write"]
+
+
+class Balancer:
+    """An address in front of some servers, as a Service is: each connection gets one by chance."""
+
+    PORT = 7000
+    SOURCE = replace(SOURCE, address=f"{OUTSIDER}:{PORT}")
+
+    def __init__(self, *servers: Bare):
+        self.servers = servers
+        self._random = random.Random(1)
+        self._listener = socket.create_server((OUTSIDER, self.PORT), backlog=128)
+        threading.Thread(target=self._accept, daemon=True).start()
+
+    def close(self) -> None:
+        self._listener.shutdown(socket.SHUT_RDWR)
+        self._listener.close()
+
+    def _accept(self) -> None:
+        with contextlib.suppress(OSError):
+            while True:
+                client, _ = self._listener.accept()
+                port = self._random.choice(self.servers).port
+                threading.Thread(target=self._serve, args=(client, port), daemon=True).start()
+
+    @staticmethod
+    def _serve(client: socket.socket, port: int) -> None:
+        with contextlib.suppress(OSError), client:
+            with socket.create_connection((OUTSIDER, port)) as server:
+                other = {client: server, server: client}
+                while True:
+                    for ready in select.select(other, [], [])[0]:
+                        if not (data := ready.recv(65536)):
+                            return
+                        other[ready].sendall(data)
+
 
 def tell(cluster: RealCluster, term: int, source: Source = SOURCE, confirmed: str = "") -> str:
-    """Do what the charm does to follow in a term, or with 0 to check; return the source's ID."""
-    order = Order(term, "secret:1", confirmed, is_ready=True) if term else None
+    """Do what the charm does in a term; return the source's ID.
+
+    With 0 the source is checked, in an odd term replicated, and in an even one watched for writes.
+    """
+    order = Order(term - 1 + term % 2, "secret:1", confirmed, is_ready=True) if term else None
     view = FollowingView(term, order, "secret:1", source)
     for node in cluster.nodes.values():
         state = replace(node.state, following=view, is_leader=True)
@@ -73,8 +132,9 @@ def until_report(node: Node, holds: Callable[[SourceReport], object]) -> SourceR
 
 
 def promote(node: Node, *force: str) -> Promotion | str:
-    """Return the result, or the cause of a refusal."""
+    """Return the result, or the log with the cause of a refusal."""
     (node.directory / "promote.log").unlink(missing_ok=True)
+    node.set(quiet=1)
     code = node.spawn(c.AGENT, "promote", *force, log="promote").wait(timeout=PATIENCE_S)
     return node.log("promote") if code else agent_reports.promotion(node.log("promote"))
 
@@ -85,3 +145,44 @@ def accepts_writes(client: redis.Redis) -> bool:
     except redis.ResponseError as e:
         assert "read only replica" in str(e) or "NOREPLICAS" in str(e)
         return False
+
+
+def has_all(cluster: RealCluster, bare: Bare, key: str) -> None:
+    bare.client.set(key, 1)
+    patiently(lambda: all(key in cluster.keys(h) for h in cluster.hosts), f"all have {key}")
+
+
+@contextlib.contextmanager
+def counting(client: redis.Redis) -> Iterator[list[int]]:
+    """Count up until the block ends; the list has the last number that was acknowledged."""
+    last, ended = [0], threading.Event()
+
+    def count() -> None:
+        while not ended.wait(0.001):
+            with contextlib.suppress(redis.ResponseError):
+                last[0] = client.incr("count")
+
+    thread = threading.Thread(target=count)
+    thread.start()
+    try:
+        yield last
+    finally:
+        ended.set()
+        thread.join()
+
+
+@contextlib.contextmanager
+def sentinel_of(primary: Bare, folder: Path) -> Iterator[redis.Redis]:
+    """Run the only Sentinel of a source. It fails over when it is told to."""
+    conf = folder / "sentinel.conf"
+    lines = [f"bind {OUTSIDER}", f"dir {folder}", "protected-mode no"]
+    lines += [f"sentinel monitor old {OUTSIDER} {primary.port} 2", ""]
+    conf.write_text("\n".join(lines))
+    command = ["redis-server", str(conf), "--sentinel"]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
+        try:
+            hello = "__sentinel__:hello"
+            patiently(lambda: primary.client.pubsub_numsub(hello)[0][1], "Sentinel is connected")
+            yield redis.Redis(OUTSIDER, c.SENTINEL_PORT, decode_responses=True, retry=ONCE)
+        finally:
+            process.kill()

@@ -96,9 +96,26 @@ def test_a_forced_promotion_says_how_old_the_last_write_is(juju: Juju, agent: Ag
     agent.promotion = Promotion(2, Hold.NONE, "it does not answer", serves=True)
     results = juju.action(0, "promote-to-primary", force=True)
     assert 3600 <= int(results["last-write-age-seconds"]) < 7200
-    assert (juju.app_data[c.TERM_KEY], agent.source) == ("2", None)
+    assert (juju.app_data[c.TERM_KEY], agent.source["isFormer"]) == ("2", True)
     with pytest.raises(testing.ActionFailed, match=messages.SERVES_ALREADY):
         juju.action(0, "promote-to-primary", force=True)
+
+
+@pytest.mark.parametrize(
+    ("hold", "skipped", "found", "lost"),
+    [
+        (Hold.GUARDED, "", {}, "nothing"),
+        (Hold.QUIET, "", {}, "what the source takes after 1970-01-01 00:01:00 UTC"),
+        (Hold.PARTLY_GUARDED, "", {}, "what the source takes after"),
+        (Hold.GUARDED, "no link", {"in_sync_s": 9, "failure": "select"}, "not known, since a rep"),
+    ],
+)
+def test_only_a_verified_fence_and_last_byte_lose_nothing(
+    juju: Juju, agent: Agent, hold: Hold, skipped: str, found: dict, lost: str
+):
+    follows(juju)
+    agent.found, agent.promotion = found, Promotion(2, hold, skipped, True, checked_s=60)
+    assert juju.action(0, "promote-to-primary", force=True)["lost"].startswith(lost)
 
 
 def test_an_application_that_only_holds_its_writes_needs_force_and_takes_no_restore(juju: Juju):

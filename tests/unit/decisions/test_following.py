@@ -13,11 +13,11 @@ import pytest
 import constants as c
 import messages
 from core.backups import BackupsView, JobState, Report, Work
-from core.following import Order
+from core.following import Link, Order
 from core.state import ClusterState, RolloutView
 from core.steps import ForceFailover, Requeue, SetAppData, SetQuorum
 from decisions import plan
-from decisions.following import StartBackup, action_results, agent_source
+from decisions.following import StartBackup, action_results, agent_source, blocked_status
 from loop import status
 from tests.unit.support import reference
 from tests.unit.support.following import (
@@ -29,6 +29,7 @@ from tests.unit.support.following import (
     held,
     in_term,
     reported,
+    with_keys,
 )
 from tests.unit.support.states import H0, H1, H2, all_sentinels, at_rest, with_redis
 from workload import pod_files
@@ -42,6 +43,11 @@ def records(order: Order) -> SetAppData:
 
 def with_view(state: ClusterState, **changes: object) -> ClusterState:
     return replace(state, following=replace(state.following, **changes))
+
+
+def promoted() -> ClusterState:
+    view = replace(following().following, term=2, report=None)
+    return in_term(replace(at_rest(), following=view), 2)
 
 
 def backed_up(state: JobState, began_s: float = 101.0) -> ClusterState:
@@ -103,13 +109,27 @@ def test_the_leader_records_a_term_that_a_pod_agent_has_begun():
     assert SetAppData(c.TERM_KEY, "2") in plan.next_steps(in_term(following(), 2))
 
 
-def test_after_a_promotion_the_option_has_no_effect_and_sentinels_fail_over_again():
+def test_after_a_promotion_the_source_is_only_watched_and_sentinels_fail_over_again():
     state = with_view(in_term(replace(following(), redis=at_rest().redis), 2), term=2)
-    assert agent_source(state) is None
+    assert (agent_source(state).is_former, agent_source(state).term) == (True, 0)
+    assert agent_source(replace(state, is_leader=False)) is None
+    assert agent_source(with_view(state, secret="", source=None)) is None
     assert set(plan.next_steps(state)) == {Requeue(messages.WHY_NOT_NAMED)}
     state = all_sentinels(state, sees_replica=False)
     assert plan.next_steps(state) == tuple(SetQuorum(host, 2) for host in (H0, H1, H2))
     assert list(status.app_statuses(state)) == [ops.ActiveStatus()]
+
+
+def test_a_report_on_a_former_source_does_not_pass_for_a_check():
+    state = with_view(with_keys(reported(promoted()), False), order=None)
+    assert plan.next_steps(state) == ()
+
+
+def test_a_failed_command_is_shown_with_the_remedy_that_is_known():
+    failed = {"failure": "hsetex: unknown", "link": Link.DOWN, "warning": "use the image X"}
+    assert "(hsetex: unknown; use the image X)" in blocked_status(following(**failed))
+    assert "; raise it)" in blocked_status(following(**failed, problem="raise it"))
+    assert "image X" in next(status.app_statuses(following(warning="use the image X"))).message
 
 
 def test_without_the_option_or_with_another_secret_writes_stay_held():
@@ -144,7 +164,11 @@ def test_an_order_of_a_later_revision_is_read():
         (backed_up(JobState.RUNS), "maintenance", "Writes are held; preparing"),
         (backed_up(JobState.FAILED), "blocked", "Writes are held, and the data are not saved"),
         (following(problem="it refuses"), "blocked", "Writes are refused, and no data come"),
-        (following(problem="few", is_emptied=True), "blocked", "Writes are refused, and old:6379"),
+        (following(problem="few", is_emptied=True), "blocked", "Read-only: old:6379 may lack"),
+        (following(failure="select", link=Link.DOWN), "blocked", "Read-only: the data differs"),
+        (following(failure="select", link=Link.COPYING), "maintenance", "Writes are refused; c"),
+        (reported(promoted(), accepts_writes=True), "blocked", "Split brain: the former source"),
+        (reported(promoted(), problem="it refuses"), "active", "cannot check the former source"),
         (following(), "active", "follows old:6379"),
     ],
 )

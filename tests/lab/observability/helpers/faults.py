@@ -290,7 +290,8 @@ class _Following:
 
     def _begin(self, cluster: Cluster) -> sides.Node:
         folder = Path(self._stack.enter_context(TemporaryDirectory()))
-        source = self._stack.enter_context(sides.bare_redis(cluster.model, folder))
+        bare = sides.bare_redis(cluster.model, folder, "--databases", "32")
+        source = self._stack.enter_context(bare)
         app = sides.Application(cluster.model, APP)
         app.name_source(sides.secret_of(source))
         cluster.until(lambda: app.shows("blocked", "replace-data=true"))
@@ -305,6 +306,18 @@ class _Following:
         source, app = self._begin(cluster), sides.Application(cluster.model, APP)
         app.redis(app.primary()).ask("CLIENT PAUSE 20000 WRITE")
         source.ask("SET a b")
+
+    def fail_a_command(self, cluster: Cluster) -> None:
+        self._begin(cluster).ask("SELECT 20", "SET a b")
+
+    def lift_the_fence(self, cluster: Cluster) -> None:
+        source = self._begin(cluster)
+        sides.Application(cluster.model, APP).run("promote-to-primary")
+        source.ask("CONFIG SET min-replicas-to-write 0")
+
+    def stop_the_source(self, cluster: Cluster) -> None:
+        self._stack.close()
+        cluster.model.config(APP, {"replicate-from": None})
 
     def forget_the_source(self, cluster: Cluster) -> None:
         self._begin(cluster)
@@ -386,6 +399,18 @@ FAULTS = (
         "the source is gone", ("RedisSourceLinkDown",), _FOLLOWING.lose_the_source, _FOLLOWING.end
     ),
     Fault("a follower is paused", ("RedisSourceLag",), _FOLLOWING.fall_behind, _FOLLOWING.end),
+    Fault(
+        "a replicated command fails",
+        ("RedisSourceDiverged",),
+        _FOLLOWING.fail_a_command,
+        _FOLLOWING.end,
+    ),
+    Fault(
+        "the former source accepts writes",
+        ("RedisSourceAcceptsWrites",),
+        _FOLLOWING.lift_the_fence,
+        _FOLLOWING.stop_the_source,
+    ),
     Fault(
         "replicate-from is reset",
         ("RedisWritesHeld",),

@@ -1,0 +1,50 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Release is a version of Redis or Valkey.
+type Release struct {
+	Server  string
+	Version [3]int
+}
+
+// ReleaseOf parses a text such as "Redis 7.0.15".
+func ReleaseOf(text string) Release {
+	server, version, _ := strings.Cut(text, " ")
+	release := Release{Server: server}
+	for i, part := range strings.SplitN(version, ".", len(release.Version)) {
+		release.Version[i], _ = strconv.Atoi(part) // What is not a number counts as 0.
+	}
+	return release
+}
+
+func (r Release) isAtLeast(version ...int) bool { return slices.Compare(r.Version[:], version) >= 0 }
+
+// Covers returns whether this release has the data format and all commands of another. A patch adds neither, and Valkey was forked
+// from Redis 7.2.
+func (r Release) Covers(other Release) bool {
+	isRelated := other.Server == r.Server || other.Server != "" && !other.isAtLeast(7, 3)
+	return isRelated && r.isAtLeast(other.Version[:2]...)
+}
+
+// GuardsScripts returns whether min-replicas-to-write also refuses the writes of scripts.
+func (r Release) GuardsScripts() bool { return r.isAtLeast(6, 2, 7) }
+
+// Image returns the official image of this series, or the first one from then on that ships modules.
+func (r Release) Image(withModules bool) string {
+	series := fmt.Sprintf("%d.%d", r.Version[0], r.Version[1])
+	switch isValkey := r.Server == "Valkey"; {
+	case isValkey && withModules:
+		return "valkey/valkey-bundle"
+	case isValkey:
+		return "valkey/valkey:" + series
+	case withModules && !r.isAtLeast(8):
+		return "redis:8"
+	}
+	return "redis:" + series
+}

@@ -1,0 +1,284 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A promotion fences the primary of the source in a way that holds, or says that it has not."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+import threading
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+import redis
+
+import constants as c
+from core import acl
+from core.following import Hold, Link, Promotion
+from core.source import Source
+from tests.functional.helpers.addresses import OUTSIDER
+from tests.functional.helpers.pod_agent import Apart, start_alone
+from tests.functional.helpers.real_cluster import ONCE, PATIENCE_S, Node, RealCluster, patiently
+from tests.functional.helpers.source import (
+    SOURCE,
+    TO_REPLICATE,
+    Balancer,
+    Bare,
+    accepts_writes,
+    counting,
+    has_all,
+    promote,
+    sentinel_of,
+    tell,
+    until_report,
+)
+
+MakeBare = Callable[..., Bare]
+TO_PROBE = ("+del", f"~{c.PROBE_KEY}")
+FENCED = str(c.START_GUARD)
+
+
+@pytest.fixture
+def cluster(make_cluster: Apart) -> RealCluster:
+    return make_cluster(1)
+
+
+@pytest.fixture
+def node(cluster: RealCluster) -> Node:
+    return start_alone(cluster)
+
+
+def follow(cluster: RealCluster, source: Bare, *rights: str, secret: Source = SOURCE) -> None:
+    source.allow(*TO_REPLICATE, *rights)
+    tell(cluster, 1, secret)
+    has_all(cluster, source, "first")
+
+
+def promoted(hold: Hold) -> Promotion:
+    return Promotion(2, hold, skipped="", serves=True)
+
+
+def until_watched(cluster: RealCluster, node: Node, secret: Source = SOURCE) -> bool:
+    """Have the promoted application watch its former source; return whether that is writable."""
+    wanted = tell(cluster, 2, secret)
+    found = until_report(node, lambda found: found.id == wanted)
+    assert not found.problem
+    return found.accepts_writes
+
+
+@contextlib.contextmanager
+def repeating(act: Callable[[], object]) -> Iterator[None]:
+    ended = threading.Event()
+
+    def repeat() -> None:
+        while not ended.wait(0.001):
+            with contextlib.suppress(redis.RedisError):
+                act()
+
+    thread = threading.Thread(target=repeat)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()
+
+
+# Which fence
+
+
+def test_a_guard_is_verified_logged_and_watched(cluster: RealCluster, node: Node, bare: Bare):
+    bare.client.config_set("min-replicas-max-lag", 0)  # That turns any guard off.
+    follow(cluster, bare, "+config", *TO_PROBE)
+    with counting(bare.client) as last:
+        assert promote(node) == promoted(Hold.GUARDED)
+    assert int(node.client().get("count")) == last[0]
+    assert re.findall(r"promotion: (\w+)", node.log("promote")) == [
+        *("started", "found", "the", "fenced", "applied", "verified", "the", "finished")
+    ]
+    assert not until_watched(cluster, node)
+
+    bare.close()
+    bare.start()
+    bare.allow(*TO_REPLICATE, *TO_PROBE)
+    until_report(node, lambda found: found.accepts_writes)
+    assert bare.client.dbsize() == 0
+    bare.close()
+    until_report(node, lambda found: not found.accepts_writes and not found.problem)
+
+
+def test_a_source_without_sentinels_is_paused(cluster: RealCluster, node: Node, bare: Bare):
+    follow(cluster, bare, "+client|pause", *TO_PROBE)
+    assert promote(node) == promoted(Hold.PAUSED)
+    with redis.Redis(OUTSIDER, socket_timeout=1, retry=ONCE) as client:
+        with pytest.raises(redis.TimeoutError):
+            client.set("late", 1)
+    assert not until_watched(cluster, node)
+    bare.client.client_unpause()
+    until_report(node, lambda found: found.accepts_writes)
+
+
+def test_a_source_with_a_sentinel_is_never_paused(
+    cluster: RealCluster, node: Node, bare: Bare, tmp_path: Path
+):
+    with sentinel_of(bare, tmp_path), counting(bare.client):
+        follow(cluster, bare, "+client|pause")
+        assert promote(node).endswith(
+            "stop its writers, or give its user +config|get +config|set\n"
+        )
+    assert "cmdstat_client|pause" not in bare.client.info("commandstats")
+
+
+def test_a_source_that_cannot_be_fenced_must_be_quiet_and_is_watched_for_writes(
+    cluster: RealCluster, node: Node, bare: Bare
+):
+    follow(cluster, bare)
+    # Each save resets the number of changes.
+    with repeating(lambda: bare.client.pipeline(False).incr("count").save().execute()):
+        assert "still gets writes" in promote(node)
+    # Neither reads, messages nor expiry are writes.
+    for number in range(20):
+        bare.client.set(f"expires-{number}", 1, px=100 * number + 1)
+    with repeating(lambda: bare.client.pipeline(False).get("first").publish("a", "b").execute()):
+        result = promote(node)
+    assert result == promoted(Hold.QUIET) and result.checked_s > 0
+    assert not until_watched(cluster, node)
+    bare.client.set("late", 1)
+    until_report(node, lambda found: found.accepts_writes)
+
+
+def test_a_write_while_the_last_byte_is_awaited_fails_the_promotion(
+    cluster: RealCluster, node: Node, bare: Bare
+):
+    follow(cluster, bare)
+    node.set(quiet=3)
+    process = node.spawn(c.AGENT, "promote", log="promote")
+    patiently(lambda: "is in sync" in node.log("promote"), "it waits for a quiet source")
+    node.client().client_pause(60_000, all=False)
+    bare.client.publish("a", "byte that the standby lacks")
+    patiently(lambda: "fenced the source" in node.log("promote"), "the source was quiet")
+    bare.client.set("late", 1)
+    node.client().client_unpause()
+    assert process.wait(PATIENCE_S) and "still gets writes" in node.log("promote")
+
+
+def test_a_guard_that_somebody_lifts_fails_the_promotion(
+    cluster: RealCluster, node: Node, bare: Bare
+):
+    follow(cluster, bare, "+config")
+    patiently(lambda: not node.client().info()["aof_rewrite_in_progress"], "it is ready")
+    node.client().client_pause(60_000, all=False)
+    bare.client.set("last", 1)
+    process = node.spawn(c.AGENT, "promote", "force", log="promote")
+    patiently(lambda: bare.guard == FENCED, "it is fenced")
+    bare.client.config_set("min-replicas-to-write", 0)
+    node.client().client_unpause()
+    assert process.wait(PATIENCE_S) == 0
+    assert '"hold":"none"' in node.log("promote") and "whatever manages" in node.log("promote")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("has_sentinel", [False, True])
+def test_scripts_on_redis_6_are_stopped_or_fail_the_promotion(
+    cluster: RealCluster, node: Node, make_bare: MakeBare, tmp_path: Path, has_sentinel: bool
+):
+    source, last = make_bare(image="redis-6.2"), [0]
+    client = redis.Redis(OUTSIDER, socket_timeout=5, retry=ONCE)
+
+    def count() -> None:
+        last[0] = client.eval("return redis.call('INCR', KEYS[1])", 1, "count")
+
+    with sentinel_of(source, tmp_path) if has_sentinel else contextlib.nullcontext():
+        follow(cluster, source, "+config", "+client")
+        with repeating(count):
+            result = promote(node)
+        if has_sentinel:
+            assert "upgrade it to 6.2.7" in result and source.guard == "0"
+            assert promote(node) == promoted(Hold.PARTLY_GUARDED)
+        else:
+            assert result == promoted(Hold.PAUSED)
+    assert int(node.client().get("count")) == last[0]
+
+
+# Which server
+
+
+def test_behind_a_balanced_address_only_the_primary_is_fenced(
+    cluster: RealCluster, node: Node, make_bare: MakeBare
+):
+    primary, *replicas = servers = [make_bare() for _ in range(3)]
+    for replica in replicas:
+        replica.replicate(primary)
+        replica.allow(*TO_REPLICATE, "+config", *TO_PROBE)
+    with contextlib.closing(Balancer(*servers)) as address, counting(primary.client) as last:
+        follow(cluster, primary, "+config", *TO_PROBE, secret=address.SOURCE)
+        for term in (1, 3, 5):
+            tell(cluster, term, address.SOURCE, str(primary.client.info()["run_id"]))
+            primary.client.config_set("min-replicas-to-write", 0)
+            until_report(node, lambda found, term=term: found.term == term and found.in_sync_s)
+            assert promote(node) == replace(promoted(Hold.GUARDED), term=term + 1)
+            assert [each.guard for each in servers] == [FENCED, "0", "0"]
+            assert int(node.client().get("count")) == last[0]
+
+
+def test_an_address_of_replicas_is_replicated_but_not_promoted_from(
+    cluster: RealCluster, node: Node, make_bare: MakeBare
+):
+    replica, primary = make_bare(), make_bare()
+    replica.replicate(primary)
+    replica.allow(*TO_REPLICATE, "+config")
+    follow(cluster, primary)
+    assert "reaches only replicas: name its primary" in promote(node)
+    assert (primary.guard, replica.guard) == ("0", "0")
+
+
+# A source of this charm
+
+
+@pytest.fixture
+def main(tmp_path: Path) -> Iterator[Node]:
+    """The only unit of another application."""
+    other = RealCluster(tmp_path / "main", [OUTSIDER])
+    try:
+        yield start_alone(other)
+    finally:
+        other.close()
+
+
+def test_a_source_of_this_charm_is_not_fenced_by_its_password(
+    cluster: RealCluster, node: Node, main: Node
+):
+    tell(cluster, 1, Source(SOURCE.address, password=main.state.credentials["default"]))
+    found = until_report(node, lambda found: found.in_sync_s)
+    assert "get-follower-credentials" in found.warning
+    with counting(main.client()):
+        assert "get-follower-credentials" in promote(node)
+    assert accepts_writes(main.client())
+
+
+def test_an_interrupted_promotion_from_a_single_unit_is_completed_by_the_next(
+    cluster: RealCluster, node: Node, main: Node
+):
+    secret = Source(SOURCE.address, user=c.FOLLOWER_USER, password="login")
+    rules = ("on", ">login", *acl.FOLLOWER_RIGHTS.split())
+    main.client().execute_command("ACL", "SETUSER", secret.user, *rules)
+    tell(cluster, 1, secret)
+    until_report(node, lambda found: found.in_sync_s)
+    main.client().set("last", 1)
+    login = redis.Redis(OUTSIDER, username=secret.user, password="login", protocol=2)
+    with login.pubsub() as asked:
+        asked.subscribe(c.YIELD_CHANNEL)
+        patiently(lambda: not accepts_writes(main.client()), "the source is read-only")
+    # The pod of the action dies, and with it the link.
+    node.kill("redis")
+    node.start_redis()
+    patiently(lambda: node.client().info().get("master_link_status") == "up", "it has a link")
+    until_report(node, lambda found: found.link is Link.UP)
+    assert promote(node) == promoted(Hold.YIELDED)
+    assert "last" in cluster.keys(node.host)
+    assert not until_watched(cluster, node, secret)
+    assert promote(main, "force").serves
+    until_report(node, lambda found: found.accepts_writes)
