@@ -8,8 +8,12 @@ at that commit, and ``SCENARIO.yaml`` to the folder of that name beside this fil
 and addresses become names that are the same in each recording. Certificates and their keys stay as
 they are, since they fit each other.
 
-The scenario ``backups`` writes a folder instead: a backup with and one without encryption, each
-with its manifest, and the key.
+Three scenarios write a folder instead:
+
+- ``backups``: a backup with and one without encryption, each with its manifest, and the key.
+- ``timelines``: a timeline of continuous backup with and one without encryption by that key.
+- ``standby``: ``state.yaml`` of a standby, and the files ``term`` and ``source.json`` of its
+  volume. Nothing is renamed there, since the report has a digest of the source's password.
 """
 
 from __future__ import annotations
@@ -22,7 +26,9 @@ import re
 import subprocess
 import sys
 import tarfile
-from collections.abc import Iterable, Mapping
+import time
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -33,7 +39,7 @@ from lab import Model
 from lab.packing import read_meta
 from tests.golden import backups
 from tests.lab.clients.helpers import shops, tenants
-from trials import object_store
+from trials import object_store, rewinding, sides
 from trials.authority import Authority
 
 APP = "redis-k8s"
@@ -64,7 +70,7 @@ IDS = (
     (r"salt\W+(\w+)", "salt{:012}"),
 )
 """What is another each time, and what stands in its place: a form for its number."""
-BACKUPS = "backups"
+STANDBY_FILES = ("term", "source.json")
 
 
 class Scenario:
@@ -73,10 +79,10 @@ class Scenario:
     def __init__(self, charm: Path, folder: Path):
         self.model = Model(MODEL)
         self.resources: dict[str, str] = {}
-        self.chosen: dict[str, str] = {}
-        """The content of the secret that the user has granted."""
+        self.granted: dict[str, Mapping[str, str]] = {}
+        """The content of each secret that the user has granted, by its ID."""
         self.folder = folder
-        self._charm = charm
+        self.charm = charm
         options = read_meta(charm).config
         self.defaults = {name: option.get("default") for name, option in options.items()}
 
@@ -85,7 +91,7 @@ class Scenario:
         config = {name.replace("_", "-"): value for name, value in config.items()}
         # The charm of each revision hears of its own notices so.
         self.model.deploy(
-            self._charm,
+            self.charm,
             app=APP,
             units=units,
             config=config,
@@ -114,6 +120,20 @@ class Scenario:
         assert done.status == "completed", done
         self.rest()
         return done.results
+
+    def grant(self, option: str, content: Mapping[str, str], name: str) -> None:
+        """Set an option to a new secret of the user."""
+        secret = self.model.add_secret(content, name)
+        self.granted[secret] = content
+        self.model.grant_secret(secret, APP)
+        self.model.config(APP, {option: secret})
+
+    def write(self, commands: Iterable[str]) -> None:
+        """Send commands to the first unit."""
+        password = self.act("get-initial-admin-password")["redis-password"]
+        for command in commands:
+            cli = ["redis-cli", "-e", "-a", password, *command.split()]
+            assert self.model.exec(f"{APP}/0", "redis", cli).returncode == 0, command
 
     def relate(self, charm: Path, app: str, *endpoints: str, **config: Any) -> None:
         """Deploy another application and relate it: ``OURS:THEIRS`` for each relation."""
@@ -171,16 +191,18 @@ def valkey_client(it: Scenario) -> None:
 
 def chosen_passwords(it: Scenario) -> None:
     it.deploy()
-    it.chosen = CHOSEN
-    secret = it.model.add_secret(CHOSEN, "chosen")
-    it.model.grant_secret(secret, APP)
-    it.model.config(APP, {"system-users": secret})
+    it.grant("system-users", CHOSEN, "chosen")
     it.rest()
 
 
 def rotated_passwords(it: Scenario) -> None:
     it.deploy()
     it.act("rotate-passwords")
+
+
+def follower_credentials(it: Scenario) -> None:
+    it.deploy()
+    it.act("get-follower-credentials")
 
 
 def switched_over(it: Scenario) -> None:
@@ -218,6 +240,7 @@ SCENARIOS = {
         valkey_client,
         chosen_passwords,
         rotated_passwords,
+        follower_credentials,
         switched_over,
         scaled_down,
         observed,
@@ -230,10 +253,7 @@ def record_backups(it: Scenario, to: Path) -> None:
     to.mkdir(exist_ok=True)
     (to / backups.KEY_FILE).write_text(f"{backups.TEST_KEY}\n")
     it.deploy()
-    password = it.act("get-initial-admin-password")["redis-password"]
-    for command in backups.WRITES:
-        cli = ["redis-cli", "-e", "-a", password, *command.split()]
-        assert it.model.exec(f"{APP}/0", "redis", cli).returncode == 0, command
+    it.write(backups.WRITES)
 
     def back_up(kind: str) -> None:
         it.rest()
@@ -244,10 +264,59 @@ def record_backups(it: Scenario, to: Path) -> None:
 
     with object_store.related(it.model, APP, it.folder):
         back_up("plain")
-        secret = it.model.add_secret({"key": backups.TEST_KEY}, "backup-key")
-        it.model.grant_secret(secret, APP)
-        it.model.config(APP, {"backup-key": secret})
+        it.grant("backup-key", {"key": backups.TEST_KEY}, "backup-key")
         back_up("encrypted")
+
+
+def record_timeline(it: Scenario, to: Path) -> None:
+    """Have the charm record writes, and copy its store; the name of the path is the kind."""
+    to.parent.mkdir(exist_ok=True)
+    it.deploy()
+    it.write(backups.WRITES[: backups.IN_BASE])
+
+    def listed(result: str) -> list[dict[str, Any]]:
+        done = it.model.run(f"{APP}/0", "list-backups", {"output": "json"})
+        assert done.status == "completed", done
+        return json.loads(done.results.get(result, "[]"))
+
+    def stored_time() -> str:
+        """Return a time that has all writes so far, once the store has it."""
+        moment = rewinding.moment_at(time.monotonic() + 1)
+        sides.until(lambda: [moment] * all(each["to"] <= moment for each in listed("periods")))
+        return moment
+
+    with object_store.related(it.model, APP, it.folder):
+        if to.name == "encrypted":
+            it.grant("backup-key", {"key": backups.TEST_KEY}, "backup-key")
+        it.model.config(APP, {"continuous-backup": True})
+        it.rest()
+        stored_time()
+        it.write(backups.WRITES[backups.IN_BASE :])
+        moment = stored_time()
+        it.write(backups.LATER_WRITES)
+        stored_time()
+        it.model.config(APP, {"continuous-backup": False})
+        it.rest()
+        found = {"time": moment, "periods": listed("periods"), "flushes": listed("flushes")}
+        backups.download_all(it.model, to.with_suffix(backups.ARCHIVE))
+    to.with_suffix(".json").write_text(json.dumps(found, indent=2) + "\n")
+
+
+def record_standby(it: Scenario, to: Path) -> None:
+    """Have the application replicate from another one of its release, and copy its state."""
+    to.mkdir(exist_ok=True)
+    main = sides.Application(it.model, "main").deploy(1, charm=it.charm)
+    it.deploy()
+    main.until_serving()
+    main.service.ask(*backups.WRITES)
+    it.grant("replicate-from", main.run("get-follower-credentials"), "from-main")
+    sides.Application(it.model, APP).until_following()
+    sides.until(lambda: [] if "source-lag-seconds" in it.act("status") else ["not in sync"])
+    _dump(seen(it), to / "state.yaml")
+    for name in STANDBY_FILES:
+        file = it.model.exec(f"{APP}/0", "redis", ["cat", f"/var/lib/redis/{name}"])
+        assert file.returncode == 0, file
+        (to / name).write_text(file.stdout)
 
 
 def seen(it: Scenario) -> dict[str, Any]:
@@ -265,8 +334,8 @@ def seen(it: Scenario) -> dict[str, Any]:
         }
         for ident, secret in sorted(model.secrets(APP).items(), key=lambda item: item[1]["label"])
     }
-    if it.chosen:
-        secrets[config["system-users"]] = {"owner": "the user", "content": it.chosen}
+    for ident, content in it.granted.items():
+        secrets[ident] = {"owner": "the user", "content": content}
     return {
         "config": config,
         "resources": {name: Path(path).read_text() for name, path in it.resources.items()},
@@ -371,6 +440,10 @@ def _text(dumper: yaml.SafeDumper, text: str) -> yaml.Node:
 _Dumper.add_representer(str, _text)
 
 
+def _dump(found: Mapping[str, Any], to: Path) -> None:
+    to.write_text(yaml.dump(found, Dumper=_Dumper, width=10**6, allow_unicode=True))
+
+
 def source(commit: str, folder: Path) -> None:
     """Write the charm's source to a folder; from git, unless it has been kept before."""
     kept = HERE / commit / "charm.tar.xz"
@@ -383,27 +456,41 @@ def source(commit: str, folder: Path) -> None:
         archive.extractall(folder)
 
 
-def record_state(it: Scenario, name: str, to: Path) -> None:
-    """Play a scenario, and write what the charm has stored to a file."""
-    SCENARIOS[name](it)
-    found = stable(seen(it))
-    to.write_text(yaml.dump(found, Dumper=_Dumper, width=10**6, allow_unicode=True))
+@contextmanager
+def _scenario(commit: str) -> Iterator[Scenario]:
+    """Yield an empty model and the charm of a commit."""
+    with TemporaryDirectory() as folder:
+        charm = Path(folder) / "charm"
+        source(commit, charm)
+        it = Scenario(charm, Path(folder))
+        try:
+            yield it
+        finally:
+            it.model.destroy()
+
+
+def record(commit: str, name: str) -> None:
+    """Play a scenario, and write what the charm has stored."""
+    to = HERE / commit / name
+    if name == "timelines":
+        for kind in backups.KINDS:
+            with _scenario(commit) as it:
+                record_timeline(it, to / kind)
+        return
+    with _scenario(commit) as it:
+        if name == "backups":
+            record_backups(it, to)
+        elif name == "standby":
+            record_standby(it, to)
+        else:
+            SCENARIOS[name](it)
+            _dump(stable(seen(it)), to.with_suffix(".yaml"))
 
 
 def main(commit: str, *names: str) -> None:
     """Record scenarios, all if none is named."""
-    for name in names or (*SCENARIOS, BACKUPS):
-        with TemporaryDirectory() as folder:
-            charm = Path(folder) / "charm"
-            source(commit, charm)
-            it = Scenario(charm, Path(folder))
-            try:
-                if name == BACKUPS:
-                    record_backups(it, HERE / commit / BACKUPS)
-                else:
-                    record_state(it, name, HERE / commit / f"{name}.yaml")
-            finally:
-                it.model.destroy()
+    for name in names or (*SCENARIOS, "backups", "timelines", "standby"):
+        record(commit, name)
         print(name, flush=True)
 
 

@@ -20,7 +20,7 @@ from trials import object_store
 from trials.clients import topology
 
 CHARMS = {path.parent.name: path for path in sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))}
-SUPERSEDED = {"07fed81"}
+SUPERSEDED = {"07fed81", "328af6a"}
 """Releases that have a successor. The refresh from them is among the long tests."""
 RELEASES = [
     pytest.param(name, marks=pytest.mark.long) if name in SUPERSEDED else name for name in CHARMS
