@@ -99,6 +99,13 @@ SOURCE_CONTRADICTS = "replicate-from: {key} contradicts {other}: remove one"
 SOURCE_NEEDS = "replicate-from: {key} needs the key {other}"
 SOURCE_BAD_SCHEME = "replicate-from: {key} has an unknown scheme: use redis:// or rediss://"
 SOURCE_BAD_ADDRESS = "replicate-from: {key} has no valid host and port, such as db:6379"
+SOURCE_NOT_ONE_URL = (
+    "replicate-from: {key} has text besides the URL: remove it, or use the key password"
+)
+SOURCE_NO_URL_HERE = "replicate-from: {key} takes no URL or option: use the keys tls and password"
+SOURCE_UNCLEAR_TLS = (
+    "replicate-from: {key} mentions TLS but does not turn it on: use rediss://, or set the key tls"
+)
 SOURCE_BAD_ESCAPE = "replicate-from: {key} is not valid percent-encoding: use the key password"
 SOURCE_IS_LOCAL = "replicate-from: {key} names the pod itself, not the source"
 SOURCE_BAD_TLS = "replicate-from: tls is neither true nor false"

@@ -11,12 +11,12 @@ import ipaddress
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from urllib.parse import unquote
 
 import constants as c
 import messages
-from core import pem
+from core import pem, source_url
 from core.options import plain
+from core.source_url import AROUND, BOOLEANS, Tls
 from errors import SecretError
 
 LARGEST_KIB = 256
@@ -39,26 +39,6 @@ _NEEDS = (
     ("username", "password"),
     ("tls-cert", "tls-key"),
     ("tls-key", "tls-cert"),
-)
-_TLS_BY_SCHEME = {"redis": False, "rediss": True, "valkey": False, "valkeys": True}
-_BOOLEANS = {
-    **dict.fromkeys(("true", "yes", "on", "1"), True),
-    **dict.fromkeys(("false", "no", "off", "0"), False),
-}
-_AROUND = " \t\r\n\u00a0\u200b\ufeff"
-_QUOTES = "\"'`‘’“”<>"  # noqa: RUF001
-
-# The parsers of the standard library cut a password at an unencoded "#", "/" or "?".
-_URL = re.compile(
-    r"""
-    (?:(?:export\ )?\w+=["']?(?=[a-z]+://))?    # as in a file of variables
-    (?:(?P<scheme>[a-z+-]+)://)?
-    (?:(?P<login>(?:(?![?&]password=).)*)@)?    # up to the last @
-    (?P<address>[^/?@]*)
-    (?:/\d*/?)?                                 # a replica copies all databases
-    (?:\?(?P<query>.*))?
-    """,
-    re.VERBOSE | re.IGNORECASE,
 )
 _ADDRESS = re.compile(r"(?:\[(?P<ipv6>.+)\]|(?P<name>[^: ]+))(?:(?: ?: ?| )(?P<port>[0-9]{1,5}))?")
 _HOST_NAME = re.compile(r"(?:[\w-]{1,63}\.)*(?![0-9]+\.?$)[\w-]{1,63}\.?", re.ASCII)
@@ -108,6 +88,8 @@ def parse(content: Mapping[str, str]) -> Source:
     for key, other in _NEEDS:
         if key in values and other not in values:
             raise SecretError(messages.SOURCE_NEEDS.format(key=key, other=other))
+    if source_url.has_foreign_syntax(values.get("primary-name", "")):
+        raise SecretError(messages.SOURCE_NO_URL_HERE.format(key="primary-name"))
     return Source(
         address=values.get("address", ""),
         sentinels=_addresses(values, "sentinels", c.SENTINEL_PORT),
@@ -132,7 +114,7 @@ def _values(content: Mapping[str, str]) -> dict[str, str]:
     """Return the values that are not empty, without what a file or a copy leaves around them."""
     if sum(len(text.encode(errors="replace")) for text in content.values()) > LARGEST_KIB * 1024:
         raise SecretError(messages.SOURCE_TOO_LARGE.format(most=LARGEST_KIB))
-    values = {key: text.strip(_AROUND) for key, text in sorted(content.items())}
+    values = {key: text.strip(AROUND) for key, text in sorted(content.items())}
     for key, text in values.items():
         if key not in KEYS:
             raise SecretError(messages.SOURCE_UNKNOWN_KEY.format(key=key, keys=", ".join(KEYS)))
@@ -144,44 +126,23 @@ def _values(content: Mapping[str, str]) -> dict[str, str]:
 
 def _with_url(values: Mapping[str, str], key: str) -> dict[str, str]:
     """Return the values with what the URL of this key says, each under its own key."""
-    url = _URL.fullmatch(values[key].strip(_QUOTES + _AROUND))
-    if url is None:
-        raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key))
-    scheme = (url["scheme"] or "redis").lower()
-    if scheme not in _TLS_BY_SCHEME:
-        raise SecretError(messages.SOURCE_BAD_SCHEME.format(key=key))
-    user, colon, password = (url["login"] or "").partition(":")
-    pairs = (each.partition("=") for each in (url["query"] or "").split("&"))
-    query = {name.lower(): text for name, _, text in pairs}
-    if not (colon or "password" in values or "password" in query):
-        # As redis-cli reads it.
-        user, password = "", user
-    merged = {**values, "address": _address(url["address"], key, c.REDIS_PORT)}
-    for name, encoded in (
-        ("username", user or query.get("username")),
-        ("password", password or query.get("password")),
-    ):
-        text = _decoded(encoded or "", key)
+    url = source_url.parse(values[key], key, has_password="password" in values)
+    merged = {**values, "address": _address(url.address, key, c.REDIS_PORT)}
+    for name, text in (("username", url.user), ("password", url.password)):
         if text and merged.setdefault(name, text) != text:
             raise _contradiction(key, name)
-    tls_in_query = query.get("ssl") or query.get("tls", "")
-    asks_for_tls = _TLS_BY_SCHEME[scheme] or _BOOLEANS.get(tls_in_query.lower())
-    if asks_for_tls and not _boolean(merged.setdefault("tls", "true")):
+    if url.tls is Tls.ASKED and not _boolean(merged.setdefault("tls", "true")):
         raise _contradiction(key, "tls")
+    if url.tls is Tls.UNCLEAR and "tls" not in values and not _has_tls(values):
+        raise SecretError(messages.SOURCE_UNCLEAR_TLS.format(key=key))
     return merged
-
-
-def _decoded(text: str, key: str) -> str:
-    try:
-        return unquote(text, errors="strict")
-    except UnicodeDecodeError:
-        # The error holds the password.
-        raise SecretError(messages.SOURCE_BAD_ESCAPE.format(key=key)) from None
 
 
 def _addresses(values: Mapping[str, str], key: str, default_port: int) -> tuple[str, ...]:
     if key not in values:
         return ()
+    if re.search("[/@=]", values[key]) or source_url.has_foreign_syntax(values[key]):
+        raise SecretError(messages.SOURCE_NO_URL_HERE.format(key=key))
     words = re.findall(r"[^\s,;]+", values[key])
     if not words:
         raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key))
@@ -212,7 +173,7 @@ def _address(typed: str, key: str, default_port: int) -> str:
 
 
 def _boolean(text: str) -> bool:
-    value = _BOOLEANS.get(plain(text).lower())
+    value = BOOLEANS.get(plain(text).lower())
     if value is None:
         raise SecretError(messages.SOURCE_BAD_TLS)
     return value

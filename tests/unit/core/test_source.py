@@ -36,6 +36,16 @@ KEY = CERTIFICATE.replace("CERTIFICATE", "EC PRIVATE KEY")
         ("rediss://copy:s3cret@old.example:6380", SECURE),
         ("valkeys://copy:s3cret@old.example:6380/0?ssl_cert_reqs=required", SECURE),
         ("redis://copy@old.example:6380?ssl=True&password=s3cret", SECURE),
+        ("redis-cli -u rediss://copy:s3cret@old.example:6380", SECURE),
+        ('REDIS_URL: "rediss://copy:s3cret@old.example:6380"', SECURE),
+        ('  "url": "rediss://copy@old.example:6380?password=s3cret",', SECURE),
+        ("export  X='rediss://copy:s3cret@old.example:6380';", SECURE),
+        ("redis://copy:s3cret@old.example:6380?ssl=false&useSSL=true", SECURE),
+        ("redis://:s3cret@old.example?ssl=false&ssl_cert_reqs=none", PLAIN),
+        (
+            "redis://app-tls:ssl@tls.example",
+            Source("tls.example:6379", user="app-tls", password="ssl"),
+        ),
         ("old.example", Source("old.example:6379")),
         ("10.1.2.3 7000", Source("10.1.2.3:7000")),
         ("redis://[FD00:0::1]:7000/0", Source("[fd00::1]:7000")),
@@ -67,6 +77,14 @@ def test_an_at_sign_in_the_query_does_not_make_a_host_of_the_password():
 )
 def test_other_keys_add_to_the_address(content: dict[str, str]):
     assert source.parse({**content, "password": "s3cret\r\n"}) == SECURE
+
+
+@pytest.mark.parametrize(
+    ("more", "has_tls"),
+    [({"tls": "false"}, False), ({"tls": "true"}, True), ({"tls-ca": CERTIFICATE}, True)],
+)
+def test_other_keys_decide_where_a_url_only_mentions_tls(more: dict[str, str], has_tls: bool):
+    assert source.parse({"url": "redis://old?ssl_cert_reqs=none", **more}).tls is has_tls
 
 
 def test_the_key_password_is_not_decoded():
@@ -138,7 +156,24 @@ def test_neither_the_name_nor_the_value_shows_a_secret():
         ({"url": "redis://copy:s3cret"}, "url has no valid host"),
         ({"url": "redis://:s3cret@"}, "url has no valid host"),
         ({"url": "redis://:s3cret@old/zero"}, "url has no valid host"),
-        ({"url": "old:6380,password=s3cret,ssl=True"}, "url has no valid host"),
+        ({"url": "old:6380,password=s3cret,ssl=True"}, "url has text besides the URL"),
+        ({"url": "old:6380,ssl=True,password=s3cret@x"}, "url has text besides the URL"),
+        ({"url": "redis-cli --tls -u redis://:s3cret@old"}, "url has text besides the URL"),
+        ({"url": "[old](rediss://copy:s3cret@old)"}, "url has text besides the URL"),
+        ({"url": "X='rediss://:s3cret@old' # prod"}, "url has text besides the URL"),
+        ({"url": "rediss://:s3cret@old.example by ops@example.com"}, "text besides the URL"),
+        ({"url": "redis://:s3cret@a,rediss://:s3cret@b"}, "url has text besides the URL"),
+        ({"url": "rediss://:s3cret@a\nrediss://:s3cret@b"}, "url has text besides the URL"),
+        ({"url": "rediss:/copy:s3cret@old"}, "url has text besides the URL"),
+        ({"url": "redis+tls://:s3cret@old"}, "url has an unknown scheme"),
+        ({"url": "redis://:s3cret@old?ssl_cert_reqs=required"}, "url mentions TLS but"),
+        ({"url": "redis://:s3cret@old?tls=required"}, "url mentions TLS but"),
+        ({"url": "redis://:s3cret@old?db=0;ssl=true"}, "url mentions TLS but"),
+        ({"url": "redis://old?ssl=true;password=s3cret"}, "url has text besides the URL"),
+        ({**SENTINELS, "sentinels": "rediss://:s3cret@a"}, "sentinels takes no URL or option"),
+        ({**SENTINELS, "sentinels": "a:26379 --tls"}, "sentinels takes no URL or option"),
+        ({**SENTINELS, "primary-name": "a,ssl=true"}, "primary-name takes no URL or option"),
+        ({"address": "old", "replicas": "copy:s3cret@a"}, "replicas takes no URL or option"),
         ({"url": "redis://:s3cret%ff@old"}, "not valid percent-encoding"),
         ({"address": "old:65536"}, "address has no valid host"),
         ({"address": "10.1.2.300"}, "address has no valid host"),

@@ -1,0 +1,116 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Seeded combinations of what surrounds a pasted URL: it is read as meant, or refused."""
+
+import random
+import string
+from collections.abc import Iterator
+from urllib.parse import quote
+
+import pytest
+
+from core import source
+from core.source import Source
+from errors import SecretError
+from tests.unit.support import reference
+
+CASES = 4000
+MARK = "s3cret"
+"""Is in every password, and in no message."""
+HOSTS = ("old", "old.example", "10.1.2.3", "[fd00::1]", "tls.example", "redis-ssl")
+USERS = ("", "default", "redis", "app-tls", "me@example.com")
+PLAIN_FORMS = (
+    "redis://{user}:{password}@{address}",
+    "valkey://{user}:{password}@{address}/0",
+    "redis://{user}:{password}@{address}?ssl=false",
+    "redis://{user}:{password}@{address}/2?timeout=5s",
+)
+TLS_FORMS = (
+    "rediss://{user}:{password}@{address}",
+    "REDISS://{user}:{password}@{address}/0",
+    "valkeys://{user}:{password}@{address}?ssl_cert_reqs=none",
+    "redis://{user}:{password}@{address}?ssl=true",
+    "redis://{user}:{password}@{address}/0?db=0&TLS=1",
+)
+SCHEMES = (
+    *("redis+tls://", "redis+ssl://", "redis_tls://", "tls://", "ssl://", "redis://tls://"),
+    *("rediss:/", "rediss:", "rediss//", "rediss ://", "rediss:\\/\\/", "rediss%3A//", "tls:/"),
+    *("rediss\uff1a//", "redi\u200bss://", "redis://rediss://", "jdbc:rediss://"),
+)
+ENDINGS = (
+    *("?ssl", "?tls=", "?tls=required", "?ssl=true;db=0", "?db=0;ssl=true", "?db=0&amp;ssl=true"),
+    *("?ssl_cert_reqs=required", "?sslmode=require", "?useSSL=true", "?scheme=tls", "?secure=1"),
+    *("?ssl=true#main", "?ssl=true&name=me@example.com", "?ssl=true&ssl=false", "?%73sl=true"),
+    *("?ssl_check_hostname=false", "?db=0 (TLS)", "#tls", ",ssl=True", " --tls", " \u2014tls"),
+    *(" --tls --user me@example.com", "?ssl=false&tls=on", "?cacert=ca.pem"),
+    *("?scheme=tls&name=me@example.com", " (TLS) by me@example.com"),
+)
+ODD_TLS_FORMS = (
+    *(scheme + "{user}:{password}@{address}" for scheme in SCHEMES),
+    *("redis://{user}:{password}@{address}" + ending for ending in ENDINGS),
+    *("{user}:{password}@{address}" + ending for ending in ENDINGS),
+    "{address},password={password},ssl=True,abortConnect=False",
+    "{address},ssl=True,password={password}",
+    "redis://{user}:{password}@{address}?ssl=false&db=0 --tls",
+    "redis-cli --tls -u redis://{user}:{password}@{address}",
+    "redis-cli --tls -h {address} -a {password}",
+    "redis://{user}:{password}@{address} rediss://{user}:{password}@{address}",
+    "redis://{user}:{password}@{address},rediss://{user}:{password}@{address}",
+)
+"""Each asks for TLS in a way that the charm need not understand."""
+KNOWN_WRAPPERS = (
+    *("{}", " {}\r\n", '"{}"', "`{}`", "<{}>", "\u201c{}\u201d", "\ufeff{}"),
+    *("URL={}", "export  URL='{}'", 'REDIS_URL: "{}"', '"url": "{}",', "redis.url = {}"),
+    *("redis-cli -u {}", "valkey-cli -u '{}'"),
+)
+OTHER_WRAPPERS = (
+    *("$ redis-cli -u {}", "redis-cli -u {} ping", "- {}", "URL {}", "Use {}", "({})", "{},"),
+    *("[old]({})", "[{0}]({0})", '{{"url": "{}"}}', "--url={}", "set URL={}", '$env:URL="{}"'),
+    *("export URL='{}' # prod", "{} # ask ops@example.com", "{}#main", "{};", "# old\n{}"),
+    *("{0}\n{0}", "{0}\r{0}", "url:\n  {}", "Redis.from_url('{}')", "URL:\t{}", "A=1 URL={}"),
+)
+
+
+def cases(
+    seed: int, forms: tuple[str, ...], wrappers: tuple[str, ...]
+) -> Iterator[tuple[str, Source]]:
+    """Yield a pasted text, and the source that it means."""
+    pick = random.Random(seed)
+    letters = string.ascii_letters + string.digits + string.punctuation.replace("%", "") + " Ü"
+    for _ in range(CASES):
+        form, user = pick.choice(forms), pick.choice(USERS)
+        address = f"{pick.choice(HOSTS)}:{pick.choice((6379, 6380))}"
+        before, after = ("".join(pick.choices(letters, k=pick.randrange(8))) for _ in range(2))
+        password = before + MARK + after
+        typed = pick.choice((password, quote(password, safe="")))
+        url = form.format(user=user, password=typed, address=address)
+        meant = Source(address, user=user, password=password, tls=form not in PLAIN_FORMS)
+        yield pick.choice(wrappers).format(url), meant
+
+
+def test_a_url_in_a_known_wrapper_is_read_with_a_random_password():
+    for text, meant in cases(1, PLAIN_FORMS + TLS_FORMS, KNOWN_WRAPPERS):
+        assert source.parse({"url": text}) == meant, text
+
+
+def test_any_other_text_is_read_as_meant_or_refused():
+    forms = PLAIN_FORMS + TLS_FORMS + ODD_TLS_FORMS
+    refusals = set()
+    for text, meant in cases(2, forms, KNOWN_WRAPPERS + OTHER_WRAPPERS):
+        try:
+            assert source.parse({"url": text}) == meant, text
+        except SecretError as refusal:
+            refusals.add(str(refusal))
+    assert refusals
+    for refusal in refusals:
+        assert MARK not in refusal
+        assert reference.has("blocked", refusal)
+
+
+def test_a_url_among_the_sentinels_or_replicas_is_refused():
+    others = {"sentinels": {"primary-name": "main"}, "replicas": {"address": "old"}}
+    for text, _ in cases(3, TLS_FORMS + ODD_TLS_FORMS, KNOWN_WRAPPERS + OTHER_WRAPPERS):
+        for key, content in others.items():
+            with pytest.raises(SecretError, match=f"{key} takes no URL"):
+                source.parse({**content, key: text})
