@@ -41,6 +41,8 @@ _NEEDS = (
     ("tls-key", "tls-cert"),
 )
 _ADDRESS = re.compile(r"(?:\[(?P<ipv6>.+)\]|(?P<name>[^: ]+))(?:(?: ?: ?| )(?P<port>[0-9]{1,5}))?")
+_NOT_AN_ADDRESS = re.compile(r"[/@=]|^-|^(?:tls|ssl):?$", re.IGNORECASE)
+"""In a list, where an option such as ``--tls`` would pass for the name of a host."""
 _HOST_NAME = re.compile(r"(?:[\w-]{1,63}\.)*(?![0-9]+\.?$)[\w-]{1,63}\.?", re.ASCII)
 
 
@@ -141,9 +143,9 @@ def _with_url(values: Mapping[str, str], key: str) -> dict[str, str]:
 def _addresses(values: Mapping[str, str], key: str, default_port: int) -> tuple[str, ...]:
     if key not in values:
         return ()
-    if re.search("[/@=]", values[key]) or source_url.has_foreign_syntax(values[key]):
-        raise SecretError(messages.SOURCE_NO_URL_HERE.format(key=key))
     words = re.findall(r"[^\s,;]+", values[key])
+    if any(_NOT_AN_ADDRESS.search(plain(word)) for word in words):
+        raise SecretError(messages.SOURCE_NO_URL_HERE.format(key=key))
     if not words:
         raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key))
     if len(words) > MOST_ADDRESSES:

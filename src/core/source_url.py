@@ -54,10 +54,12 @@ _MISPLACED_PASSWORD = r"[;,]\ ?password="
 _FOREIGN_SYNTAX = re.compile(
     rf"""
     (?:redis|valkey|tls|ssl)[\w+-]*://          # another URL
-  | (?:^|\s)--?(?:tls|ssl)\b | \s--?[a-z]+\s    # an option of a command
+  | \s--[a-z]{{2}} | \s-[a-z]+\s                # an option of a command
+  | ["'][,;][\s"']                              # the end of a quoted value
+  | \s.*(?<![a-z])(?:tls|ssl)(?![a-z])          # further words, of which one is TLS
   | \s\#\s                                      # a comment
-  | [?&;,\s(](?:use|enable)?[_-]?(?:tls|ssl)    # a parameter for TLS
-    (?:[\w.-]*\ ?=|[&:\s)]|$)
+  | [?&;,](?:use|enable)?[_-]?(?:tls|ssl)       # a parameter for TLS
+    (?:[\w.-]*\ ?=|[&:]|$)
   | \?\w+=[^&]*&\w+=                            # a query
   | {_MISPLACED_PASSWORD}                       # a connection string
   | @(?:[\w.-]+:\d{{4,5}}|[\w-]+(?:\.[\w-]+)+   # the real address, and text after it
@@ -68,7 +70,7 @@ _FOREIGN_SYNTAX = re.compile(
 _NOT_A_BARE_LOGIN = re.compile(
     r"""
     ://
-  | (?<![\w-])(?:rediss|valkeys|tls|ssl)(?![\w-])
+  | (?<![\w-])(?:rediss|valkeys|tls|ssl)(?![\w-]) | (?:tls|ssl)\s
   | ^[^:]*(?:[\s=$"'(\[{][^:]*:|:\s)            # a label or a bracket before the user
     """,
     _FLAGS,

@@ -46,6 +46,7 @@ KEY = CERTIFICATE.replace("CERTIFICATE", "EC PRIVATE KEY")
             "redis://app-tls:ssl@tls.example",
             Source("tls.example:6379", user="app-tls", password="ssl"),
         ),
+        ("tls.example 7000", Source("tls.example:7000")),
         ("old.example", Source("old.example:6379")),
         ("10.1.2.3 7000", Source("10.1.2.3:7000")),
         ("redis://[FD00:0::1]:7000/0", Source("[fd00::1]:7000")),
@@ -109,6 +110,14 @@ def test_sentinels_and_replicas_are_lists():
         sentinel_password=PASSWORD,
     )
     assert found.name == "MyMaster at a:26379"
+
+
+def test_a_host_may_have_tls_in_its_name():
+    found = source.parse({**SENTINELS, "sentinels": "tls-0, redis-ssl tls.example"})
+    assert (found.sentinels, found.tls) == (
+        ("tls-0:26379", "redis-ssl:26379", "tls.example:26379"),
+        False,
+    )
 
 
 @pytest.mark.parametrize(
