@@ -1,22 +1,24 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A refresh from each released charm, and its backups; ``tests/golden`` has their files."""
+"""A refresh from each released charm, its backups and timelines; ``tests/golden`` has them."""
 
 from __future__ import annotations
 
 import json
 import tarfile
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from lab import Model
 from tests.golden import backups
 from tests.lab.clients.helpers import shops
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, ROOT, Cluster
 from trials import cluster as trials_cluster
-from trials import object_store
+from trials import object_store, rewinding, sides
 from trials.clients import topology
 
 CHARMS = {path.parent.name: path for path in sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))}
@@ -25,16 +27,20 @@ SUPERSEDED = {"07fed81", "328af6a"}
 RELEASES = [
     pytest.param(name, marks=pytest.mark.long) if name in SUPERSEDED else name for name in CHARMS
 ]
+WITH_STANDBY = [name for name, path in CHARMS.items() if path.with_name("standby").exists()]
 UNIT = f"{APP}/0"
+
+
+def unpack(release: str, folder: Path) -> Path:
+    with tarfile.open(CHARMS[release]) as archive:
+        archive.extractall(folder / "charm")
+    return folder / "charm"
 
 
 @pytest.mark.parametrize("release", RELEASES)
 def test_a_refresh_loses_no_write_and_no_password(release: str, tmp_path: Path):
-    released = tmp_path / "charm"
-    with tarfile.open(CHARMS[release]) as archive:
-        archive.extractall(released)
     cluster = Cluster("released", tmp_path)
-    cluster.charm = released
+    cluster.charm = unpack(release, tmp_path)
     try:
         cluster.form(3)
         shop = shops.Shop(cluster, "shop", shops.charm(tmp_path))
@@ -52,7 +58,49 @@ def test_a_refresh_loses_no_write_and_no_password(release: str, tmp_path: Path):
         cluster.destroy()
 
 
-def act(cluster: trials_cluster.Cluster, action: str, params: dict[str, str]) -> dict[str, str]:
+@pytest.mark.long
+@pytest.mark.parametrize("release", WITH_STANDBY)
+def test_a_standby_replicates_through_a_refresh_and_is_promoted(release: str, tmp_path: Path):
+    """The source stays on the release."""
+    released, model = unpack(release, tmp_path), Model("released-standby")
+    writers = sides.SideWriters(model, tmp_path)
+    try:
+        main = sides.Application(model, "main").deploy(3, charm=released)
+        standby = sides.Application(model, "standby").deploy(3, charm=released)
+
+        def until_replicated() -> None:
+            writers.until_served("main")
+            for unit in standby.units():
+                sides.until(lambda unit=unit: writers.lost(standby.redis(unit)))
+
+        main.until_serving()
+        main.service.fill(2)
+        writers.start("main", main.service)
+        standby.name_source(main.run("get-follower-credentials"))
+        until_replicated()
+        standby.until_active()
+        writers.start("standby", standby.service)
+
+        model.refresh(standby.name, ROOT)
+        standby.until_following()
+        until_replicated()
+        assert writers.order() == ["main"]
+
+        assert standby.run("promote-to-primary")["lost"] == "nothing"
+        writers.until_served("standby")
+        standby.until_serving()
+        assert writers.lost(standby.service) == []
+        assert standby.service.checksum() == main.service.checksum()
+        assert writers.order() == ["main", "standby"]
+        assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
+    finally:
+        writers.stop()
+        model.destroy()
+
+
+def act(
+    cluster: trials_cluster.Cluster, action: str, params: dict[str, str | bool]
+) -> dict[str, str]:
     done = cluster.model.run(UNIT, action, params)
     assert done.status == "completed", done
     return done.results
@@ -77,19 +125,49 @@ def list_and_restore(cluster: trials_cluster.Cluster, file: Path) -> None:
     cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
 
 
-def test_the_backups_of_each_release_are_listed_and_restored(tmp_path: Path):
-    assert backups.FOLDERS
+@pytest.fixture(scope="module")
+def with_store(tmp_path_factory: pytest.TempPathFactory) -> Iterator[trials_cluster.Cluster]:
+    """One unit with an object store, and with the keys of all recorded backups."""
     cluster = trials_cluster.Cluster("released-backups")
     try:
         cluster.form(1)
-        keys = "".join((each / backups.KEY_FILE).read_text() for each in backups.FOLDERS.values())
-        secret = cluster.model.add_secret({"key": keys}, "backup-key")
+        keys = {(each / backups.KEY_FILE).read_text() for each in backups.FOLDERS.values()}
+        secret = cluster.model.add_secret({"key": "".join(keys)}, "backup-key")
         cluster.model.grant_secret(secret, APP)
         cluster.model.config(APP, {"backup-key": secret})
-        with object_store.related(cluster.model, APP, tmp_path):
+        with object_store.related(cluster.model, APP, tmp_path_factory.mktemp("store")):
             cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
-            for folder in backups.FOLDERS.values():
-                for kind in backups.KINDS:
-                    list_and_restore(cluster, folder / kind)
+            yield cluster
     finally:
         cluster.destroy()
+
+
+def test_the_backups_of_each_release_are_listed_and_restored(with_store: trials_cluster.Cluster):
+    assert backups.FOLDERS
+    for folder in backups.FOLDERS.values():
+        for kind in backups.KINDS:
+            list_and_restore(with_store, folder / kind)
+
+
+def restore_to(cluster: trials_cluster.Cluster, moment: str) -> None:
+    assert cluster.ask(UNIT, "redis", "FLUSHALL") == ["OK"]
+    act(cluster, "restore", {"restore-to-time": moment, "skip-backup": True})
+    sides.until(lambda: rewinding.not_restored(cluster, UNIT, moment))
+    cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
+
+
+def test_the_timelines_of_each_release_are_listed_and_restored(with_store: trials_cluster.Cluster):
+    assert backups.TIMELINES
+    cluster = with_store
+    for file in (folder / kind for folder in backups.TIMELINES.values() for kind in backups.KINDS):
+        recorded = json.loads(file.with_suffix(".json").read_text())
+        backups.upload_all(cluster.model, file.with_suffix(backups.ARCHIVE))
+        for result in ("periods", "flushes"):
+            (before,) = recorded[result]
+            listed = rewinding.listed(cluster, result)
+            assert any(before.items() <= each.items() for each in listed), (before, listed)
+
+        restore_to(cluster, recorded["time"])
+        assert cluster.ask(UNIT, "redis", *backups.READS) == list(backups.READS.values())
+        restore_to(cluster, recorded["flushes"][0]["restore-to-time"])
+        assert cluster.ask(UNIT, "redis", "GET text") == [backups.LAST_TEXT]

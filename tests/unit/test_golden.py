@@ -16,12 +16,15 @@ import pytest
 import yaml
 from ops import testing
 
+import constants as c
+from core.acl import passwords_in
 from tests.unit.support.juju import APP, MODEL, Juju, Related, host, image_of
 from tests.unit.support.node_users import Nodes, content
 
 GOLDEN = Path(__file__).parents[1] / "golden"
 RECORDS = {f"{path.parent.name}/{path.stem}": path for path in sorted(GOLDEN.glob("*/*.yaml"))}
-PEERS = "redis-peers:0"
+STANDBYS = {path.parts[-3]: path for path in sorted(GOLDEN.glob("*/standby/state.yaml"))}
+PEERS = "redis-peers:"
 CREDENTIALS = "credentials"
 SERVICE = f"{APP}.{MODEL}.svc.cluster.local"
 MODEL_UUID = "00000000-0000-4000-8000-000000000001"
@@ -62,7 +65,7 @@ class Stored(Related):
 def databags(bags: Mapping[str, Any]) -> Iterator[tuple[int, Stored]]:
     """Yield each relation but that of the peers, with its number."""
     for name, bag in bags.items():
-        if name == PEERS:
+        if name.startswith(PEERS):
             continue
         endpoint, _, number = name.partition(":")
         units = {name: dict(data) for name, data in bag.items() if "/" in name}
@@ -73,6 +76,11 @@ def databags(bags: Mapping[str, Any]) -> Iterator[tuple[int, Stored]]:
             sides[side][int(place)] = data
         told, asks = dict(bag[APP]), dict(bag[app])
         yield int(number), Stored(app, sides[app], told, sides[APP], asks, endpoint)
+
+
+def peer_bags(golden: Mapping[str, Any]) -> Mapping[str, Mapping[str, str]]:
+    """Return the databags of the peer relation."""
+    return next(bags for name, bags in golden["databags"].items() if name.startswith(PEERS))
 
 
 def secrets(golden: Mapping[str, Any]) -> Iterator[testing.Secret]:
@@ -104,7 +112,7 @@ class Refreshed:
         juju.cluster.form([KEY])
         juju.remembers = True
         juju.config = golden["config"]
-        peers = golden["databags"][PEERS]
+        peers = peer_bags(golden)
         juju.app_data = dict(peers[APP])
         juju.unit_data = {number: dict(peers[f"{APP}/{number}"]) for number in range(self.size)}
         juju.related = dict(databags(golden["databags"]))
@@ -115,7 +123,8 @@ class Refreshed:
         nodes = Nodes(juju, monkeypatch)
         acl = list(users(golden["settings"]["users.acl"]))
         for number in range(self.size):
-            known = {user: {password.lstrip("#")} for user, password, _ in acl}
+            # A second digest marks the rights that the charm has given to a user.
+            known = {user: set(passwords_in(" ".join(rest).split())) for user, *rest in acl}
             nodes.known[host(number), "redis"] = known
             of_relations = {user: known[user] for user in known if user.startswith("relation-")}
             nodes.known[host(number), "sentinel"] |= of_relations
@@ -218,7 +227,7 @@ def test_this_charm_keeps_what_a_release_has_stored(name: str, refreshed: Refres
     golden, juju = refreshed.golden, refreshed.juju
     bags = golden["databags"]
     before = facts(
-        *golden["settings"].values(), bags[PEERS][APP], dict(databags(bags)), secrets(golden)
+        *golden["settings"].values(), peer_bags(golden)[APP], dict(databags(bags)), secrets(golden)
     )
     files = (juju.file(0, "redis", f"/etc/redis-k8s/{name}") for name in golden["settings"])
     assert juju.secret
@@ -235,3 +244,33 @@ def test_this_charm_keeps_what_a_release_has_stored(name: str, refreshed: Refres
     for state in refreshed.states.values():
         assert state.unit_status == testing.ActiveStatus()
     assert refreshed.states[0].app_status.name == "active"
+
+
+@pytest.mark.parametrize("release", STANDBYS)
+def test_a_standby_keeps_its_term_its_order_and_its_source(
+    release: str, deploy: Callable[[int], Juju], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+):
+    golden = yaml.load(STANDBYS[release].read_text(), yaml.CSafeLoader)
+    stored = peer_bags(golden)[APP]
+    report = json.loads(STANDBYS[release].with_name("source.json").read_text())
+    login = golden["secrets"][golden["config"]["replicate-from"]]["content"]
+
+    refreshed = Refreshed(golden, deploy, monkeypatch, tmp_path)
+    juju = refreshed.juju
+    assert juju.app_data[c.TERM_KEY] == stored["term"]
+    assert json.loads(stored["follow"]).items() <= json.loads(juju.app_data[c.ORDER_KEY]).items()
+    expected = {
+        "address": login["address"],
+        "user": login["username"],
+        "password": login["password"],
+        "replicas": login["replicas"].split(","),
+        # With another ID or term the report on the volume would be about another source.
+        "id": report["id"],
+        "term": report["term"],
+        "confirmed": report["runId"],
+    }
+    source = juju.known(0, c.REDIS)["source"]
+    assert {key: source[key] for key in expected} == expected
+    status = refreshed.states[0].app_status
+    assert status.name == "active"
+    assert login["address"] in status.message
