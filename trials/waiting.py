@@ -7,6 +7,8 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from lab.timeouts import scaled
+
 LOOK_EVERY_S = 0.2
 HOLD_S = 1.5
 """How long all must be right without a break before it counts."""
@@ -39,11 +41,11 @@ def until(
 
     Args:
         missing: says what is not as it should be, in sentences.
-        limit_s: how long to wait.
+        limit_s: how long to wait, before the multiplier of ``lab.timeouts``.
         hold_s: for how long nothing may be missing.
         tell: is shown what is missing at each look.
     """
-    deadline_s = time.monotonic() + limit_s
+    deadline_s = time.monotonic() + scaled(limit_s)
     since_s: float | None = None
     last: list[str] = []
     while True:

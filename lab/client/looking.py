@@ -10,6 +10,7 @@ from typing import Any
 from lab.client.errors import LabTimeout
 from lab.client.link import Link
 from lab.model import HookRecord
+from lab.timeouts import scaled
 
 STATUS_EVERY_S = 0.05
 PREDICATE_EVERY_S = 0.5
@@ -40,6 +41,7 @@ class Looking(Link):
         Raises:
             LabTimeout: none did in time.
         """
+        timeout_s = scaled(timeout_s)
         deadline = time.monotonic() + timeout_s
         version = -1
         while True:
@@ -62,6 +64,7 @@ class Looking(Link):
             LabTimeout: that did not happen; a unit in error is never idle.
         """
         since: float | None = None
+        timeout_s = scaled(timeout_s)
         deadline = time.monotonic() + timeout_s
         version = -1
         while True:

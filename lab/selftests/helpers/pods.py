@@ -13,6 +13,7 @@ import pytest
 from lab import programs
 from lab.network import Network
 from lab.pods import PATH, ContainerSpec, Mount, Pod, PodSpec
+from lab.timeouts import scaled
 
 ENV = {"PATH": PATH}
 DOMAIN = "app-endpoints.m.svc.cluster.local"
@@ -92,7 +93,7 @@ def send_stray(pod: Pod, address: str) -> None:
 
 
 def eventually(claim: Callable[[], bool], limit_s: float = 60.0) -> bool:
-    deadline = time.monotonic() + limit_s
+    deadline = time.monotonic() + scaled(limit_s)
     while time.monotonic() < deadline:
         if claim():
             return True
