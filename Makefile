@@ -87,7 +87,7 @@ stalls: $(setup_done)
 # at a time, and in which order. `make lab` runs the long ones too. LAB_COMPILED: see lab/README.md.
 test: $(setup_done)
 	@$(MAKE) --no-print-directory --output-sync --jobs 2 lint static collect agent
-	LAB_COMPILED=1 $(PYTEST) -m "not long" -n auto --dist loadfile --no-loadscope-reorder $(LAB) $(FUNCTIONAL) $(UNIT)
+	LAB_COMPILED=1 $(PYTEST) -m "not long" -n auto --dist loadgroup --no-loadscope-reorder $(LAB) $(FUNCTIONAL) $(UNIT)
 
 lint: $(setup_done)
 	$(BIN)/ruff check .

@@ -8,8 +8,13 @@ import subprocess
 import sys
 import time
 from collections import Counter
+from collections.abc import Generator
+from pathlib import Path
 
 import pytest
+
+from lab.timeouts import scaled
+from tests.timing import Barrier, needs_real_timing
 
 # Nobody takes traces of the charm here, so ops is not to find the packages for that.
 sys.modules["ops_tracing"] = None  # type: ignore[assignment]
@@ -24,8 +29,7 @@ pytest.register_assert_rewrite(
 
 LAB = "tests/lab/"
 UNIT = "tests/unit/"
-
-
+BARRIER = pytest.StashKey[Barrier]()
 SLOW_S = 0.3
 
 
@@ -44,8 +48,41 @@ def _start_s() -> float:
     return time.perf_counter() - begun_s
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_configure(config: pytest.Config) -> None:
+    """Scale the time limit of a test, and have an xdist worker join the barrier."""
+    if hasattr(config, "workerinput"):
+        # The temporary directories of the workers of one run have the same parent.
+        config.stash[BARRIER] = Barrier(Path(config.option.basetemp).parent / "real-timing.lock")
+    if config.option.timeout is None:
+        config.option.timeout = scaled(float(config.getini("timeout")))
+
+
+@pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Spread the files that run whole clusters over the run, where several run side by side.
+    """Put the ``real_timing`` tests first, and group the tests of each file for xdist."""
+    place = _spread(items)
+    timed = Counter(_file(item) for item in items if needs_real_timing(item))
+
+    def rank(item: pytest.Item) -> tuple[float, ...]:
+        file = _file(item)
+        # Last in each file come those that add a third unit, or that end the shared cluster.
+        last = "trio" if file.startswith(LAB) else "make_cluster"
+        within = (place[file], last in _fixtures(item))
+        if needs_real_timing(item):
+            # The longest start first, since all other tests wait for the last.
+            return (0, not file.startswith(LAB), -timed[file], *within)
+        return (1, *within)
+
+    items.sort(key=rank)
+    groups: dict[tuple[bool, str], int] = {}
+    for item in items:
+        number = groups.setdefault((needs_real_timing(item), _file(item)), len(groups))
+        item.add_marker(pytest.mark.xdist_group(str(number)))
+
+
+def _spread(items: list[pytest.Item]) -> dict[str, float]:
+    """Return for each file its place in the run, from 0 to 1, with the lab's files spread out.
 
     One after the other they want more processors than there are, and the rest of the tests fewer.
     """
@@ -59,8 +96,21 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         # A cluster takes longest, so none begins among the last.
         place[name] = before[in_lab] / total[in_lab] * (0.85 if in_lab else 1)
         before[in_lab] += _weight(name)
-    # In each file those that want a third unit come last, so that it is added once.
-    items.sort(key=lambda item: (place[_file(item)], "trio" in _fixtures(item)))
+    return place
+
+
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
+    """Start no other test while a ``real_timing`` test runs; its time limit starts afterwards."""
+    if BARRIER in item.config.stash and not needs_real_timing(item):
+        item.config.stash[BARRIER].wait()
+    return (yield)
+
+
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Release the barrier of a worker that stops early, or gets no further test."""
+    if BARRIER in session.config.stash:
+        session.config.stash[BARRIER].leave()
 
 
 def pytest_collection_finish() -> None:

@@ -3,62 +3,107 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 
 import pytest
 
-from lab.programs import program
+import constants as c
 from tests.fakes import Cluster
-from tests.functional.helpers.addresses import (
-    BLOCK,
-    HOSTS,
+from tests.functional.helpers.addresses import BLOCK, HOSTS
+from tests.functional.helpers.real_cluster import (
+    PRODUCTION,
+    RELAXED,
+    REPLY_S,
+    RealCluster,
+    Timeouts,
+    pod_agent,
 )
-from tests.functional.helpers.real_cluster import ROOT, RealCluster
 from tests.functional.helpers.source import Bare
+from tests.timing import has_production_timeouts
 from workload import agent
 
+CLUSTERS = pytest.StashKey[list[RealCluster]]()
+"""Those that a test uses."""
+FAILED = pytest.StashKey[bool]()
+LOG_TAIL_BYTES = 4000
 
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item):
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Item,
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Show the logs of the nodes beside a failure."""
-    outcome = yield
-    report = outcome.get_result()
-    if report.failed and isinstance(item, pytest.Function):
-        for fixture in ("shared_cluster", "real_cluster", "cluster"):
-            cluster = item.funcargs.get(fixture)
-            if isinstance(cluster, RealCluster):
-                for node in cluster.nodes.values():
-                    for name in ("redis", "sentinel"):
-                        title = f"{name} of {node.host}"
-                        report.sections.append((title, node.log(name)[-3000:]))
-                break
+    report = yield
+    if report.failed:
+        item.stash[FAILED] = True
+        for cluster in item.stash.get(CLUSTERS, []):
+            if cluster.timeouts is RELAXED:
+                hint = "No Sentinel detects a failure unless the test is marked real_timing."
+                report.sections.append(("timeouts", hint))
+            for node in cluster.nodes.values():
+                for path in sorted(node.directory.glob("*.log")):
+                    text = path.read_bytes()[-LOG_TAIL_BYTES:].decode(errors="replace")
+                    report.sections.append((f"{path.stem} of {node.host}", text))
+    return report
 
 
 @pytest.fixture(scope="session", autouse=True)
 def _pod_agent() -> Iterator[None]:
     """Have the charm bring the pod agent of this tree."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(agent, "_AGENT", program(ROOT / "agent", "pod-agent"))
+        patch.setattr(agent, "_AGENT", pod_agent())
         yield
 
 
+@pytest.fixture
+def timeouts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Timeouts:
+    """Return the timeouts of this test's clusters; the charm's adapters get matching ones."""
+    if has_production_timeouts(request.node):
+        return PRODUCTION
+    monkeypatch.setattr(c, "SOCKET_TIMEOUT_S", REPLY_S)
+    return RELAXED
+
+
 @pytest.fixture(scope="module")
-def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RealCluster]:
-    """Three real nodes; forming them takes seconds, so the tests of a file share them."""
-    cluster = RealCluster(tmp_path_factory.mktemp("real"), HOSTS)
-    try:
-        cluster.form()
-        yield cluster
-    finally:
+def _shared() -> Iterator[list[RealCluster]]:
+    """Keep the cluster that a test has left for the next, since forming one takes seconds."""
+    kept: list[RealCluster] = []
+    yield kept
+    for cluster in kept:
         cluster.close()
 
 
 @pytest.fixture
-def real_cluster(shared_cluster: RealCluster) -> RealCluster:
-    """Return three real nodes at rest."""
-    shared_cluster.settle()
-    return shared_cluster
+def real_cluster(
+    _shared: list[RealCluster],
+    timeouts: Timeouts,
+    request: pytest.FixtureRequest,
+    tmp_path_factory: pytest.TempPathFactory,
+) -> Iterator[RealCluster]:
+    """Yield three real nodes at rest, without keys and with empty logs.
+
+    The tests of a file share them. After a failure the next test gets new ones.
+    """
+    cluster = _shared.pop() if _shared else None
+    if cluster is not None and cluster.timeouts is not timeouts:
+        cluster.close()
+        cluster = None
+    is_new = cluster is None
+    cluster = cluster or RealCluster(tmp_path_factory.mktemp("real"), HOSTS, timeouts)
+    request.node.stash.setdefault(CLUSTERS, []).append(cluster)
+    try:
+        if is_new:
+            cluster.form()
+        cluster.reset()
+    except BaseException:
+        cluster.close()
+        raise
+    yield cluster
+    if request.node.stash.get(FAILED, False):
+        cluster.close()
+    else:
+        _shared.append(cluster)
 
 
 @pytest.fixture(params=["fake", "real"])
@@ -72,16 +117,22 @@ def cluster(
 
 
 @pytest.fixture
-def make_cluster(tmp_path: Path) -> Iterator[Callable[..., RealCluster]]:
+def make_cluster(
+    _shared: list[RealCluster], tmp_path: Path, timeouts: Timeouts, request: pytest.FixtureRequest
+) -> Iterator[Callable[..., RealCluster]]:
     """Return a maker of a real cluster of its own, of which nothing runs yet.
 
-    It uses other addresses than the shared one, which may run beside it.
+    It uses other addresses than the shared one, so a test may have both.
     """
+    # Sentinels that an earlier test has left would find this cluster through a Redis at OUTSIDER.
+    while _shared:
+        _shared.pop().close()
     made: list[RealCluster] = []
 
     def make(size: int = 3) -> RealCluster:
         hosts = [f"{BLOCK}.{21 + number}" for number in range(size)]
-        made.append(RealCluster(tmp_path, hosts))
+        made.append(RealCluster(tmp_path, hosts, timeouts))
+        request.node.stash.setdefault(CLUSTERS, []).append(made[-1])
         return made[-1]
 
     try:

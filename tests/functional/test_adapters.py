@@ -280,6 +280,7 @@ def test_a_name_that_does_not_resolve_is_unreachable(cluster: AnyCluster):
         cluster.redis("redis-k8s-9.invalid").view()
 
 
+@pytest.mark.real_timing
 def test_a_frozen_node_is_unreachable_and_does_not_hold_up_the_others(cluster: AnyCluster):
     frozen = cluster.replicas[0]
     cluster.freeze(frozen)
@@ -304,7 +305,7 @@ def test_sentinel_reports_its_whole_state(cluster: AnyCluster):
     assert (view.failing_over, view.primary_down_ms, view.has_majority) == (False, 0, True)
     assert not view.in_tilt
     assert view.options == {
-        "down-after-milliseconds": "2000",
+        "down-after-milliseconds": str(cluster.down_after_ms),
         "failover-timeout": FAILOVER_TIMEOUT_MS,
         "parallel-syncs": "9",
         **SENTINEL_PERIODS_MS,
@@ -348,6 +349,7 @@ def test_a_sentinel_can_stop_watching(cluster: AnyCluster):
     cluster.settle()
 
 
+@pytest.mark.real_timing
 def test_a_sentinel_sees_that_a_replica_went_down(cluster: AnyCluster):
     replica, watcher = cluster.replicas[0], cluster.sentinel(cluster.primary)
     cluster.kill(replica, "redis")
@@ -358,6 +360,7 @@ def test_a_sentinel_sees_that_a_replica_went_down(cluster: AnyCluster):
     cluster.eventually(is_seen, "the Sentinel thinks the replica down")
 
 
+@pytest.mark.real_timing
 def test_without_a_majority_nothing_fails_over_and_the_time_is_counted(cluster: AnyCluster):
     primary, (left, gone) = cluster.primary, cluster.replicas
     cluster.kill(gone)
@@ -369,6 +372,7 @@ def test_without_a_majority_nothing_fails_over_and_the_time_is_counted(cluster: 
     assert not cluster.redis(left).view().is_primary
 
 
+@pytest.mark.real_timing
 def test_a_forced_failover_needs_no_majority(cluster: AnyCluster):
     primary, (left, gone) = cluster.primary, cluster.replicas
     cluster.kill(gone)
@@ -392,6 +396,7 @@ def test_a_failover_with_nobody_to_promote_is_refused(cluster: AnyCluster):
         cluster.sentinel(cluster.hosts[0]).force_failover()
 
 
+@pytest.mark.real_timing
 def test_a_dead_primary_is_replaced_and_comes_back_as_a_replica(cluster: AnyCluster):
     old = cluster.primary
     cluster.write(old, "before-the-crash")

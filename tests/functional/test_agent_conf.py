@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 from pathlib import Path
 
 import pytest
@@ -62,11 +63,14 @@ def test_a_sentinel_may_not_command_another(real_cluster: RealCluster):
         peer.execute_command("SENTINEL", "RESET", "redis-k8s")
 
 
+@pytest.mark.real_timing
 def test_users_have_all_the_rights_that_a_failover_takes(real_cluster: RealCluster):
     for node in real_cluster.nodes.values():
         for port in (c.REDIS_PORT, c.SENTINEL_PORT):
             node.client(port).acl_log_reset()
-    real_cluster.kill(real_cluster.primary, "redis")
+    old = real_cluster.primary
+    real_cluster.kill(old, "redis")
+    patiently(lambda: old not in real_cluster.named, "all name another")
     real_cluster.settle()
     denied = [
         (node.host, port, entry)
@@ -90,7 +94,14 @@ def test_redis_does_not_use_the_dns_search_domains_of_the_node(real_cluster: Rea
 
 
 def test_no_password_is_among_the_arguments_of_a_program(real_cluster: RealCluster):
+    # Other tests may run beside this one, with the same passwords.
+    nodes = real_cluster.nodes.values()
+    sessions = {os.getsid(node.pid(name)) for node in nodes for name in ("redis", "sentinel")}
+    found = []
     for path in Path("/proc").glob("[0-9]*/cmdline"):
         with contextlib.suppress(OSError):
-            arguments = path.read_bytes()
-            assert not any(p.encode() in arguments for p in CREDENTIALS.passwords.values())
+            if os.getsid(int(path.parent.name)) in sessions:
+                found.append(path.read_bytes())
+
+    assert len(found) >= 3 * len(nodes), "an agent, a Redis and a Sentinel on each node"
+    assert not any(p.encode() in each for p in CREDENTIALS.passwords.values() for each in found)

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 
 import pytest
@@ -17,7 +16,6 @@ from tests.functional.helpers.pod_agent import (
     answers,
     fill,
     forget_log,
-    left_alone,
     says,
     slow_to_load,
     soon_loaded,
@@ -30,7 +28,6 @@ LOADED = "DB loaded from"
 @pytest.fixture
 def node(real_cluster: RealCluster) -> Iterator[Node]:
     """Yield a replica that has had data, whose Redis is gone, and whose data count as many."""
-    left_alone(real_cluster)
     real_cluster.write(real_cluster.primary, "precious")
     node = real_cluster.nodes[real_cluster.replicas[0]]
     patiently(lambda: "precious" in real_cluster.keys(node.host), "it is replicated")
@@ -67,7 +64,7 @@ def test_replica_with_a_large_dataset_syncs_without_loading_its_own_file(
 
 def test_replica_that_crashed_on_its_data_does_a_full_sync(real_cluster: RealCluster):
     """Whatever Redis said: here nobody can read that."""
-    primary, node = left_alone(real_cluster), real_cluster.nodes[real_cluster.replicas[0]]
+    primary, node = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
     real_cluster.write(primary.host, "precious")
     patiently(lambda: "precious" in real_cluster.keys(node.host), "it is replicated")
     node.kill("redis")
@@ -80,9 +77,9 @@ def test_replica_that_crashed_on_its_data_does_a_full_sync(real_cluster: RealClu
 
 
 def test_completed_sync_counts_although_the_primary_is_gone(real_cluster: RealCluster):
-    primary, node = left_alone(real_cluster), real_cluster.nodes[real_cluster.replicas[0]]
+    primary, node = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
     fill(primary)
-    patiently(lambda: len(real_cluster.keys(node.host)) > KEYS, "it is replicated")
+    patiently(lambda: len(real_cluster.keys(node.host)) == KEYS, "it is replicated")
     slow_to_load(node)
     node.kill("redis")
     forget_log(node)
@@ -119,8 +116,11 @@ def test_replica_gives_no_wrong_answer_before_its_sync_completes(node: Node):
     without_copy(node)
     with node.client() as client, pytest.raises(MasterDownError):
         client.get("precious")
-    # As long as there is a primary it waits for it, however long that takes.
-    time.sleep(1.5)
+    # As long as there is a primary it waits for it. Without one it would restart at its second
+    # check, since the time limit is over.
+    node.apply(source=0)
+    node.until_checked()
+    node.until_checked()
     view = node.redis.view()
     assert (view.has_log, view.has_keys, view.priority) == (False, False, c.NOT_ELIGIBLE)
 

@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 
 import constants as c
-from tests.functional.helpers.pod_agent import KEYS, Apart, fill, left_alone, start_alone
-from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
+from tests.functional.helpers.pod_agent import KEYS, Apart, fill, start_alone
+from tests.functional.helpers.real_cluster import PATIENCE_S, Node, RealCluster, patiently
 
 COPY = "copy.rdb"
 PART_BYTES = 4_000_000
@@ -46,7 +46,7 @@ def copies_made(real_cluster: RealCluster, host: str) -> int:
 
 
 def test_dump_is_taken_from_a_replica_on_every_unit(real_cluster: RealCluster):
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     fill(node)
     patiently(
         lambda: all(
@@ -111,7 +111,7 @@ def test_dump_progress_rises_steadily_with_few_large_values(make_cluster: Apart)
         patiently(lambda part=part: node.log("dump").count("taken") == part, "a part is taken")
         percents.append(measured(node)["percent"])
         node.inside(f"{c.CONFIG_DIR}/go").write_text("\n")
-    process.wait(timeout=60)
+    process.wait(timeout=PATIENCE_S)
     assert percents == pytest.approx([10, 20, 30], abs=5)
 
 
@@ -124,7 +124,7 @@ def test_dump_aborted_by_redis_is_not_blamed_on_the_store(make_cluster: Apart):
     server = node.pid("redis")
     (child,) = Path(f"/proc/{server}/task/{server}/children").read_text().split()
     os.kill(int(child), signal.SIGKILL)
-    assert process.wait(timeout=60) == 1
+    assert process.wait(timeout=PATIENCE_S) == 1
     assert "did not send a whole copy; see its log" in node.log("dump")
 
 
@@ -139,7 +139,7 @@ def test_stalled_store_is_named_in_the_error(make_cluster: Apart):
 
 
 def test_only_one_dump_runs_at_a_time(real_cluster: RealCluster):
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     fill(node)
     patiently(
         lambda: all(
@@ -160,12 +160,12 @@ def test_only_one_dump_runs_at_a_time(real_cluster: RealCluster):
     finally:
         for client in slow:
             client.config_set(SYNC_DELAY, usual)
-    assert process.wait(timeout=60) == 0, node.log("slow")
+    assert process.wait(timeout=PATIENCE_S) == 0, node.log("slow")
     found(node)
 
 
 def test_dump_fails_if_the_rdb_checker_of_the_image_rejects_it(real_cluster: RealCluster):
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     node.script("charm/shims/redis-check-rdb", "#!/bin/sh\necho Bad bytes\nexit 1\n")
     ended = "(the checker ended with exit status 1)"
     try:

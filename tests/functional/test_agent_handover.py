@@ -16,14 +16,13 @@ import pytest
 
 import constants as c
 from constants import SENTINEL_PERIODS_MS
+from decisions.redis_config import pause_ms
 from errors import RefusedError
 from tests.functional.helpers.pod_agent import (
     asks_for,
     claim,
     end,
-    forget_log,
     hand_over,
-    left_alone,
 )
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import (
@@ -37,10 +36,10 @@ from tests.functional.helpers.real_cluster import (
 ASKED = "was asked to fail over"
 
 
-@pytest.fixture(autouse=True)
-def _new_logs(real_cluster: RealCluster) -> None:
-    for node in real_cluster.nodes.values():
-        forget_log(node)
+def until_alone(primary: Node) -> None:
+    """Return when a primary and its pod agent have seen that no replica is left."""
+    patiently(lambda: primary.redis.view().connected_replicas == 0, "no replica is left")
+    primary.until_checked()
 
 
 def settled_on(real_cluster: RealCluster, *left: str) -> str:
@@ -160,7 +159,8 @@ def test_handover_waits_for_a_replica_that_is_about_to_be_eligible(real_cluster:
 
 def test_handover_waits_for_a_simultaneous_claim_of_the_lock(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.primary]
-    is_about, may_claim = threading.Event(), threading.Event()
+    node.set(answer=PATIENCE_S)
+    is_about, may_claim, has_claimed = (threading.Event() for _ in range(3))
 
     def waits(command: Command) -> str | None:
         if command.words.lower() == f"subscribe {c.HANDOVER_CHANNEL}":
@@ -168,15 +168,19 @@ def test_handover_waits_for_a_simultaneous_claim_of_the_lock(real_cluster: RealC
             assert may_claim.wait(PATIENCE_S)
         return None
 
-    with proxy_for(node, real_cluster.hosts, waits) as proxy:
+    def notes(command: Command, answer: bytes) -> bytes:
+        if command.words.lower() == f"subscribe {c.HANDOVER_CHANNEL}":
+            has_claimed.set()
+        return answer
+
+    with proxy_for(node, real_cluster.hosts, waits, notes):
         process = node.stop()
         assert is_about.wait(PATIENCE_S)
         with claim(node):
             may_claim.set()
-            # It gives its own claim up as soon as it has counted two.
-            patiently(lambda: "CLIENT LIST TYPE pubsub" in proxy.words(), "it counts the claims")
-            # It would have handed over by then.
-            time.sleep(2.0)
+            assert has_claimed.wait(PATIENCE_S)
+            # If it took the lock, it would hold it until after the handover.
+            patiently(lambda: node.redis.view().handover_claims == 1, "it gives up its claim")
             assert ASKED not in node.log("redis")
             node.client().replicaof(real_cluster.replicas[0], c.REDIS_PORT)
             assert process.wait(timeout=PATIENCE_S) == 0
@@ -202,10 +206,9 @@ def test_handover_uses_no_sentinel_that_has_lost_its_state(real_cluster: RealClu
 
 def test_a_replica_whose_pod_is_stopped_has_nothing_to_hand_over(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.replicas[0]]
-    before = node.log("redis").count("handover:")
     assert end(node) == 0
     assert real_cluster.primary != node.host
-    assert node.log("redis").count("handover:") == before
+    assert "handover:" not in node.log("redis")
 
 
 def test_primary_does_not_raise_its_guard_for_replicas_that_stop(real_cluster: RealCluster):
@@ -217,22 +220,20 @@ def test_primary_does_not_raise_its_guard_for_replicas_that_stop(real_cluster: R
             listener.subscribe(c.STAY_CHANNEL)
             assert listener.get_message(timeout=PATIENCE_S)
         primary.client().config_set("min-replicas-to-write", 0)
-        # Its agent looks five times a second.
-        time.sleep(1.0)
+        primary.until_checked()
         assert asks_for(primary) == 0
     patiently(lambda: asks_for(primary) == 1, "replicas that stay are counted")
 
 
 def test_primary_takes_writes_after_its_last_replica_stops(real_cluster: RealCluster):
     """As in the rollout of a revision whose Redis ends at once."""
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     last, broken = (real_cluster.nodes[host] for host in real_cluster.replicas)
     with real_cluster.writer() as writer:
         broken.kill("redis")
         last.set(stay=0)
         assert end(last) == 0
-        # Redis counts its replicas once a second.
-        time.sleep(1.5)
+        until_alone(primary)
         writer.go_on()
         assert asks_for(primary) == 0, last.log("redis")
         broken.start_redis()
@@ -244,14 +245,14 @@ def test_primary_takes_writes_after_its_last_replica_stops(real_cluster: RealClu
 
 def test_primary_takes_writes_after_all_replicas_stop_together(real_cluster: RealCluster):
     """As when two nodes are drained at once, or all pods are deleted."""
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
     with real_cluster.writer() as writer:
         for process in [replica.stop() for replica in replicas]:
             assert process.wait(timeout=PATIENCE_S) == 0
         for replica in replicas:
             replica.kill()
-        time.sleep(1.5)
+        until_alone(primary)
         writer.go_on()
         assert asks_for(primary) == 0, replicas[0].log("redis")
         # Its Sentinel, which is alone, has no reason to stop the writes.
@@ -260,7 +261,7 @@ def test_primary_takes_writes_after_all_replicas_stop_together(real_cluster: Rea
 
 
 def test_stopping_primary_serves_until_a_stopped_replica_is_back(real_cluster: RealCluster):
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     # However busy the machine is.
     primary.set(stay=PATIENCE_S, stayAsPrimary=PATIENCE_S)
     replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
@@ -269,7 +270,7 @@ def test_stopping_primary_serves_until_a_stopped_replica_is_back(real_cluster: R
         process = primary.stop()
         for each in processes:
             assert each.wait(timeout=PATIENCE_S) == 0
-        time.sleep(1.5)
+        until_alone(primary)
         writer.go_on()
         assert primary.redis.view().is_primary
         replicas[0].start_redis()
@@ -312,7 +313,7 @@ def test_write_guard_stays_while_a_replica_could_still_be_promoted(
     real_cluster: RealCluster,
 ):
     """One that stands still, or is cut off, may be promoted by a majority that it finds."""
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     last, still = (real_cluster.nodes[host] for host in real_cluster.replicas)
     still.freeze("redis")
     last.set(stay=0)
@@ -335,7 +336,7 @@ def test_stopping_primary_keeps_its_role_if_no_replica_is_in_sync(real_cluster: 
 
 
 def test_a_primary_that_refuses_writes_does_not_delay_its_stop(real_cluster: RealCluster):
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     node.set(stay=2 * PATIENCE_S, stayAsPrimary=2 * PATIENCE_S)
     # They may be behind a cut, so the write guard stays.
     for host in real_cluster.replicas:
@@ -364,21 +365,23 @@ def test_no_handover_to_a_replica_whose_pod_begins_to_stop_meanwhile(real_cluste
 
 def test_another_handover_is_waited_for_and_not_disturbed(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.primary]
-    before = node.log("redis").count(ASKED)
     with claim(node):
         assert hand_over(node) == 1
         process = node.stop()
         node.client().replicaof(real_cluster.replicas[0], c.REDIS_PORT)
         assert process.wait(timeout=PATIENCE_S) == 0
-    assert node.log("redis").count(ASKED) == before
+    assert ASKED not in node.log("redis")
 
 
 def test_lock_of_a_dead_agent_is_not_waited_for(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.primary]
     node.set(claim=1)
     with claim(node):
-        # Redis counts its age in whole seconds.
-        time.sleep(2.1)
+        client = node.client()
+        patiently(
+            lambda: all(int(each["age"]) > 1 for each in client.client_list("pubsub")),
+            "the claim is too old",
+        )
         assert hand_over(node) == 0
 
 
@@ -524,7 +527,7 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
             step = step.replace(host, name)
         if orders.search(step) and step not in done[-2:]:
             done.append(step)
-    hold = f"old: CLIENT PAUSE {node.state.config.down_after_ms - 500} WRITE"
+    hold = f"old: CLIENT PAUSE {pause_ms(node.state)} WRITE"
     assert done[: done.index("old: REPLICAOF new 16379") + 1] == [
         "other: CONFIG SET replica-priority 0",
         f"old: CONFIG SET {c.PING_SETTING} {1000000000}",
@@ -551,6 +554,7 @@ def test_a_handover_to_a_named_target_makes_the_other_replica_eligible_again(
     assert real_cluster.redis(other).view().priority == c.ELIGIBLE
 
 
+@pytest.mark.real_timing
 def test_a_sentinel_that_notices_the_promotion_late_leaves_no_replica_ineligible(
     real_cluster: RealCluster,
 ):
@@ -653,6 +657,7 @@ def test_a_pod_that_is_lost_during_its_handover_does_not_keep_the_lock(real_clus
     assert writer.lost() == set()
 
 
+@pytest.mark.real_timing
 def test_a_new_primary_that_dies_at_once_is_replaced(real_cluster: RealCluster):
     source, target = real_cluster.primary, real_cluster.replicas[0]
     real_cluster.hand_over(source, target)
@@ -678,7 +683,7 @@ def test_replica_that_has_just_started_is_not_chosen(real_cluster: RealCluster):
 
 
 def test_a_handover_whose_outcome_is_open_fails_and_tries_nothing_else(real_cluster: RealCluster):
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     real_cluster.leave_settings()
     is_asked = threading.Event()
 

@@ -18,15 +18,19 @@ import pytest
 import redis
 
 import constants as c
-from tests.functional.helpers.pod_agent import Apart, asks_for, claim, left_alone, start_alone
+from tests.functional.helpers.pod_agent import Apart, asks_for, claim, start_alone, until_heard
 from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
 from workload import agent_reports
 
+NOT_KEPT = "could not be kept"
+
 
 @contextlib.contextmanager
-def injected(pid: int, calls: str, effect: str, *options: str) -> Iterator[None]:
+def injected(
+    pid: int, calls: str, effect: str, *options: str, log: Path = Path(os.devnull)
+) -> Iterator[None]:
     """Have strace change how some system calls of a process end."""
-    argv = ["strace", "-f", "-q", "-o", "/dev/null", "-p", str(pid), "-e", f"trace={calls}"]
+    argv = ["strace", "-f", "-q", "-o", str(log), "-p", str(pid), "-e", f"trace={calls}"]
     tracer = subprocess.Popen([*argv, "-e", f"inject={calls}:{effect}", *options])
 
     def has_all_threads() -> bool:
@@ -53,6 +57,16 @@ def full_volume(node: Node) -> AbstractContextManager[None]:
     files = [os.readlink(each) for each in Path(f"/proc/{pid}/fd").iterdir() if each.is_file()]
     (log,) = [path for path in files if path.endswith(".incr.aof")]
     return injected(pid, "write", "error=ENOSPC", "-P", log)
+
+
+def until_flushed(node: Node) -> None:
+    """Return when the pod agent has flushed the append-only file, or has reported a failure."""
+    log = node.directory / "strace.log"
+    with injected(node.agent_pid, "fsync,fdatasync", "delay_enter=1", "-y", log=log):
+        patiently(
+            lambda: ".incr.aof>) = 0" in log.read_text() or NOT_KEPT in node.log("redis"),
+            "the agent flushes the file",
+        )
 
 
 def refusal(client: redis.Redis) -> str:
@@ -97,12 +111,12 @@ def test_writes_are_refused_if_the_aof_cannot_be_written(make_cluster: Apart):
     client = node.client()
     with disk(node, "error=EIO"), disk(node, "error=EIO", agent=True):
         patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
-    assert "could not be kept" in node.log("redis")
+    assert NOT_KEPT in node.log("redis")
 
 
 def test_a_primary_whose_volume_was_full_waits_for_the_sentinels(real_cluster: RealCluster):
     """They count its errors as silence, so they may be replacing it when it has space again."""
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     client = primary.client()
     with full_and_guarded(primary):
         for node in real_cluster.nodes.values():
@@ -117,13 +131,16 @@ def test_a_volume_that_recovers_during_a_handover_leaves_the_guard_raised(
     real_cluster: RealCluster,
 ):
     """The handover relies on the guard where its pause ends early."""
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     client = primary.client()
     with claim(primary):
         with full_and_guarded(primary):
             pass
         patiently(client.ping, "Redis writes its file again")
-        time.sleep(3)  # Without the handover, the guard is lifted within this time.
+        # Without the handover, the first check after these replies would lift the guard.
+        primary.until_checked()
+        until_heard(real_cluster, real_cluster.hosts)
+        primary.until_checked()
         assert refusal(client) == "NOREPLICAS"
     patiently(lambda: not refusal(client), "it takes writes after the handover")
 
@@ -132,7 +149,7 @@ def test_a_primary_whose_volume_is_full_takes_writes_without_persistence(
     real_cluster: RealCluster,
 ):
     """Redis then goes on reporting the last failure of its file in INFO."""
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     client = primary.client()
     with full_and_guarded(primary):
         primary.set(persistence="none")
@@ -145,7 +162,7 @@ def test_a_single_unit_takes_writes_as_soon_as_its_volume_has_space(make_cluster
     with full_volume(node):
         patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
         node.kill("sentinel")
-        time.sleep(1)  # The pod agent checks five times meanwhile.
+        node.until_checked()
     patiently(client.ping, "Redis writes its file again")
     assert refusal(client) == ""
 
@@ -158,9 +175,9 @@ def test_aof_stays_complete_through_a_rewrite(make_cluster: Apart):
         client.incr("count")
         client.bgrewriteaof()
         patiently(lambda: not client.info()["aof_rewrite_in_progress"], "it is rewritten")
-        time.sleep(1)
+        until_flushed(node)
     assert client.config_get("appendfsync") == {"appendfsync": "no"}
-    assert "could not be kept" not in node.log("redis")
+    assert NOT_KEPT not in node.log("redis")
 
 
 @pytest.mark.parametrize(

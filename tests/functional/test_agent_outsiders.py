@@ -20,7 +20,6 @@ from tests.functional.helpers.pod_agent import (
     NOTICE,
     Apart,
     forget_log,
-    left_alone,
     says,
     start_alone,
 )
@@ -64,6 +63,7 @@ def takes_writes(node: Node) -> bool:
     return False
 
 
+@pytest.mark.real_timing
 def test_units_take_over_although_an_outside_replica_has_all_data(
     real_cluster: RealCluster, outside: redis.Redis
 ):
@@ -92,7 +92,7 @@ def test_units_take_over_although_an_outside_replica_has_all_data(
 def test_an_outside_replica_does_not_satisfy_the_write_guard(
     real_cluster: RealCluster, outside: redis.Redis
 ):
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     attach(outside, real_cluster)
     for host in real_cluster.replicas:
         real_cluster.nodes[host].freeze("redis")
@@ -109,7 +109,7 @@ def test_an_outside_replica_does_not_satisfy_the_write_guard(
 def test_replicaof_on_the_primary_is_undone_and_reported(
     real_cluster: RealCluster, outside: redis.Redis, copies: bool
 ):
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     forget_log(primary)
     primary.client().delete("theirs")
     primary.client().set("ours", 1)
@@ -133,7 +133,7 @@ def test_replicaof_on_the_primary_is_undone_and_reported(
 
 
 def test_replicaof_to_the_port_of_restores_is_not_taken_for_a_restore(real_cluster: RealCluster):
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     primary.client().replicaof(OUTSIDER, BACKUP_PORT)
     says(primary, f"and is undone address={OUTSIDER}:{BACKUP_PORT}")
     patiently(lambda: takes_writes(primary), "it serves again")
@@ -149,6 +149,7 @@ def test_replica_pointed_at_an_outside_server_returns_to_the_primary(
     patiently(lambda: node.redis.view().link_up, "it is in sync")
 
 
+@pytest.mark.real_timing
 def test_the_promotion_of_an_outside_replica_is_undone(make_cluster: Apart, outside: redis.Redis):
     """With one unit, Sentinel has no other replica to choose."""
     cluster = make_cluster(1)

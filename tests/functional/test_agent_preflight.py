@@ -18,7 +18,7 @@ from core.server_setup import Setting
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.pod_agent import Apart, start_alone
-from tests.functional.helpers.real_cluster import Node, patiently
+from tests.functional.helpers.real_cluster import PATIENCE_S, Node, patiently
 from tests.functional.helpers.restore import BACKUP, keep, restored
 from workload import preflight
 
@@ -61,7 +61,7 @@ def ask(node: Node, command: str, question: str, tools: str = "") -> str:
     node.inside(path).write_text(question)
     (node.directory / "answer.log").unlink(missing_ok=True)
     process = node.spawn("sh", "-c", f"{c.AGENT} {command} <{path}", log="answer", tools=tools)
-    assert process.wait(timeout=120) == 0, node.log("answer")
+    assert process.wait(timeout=PATIENCE_S) == 0, node.log("answer")
     return node.log("answer").strip()
 
 

@@ -167,7 +167,7 @@ def test_single_unit_killed_during_a_restore_returns_with_its_old_data(
         alone.start_redis()
     else:
         os.kill(alone.pid("redis"), signal.SIGKILL)
-    assert process.wait(timeout=60) == 1
+    assert process.wait(timeout=PATIENCE_S) == 1
     assert alone.client().keys() == ["later"]
     assert (left(alone), alone.client().function_list()) == (set(), [])
     assert not alone.inside(c.DAMAGED).exists()
@@ -230,7 +230,7 @@ def test_invalid_backup_is_refused_and_the_data_are_untouched(alone: Node):
     def reason(content: bytes, **known: int | str) -> str:
         backup.write_bytes(content)
         process = restoring(alone, **known)  # type: ignore[arg-type]
-        assert process.wait(timeout=60) == 1
+        assert process.wait(timeout=PATIENCE_S) == 1
         return alone.log("restore")
 
     assert "has changed since it was made" in reason(whole, digest="0" * 64)
@@ -288,12 +288,12 @@ def test_encrypted_backup_is_restored_only_with_its_key(alone: Node):
     ):
         code, said = can_restore(alone, keys)
         assert (code, said[: len(reason)]) == (1, reason)
-        assert restoring(alone, keys=keys).wait(timeout=60) == 1
+        assert restoring(alone, keys=keys).wait(timeout=PATIENCE_S) == 1
         assert alone.log("restore") == said
     assert alone.client().keys() == []
     assert can_restore(alone, f"{OTHER_KEY}\n{KEY}") == (0, "")
-    assert restoring(alone, keys=f"{OTHER_KEY}\n{KEY}").wait(timeout=60) == 0
+    assert restoring(alone, keys=f"{OTHER_KEY}\n{KEY}").wait(timeout=PATIENCE_S) == 0
     patiently(lambda: len(alone.client().keys()) >= KEYS, "the backup serves")
     # One that is not encrypted needs no key, and minds none.
     backup.write_bytes(plain)
-    assert restoring(alone, keys=KEY).wait(timeout=60) == 0
+    assert restoring(alone, keys=KEY).wait(timeout=PATIENCE_S) == 0

@@ -11,7 +11,7 @@ from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.pod_agent import Apart, start_alone
-from tests.functional.helpers.real_cluster import patiently
+from tests.functional.helpers.real_cluster import PATIENCE_S, patiently
 from tests.functional.helpers.restore import BACKUP, keep, restoring
 
 IMAGES = [
@@ -44,7 +44,7 @@ def test_each_type_of_data_is_saved_and_restored(make_cluster: Apart, name: str)
     keep(node, tools)
     client.flushall()
     client.function_flush()
-    assert restoring(node, tools=tools).wait(timeout=60) == 0, node.log("restore")
+    assert restoring(node, tools=tools).wait(timeout=PATIENCE_S) == 0, node.log("restore")
     assert data() == before
     node.kill("redis")
     node.start_redis(tools)
@@ -58,5 +58,5 @@ def test_each_type_of_data_is_saved_and_restored(make_cluster: Apart, name: str)
         (whole[:-4], "it is damaged: Unexpected EOF reading RDB file"),
     ):
         backup.write_bytes(content)
-        assert restoring(node, tools=tools).wait(timeout=60) == 1
+        assert restoring(node, tools=tools).wait(timeout=PATIENCE_S) == 1
         assert cause in node.log("restore")

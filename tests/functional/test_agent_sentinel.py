@@ -18,7 +18,6 @@ from tests.functional.helpers.pod_agent import (
     Apart,
     asks_for,
     hand_over,
-    left_alone,
     waking,
 )
 from tests.functional.helpers.proxy import proxy_for
@@ -82,6 +81,7 @@ def test_replica_that_already_follows_the_new_primary_stays_eligible(real_cluste
     assert old.redis.view().priority == c.ELIGIBLE
 
 
+@pytest.mark.real_timing
 def test_sentinels_that_are_all_new_replace_a_primary_that_is_gone(real_cluster: RealCluster):
     """It can tell them of no replica; only their files do."""
     old = real_cluster.primary
@@ -124,6 +124,7 @@ def test_outdated_switch_event_demotes_no_node(real_cluster: RealCluster):
     assert node.redis.view().is_primary
 
 
+@pytest.mark.real_timing
 def test_stalled_primary_takes_no_write_while_it_is_replaced(
     real_cluster: RealCluster,
 ):
@@ -148,7 +149,7 @@ def test_stalled_primary_takes_no_write_while_it_is_replaced(
 
 def test_new_primary_does_not_wait_for_replicas_in_a_full_sync(real_cluster: RealCluster):
     """They have more than it has, and what they have may be much."""
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     for host in real_cluster.replicas:
         with real_cluster.nodes[host].client() as replica:
             replica.config_set("masterauth", "wrong")
@@ -200,10 +201,15 @@ def test_burst_of_events_notifies_the_charm_once(make_cluster: Apart):
             assert node.run(c.AGENT, event, f"slave {UNUSED_HOST}:6379") == 0
         waker.send_signal(signal.SIGCONT)
         patiently(lambda: node.notices == [NOTICE], "the charm is told")
-        time.sleep(1.5)
-        assert node.notices == [NOTICE]
+        # A later event is told a second later, so after any further notice for the burst.
+        begun_s = time.monotonic()
+        assert node.run(c.AGENT, "+odown", f"slave {UNUSED_HOST}:6379") == 0
+        patiently(lambda: len(node.notices) > 1, "the charm is told again")
+        assert time.monotonic() - begun_s >= 1
+        assert node.notices == [NOTICE, NOTICE]
 
 
+@pytest.mark.real_timing
 def test_failover_duration_is_recorded_by_the_leading_sentinel(real_cluster: RealCluster):
     old = real_cluster.nodes[real_cluster.primary]
     notes = [node.inside(c.FAILOVER) for node in real_cluster.nodes.values()]
@@ -219,6 +225,7 @@ def test_failover_duration_is_recorded_by_the_leading_sentinel(real_cluster: Rea
     assert DOWN_AFTER_MS - 500 < took_ms < (time.time() - began_s) * 1000 + 1000
 
 
+@pytest.mark.real_timing
 def test_primary_without_replicas_stops_writes_when_it_loses_the_majority(
     real_cluster: RealCluster,
 ):
@@ -234,6 +241,7 @@ def test_primary_without_replicas_stops_writes_when_it_loses_the_majority(
     patiently(lambda: refuses(real_cluster, node), "it takes no write")
 
 
+@pytest.mark.real_timing
 def test_primary_waits_for_the_sentinels_too_after_a_partition(
     real_cluster: RealCluster,
 ):
@@ -255,6 +263,7 @@ def test_primary_waits_for_the_sentinels_too_after_a_partition(
     patiently(lambda: not refuses(real_cluster, node), "with a majority it accepts writes again")
 
 
+@pytest.mark.real_timing
 def test_silent_replicas_are_disconnected_even_without_a_failover(
     real_cluster: RealCluster,
 ):
@@ -279,6 +288,7 @@ def test_silent_replicas_are_disconnected_even_without_a_failover(
         assert client.info("stats")["sync_full"] == full_syncs
 
 
+@pytest.mark.real_timing
 def test_a_primary_that_has_lost_only_the_other_sentinels_goes_on(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.primary]
     for host in real_cluster.replicas:
@@ -312,6 +322,7 @@ def refuses(real_cluster: RealCluster, node: Node) -> bool:
     return False
 
 
+@pytest.mark.real_timing
 def test_the_charm_is_told_of_a_crash_and_of_the_failover(real_cluster: RealCluster):
     old = real_cluster.primary
     witness = real_cluster.nodes[real_cluster.replicas[0]]

@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-import subprocess
 from collections.abc import Callable
+from dataclasses import replace
 
 import pytest
 import redis
@@ -18,6 +18,7 @@ from tests.functional.helpers.real_cluster import (
     APP,
     CREDENTIALS,
     ONCE,
+    PATIENCE_S,
     Node,
     RealCluster,
     patiently,
@@ -86,6 +87,8 @@ def test_sentinel_keeps_its_state_and_has_the_users_of_the_charm(node: Node):
 def test_how_long_a_starting_sentinel_waits_for_the_primary(
     node: Node, saved: str, initialised: bool, down_after_ms: int
 ):
+    node.config = replace(node.config, down_after_ms=2000)
+    node.write_files()
     node.write_sentinel_conf(PRIMARY, initialised=initialised)
     conf = node.inside(c.SENTINEL_CONF)
     conf.write_text(conf.read_text() + saved)
@@ -124,10 +127,20 @@ def test_stopping_sentinel_waits_for_its_redis_also_after_a_password_change(make
     process = node.spawn(c.AGENT, "run-sentinel", log="sentinel")
     patiently(lambda: node.sentinel.view() is not None, "Sentinel answers the charm")
     node.write_files()
+    # From now on only the agent of Sentinel counts subscribers.
+    node.apply(tend=0)
+
+    def questions() -> int:
+        return node.client().info("commandstats")["cmdstat_pubsub|numsub"]["calls"]
+
     with node.client().pubsub() as stopping:
         stopping.subscribe(c.STAY_CHANNEL)
-        assert stopping.get_message(timeout=60)
+        assert stopping.get_message(timeout=PATIENCE_S)
         process.terminate()
-        with pytest.raises(subprocess.TimeoutExpired):
-            process.wait(timeout=3)
-    assert process.wait(timeout=60) == 0
+        before = questions()
+        patiently(
+            lambda: questions() >= before + 3 or process.poll() is not None,
+            "it asks again and again whether Redis is stopping",
+        )
+        assert process.poll() is None
+    assert process.wait(timeout=PATIENCE_S) == 0

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import contextlib
-import time
 
 import pytest
 import redis
@@ -17,10 +16,10 @@ from tests.functional.helpers.pod_agent import (
     answers,
     asks_for,
     forget_log,
-    left_alone,
     says,
     serves,
     started_as,
+    until_heard,
 )
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
@@ -133,7 +132,7 @@ def test_remaining_unit_trusts_the_newer_sentinel_of_a_departing_unit(
 
 
 def test_a_named_primary_with_data_comes_back_as_primary(real_cluster: RealCluster):
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     real_cluster.write(node.host, "kept")
     node.kill("redis")
     left = [node.inside(f"{c.STORAGE_DIR}/{d}temp-1.rdb") for d in ("", "appendonlydir/")]
@@ -218,6 +217,7 @@ def test_restarted_primary_takes_no_write_before_most_sentinels_reach_it(
     real_cluster.write(node.host, "late")
 
 
+@pytest.mark.real_timing
 def test_restarted_primary_takes_no_write_while_a_sentinel_reports_it_down(
     real_cluster: RealCluster,
 ):
@@ -242,12 +242,12 @@ def test_restarted_primary_takes_no_write_while_a_sentinel_reports_it_down(
     node.start_redis()
     patiently(lambda: node.redis.view().is_primary, "it is primary again")
     patiently(lambda: node.redis.view().connected_replicas == 2, "its replicas are back")
-    begun = time.monotonic()
-    # The other two have heard it many times by then.
-    while time.monotonic() < begun + 2:
-        with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
-            real_cluster.write(node.host, "early")
-    assert node.state.credentials
+    others = [host for host in real_cluster.hosts if host != locked_out.host]
+    until_heard(real_cluster, others)
+    node.until_checked()
+    with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
+        real_cluster.write(node.host, "early")
+
     locked_out.set_option("auth-pass", node.state.credentials["sentinel"])
     fence = ["min-replicas-to-write"]
     patiently(lambda: node.redis.view(fence).settings[fence[0]] == "1", "it is heard by all")
@@ -255,7 +255,7 @@ def test_restarted_primary_takes_no_write_while_a_sentinel_reports_it_down(
 
 
 def test_a_named_but_empty_node_has_a_peer_promoted_and_follows_it(real_cluster: RealCluster):
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     real_cluster.write(node.host, "precious")
     patiently(
         lambda: all("precious" in real_cluster.keys(h) for h in real_cluster.replicas),
@@ -285,7 +285,7 @@ def test_a_named_but_empty_node_has_a_peer_promoted_and_follows_it(real_cluster:
 def test_killed_primary_with_much_data_or_continuous_backup_is_replaced_by_a_synced_replica(
     real_cluster: RealCluster, setting: dict[str, object], reason: str
 ):
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     real_cluster.write(node.host, "much")
     patiently(
         lambda: all("much" in real_cluster.keys(h) for h in real_cluster.replicas),
@@ -308,7 +308,7 @@ def test_killed_primary_with_much_data_or_continuous_backup_is_replaced_by_a_syn
 def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
     real_cluster: RealCluster,
 ):
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     real_cluster.write(node.host, "precious")
     patiently(
         lambda: all("precious" in real_cluster.keys(h) for h in real_cluster.replicas),
@@ -334,10 +334,8 @@ def test_a_sentinel_without_its_state_is_not_asked_to_fail_over(real_cluster: Re
     real_cluster.settle()
     node = real_cluster.nodes[real_cluster.primary]
     first, second = sorted(real_cluster.replicas)
-    # However long the machine takes here, they do not fail over by themselves, nor tell the first
-    # one which failover was the latest.
+    # However long the machine takes here, they do not tell the first one of the latest failover.
     for host in (node.host, second):
-        real_cluster.sentinel(host).set_option("down-after-milliseconds", "600000")
         greets_every(real_cluster.nodes[host], 600000)
     try:
         node.kill("redis")
@@ -392,7 +390,7 @@ def test_replica_is_not_eligible_until_it_has_synced_with_the_restarted_primary(
     real_cluster: RealCluster,
 ):
     """Its offset counts on from the process before, so Sentinel would prefer it."""
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     prompt, late = real_cluster.replicas
     real_cluster.redis(late).set({"masterauth": "wrong"})
     try:
@@ -409,6 +407,7 @@ def test_replica_is_not_eligible_until_it_has_synced_with_the_restarted_primary(
     assert "after" in real_cluster.keys(late)
 
 
+@pytest.mark.real_timing
 def test_primary_reported_down_returns_at_once_if_no_replica_can_replace_it(
     real_cluster: RealCluster,
 ):
@@ -433,6 +432,7 @@ def test_primary_reported_down_returns_at_once_if_no_replica_can_replace_it(
     assert "named by a majority, with its data" in started_as(node)
 
 
+@pytest.mark.real_timing
 def test_replaced_primary_returns_as_a_replica_and_drops_its_extra_writes(
     real_cluster: RealCluster,
 ):
@@ -444,6 +444,7 @@ def test_replaced_primary_returns_as_a_replica_and_drops_its_extra_writes(
     assert started_as(node) == f"replica primary={real_cluster.primary}"
 
 
+@pytest.mark.real_timing
 def test_start_waits_for_a_running_failover_to_end(real_cluster: RealCluster):
     node, (target, other) = real_cluster.nodes[real_cluster.primary], real_cluster.replicas
     real_cluster.leave_settings()
@@ -477,6 +478,7 @@ def kill_until_noticed(real_cluster: RealCluster, node: Node) -> None:
     forget_log(node)
 
 
+@pytest.mark.real_timing
 def test_primary_reported_down_waits_until_no_failover_can_start(
     real_cluster: RealCluster,
 ):
@@ -492,6 +494,7 @@ def test_primary_reported_down_waits_until_no_failover_can_start(
     patiently(lambda: node.redis.view().is_primary, "when none has come for long it goes on")
 
 
+@pytest.mark.real_timing
 def test_primary_reported_down_resumes_if_no_replica_can_be_promoted(
     real_cluster: RealCluster,
 ):

@@ -35,11 +35,16 @@ def test_notice_requested_for_this_pod_is_sent_when_it_is_healthy(real_cluster: 
 
 def test_scheduled_notice_survives_a_restart_of_the_service(make_cluster: Apart):
     (node,) = make_cluster(1).nodes.values()
+    alarm = node.inside(c.ALARM)
     with waking(node):
-        node.inside(c.ALARM).write_text(str(int(time.time()) + 3600))
-        time.sleep(1.5)
+        # Writing to a named pipe waits for the reader, which has acted when it reads again.
+        for _ in range(2):
+            os.mkfifo(alarm)
+            with alarm.open("w") as pipe:
+                alarm.unlink()
+                pipe.write(str(int(time.time()) + 3600))
     assert node.notices == []
-    node.inside(c.ALARM).write_text(str(int(time.time())))
+    alarm.write_text(str(int(time.time())))
     with waking(node):
         patiently(lambda: node.notices == [NOTICE], "the charm is told")
 

@@ -17,7 +17,6 @@ from tests.functional.helpers.pod_agent import (
     fill,
     forget_log,
     is_up,
-    left_alone,
     says,
     slow_to_load,
     soon_loaded,
@@ -27,7 +26,7 @@ from tests.functional.helpers.real_cluster import PATIENCE_S, RealCluster, patie
 
 
 def test_a_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealCluster):
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     node = real_cluster.nodes[real_cluster.replicas[0]]
     primary.freeze("redis")
     node.kill("redis")
@@ -45,7 +44,7 @@ def test_a_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealClust
 def test_after_a_full_sync_a_replica_is_eligible_only_with_the_data_on_its_volume(
     real_cluster: RealCluster,
 ):
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     node = real_cluster.nodes[real_cluster.replicas[0]]
     primary.client().set("copied", 1)
     # Both the copy and the rewrite after it last for several checks of the pod agent.
@@ -99,7 +98,7 @@ def test_a_replica_takes_over_from_a_primary_that_takes_long_to_load(real_cluste
 
 
 def test_a_primary_that_loads_soon_stays_the_primary(real_cluster: RealCluster):
-    old = left_alone(real_cluster)
+    old = real_cluster.primary_node
     forget_log(old)
     old.kill("redis")
     old.start_redis()
@@ -197,7 +196,7 @@ def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(
     real_cluster: RealCluster,
 ):
     """As after a standstill; Sentinel itself would demote it 8 s later."""
-    node = left_alone(real_cluster)
+    node = real_cluster.primary_node
     second = real_cluster.nodes[real_cluster.replicas[0]]
     forget_log(second)
     with second.client().pipeline() as both:
@@ -208,6 +207,7 @@ def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(
     patiently(lambda: asks_for(second) == 1, "it would take writes if it were promoted")
 
 
+@pytest.mark.real_timing
 def test_a_primary_that_is_replaced_during_a_script_is_killed(real_cluster: RealCluster):
     """It cannot be demoted, and would acknowledge the script and further writes at its end."""
     old = real_cluster.nodes[real_cluster.primary]
@@ -220,6 +220,7 @@ def test_a_primary_that_is_replaced_during_a_script_is_killed(real_cluster: Real
     assert "in the script" not in real_cluster.keys(old.host)
 
 
+@pytest.mark.real_timing
 def test_stalled_primary_acknowledges_no_write_once_it_is_replaced(real_cluster: RealCluster):
     old = real_cluster.nodes[real_cluster.primary]
     client = old.client(timeout_s=PATIENCE_S)
@@ -239,7 +240,7 @@ def test_a_long_script_on_a_replica_runs_to_its_end(real_cluster: RealCluster):
 
 
 def test_a_replaced_primary_that_loads_its_copy_slowly_is_not_restarted(real_cluster: RealCluster):
-    primary = left_alone(real_cluster)
+    primary = real_cluster.primary_node
     fill(primary)
     second = real_cluster.nodes[real_cluster.replicas[0]]
     before = second.pid("redis")

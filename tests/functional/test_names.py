@@ -19,6 +19,7 @@ from pathlib import Path
 import pytest
 
 import constants as c
+from lab.timeouts import scaled
 from tests.functional.helpers import nameserver
 from tests.functional.helpers.pod_agent import LOOK_UPS
 from tests.functional.helpers.real_cluster import PATIENCE_S, Node, RealCluster, patiently
@@ -32,7 +33,7 @@ RESOLV_CONF = (
     f"search demo.svc.cluster.local svc.cluster.local cluster.local {nameserver.NODE_DOMAIN}\n"
     f"nameserver {nameserver.ADDRESS}\noptions ndots:5\n"
 )
-FOLLOWED_S = 5.0
+FOLLOWED_S = scaled(5.0)
 """How soon a changed address is followed while another name gets no answer."""
 DENIALS = 3
 """How often in a row a name must be denied before its line leads nowhere."""
@@ -200,6 +201,7 @@ def test_removed_name_gets_an_unreachable_address_after_some_seconds(keeper: Kee
     keeper.until(FOLLOWED_S, one="10.1.0.21", two="10.1.0.12")
 
 
+@pytest.mark.real_timing
 def test_new_name_keeps_its_address_through_brief_negative_answers(keeper: Keeper):
     """One of several name servers repeats what it said when another has named it already."""
     keeper.change(one=None, two=["10.1.0.12"])
@@ -322,7 +324,7 @@ def test_service_exits_soon_when_the_pod_is_stopped(keeper: Keeper):
     keeper.start()
     keeper.until(one=NOWHERE[ONE])
     keeper.terminate()
-    patiently(lambda: keeper.has_ended, "it has ended", 10.0)
+    patiently(lambda: keeper.has_ended, "it has ended", scaled(10.0))
 
 
 def test_names_are_kept_up_while_the_redis_of_a_stopping_pod_runs(keeper: Keeper):
@@ -336,4 +338,4 @@ def test_names_are_kept_up_while_the_redis_of_a_stopping_pod_runs(keeper: Keeper
     keeper.until(FOLLOWED_S, one="10.1.0.21")
     assert not keeper.has_ended
     keeper.let_redis_stay(False)
-    patiently(lambda: keeper.has_ended, "it has ended", 10.0)
+    patiently(lambda: keeper.has_ended, "it has ended", scaled(10.0))

@@ -24,6 +24,7 @@ from core.moments import text_of
 from errors import AdapterError
 from lab.client import cache
 from lab.images import image
+from lab.timeouts import scaled
 from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.fake_store import BUCKET, FakeStore
 from tests.functional.helpers.pod_agent import Apart, start_alone
@@ -87,7 +88,7 @@ def test_a_time_has_what_redis_had_then(make_cluster: Apart, store: Store, name:
     recording = Recording(node, store, tools)
 
     # By the time of the restore, the first expiry of these has passed.
-    expiry_s = time.time() + 0.2
+    expiry_s = time.time() + scaled(2)
     with client.pipeline() as batch:
         batch.set("extended", 1, pxat=int(expiry_s * 1000)).incr("extended")
         batch.pexpireat("extended:base", int(expiry_s * 1000))
@@ -126,7 +127,7 @@ def test_a_key_that_has_expired_in_the_full_backup_lives_on_if_it_was_extended(
     Recording(node, store)
     time.sleep(1)  # Backups are named by the second.
     client.execute_command("SELECT", 3)
-    expiry_s = time.time() + 4
+    expiry_s = time.time() + scaled(6)
     client.set("session", 1, pxat=int(expiry_s * 1000))
     recording = Recording(node, store)
     assert client.persist("session")

@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 import redis
 
+from lab.timeouts import scaled
 from trials.clients import checker, topology, wire
 from trials.clients.checker import Gap, WriteLog
 from trials.clients.topology import NodeView, RedisView, SentinelView
@@ -26,7 +27,7 @@ SENTINEL_PASSWORD = "another-password"
 
 
 def wait_for(holds: Callable[[], object], timeout_s: float = 120) -> None:
-    deadline = time.monotonic() + timeout_s
+    deadline = time.monotonic() + scaled(timeout_s)
     while not holds():
         assert time.monotonic() < deadline, f"{holds} never held"
         time.sleep(0.05)
@@ -51,7 +52,8 @@ class Cluster:
 
     name = "loopback"
 
-    def __init__(self, path: Path):
+    def __init__(self, path: Path, down_after_ms: int):
+        self._down_after_ms = down_after_ms
         self.hosts = {f"{APP}/{n}": f"127.0.73.{n + 1}" for n in range(3)}
         self.scale = 3
         self._path = path
@@ -81,7 +83,7 @@ class Cluster:
             f"sentinel announce-ip {host}\n"
             f"sentinel monitor {APP} {primary} {wire.REDIS_PORT} 2\n"
             f"sentinel auth-pass {APP} {PASSWORD}\n"
-            f"sentinel down-after-milliseconds {APP} 1000\n"
+            f"sentinel down-after-milliseconds {APP} {self._down_after_ms}\n"
         )
         self._start("sentinel", host, ["redis-sentinel", str(conf)])
         # A Sentinel knows the replicas from the primary's INFO, which it asks for every 10 s.
@@ -127,8 +129,10 @@ class Cluster:
 
 
 @pytest.fixture
-def cluster(tmp_path: Path) -> Iterator[Cluster]:
-    cluster = Cluster(tmp_path)
+def cluster(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Cluster]:
+    """Its Sentinels detect a failure only in a test that is marked for that."""
+    detects = request.node.get_closest_marker("real_timing") is not None
+    cluster = Cluster(tmp_path, down_after_ms=1000 if detects else 600_000)
     try:
         yield cluster
     finally:
@@ -147,6 +151,7 @@ def access(cluster: Cluster) -> wire.Access:
     return topology.ask_access(cluster, APP)
 
 
+@pytest.mark.real_timing
 def test_a_failover_is_followed_and_nothing_is_lost(
     settled_cluster: Cluster, access: wire.Access, tmp_path: Path
 ):
@@ -300,6 +305,7 @@ def test_a_dead_redis_and_a_dead_sentinel_show(settled_cluster: Cluster):
     assert (columns[f"{APP}/2"]["role"], columns[f"{APP}/1"]["quorum"]) == ("-", "-")
 
 
+@pytest.mark.real_timing
 def test_stale_sentinel_entry_and_wrong_quorum_are_reported(settled_cluster: Cluster):
     # As after a scale-down that nobody told the Sentinels about.
     settled_cluster.kill("redis", "127.0.73.3")

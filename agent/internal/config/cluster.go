@@ -85,7 +85,7 @@ type Metrics struct {
 	SkipNames bool              // skip verification: a certificate from files may not name this host
 }
 
-// Limits holds timeouts and one size. Only tests change them.
+// Limits holds timeouts and related values. Only tests change them.
 type Limits struct {
 	Answer  time.Duration // for a node's reply
 	Patient time.Duration // for the reply of a Redis that may be stalled
@@ -110,6 +110,9 @@ type Limits struct {
 
 	// A killed primary with more data than this is replaced, because a failover is faster than loading.
 	LargeBytes int64
+
+	// The agent logs each new value before its next check of Redis, so that a test knows when the file has taken effect.
+	Generation int
 }
 
 // DefaultLimits apply where cluster.json sets none.

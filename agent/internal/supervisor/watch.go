@@ -64,8 +64,13 @@ const (
 
 func (w *watch) run(ctx context.Context) {
 	w.lastDown = w.redis.started
+	generation := 0
 	for w.redis.isRunning() {
 		w.cluster = w.cluster.Reload()
+		if w.cluster.Limits.Generation > generation {
+			generation = w.cluster.Limits.Generation
+			slog.Info("watch: new limits apply", "generation", generation)
+		}
 		pause, serves := w.step(ctx)
 		if serves && !w.serves {
 			files.Discard(config.EndedReport)

@@ -10,7 +10,8 @@ import os
 import secrets
 import signal
 import subprocess
-from collections.abc import Callable, Iterator
+import time
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -19,6 +20,7 @@ import constants as c
 from tests.functional.helpers.real_cluster import (
     ACCESS,
     PATIENCE_S,
+    RELAXED,
     Node,
     RealCluster,
     patiently,
@@ -60,10 +62,29 @@ def start_alone(cluster: RealCluster, tools: str = "") -> Node:
 
 
 def left_alone(real_cluster: RealCluster) -> Node:
-    """Return the primary, which no Sentinel misses until ``settle``, however slow the machine."""
+    """Return the primary, which no Sentinel misses until ``settle``, however slow the machine.
+
+    Only tests with production timeouts need this; for all others it is so from the start.
+    """
     for host in real_cluster.hosts:
-        real_cluster.sentinel(host).set_option("down-after-milliseconds", "600000")
+        real_cluster.sentinel(host).set_option(
+            "down-after-milliseconds", str(RELAXED.down_after_ms)
+        )
     return real_cluster.nodes[real_cluster.primary]
+
+
+def until_heard(cluster: RealCluster, hosts: Iterable[str]) -> None:
+    """Return when the Sentinels of some hosts have had a new reply of the primary."""
+    begun_s = time.monotonic()
+
+    def has_heard(host: str) -> bool:
+        waited_ms = (time.monotonic() - begun_s) * 1000
+        with cluster.nodes[host].client(c.SENTINEL_PORT) as sentinel:
+            state = sentinel.sentinel_master(cluster.app)
+        return state["last-ok-ping-reply"] < waited_ms and state["flags"] == "master"
+
+    for host in hosts:
+        patiently(lambda h=host: has_heard(h), f"the Sentinel of {host} hears the primary")
 
 
 def hand_over(node: Node, *target: str) -> int:

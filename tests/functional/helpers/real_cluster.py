@@ -12,6 +12,8 @@ at ``127.0.0.1``, as ``cluster.json`` says; and Pebble's ``notify`` writes into 
 from __future__ import annotations
 
 import contextlib
+import functools
+import itertools
 import json
 import os
 import shutil
@@ -20,8 +22,8 @@ import socket
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -35,9 +37,10 @@ from core.access import Access
 from core.options import Config
 from core.pod import Image
 from core.state import ClusterState
-from decisions.redis_config import FAILOVER_TIMEOUT_MS
+from decisions.redis_config import FAILOVER_TIMEOUT_MS, pause_ms
 from errors import RedisClientError, RefusedError
 from lab.programs import program
+from lab.timeouts import scaled
 from sentinel import Sentinel
 from tests.unit.support.states import CREDENTIALS
 from workload import pod_files
@@ -47,9 +50,11 @@ APP = "redis-k8s"
 ACCESS = Access(APP, CREDENTIALS["operator"])
 IMAGE = Image(server="redis-server", user="redis", group="redis")
 ROOT = Path(__file__).parents[3]
-DOWN_AFTER_MS = 2000
-PATIENCE_S = 120.0
+DOWN_AFTER_MS = Config().down_after_ms
+PATIENCE_S = scaled(120.0)
 """How long a busy machine may take for what normally takes seconds."""
+REPLY_S = scaled(10.0)
+"""How long a test waits for a reply of a server that is not stopped."""
 ONCE = Retry(NoBackoff(), 0)
 """For clients: by default redis-py tries a refused password again, for up to 20 seconds."""
 
@@ -81,6 +86,27 @@ exec chroot "$root" /usr/bin/env -i PATH="$path" "$@"
 _PEBBLE = """#!/bin/sh
 echo "$@" >>/charm/notices
 """
+
+
+@dataclass(frozen=True)
+class Timeouts:
+    """How soon the servers and the pod agents of a cluster give up on each other."""
+
+    down_after_ms: int
+    limits_s: Mapping[str, float]
+    """Fields of the pod agent's ``Limits`` that differ from its defaults."""
+
+
+PRODUCTION = Timeouts(DOWN_AFTER_MS, {})
+RELAXED = Timeouts(600_000, {"answer": scaled(3), "offsets": scaled(5), "sync": scaled(5)})
+"""No Sentinel reports a node as down, so a stall of the machine causes no failover."""
+_GENERATIONS = itertools.count(1)
+
+
+@functools.cache
+def pod_agent() -> Path:
+    """Return the pod agent of this tree, built if need be."""
+    return program(ROOT / "agent", "pod-agent")
 
 
 def patiently(condition: Callable[[], bool], what: str, within_s: float = PATIENCE_S) -> None:
@@ -116,11 +142,14 @@ def _is_dead(process: Path) -> bool:
 class Node:
     """One Redis and one Sentinel, as in a pod."""
 
-    def __init__(self, directory: Path, host: str, planned: tuple[str, ...]):
+    def __init__(
+        self, directory: Path, host: str, planned: tuple[str, ...], timeouts: Timeouts = RELAXED
+    ):
         self.host = host
         self.planned = planned
         self.directory = directory
-        self.config = Config(down_after_ms=DOWN_AFTER_MS)
+        self.config = Config(down_after_ms=timeouts.down_after_ms)
+        self._limits_s = {"tend": 0.2, "ready": 0, **timeouts.limits_s}
         self._processes: dict[str, subprocess.Popen[bytes]] = {}
         for name in ("etc/live", "data/sentinel", "charm/bin", "charm/shims", "root"):
             (directory / name).mkdir(parents=True)
@@ -153,7 +182,7 @@ class Node:
             path = self.inside(file.path)
             text = self._bound(file.text)
             if file.path == c.CLUSTER_JSON:
-                limits = {"tend": 2 * 10**8, "ready": 0}
+                limits = {name: round(s * 10**9) for name, s in self._limits_s.items()}
                 text = json.dumps({**json.loads(text), "local": self.host, "limits": limits})
             # As Pebble does, in one moment.
             fresh = path.with_name(f".{path.name}")
@@ -174,11 +203,24 @@ class Node:
             if name in cluster or isinstance(value, bool):
                 cluster[name] = value
             else:
-                limit = value if name == "largeBytes" else round(float(str(value)) * 10**9)
+                is_time = name not in ("largeBytes", "generation")
+                limit = round(float(str(value)) * 10**9) if is_time else value
                 cluster.setdefault("limits", {})[name] = limit
         fresh = path.with_name(".cluster.json")
         fresh.write_text(json.dumps(cluster))
         fresh.replace(path)
+
+    def apply(self, **values: object) -> None:
+        """As ``set``; return when the agent of a running Redis has read the values."""
+        generation = next(_GENERATIONS)
+        self.set(**values, generation=generation)
+        line = f"new limits apply generation={generation}\n"
+        patiently(lambda: line in self.log("redis"), f"the agent of {self.host} reads its file")
+
+    def until_checked(self) -> None:
+        """Return when the pod agent has begun and ended a check of its Redis since this call."""
+        self.apply()
+        self.apply()
 
     def write_sentinel_conf(self, primary: str, **changes: object) -> None:
         cluster_state = replace(self.state, **changes)  # type: ignore[arg-type]
@@ -212,7 +254,7 @@ class Node:
         """
         namespaces = ["--mount"] if os.geteuid() == 0 else ["--mount", "--map-root-user"]
         path = "/charm/shims:/usr/local/bin:/usr/bin:/bin"
-        agent = str(program(ROOT / "agent", "pod-agent").parent)
+        agent = str(pod_agent().parent)
         network = ["--net", *through] if through else []
         with (self.directory / f"{log}.log").open("ab") as output:
             return subprocess.Popen(
@@ -309,6 +351,13 @@ class Node:
         path = self.directory / f"{name}.log"
         return path.read_text() if path.exists() else ""
 
+    def forget(self) -> None:
+        """Empty the logs, and drop the notices to the charm."""
+        for path in self.directory.glob("*.log"):
+            # Writers append, so they continue at the new end.
+            os.truncate(path, 0)
+        (self.directory / "charm/notices").unlink(missing_ok=True)
+
     @property
     def notices(self) -> list[str]:
         path = self.directory / "charm/notices"
@@ -322,7 +371,7 @@ class Node:
     def sentinel(self) -> Sentinel:
         return Sentinel(self.host, ACCESS)
 
-    def client(self, port: int = c.REDIS_PORT, timeout_s: float = 5.0) -> redis.Redis:
+    def client(self, port: int = c.REDIS_PORT, timeout_s: float = REPLY_S) -> redis.Redis:
         """Return a client as an application has one, without the charm's adapters."""
         password = (
             CREDENTIALS["default"] if port == c.REDIS_PORT else CREDENTIALS["sentinel-default"]
@@ -344,10 +393,12 @@ class RealCluster:
     access = ACCESS
     watcher_password = CREDENTIALS["sentinel"]
 
-    def __init__(self, directory: Path, hosts: Iterable[str]):
+    def __init__(self, directory: Path, hosts: Iterable[str], timeouts: Timeouts = RELAXED):
         self._directory = directory
+        self.timeouts = timeouts
+        self.down_after_ms = timeouts.down_after_ms
         self.hosts = tuple(hosts)
-        self.nodes = {h: Node(directory / h, h, self.hosts) for h in self.hosts}
+        self.nodes = {h: Node(directory / h, h, self.hosts, timeouts) for h in self.hosts}
 
     # Processes
 
@@ -397,7 +448,7 @@ class RealCluster:
 
     def add_stranger(self, host: str) -> None:
         """Add a replica with its Sentinel that is not among the hosts of the application."""
-        node = Node(self._directory / host, host, self.hosts)
+        node = Node(self._directory / host, host, self.hosts, self.timeouts)
         primary = self.primary
         node.write_sentinel_conf(primary)
         self.nodes[host] = node
@@ -414,8 +465,9 @@ class RealCluster:
         """Have the pod agents leave the settings as a test sets them, until all is settled."""
         for node in self.nodes.values():
             node.set(tend=0)
-        # They look at their files five times a second.
-        time.sleep(0.5)
+        for node in self.nodes.values():
+            if node.runs("redis"):
+                node.apply()
 
     def hurry(self) -> None:
         """Have the Sentinels give up sooner what cannot be done, until all is settled again."""
@@ -461,6 +513,10 @@ class RealCluster:
         return str(named.pop())
 
     @property
+    def primary_node(self) -> Node:
+        return self.nodes[self.primary]
+
+    @property
     def replicas(self) -> list[str]:
         primary = self.primary
         return [h for h in self.hosts if h != primary]
@@ -474,7 +530,8 @@ class RealCluster:
 
     def write_at_once(self, host: str, key: str) -> None:
         """Write a key; a pause that a handover has left behind fails it, and is not sat out."""
-        self.nodes[host].client(timeout_s=0.5).set(key, "1")
+        node = self.nodes[host]
+        node.client(timeout_s=pause_ms(node.state) / 1000 / 3).set(key, "1")
 
     def eventually(self, condition: Callable[[], bool], what: str) -> None:
         patiently(condition, what)
@@ -532,8 +589,8 @@ class RealCluster:
                     sentinel.set_option("quorum", "2")
                 if view.options["failover-timeout"] != FAILOVER_TIMEOUT_MS:
                     sentinel.set_option("failover-timeout", FAILOVER_TIMEOUT_MS)
-                if view.options["down-after-milliseconds"] != str(DOWN_AFTER_MS):
-                    sentinel.set_option("down-after-milliseconds", str(DOWN_AFTER_MS))
+                if view.options["down-after-milliseconds"] != str(self.down_after_ms):
+                    sentinel.set_option("down-after-milliseconds", str(self.down_after_ms))
                 if view.options["info-period"] != SENTINEL_PERIODS_MS["info-period"]:
                     self.quicken(self.nodes[host])
                     return False
@@ -543,6 +600,16 @@ class RealCluster:
             return self.is_at_rest()
 
         patiently(repair, "all nodes are at rest")
+
+    def reset(self) -> None:
+        """Bring all to rest, without the keys, the log lines and the notices of earlier tests."""
+        self.settle()
+        with self.nodes[self.primary].client() as client:
+            patiently(client.flushall, "the primary takes writes")
+            replicas = len(self.hosts) - 1
+            patiently(lambda: client.wait(replicas, 100) >= replicas, "the replicas are empty")
+        for node in self.nodes.values():
+            node.forget()
 
     def _renew_sentinel(self, host: str) -> None:
         """Give a Sentinel its scripts back: REMOVE takes them, and only the file gives them."""

@@ -41,7 +41,9 @@ class NodeAgent:
         node.inside(given).write_bytes(b"".join(stdin))
         (node.directory / "agent.log").unlink(missing_ok=True)
         command = f"{self.before} && exec {c.AGENT} {' '.join(words)} <{given} >{sent}"
-        if node.spawn("sh", "-c", command, log="agent", tools=self._tools).wait(timeout=120):
+        if node.spawn("sh", "-c", command, log="agent", tools=self._tools).wait(
+            timeout=PATIENCE_S
+        ):
             raise JobError(node.log("agent").strip())
         yield node.inside(sent).read_bytes()
         end(node.log("agent"))

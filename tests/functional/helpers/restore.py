@@ -9,7 +9,7 @@ import hashlib
 import subprocess
 
 import constants as c
-from tests.functional.helpers.real_cluster import Node, patiently
+from tests.functional.helpers.real_cluster import PATIENCE_S, Node, patiently
 
 BACKUP = "backup.rdb"
 KEY = "AGE-SECRET-KEY-13WRYN8R0Z9GSEZS3NUJZSYA858RLZC2HV7N6W3U628LJ82V80VMQ4KFPKA"
@@ -20,7 +20,7 @@ def keep(node: Node, tools: str = "", keys: str = "") -> None:
     """Have the pod agent copy all data, where ``restoring`` finds them."""
     command = f"BACKUP_KEYS='{keys}' {c.AGENT} dump >{c.CONFIG_DIR}/{BACKUP}"
     process = node.spawn("sh", "-c", command, log="dump", tools=tools)
-    assert process.wait(timeout=60) == 0, node.log("dump")
+    assert process.wait(timeout=PATIENCE_S) == 0, node.log("dump")
 
 
 def restoring(
@@ -39,7 +39,7 @@ def restoring(
 
 
 def restored(node: Node) -> tuple[int, str]:
-    return restoring(node).wait(timeout=60), node.log("restore")
+    return restoring(node).wait(timeout=PATIENCE_S), node.log("restore")
 
 
 def left(node: Node) -> set[str]:
@@ -63,4 +63,4 @@ def can_restore(node: Node, keys: str = "") -> tuple[int, str]:
     command = (
         f"head -c 1000000 {c.CONFIG_DIR}/{BACKUP} | BACKUP_KEYS='{keys}' {c.AGENT} can-restore"
     )
-    return node.spawn("sh", "-c", command, log="can").wait(timeout=60), node.log("can")
+    return node.spawn("sh", "-c", command, log="can").wait(timeout=PATIENCE_S), node.log("can")
