@@ -11,8 +11,20 @@ from typing import Any
 
 import pytest
 
-from tests.lab.helpers.lab_cluster import Cluster
+from tests.lab.helpers.lab_cluster import RELAXED, Cluster
 from tests.lab.helpers.shared_cluster import FAILED, SharedCluster, healthy_cluster
+from tests.timing import has_production_timeouts, needs_real_timing
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Relax the timeouts of new clusters, unless a test that may share them needs real ones."""
+    sharing = [
+        each
+        for each in item.session.items
+        if each.path == item.path and needs_real_timing(each) == needs_real_timing(item)
+    ]
+    Cluster.default_config = {} if any(map(has_production_timeouts, sharing)) else RELAXED
 
 
 @pytest.hookimpl(wrapper=True)

@@ -262,14 +262,16 @@ def test_options_of_redis_reach_all_units_and_outlive_a_start(pair: Cluster):
     limits = "client-output-buffer-limit"
     for unit in pair.alive():
         assert settings(pair, unit, [limits])[limits].endswith(" pubsub 67108864 16777216 30")
-    pair.model.kill_process(pair.replicas()[0], "redis", wire.SERVER)
+    pair.kill_server(pair.replicas()[0], "redis")
     pair.settle()
     assert missing() == []
     # In the place of a wrong value the last good one stays, in a new pod too.
     pair.model.config(APP, {"maxmemory": "2X", "maxmemory-policy": "lru"})
     pair.until(lambda: pair.shows(APP, "blocked", 'maxmemory cannot be "2X": set it to '))
     assert missing() == []
-    pair.model.kill_pod(pair.replicas()[0])
+    replica = pair.replicas()[0]
+    with pair.restarting("redis", replica):
+        pair.model.kill_pod(replica)
     pair.until(lambda: pair.problems(2))
     pair.until(missing)
     pair.model.config(APP, dict.fromkeys(wanted))

@@ -45,19 +45,25 @@ def recorded(trio: Cluster) -> list[str]:
 
 @pytest.mark.long
 def test_a_killed_primary_process_comes_back(trio: Cluster):
-    trio.model.kill_process(trio.primary(), "redis", "redis-server")
+    trio.kill_server(trio.primary(), "redis")
+    trio.settle()
+    trio.until(lambda: recorded(trio))
 
 
 @pytest.mark.long
 def test_the_new_primary_dies_while_its_failover_ends(trio: Cluster):
-    trio.switch_to(trio.replicas()[0])
-    trio.model.kill_process(trio.primary(), "redis", "redis-server")
+    new = trio.replicas()[0]
+    with trio.restarting("redis", new):
+        trio.switch_to(new)
+        assert trio.model.kill_process(new, "redis", wire.SERVER)
+    trio.settle()
+    trio.until(lambda: recorded(trio))
 
 
 @pytest.mark.long
 def test_a_killed_replica_process_comes_back_as_replica(trio: Cluster):
     primary, replica = trio.primary(), trio.replicas()[0]
-    trio.model.kill_process(replica, "redis", wire.SERVER)
+    trio.kill_server(replica, "redis")
     trio.settle()
     assert trio.primary() == primary
 
@@ -65,7 +71,7 @@ def test_a_killed_replica_process_comes_back_as_replica(trio: Cluster):
 def test_a_killed_sentinel_is_the_same_sentinel_again(pair: Cluster):
     unit = pair.primary()
     identity = pair.ask(unit, "sentinel", "SENTINEL MYID")
-    pair.model.kill_process(unit, "sentinel", wire.SERVER)
+    pair.kill_server(unit, "sentinel")
     pair.settle()
     assert pair.ask(unit, "sentinel", "SENTINEL MYID") == identity
     assert pair.primary() == unit
@@ -89,7 +95,9 @@ def test_a_failover_is_recorded_without_update_status(trio: Cluster):
 @pytest.mark.long
 @pytest.mark.parametrize("graceful", [False, True])
 def test_the_pod_of_the_primary_dies(trio: Cluster, graceful: bool):
-    trio.model.kill_pod(trio.primary(), graceful=graceful)
+    primary = trio.primary()
+    with trio.restarting("redis", primary):
+        trio.model.kill_pod(primary, graceful=graceful)
     trio.settle()
     assert recorded(trio) == []
 
@@ -104,8 +112,12 @@ def test_the_pod_of_the_primary_stays_away_for_a_while(trio: Cluster):
 
 
 def test_all_pods_die_at_once(pair: Cluster):
-    for unit in pair.units():
-        pair.model.kill_pod(unit)
+    units = list(pair.units())
+    with pair.restarting("redis", *units), pair.restarting("sentinel", *units):
+        for unit in units:
+            pair.model.kill_pod(unit)
+    pair.settle()
+    pair.until(lambda: recorded(pair))
 
 
 def kill_and_wait(trio: Cluster, unit: str) -> None:
@@ -319,14 +331,14 @@ def test_a_replica_leaves_the_address_that_its_primary_had(trio: Cluster):
 def test_wrong_password_for_the_charm_is_repaired(pair: Cluster, kind: str):
     unit = pair.replicas()[0]
 
-    def passwords() -> list[str]:
+    def passwords(*first: str) -> list[str]:
         """The digests are the words that begin with #; the flags beside them may differ."""
-        lines = pair.ask(unit, kind, "ACL LIST")
+        lines = pair.ask(unit, kind, *first, "ACL LIST")
         return [word for line in lines for word in line.split() if word.startswith("#")]
 
     before = passwords()
-    pair.ask(unit, kind, "ACL SETUSER operator resetpass >another-password")
-    assert passwords() != before
+    # In one go, since any hook repairs it.
+    assert passwords("ACL SETUSER operator resetpass >another-password") != before
     pair.tick(unit)
     assert passwords() == before
 
@@ -354,7 +366,7 @@ def test_a_replica_that_the_primary_refuses(trio: Cluster):
     trio.until(lambda: trio.shows(unit, "blocked", words), tick=True)
     assert trio.not_served() == []
     # A restart reads the file of the charm again.
-    trio.model.kill_process(unit, "redis", wire.SERVER)
+    trio.kill_server(unit, "redis")
 
 
 @pytest.mark.parametrize("role", ["primary", pytest.param("replica", marks=pytest.mark.long)])

@@ -12,6 +12,8 @@ from trials.faults import FAULTS
 from trials.scene import Scene
 from trials.trial import Trial
 
+pytestmark = pytest.mark.real_timing
+
 SIZE_MB = 5
 MOVES = {"refresh": 2, "slow-refresh": 4}
 """How often the primary may change: as its pod goes, and as that of the next one does."""

@@ -89,7 +89,7 @@ def test_no_secret_is_exposed(arguments: Arguments, trio: Cluster):
     # With what a failover, a restart and an action leave behind.
     trio.switch_to(trio.replicas()[0])
     trio.settle()
-    model.kill_process(trio.primary(), "redis", "redis-server")
+    trio.kill_server(trio.primary(), "redis")
     trio.settle()
     secrets = trio.secret_values()
     assert len(secrets) >= 7

@@ -16,7 +16,6 @@ from tests.lab.helpers.backups import done
 from tests.lab.helpers.lab_cluster import APP, Cluster
 from tests.lab.helpers.recorded import Recorded, recorded
 from trials import object_store, rewinding
-from trials.clients import wire
 from trials.filling import fill
 
 pytestmark = pytest.mark.long
@@ -32,7 +31,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture(scope="module")
-def cluster(folder: Path) -> Iterator[Cluster]:
+def recording(folder: Path) -> Iterator[Cluster]:
     made = Cluster("recording", folder)
     try:
         made.form(3)
@@ -42,6 +41,19 @@ def cluster(folder: Path) -> Iterator[Cluster]:
             yield made
     finally:
         made.destroy()
+
+
+@pytest.fixture
+def cluster(recording: Cluster) -> Cluster:
+    """Return three units that are recorded, whatever an earlier test has left."""
+    recording.restore(3)
+    return recording
+
+
+@pytest.fixture
+def period(cluster: Cluster) -> Recorded:
+    """Return the latest period at the start of the test."""
+    return up_to_now(cluster)[-1]
 
 
 def up_to_now(cluster: Cluster) -> list[Recorded]:
@@ -58,10 +70,11 @@ def up_to_now(cluster: Cluster) -> list[Recorded]:
     return periods
 
 
-def assert_has_every_write(cluster: Cluster) -> None:
-    """There is one period, in which each acknowledged write has its time within a second."""
+def assert_has_every_write(cluster: Cluster, before: Recorded) -> None:
+    """That period continues, and each acknowledged write has its time in it within a second."""
     stored = set(cluster.writers.stored(cluster.access)["follow"])
-    (period,) = up_to_now(cluster)
+    period = up_to_now(cluster)[-1]
+    assert period.from_ms == before.from_ms
     epoch_s = time.time() - time.monotonic()
     writes = [
         each
@@ -85,35 +98,43 @@ def lag_s(cluster: Cluster, unit: str) -> list[float]:
     return [float(each.split()[1]) for each in lines if each.startswith("redis_continuous_")]
 
 
-def test_it_is_no_replica_of_the_primary_and_only_the_leader_measures_it(cluster: Cluster):
+def test_it_is_no_replica_of_the_primary_and_only_the_leader_measures_it(
+    cluster: Cluster, period: Recorded
+):
+    def starts() -> int:
+        return sum("Continuous backup started" in line for line in cluster.model.log())
+
     cluster.settle()
+    before = starts()
     info = cluster.ask(cluster.primary(), "redis", "INFO replication")
 
     assert "min_slaves_good_slaves:2" in info
     assert RECORDER_PORT not in "".join(info)
     assert [unit for unit in cluster.units() if lag_s(cluster, unit)] == [cluster.leader()]
-    assert_has_every_write(cluster)
+    assert_has_every_write(cluster, period)
     cluster.tick(cluster.leader())
-    assert sum("Continuous backup started" in line for line in cluster.model.log()) == 1
+    assert starts() == before > 0
 
 
-def test_a_flush_in_a_script_is_noted(cluster: Cluster):
+def test_a_flush_in_a_script_is_noted(cluster: Cluster, period: Recorded):
     script = "redis.call('SET', 'a', 1) redis.call('flushdb') redis.call('SET', 'b', 1)"
     cluster.ask(cluster.primary(), "redis", "SELECT 5", f'EVAL "{script}" 0')
 
-    assert up_to_now(cluster)[0].flushes == ["FLUSHDB"]
+    assert up_to_now(cluster)[-1].flushes == [*period.flushes, "FLUSHDB"]
 
 
-def test_a_killed_recorder_comes_back_without_any_event(cluster: Cluster):
+def test_a_killed_recorder_comes_back_without_any_event(cluster: Cluster, period: Recorded):
     unit = cluster.leader()
     lock = f"/var/lib/juju/agents/unit-{unit.replace('/', '-')}/charm/job/recorder.lock"
     killed = cluster.model.exec(unit, "charm", ["sh", "-c", f"kill -9 $(cut -d' ' -f1 {lock})"])
 
     assert killed.returncode == 0, killed
-    assert_has_every_write(cluster)
+    assert_has_every_write(cluster, period)
 
 
-def test_wrong_keys_are_shown_and_two_failovers_meanwhile_leave_no_hole(cluster: Cluster):
+def test_wrong_keys_are_shown_and_two_failovers_meanwhile_leave_no_hole(
+    cluster: Cluster, period: Recorded
+):
     right = cluster.model.config(object_store.APP)["info"]
     wrong = json.dumps({**json.loads(right), "secret-key": "no"})
     cluster.model.config(object_store.APP, {"info": wrong})
@@ -123,46 +144,52 @@ def test_wrong_keys_are_shown_and_two_failovers_meanwhile_leave_no_hole(cluster:
     assert lag_s(cluster, cluster.leader())[0] > 1
     cluster.model.config(object_store.APP, {"info": right})
 
-    assert_has_every_write(cluster)
+    assert_has_every_write(cluster, period)
     cluster.settle()
 
 
-def test_a_store_that_is_away_within_the_buffer_leaves_no_hole(cluster: Cluster, folder: Path):
+def test_a_store_that_is_away_within_the_buffer_leaves_no_hole(
+    cluster: Cluster, period: Recorded, folder: Path
+):
     with object_store.frozen(folder, cluster.model.spawn):
         cluster.until(lambda: cluster.shows(cluster.leader(), "active", STALLED), LIMIT_S)
 
-    assert_has_every_write(cluster)
+    assert_has_every_write(cluster, period)
     cluster.settle()
 
 
-def test_the_lost_pod_of_a_leader_that_is_primary_leaves_no_hole(cluster: Cluster):
+def test_the_lost_pod_of_a_leader_that_is_primary_leaves_no_hole(
+    cluster: Cluster, period: Recorded
+):
     cluster.move_primary(cluster.leader())
-    cluster.model.kill_pod(cluster.leader())
+    with cluster.restarting("redis", cluster.leader()):
+        cluster.model.kill_pod(cluster.leader())
     cluster.settle(limit_s=LIMIT_S)
 
-    assert_has_every_write(cluster)
+    assert_has_every_write(cluster, period)
 
 
-def test_a_killed_redis_of_the_primary_leaves_no_hole(cluster: Cluster):
-    cluster.model.kill_process(cluster.primary(), "redis", wire.SERVER)
+def test_a_killed_redis_of_the_primary_leaves_no_hole(cluster: Cluster, period: Recorded):
+    cluster.kill_server(cluster.primary(), "redis")
     cluster.settle(limit_s=LIMIT_S)
 
-    assert_has_every_write(cluster)
+    assert_has_every_write(cluster, period)
 
 
-def test_a_refresh_leaves_no_hole(cluster: Cluster):
+def test_a_refresh_leaves_no_hole(cluster: Cluster, period: Recorded):
     cluster.model.refresh(APP, cluster.charm)
     cluster.settle(limit_s=LIMIT_S)
 
-    assert_has_every_write(cluster)
+    assert_has_every_write(cluster, period)
 
 
 def test_a_restore_begins_a_timeline_with_a_base_of_its_own(cluster: Cluster):
+    count = len(up_to_now(cluster))
     name = done(cluster, cluster.leader(), "create-backup")["backup-id"]
     done(cluster, cluster.leader(), "restore", **{"backup-id": name})
     cluster.until(lambda: cluster.showed(cluster.leader(), "active", "was restored"), LIMIT_S)
 
-    before, after = up_to_now(cluster)
+    before, after = up_to_now(cluster)[count - 1 :]
     assert before.until_ms < after.from_ms
 
 
@@ -191,7 +218,6 @@ def test_a_single_unit_is_recorded_and_wait_does_not_count_that(cluster: Cluster
 
 
 def test_beyond_the_buffer_a_hole_is_listed_and_refused(cluster: Cluster, folder: Path):
-    cluster.restore(3)
     count = len(up_to_now(cluster))
     with object_store.frozen(folder, cluster.model.spawn):
         # More than the buffer of the recorder and the backlog of Redis take together. The values

@@ -5,10 +5,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import json
 import time
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any, ClassVar
 
@@ -30,6 +31,9 @@ QUIET_S = 1.0
 """A client that got no acknowledgement for so long is not served."""
 PERIOD_S = 0.02
 LOG_TAIL = 120
+RELAXED = {"down-after": 10_000}
+"""Options with which a stall of the machine causes no failover. A longer time would slow tests
+down: Sentinel keeps its connection to a killed pod for half of it."""
 
 
 def cli(kind: str, *words: str) -> list[str]:
@@ -51,11 +55,13 @@ class Cluster(cluster.Cluster):
     """Those that may have something to say about a test that failed."""
     period_s: ClassVar[float] = PERIOD_S
     """Between two writes of a client."""
+    default_config: ClassVar[Mapping[str, Any]] = {}
+    """Options of a new cluster unless it has its own values; ``conftest.py`` sets them."""
 
     def __init__(
         self, name: str, folder: Path, config: Mapping[str, Any] | None = None, **settings: Any
     ):
-        super().__init__(name, settings=settings, config=config)
+        super().__init__(name, settings=settings, config={**self.default_config, **(config or {})})
         self.forming_limit_s = LIMIT_S
         self._folder = folder
         self._writers: Writers | None = None
@@ -277,6 +283,33 @@ class Cluster(cluster.Cluster):
         result = self.model.run(self.leader(), "switchover", {"unit": unit})
         assert result.status == "completed", result
         assert self.primary() == unit
+
+    @contextlib.contextmanager
+    def restarting(self, kind: str, *units: str) -> Iterator[None]:
+        """Wait, after the block, until another ``redis`` or ``sentinel`` answers on each unit."""
+        before = {unit: self._run_id(unit, kind) for unit in units}
+        yield
+
+        def missing() -> list[str]:
+            try:
+                same = [unit for unit in units if self._run_id(unit, kind) == before[unit]]
+            except (cluster.ClusterError, LabError) as e:
+                return [str(e)]
+            return [f"{kind} of {unit} was not restarted" for unit in same]
+
+        self.until(missing)
+
+    def _run_id(self, unit: str, kind: str) -> str:
+        lines = self.ask(unit, kind, "INFO server")
+        found = [line for line in lines if line.startswith("run_id:")]
+        if not found:
+            raise cluster.ClusterError(f"{kind} of {unit} reports no run_id: {lines}")
+        return found[0]
+
+    def kill_server(self, unit: str, kind: str) -> None:
+        """Kill the ``redis`` or the ``sentinel`` of a unit; wait until the next one answers."""
+        with self.restarting(kind, unit):
+            assert self.model.kill_process(unit, kind, wire.SERVER)
 
     def tick(self, unit: str) -> None:
         """Let a unit run update-status, and wait until it has."""

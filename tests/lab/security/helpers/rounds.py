@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 
+from lab.timeouts import scaled
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 
 ROUNDS = int(os.environ.get("SECURITY_ROUNDS", "1"))
@@ -22,7 +23,7 @@ def bar(strict_s: float, loose_s: float) -> float:
     The suite runs on any machine, where what else runs takes the processor for tenths of a
     second.
     """
-    return strict_s if ROUNDS > 1 else loose_s
+    return strict_s if ROUNDS > 1 else scaled(loose_s)
 
 
 def disturb(cluster: TlsCluster, number: int) -> bool:
