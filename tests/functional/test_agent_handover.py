@@ -187,6 +187,31 @@ def test_handover_waits_for_a_simultaneous_claim_of_the_lock(real_cluster: RealC
     assert ASKED not in node.log("redis")
 
 
+def test_agent_whose_claim_times_out_does_not_take_another_claim_for_its_own(
+    real_cluster: RealCluster,
+):
+    node = real_cluster.primary_node
+    is_about, has_ended = threading.Event(), threading.Event()
+
+    def drops(command: Command) -> str | None:
+        if command.words.lower() != f"subscribe {c.HANDOVER_CHANNEL}":
+            return None
+        is_about.set()
+        has_ended.wait(PATIENCE_S)
+        return ""
+
+    with proxy_for(node, real_cluster.hosts, drops):
+        process = node.spawn(c.AGENT, "hand-over", node.host, log="hand-over")
+        assert is_about.wait(PATIENCE_S)
+        with claim(node):
+            code = process.wait(timeout=PATIENCE_S)
+        has_ended.set()
+
+    assert code == 1
+    assert node.log("hand-over").startswith("take the handover lock: ")
+    assert real_cluster.primary == node.host
+
+
 def test_handover_uses_no_sentinel_that_has_lost_its_state(real_cluster: RealCluster):
     real_cluster.sentinel(real_cluster.replicas[0]).force_failover()
     real_cluster.settle()

@@ -115,7 +115,8 @@ func (r Redis) LockHandover(ctx context.Context, except string) (release func(),
 	}
 	release, subscribeErr := r.Subscribe(ctx, config.HandoverChannel, config.HandoverChannel)
 	holders, err = r.LockHolders(ctx, except)
-	if err == nil && holders == 1 {
+	// Without a confirmed subscription, the one holder may be another agent.
+	if subscribeErr == nil && err == nil && holders == 1 {
 		return release, nil
 	}
 	release()
