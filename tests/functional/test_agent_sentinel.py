@@ -298,6 +298,7 @@ def test_a_primary_that_has_lost_only_the_other_sentinels_goes_on(real_cluster: 
     assert not refuses(real_cluster, node)
 
 
+@pytest.mark.real_timing
 def test_a_primary_need_not_wait_for_replicas_whose_redis_is_dead(real_cluster: RealCluster):
     node, replicas = (
         real_cluster.nodes[real_cluster.primary],
