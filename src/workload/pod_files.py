@@ -3,10 +3,12 @@
 
 """Renders the configuration files and Pebble layers of both containers from a state."""
 
+import functools
 import hashlib
 import hmac
 import pathlib
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
 from ops.pebble import CheckDict, LayerDict, LogTargetDict, ServiceDict
 
@@ -20,6 +22,9 @@ from decisions.logs_and_dashboards import SendLogs
 from decisions.redis_config import min_replicas, pause_ms, start_down_after_ms
 from workload.cluster_json import ClusterJson, ExporterSettings, TlsFiles
 from workload.container import File
+
+if TYPE_CHECKING:
+    import jinja2
 
 _TEMPLATES = pathlib.Path(__file__).parents[2] / "templates"
 
@@ -295,18 +300,22 @@ def _tls_files(state: ClusterState) -> tuple[File, ...]:
     return tuple(files)
 
 
-def _render(name: str, state: ClusterState, **values: object) -> str:
+@functools.cache
+def _template(name: str) -> "jinja2.Template":
     # Few hooks write files.
     import jinja2
 
-    templates = jinja2.Environment(
+    return jinja2.Environment(
         loader=jinja2.FileSystemLoader(_TEMPLATES),
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,
         keep_trailing_newline=True,
-    )
+    ).get_template(name)
+
+
+def _render(name: str, state: ClusterState, **values: object) -> str:
     values |= {"state": state, "credentials": _credentials(state)}
-    return templates.get_template(name).render(c=c, redis_config=redis_config, **values)
+    return _template(name).render(c=c, redis_config=redis_config, **values)
 
 
 def _credentials(state: ClusterState) -> Credentials:
