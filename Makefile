@@ -38,7 +38,7 @@ CHARMLINT := .cache/charmlint/bin/python
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
 
-.PHONY: all setup tools pack release controller demo bench throughput move faults rewinds recording stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
+.PHONY: all setup tools pack release controller demo bench throughput move pairs faults rewinds recording stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
 
 all: setup
 
@@ -66,6 +66,10 @@ throughput: $(setup_done)
 # 500 MB move in from a bare Redis under writes; nothing else may run. ARGS: --mb, --units.
 move: $(setup_done)
 	@$(BIN)/python -m trials.move_in $(ARGS)
+
+# Each source version against each image, under faults. SEED and FAULTS: see docs/contribute/run-the-faults.md.
+pairs: $(setup_done)
+	PAIRS_SEED=$(SEED) PAIRS_FAULTS=$(FAULTS) $(PYTEST) tests/functional/test_agent_pairs.py -s $(ARGS)
 
 # ARGS takes options, see docs/contribute/run-the-faults.md.
 faults: $(setup_done)

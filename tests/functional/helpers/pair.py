@@ -1,0 +1,353 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A source under the workload and its standby: the faults and checks of the differential test."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Collection, Iterator
+from pathlib import Path
+
+import constants as c
+from core.source import Source
+from lab.client import cache
+from lab.images import image
+from tests.functional.helpers.addresses import OUTSIDER
+from tests.functional.helpers.pod_agent import start_alone
+from tests.functional.helpers.real_cluster import PATIENCE_S, RealCluster, patiently
+from tests.functional.helpers.source import promote, report, tell, until_report
+from trials.clients import digest
+from trials.clients.raw import Connection, Server
+from trials.clients.workload import Outcome, Workload
+from trials.servers import server_of
+
+PASSWORD = "of-the-source"
+SOURCE = Source(address=f"{OUTSIDER}:{c.REDIS_PORT}", password=PASSWORD)
+REPLICA_PORT = 6390
+BACKLOG_BYTES = 1 << 20
+OPERATIONS = 300
+"""How many the workload sends between two faults."""
+MARKS = "marks"
+"""A list in database 0 that only grows, unless the data is replaced by older data."""
+
+
+class RefusedError(Exception):
+    """The pod agent has refused to go on, for a cause that only the operator can remove."""
+
+
+class UnequalError(AssertionError):
+    """The standby differs from its source, and the pod agent has not said so."""
+
+
+class ImageServer:
+    """The server of an image with a password and its default persistence."""
+
+    def __init__(self, name: str, folder: Path, port: int = c.REDIS_PORT):
+        folder.mkdir()
+        self._command = [*server_of(name), "--bind", OUTSIDER, "--dir", str(folder)]
+        self._command += ["--requirepass", PASSWORD, "--masterauth", PASSWORD, "--logfile", "log"]
+        self._command += ["--repl-diskless-sync-delay", "0"]
+        self._command += ["--repl-backlog-size", str(BACKLOG_BYTES)]
+        self.address = Server(OUTSIDER, PASSWORD, port)
+        self.start()
+
+    def start(self) -> None:
+        self.process = subprocess.Popen([*self._command, "--port", str(self.address.port)])
+        patiently(lambda: self.call("PING"), "the source answers")
+
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait()
+
+    def shut_down(self) -> None:
+        """Stop it as a service manager does, so that it saves its data."""
+        self.process.terminate()
+        assert self.process.wait(PATIENCE_S) == 0
+
+    def move_to(self, port: int) -> None:
+        self.call("CONFIG", "SET", "port", port)
+        self.address = Server(OUTSIDER, PASSWORD, port)
+
+    def call(self, *words):
+        return call(self.address, *words)
+
+    def info(self, name: str) -> str:
+        return info(self.address)[name]
+
+
+def call(server: Server, *words):
+    with contextlib.closing(Connection(server)) as connection:
+        return connection.call(*words)
+
+
+def info(server: Server) -> dict[str, str]:
+    with contextlib.closing(Connection(server)) as connection:
+        return connection.info("default")
+
+
+class Pair:
+    """A bare source of one image, and a standby of one unit with the server of another.
+
+    Its methods raise ``RefusedError`` when the standby refuses the source for good.
+    """
+
+    def __init__(self, cluster: RealCluster, folder: Path, source: str, copy: str):
+        self._cluster, self._folder = cluster, folder
+        self._source_image, self._tools = source, image(copy, cache()).root
+        self._started_s = time.monotonic()
+        self._term = 1
+        self.is_following = False
+        self._marks: list[bytes] = []
+        self._servers: list[ImageServer] = []
+        (self.node,) = cluster.nodes.values()
+        self.copy = Server(self.node.host, self.node.state.credentials["default"])
+        self._server_name = f"{copy.partition('-')[0]}-server"
+        self.node.set(server=self._server_name)
+
+    @contextlib.contextmanager
+    def started(self, seed: int, without: Collection[str] = ()) -> Iterator[None]:
+        """Start both sides, with data in the source and no replication yet."""
+        try:
+            self.source = self._new_server(c.REDIS_PORT)
+            start_alone(self._cluster, self._tools)
+            with contextlib.closing(Workload(self.source.address, seed, without)) as self.workload:
+                for _ in range(OPERATIONS):
+                    self.workload.send()
+                yield
+        finally:
+            for server in self._servers:
+                server.kill()
+
+    def _new_server(self, port: int) -> ImageServer:
+        folder = self._folder / f"source-{len(self._servers)}"
+        self._servers.append(ImageServer(self._source_image, folder, port))
+        return self._servers[-1]
+
+    # The operator's part
+
+    def _tell(self, term: int, confirmed: str = "") -> str:
+        source_id = tell(self._cluster, term, SOURCE, confirmed)
+        self.node.set(server=self._server_name)
+        return source_id
+
+    def follow(self) -> None:
+        """Have the source checked, and replicate from it under writes, as the charm does."""
+        source_id = self._tell(0)
+        checked = until_report(
+            self.node, lambda found: found.id == source_id and not found.may_pass
+        )
+        if checked.problem:
+            raise RefusedError(checked.problem)
+        with self.workload.running():
+            self._tell(self._term, checked.run_id)
+            self.is_following = True
+            assert self.catches_up(), "an empty standby needs no confirmation"
+
+    def confirm(self) -> None:
+        """Agree to replace the standby's data, as ``follow replace-data=true`` does."""
+        self._term += 2
+        self._marks.clear()
+        self._tell(self._term, report(self.node).run_id)
+        until_report(self.node, lambda found: found.term == self._term)
+        assert self.catches_up(), "the standby refuses a source that the operator has confirmed"
+
+    def promote(self) -> None:
+        """Promote under writes, which go on afterwards; the result must be ``lost: nothing``."""
+        with self.workload.running():
+            self.work()
+            result = promote(self.node)
+            if isinstance(result, str):
+                raise RefusedError(result)
+            assert (result.skipped, result.serves) == ("", True)
+            # A paused source makes each operation wait for its timeout.
+            self._until_more(Outcome.REFUSED, 100, or_unanswered=2)
+        assert call(self.copy, "ROLE")[0] == b"master"
+        if differences := self.differences():
+            raise UnequalError(f"after {result}: {differences}")
+
+    # Checks
+
+    def work(self) -> None:
+        """Wait until the running workload has made more changes."""
+        self._until_more(Outcome.DONE, OPERATIONS)
+
+    def _until_more(self, outcome: Outcome, count: int, or_unanswered: float = float("inf")):
+        before = self.workload.outcomes.copy()
+
+        def has_more() -> bool:
+            more = self.workload.outcomes.copy() - before
+            return more[outcome] >= count or more[Outcome.UNANSWERED] >= or_unanswered
+
+        patiently(has_more, f"{count} more operations are {outcome.value}")
+
+    def catches_up(self) -> bool:
+        """Wait until the standby has a new write; False: it keeps its data instead.
+
+        In both cases it must still have every mark that it had before.
+        """
+        mark = str(time.monotonic_ns()).encode()
+        self.source.call("RPUSH", MARKS, mark)
+        run_id = self.source.info("run_id")
+        held: list[bytes] = []
+
+        def is_decided() -> bool:
+            found = report(self.node)
+            held[:] = call(self.copy, "LRANGE", MARKS, 0, -1)
+            if found.problem and not found.may_pass and not found.is_emptied:
+                raise RefusedError(found.problem)
+            return mark in held or (found.is_emptied and found.run_id == run_id)
+
+        try:
+            patiently(is_decided, "the standby catches up or refuses")
+        except AssertionError as e:
+            raise AssertionError(f"{e}: {report(self.node)}") from e
+        assert set(self._marks) <= set(held), "the standby's data was replaced by older data"
+        self._marks = held
+        return mark in held
+
+    def differences(self) -> list[str]:
+        # Redis 6.2 replicates a TTL as a duration, and no lag is longer than this test.
+        elapsed_ms = int((time.monotonic() - self._started_s) * 1000)
+        drift_ms = elapsed_ms if self._source_image == "redis-6.2" else 0
+        return digest.differences(
+            digest.take(self.source.address), digest.take(self.copy), drift_ms
+        )
+
+    def check_equal(self) -> None:
+        """With the workload stopped, the standby equals the source, or its report says why not."""
+        assert self.catches_up(), f"the standby refuses an unchanged source: {report(self.node)}"
+        if differences := self.differences():
+            with contextlib.suppress(AssertionError):
+                patiently(lambda: bool(report(self.node).problem), "a problem is reported", 20)
+            found = report(self.node)
+            if not found.problem or found.may_pass:
+                raise UnequalError(f"with {found}: {differences}")
+            raise RefusedError(found.problem)
+
+    def suffer(self, fault: Callable[[Pair], None]) -> bool:
+        """Apply a fault under writes; return whether the standby went on without the operator."""
+        with self.workload.running():
+            fault(self)
+            self.work()
+            if self.catches_up():
+                return True
+            kept = digest.take(self.copy)
+            self.work()
+            assert not self.catches_up(), "more writes at the source have ended the refusal"
+            assert digest.differences(kept, digest.take(self.copy)) == []
+            self.confirm()
+            return False
+
+    # Faults
+
+    def link_killed(self) -> None:
+        assert self.source.call("CLIENT", "KILL", "TYPE", "replica") == 1
+
+    def backlog_overrun(self) -> None:
+        """The link breaks, and the source takes more writes than its backlog holds."""
+        before = int(self.source.info("sync_full"))
+        burst = [("SET", "burst", bytes(BACKLOG_BYTES // 64))] * 256
+        with self._copy_frozen(), contextlib.closing(Connection(self.source.address)) as source:
+            source.pipeline([("CLIENT", "KILL", "TYPE", "replica"), *burst, ("DEL", "burst")])
+        if self.catches_up():
+            assert int(self.source.info("sync_full")) > before
+
+    def copy_lags(self) -> None:
+        """The standby applies commands after short TTLs in them have passed."""
+        with self._copy_frozen():
+            self.work()
+
+    @contextlib.contextmanager
+    def _copy_frozen(self) -> Iterator[None]:
+        pid = self.node.pid("redis")
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(pid, signal.SIGCONT)
+
+    def copy_killed(self) -> None:
+        with self._copy_down():
+            self.work()
+
+    def copy_restarted(self) -> None:
+        self.node.stop().wait(PATIENCE_S)
+        self.node.start_redis(self._tools)
+
+    @contextlib.contextmanager
+    def _copy_down(self) -> Iterator[None]:
+        def is_persisted() -> bool:
+            found = info(self.copy)
+            return found["aof_rewrite_in_progress"] == found["aof_rewrite_scheduled"] == "0"
+
+        # Until the rewrite that follows a full sync is done, the volume has the data from before.
+        patiently(is_persisted, "the standby has written its append-only file")
+        self.node.kill("redis")
+        yield
+        self.node.start_redis(self._tools)
+
+    def source_restarted(self) -> None:
+        self.source.shut_down()
+        self.source.start()
+
+    def source_away(self) -> None:
+        """The source is down for so long that the standby's Redis takes the primary role."""
+        self.node.set(linkDown=0.5)
+        self.source.shut_down()
+        patiently(lambda: info(self.copy)["role"] == "master", "the standby gives up the link")
+        self.node.set(linkDown=60)
+        self.source.start()
+
+    def source_crashed(self) -> None:
+        """The source loads a dump that lacks writes which the standby has."""
+        self._outdate_dump()
+        self.source.kill()
+        self.source.start()
+
+    def both_crashed(self) -> None:
+        self._outdate_dump()
+        with self._copy_down():
+            self.source.kill()
+            self.source.start()
+            self.work()
+
+    def _outdate_dump(self) -> None:
+        patiently(lambda: self.source.call("SAVE"), "the source saves")
+        self.work()
+        self.catches_up()
+
+    def source_failed_over(self) -> None:
+        """A replica that has every write takes over the source's address."""
+        replica = self._new_replica()
+        self.source.call("CLIENT", "PAUSE", int(PATIENCE_S * 1000), "WRITE")
+        patiently(
+            lambda: replica.info("master_repl_offset") == self.source.info("master_repl_offset"),
+            "the source's replica has every write",
+        )
+        self._replace_source(replica)
+
+    def source_failed_over_with_loss(self) -> None:
+        """A replica that lacks writes which the standby has takes over the source's address."""
+        replica = self._new_replica()
+        replica.call("REPLICAOF", "NO", "ONE")
+        self.work()
+        self.catches_up()
+        self._replace_source(replica)
+
+    def _new_replica(self) -> ImageServer:
+        replica = self._new_server(REPLICA_PORT)
+        replica.call("REPLICAOF", OUTSIDER, c.REDIS_PORT)
+        patiently(lambda: replica.info("master_link_status") == "up", "the source has a replica")
+        self.work()
+        return replica
+
+    def _replace_source(self, replica: ImageServer) -> None:
+        self.source.kill()
+        replica.call("REPLICAOF", "NO", "ONE")
+        replica.move_to(c.REDIS_PORT)
+        self.source = replica

@@ -1,0 +1,107 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The differential test: a standby ends equal to its source, or refuses it with the cause.
+
+``PAIRS_SEED`` chooses the workload and the faults; see docs/contribute/run-the-faults.md.
+"""
+
+from __future__ import annotations
+
+import os
+import random
+import re
+from collections.abc import Callable, Sequence
+from pathlib import Path
+
+import pytest
+
+from tests.functional.helpers.pair import Pair, RefusedError, UnequalError
+from tests.functional.helpers.pod_agent import Apart
+from tests.functional.helpers.source import promote
+from trials.clients.operations import UNSAFE_ON_REDIS_8
+
+SEED = int(os.environ.get("PAIRS_SEED") or 1)
+FAULTS_PER_PAIR = int(os.environ.get("PAIRS_FAULTS") or 4)
+
+COPIES = ("redis-7.0", "redis-7.2", "redis-8.0", "valkey-8.1", "valkey-9")
+UPGRADES = {
+    "redis-6.2": COPIES,
+    "redis-7.0": COPIES,
+    "redis-7.2": COPIES[1:],
+    "redis-8.0": ("redis-8.0",),
+    "valkey-8.1": ("valkey-8.1", "valkey-9"),
+    "valkey-9": ("valkey-9",),
+}
+"""The copies that must end equal to each source. The others may refuse it."""
+CAUSES = r"image|module|command"
+"""A refusal names what the standby lacks."""
+
+Fault = Callable[[Pair], None]
+HARMLESS: tuple[Fault, ...] = (
+    Pair.link_killed,
+    Pair.backlog_overrun,
+    Pair.copy_lags,
+    Pair.copy_killed,
+    Pair.copy_restarted,
+    Pair.source_failed_over,
+)
+RESTARTS: tuple[Fault, ...] = (Pair.source_restarted, Pair.source_away)
+"""Harmless too, but Redis 6.2 forgets its replication ID, so that nothing shows it."""
+LOSSY: tuple[Fault, ...] = (
+    Pair.source_crashed,
+    Pair.both_crashed,
+    Pair.source_failed_over_with_loss,
+)
+FAULTS = (*HARMLESS, *RESTARTS, *LOSSY)
+
+
+def migrate(pair: Pair, source: str, faults: Sequence[Fault]) -> None:
+    """Replicate, compare before each fault, which may cause a full sync, and promote."""
+    pair.follow()
+    for fault in faults:
+        with pair.workload.running():
+            pair.work()
+        pair.check_equal()
+        print("fault:", fault.__name__)
+        needs_operator = fault in LOSSY or (fault in RESTARTS and source == "redis-6.2")
+        assert pair.suffer(fault) != needs_operator, fault.__name__
+    pair.promote()
+
+
+def test_a_short_run_ends_equal(make_cluster: Apart, tmp_path: Path):
+    pair = Pair(make_cluster(1), tmp_path, "redis-7.0", "redis-7.0")
+    with pair.started(SEED):
+        migrate(pair, "redis-7.0", (Pair.source_crashed, Pair.link_killed))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("copy", COPIES, ids="to-{}".format)
+@pytest.mark.parametrize("source", UPGRADES, ids="from-{}".format)
+def test_a_pair_ends_equal_or_refused(make_cluster: Apart, tmp_path: Path, source: str, copy: str):
+    dice = random.Random(f"{SEED} {source} {copy}")
+    faults = dice.sample(FAULTS, min(FAULTS_PER_PAIR, len(FAULTS)))
+    print(f"\nPAIRS_SEED={SEED}: {source} to {copy}")
+    pair = Pair(make_cluster(1), tmp_path, source, copy)
+    with pair.started(dice.getrandbits(32), UNSAFE_ON_REDIS_8 if source == "redis-8.0" else ()):
+        try:
+            migrate(pair, source, faults)
+            print("equal")
+        except RefusedError as refusal:
+            print("refused:", refusal)
+            assert copy not in UPGRADES[source]
+            assert re.search(CAUSES, str(refusal))
+            if pair.is_following:
+                assert isinstance(promote(pair.node), str), "it is promoted without force"
+
+
+@pytest.mark.long
+@pytest.mark.xfail(raises=UnequalError, strict=True, reason="a defect of Redis 8.0.2")
+@pytest.mark.parametrize("defect", UNSAFE_ON_REDIS_8)
+def test_redis_8_ends_equal_with_all_operations(make_cluster: Apart, tmp_path: Path, defect: str):
+    pair = Pair(make_cluster(1), tmp_path, "redis-8.0", "redis-8.0")
+    with pair.started(SEED, set(UNSAFE_ON_REDIS_8) - {defect}):
+        pair.follow()
+        for _ in range(3):
+            assert pair.suffer(Pair.copy_lags)
+        pair.promote()
