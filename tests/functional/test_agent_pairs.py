@@ -34,8 +34,8 @@ UPGRADES = {
     "valkey-9": ("valkey-9",),
 }
 """The copies that must end equal to each source. The others may refuse it."""
-CAUSES = r"image|module|command"
-"""A refusal names what the standby lacks."""
+CAUSES = r"image|module|^\w+: ERR "
+"""A refusal names what the standby lacks, or the replicated command that has failed."""
 
 Fault = Callable[[Pair], None]
 HARMLESS: tuple[Fault, ...] = (

@@ -14,6 +14,7 @@ from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 
 import constants as c
+from core.following import SourceReport
 from core.source import Source
 from lab.client import cache
 from lab.images import image
@@ -90,6 +91,11 @@ def info(server: Server) -> dict[str, str]:
         return connection.info("default")
 
 
+def lasting_cause(found: SourceReport) -> str:
+    """Return what blocks the application, unless a confirmation of the source would end that."""
+    return found.failure or ("" if found.may_pass or found.is_emptied else found.problem)
+
+
 class Pair:
     """A bare source of one image, and a standby of one unit with the server of another.
 
@@ -163,7 +169,7 @@ class Pair:
             result = promote(self.node)
             if isinstance(result, str):
                 raise RefusedError(result)
-            assert (result.skipped, result.serves) == ("", True)
+            assert result.serves and result.hold.stops_all_writes and not result.skipped, result
             # A paused source makes each operation wait for its timeout.
             self._until_more(Outcome.REFUSED, 100, or_unanswered=2)
         assert call(self.copy, "ROLE")[0] == b"master"
@@ -198,8 +204,8 @@ class Pair:
         def is_decided() -> bool:
             found = report(self.node)
             held[:] = call(self.copy, "LRANGE", MARKS, 0, -1)
-            if found.problem and not found.may_pass and not found.is_emptied:
-                raise RefusedError(found.problem)
+            if cause := lasting_cause(found):
+                raise RefusedError(cause)
             return mark in held or (found.is_emptied and found.run_id == run_id)
 
         try:
@@ -223,11 +229,11 @@ class Pair:
         assert self.catches_up(), f"the standby refuses an unchanged source: {report(self.node)}"
         if differences := self.differences():
             with contextlib.suppress(AssertionError):
-                patiently(lambda: bool(report(self.node).problem), "a problem is reported", 20)
+                patiently(lambda: bool(lasting_cause(report(self.node))), "it is reported", 20)
             found = report(self.node)
-            if not found.problem or found.may_pass:
-                raise UnequalError(f"with {found}: {differences}")
-            raise RefusedError(found.problem)
+            if cause := lasting_cause(found):
+                raise RefusedError(cause)
+            raise UnequalError(f"with {found}: {differences}")
 
     def suffer(self, fault: Callable[[Pair], None]) -> bool:
         """Apply a fault under writes; return whether the standby went on without the operator."""
