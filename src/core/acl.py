@@ -200,7 +200,10 @@ class AclRule:
 
 def is_unknown(word: str, known: Collection[str]) -> bool:
     """Whether a word of ACL rules names a command or a category that is not among these."""
-    return word.startswith(("+", "-")) and word[1:].removesuffix(")") not in known
+    name = word[1:].removesuffix(")")
+    # Redis takes the number of a database in the place of a subcommand.
+    is_database = word.startswith("+") and re.fullmatch(r"select\|[0-9]+", name)
+    return word.startswith(("+", "-")) and name not in known and not is_database
 
 
 def _without(rights: str, is_unwanted: Callable[[str], bool]) -> str:

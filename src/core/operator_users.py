@@ -6,6 +6,7 @@
 import re
 import unicodedata
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 
 import messages
 from constants import FOLLOWER_USER
@@ -16,10 +17,10 @@ from core.rights import RulesError
 
 LARGEST_KIB = 64
 MOST_USERS = 100
-_NAME = re.compile(r"[a-z0-9][\w.@-]{0,63}", re.ASCII | re.IGNORECASE)
-_DIGEST = re.compile(r"#[0-9a-f]{64}")
-_WITHOUT_EFFECT = ("on", "sanitize-payload")
-"""``ACL LIST`` shows them."""
+_NAME = re.compile(r"[\w.@:-]{1,64}", re.ASCII)
+_DIGEST = re.compile(r"[#!][0-9a-f]{64}")
+_WITHOUT_EFFECT = ("sanitize-payload", "skip-sanitize-payload")
+"""They concern ``RESTORE``, which no user may run."""
 
 
 def parse(content: Mapping[str, str]) -> tuple[OperatorUser, ...]:
@@ -71,29 +72,84 @@ def _name(words: Sequence[str]) -> str:
     return name
 
 
-def _user(name: str, words: Sequence[str]) -> OperatorUser | None:
-    """Return the user of a line; None: it is off."""
-    digests, rules, is_off = [], [], False
-    for word in words:
+@dataclass
+class _Line:
+    """What the words of a line have said so far. Redis reads them from left to right."""
+
+    switches: list[str] = field(default_factory=list[str])
+    """Each ``on`` and ``off``."""
+    is_reset: bool = False
+    passwords: dict[str, bool] = field(default_factory=dict[str, bool])
+    """By digest: whether the charm accepts that password."""
+    has_lost_passwords: bool = False
+    needs_no_password: bool = False
+    rules: list[str] = field(default_factory=list[str])
+
+    def read(self, word: str) -> None:
         keyword = plain(word).lower()
-        if keyword.startswith(">"):
-            digests.append(_digest(word))
-        elif _DIGEST.fullmatch(keyword):
-            digests.append(keyword[1:])
-        elif keyword == "off":
-            is_off = True
+        if keyword in ("on", "off"):
+            self.switches.append(keyword)
+        elif keyword in (acl.NO_PASSWORD, "resetpass"):
+            self.passwords.clear()
+            self.needs_no_password = keyword == acl.NO_PASSWORD
+            self.has_lost_passwords = True
+        elif keyword.startswith((">", "<", "#", "!")):
+            self._read_password(word, keyword)
+        elif keyword == "clearselectors":
+            self.rules = rights.groups(" ".join(self.rules))[0]
         elif keyword not in _WITHOUT_EFFECT:
-            rules.append(word)
-    if not digests:
+            self.rules.append(word)
+
+    def _read_password(self, word: str, keyword: str) -> None:
+        if _DIGEST.fullmatch(keyword):
+            digest, is_accepted = keyword[1:], True
+        elif keyword.startswith(("#", "!")):
+            raise RulesError(messages.WHY_BAD_DIGEST)
+        else:
+            digest, is_accepted = acl.digest(word[1:]), _is_accepted(word)
+        if keyword.startswith((">", "#")):
+            self.passwords[digest] = is_accepted
+            self.needs_no_password = False
+        elif self.passwords.pop(digest, None) is None:
+            raise RulesError(messages.WHY_PASSWORD_NOT_ADDED)
+        else:
+            self.has_lost_passwords = True
+
+    def can_log_in(self) -> bool:
+        """Whether Redis would let the user in. Raises RulesError where the intent is unclear."""
+        # Earlier revisions read these two lines the other way round than Redis does. Either
+        # reading would silently lock a program out, or let one in.
+        if self.passwords and not (self.switches or self.is_reset):
+            raise RulesError(messages.WHY_NOT_ON)
+        is_on = self.switches[-1:] == ["on"]
+        if is_on and "off" in self.switches:
+            raise RulesError(messages.WHY_OFF_AND_ON)
+        is_revoked = self.has_lost_passwords and not (self.passwords or self.needs_no_password)
+        return is_on and not is_revoked
+
+
+def _user(name: str, words: Sequence[str]) -> OperatorUser | None:
+    """Return the user of a line; None: it cannot log in."""
+    line = _Line()
+    for word in words:
+        if plain(word).lower() == "reset":
+            line = _Line(is_reset=True)
+        else:
+            line.read(word)
+    rules = " ".join(line.rules)
+    if not line.can_log_in():
+        # Its rules and passwords no longer matter, and a refusal would leave the user active.
+        rights.check_form(rules)
+        return None
+    if not line.passwords:
         raise RulesError(messages.WHY_NO_PASSWORD)
-    parsed = rights.parse(" ".join(rules))
-    return None if is_off else rights.of_operator(name, sorted(set(digests)), parsed)
+    if not all(line.passwords.values()):
+        raise RulesError(messages.WHY_BAD_PASSWORD.format(least=acl.SHORTEST, most=acl.LONGEST))
+    return rights.of_operator(name, sorted(line.passwords), rights.parse(rules))
 
 
-def _digest(word: str) -> str:
-    """A password is taken as it is typed, or not at all."""
+def _is_accepted(word: str) -> bool:
+    """Whether a word adds a good password. That is taken as it is typed, or not at all."""
     sign, password = word[0], word[1:]
     has_length = acl.SHORTEST <= len(password) <= acl.LONGEST
-    if not (sign == ">" and has_length and acl.PASSWORD_FORM.fullmatch(password)):
-        raise RulesError(messages.WHY_BAD_PASSWORD.format(least=acl.SHORTEST, most=acl.LONGEST))
-    return acl.digest(password)
+    return sign == ">" and has_length and bool(acl.PASSWORD_FORM.fullmatch(password))

@@ -33,9 +33,12 @@ _SYNONYMS = {
 _RESETS = {"resetkeys": ("~", "%"), "resetchannels": ("&",)}
 _COMMAND = re.compile(r"[+-](@[\w-]+|[\w.-]+(\|[\w-]+)?)", re.ASCII)
 _KEYS = re.compile(r"(?:%(R|W|RW|WR))?~([\w.:/@*?{}\[\]^#$%&+=|!<>~-]+)", re.ASCII | re.I)
-_CHANNELS = re.compile(r"&[\w.:/@{}#=+-]+\*?|&\*", re.ASCII)
-"""A name or a prefix: of other patterns it is hard to tell whether they match the charm's."""
+_CHANNELS = re.compile(r"&[\w.:/@*?{}\[\]^#$%&+=|!<>-]+", re.ASCII)
+_WILDCARD = re.compile(r"[*?\[]")
 _SELECTOR = re.compile(r"\(([^()]*)\)")
+_PARENTHESIS_IN_PATTERN = re.compile(r"[~&]\S*(\(|\)\S)")
+"""Redis takes it for a part of the pattern, and not for the limit of a selector."""
+_DATABASES = re.compile(r"db[+-]?=.*|resetdbs")
 
 _TO_CONNECT = ("+@connection", "+info", "+role")
 """Libraries send these by themselves."""
@@ -49,11 +52,12 @@ _HARMLESS = {
 _TO_READ_ALL = {
     "keys": "@all @keyspace @read @slow @dangerous",
     "randomkey": "@all @keyspace @read @slow",
-    "client|list": "@all @admin @slow @dangerous client",
+    "client|list": "@all @admin @slow @dangerous @connection client",
     "ft._list": "",
 }
 """The same for commands that ignore key patterns. Those of modules count only by their names."""
 _TO_WRITE_ALL = {"flushdb": "@all @keyspace @write @slow @dangerous", "ft.dropindex": ""}
+_PSUBSCRIBE = ("psubscribe", "@all", "@pubsub", "@slow")
 
 
 def parse(text: str, prefix: str | None = None) -> str:
@@ -66,20 +70,41 @@ def parse(text: str, prefix: str | None = None) -> str:
     """
     if len(text) > LONGEST:
         raise RulesError(messages.WHY_LONG_RULES.format(most=LONGEST))
-    root, *selectors = (_parse_group(words, prefix) for words in _groups(text))
-    if not any(word.startswith("+") for group in (root, *selectors) for word in group):
+    if _PARENTHESIS_IN_PATTERN.search(text):
+        raise RulesError(messages.WHY_BAD_KEYS)
+    root, *selectors = (_parse_group(words, prefix) for words in groups(text))
+    # A request has this rule in the place of refused ones.
+    is_revoked = prefix is None and NOTHING in root
+    if not (is_revoked or any(w.startswith("+") for each in (root, *selectors) for w in each)):
         raise RulesError(messages.WHY_NO_COMMAND)
-    return _join([root, *selectors])
+    return join([root, *selectors])
 
 
-def _groups(text: str) -> list[list[str]]:
+def check_form(text: str) -> None:
+    """Raise RulesError unless each word looks like an ACL rule, whatever it allows."""
+    for word in (plain(each).lower() for words in groups(text) for each in words):
+        is_keyword = word in (*_SYNONYMS, *_RESETS, "alldbs") or _DATABASES.fullmatch(word)
+        if not (is_keyword or word.startswith(("+", "-", "~", "%", "&"))):
+            raise RulesError(messages.WHY_NO_RULE)
+
+
+def groups(text: str) -> list[list[str]]:
     """Return the words outside parentheses, then those of each selector."""
     return [each.split() for each in (_SELECTOR.sub(" ", text), *_SELECTOR.findall(text))]
 
 
-def _join(groups: Sequence[Sequence[str]]) -> str:
-    root, *selectors = groups
+def join(parts: Sequence[Sequence[str]]) -> str:
+    """Return the rules with these groups of words: the inverse of ``groups``."""
+    root, *selectors = parts
     return " ".join([*root, *(f"({' '.join(words)})" for words in selectors)])
+
+
+def reads_all_keys(words: Collection[str]) -> bool:
+    return "~*" in words or "%R~*" in words
+
+
+def has_all_keys(words: Collection[str]) -> bool:
+    return "~*" in words or ("%R~*" in words and "%W~*" in words)
 
 
 def _parse_group(typed: Sequence[str], prefix: str | None) -> list[str]:
@@ -87,7 +112,7 @@ def _parse_group(typed: Sequence[str], prefix: str | None) -> list[str]:
     for each in map(plain, typed):
         if each.lower() in _RESETS:
             words = [word for word in words if not word.startswith(_RESETS[each.lower()])]
-        else:
+        elif each.lower() != "alldbs":  # Valkey lists it, and every user has all databases.
             words.append(_parse_word(_SYNONYMS.get(each.lower(), each), prefix or ""))
     if prefix is not None and not any("~" in word for word in words):
         words.append(f"~{prefix}*")
@@ -110,16 +135,25 @@ def _parse_word(word: str, prefix: str) -> str:
         access = (keys[1] or "").upper()
         return (f"%{access}~" if len(access) == 1 else "~") + _within(keys[2], prefix)
     if _CHANNELS.fullmatch(word):
-        if word[1:].startswith(acl.CLUSTER_CHANNELS):
-            raise RulesError(messages.WHY_RESERVED.format(rule=word))
-        return "&" + _within(word[1:], prefix)
+        return "&" + _within(_channel_pattern(word[1:]), prefix)
+    if _DATABASES.fullmatch(word.lower()):
+        raise RulesError(messages.WHY_NO_DATABASE_RULES)
     if word.lower() in ("nopass", "reset", "resetpass"):
         raise RulesError(messages.WHY_RESERVED.format(rule=word.lower()))
-    if word.startswith("&"):
-        raise RulesError(messages.WHY_BAD_CHANNELS)
     raise RulesError(
-        messages.WHY_BAD_KEYS if word.startswith(("~", "%")) else messages.WHY_NO_RULE
+        messages.WHY_BAD_KEYS if word.startswith(("~", "%", "&")) else messages.WHY_NO_RULE
     )
+
+
+def _channel_pattern(pattern: str) -> str:
+    """Return a pattern that cannot match the charm's channels, or a prefix that omits them."""
+    if pattern.startswith(acl.CLUSTER_CHANNELS):
+        raise RulesError(messages.WHY_RESERVED.format(rule=f"&{pattern}"))
+    start = _WILDCARD.split(pattern)[0]
+    is_prefix_or_name = pattern.removesuffix("*") == start
+    if not is_prefix_or_name and any(each.startswith(start) for each in acl.CLUSTER_CHANNELS):
+        raise RulesError(messages.WHY_BAD_CHANNELS)
+    return pattern
 
 
 def _within(pattern: str, prefix: str) -> str:
@@ -132,31 +166,46 @@ def _within(pattern: str, prefix: str) -> str:
 
 def unknown_to(known: Collection[str], rules: str) -> str:
     """Return why a server with these commands and categories refuses rules; empty: it does not."""
-    words = (word for group in _groups(rules) for word in group)
+    words = (word for group in groups(rules) for word in group)
     unknown = next((word for word in words if acl.is_unknown(word, known)), None)
     return messages.WHY_UNKNOWN_COMMAND.format(rule=unknown) if unknown else ""
 
 
 def on_nodes(rules: str) -> dict[str, str]:
     """Return by kind of node the rights of a user with rules from ``parse``."""
-    root, *selectors = _groups(rules)
-    groups = [_limited(root, _TO_CONNECT), *(_limited(words, ()) for words in selectors)]
-    return {c.REDIS: _join(groups), c.SENTINEL: acl.ON_SENTINEL}
+    root, *selectors = parts = groups(rules)
+    limited = [_limited(root, _TO_CONNECT), *(_limited(words, ()) for words in selectors)]
+    patterns = dict.fromkeys(each for words in parts for each in _narrowed_subscriptions(words))
+    if patterns:
+        # PSUBSCRIBE needs the right to the very pattern. It only listens, and nothing secret is
+        # published on the charm's channels.
+        limited.append([*(["&*"] if "&*" in patterns else patterns), "+psubscribe"])
+    return {c.REDIS: join(limited), c.SENTINEL: acl.ON_SENTINEL}
+
+
+def _narrowed_subscriptions(words: Sequence[str]) -> list[str]:
+    """Return the patterns for PSUBSCRIBE that ``_channels`` replaces with narrower ones."""
+    if not allows(words, _PSUBSCRIBE):
+        return []
+    return [word for word in words if word.startswith("&") and word not in _channels([word])]
 
 
 def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
     # Redis takes no other key pattern after the one for all.
-    keys = ["~*"] if "~*" in words else [word for word in words if word.startswith(("~", "%"))]
-    chosen = list(always)
+    keys = ["~*"] if has_all_keys(words) else [w for w in words if w.startswith(("~", "%"))]
+    chosen: list[str] = []
     for word in words:
         if word == NOTHING:
-            chosen = list(always)
+            chosen = []
         elif word.startswith(("+", "-")):
             chosen.append(word)
+    # A category that the user has without asking brings no exception.
+    asked = [*(word for word in always if "@" not in word), *chosen]
     exceptions = _exceptions(words).items()
-    kept = [f"+{name}" for name, by in exceptions if _allows(chosen, {name, *by.split()})]
+    kept = [f"+{name}" for name, by in exceptions if allows(asked, {name, *by.split()})]
     patterns = dict.fromkeys([*keys, *_channels(words)])
-    return ["resetchannels", *patterns, NOTHING, *chosen, *acl.LIMITS, "-randomkey", *kept]
+    limits = (*acl.LIMITS, "-randomkey")
+    return ["resetchannels", *patterns, NOTHING, *always, *chosen, *limits, *kept]
 
 
 def _channels(words: Sequence[str]) -> Iterator[str]:
@@ -170,16 +219,17 @@ def _channels(words: Sequence[str]) -> Iterator[str]:
 def _exceptions(words: Collection[str]) -> dict[str, str]:
     """Return the commands beyond ``acl.LIMITS`` that a user with these key patterns may have."""
     found = dict(_HARMLESS)
-    if "~*" in words or "%R~*" in words:
+    if reads_all_keys(words):
         found |= _TO_READ_ALL
-    if "~*" in words:
+    if has_all_keys(words):
         found |= _TO_WRITE_ALL
     return found
 
 
-def _allows(chosen: Sequence[str], names: Collection[str]) -> bool:
+def allows(words: Sequence[str], names: Collection[str]) -> bool:
     """Whether the last of the words that names a command or one of its categories allows it."""
-    return next((word[0] == "+" for word in reversed(chosen) if word[1:] in names), False)
+    signs = (word[0] for word in reversed(words) if word[0] in "+-" and word[1:] in names)
+    return next(signs, "-") == "+"
 
 
 def of_request(name: str, resource: str, rules: str, version: int) -> acl.User:

@@ -5,11 +5,8 @@
 
 from __future__ import annotations
 
-import os
-import subprocess
 from collections.abc import Callable, Iterator
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 import redis
@@ -17,39 +14,26 @@ import redis
 import constants as c
 from core import acl, commands, rights
 from core.access import Access
-from lab.client import cache
-from lab.images import image
 from tests.functional.helpers import client_commands
-from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.real_cluster import CREDENTIALS, patiently
+from tests.functional.helpers.image_server import ACCESS, HOST, IMAGES, running
+from tests.functional.helpers.real_cluster import CREDENTIALS, PATIENCE_S
 from workload import node_users
 from workload.redis_node import RedisNode, ask, connect
 
-HOST = f"{BLOCK}.61"
-ACCESS = Access("redis-k8s", "pw")
 USER, PASSWORD = "chosen", "a-long-password"
 OF_THE_CHARM = (
     *client_commands.REDIS_DENIED,
     *("ACL SETUSER operator off", "ACL LIST", "CONFIG GET masterauth", "CONFIG SET port 1"),
     *("REPLICAOF NO ONE", "PSYNC ? -1", "MODULE LIST", "FUNCTION FLUSH", "MONITOR"),
-    *("PUBLISH __sentinel__:hello x", f"SUBSCRIBE {c.HANDOVER_CHANNEL}", "PSUBSCRIBE *"),
+    *("PUBLISH __sentinel__:hello x", f"SUBSCRIBE {c.HANDOVER_CHANNEL}"),
     *(f"SUBSCRIBE {c.YIELD_CHANNEL}", f"PUBLISH {c.YIELD_CHANNEL} x"),
 )
 
 
-@pytest.fixture(scope="module", params=["redis-7.0", "redis-8.0", "valkey-8.1", "valkey-9"])
+@pytest.fixture(scope="module", params=IMAGES)
 def server(request: pytest.FixtureRequest) -> Iterator[redis.Redis]:
-    program = "valkey-server" if request.param.startswith("valkey") else "redis-server"
-    command = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
-    command += ["chroot", str(Path(image(request.param, cache()).root)), program]
-    command += ["--bind", HOST, "--save", "", "--user", c.OPERATOR_USER, "on", ">pw", "+@all"]
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
-        try:
-            patiently(lambda: RedisNode(HOST, ACCESS).view().is_primary, "it answers")
-            with connect(HOST, c.REDIS_PORT, ACCESS) as client:
-                yield client
-        finally:
-            process.terminate()
+    with running(request.param) as client:
+        yield client
 
 
 def credentials_with(rules: str) -> acl.Credentials:
@@ -87,6 +71,12 @@ def test_no_rule_reaches_what_is_the_charms(server: redis.Redis, rules: str):
         ("~a ~* ~b +@all -@dangerous", "SET c d", "KEYS *, FLUSHDB, SORT a"),
         ("~a +get (~b +set)", "GET a, SET b c", "SET a c, GET b"),
         ("&n:* &x +@pubsub", "PSUBSCRIBE n:*, PUBLISH x y", "PUBLISH xy z"),
+        ("~a:* &* +@all", "PSUBSCRIBE *, PSUBSCRIBE /0.celery.pidbox", "GET b"),
+        ("&* +@all -psubscribe", "SUBSCRIBE a", "PSUBSCRIBE *, PSUBSCRIBE a*"),
+        ("&* +publish (&a* +psubscribe)", "PSUBSCRIBE a*", "PSUBSCRIBE *"),
+        ("&redis* +@pubsub", "PSUBSCRIBE redis*, PUBLISH redis1 y", "PSUBSCRIBE *"),
+        ("&__key*__:* +@pubsub", "PSUBSCRIBE __key*__:*", "PSUBSCRIBE *, SUBSCRIBE a"),
+        ("~* -@all", "PING", "GET a, CLIENT LIST"),
         ("~* +get +json.get (~a +set -@json)", "GET a", "SET b c"),
     ],
 )
@@ -96,6 +86,27 @@ def test_a_user_may_do_what_was_chosen(server: redis.Redis, rules: str, allowed:
     assert [command for command in denied.split(", ") if may(command)] == []
     with connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, USER)) as client:
         assert client.ping()
+
+
+def test_a_user_with_all_channels_gets_keyspace_notifications_by_pattern(server: redis.Redis):
+    give(server, "~* &* +@all")
+    ask(server, "CONFIG SET", "notify-keyspace-events", "E$")
+    with connect(HOST, c.REDIS_PORT, Access("redis-k8s", PASSWORD, USER)) as client:
+        with client.pubsub() as listener:
+            listener.psubscribe("__keyevent@0__:*")
+            assert listener.get_message(timeout=PATIENCE_S)
+            # The charm sets the user again, as for another password.
+            give(server, "~* &* +@all")
+            client.set("watched", "x")
+            message = listener.get_message(timeout=PATIENCE_S)
+    assert message and (message["channel"], message["data"]) == ("__keyevent@0__:set", "watched")
+
+
+def test_a_request_with_a_prefix_cannot_listen_to_other_channels(server: redis.Redis):
+    user = rights.of_request(USER, "a:*", rights.parse("allchannels +@all", "a:"), version=1)
+    ask(server, "ACL SETUSER", USER, "reset", *user.rights[c.REDIS].split())
+    assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "a:*") == "OK"
+    assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "*") != "OK"
 
 
 def test_a_follower_may_replicate_and_ask_for_the_writes_and_no_more(server: redis.Redis):

@@ -41,7 +41,8 @@ def test_each_line_is_a_user():
         ("~Shop:*", "\u201c~Shop:*\u201d"),
         ("~* ", "%rw~* "),
         ("&* +@all", "resetchannels AllChannels allcommands"),
-        (" on ", " "),
+        (" on ", " off ~a +set (+del) >an-older-password reset on "),
+        (" on ", " on nopass >short <short skip-sanitize-payload alldbs (+del) clearselectors "),
         (f">{PASSWORD}", f"sanitize-payload #{acl.digest(PASSWORD).upper()}"),
     ],
 )
@@ -57,7 +58,7 @@ def test_other_spellings_give_the_same_users(clean: str, typed: str):
             (rule, messages.WHY_RESERVED.format(rule=rule))
             for rule in (
                 *("+acl", "+acl|setuser", "+config|get", "+replicaof", "+psync", "+module"),
-                *("+function|load", "+@admin", "+@dangerous", "nopass", "reset", "resetpass"),
+                *("+function|load", "+@admin", "+@dangerous"),
                 *("&__sentinel__:hello", "&redis-k8s:*"),
             )
         ),
@@ -66,6 +67,14 @@ def test_other_spellings_give_the_same_users(clean: str, typed: str):
         ("~a:* +keys", messages.WHY_NEEDS_ALL_KEYS.format(rule="+keys")),
         ("+get &*:hello", messages.WHY_BAD_CHANNELS),
         ("~a:*, ~b:* +get", messages.WHY_BAD_KEYS),
+        ("~a(+get)", messages.WHY_BAD_KEYS),
+        ("+get &_?entinel__:*", messages.WHY_BAD_CHANNELS),
+        ("+get db=0", messages.WHY_NO_DATABASE_RULES),
+        ("+get nopass", messages.WHY_NO_PASSWORD),
+        ("+get #comment", messages.WHY_BAD_DIGEST),
+        ("+get <another-password", messages.WHY_PASSWORD_NOT_ADDED),
+        ("+get off on", messages.WHY_OFF_AND_ON),
+        ("off half-a-password", messages.WHY_NO_RULE),
         ("+get (+set", messages.WHY_NO_RULE),
         ("+get, +set", messages.WHY_NO_RULE),
         ("rest-of-the-password +get", messages.WHY_NO_RULE),
@@ -78,7 +87,7 @@ def test_other_spellings_give_the_same_users(clean: str, typed: str):
     ids=lambda text: text[:30],
 )
 def test_a_wrong_rule_is_refused_with_its_line(rules: str, why: str):
-    assert refusal(f"{CLEAN}user third >{PASSWORD} {rules}") == f"users: line 3 of acl: {why}"
+    assert refusal(f"{CLEAN}user third on >{PASSWORD} {rules}") == f"users: line 3 of acl: {why}"
 
 
 @pytest.mark.parametrize("name", [*acl.NAMES, "Operator", "admin", "relation-7"])
@@ -88,6 +97,19 @@ def test_the_names_of_the_charms_users_are_refused(name: str):
     )
 
 
+@pytest.mark.parametrize(
+    "words",
+    ["off", "", "reset", "on off", "off nopass ~* &* +@all +config", "off >short", "on resetpass"],
+)
+def test_a_user_that_cannot_log_in_is_removed_whatever_else_its_line_says(words: str):
+    users = operator_users.parse({"acl": f"{CLEAN}user former {words}"})
+    assert users == operator_users.parse({"acl": CLEAN})
+
+
+def test_a_line_without_on_neither_creates_nor_removes_a_user():
+    assert refusal(f"user shop >{PASSWORD} +get").endswith(messages.WHY_NOT_ON)
+
+
 def test_other_faults_of_a_file_are_named():
     assert refusal(f"user on >{PASSWORD} +get").endswith(messages.WHY_NO_USER_LINE)
     assert refusal("user open on nopass +get").endswith(messages.WHY_NO_PASSWORD)
@@ -95,5 +117,5 @@ def test_other_faults_of_a_file_are_named():
     assert "acl is empty" in refusal("\n")
     assert "UTF-8" in refusal(CLEAN.encode("utf-16").decode(errors="replace"))
     assert refusal("#" * (2**16 + 1)) == "users: the secret is larger than 64 KiB"
-    many = "".join(f"user u{number} >{PASSWORD} +get\n" for number in range(101))
+    many = "".join(f"user u{number} on >{PASSWORD} +get\n" for number in range(101))
     assert refusal(many) == "users: the secret has more than 100 users"

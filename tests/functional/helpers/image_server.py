@@ -1,0 +1,53 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The bare server of one of the lab's images, with only the charm's own user."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+
+import redis
+
+import constants as c
+from core.access import Access
+from lab.client import cache
+from lab.images import image
+from tests.functional.helpers.addresses import BLOCK
+from tests.functional.helpers.real_cluster import patiently
+from workload.redis_node import RedisNode, connect
+
+HOST = f"{BLOCK}.61"
+ACCESS = Access("redis-k8s", "pw")
+IMAGES = ("redis-7.0", "redis-8.0", "valkey-8.1", "valkey-9")
+
+
+@contextmanager
+def running(
+    name: str, *arguments: str, users: str = "", files: Sequence[Path] = (), host: str = HOST
+) -> Iterator[redis.Redis]:
+    """Run a server with these lines in its ACL file. It finds ``files`` in its ``/tmp``."""
+    root = image(name, cache()).root
+    program = "valkey-server" if name.startswith("valkey") else "redis-server"
+    with tempfile.TemporaryDirectory() as folder:
+        for file in files:
+            shutil.copy(file, folder)
+        Path(folder, "users.acl").write_text(f"user {c.OPERATOR_USER} on >pw ~* &* +@all\n{users}")
+        # Other tests use the image at the same time, so only this server sees the mount.
+        command = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
+        command += ["sh", "-c", 'mount --bind "$0" "$1/tmp" && exec chroot "$@"', folder, root]
+        command += [program, "--bind", host, "--save", "", "--dir", "/tmp"]
+        command += ["--aclfile", "/tmp/users.acl", *arguments]
+        with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
+            try:
+                patiently(lambda: RedisNode(host, ACCESS).view().is_primary, "it answers")
+                with connect(host, c.REDIS_PORT, ACCESS) as client:
+                    yield client
+            finally:
+                process.terminate()

@@ -1,0 +1,156 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Compares what a line of the option ``users`` means to the charm and to a real server."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Iterator
+from dataclasses import replace
+
+import pytest
+import redis
+
+import constants as c
+import messages
+from core import acl, operator_users, rights
+from tests.functional.helpers.image_server import ACCESS, HOST, IMAGES, running
+from tests.functional.helpers.real_cluster import CREDENTIALS, ONCE, PATIENCE_S
+from workload import node_users
+from workload.redis_node import ask
+
+OURS, THEIRS = "by-the-charm", "by-the-server"
+FIRST, SECOND = "the-first-password", "the-second-password"
+ORDINARY = (
+    "off",
+    "off nopass ~* &* +@all",
+    f"off >{FIRST} ~* +@all +config|get",
+    f"on >{FIRST} ~* &* +@all",
+    f"on >{FIRST} allkeys allchannels allcommands -@dangerous",
+    f"reset on #{acl.digest(FIRST)} sanitize-payload resetchannels ~a:* -@all +get +set",
+    f"on >{FIRST} >{SECOND} <{FIRST} %R~* %W~a:* +@read +@write",
+    f"on nopass >{FIRST} skip-sanitize-payload %R~* %W~* +@all",
+    f"on >{FIRST} -@all",
+    f"on >{FIRST} ~* +@all -@connection +auth",
+    f"on >{FIRST} ~* +@all -select +select|0",
+    f"on >{FIRST} &news.*.eu &__key*__:* +@pubsub",
+    f"on >{FIRST} ~a:* +get (~b:* +set) clearselectors (%R~b:* +@read)",
+    f"on >{FIRST} ~* +@all resetpass >{SECOND}",
+)
+"""The charm accepts each of these."""
+WORDS = (
+    f"""
+    on off reset nopass resetpass clearselectors >{FIRST} >{SECOND} <{FIRST} #{acl.digest(SECOND)}
+    !{acl.digest(SECOND)} ~* allkeys resetkeys ~a:* %R~b:* %W~b:* %R~* %W~* &* allchannels
+    resetchannels &news.* &news.*.eu &redis* &a +@all -@all allcommands nocommands +@read -@read
+    +@write -@write +@slow -@slow +@fast -@fast +@pubsub -@pubsub +@keyspace -@keyspace -@dangerous
+    -@admin +@connection -@connection +@list -@set +get -get +set -del +keys -keys +sort +info
+    -info +client -client +client|list +psubscribe -psubscribe +flushdb +select|0
+""".split()
+    + ["(~b:* +set)", "(&* +@pubsub)", "(allkeys +@read)", "( ~a:* +@all -del )"]
+)
+PROBES = """
+    GET a:1, GET b:1, GET c, SET a:1 x, SET b:1 x, SET c x, DEL a:1, LPUSH b:1 x, SADD a:1 x,
+    SORT a:1, SORT_RO b:1, SCAN 0, MULTI, EVAL x 1 a:1, PUBLISH news.x x, PUBLISH a x,
+    SUBSCRIBE news.x.eu, SUBSCRIBE redis1, SUBSCRIBE __keyevent@0__:set, PSUBSCRIBE *,
+    PSUBSCRIBE news.*, PSUBSCRIBE news.*.eu, PSUBSCRIBE redis*, PSUBSCRIBE __key*__:*
+"""
+FOR_LIBRARIES = "PING, INFO, ROLE, SELECT 0, SELECT 1, CLIENT SETNAME x"
+"""A user has these unless its rules deny them."""
+WITH_ALL_KEYS = "KEYS *, RANDOMKEY, FLUSHDB, CLIENT LIST"
+
+
+@pytest.fixture(scope="module", params=IMAGES)
+def server(request: pytest.FixtureRequest) -> Iterator[redis.Redis]:
+    with running(request.param) as client:
+        yield client
+
+
+def allowed(server: redis.Redis, user: str, commands: str) -> set[str]:
+    probes = [each.strip() for each in commands.split(",")]
+    pipeline = server.pipeline(transaction=False)
+    for probe in probes:
+        pipeline.execute_command("ACL DRYRUN", user, *probe.split())
+    return {p for p, reply in zip(probes, pipeline.execute(), strict=True) if reply == "OK"}
+
+
+def passwords_of(user: str) -> set[str]:
+    """Return the passwords with which a user can log in."""
+    found = set()
+    with redis.Redis(HOST, socket_timeout=PATIENCE_S, retry=ONCE, protocol=2) as client:
+        for password in (FIRST, SECOND, "any other"):
+            try:
+                client.auth(password, user)
+                found.add(password)
+            except redis.AuthenticationError:
+                continue
+    return found
+
+
+def give_to_server(server: redis.Redis, words: str) -> bool:
+    """Have the server read a line, and return whether it accepts it."""
+    ask(server, "ACL DELUSER", OURS, THEIRS)
+    try:
+        ask(server, "ACL SETUSER", THEIRS, *words.split())
+    except redis.ResponseError:
+        return False
+    return True
+
+
+def compare(server: redis.Redis, words: str) -> None:
+    """Give a line that the server has read to the charm. Raises RulesError if that refuses it."""
+    users = operator_users.parse({"acl": f"user {OURS} {words}"})
+    rules = replace(CREDENTIALS, operator_users=users).acl(c.REDIS)
+    node_users.set_users(HOST, c.REDIS, [rule for rule in rules if rule.name == OURS], ACCESS)
+    assert passwords_of(OURS) == passwords_of(THEIRS), words
+    if not users:
+        return
+    assert allowed(server, OURS, PROBES) == allowed(server, THEIRS, PROBES), words
+    ours, theirs = (allowed(server, user, FOR_LIBRARIES) for user in (OURS, THEIRS))
+    assert ours >= theirs, words
+    ours, theirs = (allowed(server, user, WITH_ALL_KEYS) for user in (OURS, THEIRS))
+    root, *selectors = rights.groups(users[0].rules)
+    assert ours == theirs if rights.has_all_keys(root) and not selectors else ours <= theirs, words
+
+
+@pytest.mark.parametrize("words", ORDINARY)
+def test_an_ordinary_line_means_what_it_means_to_the_server(server: redis.Redis, words: str):
+    assert give_to_server(server, words)
+    compare(server, words)
+    # And so does the same user in the server's own words.
+    (listed,) = (each for each in ask(server, "ACL LIST") if each.split()[1] == THEIRS)
+    compare(server, listed.removeprefix(f"user {THEIRS} "))
+
+
+def is_true(server: redis.Redis, why: str, words: str) -> bool:
+    """Whether the server confirms the reason of a refusal."""
+    logins = passwords_of(THEIRS)
+    if why == messages.WHY_NOT_ON:
+        return not logins and "on" not in words.split()
+    if why == messages.WHY_OFF_AND_ON:
+        return {"on", "off"} <= {*words.split()}
+    if why == messages.WHY_NO_PASSWORD:
+        return not logins or "any other" in logins
+    if why == messages.WHY_NO_COMMAND:
+        return not allowed(server, THEIRS, f"{PROBES}, {FOR_LIBRARIES}, {WITH_ALL_KEYS}")
+    rule = why.split()[0]
+    if why == messages.WHY_NEEDS_ALL_KEYS.format(rule=rule):
+        ask(server, "ACL SETUSER", THEIRS, "clearselectors", "+@all")
+        return not allowed(server, THEIRS, "GETSET c x" if rule == "+flushdb" else "GET c")
+    return False
+
+
+def test_a_random_line_means_the_same_or_is_refused_for_a_true_reason(server: redis.Redis):
+    chance, compared = random.Random(50), 0
+    for _ in range(250):
+        start = ["on", f">{FIRST}"] if chance.random() < 0.8 else []
+        words = " ".join([*start, *chance.choices(WORDS, k=chance.randint(1, 9))])
+        if not give_to_server(server, words):
+            continue
+        try:
+            compare(server, words)
+            compared += 1
+        except rights.RulesError as e:
+            assert is_true(server, str(e.__cause__), words), (words, str(e))
+    assert compared > 120
