@@ -82,6 +82,8 @@ counts UNITS units).`, wakeLater},
 	{"inspect", "", `Prints as JSON the server, user, modules and memory limit of this container, and what its image lacks.`, inspect},
 	{"check-settings", "", `Reads module files and settings as JSON from stdin, tries them on a helper Redis, and prints
 as JSON what it takes and what it refuses.`, checkSettings},
+	{"list-commands", "", `Reads module files as JSON from stdin, and prints as JSON the commands and ACL categories
+of a helper Redis with them.`, listCommands},
 	{"check-modules-off", "", `Reads as JSON from stdin which module files are to go, and prints why the data of the
 primary need them, if they do.`, withCluster(checkModulesOff)},
 	{"check-volume", "", `Prints the first Redis or Sentinel file on the volume that this user cannot read and write.`, checkVolume},
@@ -233,6 +235,18 @@ func checkSettings(ctx context.Context, _ []string) error {
 		return err
 	}
 	return json.NewEncoder(os.Stdout).Encode(verdict)
+}
+
+func listCommands(ctx context.Context, _ []string) error {
+	var question preflight.CommandsQuestion
+	if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
+		return fmt.Errorf("read the question: %w", err)
+	}
+	commands, err := preflight.ListCommands(ctx, question)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(commands)
 }
 
 func checkModulesOff(ctx context.Context, c *config.Cluster, _ []string) error {

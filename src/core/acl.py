@@ -26,6 +26,8 @@ PASSWORD_FORM = re.compile(r"[!#-&(-\[\]-~]+")
 """Printable ASCII that needs no quotes in the files of Redis."""
 _MARK = "0" * 32
 """Begins the digest that stands for chosen rights: see ``_marked``."""
+FITTED = "0" * 63 + "1"
+"""A digest without a password. It says that a user's rights were fitted to a Redis' modules."""
 
 
 @dataclass(frozen=True)
@@ -192,6 +194,8 @@ class AclRule:
     digests: tuple[str, ...] = field(repr=False)
     """Of the valid passwords, the current one first."""
     rights: str
+    is_operators: bool = False
+    """The operator chose the rights, and not a related application."""
 
     def known_part(self, known: Collection[str]) -> "AclRule":
         """Return the rule for a server that has only these commands and categories."""
@@ -200,10 +204,9 @@ class AclRule:
 
 def is_unknown(word: str, known: Collection[str]) -> bool:
     """Whether a word of ACL rules names a command or a category that is not among these."""
-    name = word[1:].removesuffix(")")
-    # Redis takes the number of a database in the place of a subcommand.
-    is_database = word.startswith("+") and re.fullmatch(r"select\|[0-9]+", name)
-    return word.startswith(("+", "-")) and name not in known and not is_database
+    if re.fullmatch(r"\+select\|[0-9]+\)?", word):
+        return commands.ONE_DATABASE not in known
+    return word.startswith(("+", "-")) and word[1:].removesuffix(")") not in known
 
 
 def _without(rights: str, is_unwanted: Callable[[str], bool]) -> str:
@@ -212,13 +215,18 @@ def _without(rights: str, is_unwanted: Callable[[str], bool]) -> str:
     return " ".join(word for word in words if not is_unwanted(word)).replace(" )", ")")
 
 
-def _marked(name: str, digests: Iterable[str], rights: str) -> AclRule:
+def _marked(rule: AclRule) -> AclRule:
     """Return the rule of a user with chosen rights.
 
     Servers list rights in words of their own, but digests as they got them. So one more digest, to
     which no password is known, says that the charm made the user, and with which rights.
     """
-    return AclRule(name, (*digests, _MARK + digest(rights)[len(_MARK) :]), rights)
+    return replace(rule, digests=(*rule.digests, _MARK + digest(rule.rights)[len(_MARK) :]))
+
+
+def unmarked(digests: Iterable[str]) -> frozenset[str]:
+    """Return the digests that belong to passwords."""
+    return frozenset(each for each in digests if not each.startswith(_MARK))
 
 
 def is_marked(digests: Iterable[str]) -> bool:
@@ -234,7 +242,7 @@ def _at_start(rule: AclRule) -> AclRule:
     if any(is_unknown(w, commands.EVERYWHERE) and w[0] == "-" for w in rule.rights.split()):
         # What the missing word denies could be in any category.
         rights = _without(rights, lambda word: word.startswith("+"))
-    return _marked(rule.name, rule.digests[:-1], rights)
+    return _marked(replace(rule, digests=rule.digests[:-1], rights=rights))
 
 
 @dataclass(frozen=True)
@@ -294,13 +302,13 @@ class Credentials:
             for user in self.users
             if kind in user.rights
         }
-        chosen = [(u, self.accepted(u.name)) for u in self.relation_users if u.chosen]
-        for user, digests in (*chosen, *((u, u.digests) for u in self.operator_users)):
-            rules[user.name] = _marked(user.name, digests, user.rights[kind])
+        rules |= {u.name: _marked(rules[u.name]) for u in self.relation_users if u.chosen}
+        for user in self.operator_users:
+            rules[user.name] = _marked(AclRule(user.name, user.digests, user.rights[kind], True))
         if kind == c.REDIS and self.follower_password:
             # Marked, so that units remove it once it is revoked.
-            digests = [digest(self.follower_password)]
-            rules[c.FOLLOWER_USER] = _marked(c.FOLLOWER_USER, digests, FOLLOWER_RIGHTS)
+            digests = (digest(self.follower_password),)
+            rules[c.FOLLOWER_USER] = _marked(AclRule(c.FOLLOWER_USER, digests, FOLLOWER_RIGHTS))
         if kind == c.REDIS and self.anonymous:
             default = rules.pop("default")
             rules[ADMIN_APART] = replace(default, name=ADMIN_APART)
@@ -310,9 +318,9 @@ class Credentials:
         return tuple(rules.values())
 
     def acl_file(self) -> tuple[AclRule, ...]:
-        """Return the users with which Redis starts.
+        """Return the users with which a Redis without modules starts.
 
-        It would not start with a command that it lacks, as after a change of image or modules.
+        It would not start with a command that it lacks, as after a change of image.
         So chosen rights get such commands only once it runs.
         """
         return tuple(_at_start(rule) for rule in self.acl(c.REDIS))

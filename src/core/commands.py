@@ -1,7 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The commands and categories that every supported server knows, as ACL rules name them."""
+"""The commands and categories of servers, as ACL rules name them."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
 
 _CATEGORIES = """
     @admin @all @bitmap @blocking @connection @dangerous @fast @geo @hash @hyperloglog @keyspace
@@ -59,3 +62,36 @@ RESERVED = frozenset(_OF_ADMINISTRATORS.split())
 """They reach users, settings, replication, or what all clients share."""
 EVERYWHERE = frozenset(_CATEGORIES.split() + _OF_CLIENTS.split()) | RESERVED
 """Others come with a later version or with a module."""
+ONE_DATABASE = "select|N"
+"""Stands for ``select|0`` and so on. Redis calls these rules deprecated, so no file has them."""
+_BUILT_IN = ("vectorset", "lua")
+"""Servers list these as modules, but they are part of them. Their commands declare all keys."""
+
+
+@dataclass(frozen=True)
+class Module:
+    name: str
+    version: int
+    """Both as in ``MODULE LIST``."""
+    commands: frozenset[str]
+
+    @staticmethod
+    def of(name: str, version: int, commands: Iterable[str]) -> "Module":
+        return Module(name, version, frozenset(each.lower() for each in commands))
+
+
+@dataclass(frozen=True)
+class Server:
+    """What ACL rules can name on one Redis; by default, on every supported one."""
+
+    known: frozenset[str] = EVERYWHERE
+    modules: tuple[Module, ...] = ()
+
+    @staticmethod
+    def of(
+        commands: Iterable[str], categories: Iterable[str], modules: Iterable[Module]
+    ) -> "Server":
+        """Return the server that gave these replies to ``COMMAND LIST`` and ``ACL CAT``."""
+        names = (*commands, *(f"@{each}" for each in ("all", *categories)))
+        known = frozenset({ONE_DATABASE, *(each.lower() for each in names)})
+        return Server(known, tuple(each for each in modules if each.name not in _BUILT_IN))

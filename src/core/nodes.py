@@ -18,6 +18,8 @@ class Logins:
     """By user of its ACL."""
     used: Mapping[str, str] = field(repr=False)
     """By setting, such as ``masterauth``: the password with which it logs in to other nodes."""
+    fitted: frozenset[str] = frozenset()
+    """The users whose rights were fitted to the modules of this Redis."""
 
 
 @dataclass(frozen=True)

@@ -136,6 +136,8 @@ def _user(name: str, words: Sequence[str]) -> OperatorUser | None:
             line = _Line(is_reset=True)
         else:
             line.read(word)
+    # A line from ACL LIST may have it.
+    line.passwords.pop(acl.FITTED, None)
     rules = " ".join(line.rules)
     if not line.can_log_in():
         # Its rules and passwords no longer matter, and a refusal would leave the user active.

@@ -55,7 +55,7 @@ _TO_READ_ALL = {
     "client|list": "@all @admin @slow @dangerous @connection client",
     "ft._list": "",
 }
-"""The same for commands that ignore key patterns. Those of modules count only by their names."""
+"""The same for commands that ignore key patterns. ``module_rights`` has more of modules."""
 _TO_WRITE_ALL = {"flushdb": "@all @keyspace @write @slow @dangerous", "ft.dropindex": ""}
 _PSUBSCRIBE = ("psubscribe", "@all", "@pubsub", "@slow")
 

@@ -25,7 +25,7 @@ from dataclasses import dataclass, field, replace
 
 import constants as c
 import messages
-from core import acl
+from core import acl, module_rights
 from core.acl import NO_PASSWORD, AnonymousAccess, Credentials, User, digest
 from core.nodes import Logins
 from core.state import ClusterState
@@ -222,15 +222,24 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _incomplete_users(state: ClusterState) -> list[str]:
-    """Return the users of this unit's Redis that still lack what its ACL file cannot have."""
+    """Return the users of this unit's Redis that have their passwords, but not yet their rights.
+
+    The ACL file cannot always have them, and during a refresh a leader of an earlier revision
+    creates users with the rights of that revision.
+    """
     credentials, now = state.credentials, state.passwords.redis_logins
     if credentials is None or now is None:
         return []
-    return [
-        rule.name
-        for rule, whole in zip(credentials.acl_file(), credentials.acl(c.REDIS), strict=True)
-        if rule != whole and now.accepted.get(rule.name) == frozenset(rule.digests)
-    ]
+    has_modules = bool(state.own_redis and state.own_redis.modules)
+
+    def is_incomplete(rule: acl.AclRule) -> bool:
+        has = now.accepted.get(rule.name, frozenset[str]())
+        if not rule.digests or acl.unmarked(has) != acl.unmarked(rule.digests):
+            return False
+        return has != {*rule.digests} or (has_modules and rule.name not in now.fitted)
+
+    clients = filter(module_rights.is_clients, credentials.acl(c.REDIS))
+    return [rule.name for rule in clients if is_incomplete(rule)]
 
 
 def _node_steps(credentials: Credentials, kind: str, now: Logins | None) -> Iterator[Step]:

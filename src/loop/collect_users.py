@@ -4,11 +4,11 @@
 """Adds to the leader's state the users with chosen rights, checked against a running Redis."""
 
 import logging
-from collections.abc import Collection
 from dataclasses import replace
 
 import messages
-from core import commands, operator_users, rights
+from core import module_rights, operator_users, rights
+from core.commands import Server
 from core.state import ClusterState
 from core.valkey_interface import Request
 from errors import RedisClientError, SecretError
@@ -36,21 +36,22 @@ def add_chosen_users(hook: Hook, state: ClusterState) -> ClusterState:
     except (SecretError, rights.RulesError) as e:
         return state.with_passwords(users_problem=str(e))
     for user in users:
-        if why := rights.unknown_to(known, user.rules):
+        if why := module_rights.refusal(user.rules, known, is_operators=True):
             problem = messages.USERS_BAD_USER.format(user=user.name, why=why)
             return state.with_passwords(users_problem=problem)
     return state.with_passwords(operator_users=users)
 
 
-def _known_commands(state: ClusterState) -> Collection[str]:
+def _known_commands(state: ClusterState) -> Server:
     """Return what the primary knows, or another Redis; without an answer, what all servers do."""
     for host in sorted(state.redis, key=lambda host: not state.redis[host].is_primary):
         try:
             return node_users.known_commands(host, state.access)
         except RedisClientError as e:
             logger.info("The commands of Redis are not known: %s", e)
-    return commands.EVERYWHERE
+    return Server()
 
 
-def _checked(request: Request, known: Collection[str]) -> Request:
-    return replace(request, problem=request.problem or rights.unknown_to(known, request.rules))
+def _checked(request: Request, known: Server) -> Request:
+    problem = request.problem or module_rights.refusal(request.rules, known, is_operators=False)
+    return replace(request, problem=problem)

@@ -10,19 +10,21 @@ from typing import Any
 
 import constants as c
 from backups import backup_jobs, backup_storage
-from core import acl, passwords, redis_interface, valkey_interface
+from core import acl, module_rights, passwords, redis_interface, valkey_interface
 from core import steps as s
 from core.access import Access
 from core.acl import Credentials
 from core.backups import Work
+from core.commands import Server
+from core.pod import Image
 from core.state import ClusterState
 from core.steps import Step
 from decisions import password_rotation as rotation
-from decisions import tls_rollout
+from decisions import server_setup, tls_rollout
 from decisions.client_access import Reply, RevokeSecret, ShareCredentials
 from decisions.following import StartBackup
 from decisions.logs_and_dashboards import SendLogs
-from errors import RedisClientError
+from errors import RedisClientError, WorkloadError
 from model import app_secrets
 from model.hook import Hook
 from relations import valkey_client
@@ -37,11 +39,27 @@ def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
     container, image = hook.container(step.container), state.containers[step.container].image
     assert image
     is_redis = step.container == c.REDIS
-    files = pod_files.redis_files if is_redis else pod_files.sentinel_files
+    if is_redis:
+        files = pod_files.redis_files(state, image, _commands_at_start(hook, state, image))
+    else:
+        files = pod_files.sentinel_files(state, image)
     layer = (pod_files.redis_layer if is_redis else pod_files.sentinel_layer)(state, image)
     hook.agent(step.container).own_storage(image.user, image.group)
-    container.write(files(state, image), image.user, image.group)
+    container.write(files, image.user, image.group)
     container.add_layer(layer)
+
+
+def _commands_at_start(hook: Hook, state: ClusterState, image: Image) -> Server | None:
+    """Return what Redis will know with its modules; None: not needed, or not known."""
+    assert state.credentials
+    modules = server_setup.files_to_load(state, image.modules)
+    if not (modules and any(map(module_rights.is_clients, state.credentials.acl(c.REDIS)))):
+        return None
+    try:
+        return hook.redis_agent.list_commands(image, modules)
+    except WorkloadError as e:
+        logger.warning("After a start of Redis, users with a prefix will wait for a hook: %s", e)
+        return None
 
 
 def _write_sentinel_conf(

@@ -18,6 +18,7 @@ from ops import pebble
 import constants as c
 from core import access
 from core.access import ServedCertificate
+from core.commands import Server
 from core.following import Promotion, SourceReport
 from core.maintenance import MaintenanceView
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
@@ -89,6 +90,11 @@ class PodAgent:
         question = preflight.modules_question(primary, before, after)
         limit_s = c.MODULE_OFF_LIMIT_S + _HELPER_LIMIT_S
         return self._check("check-modules-off", question, image, limit_s).strip()
+
+    def list_commands(self, image: Image, modules: Sequence[str]) -> Server:
+        """Return what ACL rules can name on a Redis with these module files."""
+        question = preflight.commands_question(modules)
+        return preflight.server(self._check("list-commands", question, image, _HELPER_LIMIT_S))
 
     def _check(self, command: str, question: str, image: Image, limit_s: float) -> str:
         """Ask once in a hook, however many passes it has."""

@@ -11,8 +11,10 @@ from collections.abc import Iterable
 import redis
 
 from constants import NODE_PORTS, REDIS
+from core import module_rights
 from core.access import Access
-from core.acl import AclRule, digest, is_marked, passwords_in
+from core.acl import FITTED, AclRule, digest, passwords_in
+from core.commands import Module, Server
 from core.nodes import Logins
 from workload.redis_node import ask, connect, flat
 
@@ -30,18 +32,27 @@ def read(host: str, kind: str, access: Access) -> Logins:
             setting = "sentinel-pass"
             reply = ask(client, "SENTINEL", "CONFIG", "GET", setting)
     accepted = {words[1]: passwords_in(words[2:]) for words in rules}
-    return Logins(accepted, {setting: digest(flat(reply)[setting])})
+    return Logins(
+        accepted={user: digests - {FITTED} for user, digests in accepted.items()},
+        used={setting: digest(flat(reply)[setting])},
+        fitted=frozenset(user for user, digests in accepted.items() if FITTED in digests),
+    )
 
 
-def known_commands(host: str, access: Access) -> frozenset[str]:
+def known_commands(host: str, access: Access) -> Server:
     """Return the commands and categories that ACL rules can name on a Redis, with its modules."""
     with connect(host, NODE_PORTS[REDIS], access) as client:
         return _known_commands(client)
 
 
-def _known_commands(client: redis.Redis) -> frozenset[str]:
-    categories = (f"@{name}" for name in ("all", *ask(client, "ACL CAT")))
-    return frozenset(name.lower() for name in (*ask(client, "COMMAND LIST"), *categories))
+def _known_commands(client: redis.Redis) -> Server:
+    def module(name: str, version: int) -> Module:
+        return Module.of(name, version, ask(client, "COMMAND LIST", "FILTERBY", "MODULE", name))
+
+    # A replica refuses MODULE LIST during a full sync.
+    loaded = ask(client, "INFO", "modules").get("modules", ())
+    modules = [module(str(each["name"]), each["ver"]) for each in loaded]
+    return Server.of(ask(client, "COMMAND LIST"), ask(client, "ACL CAT"), modules)
 
 
 def set_users(
@@ -49,16 +60,16 @@ def set_users(
 ) -> None:
     """Set users of a node. ``disconnect``: end their connections before they get the rights."""
     with connect(host, NODE_PORTS[kind], access) as client:
+        rules = list(rules)
+        if kind == REDIS and any(map(module_rights.is_clients, rules)):
+            server = _known_commands(client)
+            rules = [module_rights.fitted(rule, server) for rule in rules]
         for rule in rules:
             if disconnect:
                 ask(client, "ACL SETUSER", rule.name, "reset")
                 ask(client, "CLIENT KILL", "USER", rule.name)
             passwords = (f"#{each}" for each in rule.digests)
-            rights = rule.rights
-            if kind == REDIS and is_marked(rule.digests):
-                # This Redis may lack a command of the one that checked them.
-                rights = rule.known_part(_known_commands(client)).rights
-            ask(client, "ACL SETUSER", rule.name, "reset", "on", *passwords, *rights.split())
+            ask(client, "ACL SETUSER", rule.name, "reset", "on", *passwords, *rule.rights.split())
         _save(client, kind)
 
 

@@ -13,8 +13,10 @@ from typing import TYPE_CHECKING
 from ops.pebble import CheckDict, LayerDict, LogTargetDict, ServiceDict
 
 import constants as c
+from core import module_rights
 from core.access import PLAIN, Mode, ServedCertificate, digest, tls_settings
 from core.acl import Credentials
+from core.commands import Server
 from core.pod import Image
 from core.state import ClusterState
 from decisions import external_access, following, redis_config, server_setup, tls_rollout
@@ -72,14 +74,17 @@ def _seal(state: ClusterState, text: str) -> str:
     return hmac.new(key, text.encode(), hashlib.sha256).hexdigest()[:32]
 
 
-def redis_files(state: ClusterState, image: Image) -> tuple[File, ...]:
-    """Return the files of container redis."""
+def redis_files(
+    state: ClusterState, image: Image, server: Server | None = None
+) -> tuple[File, ...]:
+    """Return the files of container redis. ``server``: what Redis knows with its modules."""
     served = _served(state)
     serves = {"port": c.REDIS_PORT} if served.mode is Mode.PLAIN else tls_settings(served)
     modules = server_setup.files_to_load(state, image.modules)
+    users = module_rights.acl_file(_credentials(state), bool(modules), server)
     return (
         File(c.REDIS_CONF, _render("redis.conf.j2", state, serves=serves, modules=modules)),
-        File(c.USERS_ACL, _render("users.acl.j2", state)),
+        File(c.USERS_ACL, _render("users.acl.j2", state, users=users)),
         *_tls_files(state),
         # Last, since the pod agent follows it at once.
         File(c.CLUSTER_JSON, _cluster_json(state, image)),

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 import constants as c
+from core.commands import Module, Server
 from core.server_setup import Setting
 from errors import WorkloadError
 
@@ -36,6 +37,19 @@ def settings_question(modules: Sequence[str], settings: Sequence[Setting]) -> st
 def modules_question(primary: str, before: Sequence[str], after: Sequence[str]) -> str:
     limit_s = int(c.MODULE_OFF_LIMIT_S)
     return json.dumps({"primary": primary, "before": before, "after": after, "limitS": limit_s})
+
+
+def commands_question(modules: Sequence[str]) -> str:
+    return json.dumps({"modules": modules})
+
+
+def server(text: str) -> Server:
+    try:
+        answer = json.loads(text)
+        modules = [Module.of(m["name"], m["version"], m["commands"]) for m in answer["modules"]]
+        return Server.of(answer["commands"], answer["categories"], modules)
+    except (ValueError, KeyError) as e:
+        raise WorkloadError(f"The pod agent's list of commands cannot be read: {e}") from e
 
 
 def verdict(text: str, asked: Sequence[Setting]) -> Verdict:

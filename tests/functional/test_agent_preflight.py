@@ -18,9 +18,9 @@ from core.server_setup import Setting
 from lab.client import cache
 from lab.images import image
 from tests.functional.helpers.pod_agent import Apart, start_alone
-from tests.functional.helpers.real_cluster import PATIENCE_S, Node, patiently
+from tests.functional.helpers.real_cluster import ACCESS, PATIENCE_S, Node, patiently
 from tests.functional.helpers.restore import BACKUP, keep, restored
-from workload import preflight
+from workload import node_users, preflight
 
 SEARCH, AUXILIARY = f"{c.CONFIG_DIR}/redisearch.so", f"{c.CONFIG_DIR}/auxiliary.so"
 Start = Callable[..., Node]
@@ -163,6 +163,24 @@ def test_a_related_application_may_use_the_commands_of_a_module(start: Start):
         client.execute_command("ACL", "SETUSER", "app", "on", ">pw", *acl.ON_REDIS.split())
         client.execute_command("AUTH", "app", "pw")
         assert client.execute_command("FT.SUGADD", "words", "hello", 1) == 1
+
+
+def test_a_helper_lists_the_commands_that_redis_will_have(start: Start):
+    node = start(SEARCH, AUXILIARY)
+    question = preflight.commands_question([SEARCH, AUXILIARY])
+    listed = preflight.server(ask(node, "list-commands", question))
+    running = node_users.known_commands(node.host, ACCESS)
+    assert (listed.known, {*listed.modules}) == (running.known, {*running.modules})
+    assert {each.name: "ft.search" in each.commands for each in listed.modules} == {
+        "ft": True,
+        "auxiliary": False,
+    }
+
+
+def test_a_helper_leaves_out_the_modules_that_are_built_in(node: Node):
+    question, tools = preflight.commands_question([]), image("redis-8.0", cache()).root
+    listed = preflight.server(ask(node, "list-commands", question, tools))
+    assert "vadd" in listed.known and listed.modules == ()
 
 
 def test_data_of_a_module_are_restored_and_loaded_only_with_it(start: Start):

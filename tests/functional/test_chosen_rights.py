@@ -125,7 +125,7 @@ def test_a_follower_may_replicate_and_ask_for_the_writes_and_no_more(server: red
 
 
 def test_the_server_says_which_commands_it_knows(server: redis.Redis):
-    known = node_users.known_commands(HOST, ACCESS)
+    known = node_users.known_commands(HOST, ACCESS).known
     assert commands.EVERYWHERE - known == set()
     assert "+gett" in rights.unknown_to(known, "+get (+gett)")
     is_new = not RedisNode(HOST, ACCESS).view().version.startswith("7.0")

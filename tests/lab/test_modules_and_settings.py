@@ -62,6 +62,21 @@ def refused(cluster: Cluster, config: dict[str, str], words: str) -> None:
     cluster.until(lambda: cluster.shows(APP, "blocked", words))
 
 
+def limit_a_user_to_a_prefix(cluster: Cluster, unit: str) -> None:
+    """Add such a user: it gets only reviewed commands, also from the ACL file alone."""
+    password = "a-long-password"
+    secret = cluster.model.add_secret({"acl": f"user shop on >{password} ~shop:* +@all"})
+    cluster.model.grant_secret(secret, APP)
+    cluster.model.config(APP, {"users": secret})
+    all_answer(cluster, "ACL USERS", "shop")
+    cluster.model.wait_idle(120, hold_s=1.0)
+    for before in ("PING", "ACL LOAD"):
+        assert cluster.ask(unit, "redis", before) in (["PONG"], ["OK"])
+        commands = ("FT.SUGLEN shop:words", "FT.DROP shop:index")
+        replies = cluster.ask(unit, "redis", *commands, user="shop", password=password)
+        assert replies[0] == "0" and replies[1].startswith("NOPERM")
+
+
 @pytest.mark.long
 def test_a_module_goes_and_comes_back_with_its_backup(form: Form, tmp_path: Path):
     cluster = form(3, {})
@@ -99,6 +114,8 @@ def test_a_single_unit_takes_settings_and_gives_up_a_module(form: Form):
     all_answer(cluster, "CONFIG GET hz", "hz 10")
     all_answer(cluster, "CONFIG GET client-output-buffer-limit", f"normal {2**30} 0 0")
     assert processes(cluster) == first
+
+    limit_a_user_to_a_prefix(cluster, unit)
 
     # The append-only file now has a command of the module.
     assert cluster.ask(unit, "redis", ADD, "DEL words") == ["1", "1"]

@@ -28,7 +28,8 @@ USER = "relation-21-a"
 @pytest.fixture
 def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Nodes:
     juju.remembers = True
-    known = commands.EVERYWHERE | {"json.get"}
+    json_module = commands.Module.of("ReJSON", 80000, ["json.get", "json.mget"])
+    known = commands.Server(commands.EVERYWHERE | json_module.commands, (json_module,))
     monkeypatch.setattr(node_users, "known_commands", lambda *_: known)
     return Nodes(juju, monkeypatch)
 
@@ -103,6 +104,16 @@ def test_rights_of_a_request_change_and_its_password_stays(juju: Juju, nodes: No
     ask(juju)
     assert on_redis(nodes, USER) == {acl.rules("shop:*")[c.REDIS]}
     assert {each.label: content(each) for each in juju.client_secrets} == given
+
+
+def test_a_command_of_a_module_that_reaches_other_keys_is_refused(juju: Juju, nodes: Nodes):
+    why = messages.WHY_NOT_REVIEWED.format(rule="+json.mget")
+    assert why in ask(juju, ["+json.mget"]).app_status.message
+    assert not nodes.having(USER)
+    after = choose(juju, "~a:* +json.mget")
+    assert after.app_status == testing.BlockedStatus(f"users: user reports: {why}")
+    choose(juju, "%R~* +json.mget")
+    assert nodes.having("reports") == EVERYWHERE
 
 
 def test_a_request_with_an_unknown_command_gets_no_user(juju: Juju, nodes: Nodes):

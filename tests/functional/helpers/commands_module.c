@@ -1,0 +1,33 @@
+// A module whose commands only reply OK and declare no keys. Its arguments are its name, its version, and then a command and its
+// ACL categories in turn. It declares the little that it needs of redismodule.h, which Debian does not package.
+
+static int (*reply)(void *context, const char *text);
+
+static int run(void *context, void **arguments, int count) { return reply(context, "OK"); }
+
+int RedisModule_OnLoad(void *context, void **arguments, int count) {
+    int (*get_api)(const char *name, void *function) = *(void **)context;
+    const char *(*text)(void *string, unsigned long *length);
+    int (*number)(void *string, long long *value);
+    void (*set_attributes)(void *context, const char *name, int version, int api_version);
+    int (*create)(void *context, const char *name, void *function, const char *flags, int first, int last, int step);
+    void *(*find)(void *context, const char *name);
+    int (*set_categories)(void *command, const char *categories) = 0;  // Redis 7.0 lacks it.
+    get_api("RedisModule_ReplyWithSimpleString", &reply);
+    get_api("RedisModule_StringPtrLen", &text);
+    get_api("RedisModule_StringToLongLong", &number);
+    get_api("RedisModule_SetModuleAttribs", &set_attributes);
+    get_api("RedisModule_CreateCommand", &create);
+    get_api("RedisModule_GetCommand", &find);
+    get_api("RedisModule_SetCommandACLCategories", &set_categories);
+
+    long long version;
+    if (count < 2 || number(arguments[1], &version)) return 1;
+    set_attributes(context, text(arguments[0], 0), version, 1);
+    for (int at = 2; at + 1 < count; at += 2) {
+        const char *name = text(arguments[at], 0);
+        if (create(context, name, run, "", 0, 0, 0)) return 1;
+        if (set_categories && set_categories(find(context, name), text(arguments[at + 1], 0))) return 1;
+    }
+    return 0;
+}
