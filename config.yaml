@@ -81,7 +81,7 @@ options:
       Further settings, as lines of redis.conf, such as "io-threads 4"; at most 256 KiB and 300
       settings. The server checks them first. They apply at once where Redis can change them, else it
       restarts on one unit after the other. A removed line returns to the default. Settings that have
-      their own option, or that the charm manages, are refused.
+      their own option, that the charm manages, or that would lose acknowledged writes, are refused.
   backup-key:
     type: secret
     description: |

@@ -5,11 +5,12 @@
 
 import re
 import unicodedata
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
 
 import messages
 from core.options import plain
-from core.server_setup import ALL, NONE, Request, module_name
+from core.server_setup import ALL, NONE, Request, Setting, Setup, module_name
 
 MOST_BYTES = 256 * 1024
 """Twice the ``redis.conf`` that Redis ships, with all its comments."""
@@ -55,6 +56,31 @@ _OWNED = (
 """Patterns of names that the charm or the pod agent set, or on whose defaults they rely."""
 _SECRET = re.compile("passw|secret")
 
+
+@dataclass(frozen=True)
+class _Guarded:
+    """A setting of which only the default keeps what docs/explanation/guarantees.md says."""
+
+    default: str
+    harm: str
+    persistence: tuple[str, ...] = ("durable", "fast", "none")
+    """The values of that option with which other values do harm."""
+
+
+_GUARDED = {
+    "no-appendfsync-on-rewrite": _Guarded(
+        "no", "it suspends the fsync of persistence=durable", ("durable",)
+    ),
+    "aof-load-corrupt-tail-max-size": _Guarded(
+        "0", "Redis would drop acknowledged writes from a damaged file", ("durable", "fast")
+    ),
+    "replica-ignore-disk-write-errors": _Guarded(
+        "no", "a replica could be promoted without its data on disk", ("durable", "fast")
+    ),
+    "replica-ignore-maxmemory": _Guarded("yes", "replicas would evict keys that the primary has"),
+    "repl-disable-tcp-nodelay": _Guarded("no", "it delays replication, so failovers lose more"),
+}
+
 _PLAIN_QUOTES = str.maketrans("\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb", "'''" + '"' * 5)
 _WORD = re.compile(r"""(?:"((?:[^"\\]|\\["\\])*)"|'((?:[^'\\]|\\')*)'|([^\s"']+))(?:\s+|$)""")
 _NAME = re.compile(r"[a-z][a-z0-9_.-]{0,99}")
@@ -70,9 +96,35 @@ class OptionError(ValueError):
         super().__init__(messages.NOT_APPLIED.format(option=option, reasons="; ".join(reasons)))
 
 
-def request(modules: str, conf: str) -> Request:
+def request(modules: str, conf: str, persistence: str = "fast") -> Request:
     """Return what the options ask for. Raises OptionError."""
-    return Request(_modules(modules), _lines(conf))
+    return Request(_modules(modules), _lines(conf, persistence))
+
+
+def without_harm(setup: Setup, persistence: str) -> Setup:
+    """Return a record with the default in the place of each value that is refused now.
+
+    An earlier revision may have accepted it, or this one with another ``persistence``.
+    """
+
+    def safe(setting: Setting) -> Setting:
+        guarded = _violated(setting.name, setting.value, persistence)
+        return replace(setting, value=guarded.default) if guarded else setting
+
+    return replace(setup, settings=tuple(map(safe, setup.settings)))
+
+
+def _violated(name: str, value: str, persistence: str) -> _Guarded | None:
+    guarded = _GUARDED.get(_usual(name))
+    is_harmful = (
+        guarded and persistence in guarded.persistence and value.lower() != guarded.default
+    )
+    return guarded if is_harmful else None
+
+
+def _usual(name: str) -> str:
+    """Return the usual name of a setting: Redis has older ones, and Valkey newer ones."""
+    return name.replace("slave", "replica").replace("primary", "master")
 
 
 def _modules(text: str) -> str:
@@ -85,7 +137,7 @@ def _modules(text: str) -> str:
     return ",".join(sorted({module_name(word) for word in words}))
 
 
-def _lines(text: str) -> tuple[tuple[str, str], ...]:
+def _lines(text: str, persistence: str) -> tuple[tuple[str, str], ...]:
     if len(text.encode(errors="replace")) > MOST_BYTES:
         raise OptionError("redis-conf", f"it has more than {MOST_BYTES // 1024} KiB")
     if "\0" in text:
@@ -102,7 +154,7 @@ def _lines(text: str) -> tuple[tuple[str, str], ...]:
             faults.append(f"line {number} {e}")
     if len(settings) > MOST_SETTINGS:
         raise OptionError("redis-conf", f"it has more than {MOST_SETTINGS} settings")
-    if reasons := [*faults[:_MOST_FAULTS], *_refusals(settings)]:
+    if reasons := [*faults[:_MOST_FAULTS], *_refusals(settings), *_harms(settings, persistence)]:
         raise OptionError("redis-conf", *reasons)
     return tuple(settings.items())
 
@@ -151,8 +203,7 @@ def _refusals(names: Iterable[str]) -> list[str]:
     by_option: dict[str, list[str]] = {}
     owned, secret = [], []
     for name in names:
-        # Redis has older names, and Valkey newer ones.
-        usual = name.replace("slave", "replica").replace("primary", "master")
+        usual = _usual(name)
         option = next((o for each, o in _BY_OPTION.items() if re.fullmatch(each, usual)), None)
         if option:
             by_option.setdefault(option, []).append(name)
@@ -166,3 +217,12 @@ def _refusals(names: Iterable[str]) -> list[str]:
     if secret:
         found.append(f"remove {', '.join(secret)}, since an option keeps no secret")
     return found
+
+
+def _harms(settings: Mapping[str, str], persistence: str) -> list[str]:
+    """Return which values would void a guarantee, and how."""
+    return [
+        f"remove {name}, since {guarded.harm}"
+        for name, value in settings.items()
+        if (guarded := _violated(name, value, persistence))
+    ]

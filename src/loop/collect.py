@@ -111,6 +111,7 @@ def _ask(hook: Hook, state: ClusterState, ask_all: bool) -> ClusterState:
 def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
     units, peers, host = _units(hook, trigger), hook.peers, hook.hosts.of
     planned = tuple(host(unit) for unit in units.staying)
+    config = _config(hook)
     return ClusterState(
         app=hook.model.app.name,
         host=hook.host,
@@ -129,8 +130,8 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
         data_times={h: float(text) for h, text in peers.unit_data(c.DATA_TIME_KEY).items()},
         empty=frozenset(peers.unit_data(c.EMPTY_KEY)),
         legacy_data=peers.legacy_data(),
-        config=_config(hook),
-        setup=collect_setup.setup_view(hook),
+        config=config,
+        setup=collect_setup.setup_view(hook, config.persistence),
         applied_settings=dict(hook.memory.given),
     )
 

@@ -19,18 +19,19 @@ from model.hook import Hook
 logger = logging.getLogger(__name__)
 
 
-def setup_view(hook: Hook) -> SetupView:
+def setup_view(hook: Hook, persistence: str) -> SetupView:
     text = hook.peers.app_data(c.SETUP_KEY)
     recorded = None if text in ("", NEW) else Setup.decode(text)
     view = SetupView(recorded=recorded, is_marked_new=text == NEW)
     modules, conf = str(hook.config["modules"]), str(hook.config["redis-conf"])
-    if not (modules or conf):
+    if not (modules or conf or view.in_use.settings):
         return view
     # Most applications set neither.
     from core import redis_conf
 
+    view = replace(view, recorded=recorded and redis_conf.without_harm(recorded, persistence))
     try:
-        return replace(view, request=redis_conf.request(modules, conf))
+        return replace(view, request=redis_conf.request(modules, conf, persistence))
     except redis_conf.OptionError as e:
         return replace(view, request=None, problem=str(e))
 

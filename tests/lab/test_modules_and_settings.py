@@ -117,6 +117,13 @@ def test_a_single_unit_takes_settings_and_gives_up_a_module(form: Form):
 
     limit_a_user_to_a_prefix(cluster, unit)
 
+    skips_fsync = "no-appendfsync-on-rewrite"
+    cluster.model.config(APP, {"redis-conf": f"io-threads 2\n{skips_fsync} yes"})
+    all_answer(cluster, f"CONFIG GET {skips_fsync}", f"{skips_fsync} yes")
+    refused(cluster, {"persistence": "durable"}, f"remove {skips_fsync}, since")
+    cluster.model.wait_idle(120, hold_s=1.0)
+    assert cluster.ask(unit, "redis", f"CONFIG GET {skips_fsync}") == [skips_fsync, "no"]
+
     # The append-only file now has a command of the module.
     assert cluster.ask(unit, "redis", ADD, "DEL words") == ["1", "1"]
     cluster.model.config(APP, {"redis-conf": "", "modules": "none"})

@@ -77,6 +77,34 @@ def test_a_refusal_names_the_cause(text: str, words: str):
     assert words in refusal(text)
 
 
+@pytest.mark.parametrize(
+    ("line", "default", "refused_with"),
+    [
+        ("no-appendfsync-on-rewrite yes", "no", "durable"),
+        ("aof-load-corrupt-tail-max-size 4096", "0", "durable fast"),
+        ("replica-ignore-disk-write-errors yes", "no", "durable fast"),
+        ("replica-ignore-maxmemory no", "yes", "durable fast none"),
+        ("slave-ignore-maxmemory no", "yes", "durable fast none"),
+        ("repl-disable-tcp-nodelay yes", "no", "durable fast none"),
+    ],
+)
+@pytest.mark.parametrize("persistence", ["durable", "fast", "none"])
+def test_a_value_that_voids_a_guarantee_is_refused_and_not_used(
+    line: str, default: str, refused_with: str, persistence: str
+):
+    name, value = line.split()
+    assert redis_conf.request("", f"{line}\n{name} {default.upper()}", persistence).lines
+    recorded = Setup(settings=(Setting("hz", "20"), Setting(name, value)))
+    used = [each.value for each in redis_conf.without_harm(recorded, persistence).settings]
+    if persistence in refused_with:
+        with pytest.raises(redis_conf.OptionError, match=f"remove {name}, since"):
+            redis_conf.request("", line.upper(), persistence)
+        assert used == ["20", default]
+    else:
+        assert redis_conf.request("", line, persistence).lines == ((name, value),)
+        assert used == ["20", value]
+
+
 def test_no_refusal_shows_a_value():
     text = refusal("requirepass hunter2\nldap.bind_passwd hunter2\nmasterauth 'hunter2\nhunter2")
     assert "requirepass" in text and "ldap.bind_passwd" in text and "hunter2" not in text

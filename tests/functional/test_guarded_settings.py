@@ -1,0 +1,78 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""No setting that ``redis-conf`` accepts voids a guarantee, on the server of each image."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+
+import constants as c
+from core import redis_conf
+from tests.functional.helpers.addresses import BLOCK
+from tests.functional.helpers.image_server import HOST, IMAGES, running
+from tests.functional.helpers.real_cluster import patiently
+from workload.redis_node import ask, flat
+
+REVIEWED = re.compile(
+    "|".join(
+        line
+        for line in (Path(__file__).parent / "helpers/free_settings.txt").read_text().splitlines()
+        if line and not line.startswith("#")
+    )
+)
+
+
+def is_accepted(line: str) -> bool:
+    try:
+        return bool(redis_conf.request("", line, "durable").lines)
+    except redis_conf.OptionError:
+        return False
+
+
+@pytest.mark.parametrize("image", IMAGES)
+def test_every_setting_is_refused_or_reviewed(image: str):
+    with running(image) as server:
+        defaults = flat(ask(server, "CONFIG GET", "*"))
+    free = {name for name in defaults if is_accepted(f"{name} another-value")}
+    assert sorted(name for name in free if not REVIEWED.fullmatch(name)) == []
+    # What the charm puts in the place of a refused value is the server's own default.
+    guarded = [n for n in defaults.keys() - free if is_accepted(f'{n} "{defaults[n]}"')]
+    assert sorted(guarded) == [
+        "no-appendfsync-on-rewrite",
+        "repl-disable-tcp-nodelay",
+        "replica-ignore-disk-write-errors",
+        "replica-ignore-maxmemory",
+        "slave-ignore-maxmemory",
+    ]
+
+
+@pytest.mark.parametrize("value", ["no", "yes"])
+def test_the_accepted_value_fsyncs_each_write_during_a_snapshot(value: str):
+    durable = ("--appendonly", "yes", "--appendfsync", "always", "--rdb-key-save-delay", "1000000")
+    with running("redis-8.0", *durable, "--no-appendfsync-on-rewrite", value) as server:
+        server.mset({f"key:{number}": "x" for number in range(600)})
+        ask(server, "BGSAVE")
+        server.set("acknowledged", "x")
+        on_disk, _ = ask(server, "WAITAOF", 1, 0, 200)
+    assert bool(on_disk) == is_accepted(f"no-appendfsync-on-rewrite {value}")
+
+
+@pytest.mark.parametrize("value", ["yes", "no"])
+def test_the_accepted_value_keeps_all_keys_on_a_replica(value: str):
+    memory = ("--maxmemory", "3mb", "--maxmemory-policy", "allkeys-random")
+    setting = ("--replica-ignore-maxmemory", value)
+    with (
+        running("redis-7.0", "--repl-diskless-sync-delay", "0") as primary,
+        running("redis-7.0", *memory, *setting, host=f"{BLOCK}.62") as replica,
+    ):
+        ask(replica, "REPLICAOF", HOST, c.REDIS_PORT)
+        patiently(lambda: ask(replica, "INFO")["master_link_status"] == "up", "it is in sync")
+        for number in range(50):
+            primary.set(f"key:{number}", "x" * 100_000)
+        patiently(lambda: ask(primary, "WAIT", 1, 100) == 1, "the replica has all writes")
+        has_all = replica.dbsize() == primary.dbsize()
+    assert has_all == is_accepted(f"replica-ignore-maxmemory {value}")
