@@ -138,8 +138,8 @@ options:
     description: |
       A secret with users of your own, one on each line as in an ACL file of Redis, such as
       "user reports on >PASSWORD ~shop:* +@read". Up to 100 users and 64 KiB. Grant the secret to the
-      application. No rule gives access to the users, channels and settings of the charm. While a line
-      is wrong, all users stay as they are. Unset, they are removed.
+      application. No rule reaches the charm's users and settings, or publishes on its channels. While a
+      line is wrong, all users stay as they are. Unset, they are removed.
   replicate-from:
     type: secret
     description: |

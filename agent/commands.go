@@ -82,8 +82,8 @@ counts UNITS units).`, wakeLater},
 	{"inspect", "", `Prints as JSON the server, user, modules and memory limit of this container, and what its image lacks.`, inspect},
 	{"check-settings", "", `Reads module files and settings as JSON from stdin, tries them on a helper Redis, and prints
 as JSON what it takes and what it refuses.`, checkSettings},
-	{"list-commands", "", `Reads module files as JSON from stdin, and prints as JSON the commands and ACL categories
-of a helper Redis with them.`, listCommands},
+	{"list-commands", "", `Reads module files and settings as JSON from stdin, and prints as JSON the commands and
+ACL categories of a helper Redis with them.`, listCommands},
 	{"check-modules-off", "", `Reads as JSON from stdin which module files are to go, and prints why the data of the
 primary need them, if they do.`, withCluster(checkModulesOff)},
 	{"check-volume", "", `Prints the first Redis or Sentinel file on the volume that this user cannot read and write.`, checkVolume},

@@ -64,7 +64,7 @@ EVERYWHERE = frozenset(_CATEGORIES.split() + _OF_CLIENTS.split()) | RESERVED
 """Others come with a later version or with a module."""
 ONE_DATABASE = "select|N"
 """Stands for ``select|0`` and so on. Redis calls these rules deprecated, so no file has them."""
-_BUILT_IN = ("vectorset", "lua")
+BUILT_IN = ("vectorset", "lua")
 """Servers list these as modules, but they are part of them. Their commands declare all keys."""
 
 
@@ -93,5 +93,4 @@ class Server:
     ) -> "Server":
         """Return the server that gave these replies to ``COMMAND LIST`` and ``ACL CAT``."""
         names = (*commands, *(f"@{each}" for each in ("all", *categories)))
-        known = frozenset({ONE_DATABASE, *(each.lower() for each in names)})
-        return Server(known, tuple(each for each in modules if each.name not in _BUILT_IN))
+        return Server(frozenset({ONE_DATABASE, *(each.lower() for each in names)}), tuple(modules))

@@ -16,7 +16,7 @@ import constants as c
 import messages
 from core import acl, rights
 from core.acl import AclRule, Credentials
-from core.commands import Module, Server
+from core.commands import BUILT_IN, Module, Server
 from core.reviewed_modules import reviews_of
 
 _FIRST_LIMIT = acl.LIMITS[0]
@@ -95,6 +95,7 @@ def _closed(words: Collection[str], server: Server, is_operators: bool) -> set[s
     return {
         name
         for module in server.modules
+        if module.name not in BUILT_IN
         for name in module.commands - _open(words, module, is_operators)
     }
 

@@ -85,7 +85,7 @@ _REVIEWS = (
     # RediSearch, whose version 1 is called ft, and valkey-search. An index covers any keys.
     Review(
         ("search", "ft"),
-        own_keys="ft.sugadd ft.sugdel ft.sugget ft.suglen",
+        own_keys="ft.sugadd ft.sugdel ft.sugget ft.suglen",  # codespell:ignore sugget
         reads_others="""
             ft._list ft.aggregate ft.aliaslist ft.cursor ft.cursor|del ft.cursor|read ft.dictdump
             ft.explain ft.explaincli ft.get ft.hybrid ft.info ft.mget ft.profile ft.search

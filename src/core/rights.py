@@ -53,10 +53,9 @@ _TO_READ_ALL = {
     "keys": "@all @keyspace @read @slow @dangerous",
     "randomkey": "@all @keyspace @read @slow",
     "client|list": "@all @admin @slow @dangerous @connection client",
-    "ft._list": "",
 }
-"""The same for commands that ignore key patterns. ``module_rights`` has more of modules."""
-_TO_WRITE_ALL = {"flushdb": "@all @keyspace @write @slow @dangerous", "ft.dropindex": ""}
+"""The same for commands that ignore key patterns. ``module_rights`` has those of modules."""
+_TO_WRITE_ALL = {"flushdb": "@all @keyspace @write @slow @dangerous"}
 _PSUBSCRIBE = ("psubscribe", "@all", "@pubsub", "@slow")
 
 
@@ -187,7 +186,8 @@ def _narrowed_subscriptions(words: Sequence[str]) -> list[str]:
     """Return the patterns for PSUBSCRIBE that ``_channels`` replaces with narrower ones."""
     if not allows(words, _PSUBSCRIBE):
         return []
-    return [word for word in words if word.startswith("&") and word not in _channels([word])]
+    given = {word: [*_channels([word])] for word in words}
+    return [word for word, patterns in given.items() if patterns and word not in patterns]
 
 
 def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:

@@ -56,7 +56,7 @@ def _commands_at_start(hook: Hook, state: ClusterState, image: Image) -> Server 
     if not (modules and any(map(module_rights.is_clients, state.credentials.acl(c.REDIS)))):
         return None
     try:
-        return hook.redis_agent.list_commands(image, modules)
+        return hook.redis_agent.list_commands(image, modules, state.setup.in_use.settings)
     except WorkloadError as e:
         logger.warning("After a start of Redis, users with a prefix will wait for a hook: %s", e)
         return None

@@ -91,9 +91,11 @@ class PodAgent:
         limit_s = c.MODULE_OFF_LIMIT_S + _HELPER_LIMIT_S
         return self._check("check-modules-off", question, image, limit_s).strip()
 
-    def list_commands(self, image: Image, modules: Sequence[str]) -> Server:
-        """Return what ACL rules can name on a Redis with these module files."""
-        question = preflight.commands_question(modules)
+    def list_commands(
+        self, image: Image, modules: Sequence[str], settings: Sequence[Setting]
+    ) -> Server:
+        """Return what ACL rules can name on a Redis with these module files and settings."""
+        question = preflight.commands_question(modules, settings)
         return preflight.server(self._check("list-commands", question, image, _HELPER_LIMIT_S))
 
     def _check(self, command: str, question: str, image: Image, limit_s: float) -> str:

@@ -39,8 +39,9 @@ def modules_question(primary: str, before: Sequence[str], after: Sequence[str]) 
     return json.dumps({"primary": primary, "before": before, "after": after, "limitS": limit_s})
 
 
-def commands_question(modules: Sequence[str]) -> str:
-    return json.dumps({"modules": modules})
+def commands_question(modules: Sequence[str], settings: Sequence[Setting]) -> str:
+    lines = [each.line for each in settings if not each.is_removed]
+    return json.dumps({"modules": modules, "lines": lines})
 
 
 def server(text: str) -> Server:

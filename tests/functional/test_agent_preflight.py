@@ -167,7 +167,7 @@ def test_a_related_application_may_use_the_commands_of_a_module(start: Start):
 
 def test_a_helper_lists_the_commands_that_redis_will_have(start: Start):
     node = start(SEARCH, AUXILIARY)
-    question = preflight.commands_question([SEARCH, AUXILIARY])
+    question = preflight.commands_question([SEARCH, AUXILIARY], lines("hz 20"))
     listed = preflight.server(ask(node, "list-commands", question))
     running = node_users.known_commands(node.host, ACCESS)
     assert (listed.known, {*listed.modules}) == (running.known, {*running.modules})
@@ -177,10 +177,11 @@ def test_a_helper_lists_the_commands_that_redis_will_have(start: Start):
     }
 
 
-def test_a_helper_leaves_out_the_modules_that_are_built_in(node: Node):
-    question, tools = preflight.commands_question([]), image("redis-8.0", cache()).root
+@pytest.mark.parametrize(("name", "module"), [("redis-8.0", "vectorset"), ("valkey-9", "lua")])
+def test_a_helper_lists_the_modules_that_are_built_in(node: Node, name: str, module: str):
+    question, tools = preflight.commands_question([], []), image(name, cache()).root
     listed = preflight.server(ask(node, "list-commands", question, tools))
-    assert "vadd" in listed.known and listed.modules == ()
+    assert [each.name for each in listed.modules] == [module] and "waitaof" in listed.known
 
 
 def test_data_of_a_module_are_restored_and_loaded_only_with_it(start: Start):

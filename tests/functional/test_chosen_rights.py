@@ -107,6 +107,9 @@ def test_a_request_with_a_prefix_cannot_listen_to_other_channels(server: redis.R
     ask(server, "ACL SETUSER", USER, "reset", *user.rights[c.REDIS].split())
     assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "a:*") == "OK"
     assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "*") != "OK"
+    user = rights.of_request(USER, "__s*", rights.parse("+@all", "__s"), version=1)
+    ask(server, "ACL SETUSER", USER, "reset", *user.rights[c.REDIS].split())
+    assert ask(server, "ACL DRYRUN", USER, "PSUBSCRIBE", "__s*") != "OK"
 
 
 def test_a_follower_may_replicate_and_ask_for_the_writes_and_no_more(server: redis.Redis):

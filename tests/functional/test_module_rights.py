@@ -21,7 +21,7 @@ import redis
 import constants as c
 from core import acl, module_rights, passwords, rights
 from core.access import Access
-from core.commands import ONE_DATABASE, Server
+from core.commands import BUILT_IN, ONE_DATABASE, Server
 from decisions import password_rotation
 from tests.functional.helpers.image_server import ACCESS, HOST, IMAGES, running
 from tests.functional.helpers.real_cluster import CREDENTIALS
@@ -84,7 +84,7 @@ def create(credentials: acl.Credentials) -> None:
 
 
 def may_run(server: redis.Redis, user: str, names: set[str] = ALL) -> set[str]:
-    return {name for name in names if ask(server, "ACL DRYRUN", user, name) == "OK"}
+    return {name for name in names if ask(server, "ACL DRYRUN", user, *name.split()) == "OK"}
 
 
 def file_of(credentials: acl.Credentials, server: Server | None) -> str:
@@ -129,6 +129,12 @@ class TestWithTheModulesOfRedis8:
         create(with_users(chosen=rules))
         assert may_run(server, "chosen") == expected
 
+    def test_a_tenant_keeps_the_commands_that_are_built_in(self, server: redis.Redis):
+        create(with_users())
+        known = node_users.known_commands(HOST, ACCESS).known
+        command = "VCARD" if "vcard" in known else "GET"
+        assert ask(server, "ACL DRYRUN", TENANT, command, "shop:a") == "OK"
+
     def test_an_application_cannot_vouch_for_a_command(self, server: redis.Redis):
         user = rights.of_request(TENANT, "shop:*", rights.parse("+new.wipe", "shop:"), 1)
         create(password_rotation.with_relation_users(CREDENTIALS, {user: PASSWORD}, gone=()))
@@ -155,6 +161,22 @@ def test_a_command_is_open_only_in_versions_that_check_keys(
     with start("valkey-8.1", {module: {"FT.SEARCH": "read", "FT.CREATE": "write"}}) as server:
         create(with_users())
         assert may_run(server, TENANT, {"ft.search", "ft.create"}) == for_a_prefix
+
+
+@pytest.mark.parametrize("image", ["redis-7.0", "redis-8.0"])
+def test_subcommands_are_open_one_by_one(start: Start, image: str):
+    modules = {
+        "search 80000": {"FT.CURSOR": "", "|READ": "read", "|GC": "read"},
+        "unheard-of 1": {"new": "", "|get": "read", "|wipe": "write"},
+    }
+    commands = {"FT.CURSOR READ", "FT.CURSOR GC", "new get", "new wipe"}
+    with start(image, modules) as server:
+        create(with_users(reader="%R~* +@all", one="~a +@all +new|get", both="~a +new"))
+        assert may_run(server, TENANT, commands) == set()
+        assert may_run(server, "reader", commands) == {"FT.CURSOR READ"}
+        assert may_run(server, "one", commands) == {"new get"}
+        assert may_run(server, "both", commands) == {"new get", "new wipe"}
+        assert node_users.read(HOST, c.REDIS, ACCESS).fitted >= {"reader", "one", "both"}
 
 
 @pytest.mark.parametrize("image", IMAGES)
@@ -224,7 +246,7 @@ def test_no_command_of_the_server_is_open_to_a_tenant_without_a_review(image: st
     with running(image) as server:
         create(with_users())
         keyless, found = set(), node_users.known_commands(HOST, ACCESS)
-        assert found.modules == ()
+        assert {each.name for each in found.modules} <= {*BUILT_IN}
         for name in found.known - {ONE_DATABASE}:
             if name.startswith("@"):
                 continue

@@ -10,6 +10,7 @@ import (
 // CommandsQuestion asks what ACL rules can name on a Redis with some module files.
 type CommandsQuestion struct {
 	Modules []string `json:"modules"`
+	Lines   []string `json:"lines"` // of redis.conf, since a module's settings may decide which commands it has
 }
 
 // Commands are all commands and ACL categories of a Redis, and its modules.
@@ -33,7 +34,7 @@ func ListCommands(ctx context.Context, q CommandsQuestion) (Commands, error) {
 		return Commands{}, err
 	}
 	defer files.Discard(dir)
-	h, err := startHelper(ctx, dir, q.Modules, nil)
+	h, err := startHelper(ctx, dir, q.Modules, q.Lines)
 	if err != nil {
 		return Commands{}, err
 	}

@@ -1,5 +1,6 @@
 // A module whose commands only reply OK and declare no keys. Its arguments are its name, its version, and then a command and its
-// ACL categories in turn. It declares the little that it needs of redismodule.h, which Debian does not package.
+// ACL categories in turn. A command without categories has subcommands, which follow it as |NAME.
+// It declares the little that it needs of redismodule.h, which Debian does not package.
 
 static int (*reply)(void *context, const char *text);
 
@@ -11,6 +12,7 @@ int RedisModule_OnLoad(void *context, void **arguments, int count) {
     int (*number)(void *string, long long *value);
     void (*set_attributes)(void *context, const char *name, int version, int api_version);
     int (*create)(void *context, const char *name, void *function, const char *flags, int first, int last, int step);
+    int (*create_sub)(void *parent, const char *name, void *function, const char *flags, int first, int last, int step);
     void *(*find)(void *context, const char *name);
     int (*set_categories)(void *command, const char *categories) = 0;  // Redis 7.0 lacks it.
     get_api("RedisModule_ReplyWithSimpleString", &reply);
@@ -18,16 +20,23 @@ int RedisModule_OnLoad(void *context, void **arguments, int count) {
     get_api("RedisModule_StringToLongLong", &number);
     get_api("RedisModule_SetModuleAttribs", &set_attributes);
     get_api("RedisModule_CreateCommand", &create);
+    get_api("RedisModule_CreateSubcommand", &create_sub);
     get_api("RedisModule_GetCommand", &find);
     get_api("RedisModule_SetCommandACLCategories", &set_categories);
 
     long long version;
     if (count < 2 || number(arguments[1], &version)) return 1;
     set_attributes(context, text(arguments[0], 0), version, 1);
+    void *command = 0;
     for (int at = 2; at + 1 < count; at += 2) {
-        const char *name = text(arguments[at], 0);
-        if (create(context, name, run, "", 0, 0, 0)) return 1;
-        if (set_categories && set_categories(find(context, name), text(arguments[at + 1], 0))) return 1;
+        const char *name = text(arguments[at], 0), *categories = text(arguments[at + 1], 0);
+        if (*name == '|') {
+            if (create_sub(command, name + 1, run, "", 0, 0, 0)) return 1;
+            continue;
+        }
+        if (create(context, name, *categories ? run : 0, "", 0, 0, 0)) return 1;
+        command = find(context, name);
+        if (*categories && set_categories && set_categories(command, categories)) return 1;
     }
     return 0;
 }
