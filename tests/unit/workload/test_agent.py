@@ -23,6 +23,7 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "image": lambda agent: agent.image(),
     "check_settings": lambda agent: agent.check_settings(IMAGE, (), ()),
     "check_modules_off": lambda agent: agent.check_modules_off(IMAGE, "a", (), ()),
+    "list_commands": lambda agent: agent.list_commands(IMAGE, (), ()),
     "service_report": lambda agent: agent.service_report(),
     "undone_replicaof": lambda agent: agent.undone_replicaof(),
     "maintenance_report": lambda agent: agent.maintenance_report(),
