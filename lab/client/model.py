@@ -247,6 +247,10 @@ class Model(Kubectl, Looking, Trouble):
         """Let an application do what it likes with the cluster, or no longer."""
         self._ask("trust", app=app, trusted=trusted)
 
+    def recreate_statefulset(self, app: str) -> None:
+        """Do to the StatefulSet what ``juju application-storage`` does; no volume changes."""
+        self._ask("recreate_statefulset", app=app)
+
     def run(
         self,
         unit: str,

@@ -99,6 +99,11 @@ class Applications(Requests):
         """Trust an application with the cluster, or no longer."""
         self.model.trust(app, trusted)
 
+    def op_recreate_statefulset(self, app: str) -> None:
+        """Replace the StatefulSet of an application, and keep its pods."""
+        with self.model.lock:
+            self.controller.cluster.recreate_statefulset(self.model.app(app))
+
     def op_refresh(
         self,
         app: str,

@@ -119,6 +119,12 @@ class Cluster:
             self._tokens.pop(name, None)
         self.look()
 
+    def recreate_statefulset(self, app: Application) -> None:
+        """Replace the StatefulSet of an application, which leaves what it owned without owner."""
+        with self._model.lock:
+            self._sets.recreate(app.name)
+            self.changed()
+
     def add_pod(self, unit: Unit) -> Revision:
         """Make the object of a unit's next pod, and return what the pod is made of.
 

@@ -7,7 +7,7 @@ import itertools
 import re
 import threading
 import uuid
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timezone
 from typing import Any
 
@@ -95,6 +95,23 @@ class Objects:
                     owners = [o["uid"] for o in each["metadata"].get("ownerReferences", [])]
                     if owners == [uid]:
                         del found[name]
+
+    def orphan_owned(self, uid: str) -> None:
+        """Remove an owner from all that it holds, as a deletion with the policy Orphan does."""
+        with self._lock:
+            for kind, found in self._all.items():
+                for name, each in found.items():
+                    owners = each["metadata"].get("ownerReferences", [])
+                    self.set_owners(kind, name, [o for o in owners if o["uid"] != uid])
+
+    def set_owners(self, kind: str, name: str, owners: Sequence[Object]) -> None:
+        """Give an object these ``ownerReferences``; others than before make a new version."""
+        with self._lock:
+            metadata = self._all[kind][name]["metadata"]
+            if metadata.get("ownerReferences", []) != list(owners):
+                metadata.update(ownerReferences=list(owners), resourceVersion=self._version())
+                if not owners:
+                    del metadata["ownerReferences"]
 
     def of_kind(self, kind: str) -> dict[str, Object]:
         """Return the objects themselves by name; the lock is to be held."""

@@ -68,14 +68,30 @@ class StatefulSets:
 
     def add(self, app: Application, namespace: str, labels: Mapping[str, str]) -> None:
         """Make the StatefulSet of a new application."""
+        self._make(app.name, namespace, labels)
+        self._current[app.name] = Revision.of(app)
+
+    def recreate(self, name: str) -> None:
+        """Delete a StatefulSet with the policy Orphan, and make it again.
+
+        The new one adopts the pods, which keep running, and nothing else.
+
+        Source: Juju 3.6, ``EnsureStorage`` in internal/provider/kubernetes/application.
+        """
+        old = self._object(name)["metadata"]
+        self._objects.orphan_owned(old["uid"])
+        self._make(name, old["namespace"], old["labels"])
+        for pod in self._objects.selected({NAME_LABEL: name}):
+            self._objects.set_owners("pods", pod, [self.owner(name)])
+
+    def _make(self, name: str, namespace: str, labels: Mapping[str, str]) -> None:
         spec = {
-            "selector": {"matchLabels": {NAME_LABEL: app.name}},
-            "serviceName": f"{app.name}-endpoints",
+            "selector": {"matchLabels": {NAME_LABEL: name}},
+            "serviceName": f"{name}-endpoints",
             "podManagementPolicy": "Parallel",
             "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"partition": 0}},
         }
-        self._objects.make("statefulsets", namespace, app.name, labels, spec=spec)
-        self._current[app.name] = Revision.of(app)
+        self._objects.make("statefulsets", namespace, name, labels, spec=spec)
 
     def drop(self, name: str) -> None:
         """Remove a StatefulSet with what it owns."""

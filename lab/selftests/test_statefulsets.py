@@ -71,3 +71,22 @@ def test_the_partition_holds_a_refresh_and_the_way_back(model: Model, tmp_path: 
     assert hold_below(model, 0) == 200
     assert revisions(model) == (back, back) and of_pods(model) == [back, back]
     assert "stop" in seen.names("probe/0") and "stop" not in seen.names("probe/1")
+
+
+def test_a_recreated_statefulset_adopts_its_pods_and_nothing_else(model: Model):
+    model.deploy(PROBE, resources=RESOURCES)
+    before = revisions(model)
+    pod = model.objects("pods")["probe-0"]["metadata"]
+    metadata = {"name": "owned", "ownerReferences": pod["ownerReferences"]}
+    model.create_object("services", {"metadata": metadata, "spec": {"ports": [{"port": 80}]}})
+
+    model.recreate_statefulset("probe")
+    uid = model.objects("statefulsets")["probe"]["metadata"]["uid"]
+    adopted = model.objects("pods")["probe-0"]["metadata"]
+    assert adopted["ownerReferences"][0]["uid"] == uid != pod["ownerReferences"][0]["uid"]
+    assert adopted["uid"] == pod["uid"] and revisions(model) == before
+    assert "ownerReferences" not in model.objects("services")["owned"]["metadata"]
+
+    model.remove_application("probe")
+    model.wait_idle(IDLE_S, hold_s=0.3)
+    assert list(model.objects("services")) == ["owned"]
