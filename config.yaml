@@ -162,13 +162,31 @@ options:
       Access from outside the cluster: false, nodeport or loadbalancer. One Kubernetes Service of that
       type leads to port 6379 of the primary, and one to the replicas; the action status shows their
       addresses. Needs juju trust, or Services that you create. Refused while Redis admits clients
-      without a password.
+      without a password. It waits until all options are valid, and TLS and users are in effect.
+  expose-replicas:
+    type: boolean
+    default: true
+    description: |
+      Whether expose-external also exposes the replicas. false exposes the primary alone.
   loadbalancer-extra-annotations:
     type: string
     default: ""
     description: |
-      Annotations for both Services of expose-external=loadbalancer, as a JSON object of up to 8000
-      characters, such as {"networking.gke.io/load-balancer-type": "Internal"}.
+      Annotations for both Services of expose-external=loadbalancer, up to 8000 characters: a list such
+      as networking.gke.io/load-balancer-type=Internal,example.com/team=shop or, for values with commas
+      or spaces, a JSON object. While the value is invalid, no Service is created or changed.
+  loadbalancer-primary-annotations:
+    type: string
+    default: ""
+    description: |
+      Annotations for the load balancer of the primary alone, such as a DNS name or a fixed address.
+      They have the format of loadbalancer-extra-annotations, and override those with the same key.
+  loadbalancer-replicas-annotations:
+    type: string
+    default: ""
+    description: |
+      Annotations for the load balancer of the replicas alone, such as a DNS name or a fixed address.
+      They have the format of loadbalancer-extra-annotations, and override those with the same key.
   enable-tls:
     type: boolean
     default: false

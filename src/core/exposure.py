@@ -6,13 +6,24 @@
 import json
 import re
 from collections.abc import Mapping
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 
 _TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
 """By value of the option: the type of the Services."""
 MOST_ANNOTATION_CHARACTERS = 8000
 _KEY = r"(?:[a-z0-9][a-z0-9.-]{0,252}(?<![.-])/)?[a-z0-9][\w.-]{0,62}(?<![_.-])"
 """Of an annotation, by the rules of Kubernetes."""
+SHARED_ANNOTATIONS = "loadbalancer-extra-annotations"
+PRIMARY, REPLICAS = "primary", "replicas"
+ANNOTATIONS_OF = {
+    PRIMARY: "loadbalancer-primary-annotations",
+    REPLICAS: "loadbalancer-replicas-annotations",
+}
+"""By Service: the option whose annotations it gets on top of the shared ones."""
+_QUOTES = "\"'\u2018\u2019\u201c\u201d"
+
+Annotations = Mapping[str, Mapping[str, str]]
+"""By Service, ``PRIMARY`` or ``REPLICAS``; one without annotations is absent."""
 
 
 def parse_type(text: str) -> str | None:
@@ -24,28 +35,49 @@ def parse_type(text: str) -> str | None:
 
 
 def parse_annotations(text: str) -> str | None:
-    """Return ``loadbalancer-extra-annotations`` as a JSON object of texts; None: it is wrong."""
+    """Return a JSON object or a ``key=value`` list as a JSON object of strings; None: invalid."""
     if not text:
         return ""
     if len(text) > MOST_ANNOTATION_CHARACTERS:
         return None
+    annotations = _parse_object(text) if text.startswith("{") else _parse_list(text)
+    if annotations is None:
+        return None
+    if not all(re.fullmatch(_KEY, key, re.ASCII | re.IGNORECASE) for key in annotations):
+        return None
+    # The recorded value is checked again, and may be longer than the typed one.
+    recorded = json.dumps(annotations, sort_keys=True, separators=(",", ":"))
+    return recorded if len(recorded) <= MOST_ANNOTATION_CHARACTERS else None
+
+
+def _parse_object(text: str) -> dict[str, str] | None:
     try:
         found = json.loads(text)
     except (ValueError, RecursionError):
         return None
-    if not isinstance(found, dict):
+    if not all(isinstance(value, str | int | float) for value in found.values()):
         return None
-    annotations = {}
-    for key, value in found.items():
-        if not re.fullmatch(_KEY, key, re.ASCII | re.IGNORECASE):
+    # Kubernetes takes only strings, and people write true and 60 without quotes.
+    return {key: v if isinstance(v, str) else json.dumps(v) for key, v in found.items()}
+
+
+def _parse_list(text: str) -> dict[str, str] | None:
+    """Parse ``key=value,key=value``.
+
+    A cloud ignores ``internal=true other=1`` as one annotation and creates a public load balancer,
+    so a value that may hold more than was meant is invalid. JSON can express any value.
+    """
+    found: dict[str, str] = {}
+    pairs = [pair.strip() for pair in text.split(",") if pair.strip()]
+    for number, pair in enumerate(pairs, start=1):
+        key, equals, typed = (part.strip() for part in pair.partition("="))
+        key, value = key.strip(_QUOTES), typed.strip(_QUOTES)
+        # The comma was inside the quotes. The last quote of the whole text is stripped already.
+        is_cut = number < len(pairs) and typed and typed[0] in _QUOTES and typed[-1] not in _QUOTES
+        is_one_word = re.fullmatch(rf"(?!=)[^\s;\\{_QUOTES}]*|\{{[^\s;]*\}}", value)
+        if not equals or is_cut or not is_one_word or found.setdefault(key, value) != value:
             return None
-        if not isinstance(value, str | int | float):
-            return None
-        # Kubernetes takes only texts, and people write true and 60 without quotes.
-        annotations[key] = value if isinstance(value, str) else json.dumps(value)
-    # The recorded value is checked again, and may be longer than the typed one.
-    recorded = json.dumps(annotations, sort_keys=True, separators=(",", ":"))
-    return recorded if len(recorded) <= MOST_ANNOTATION_CHARACTERS else None
+    return found or None
 
 
 def chosen_type(accepted: Mapping[str, str]) -> str:
@@ -53,13 +85,19 @@ def chosen_type(accepted: Mapping[str, str]) -> str:
     return _TYPES[accepted.get("expose-external", "false")]
 
 
-def chosen_annotations(accepted: Mapping[str, str]) -> dict[str, str]:
-    return json.loads(accepted.get("loadbalancer-extra-annotations") or "{}")
+def chosen_annotations(accepted: Mapping[str, str]) -> Annotations:
+    """Return the annotations that the options ask for on the load balancers."""
+
+    def of(option: str) -> dict[str, str]:
+        return json.loads(accepted.get(option) or "{}")
+
+    found = {name: of(SHARED_ANNOTATIONS) | of(option) for name, option in ANNOTATIONS_OF.items()}
+    return {name: annotations for name, annotations in found.items() if annotations}
 
 
 @dataclass(frozen=True)
 class ExposureRecord:
-    """What the leader records for all units."""
+    """What the leader records for all units. The Services follow it, and never an option."""
 
     type: str = ""
     """Of the Services; empty: there are to be none."""
@@ -70,6 +108,11 @@ class ExposureRecord:
     replicas: tuple[str, ...] = ()
     names: tuple[str, ...] = ()
     """The hosts for certificates: those of the addresses, and some that they had before."""
+    annotations: Annotations | None = field(default_factory=dict)
+    """None: an earlier revision recorded load balancers, and took these from the options."""
+    is_primary_only: bool = False
+    needs_tls: bool = False
+    """The Services have been open with TLS, which stays on until the leader clears this."""
 
     @property
     def may_be_open(self) -> bool:
@@ -81,12 +124,16 @@ class ExposureRecord:
     @classmethod
     def decode(cls, text: str) -> "ExposureRecord":
         found = json.loads(text or "{}")
+        absent = None if found.get("type") == "LoadBalancer" else {}
         return cls(
             type=found.get("type", ""),
             is_closing=found.get("is_closing", False),
             primary=tuple(found.get("primary", ())),
             replicas=tuple(found.get("replicas", ())),
             names=tuple(found.get("names", ())),
+            annotations=found.get("annotations", absent),
+            is_primary_only=found.get("is_primary_only", False),
+            needs_tls=found.get("needs_tls", False),
         )
 
 
@@ -98,7 +145,9 @@ class ExternalServices:
     """The report repeats it."""
     type: str
     """Empty: delete them."""
-    annotations: Mapping[str, str]
+    primary_annotations: Mapping[str, str]
+    replicas_annotations: Mapping[str, str]
+    is_primary_only: bool
 
 
 @dataclass(frozen=True)

@@ -20,6 +20,10 @@ from core.maintenance import NO_PAUSE, PAUSES
 class Config:
     down_after_ms: int = 2000
     tls: bool = False
+    """The option ``enable-tls``, or ``is_tls_kept``."""
+    is_tls_kept: bool = False
+    """``enable-tls`` is false, but the Services for clients outside still need TLS."""
+    expose_replicas: bool = True
     settings: tuple[tuple[str, str], ...] = ()
     """Names and values as in ``redis.conf``, such as ``client-output-buffer-limit pubsub``."""
     memory_percent: int | None = None
@@ -186,10 +190,14 @@ _CHECKS: Mapping[str, tuple[_Check, str]] = {
     "down-after": (_number_from(_LEAST_MS, _MOST_MS), f"a number from {_LEAST_MS} to {_MOST_MS}"),
     "primary-name": (_primary_name, "letters, digits, _, . and -, with a letter or digit first"),
     "expose-external": (exposure.parse_type, "false, nodeport or loadbalancer"),
-    "loadbalancer-extra-annotations": (
-        exposure.parse_annotations,
-        f"nothing, or a JSON object of up to {exposure.MOST_ANNOTATION_CHARACTERS} characters "
-        'with annotations of Kubernetes, such as {"example.com/internal": "true"}',
+    **dict.fromkeys(
+        (exposure.SHARED_ANNOTATIONS, *exposure.ANNOTATIONS_OF.values()),
+        (
+            exposure.parse_annotations,
+            f"nothing, or up to {exposure.MOST_ANNOTATION_CHARACTERS} characters of Kubernetes "
+            "annotations: key=value,key=value or, for values with commas or spaces, a JSON object "
+            'such as {"example.com/internal": "true"}',
+        ),
     ),
     "applications-without-password": (
         _each(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),

@@ -48,6 +48,8 @@ class ServiceView:
     """Kubernetes denies access."""
     external: ExternalReport | None = None
     """None: it keeps no Services for clients outside, or has not looked yet."""
+    has_external: bool = False
+    """It keeps no such Services, and finds an open one that this charm has made."""
 
 
 @dataclass(frozen=True)

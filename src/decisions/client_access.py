@@ -20,7 +20,7 @@ from core.redis_interface import Client
 from core.state import ClusterState
 from core.steps import SetAppData, Step, publish_app_data, publish_unit_data
 from core.valkey_interface import Answer, Request, ValkeyClient
-from decisions import password_rotation, primary_service, tls_rollout
+from decisions import password_rotation, primary_service, tls_rollout, widening
 from decisions.health import primary_of
 from decisions.password_rotation import ChangeRelationUsers, RenewPasswords
 
@@ -258,10 +258,16 @@ def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
     }
 
 
-def _is_let_in(state: ClusterState, client: Client) -> bool:
-    """Whether Redis is open for a client. With TLS an old one could not connect anyway."""
+def _is_admissible(state: ClusterState, client: Client) -> bool:
+    """Whether the options open Redis for a client. With TLS an old one could not connect."""
     is_possible = not (state.config.tls or state.exposure.record.may_be_open)
     return client.is_old and may_be_open(state, client) and is_possible
+
+
+def _is_let_in(state: ClusterState, client: Client) -> bool:
+    """Whether Redis is open for a client. An invalid option neither opens nor closes it."""
+    was_open = state.clients.was_open or bool(state.credentials and state.credentials.is_open)
+    return _is_admissible(state, client) and (was_open or not widening.has_invalid_option(state))
 
 
 def let_in(state: ClusterState) -> tuple[str, ...]:
@@ -271,10 +277,9 @@ def let_in(state: ClusterState) -> tuple[str, ...]:
 
 
 def refused(state: ClusterState) -> tuple[str, ...]:
-    """Return the applications that cannot log in and for which Redis is not open."""
-    old = {
-        each.app for each in state.clients.related if each.is_old and not _is_let_in(state, each)
-    }
+    """Return the applications that cannot log in and for which no option opens Redis."""
+    related = state.clients.related
+    old = {each.app for each in related if each.is_old and not _is_admissible(state, each)}
     return tuple(sorted(old))
 
 

@@ -6,6 +6,8 @@
 The Services are never open while Redis admits clients without a password. The leader decides both,
 and the first stays: it records a type of Services only when every unit asks for a password, and it
 admits nobody without one until its pod agent has reported that the Services are gone.
+
+Type, annotations and roles change together, in one record, and only when ``widening`` allows it.
 """
 
 from collections.abc import Iterator
@@ -18,7 +20,7 @@ from core.acl import digest
 from core.exposure import ExposureRecord, ExternalReport, ExternalServices
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
-from decisions import client_access, password_rotation
+from decisions import client_access, tls_rollout, widening
 
 FORMER_NAMES = 16
 """So many stay in the certificates, which would else be renewed whenever a pod leaves its node."""
@@ -29,14 +31,13 @@ def services(state: ClusterState) -> ExternalServices | None:
     record = state.exposure.record
     if not state.is_leader or state.is_leaving:
         return None
-    if not (record.may_be_open and state.exposure.is_committed):
+    if not (record.may_be_open and state.exposure.is_committed) or record.annotations is None:
         return None
-    annotations = {}
-    if record.type == "LoadBalancer":
-        annotations = exposure.chosen_annotations(state.config.accepted)
+    primary = record.annotations.get(exposure.PRIMARY, {})
+    replicas = record.annotations.get(exposure.REPLICAS, {})
+    wanted = ExternalServices("", record.type, primary, replicas, record.is_primary_only)
     # A report from the time when another pod agent could create Services proves nothing.
-    wanted = repr((record.type, annotations, sorted(_other_keepers(state))))
-    return ExternalServices(digest(wanted)[:16], record.type, annotations)
+    return replace(wanted, id=digest(repr((wanted, sorted(_other_keepers(state)))))[:16])
 
 
 def _other_keepers(state: ClusterState) -> frozenset[str]:
@@ -47,6 +48,17 @@ def _report(state: ClusterState) -> ExternalReport | None:
     """Return the report of the pod agent, if it answers what is wanted now."""
     wanted, report = services(state), state.service.external
     return report if wanted and report and report.id == wanted.id else None
+
+
+def record_steps(state: ClusterState) -> Iterator[Step]:
+    """Add to the record of an earlier revision the annotations that its load balancers have.
+
+    They are in the recorded options, so this comes before those are recorded anew.
+    """
+    record = state.exposure.record
+    if state.is_leader and not state.is_leaving and record.annotations is None:
+        annotations = exposure.chosen_annotations(state.config.recorded)
+        yield SetAppData(c.EXPOSURE_KEY, replace(record, annotations=annotations).encode())
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
@@ -63,40 +75,81 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 def leader_steps(state: ClusterState) -> Iterator[Step]:
     if not state.is_leader or state.is_leaving or state.stopping:
         return
+    if state.exposure.record.annotations is None:
+        return
     record = _next_record(state)
     if record != state.exposure.record:
         yield SetAppData(c.EXPOSURE_KEY, record.encode())
     elif record.may_be_open and not state.exposure.is_committed:
-        yield Requeue(messages.EXPOSE_OPENING)
+        yield Requeue(messages.EXPOSE_CLOSING if record.is_closing else messages.EXPOSE_OPENING)
 
 
 def _next_record(state: ClusterState) -> ExposureRecord:
+    record = state.exposure.record
+    if _is_to_change(state) and _may_widen(state):
+        record = _as_chosen(state)
+    elif not (record.type and exposure.chosen_type(state.config.accepted)):
+        return _closed(state)
+    elif not (state.config.expose_replicas or record.is_primary_only):
+        record = replace(record, is_primary_only=True, replicas=())
+    elif (report := _report(state)) and report.is_known:
+        names = _names(record.names, (*report.primary, *report.replicas))
+        record = replace(record, primary=report.primary, replicas=report.replicas, names=names)
+    return replace(record, needs_tls=_needs_tls(state))
+
+
+def _as_chosen(state: ClusterState) -> ExposureRecord:
+    """Return the record with the Services that the options ask for."""
+    config, record = state.config, state.exposure.record
+    chosen = exposure.chosen_type(config.accepted)
+    annotations = exposure.chosen_annotations(config.accepted) if chosen == "LoadBalancer" else {}
+    return replace(
+        record,
+        type=chosen,
+        is_closing=False,
+        annotations=annotations,
+        is_primary_only=not config.expose_replicas,
+        replicas=record.replicas if config.expose_replicas else (),
+    )
+
+
+def _is_to_change(state: ClusterState) -> bool:
+    """Whether the options ask for Services, and for other ones than are recorded."""
+    chosen = _as_chosen(state)
+    return bool(chosen.type) and chosen != state.exposure.record
+
+
+def _closed(state: ClusterState) -> ExposureRecord:
+    """Return the record without Services. Those of an earlier application are closed too."""
     record, report = state.exposure.record, _report(state)
-    chosen = exposure.chosen_type(state.config.accepted)
-    if not chosen:
-        is_gone = record.is_closing and report and report.is_closed and not _other_keepers(state)
-        return ExposureRecord(is_closing=record.may_be_open and not is_gone)
-    if not (record.may_be_open or _all_need_passwords(state)):
-        return record
-    if chosen != record.type:
-        return replace(record, type=chosen, is_closing=False)
-    if report is None or not report.is_known:
-        return record
-    names = _names(record.names, (*report.primary, *report.replicas))
-    return replace(record, primary=report.primary, replicas=report.replicas, names=names)
+    is_gone = record.is_closing and report and report.is_closed and not _other_keepers(state)
+    if is_gone or not (record.may_be_open or state.service.has_external):
+        return ExposureRecord()
+    return ExposureRecord(is_closing=True, needs_tls=record.needs_tls)
+
+
+def _needs_tls(state: ClusterState) -> bool:
+    """Whether TLS has to stay on: it ends only when the Services are as all options ask."""
+    if state.config.is_tls_kept:
+        report = _report(state)
+        is_applied = report and not report.error and not _is_to_change(state)
+        return not is_applied or widening.has_invalid_option(state)
+    has_tls = state.config.tls and not tls_rollout.changing(state)
+    return state.exposure.record.needs_tls or has_tls
+
+
+def _may_widen(state: ClusterState) -> bool:
+    if widening.has_invalid_option(state) or widening.pending_option(state):
+        return False
+    return bool(state.exposure.record.type) or _all_need_passwords(state)
 
 
 def _all_need_passwords(state: ClusterState) -> bool:
-    """Whether every Redis refuses clients without a password, and is to go on doing so."""
-    credentials, passwords = state.credentials, state.passwords
-    if credentials is None or not passwords.are_committed or passwords.written:
-        return False
+    """Whether the secret admits nobody without a password, and is to stay so."""
     # A unit of revision 41 may be open.
-    if passwords.are_in_databag or state.clients.was_open:
+    if state.credentials is None or state.passwords.are_in_databag or state.clients.was_open:
         return False
-    if credentials.is_open or client_access.let_in(state):
-        return False
-    return credentials.anonymous is None or not password_rotation.hosts_behind(state)
+    return not (state.credentials.is_open or client_access.let_in(state))
 
 
 def _names(before: tuple[str, ...], addresses: tuple[str, ...]) -> tuple[str, ...]:
@@ -145,6 +198,10 @@ def progress_status(state: ClusterState) -> str | None:
     record = state.exposure.record
     if record.is_closing:
         return messages.EXPOSE_CLOSING
+    if _is_to_change(state) and (option := widening.pending_option(state)):
+        return messages.EXPOSE_WAITS.format(option=option)
+    if state.config.is_tls_kept:
+        return messages.EXPOSE_KEEPS_TLS
     is_chosen = exposure.chosen_type(state.config.accepted)
     return messages.EXPOSE_OPENING if is_chosen and not record.primary else None
 

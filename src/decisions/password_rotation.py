@@ -152,13 +152,17 @@ def _is_unused(state: ClusterState, name: str) -> bool:
     return not acl.is_relation_user(name) or name in state.clients.taken
 
 
+def changes_system_users(credentials: Credentials) -> bool:
+    """Whether a rotation is under way for a user that belongs to no relation."""
+    return bool(credentials.next) or not all(map(acl.is_relation_user, credentials.previous))
+
+
 def is_settled(state: ClusterState) -> bool:
     """Whether a rotation may begin: only clients of relations may have yet to take a password."""
     credentials = state.credentials
     return (
         credentials is not None
-        and not credentials.next
-        and all(map(acl.is_relation_user, credentials.previous))
+        and not changes_system_users(credentials)
         and state.passwords.written is None
         and all(_published(state, host) == credentials.serial for host in state.planned)
     )

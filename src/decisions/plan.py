@@ -27,6 +27,7 @@ from decisions import (
 
 DECISIONS = (
     # What the leader records: passwords, options, units, the first primary.
+    external_access.record_steps,
     formation.record_steps,
     server_setup.leader_steps,
     following.leader_steps,

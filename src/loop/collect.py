@@ -160,13 +160,17 @@ def _config(hook: Hook) -> Config:
     accepted, problem = options_of(hook)
     config = options.config(accepted, databases)
     name, renamed = options.primary_name(hook.config, hook.model.app.name, peers.primary_name)
+    is_tls_enabled = bool(hook.config["enable-tls"])
+    is_tls_kept = not is_tls_enabled and peers.exposure().record.needs_tls
     return replace(
         config,
         primary_name=name,
         problem=problem or config.problem or renamed,
         recorded=peers.options,
         is_recorded=databases != peers.databases,
-        tls=bool(hook.config["enable-tls"]),
+        tls=is_tls_enabled or is_tls_kept,
+        is_tls_kept=is_tls_kept,
+        expose_replicas=bool(hook.config["expose-replicas"]),
         continuous_backup=bool(hook.config["continuous-backup"]),
         start_empty=bool(hook.config["start-empty"]) or not config.persists,
     )

@@ -96,7 +96,7 @@ def clients_view(hook: Hook, state: ClusterState) -> ClientsView:
 
 def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
     records = hook.peers.tls_records()
-    if state.credentials is None or not (hook.config["enable-tls"] or records):
+    if state.credentials is None or not (state.config.tls or records):
         return state
     view = TlsView(
         wanted=state.config.tls,
@@ -108,7 +108,8 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
     if tls_rollout.needs_certificate(state):
         found = hook.certificate.find(records.get(state.host, TlsRecord()))
         view = replace(view, material=found.material, kept=found.kept)
-        if view.wanted:
+        # TLS that is only kept goes on with the last certificate, if there is one.
+        if view.wanted and not (state.config.is_tls_kept and found.material):
             view = replace(view, problem=found.problem or None, awaits_issue=found.awaits_issue)
         state = replace(state, tls=view)
     return replace(state, transport=tls_rollout.transport(state))

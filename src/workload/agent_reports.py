@@ -49,6 +49,10 @@ class _Report:
         """Return a list, which the pod agent leaves out when it is empty."""
         return tuple(map(str, self.value(name, list))) if name in self._fields else ()
 
+    def optional_flag(self, name: str) -> bool:
+        """Return a boolean, which the pod agent leaves out when it is false."""
+        return name in self._fields and self.value(name, bool)
+
     def text(self, name: str, pattern: str) -> str:
         text = self.value(name, str)
         if not re.fullmatch(pattern, text, re.ASCII):
@@ -122,6 +126,7 @@ def service(text: str) -> ServiceView:
         error=report.value("error", str),
         forbidden=report.value("forbidden", bool),
         external=_external(external) if external else None,
+        has_external=report.optional_flag("hasExternal"),
     )
 
 

@@ -13,6 +13,7 @@ import threading
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -40,6 +41,7 @@ HOSTS = tuple(f"{APP}-{number}.{APP}-endpoints.demo" for number in range(3))
 ADDRESSES = {host: f"{BLOCK}.{31 + number}" for number, host in enumerate(HOSTS)}
 OWNER = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": APP, "uid": "1-2"}
 PRIMARY, REPLICAS = f"{APP}-primary-external", f"{APP}-replicas-external"
+MARK = {"redis-k8s/annotations": ""}
 
 
 class Server:
@@ -128,11 +130,9 @@ class Server:
         patiently(lambda: bool(self.report.get("error")), "it reports a failure")
         return self.report
 
-    def expose(self, kind: str, annotations: dict[str, str] | None = None) -> None:
+    def expose(self, kind: str, **fields: Any) -> None:
         """Write what the leader writes for Services of a type; empty: for their end."""
-        accepted = {"loadbalancer-extra-annotations": json.dumps(annotations or {})}
-        self.node.config = replace(self.node.config, accepted=accepted)
-        exposure = ExposureView(ExposureRecord(kind, is_closing=not kind))
+        exposure = ExposureView(ExposureRecord(kind, is_closing=not kind, **fields))
         self.node.write_files(is_leader=True, exposure=exposure)
         self.wanted = external_access.services(
             replace(self.node.state, is_leader=True, exposure=exposure)
@@ -295,7 +295,8 @@ def test_api_is_not_used_without_a_service_account(server: Server, missing: str)
 
 def test_load_balancers_are_made_reported_changed_and_deleted(server: Server):
     server.trusted = True
-    server.expose("LoadBalancer", {"example.com/kept": "1", "example.com/dropped": "2"})
+    both = {"example.com/kept": "1", "example.com/dropped": "2"}
+    server.expose("LoadBalancer", annotations={"primary": both, "replicas": both})
     server.start()
     assert server.until_external(lambda report: report.pending == PRIMARY).primary == ()
     for name, role in ((PRIMARY, "primary"), (REPLICAS, "replica")):
@@ -314,7 +315,7 @@ def test_load_balancers_are_made_reported_changed_and_deleted(server: Server):
     live["metadata"]["annotations"]["cloud.example.com/id"] = "7"
     live["spec"]["ports"].append({"name": "sentinel", "port": 26379, "targetPort": 26379})
     live["spec"]["selector"]["zone"] = "a"
-    server.expose("LoadBalancer", {"example.com/kept": "3"})
+    server.expose("LoadBalancer", annotations={"primary": {"example.com/kept": "3"}})
     server.until_external(lambda report: report.primary)
     mended = server.objects.get("services", PRIMARY)
     assert mended["metadata"]["annotations"] == {
@@ -328,6 +329,88 @@ def test_load_balancers_are_made_reported_changed_and_deleted(server: Server):
     server.expose("")
     server.until_external(lambda report: report.is_closed)
     assert not {PRIMARY, REPLICAS} & server.objects.of_kind("services").keys()
+
+
+def test_each_service_has_its_own_annotations_and_the_replicas_are_optional(server: Server):
+    def names() -> dict[str, str]:
+        found = server.objects.list("services")["items"]
+        external = [each["metadata"] for each in found if each["spec"].get("type") == "NodePort"]
+        return {each["name"]: each["annotations"]["name"] for each in external}
+
+    annotations = {"primary": {"name": "write"}, "replicas": {"name": "read"}}
+    server.trusted = True
+    server.schedule(0, "10.2.0.1")
+    server.expose("NodePort", annotations=annotations, is_primary_only=True)
+    server.start()
+    first = server.until_external(lambda report: report.primary)
+    assert names() == {PRIMARY: "write"} and not first.replicas
+
+    # Without trust the Service cannot be deleted, and is closed.
+    for is_trusted in (True, False):
+        server.trusted = True
+        server.expose("NodePort", annotations=annotations)
+        server.until_external(lambda report: report.replicas)
+        assert names() == {PRIMARY: "write", REPLICAS: "read"}
+        server.trusted = is_trusted
+        server.expose("NodePort", annotations=annotations, is_primary_only=True)
+        assert server.until_external(lambda report: report.primary) == first
+        assert names() == {PRIMARY: "write"}
+
+
+def leave_service(server: Server, name: str, **metadata: Any) -> None:
+    """Create a load balancer for the primary that has no owner."""
+    selector = {NAME_LABEL: APP, "role": "primary"}
+    spec = {"type": "LoadBalancer", "selector": selector, "ports": [{"port": 6379}]}
+    metadata = {"name": name, "labels": {NAME_LABEL: APP}, **metadata}
+    server.objects.create("services", NAMESPACE, {"metadata": metadata, "spec": spec})
+
+
+def test_a_service_of_an_earlier_application_is_reported_and_closed_on_request(server: Server):
+    leave_service(server, PRIMARY, annotations=MARK)
+    server.start()
+    patiently(lambda: NOTICE in server.node.notices, "the charm is told")
+    assert agent_reports.service(json.dumps(server.report)).has_external
+    assert server.objects.get("services", PRIMARY)["spec"]["type"] == "LoadBalancer"
+    server.expose("")
+    server.until_external(lambda report: report.is_closed)
+    assert not agent_reports.service(json.dumps(server.report)).has_external
+    assert server.objects.get("services", PRIMARY)["spec"]["type"] == "ClusterIP"
+
+
+def test_orphans_get_the_new_statefulset_as_owner_and_never_the_old_one(server: Server):
+    def owners() -> dict[str, list[str]]:
+        kinds = ("services", "poddisruptionbudgets")
+        found = [each["metadata"] for kind in kinds for each in server.objects.list(kind)["items"]]
+        return {e["name"]: [owner["uid"] for owner in e.get("ownerReferences", [])] for e in found}
+
+    def make_statefulset() -> dict:
+        spec = {"replicas": 2, "updateStrategy": {"rollingUpdate": {"partition": 0}}}
+        return server.objects.make("statefulsets", NAMESPACE, APP, {}, spec=spec, status={})
+
+    def requests(part: str) -> int:
+        return sum(part in each for each in server.api.requests)
+
+    server.trusted = True
+    own = (PRIMARY, f"{APP}-primary", f"{APP}-replicas", f"{APP}-majority")
+    leave_service(server, PRIMARY, annotations=MARK)
+    for name in (*own[1:3], REPLICAS, "mine"):
+        leave_service(server, name)
+    budget = {"metadata": {"name": own[3]}, "spec": {"maxUnavailable": 1}}
+    server.objects.create("poddisruptionbudgets", NAMESPACE, budget)
+
+    # The old one is being deleted, and the pods still name it.
+    make_statefulset()["metadata"] |= {"uid": OWNER["uid"], "deletionTimestamp": "2026-01-01"}
+    server.start()
+    patiently(lambda: requests("/poddisruptionbudgets") >= 2, "it has looked for orphans")
+    before = requests("/statefulsets")
+    patiently(lambda: requests("/statefulsets") >= before + 2, "that pass is over")
+    assert not any(owners().values())
+
+    server.stop()
+    uid = make_statefulset()["metadata"]["uid"]
+    server.start()
+    wanted = {APP: [], REPLICAS: [], "mine": []} | {name: [uid] for name in own}
+    patiently(lambda: owners() == wanted, "only what the charm has made has the owner")
 
 
 def test_node_ports_are_reported_and_closed_even_after_the_trust_is_gone(server: Server):

@@ -69,9 +69,11 @@ const (
 
 // External says which Services are to lead into the cluster. Only the leader's unit has it.
 type External struct {
-	ID          string // changes with the other fields; empty: this agent leaves those Services alone
-	Type        string // of the Services; empty: they are deleted
-	Annotations map[string]string
+	ID   string // changes with the other fields; empty: this agent leaves those Services alone
+	Type string // of the Services; empty: they are deleted
+
+	PrimaryAnnotations, ReplicasAnnotations map[string]string
+	IsPrimaryOnly                           bool // the Service of the replicas is deleted
 }
 
 // Metrics configures the exporter.

@@ -7,12 +7,8 @@ import (
 
 // Service has the fields that say where a Service is reached from outside the cluster.
 type Service struct {
-	Metadata struct {
-		Name              string
-		Annotations       map[string]string
-		DeletionTimestamp string
-	}
-	Spec struct {
+	Metadata Metadata
+	Spec     struct {
 		Type                     string
 		Selector                 map[string]string
 		PublishNotReadyAddresses bool

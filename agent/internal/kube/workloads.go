@@ -9,8 +9,10 @@ import (
 
 // Metadata is what all objects have.
 type Metadata struct {
-	Name              string
+	Name, UID         string
+	ResourceVersion   string
 	Labels            map[string]string
+	Annotations       map[string]string
 	OwnerReferences   []any
 	DeletionTimestamp string // empty: it is not being deleted
 }
@@ -39,7 +41,8 @@ func (p Pod) Image(container string) string {
 
 // StatefulSet is that of the application.
 type StatefulSet struct {
-	Spec struct {
+	Metadata Metadata
+	Spec     struct {
 		Replicas       int
 		Ordinals       struct{ Start int }
 		UpdateStrategy struct{ RollingUpdate struct{ Partition int } }
@@ -141,6 +144,25 @@ func (k *Client) PatchBudget(ctx context.Context, name string, spec Fields) erro
 // DeleteBudget deletes a budget.
 func (k *Client) DeleteBudget(ctx context.Context, name string) error {
 	return k.inGroup("policy").ask(ctx, "DELETE", budgets+"/"+name, nil, nil)
+}
+
+// AdoptService makes a StatefulSet the owner of a Service, unless that has changed since it was read.
+func (k *Client) AdoptService(ctx context.Context, service Metadata, owner StatefulSet) error {
+	return k.Patch(ctx, "services/"+service.Name, adoption(service, owner))
+}
+
+// AdoptBudget makes a StatefulSet the owner of a budget, unless that has changed since it was read.
+func (k *Client) AdoptBudget(ctx context.Context, budget Metadata, owner StatefulSet) error {
+	return k.inGroup("policy").Patch(ctx, budgets+"/"+budget.Name, adoption(budget, owner))
+}
+
+// adoption returns the patch that gives an object the owner that the pods of a StatefulSet have.
+func adoption(object Metadata, owner StatefulSet) Fields {
+	reference := Fields{
+		"apiVersion": "apps/v1", "kind": "StatefulSet", "name": owner.Metadata.Name, "uid": owner.Metadata.UID,
+		"controller": true, "blockOwnerDeletion": true,
+	}
+	return Fields{"metadata": Fields{"resourceVersion": object.ResourceVersion, "ownerReferences": []Fields{reference}}}
 }
 
 // inGroup returns a client for another API group, with the same connections.

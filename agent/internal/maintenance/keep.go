@@ -21,7 +21,7 @@ const (
 	// The lowest unit has to raise the partition before the first new pod of a refresh is ready.
 	keeperInterval   = time.Second
 	observerInterval = 5 * time.Second
-	// Between two looks at the nodes and the budget.
+	// Between two looks at the nodes, the budget and the owners.
 	nodesInterval = 15 * time.Second
 )
 
@@ -34,11 +34,11 @@ type Report struct {
 
 // keeper is the state of the loop.
 type keeper struct {
-	cluster                    *config.Cluster
-	api                        *kube.Client
-	statefulSet, budget, nodes permission
-	published                  Report
-	failures                   failure.Log
+	cluster                            *config.Cluster
+	api                                *kube.Client
+	statefulSet, budget, nodes, owners permission
+	published                          Report
+	failures                           failure.Log
 }
 
 // Keep runs until ctx is done.
@@ -59,6 +59,7 @@ func Keep(ctx context.Context, cluster *config.Cluster) {
 			k.followRefresh(ctx, &report)
 			if areNodesDue || report.Forbidden != k.published.Forbidden {
 				k.followNodes(ctx, &report)
+				k.followOwners(ctx, report)
 			}
 		}
 		k.publish(report)
@@ -115,6 +116,14 @@ func (k *keeper) followNodes(ctx context.Context, report *Report) {
 	}
 	if err == nil {
 		report.SharedNode = shared
+	}
+}
+
+// followOwners runs in every pod, so that it does not depend on the lowest one.
+func (k *keeper) followOwners(ctx context.Context, report Report) {
+	if !report.Forbidden {
+		err := k.owners.try(func() error { return restoreOwners(ctx, k.api, k.cluster) })
+		k.failures.Note(err, "owner: it cannot be restored on the Services and the disruption budget")
 	}
 }
 

@@ -48,6 +48,8 @@ func find(pods []kube.Pod, name string) (pod kube.Pod, exists bool) {
 // evictable returns how many of so many units may be evicted at once: those that a majority can spare, and at least one.
 func evictable(units int) int { return max(1, (units-1)/2) }
 
+func budgetName(c *config.Cluster) string { return c.App + "-majority" }
+
 // keepBudget creates or adjusts the application's PodDisruptionBudget. It gives way to one of the operator, because Kubernetes
 // never evicts a pod that two budgets select.
 func keepBudget(ctx context.Context, api *kube.Client, c *config.Cluster, pods []kube.Pod) error {
@@ -59,7 +61,7 @@ func keepBudget(ctx context.Context, api *kube.Client, c *config.Cluster, pods [
 	if err != nil {
 		return err
 	}
-	name, limit := c.App+"-majority", evictable(len(c.Peers))
+	name, limit := budgetName(c), evictable(len(c.Peers))
 	own := slices.IndexFunc(budgets, func(budget kube.Budget) bool { return budget.Metadata.Name == name })
 	hasOther := slices.ContainsFunc(budgets, func(budget kube.Budget) bool {
 		selects := func(pod kube.Pod) bool { return budget.Spec.Selector.Matches(pod.Metadata.Labels) }

@@ -35,6 +35,7 @@ type externalKeeper struct {
 	dueAt        time.Time
 	failingSince time.Time // zero: the last comparison succeeded
 	failures     failure.Log
+	hasSearched  bool // it has kept the Services, or has seen that none is open
 }
 
 func (k *externalKeeper) run(ctx context.Context, c *config.Cluster) {
@@ -42,13 +43,29 @@ func (k *externalKeeper) run(ctx context.Context, c *config.Cluster) {
 		c = c.Reload()
 		if c.External.ID != k.id {
 			k.id, k.dueAt, k.failingSince = c.External.ID, time.Time{}, time.Time{}
+			k.hasSearched = true
+			k.file.setHasExternal(false)
 			k.file.setExternal(nil)
 		}
-		if k.id != "" && time.Now().After(k.dueAt) {
+		switch {
+		case time.Now().Before(k.dueAt):
+		case k.id != "":
 			delay := k.step(ctx, c)
 			k.dueAt = time.Now().Add(delay)
+		case !k.hasSearched:
+			k.search(ctx, c)
+			k.dueAt = time.Now().Add(resyncInterval)
 		}
 	}
+}
+
+// search reports an open Service that this agent does not keep. A removed application of the same name may have left it, and
+// only the leader knows whether it is wanted.
+func (k *externalKeeper) search(ctx context.Context, c *config.Cluster) {
+	isFound, err := findExternal(ctx, c)
+	k.failures.Note(explained(err), "external Services: they cannot be listed; trying again")
+	k.hasSearched = err == nil && !isFound
+	k.file.setHasExternal(isFound)
 }
 
 // step compares once, and returns the delay until the next step.

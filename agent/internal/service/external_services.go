@@ -58,45 +58,76 @@ func reconcileExternal(ctx context.Context, c *config.Cluster, report *ExternalR
 	return e.open(ctx, report)
 }
 
-// close deletes the Services of the charm. They count as closed once a later comparison misses them.
-func (e *external) close(ctx context.Context, report *ExternalReport) error {
-	report.IsKnown, report.IsClosed = true, true
-	var first error
-	for role := range externalSuffixes {
-		service := e.own(role)
-		if service == nil {
-			continue
-		}
-		isOpen := service.Spec.Type != clusterIP
-		report.IsClosed = report.IsClosed && !isOpen
-		if service.Metadata.DeletionTimestamp != "" {
-			continue
-		}
-		name := service.Metadata.Name
-		err := e.api.DeleteService(ctx, name)
-		switch {
-		case err == nil:
-			slog.Info("external Services: one is deleted", "name", name)
-		case kube.LacksRight(err) && isOpen:
-			// The trust is gone, and a patch needs none.
-			inner := kube.Fields{"type": clusterIP, "loadBalancerSourceRanges": nil}
-			err = e.api.Patch(ctx, "services/"+name, kube.Fields{"spec": inner})
-		case kube.LacksRight(err) || kube.HasCode(err, http.StatusNotFound):
-			err = nil
-		}
-		first = cmp.Or(first, err)
+// findExternal returns whether a Service that the charm has made is reachable from outside. It changes nothing.
+func findExternal(ctx context.Context, c *config.Cluster) (bool, error) {
+	api, err := kube.Open(c.App)
+	if err != nil {
+		// Without a service account it could not be closed either.
+		return false, nil
 	}
-	return first
+	defer api.CloseIdleConnections()
+	e := external{cluster: c, api: api}
+	if e.services, err = api.AllServices(ctx); err != nil {
+		return false, err
+	}
+	return e.isOpen(primaryRole) || e.isOpen(replicaRole), nil
 }
 
-// open keeps a Service for each role, and reports their addresses.
+// close deletes the Services of the charm. They count as closed once a later comparison misses them.
+func (e *external) close(ctx context.Context, report *ExternalReport) error {
+	report.IsKnown, report.IsClosed = true, !e.isOpen(primaryRole) && !e.isOpen(replicaRole)
+	return cmp.Or(e.remove(ctx, primaryRole), e.remove(ctx, replicaRole))
+}
+
+// isOpen returns whether the charm's Service of a role exists and is reachable from outside.
+func (e *external) isOpen(role string) bool {
+	service := e.own(role)
+	return service != nil && service.Spec.Type != clusterIP
+}
+
+// remove deletes the charm's Service of a role, if there is one.
+func (e *external) remove(ctx context.Context, role string) error {
+	service := e.own(role)
+	if service == nil || service.Metadata.DeletionTimestamp != "" {
+		return nil
+	}
+	name := service.Metadata.Name
+	err := e.api.DeleteService(ctx, name)
+	switch {
+	case err == nil:
+		slog.Info("external Services: one is deleted", "name", name)
+	case kube.LacksRight(err) && e.isOpen(role):
+		// The trust is gone, and a patch needs none.
+		inner := kube.Fields{"type": clusterIP, "loadBalancerSourceRanges": nil}
+		return e.api.Patch(ctx, "services/"+name, kube.Fields{"spec": inner})
+	case kube.LacksRight(err) || kube.HasCode(err, http.StatusNotFound):
+		return nil
+	}
+	return err
+}
+
+// open keeps a Service for each role that is exposed, and reports their addresses.
 func (e *external) open(ctx context.Context, report *ExternalReport) error {
-	primaryErr, replicasErr := e.keep(ctx, primaryRole), e.keep(ctx, replicaRole)
+	isPrimaryOnly := e.cluster.External.IsPrimaryOnly
+	var replicasErr error
+	if isPrimaryOnly {
+		replicasErr = e.remove(ctx, replicaRole)
+	}
+	primaryErr := e.keep(ctx, primaryRole)
+	if !isPrimaryOnly {
+		// Without trust the operator's Service for the replicas is optional.
+		if replicasErr = e.keep(ctx, replicaRole); kube.LacksRight(replicasErr) {
+			replicasErr = nil
+		}
+	}
 	var err error
 	if e.services, err = e.api.AllServices(ctx); err != nil {
 		return err
 	}
 	primary, replicas := e.leadingTo(primaryRole), e.leadingTo(replicaRole)
+	if isPrimaryOnly {
+		replicas = nil
+	}
 	if report.Primary, err = e.addresses(ctx, primary); err != nil {
 		return err
 	}
@@ -109,12 +140,9 @@ func (e *external) open(ctx context.Context, report *ExternalReport) error {
 	} else if replicas != nil && len(report.Replicas) == 0 {
 		report.Pending = replicas.Metadata.Name
 	}
-	// Without trust the operator's Services are enough, and one for the replicas is optional.
+	// Without trust the operator's Service is enough.
 	if kube.LacksRight(primaryErr) {
 		report.NeedsTrust, primaryErr = primary == nil, nil
-	}
-	if kube.LacksRight(replicasErr) {
-		replicasErr = nil
 	}
 	return cmp.Or(primaryErr, replicasErr)
 }
@@ -144,7 +172,7 @@ func (e *external) keep(ctx context.Context, role string) error {
 	service["metadata"] = kube.Fields{
 		"name":        name,
 		"labels":      kube.Fields{kube.NameLabel: c.App, noWebhookLabel: "true"},
-		"annotations": wantedAnnotations(c),
+		"annotations": wantedAnnotations(c, role),
 		// So that it is deleted with the application.
 		"ownerReferences": e.pods[0].Metadata.OwnerReferences,
 	}
@@ -158,12 +186,16 @@ func (e *external) keep(ctx context.Context, role string) error {
 // own returns the Service that the charm has made for a role; nil: there is none.
 func (e *external) own(role string) *kube.Service {
 	for i, service := range e.services {
-		_, isMarked := service.Metadata.Annotations[ownAnnotation]
-		if isMarked && service.Metadata.Name == e.cluster.App+externalSuffixes[role] {
+		if isOwnExternal(e.cluster, service.Metadata, role) {
 			return &e.services[i]
 		}
 	}
 	return nil
+}
+
+func isOwnExternal(c *config.Cluster, service kube.Metadata, role string) bool {
+	_, isMarked := service.Annotations[ownAnnotation]
+	return isMarked && service.Name == c.App+externalSuffixes[role]
 }
 
 // leadingTo returns the Service by which clients outside reach a role: the charm's, or else one of the operator, of the wanted
@@ -245,7 +277,7 @@ func redisPort(c *config.Cluster, service *kube.Service) *kube.ServicePort {
 }
 
 func isAsWanted(c *config.Cluster, service *kube.Service, role string) bool {
-	for key, value := range wantedAnnotations(c) {
+	for key, value := range wantedAnnotations(c, role) {
 		if found, exists := service.Metadata.Annotations[key]; !exists || found != value {
 			return false
 		}
@@ -255,10 +287,14 @@ func isAsWanted(c *config.Cluster, service *kube.Service, role string) bool {
 		len(spec.Ports) == 1 && spec.Ports[0].Port == c.RedisPort && spec.PublishNotReadyAddresses == (role == primaryRole)
 }
 
-func wantedAnnotations(c *config.Cluster) map[string]string {
+func wantedAnnotations(c *config.Cluster, role string) map[string]string {
+	chosen := c.External.PrimaryAnnotations
+	if role == replicaRole {
+		chosen = c.External.ReplicasAnnotations
+	}
 	wanted := map[string]string{}
-	maps.Copy(wanted, c.External.Annotations)
-	wanted[ownAnnotation] = strings.Join(slices.Sorted(maps.Keys(c.External.Annotations)), ",")
+	maps.Copy(wanted, chosen)
+	wanted[ownAnnotation] = strings.Join(slices.Sorted(maps.Keys(chosen)), ",")
 	return wanted
 }
 
@@ -268,7 +304,7 @@ func externalFields(c *config.Cluster, role string, before *kube.Service) kube.F
 	for key := range strings.FieldsFuncSeq(before.Metadata.Annotations[ownAnnotation], func(r rune) bool { return r == ',' }) {
 		annotations[key] = nil
 	}
-	for key, value := range wantedAnnotations(c) {
+	for key, value := range wantedAnnotations(c, role) {
 		annotations[key] = value
 	}
 	for key := range before.Spec.Selector {

@@ -15,6 +15,8 @@ type reportFile struct {
 	content struct {
 		Report
 		External *ExternalReport `json:"external,omitempty"`
+		// A Service of the charm is open, and this agent does not keep it.
+		HasExternal bool `json:"hasExternal,omitempty"`
 	}
 }
 
@@ -35,6 +37,20 @@ func (f *reportFile) setExternal(report *ExternalReport) {
 	f.content.External = report
 	files.WriteReport(config.ServiceReport, f.content)
 	if report != nil {
+		wake.Charm(wake.Now)
+	}
+}
+
+// setHasExternal writes that claim if it has changed, and wakes the charm when it becomes true.
+func (f *reportFile) setHasExternal(hasExternal bool) {
+	f.lock.Lock()
+	defer f.lock.Unlock()
+	if hasExternal == f.content.HasExternal {
+		return
+	}
+	f.content.HasExternal = hasExternal
+	files.WriteReport(config.ServiceReport, f.content)
+	if hasExternal {
 		wake.Charm(wake.Now)
 	}
 }

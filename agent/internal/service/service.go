@@ -199,7 +199,7 @@ func (k *keeper) createServices(
 	ctx context.Context, c *config.Cluster, api *kube.Client, existing map[string]kube.Object, pod kube.Object,
 ) {
 	defer api.CloseIdleConnections()
-	for name, role := range map[string]string{c.App + "-primary": primaryRole, c.App + "-replicas": replicaRole} {
+	for name, role := range innerRoles(c) {
 		if _, exists := existing[name]; exists {
 			continue
 		}
@@ -220,6 +220,18 @@ func (k *keeper) createServices(
 		}
 		k.failures.Note(err, "primary Service: a Service cannot be created", "name", name)
 	}
+}
+
+// innerRoles returns the roles of the Services that the agent creates for clients in the cluster, by name.
+func innerRoles(c *config.Cluster) map[string]string {
+	return map[string]string{c.App + "-primary": primaryRole, c.App + "-replicas": replicaRole}
+}
+
+// IsOwn returns whether a Service is one that the agent creates, and so is to be deleted with the application.
+func IsOwn(c *config.Cluster, service kube.Metadata) bool {
+	_, isInner := innerRoles(c)[service.Name]
+	return isInner && service.Labels[kube.NameLabel] == c.App ||
+		isOwnExternal(c, service, primaryRole) || isOwnExternal(c, service, replicaRole)
 }
 
 // serviceSpec returns the spec of a Service for the pods of a role. No other pod can stand in for the primary, so its Service

@@ -201,3 +201,107 @@ def test_the_status_says_what_exposing_needs_and_it_ends_with_the_option(
     cluster.until(lambda: list(external_services(cluster)))
     cluster.settle()
     assert "external-endpoints" not in model.run(f"{APP}/0", "status").results
+
+
+def annotations(cluster: Cluster) -> dict[str, dict[str, str]]:
+    """Return the annotations from the options, for each Service that leads outside."""
+    services = cluster.model.objects("services").items()
+    return {
+        name: {k: v for k, v in each["metadata"]["annotations"].items() if k.startswith("a.io/")}
+        for name, each in services
+        if each["spec"]["type"] != "ClusterIP"
+    }
+
+
+def until_equal(cluster: Cluster, look: Callable[[], object], wanted: object) -> None:
+    cluster.until(lambda: [] if (found := look()) == wanted else [f"{found}, not {wanted}"])
+
+
+@pytest.mark.long
+def test_nothing_is_exposed_beyond_what_was_asked_for(tmp_path: Path):
+    cluster = TlsCluster("widen", tmp_path)
+    model = cluster.model
+    primary, internal = f"{APP}-primary-external", {"a.io/internal": "true"}
+
+    def until_blocked_by(words: str) -> None:
+        cluster.until(lambda: cluster.shows(APP, "blocked", words))
+        model.wait_idle(LIMIT_S)
+
+    try:
+        cluster.form(1)
+        model.trust(APP)
+
+        # No load balancer without its annotation, nor before TLS is on.
+        options = {"expose-external": "loadbalancer", "expose-replicas": False}
+        model.config(APP, {**options, "loadbalancer-extra-annotations": "a.io/internal: true"})
+        until_blocked_by("loadbalancer-extra-annotations")
+        assert annotations(cluster) == {}
+        options = {"enable-tls": True, "loadbalancer-primary-annotations": "a.io/name=redis"}
+        model.config(APP, {**options, "loadbalancer-extra-annotations": "a.io/internal=true"})
+        until_blocked_by("certificate")
+        assert annotations(cluster) == {}
+        go_to_tls(cluster)
+        wanted = {primary: {**internal, "a.io/name": "redis"}}
+        until_equal(cluster, lambda: annotations(cluster), wanted)
+        address, replicas = endpoints(cluster)
+        assert replicas == ""
+
+        def ping(ca: str = "") -> str:
+            return ask(cluster, address, "PING", ca=ca)
+
+        ca = authorities(cluster)
+        until_answer(cluster, lambda: ping(ca), "AuthenticationError")
+
+        # All is to be undone, with a typo in the option that closes.
+        options = {"enable-tls": False, "loadbalancer-extra-annotations": ""}
+        model.config(APP, {**options, "expose-external": "fals"})  # codespell:ignore
+        until_blocked_by("expose-external")
+        assert annotations(cluster) == wanted
+        assert ping(ca).startswith("AuthenticationError")
+
+        # With valid options, the operator gets a public load balancer without TLS.
+        model.config(APP, {"expose-external": "loadbalancer"})
+        until_answer(cluster, ping, "AuthenticationError")
+        assert annotations(cluster) == {primary: {"a.io/name": "redis"}}
+    finally:
+        cluster.destroy()
+
+
+@pytest.mark.long
+def test_services_and_budget_go_with_the_application_after_juju_recreates_the_statefulset(
+    make_cluster: Callable[..., Cluster],
+):
+    cluster = make_cluster(1)
+    model = cluster.model
+
+    def owners() -> dict[str, list[str]]:
+        found = model.objects("services") | model.objects("poddisruptionbudgets")
+        return {
+            name: [owner["uid"] for owner in each["metadata"].get("ownerReferences", [])]
+            for name, each in found.items()
+            if name not in (APP, f"{APP}-endpoints")
+        }
+
+    def until_all_are_owned() -> None:
+        uid = model.objects("statefulsets")[APP]["metadata"]["uid"]
+        names = ("primary", "replicas", "primary-external", "replicas-external", "majority")
+        until_equal(cluster, owners, {f"{APP}-{name}": [uid] for name in names})
+
+    model.trust(APP)
+    model.config(APP, {"expose-external": "loadbalancer"})
+    until_all_are_owned()
+    before = model.objects("services")[f"{APP}-primary-external"]
+    model.recreate_statefulset(APP)
+    until_all_are_owned()
+    after = model.objects("services")[f"{APP}-primary-external"]
+    assert after["metadata"]["uid"] == before["metadata"]["uid"]
+    model.remove_application(APP)
+    until_equal(cluster, lambda: list(model.objects("statefulsets")), [])
+    assert owners() == {}
+
+    # An earlier revision has left a load balancer without an owner to a new application.
+    metadata = {key: before["metadata"][key] for key in ("name", "labels", "annotations")}
+    spec = {key: before["spec"][key] for key in ("type", "selector", "ports")}
+    model.create_object("services", {"metadata": metadata, "spec": spec})
+    cluster.deploy(1, {}, {})
+    until_equal(cluster, lambda: external_services(cluster), {})

@@ -39,7 +39,42 @@ def test_annotations_become_texts_and_stay_the_same_when_read_again():
 @pytest.mark.parametrize(
     "typed",
     [
-        "a=b",
+        "a.io/internal=true,b=x",
+        " a.io/internal = true , b = x ,\r\n",
+        "a.io/internal=true,\n  b=x",
+        'a.io/internal="true",b="x"',
+        "'a.io/internal=true','b=x'",
+        "a.io/internal=\u201ctrue\u201d,,b=x,b=x",
+    ],
+)
+def test_a_list_means_the_same_as_json(typed: str):
+    assert exposure.parse_annotations(plain(typed)) == '{"a.io/internal":"true","b":"x"}'
+
+
+@pytest.mark.parametrize("value", ["", "team=shop", "10.0.0.0/8", "*.a.io", '{"ingress":true}'])
+def test_a_value_of_a_list_is_all_after_the_first_equals_sign(value: str):
+    for typed in (f"a={value},b=1", f"b=1,a={value}"):
+        assert json.loads(exposure.parse_annotations(plain(typed)) or "") == {"a": value, "b": "1"}
+
+
+@pytest.mark.parametrize(
+    "typed",
+    [
+        "a",
+        ",",
+        "=b",
+        "a: b",
+        "a==true",
+        "a=true b=1",
+        "a=true\nb=1",
+        "a=true;b=1",
+        r"a=true\nb=1",
+        "a=true # keeps it internal",
+        "a=true,a=false",
+        "subnets=one,two",
+        'tags="x=1,y=2"',
+        '{"a": "true"',
+        "{a=true}",
         '["a"]',
         '{"a": {"b": "c"}}',
         '{"a": null}',

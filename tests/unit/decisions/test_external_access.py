@@ -12,7 +12,8 @@ import pytest
 
 import constants as c
 import messages
-from core import acl
+from core import acl, rights
+from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
 from core.acl import AnonymousAccess
 from core.exposure import ExposureRecord
 from core.redis_interface import Client
@@ -90,7 +91,91 @@ def test_annotations_are_for_load_balancers_alone(kind: str, expected: dict[str,
     state = exposed(kind.lower(), ExposureRecord(kind))
     accepted = {**state.config.accepted, "loadbalancer-extra-annotations": '{"a.b/c_d": "1"}'}
     state = replace(state, config=replace(state.config, accepted=accepted))
-    assert (for_agent(state) or {})["annotations"] == expected
+    wanted = for_agent(exposed(kind.lower(), recorded(state))) or {}
+    assert wanted["primaryAnnotations"] == wanted["replicasAnnotations"] == expected
+
+
+def with_tls(state: ClusterState, *plain: str) -> ClusterState:
+    """Return a state with ``enable-tls``, in which all hosts but these serve TLS."""
+    served = {h: PLAIN if h in plain else ServedCertificate("a", "b") for h in state.planned}
+    records = {h: TlsRecord(Mode.TLS, redis=each, sentinel=each) for h, each in served.items()}
+    view = TlsView(wanted=True, active=True, records=records)
+    return replace(state, config=replace(state.config, tls=True), tls=view)
+
+
+PENDING = {
+    "a unit without TLS": ("enable-tls", lambda state: with_tls(state, H2)),
+    "a chosen password": (
+        "system-users",
+        lambda state: state.with_passwords(wanted={c.EXPORTER_USER: "another-password"}),
+    ),
+    "an old password": (
+        "system-users",
+        lambda state: replace(
+            state, credentials=replace(CREDENTIALS, previous={c.EXPORTER_USER: "old"})
+        ),
+    ),
+    "a removed user": (
+        "users",
+        lambda state: replace(
+            state,
+            credentials=replace(
+                CREDENTIALS, operator_users=(rights.of_operator("former", [], "~* +get"),)
+            ),
+        ),
+    ),
+    "users that were not read": ("users", lambda state: state.with_passwords(operator_users=None)),
+    "a unit with former users": (
+        "users",
+        lambda state: replace(state, credentials=replace(CREDENTIALS, serial=2)).with_passwords(
+            serials={H0: 2, H1: 2}
+        ),
+    ),
+}
+
+
+@pytest.mark.parametrize("before", [NONE, ExposureRecord("NodePort")], ids=["closed", "open"])
+@pytest.mark.parametrize("what", PENDING)
+def test_services_wait_for_what_protects_redis(what: str, before: ExposureRecord):
+    option, pending = PENDING[what]
+    state = pending(exposed(record=before))
+    assert recorded(state) == before
+    assert external_access.progress_status(state) == messages.EXPOSE_WAITS.format(option=option)
+    assert recorded(pending(exposed("false"))) == CLOSING
+
+
+def test_services_that_open_behind_tls_keep_it_on_until_they_are_gone():
+    assert recorded(with_tls(exposed(record=NONE))) == replace(ASKED, needs_tls=True)
+    assert recorded(with_tls(exposed(), H2)) == OPEN
+    closing = recorded(with_tls(exposed("false", replace(OPEN, needs_tls=True))))
+    assert closing == replace(CLOSING, needs_tls=True)
+    assert recorded(reported(with_tls(exposed("false", closing)), is_closed=True)) == NONE
+
+
+def test_tls_goes_off_behind_open_services_once_they_are_as_asked():
+    def kept(option: str) -> ClusterState:
+        state = with_tls(exposed(option, replace(OPEN, needs_tls=True)))
+        return replace(state, config=replace(state.config, is_tls_kept=True))
+
+    assert recorded(kept("loadbalancer")).needs_tls
+    assert external_access.progress_status(kept("loadbalancer")) == messages.EXPOSE_KEEPS_TLS
+    assert recorded(reported(kept("loadbalancer"), error="quota")).needs_tls
+    assert recorded(reported(kept("nodeport"))).needs_tls
+    state = reported(kept("loadbalancer"))
+    assert recorded(replace(state, config=replace(state.config, problem="invalid"))).needs_tls
+    assert not recorded(state).needs_tls
+    # The operator may have removed the certificates first.
+    assert not recorded(replace(state, tls=replace(state.tls, problem="none"))).needs_tls
+
+
+def test_services_that_an_earlier_application_has_left_are_closed_or_taken_over():
+    def with_leftover(state: ClusterState) -> ClusterState:
+        return replace(state, service=replace(state.service, has_external=True))
+
+    assert recorded(with_leftover(exposed("false", NONE))) == CLOSING
+    assert recorded(with_leftover(with_tls(exposed(record=NONE), H2))) == CLOSING
+    assert recorded(with_leftover(exposed(record=NONE))) == ASKED
+    assert recorded(with_leftover(exposed())) == OPEN
 
 
 def test_reported_addresses_are_recorded_and_shown_by_any_unit():
@@ -171,8 +256,7 @@ def test_nobody_is_admitted_without_a_password_until_the_services_are_gone():
 def test_exposing_without_tls_is_said():
     state = exposed()
     assert shown(state) == ("active", messages.EXPOSED_PLAIN)
-    with_tls = replace(state, config=replace(state.config, tls=True))
-    assert external_access.plain_text_note(with_tls) is None
+    assert external_access.plain_text_note(with_tls(state)) is None
 
 
 @pytest.mark.parametrize(

@@ -28,6 +28,7 @@ def exposed(
     state = base or at_rest()
     accepted = {"expose-external": option}
     config = replace(state.config, accepted=accepted, recorded=accepted)
+    state = state.with_passwords(operator_users=())
     return replace(state, config=config, exposure=ExposureView(record, frozenset(keepers)))
 
 

@@ -1,0 +1,44 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""When a change that may widen access is allowed: it is applied last, and closing never waits.
+
+Options are checked and applied one by one, and for an invalid one the last value stays in use.
+Nobody asked for that mix of old and new values, and the missing part may be the protection. So
+while any option is invalid, the Services for clients outside are neither created nor changed, TLS
+stays on behind them, and Redis is not opened to clients without a password.
+"""
+
+from core.state import ClusterState
+from decisions import password_rotation, tls_rollout
+
+
+def has_invalid_option(state: ClusterState) -> bool:
+    """Whether an option, or the secret or certificate that it needs, is refused. Leader only."""
+    return bool(
+        state.config.problem
+        or state.setup.problem
+        or (state.tls.problem and not state.config.is_tls_kept)
+        or state.passwords.problem
+        or state.passwords.users_problem
+        or state.following.problem
+    )
+
+
+def pending_option(state: ClusterState) -> str | None:
+    """Return an option to wait for, such as TLS that is not yet on everywhere. Leader only."""
+    credentials, passwords = state.credentials, state.passwords
+    if credentials is None or not passwords.are_committed:
+        return "system-users"
+    if state.config.tls and not state.config.is_tls_kept and tls_rollout.changing(state):
+        return "enable-tls"
+    is_due = any(credentials[user] != password for user, password in passwords.wanted.items())
+    if is_due or password_rotation.changes_system_users(credentials):
+        return "system-users"
+    is_due = passwords.operator_users != credentials.operator_users
+    if is_due or passwords.written or password_rotation.hosts_behind(state):
+        return "users"
+    if state.setup.is_pending:
+        # The server has yet to say whether it is valid.
+        return "modules" if state.setup.changes_modules else "redis-conf"
+    return None

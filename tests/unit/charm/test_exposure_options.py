@@ -1,0 +1,209 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The whole charm with options that widen access, alone and beside an invalid one."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from ops import testing
+
+import constants as c
+from core import commands, passwords
+from core.exposure import ExternalReport
+from core.pod import ServiceView
+from loop.collect import collect
+from model import certificates
+from tests.unit.support.juju import DECLARED, Juju, Related
+from tests.unit.support.node_users import Nodes, content, settle
+from workload import node_users, pod_files
+
+SHARED = "loadbalancer-extra-annotations"
+INTERNAL = {"a.io/internal": "true"}
+EXPOSED = {"expose-external": "loadbalancer", SHARED: json.dumps(INTERNAL)}
+SECRET_ID = "secret:d0gq3nvmp25c77uv4k7g"
+OPTIONS = DECLARED["config"]["options"]
+INVALID = {
+    name: {"string": "?!", "int": -2, "secret": SECRET_ID}[option["type"]]
+    for name, option in OPTIONS.items()
+    # Without a valid backup-key nothing is stored, whatever the other options say.
+    if option["type"] != "boolean" and name != "backup-key"
+}
+
+
+@pytest.fixture
+def asked(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[dict]:
+    """All that the leader writes for its pod agent about the Services, also within a hook."""
+    found: list[dict] = []
+    render = pod_files.sentinel_files
+
+    def sentinel_files(*args):
+        files = render(*args)
+        external = json.loads(files[-1].text).get("external")
+        if external and [external] != found[-1:]:
+            found.append(external)
+        return files
+
+    monkeypatch.setattr(pod_files, "sentinel_files", sentinel_files)
+    # No certificate is attached.
+    monkeypatch.setattr(certificates, "_attached", lambda *_: b"")
+    return found
+
+
+def configure(juju: Juju, options: dict) -> testing.State:
+    juju.config = options
+    juju.update_status(0)
+    # The pod agent is told only what an earlier hook has recorded.
+    return juju.update_status(0)
+
+
+def services(external: dict) -> tuple:
+    replicas = None if external["isPrimaryOnly"] else external["replicasAnnotations"]
+    return external["type"], external["primaryAnnotations"], replicas
+
+
+def record(juju: Juju) -> dict:
+    return json.loads(juju.app_data.get(c.EXPOSURE_KEY, "{}"))
+
+
+def test_no_invalid_option_lets_a_service_be_created(juju: Juju, asked: list[dict]):
+    for name, value in INVALID.items():
+        juju.config = {**EXPOSED, name: value}
+        status = juju.update_status(0).app_status
+        assert (status.name, record(juju)) == ("blocked", {}), name
+        assert name in status.message
+    configure(juju, EXPOSED)
+    assert [services(each) for each in asked] == [("LoadBalancer", INTERNAL, INTERNAL)]
+
+
+def test_no_invalid_option_lets_a_service_be_changed(juju: Juju, asked: list[dict]):
+    configure(juju, {**EXPOSED, "expose-replicas": False})
+    for name, value in INVALID.items():
+        juju.config = {"expose-external": "loadbalancer", name: value}
+        assert juju.update_status(0).app_status.name == "blocked", name
+    assert [services(each) for each in asked] == [("LoadBalancer", INTERNAL, None)]
+    configure(juju, {"expose-external": "loadbalancer"})
+    assert services(asked[-1]) == ("LoadBalancer", {}, {})
+
+
+def test_tls_without_a_certificate_lets_no_service_be_created(juju: Juju, asked: list[dict]):
+    assert configure(juju, {**EXPOSED, "enable-tls": True}).app_status.name == "blocked"
+    assert asked == []
+
+
+def test_services_are_created_once_every_unit_has_the_new_users(
+    juju: Juju, monkeypatch: pytest.MonkeyPatch
+):
+    juju.remembers = True
+    Nodes(juju, monkeypatch)
+    monkeypatch.setattr(node_users, "known_commands", lambda *_: commands.EVERYWHERE)
+    line = "user reports on >a-long-password ~* +@read"
+    juju.client_secrets = (testing.Secret({"acl": line}, id=SECRET_ID),)
+    configure(juju, {**EXPOSED, "users": SECRET_ID})
+    assert record(juju) == {}
+    settle(juju)
+    assert record(juju)["type"] == "LoadBalancer"
+
+
+def test_closing_does_not_wait_for_an_invalid_option(juju: Juju, asked: list[dict]):
+    configure(juju, EXPOSED)
+    configure(juju, {**EXPOSED, SHARED: "?!", "expose-replicas": False})
+    assert services(asked[-1]) == ("LoadBalancer", INTERNAL, None)
+    configure(juju, {SHARED: "?!"})
+    assert asked[-1]["type"] == ""
+
+
+def test_resetting_all_options_does_not_make_a_load_balancer_public(juju: Juju, asked: list[dict]):
+    configure(juju, EXPOSED)
+    configure(juju, {})
+    assert [services(each) for each in asked] == [
+        ("LoadBalancer", INTERNAL, INTERNAL),
+        ("", {}, {}),
+    ]
+
+
+def test_each_load_balancer_gets_the_shared_annotations_and_its_own(juju: Juju, asked: list[dict]):
+    options = {
+        "expose-external": "loadbalancer",
+        SHARED: "a.io/internal=true,name=both",
+        "loadbalancer-primary-annotations": "name=primary",
+        "loadbalancer-replicas-annotations": '{"ip": "10.0.0.7"}',
+    }
+    configure(juju, options)
+    primary, replicas = {"name": "primary"}, {"name": "both", "ip": "10.0.0.7"}
+    assert services(asked[-1]) == ("LoadBalancer", INTERNAL | primary, INTERNAL | replicas)
+
+
+def store_as_released(juju: Juju) -> dict:
+    """Put into the databag what the first release with ``expose-external`` has stored."""
+    stored = {
+        "is_closing": False,
+        "names": ["203.0.113.1", "203.0.113.2"],
+        "primary": ["203.0.113.1:6379"],
+        "replicas": ["203.0.113.2:6379"],
+        "type": "LoadBalancer",
+    }
+    juju.app_data |= {"exposure": json.dumps(stored), "options": json.dumps(EXPOSED)}
+    return stored
+
+
+@pytest.mark.parametrize(
+    "options",
+    [EXPOSED, {**EXPOSED, SHARED: "?!"}, {"expose-external": "flase"}],  # codespell:ignore
+    ids=["valid", "invalid annotations", "invalid type"],
+)
+def test_a_refresh_keeps_the_load_balancers_of_a_release(
+    juju: Juju, asked: list[dict], options: dict
+):
+    stored = store_as_released(juju)
+    configure(juju, options)
+    assert [services(each) for each in asked] == [("LoadBalancer", INTERNAL, INTERNAL)]
+    assert record(juju).items() >= stored.items()
+
+
+@pytest.mark.parametrize("option", ["false", "off?"])
+def test_every_unit_keeps_tls_while_the_record_needs_it(
+    juju: Juju, asked: list[dict], option: str
+):
+    configure(juju, EXPOSED)
+    assert not wants_tls(juju, 1)
+    juju.app_data[c.EXPOSURE_KEY] = json.dumps(record(juju) | {"needs_tls": True})
+    juju.service = ServiceView(external=ExternalReport(asked[-1]["id"]))
+    configure(juju, {**EXPOSED, "expose-external": option, "enable-tls": False})
+    assert wants_tls(juju, 0) and wants_tls(juju, 1)
+
+
+def wants_tls(juju: Juju, number: int) -> bool:
+    context = juju.context(number)
+    with context(context.on.update_status(), juju.state(number)) as manager:
+        juju._secret_tools.model = manager.charm.model
+        return collect(manager.charm._hook).tls.wanted
+
+
+def test_an_invalid_option_neither_opens_nor_closes_redis_without_a_password(
+    juju: Juju, monkeypatch: pytest.MonkeyPatch
+):
+    def is_open(options: dict) -> bool:
+        juju.config = options
+        settle(juju)
+        assert juju.secret
+        return passwords.parse(content(juju.secret)).is_open
+
+    Nodes(juju, monkeypatch)
+    option = "applications-without-password"
+    configure(juju, {option: "old"})
+    juju.related[21] = Related("old", {0: {}})
+    assert not is_open({option: "none!"})
+    assert is_open({option: "old"})
+    assert is_open({option: "old", "maxmemory": "?!"})
+
+
+def test_the_guides_say_where_data_integrator_finds_the_address_and_annotate_first():
+    guides = Path(__file__).parents[3] / "docs/how-to"
+    section = (guides / "add-users.md").read_text().split("## With data-integrator")[1]
+    assert "`external-endpoints`" in section.split("\n## ")[0]
+    guide = (guides / "expose.md").read_text()
+    assert guide.index(f"{SHARED}=") < guide.index("expose-external=loadbalancer")
