@@ -91,7 +91,7 @@ def test_no_invalid_option_lets_a_service_be_changed(juju: Juju, asked: list[dic
 
 def test_tls_without_a_certificate_lets_no_service_be_created(juju: Juju, asked: list[dict]):
     assert configure(juju, {**EXPOSED, "enable-tls": True}).app_status.name == "blocked"
-    assert asked == []
+    assert asked == [] and record(juju) == {}
 
 
 def test_services_are_created_once_every_unit_has_the_new_users(
