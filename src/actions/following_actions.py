@@ -50,12 +50,22 @@ class FollowingActions(ops.Object):
     @action
     def _on_follow(self, event: ops.ActionEvent) -> dict[str, str]:
         must_lead(self._hook)
+        state = reconcile(self._hook, Routine())
+        try:
+            return self._follow(event, state)
+        except ActionError:
+            if following.was_promoted(state) and state.following.order:
+                # Without it, the former source is no longer watched.
+                execute(self._hook, SetAppData(c.ORDER_KEY, state.following.order.encode()), state)
+                reconcile(self._hook, Routine())
+            raise
+
+    def _follow(self, event: ops.ActionEvent, state: ClusterState) -> dict[str, str]:
         replaces_data = bool(event.params.get("replace-data"))
-        state, report = self._check_source()
-        primary = following.primary_view(state)
+        state, report = self._check_source(state)
         if reason := following.why_not_now(state):
             raise ActionError(messages.NOT_FOLLOWING_NOW.format(reason=reason))
-        has_data = primary is not None and primary.has_keys
+        has_data = following.has_data(following.primary_view(state))
         if has_data and not replaces_data:
             raise ActionError(messages.NEEDS_CONSENT)
         saves = has_data and bool(self._hook.stores) and not event.params.get("skip-backup")
@@ -69,9 +79,8 @@ class FollowingActions(ops.Object):
         results = {"source": state.following.source.name, "saves-first": "yes" if saves else "no"}
         return results | ({"warning": report.warning} if report.warning else {})
 
-    def _check_source(self) -> tuple[ClusterState, SourceReport]:
+    def _check_source(self, state: ClusterState) -> tuple[ClusterState, SourceReport]:
         """Return the state, with a report that the source can be followed."""
-        state = reconcile(self._hook, Routine())
         if not state.following.secret:
             raise ActionError(messages.NO_SOURCE)
         if state.following.order and not following.current_order(state):

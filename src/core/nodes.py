@@ -56,6 +56,7 @@ class RedisView:
     rewrite_failed: bool = False
     """The last attempt at that failed. Redis tries again within an hour."""
     has_keys: bool = False
+    has_functions: bool = False
     memory_bytes: int = 0
     is_full: bool = False
     """It refuses writes, since its data takes all of ``maxmemory``."""

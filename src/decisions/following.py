@@ -91,6 +91,11 @@ def primary_view(state: ClusterState) -> RedisView | None:
     return state.redis[host] if host else None
 
 
+def has_data(primary: RedisView | None) -> bool:
+    """Whether a full sync would destroy something."""
+    return primary is not None and (primary.has_keys or primary.has_functions)
+
+
 # Steps
 
 
@@ -106,6 +111,9 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         yield from _begin_if_empty(state)
     elif (order := current_order(state)) and not order.is_ready:
         yield from _prepare_steps(state, order)
+    elif order and order.confirmed and (report := current_report(state)) and report.in_sync_s:
+        # It was for the first sync. A unit with a new volume cannot tell that this is over.
+        yield SetAppData(c.ORDER_KEY, replace(order, confirmed="").encode())
 
 
 def why_not_now(state: ClusterState) -> str | None:
@@ -131,7 +139,7 @@ def begin_steps(
 def _begin_if_empty(state: ClusterState) -> Iterator[Step]:
     # The pod agent wakes the charm for each new result of its check.
     report, primary = current_report(state), primary_view(state)
-    if report is None or report.problem or (primary is not None and primary.has_keys):
+    if report is None or report.problem or has_data(primary):
         return
     if reason := why_not_now(state):
         yield Requeue(reason)
@@ -146,10 +154,10 @@ def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
     is_guarded = primary and primary.term == order.term and primary.is_guarded
     if not (primary and is_guarded and all(view.is_held for view in sentinels)):
         yield Requeue(messages.WHY_NOT_HELD)
-    elif primary.has_keys and not order.replaces_data:
+    elif has_data(primary) and not order.replaces_data:
         # A client has written between the check and the hold. The status asks for a confirmation.
         return
-    elif primary.has_keys and order.saves and not _is_saved(state, order):
+    elif has_data(primary) and order.saves and not _is_saved(state, order):
         yield from _backup_steps(state, order)
     else:
         yield SetAppData(c.ORDER_KEY, replace(order, is_ready=True).encode())
@@ -224,7 +232,7 @@ def blocked_status(state: ClusterState) -> str | None:
     lacks_consent = has_new_source(state) or (
         order and not (order.is_ready or order.replaces_data)
     )
-    if lacks_consent and report and primary and primary.has_keys:
+    if lacks_consent and report and has_data(primary):
         text = messages.HAS_DATA.format(source=_name(state), leader=leader)
         return messages.ALSO_HELD.format(problem=text) if is_held(state) else text
     if order and not order.is_ready and (backup := _backup(state, order)):

@@ -240,10 +240,11 @@ def _incomplete_users(state: ClusterState) -> list[str]:
         has = now.accepted.get(rule.name, frozenset[str]())
         if not rule.digests or acl.unmarked(has) != acl.unmarked(rule.digests):
             return False
-        return has != {*rule.digests} or (has_modules and rule.name not in now.fitted)
+        is_client = module_rights.is_clients(rule)
+        is_unfitted = is_client and has_modules and rule.name not in now.fitted
+        return is_unfitted or ((is_client or acl.is_marked(has)) and has != {*rule.digests})
 
-    clients = filter(module_rights.is_clients, credentials.acl(c.REDIS))
-    return [rule.name for rule in clients if is_incomplete(rule)]
+    return [rule.name for rule in credentials.acl(c.REDIS) if is_incomplete(rule)]
 
 
 def _node_steps(credentials: Credentials, kind: str, now: Logins | None) -> Iterator[Step]:

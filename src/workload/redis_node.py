@@ -296,6 +296,7 @@ class RedisNode:
             rewrite_failed=info.get("aof_last_bgrewrite_status", "ok") != "ok",
             slow_write_ms=_slow_write_ms(latest, int(info["server_time_usec"]) // 1_000_000),
             has_keys=any(re.fullmatch(r"db\d+", str(name)) for name in info),
+            has_functions=bool(info.get("number_of_libraries")),
             memory_bytes=int(info.get("used_memory", 0)),
             is_full=_is_full(info),
             clients=int(info.get("connected_clients", 0)),

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import json
 import shutil
+import time
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -16,6 +17,7 @@ import pytest
 import redis
 
 import constants as c
+from core import acl
 from core.following import Hold, Link, Promotion
 from lab.client import cache
 from lab.images import image
@@ -151,6 +153,49 @@ def test_a_failover_by_sentinel_needs_no_operator(
         assert (old.guard, new.guard) == ("0", str(c.START_GUARD))
 
 
+def test_a_failover_needs_no_operator_after_a_long_time_without_a_sender(
+    make_cluster: Apart, make_bare: MakeBare
+):
+    old, new, third = servers = [make_bare() for _ in range(3)]
+    new.replicate(old)
+    # With this user and a write guard, the standby reads only from replicas.
+    secret = replace(Balancer.SOURCE, user=c.FOLLOWER_USER)
+    rules = ("on", f">{SOURCE.password}", *acl.FOLLOWER_RIGHTS.split())
+    for each in servers:
+        each.client.execute_command("ACL", "SETUSER", c.FOLLOWER_USER, *rules)
+        each.client.config_set("min-replicas-to-write", 1)
+    with contextlib.closing(Balancer(old)) as address:
+        cluster, node = standby(make_cluster, old, secret)
+        node.set(linkDown=1)
+        old.close()
+        new.client.replicaof("NO", "ONE")
+        address.servers = (new,)
+        patiently(lambda: node.log("redis").count("there is no link") >= 2, "it gives up twice")
+        third.replicate(new)
+        patiently(lambda: accepts_writes(new.client), "the source accepts writes")
+        has_all(cluster, new, "second")
+
+
+def test_a_replica_that_lags_replaces_nothing(make_cluster: Apart, make_bare: MakeBare):
+    primary, slow = make_bare(), make_bare()
+    slow.replicate(primary)
+    with contextlib.closing(Balancer(primary)) as address:
+        cluster, node = standby(make_cluster, primary, address.SOURCE)
+        patiently(lambda: slow.client.exists("first"), "the replica has the write")
+        slow.client.client_pause(600_000, all=False)
+        has_all(cluster, primary, "precious")
+        has_it_s = time.time()
+        until_report(node, lambda found: found.in_sync_s > has_it_s)
+        # After a restart, Redis has neither the replication ID nor the offset.
+        node.stop().wait()
+        address.servers = (slow,)
+        node.start_redis()
+        assert until_report(node, lambda found: "is behind" in found.problem).may_pass
+        assert cluster.keys(node.host) == {"first", "precious"}
+        slow.client.client_unpause()
+        has_all(cluster, primary, "second")
+
+
 def test_the_volume_of_a_standby_of_210abee_keeps_its_term_and_its_history(
     make_cluster: Apart, bare: Bare
 ):
@@ -198,6 +243,21 @@ def test_a_write_to_a_database_that_the_standby_lacks_changes_no_other(
     assert promote(node) == Promotion(4, Hold.GUARDED, skipped="", serves=True)
 
 
+def test_a_full_sync_that_continues_in_a_database_that_the_standby_lacks_is_refused(
+    make_cluster: Apart, make_bare: MakeBare
+):
+    replica, primary = make_bare("--databases", "300"), make_bare("--databases", "300")
+    replica.replicate(primary)
+    with redis.Redis(OUTSIDER, primary.port, db=200) as high:
+        high.pipeline(False).rpush("queue", 1).lpop("queue").execute_command(
+            "WAIT", 1, 0
+        ).execute()
+    cluster = make_cluster(1)
+    node = start_alone(cluster)
+    tell(cluster, 1)
+    assert not until_report(node, lambda found: "databases to 201" in found.problem).may_pass
+
+
 def test_a_command_that_the_image_lacks_is_reported_by_each_unit_and_after_a_restart(
     make_cluster: Apart, make_bare: MakeBare
 ):
@@ -239,3 +299,13 @@ def test_a_source_with_a_newer_format_and_modules_names_the_image(
     tell(cluster, 0)
     problem = until_report(node, lambda found: found.problem).problem
     assert "use the image redis:8.0 or a later one" in problem
+
+
+def test_a_source_that_cannot_write_an_older_format_names_the_image(
+    make_cluster: Apart, make_bare: MakeBare
+):
+    make_bare(image="valkey-9").client.execute_command(*"HSETEX cart EX 600 FIELDS 1 a 1".split())
+    cluster = make_cluster(1)
+    node = start_alone(cluster)
+    tell(cluster, 0)
+    assert "use the image valkey/valkey:9." in until_report(node, lambda r: r.problem).problem

@@ -121,6 +121,51 @@ def test_a_source_without_sentinels_is_paused(cluster: RealCluster, node: Node, 
     until_report(node, lambda found: found.accepts_writes)
 
 
+@pytest.mark.parametrize("is_promoted", [False, True], ids=["failed", "promoted"])
+def test_a_pause_lasts_only_if_the_promotion_takes_place(
+    cluster: RealCluster, node: Node, make_bare: MakeBare, is_promoted: bool
+):
+    source = make_bare("--slowlog-log-slower-than", "0", "--slowlog-max-len", "100000")
+    follow(cluster, source, "+client|pause")
+    if is_promoted:
+        assert promote(node) == promoted(Hold.PAUSED)
+    else:
+        # The standby is ready only after this rewrite, and by then it applies nothing.
+        own = node.client()
+        own.config_set("rdb-key-save-delay", 600_000_000)
+        patiently(own.bgrewriteaof, "it rewrites its append-only file")
+        process = node.spawn(c.AGENT, "promote", log="promote")
+        patiently(lambda: "found the primary" in node.log("promote"), "it has begun")
+        own.client_pause(600_000, all=False)
+        source.client.set("last", 1)
+        for name, value in (
+            ("rdb-key-save-delay", 0),
+            ("appendonly", "no"),
+            ("appendonly", "yes"),
+        ):
+            own.config_set(name, value)
+        assert process.wait(PATIENCE_S) and "send its primary CLIENT UNPAUSE" in node.log(
+            "promote"
+        )
+    sent = b" ".join(each["command"] for each in source.client.slowlog_get(100000)[::-1])
+    assert re.findall(rb"PAUSE (\d+) WRITE", sent) == [b"30000", b"86400000"][: 1 + is_promoted]
+
+
+def test_a_reader_of_a_guarded_source_is_no_writer(cluster: RealCluster, node: Node, bare: Bare):
+    follow(cluster, bare, "+config")
+    bare.client.pfadd("visitors", "a")
+    assert promote(node) == promoted(Hold.GUARDED)
+    assert not until_watched(cluster, node)
+    bare.client.pfcount("visitors")  # It stores its result, which Redis counts as a change.
+
+    def probes() -> int:
+        return bare.client.info("commandstats")["cmdstat_del"]["rejected_calls"]
+
+    before = probes()
+    patiently(lambda: probes() >= before + 2, "a whole check has passed")
+    assert "it accepts writes" not in node.log("redis")
+
+
 def test_a_source_with_a_sentinel_is_never_paused(
     cluster: RealCluster, node: Node, bare: Bare, tmp_path: Path
 ):
@@ -203,6 +248,16 @@ def test_scripts_on_redis_6_are_stopped_or_fail_the_promotion(
     assert int(node.client().get("count")) == last[0]
 
 
+def test_a_forced_promotion_keeps_a_fence_that_leaks(
+    cluster: RealCluster, node: Node, make_bare: MakeBare
+):
+    source = make_bare(image="redis-6.2")
+    follow(cluster, source, "+config")
+    with repeating(lambda: source.client.eval("return redis.call('INCR', 'count')", 0)):
+        assert "still gets writes" in promote(node, "force").skipped
+    assert source.guard == FENCED
+
+
 # Which server
 
 
@@ -233,6 +288,21 @@ def test_an_address_of_replicas_is_replicated_but_not_promoted_from(
     follow(cluster, primary)
     assert "reaches only replicas: name its primary" in promote(node)
     assert (primary.guard, replica.guard) == ("0", "0")
+
+    assert promote(node, "force").serves
+    wanted = tell(cluster, 2)
+    assert "only replicas" in until_report(node, lambda found: found.id == wanted).problem
+
+
+def test_sentinels_that_refuse_are_no_evidence_of_a_silent_source(
+    cluster: RealCluster, node: Node, bare: Bare, tmp_path: Path
+):
+    sentinels = (f"{OUTSIDER}:{c.SENTINEL_PORT}",)
+    with sentinel_of(bare, tmp_path):
+        wanted = tell(
+            cluster, 2, replace(SOURCE, address="", sentinels=sentinels, primary_name="x")
+        )
+        assert "No such master" in until_report(node, lambda found: found.id == wanted).problem
 
 
 # A source of this charm

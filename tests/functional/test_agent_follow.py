@@ -9,6 +9,7 @@ import contextlib
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
 import redis
 
 import constants as c
@@ -64,6 +65,7 @@ def test_a_check_names_each_cause_and_copies_nothing(make_cluster: Apart, bare: 
     assert SOURCE.password not in node.log("redis")
 
 
+@pytest.mark.real_timing
 def test_three_units_follow_through_a_handover_and_are_promoted_without_a_loss(
     make_cluster: Apart, bare: Bare
 ):
@@ -129,6 +131,7 @@ def test_without_its_source_a_follower_is_promoted_only_by_force(make_cluster: A
     assert "last" in cluster.keys(node.host)
 
 
+@pytest.mark.real_timing
 def test_a_source_of_this_charm_yields_only_to_its_follower_and_for_good(make_cluster: Apart):
     cluster = make_cluster()
     cluster.form()

@@ -38,6 +38,7 @@ REASONS = {
     "07fed81/*/redis.conf/maxclients": "replicas, Sentinels and the charm have room of their own",
     "07fed81/*/rights/relation-*": MORE_RIGHTS,
     "07fed81/redis-relation/rights/default": MORE_RIGHTS,
+    "210abee/*/rights/charmed-follower": "a promoted standby may probe its former source",
     "*/dashboards": "they are those of this charm",
     "*/alert_rules": "they are those of this charm",
     "*/peers/one-name is gone": "there is no Kubernetes here to ask for Services",
@@ -258,7 +259,9 @@ def test_a_standby_keeps_its_term_its_order_and_its_source(
     refreshed = Refreshed(golden, deploy, monkeypatch, tmp_path)
     juju = refreshed.juju
     assert juju.app_data[c.TERM_KEY] == stored["term"]
-    assert json.loads(stored["follow"]).items() <= json.loads(juju.app_data[c.ORDER_KEY]).items()
+    # The confirmation was for the first sync, which is over.
+    order = json.loads(stored["follow"]) | {"confirmed": ""}
+    assert order.items() <= json.loads(juju.app_data[c.ORDER_KEY]).items()
     expected = {
         "address": login["address"],
         "user": login["username"],
@@ -267,7 +270,6 @@ def test_a_standby_keeps_its_term_its_order_and_its_source(
         # With another ID or term the report on the volume would be about another source.
         "id": report["id"],
         "term": report["term"],
-        "confirmed": report["runId"],
     }
     source = juju.known(0, c.REDIS)["source"]
     assert {key: source[key] for key in expected} == expected

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"strings"
 
@@ -55,8 +56,8 @@ func checkIsOther(ctx context.Context, c *config.Cluster, source topology.Info) 
 	return nil
 }
 
-// errFormat marks data that this image does not read.
-var errFormat = errors.New("use the image")
+// refusedCopy says why the local Redis must not get a full copy. Another attempt would probably end the same way.
+type refusedCopy struct{ error }
 
 // checkReplication returns an error unless a Redis lets this application replicate, in a format that it reads. Only a copy shows
 // the format, and costs the source a fork. So a release that is not newer than this one is taken at its word.
@@ -66,19 +67,40 @@ func checkReplication(ctx context.Context, c *config.Cluster, source remote, sen
 		return err
 	}
 	defer end()
-	if own, err := rdb.Server(c.Server).Version(); err == nil && topology.ReleaseOf(own).Covers(topology.ReleaseOf(source.info.Server)) {
+	if covers(c, source.info) {
 		return explainSync(upstream.CheckRight())
 	}
-	origin, err := upstream.Sample()
-	if err != nil {
-		return explainSync(err)
-	}
-	return checkFormat(c, origin, source.info)
+	return explainSync(upstream.Sample(func(head []byte, err error) error { return checkCopy(c, source.info, head, err) }))
 }
 
-func checkFormat(c *config.Cluster, origin rdb.Origin, source topology.Info) error {
-	if err := rdb.Server(c.Server).CheckReads(origin); err != nil {
-		return fmt.Errorf("%w: %w %s or a later one", err, errFormat, topology.ReleaseOf(source.Server).Image(false))
+func covers(c *config.Cluster, source topology.Info) bool {
+	own, err := rdb.Server(c.Server).Version()
+	return err == nil && topology.ReleaseOf(own).Covers(topology.ReleaseOf(source.Server))
+}
+
+// checkCopy is a replication.CopyCheck for the format.
+func checkCopy(c *config.Cluster, source topology.Info, head []byte, err error) error {
+	if errors.Is(err, io.EOF) && !covers(c, source) {
+		// Valkey writes the format of an older replica, and gives up at a value that this format lacks.
+		return fmt.Errorf("it has ended its full copy, perhaps since its data need a newer format: %s", useImageOf(source))
+	} else if err != nil {
+		return err
+	}
+	if err := rdb.Server(c.Server).CheckReads(rdb.OriginIn(head)); err != nil {
+		return refusedCopy{fmt.Errorf("%w: %s", err, useImageOf(source))}
+	}
+	return nil
+}
+
+func useImageOf(source topology.Info) string {
+	return fmt.Sprintf("use the image %s or a later one", topology.ReleaseOf(source.Server).Image(false))
+}
+
+// checkStreamDatabase returns an error if the commands after a full copy are for a database that the local Redis lacks. It would
+// apply them to database 0 without an error. Only a primary begins its stream with SELECT.
+func checkStreamDatabase(sender topology.Info, head []byte, databases int) error {
+	if database := rdb.StreamDatabaseIn(head); !sender.IsPrimary() && database >= databases {
+		return refusedCopy{fmt.Errorf("it writes to database %d: raise the option databases to %d", database, database+1)}
 	}
 	return nil
 }

@@ -32,7 +32,8 @@ const (
 
 const (
 	yieldLimit = 10 * time.Second
-	pauseTime  = 24 * time.Hour
+	// A pause ends soon unless the promotion takes place: that may be cut off, or its user may not run CLIENT UNPAUSE.
+	firstPauseTime, pauseTime = 30 * time.Second, 24 * time.Hour
 	// The default of min-replicas-max-lag, in seconds. With 0, min-replicas-to-write has no effect.
 	defaultMaxLag = 10
 )
@@ -44,7 +45,12 @@ type fence struct {
 	verify func() error
 	// lift lets the server accept writes again, or says that it may not.
 	lift func() error
+	// prolong makes a fence last that would end by itself; nil for any other.
+	prolong func() error
 }
+
+// noFence returns a fence that needs no verification and no lifting yet.
+func noFence(hold Hold) fence { return fence{hold: hold, verify: nothingToDo, lift: nothingToDo} }
 
 func nothingToDo() error { return nil }
 
@@ -56,7 +62,7 @@ func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, e
 	}
 	if source.info.RunsThisCharm {
 		// Its agent would lift any other fence within a second.
-		return awaitQuiet(ctx, c, source, fence{Quiet, nothingToDo, nothingToDo}, useFollowerCredentials)
+		return awaitQuiet(ctx, c, source, noFence(Quiet), useFollowerCredentials)
 	}
 	remedy := "give its user +config|get +config|set"
 	guardsScripts := topology.ReleaseOf(source.info.Server).GuardsScripts()
@@ -80,15 +86,16 @@ func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, e
 			return raised, err
 		}
 	}
-	return awaitQuiet(ctx, c, source, fence{Quiet, nothingToDo, nothingToDo}, remedy)
+	return awaitQuiet(ctx, c, source, noFence(Quiet), remedy)
 }
 
 const useFollowerCredentials = "put the results of its action get-follower-credentials into the secret, since it runs this charm"
 
 // yield subscribes to a channel of a source of this charm, whose agent answers there once no failover can make it writable again.
 func yield(ctx context.Context, source remote) (fence, error) {
+	raised := noFence(Yielded)
 	// It cannot know that this application has not been promoted, so only its operator lifts the fence.
-	raised := fence{Yielded, nothingToDo, func() error { return errors.New("the source may be read-only now; see its status") }}
+	raised.lift = func() error { return errors.New("the source may be read-only now; see its status") }
 	client := connect(source.source, source.address, source.source.User, source.source.Password)
 	defer files.Release(client)
 	subscription := client.Subscribe(ctx, config.YieldChannel)
@@ -104,12 +111,8 @@ func yield(ctx context.Context, source remote) (fence, error) {
 
 // guard sets min-replicas-to-write out of reach. An error reply means that nothing has changed.
 func guard(ctx context.Context, source remote) (fence, error) {
-	read := func() (map[string]string, error) {
-		reply, err := source.client.Do(ctx, "CONFIG", "GET", "min-replicas-*").Result()
-		return topology.ParsePairs(reply), err
-	}
-	raised := fence{Guarded, nothingToDo, nothingToDo}
-	before, err := read()
+	raised := noFence(Guarded)
+	before, err := source.guardSettings(ctx)
 	if err != nil {
 		return raised, err
 	}
@@ -126,27 +129,45 @@ func guard(ctx context.Context, source remote) (fence, error) {
 			return fmt.Errorf("the source stays fenced by an earlier promotion; to use it, set its %s back", config.GuardSetting)
 		}
 	}
-	raised.verify = func() error {
-		now, err := read()
-		if err == nil && (now[config.GuardSetting] != raisedValue || now[config.MaxLagSetting] == "0") {
-			err = fmt.Errorf("its %s is %q, not %s: stop whatever manages that setting", config.GuardSetting, now[config.GuardSetting], raisedValue)
-		}
-		return err
-	}
+	raised.verify = func() error { return source.checkGuard(ctx) }
 	if err := source.client.Do(ctx, node.ConfigSet(config.GuardSetting, raisedValue)...).Err(); err != nil || !isOff {
 		return raised, err
 	}
 	return raised, afterChange(source.client.Do(ctx, node.ConfigSet(config.MaxLagSetting, defaultMaxLag)...).Err())
 }
 
+func (r remote) guardSettings(ctx context.Context) (map[string]string, error) {
+	reply, err := r.client.Do(ctx, "CONFIG", "GET", "min-replicas-*").Result()
+	return topology.ParsePairs(reply), err
+}
+
+// checkGuard returns an error unless a server has the settings that guard gives it.
+func (r remote) checkGuard(ctx context.Context) error {
+	now, err := r.guardSettings(ctx)
+	if err == nil && (now[config.GuardSetting] != strconv.Itoa(config.StartGuard) || now[config.MaxLagSetting] == "0") {
+		err = fmt.Errorf("its %s is %q, not %d: stop whatever manages that setting", config.GuardSetting, now[config.GuardSetting], config.StartGuard)
+	}
+	return err
+}
+
 // pause blocks every command that could write. An error reply means that nothing has changed.
 func pause(ctx context.Context, c *config.Cluster, source remote) (raised fence, err error) {
-	raised = fence{Paused, nothingToDo, func() error { return source.undo(ctx, node.Command{"CLIENT", "UNPAUSE"}) }}
-	if err := source.client.Do(ctx, "CLIENT", "PAUSE", pauseTime.Milliseconds(), "WRITE").Err(); err != nil {
+	pauseFor := func(length time.Duration) error {
+		return source.client.Do(ctx, "CLIENT", "PAUSE", length.Milliseconds(), "WRITE").Err()
+	}
+	raised = noFence(Paused)
+	raised.lift = func() error { return source.undo(ctx, node.Command{"CLIENT", "UNPAUSE"}) }
+	if err := pauseFor(firstPauseTime); err != nil {
 		return raised, err
 	}
 	// Redis does not tell whether it is paused.
 	raised.verify, err = noWritesFromNow(ctx, c, source, "find what ends its CLIENT PAUSE")
+	raised.prolong = func() error {
+		if err := cmp.Or(pauseFor(pauseTime), raised.verify()); err != nil {
+			return fmt.Errorf("the source cannot be fenced: %w", err)
+		}
+		return nil
+	}
 	return raised, afterChange(err)
 }
 

@@ -52,7 +52,9 @@ func (f *Follower) Run(ctx context.Context, c *config.Cluster) {
 	report, err := ReadReport()
 	failure.Warn(err, "source: what was known of it is lost")
 	f.setReport(report)
-	f.withLineage(report.Term, func(lineage *topology.Lineage) { lineage.History = report.Known.History })
+	f.withLineage(report.Term, func(lineage *topology.Lineage) {
+		lineage.History, lineage.Seen = report.Known.History, report.Known.Seen
+	})
 	f.retract()
 	for {
 		c = c.Reload()
@@ -104,6 +106,7 @@ func (f *Follower) withLineage(term config.Term, use func(*topology.Lineage)) {
 	defer f.lock.Unlock()
 	if term != f.lineageTerm {
 		f.lineage, f.lineageTerm, f.failedCommand = topology.Lineage{}, term, ""
+		f.linkErr, f.wasted, f.notBefore = nil, 0, time.Time{}
 	}
 	use(&f.lineage)
 }
@@ -146,7 +149,7 @@ func (f *Follower) publish(report Report) {
 	if report.AcceptsWrites && !before.AcceptsWrites {
 		slog.Error("source: it accepts writes, although this application was promoted")
 	}
-	isNews := report.ID != before.ID || report.Term != before.Term || report.Link != before.Link
+	isNews := report.ID != before.ID || report.Term != before.Term || report.Link != before.Link || before.InSync == 0 && report.InSync != 0
 	isNews = isNews || report.Failure != before.Failure || report.Warning != before.Warning || report.AcceptsWrites != before.AcceptsWrites
 	if isNews || gist(report.Problem) != gist(before.Problem) {
 		wake.Charm(wake.Now)

@@ -2,6 +2,7 @@ package follow
 
 import (
 	"context"
+	"errors"
 	"os"
 	"slices"
 
@@ -20,10 +21,10 @@ type writeWatch struct {
 
 // acceptsWrites returns an error only if that cannot be told from this pod. A source that does not answer accepts none.
 func (w *writeWatch) acceptsWrites(ctx context.Context, c *config.Cluster) (bool, error) {
-	source, err := findSource(ctx, c.Source)
+	source, err := findPrimary(ctx, c.Source)
 	if err != nil {
 		*w = writeWatch{}
-		if isPassing(err) || err == errIsStandby {
+		if isPassing(err) || errors.Is(err, errIsStandby) || replicatesApplication(ctx, c, err) {
 			return false, nil
 		}
 		return false, err
@@ -47,12 +48,23 @@ func (w *writeWatch) acceptsWrites(ctx context.Context, c *config.Cluster) (bool
 	case err == nil:
 		*w = writeWatch{} // The probe itself counts as a write.
 		return true, nil
-	case os.IsTimeout(err), node.IsReplyOf(err, "NOREPLICAS") && topology.ReleaseOf(source.info.Server).GuardsScripts():
-		// It is paused or guarded.
+	case os.IsTimeout(err): // It is paused.
+		*w = writeWatch{}
+	case topology.ReleaseOf(source.info.Server).GuardsScripts() && (node.IsReplyOf(err, "NOREPLICAS") || source.checkGuard(ctx) == nil):
 		*w = writeWatch{}
 	}
 	// Otherwise the user may not probe, or scripts can still write, so only actual writes tell.
 	return w.hasWritten, nil
+}
+
+// replicatesApplication returns whether findPrimary has failed since the address leads to replicas of this application.
+func replicatesApplication(ctx context.Context, c *config.Cluster, err error) bool {
+	var found onlyReplicas
+	if !errors.As(err, &found) {
+		return false
+	}
+	own, err := node.LocalRedis(c).Info(ctx, node.Replication)
+	return err == nil && own.Stream.History == found.history
 }
 
 // writeCommands returns the names of the commands that write, according to the local Redis. Blocking ones are left out: they count

@@ -82,7 +82,7 @@ func (f *Follower) check(ctx context.Context, c *config.Cluster, report *Report)
 		}
 		ctx, cancel := context.WithTimeout(ctx, sampleLimit)
 		defer cancel()
-		if f.sampleErr = checkReplication(ctx, c, source, sender); f.sampleErr == nil || errors.Is(f.sampleErr, errFormat) {
+		if f.sampleErr = checkReplication(ctx, c, source, sender); f.sampleErr == nil || errors.As(f.sampleErr, new(refusedCopy)) {
 			f.isSampled = subject
 		}
 	}
@@ -135,8 +135,8 @@ func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Repor
 // remember keeps what the primary will forget when it restarts. A primary that did not reply is a zero value.
 func (f *Follower) remember(term config.Term, primary topology.Info, memory *Memory) {
 	f.withLineage(term, func(lineage *topology.Lineage) {
-		lineage.Observe(primary)
-		memory.Known.History = lineage.History
+		lineage.Observe(primary, f.tail.Span())
+		memory.Known.History, memory.Known.Seen = lineage.History, lineage.Seen
 	})
 	f.lock.Lock()
 	defer f.lock.Unlock()

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,7 +69,7 @@ func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, 
 }
 
 // takeOver fences the primary of the source, waits until this application has all its writes, and verifies the fence. All requests
-// to that server use one connection. It sets Hold and Checked of the result.
+// go to one server. It sets Hold and Checked of the result.
 func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForced bool, result *Promotion) error {
 	source, err := findPrimary(ctx, c.Source)
 	if err != nil {
@@ -86,23 +87,31 @@ func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForc
 	}
 	raised, err := raiseFence(ctx, c, source)
 	if err != nil {
-		return failure.Join(fmt.Errorf("the source cannot be fenced: %w", err), lift(raised))
+		err = fmt.Errorf("the source cannot be fenced: %w", err)
+	} else {
+		slog.Info("promotion: fenced the source", "fence", raised.hold)
+		err = catchUp(ctx, c, primary, source, raised, isForced, result)
 	}
-	slog.Info("promotion: fenced the source", "fence", raised.hold)
+	if err != nil && !isForced {
+		return failure.Join(err, lift(raised))
+	}
+	return err
+}
+
+// catchUp is the part of takeOver during which the source is fenced.
+func catchUp(ctx context.Context, c *config.Cluster, primary node.Redis, source remote, raised fence, isForced bool, result *Promotion) error {
 	lastByteErr := waitForLastByte(ctx, c, primary, source)
 	checked := time.Now()
-	if err := verify(ctx, source, raised); err != nil {
-		if isForced {
-			return failure.Join(lastByteErr, err)
-		}
-		return failure.Join(lastByteErr, err, lift(raised))
+	err := verify(ctx, source, raised)
+	if raised.prolong != nil && (isForced || err == nil && lastByteErr == nil) {
+		err = cmp.Or(err, raised.prolong())
+	}
+	if err != nil {
+		return failure.Join(lastByteErr, err)
 	}
 	slog.Info("promotion: verified the fence")
-	result.Hold = raised.hold
-	if lastByteErr == nil {
+	if result.Hold = raised.hold; lastByteErr == nil {
 		result.Checked = checked.Unix()
-	} else if !isForced {
-		return failure.Join(lastByteErr, lift(raised))
 	}
 	return lastByteErr
 }
@@ -126,6 +135,7 @@ func retryWhilePassing(limit, pause time.Duration, attempt func() error) (err er
 
 // findPrimary returns the server that takes the writes of a source.
 func findPrimary(ctx context.Context, source *config.Source) (remote, error) {
+	var replicas onlyReplicas
 	// findSource takes an address for that of a replica after a few tries, which chance may explain.
 	for range mostTries / triesOfOneServer {
 		found, err := findSource(ctx, source)
@@ -134,9 +144,17 @@ func findPrimary(ctx context.Context, source *config.Source) (remote, error) {
 		} else if found.info.IsPrimary() {
 			return found, nil
 		}
+		replicas.history = found.info.Stream.History
 		files.Release(found)
 	}
-	return remote{}, errors.New("the address of the source reaches only replicas: name its primary or its Sentinels in the secret")
+	return remote{}, replicas
+}
+
+// onlyReplicas is the error for an address that reaches no primary.
+type onlyReplicas struct{ history string }
+
+func (onlyReplicas) Error() string {
+	return "the address of the source reaches only replicas: name its primary or its Sentinels in the secret"
 }
 
 // checkReady returns an error unless writes would stand still only for a moment.

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -15,7 +16,6 @@ import (
 	"pod-agent/internal/files"
 	"pod-agent/internal/node"
 	"pod-agent/internal/poll"
-	"pod-agent/internal/rdb"
 	"pod-agent/internal/replication"
 	"pod-agent/internal/topology"
 )
@@ -162,19 +162,22 @@ func (f *Follower) open(ctx context.Context, c *config.Cluster, end context.Canc
 	}
 	if own.FailedCommands > 0 {
 		return nil, passing("a replicated command has failed")
-	} else if sender.Stream.History == own.Stream.History && sender.Offset < own.Offset {
-		// It would answer with a full sync of older data.
-		return nil, passing("its replica is behind this application")
 	}
 	if err := f.admit(ctx, c, source.info, own); err != nil {
 		return nil, err
 	}
 	f.lock.Lock()
 	defer f.lock.Unlock()
+	if f.lineage.IsAheadOf(sender) || sender.Stream.History == own.Stream.History && sender.Offset < own.Offset {
+		// It would answer with a full sync, and perhaps one of older data.
+		return nil, passing("the server that sends its data is behind this application")
+	}
 	f.current, f.linkErr = &link{c.Source.ID, sender, end}, nil
 	return &replication.Relay{
-		From:        upstream,
-		CheckCopy:   func(origin rdb.Origin) error { return checkFormat(c, origin, sender) },
+		From: upstream,
+		CheckCopy: func(head []byte, err error) error {
+			return cmp.Or(checkCopy(c, sender, head, err), checkStreamDatabase(sender, head, databases))
+		},
 		HidesOffset: c.Source.IsThisCharm() && sender.IsPrimary(),
 		Databases:   databases,
 		Tail:        &f.tail,
@@ -193,7 +196,7 @@ func (f *Follower) noteEnd(relay *replication.Relay, err error) {
 		f.notBefore = time.Now().Add(min(firstPause<<min(f.wasted, 10), lastPause))
 		f.wasted++
 		f.linkErr = err
-		if !errors.Is(err, errFormat) {
+		if !errors.As(err, new(refusedCopy)) {
 			f.linkErr = passing("its full copy was not loaded; see the logs of both sides: %w", failure.RootCause(err))
 		}
 	default:

@@ -44,8 +44,10 @@ type Memory struct {
 	InSync int64 `json:"inSync"` // the primary has all writes until then, in seconds since 1970; 0: not known
 	// Failure is a replicated command that has failed since the last full sync, so that the data differs from that of the source.
 	Failure string `json:"failure"`
-	Known   struct {
-		History string `json:"history"` // of topology.Lineage
+	// Known is from topology.Lineage.
+	Known struct {
+		History string `json:"history"`
+		Seen    int64  `json:"offset"`
 	} `json:"known"`
 }
 

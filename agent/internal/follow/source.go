@@ -203,10 +203,15 @@ func askSentinels(ctx context.Context, source *config.Source) (address string, i
 			refusal = each.err
 		}
 	}
-	if address == "" {
-		return "", false, passing("none of its Sentinels names the primary %s: %w", source.PrimaryName, failure.RootCause(refusal))
+	if address != "" {
+		return address, isFailingOver, nil
 	}
-	return address, isFailingOver, nil
+	err = fmt.Errorf("none of its Sentinels names the primary %s: %w", source.PrimaryName, failure.RootCause(refusal))
+	if node.IsReply(refusal) {
+		// A wrong name or password needs the operator.
+		return "", false, err
+	}
+	return "", false, passingError{err}
 }
 
 // chooseSender returns the address from which to read the data of a source. wasAlone is Report.IsAlone.

@@ -2,6 +2,8 @@
 package rdb
 
 import (
+	"bytes"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"os"
@@ -50,6 +52,21 @@ func OriginIn(begin []byte) Origin {
 		return Origin{Format: string(found[1])}
 	}
 	return Origin{string(found[1]), strings.ToUpper(name[:1]) + name[1:] + " " + string(found[3])}
+}
+
+// SyncHeadBytes is enough of a full sync for OriginIn and StreamDatabaseIn, and less than any has.
+const SyncHeadBytes = 128
+
+// StreamDatabaseIn returns the database for which the commands after a full sync are, given its first bytes. 0 if they name none.
+func StreamDatabaseIn(begin []byte) int {
+	_, value, _ := bytes.Cut(begin, []byte("\x0erepl-stream-db"))
+	// The first byte says whether the number has 1, 2 or 4 bytes.
+	const int8Mark, int32Mark = 0xC0, 0xC2
+	var number [4]byte
+	if len(value) > len(number) && int8Mark <= value[0] && value[0] <= int32Mark {
+		copy(number[:], value[1:][:1<<(value[0]-int8Mark)])
+	}
+	return int(binary.LittleEndian.Uint32(number[:]))
 }
 
 // FormatOfPayload returns the format in which a reply to DUMP or FUNCTION DUMP is written.

@@ -74,13 +74,16 @@ func (u *Upstream) CheckRight() error {
 	return nil
 }
 
-// Sample begins a full copy, and returns the origin that its first bytes name.
-func (u *Upstream) Sample() (rdb.Origin, error) {
+// CopyCheck judges a full copy by its first bytes, or by the error that came in their place. It returns an error in that case too.
+type CopyCheck func(head []byte, err error) error
+
+// Sample begins a full copy, only to check it.
+func (u *Upstream) Sample(check CopyCheck) error {
 	if _, err := u.link.ask("PSYNC", "?", "-1"); err != nil {
-		return rdb.Origin{}, err
+		return err
 	}
-	_, origin, err := u.beginCopy(io.Discard)
-	return origin, err
+	_, err := u.beginCopy(io.Discard, check)
+	return err
 }
 
 // nextLine returns the next line that has text. The empty lines before it keep a replica waiting, so they are passed on.
@@ -101,13 +104,13 @@ func (u *Upstream) nextLine(replica io.Writer) (string, error) {
 	}
 }
 
-// beginCopy reads the line with the size of a full copy, and looks at the head of the file.
-func (u *Upstream) beginCopy(replica io.Writer) (size string, origin rdb.Origin, err error) {
-	if size, err = u.nextLine(replica); err != nil {
-		return "", rdb.Origin{}, err
+// beginCopy reads the line with the size of a full copy, and checks the head of the file.
+func (u *Upstream) beginCopy(replica io.Writer, check CopyCheck) (size string, err error) {
+	var head []byte
+	if size, err = u.nextLine(replica); err == nil {
+		head, err = u.link.replies.Peek(rdb.SyncHeadBytes)
 	}
-	head, err := u.link.replies.Peek(rdb.HeadBytes)
-	return size, rdb.OriginIn(head), err
+	return size, check(head, err)
 }
 
 // Downstream is a connection from the local Redis, which has asked for data.
@@ -149,7 +152,7 @@ type Relay struct {
 	From *Upstream
 	To   *Downstream
 	// CheckCopy may refuse a full copy before Redis gets any of it.
-	CheckCopy func(rdb.Origin) error
+	CheckCopy CopyCheck
 	// HidesOffset acknowledges only offset 0, so that WAIT never counts this replica.
 	HidesOffset bool
 	// Databases is how many the local Redis has.
@@ -202,11 +205,8 @@ func startOf(psync []string, answer string) topology.Position {
 func (r *Relay) HasWastedCopy() bool { return r.isFullCopy && !r.hasAcknowledged.Load() }
 
 func (r *Relay) passCopy(replica io.Writer) error {
-	size, origin, err := r.From.beginCopy(replica)
+	size, err := r.From.beginCopy(replica, r.CheckCopy)
 	if err != nil {
-		return err
-	}
-	if err := r.CheckCopy(origin); err != nil {
 		return err
 	}
 	if _, err := io.WriteString(replica, size+"\r\n"); err != nil {

@@ -26,44 +26,64 @@ func (s Span) LastWrite(p Position) Position {
 type Lineage struct {
 	// History is the replication ID of the source at the last sync. Redis forgets it when it restarts.
 	History string
+	// Seen is the offset in that history at which the primary was last seen to have all its writes. It may have got more since.
+	Seen int64
+
+	// The Redis with the run ID lastOf has no write after last. It forgets that when it takes the role master for the second time.
+	last   Position
+	lastOf string
 
 	// While the primary has the replication ID admittedAt, all its data is before admitted, where a source was when it was admitted.
 	admitted   Position
 	admittedAt string
 }
 
-// Observe learns from the standby's primary. Once its link has been up, it has the replication ID of the source.
-func (l *Lineage) Observe(primary Info) {
-	if primary.FollowsSource && !primary.LinkNeverUp && !primary.Loading {
-		l.History = primary.Stream.History
-	}
-}
-
-// Position returns a place in the stream of the source after which the primary has no write. tail is the end of what was relayed.
-func (l *Lineage) Position(primary Info, tail Span) Position {
+// Observe learns from the standby's primary. Once its link has been up, it has the replication ID of the source. tail is the end of
+// what was relayed.
+func (l *Lineage) Observe(primary Info, tail Span) {
 	own := primary.Stream
+	if primary.FollowsSource && !primary.LinkNeverUp && !primary.Loading {
+		l.History = own.History
+	}
 	switch {
+	case l.History == "" || primary.Loading:
+		return
 	case own.History == l.History:
-		return tail.LastWrite(Position{l.History, own.Offset})
+		l.last = tail.LastWrite(Position{l.History, own.Offset})
 	case own.Former == l.History:
 		// It has taken the role master, or has replaced another primary.
-		return tail.LastWrite(Position{l.History, own.FormerUntil})
+		l.last = tail.LastWrite(Position{l.History, own.FormerUntil})
+	default:
+		return
+	}
+	l.Seen, l.lastOf = l.last.Offset, primary.RunID
+}
+
+// position returns a place in the stream of the source after which the primary has no write.
+func (l *Lineage) position(primary Info) Position {
+	if l.last.History == l.History && l.lastOf == primary.RunID {
+		return l.last
 	}
 	// An append-only file has no offset.
 	const anyOffset = 1 << 62
 	return Position{l.History, anyOffset}
 }
 
+// IsAheadOf returns whether a server of the source has not reached the last write of the standby yet, as a replica that lags.
+func (l *Lineage) IsAheadOf(server Info) bool {
+	return server.Stream.History == l.History && server.Stream.Offset < l.Seen
+}
+
 // Admit returns ErrDiverged unless the data of a source may replace that of the primary. confirmed is the run ID of the source that
 // the operator has chosen for the first sync.
 func (l *Lineage) Admit(source, primary Info, tail Span, confirmed string) error {
-	l.Observe(primary)
+	l.Observe(primary, tail)
 	isFirstSync := l.History == ""
 	// A Redis that has dropped its data for a full sync is empty too, but its volume and its replicas are not.
 	hasNothing := !primary.HasKeys && primary.Libraries == 0 && (isFirstSync || primary.IsMaster())
 	switch {
 	case hasNothing, isFirstSync && confirmed != "" && source.RunID == confirmed:
-	case source.Stream.Includes(l.Position(primary, tail)):
+	case source.Stream.Includes(l.position(primary)):
 	case primary.Stream.History == l.admittedAt && primary.Stream.History != l.History && source.Stream.Includes(l.admitted):
 		// The source has failed over during a full sync.
 	default:

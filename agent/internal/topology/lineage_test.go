@@ -57,3 +57,23 @@ func TestTheSourceMayFailOverDuringAFullSync(t *testing.T) {
 		t.Error("the admission has outlived the data that it was for")
 	}
 }
+
+func TestThePositionOutlivesTheReplicationIDsOfOneProcess(t *testing.T) {
+	primary := Info{RunID: "first", Role: RolePrimary, FollowsSource: true, HasKeys: true, Stream: Stream{History: "old", Offset: 100}}
+	var lineage Lineage
+	lineage.Observe(primary, Span{})
+	primary.FollowsSource, primary.Stream = false, Stream{History: "own", Offset: 500, Former: "own before", FormerUntil: 300}
+	admits := func(at int64) bool {
+		unused := lineage
+		return unused.Admit(Info{Stream: Stream{History: "new", Former: "old", FormerUntil: at}}, primary, Span{}, "") == nil
+	}
+	if admits(99) || !admits(100) {
+		t.Error("the last offset does not decide")
+	}
+	if primary.RunID = "second"; admits(100) {
+		t.Error("another process may have got more")
+	}
+	if !lineage.IsAheadOf(Info{Stream: Stream{History: "old", Offset: 99}}) || lineage.IsAheadOf(Info{Stream: Stream{History: "old", Offset: 100}}) {
+		t.Error("the last offset does not tell a server that lags")
+	}
+}

@@ -32,8 +32,11 @@ func (r Release) Covers(other Release) bool {
 	return isRelated && r.isAtLeast(other.Version[:2]...)
 }
 
-// GuardsScripts returns whether min-replicas-to-write also refuses the writes of scripts.
-func (r Release) GuardsScripts() bool { return r.isAtLeast(6, 2, 7) }
+// GuardsScripts returns whether min-replicas-to-write also refuses the writes of scripts. Only KeyDB calls itself 6.3, and it
+// was forked from 6.2.6.
+func (r Release) GuardsScripts() bool {
+	return r.isAtLeast(7) || r.isAtLeast(6, 2, 7) && !r.isAtLeast(6, 3)
+}
 
 // Image returns the official image of this series, or the first one from then on that ships modules.
 func (r Release) Image(withModules bool) string {

@@ -41,7 +41,8 @@ type Position struct {
 	Offset  int64
 }
 
-// Includes returns whether a primary with this stream has every write up to a position. It may have a backlog or not.
+// Includes returns whether a primary with this stream has every write up to a position. It may have a backlog or not. A replica
+// with the same stream may lag.
 func (s Stream) Includes(p Position) bool {
 	return p.History != "" && (p.History == s.History || p.History == s.Former && p.Offset <= s.FormerUntil)
 }

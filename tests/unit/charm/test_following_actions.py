@@ -76,6 +76,16 @@ def test_data_are_replaced_only_after_a_check_and_a_confirmation(juju: Juju, age
     assert "of-the-source" not in repr(juju.app_data)
 
 
+def test_a_refused_follow_does_not_end_the_watch_on_the_former_source(juju: Juju, agent: Agent):
+    follows(juju)
+    juju.app_data[c.TERM_KEY] = "2"
+    juju.cluster.write(host(0), "precious")
+    with pytest.raises(testing.ActionFailed, match=messages.NEEDS_CONSENT):
+        juju.action(0, "follow")
+    assert juju.update_status(0).app_status.name == "active"
+    assert agent.source["isFormer"]
+
+
 def test_a_wrong_revision_of_the_secret_blocks_and_keeps_the_link(juju: Juju, agent: Agent):
     follows(juju)
     juju.client_secrets = (testing.Secret(URL, latest_content={"uri": "x"}, id=SECRET_ID),)

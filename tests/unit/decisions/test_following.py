@@ -64,6 +64,16 @@ def test_an_empty_application_begins_once_the_source_has_passed_its_check():
 def test_an_application_with_data_never_begins_by_itself():
     assert plan.next_steps(reported(asked(has_keys=True))) == ()
     assert plan.next_steps(reported(held(ORDER))) == (), "a write came just before the hold"
+    state = reported(asked())
+    assert (
+        plan.next_steps(with_redis(state, h0=replace(state.redis[H0], has_functions=True))) == ()
+    )
+
+
+def test_a_confirmation_ends_with_the_first_sync():
+    assert plan.next_steps(following()) == ()
+    spent = replace(ORDER, confirmed="", is_ready=True)
+    assert plan.next_steps(following(in_sync_s=100)) == (records(spent),)
 
 
 def test_a_report_on_other_content_of_the_secret_does_not_count():
