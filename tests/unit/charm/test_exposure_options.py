@@ -99,7 +99,8 @@ def test_services_are_created_once_every_unit_has_the_new_users(
 ):
     juju.remembers = True
     Nodes(juju, monkeypatch)
-    monkeypatch.setattr(node_users, "known_commands", lambda *_: commands.EVERYWHERE)
+    known = commands.Server(commands.EVERYWHERE, ())
+    monkeypatch.setattr(node_users, "known_commands", lambda *_: known)
     line = "user reports on >a-long-password ~* +@read"
     juju.client_secrets = (testing.Secret({"acl": line}, id=SECRET_ID),)
     configure(juju, {**EXPOSED, "users": SECRET_ID})
