@@ -102,7 +102,8 @@ def own_redis_steps(state: ClusterState) -> Iterator[s.Step]:
     if redis is None or (state.stopping and not state.is_leaving):
         return
     lag = str(max_lag_s(state))
-    if redis.settings.get(c.MAX_LAG_SETTING) != lag:
+    # With 0, a handover has turned the write guard off. The pod agent turns it on again.
+    if redis.settings.get(c.MAX_LAG_SETTING) not in (lag, "0"):
         yield s.SetRedis(state.host, c.MAX_LAG_SETTING, lag)
     yield from (s.SetRedis(state.host, name, value) for name, value in due(state).items())
 

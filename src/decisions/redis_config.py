@@ -34,7 +34,7 @@ def max_lag_s(state: ClusterState) -> int:
 
 
 def pause_ms(state: ClusterState) -> int:
-    """Return how long a handover may pause writes, in case it is cut off."""
+    """Return how long a restore or a demotion may pause writes, in case it is cut off."""
     # A paused node does not answer Sentinel, which must not report it as down.
     return min(4000, state.config.down_after_ms - 500)
 

@@ -65,6 +65,8 @@ class ClusterJson:
     continuous_backup: bool | None
     """None: it is off."""
     min_replicas: int
+    max_lag: int
+    """In seconds."""
     pause_ms: int
     pause_after: str
     """The option ``pause-after-unit-refresh``."""

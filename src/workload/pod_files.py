@@ -21,7 +21,7 @@ from core.pod import Image
 from core.state import ClusterState
 from decisions import external_access, following, redis_config, server_setup, tls_rollout
 from decisions.logs_and_dashboards import SendLogs
-from decisions.redis_config import min_replicas, pause_ms, start_down_after_ms
+from decisions.redis_config import max_lag_s, min_replicas, pause_ms, start_down_after_ms
 from workload.cluster_json import ClusterJson, ExporterSettings, TlsFiles
 from workload.container import File
 
@@ -242,6 +242,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         persistence=state.config.persistence,
         continuous_backup=state.config.continuous_backup or None,
         min_replicas=min_replicas(state),
+        max_lag=max_lag_s(state),
         pause_ms=pause_ms(state),
         pause_after=state.config.pause_after,
         repl_timeout=c.REPL_TIMEOUT_S,

@@ -11,12 +11,14 @@ import signal
 import subprocess
 import threading
 import time
+from dataclasses import replace
 
 import pytest
+import redis
 
 import constants as c
 from constants import SENTINEL_PERIODS_MS
-from decisions.redis_config import pause_ms
+from decisions.redis_config import max_lag_s, pause_ms
 from errors import RefusedError
 from tests.functional.helpers.pod_agent import (
     asks_for,
@@ -27,6 +29,7 @@ from tests.functional.helpers.pod_agent import (
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import (
     CREDENTIALS,
+    DOWN_AFTER_MS,
     PATIENCE_S,
     Node,
     RealCluster,
@@ -40,6 +43,10 @@ def until_alone(primary: Node) -> None:
     """Return when a primary and its pod agent have seen that no replica is left."""
     patiently(lambda: primary.redis.view().connected_replicas == 0, "no replica is left")
     primary.until_checked()
+
+
+def max_lag(node: Node) -> list[str]:
+    return list(node.redis.view([c.MAX_LAG_SETTING]).settings.values())
 
 
 def settled_on(real_cluster: RealCluster, *left: str) -> str:
@@ -65,32 +72,33 @@ def test_a_primary_whose_pod_is_stopped_hands_over_and_loses_nothing(real_cluste
     assert writer.acknowledged <= real_cluster.keys(new)
 
 
-def test_a_pause_that_ends_before_the_switch_is_seen_loses_nothing(real_cluster: RealCluster):
-    """A machine on which each question takes so long that the pause is not renewed in time."""
+def test_a_slow_handover_loses_nothing(real_cluster: RealCluster):
+    """The agent stalls for longer than down-after while there are two primaries."""
     node = real_cluster.nodes[real_cluster.primary]
+    node.config = replace(node.config, down_after_ms=DOWN_AFTER_MS)
+    node.write_files()
     guard = asks_for(node)
-    is_asked = threading.Event()
+    is_asked, refused = threading.Event(), []
 
     def slow(command: Command) -> str | None:
         if "SENTINEL FAILOVER" in command.words:
             is_asked.set()
-        elif "CLIENT PAUSE" in command.words and is_asked.is_set():
-            return ""
-        elif "REPLICAOF" in command.words:
-            time.sleep(0.5)
+        elif command.words.startswith("SENTINEL") and is_asked.is_set() and not refused:
+            refused.append(None)
+            try:
+                node.client(timeout_s=DOWN_AFTER_MS / 1000).set("late", "1")
+            except redis.RedisError as e:
+                refused.append(type(e))
         return None
 
-    def end_the_pause() -> None:
-        assert is_asked.wait(PATIENCE_S)
-        node.client().client_unpause()
-
-    meddler = threading.Thread(target=end_the_pause)
-    with proxy_for(node, real_cluster.hosts, slow), real_cluster.writer() as writer:
-        meddler.start()
-        assert hand_over(node) == 0, node.log("hand-over")
-        meddler.join()
-        settled_on(real_cluster, node.host)
-        writer.go_on()
+    try:
+        with proxy_for(node, real_cluster.hosts, slow), real_cluster.writer() as writer:
+            assert hand_over(node) == 0, node.log("hand-over")
+            settled_on(real_cluster, node.host)
+            writer.go_on()
+    finally:
+        node.config = replace(node.config, down_after_ms=real_cluster.down_after_ms)
+    assert refused == [None, redis.TimeoutError]
     assert writer.lost() == set()
     assert asks_for(node) == guard
 
@@ -107,7 +115,7 @@ def test_aborted_handover_lowers_the_write_guard_again(real_cluster: RealCluster
         assert hand_over(node) == 1
     assert f"CONFIG SET min-replicas-to-write {c.START_GUARD}" in proxy.words(node.host)
     assert "NOGOODSLAVE No suitable replica" in node.log("hand-over").splitlines()[-1]
-    assert asks_for(node) == guard
+    assert {asks_for(each) for each in real_cluster.nodes.values()} == {guard}
     real_cluster.write_at_once(node.host, "taken at once")
     # Each of them has the data, and this node may go.
     assert {real_cluster.redis(host).view().priority for host in real_cluster.replicas} == {
@@ -455,7 +463,7 @@ def test_replica_that_becomes_eligible_in_the_pause_is_not_promoted_without_the_
     node.set(offsets=5)
     try:
         with proxy_for(node, real_cluster.hosts, interferes), real_cluster.writer() as writer:
-            node.set(answer=PATIENCE_S, pauseMS=10000)
+            node.set(answer=PATIENCE_S)
             assert hand_over(node) == 1
             writer.go_on()
         assert is_done
@@ -544,25 +552,30 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
     real_cluster.leave_settings()
     with proxy_for(node, real_cluster.hosts) as proxy:
         assert hand_over(node) == 0
-    orders = re.compile("PAUSE|REPLICAOF|FAILOVER|CONFIG SET|CLIENT KILL")
+    orders = re.compile("PAUSE|REPLICAOF|FAILOVER|CONFIG SET|CLIENT KILL TYPE")
     done: list[str] = []
     for command in proxy.commands:
         step = f"{names[command.host]}: {command.words}"
         for host, name in names.items():
             step = step.replace(host, name)
-        if orders.search(step) and step not in done[-2:]:
+        if orders.search(step) and step not in done[-3:]:
             done.append(step)
-    hold = f"old: CLIENT PAUSE {pause_ms(node.state)} WRITE"
     assert done[: done.index("old: REPLICAOF new 16379") + 1] == [
         "other: CONFIG SET replica-priority 0",
+        "new: CONFIG SET min-replicas-to-write 0",
         f"old: CONFIG SET {c.PING_SETTING} {1000000000}",
-        hold,
+        f"old: CONFIG SET {c.MAX_LAG_SETTING} 0",
+        "old: CLIENT PAUSE 60000 WRITE",
         f"old: CONFIG SET min-replicas-to-write {c.START_GUARD}",
         "other: SENTINEL FAILOVER redis-k8s",
-        hold,
+        f"old: CLIENT PAUSE {pause_ms(node.state)} WRITE",
+        "old: CLIENT KILL TYPE normal",
+        "old: CLIENT KILL TYPE pubsub",
         "old: REPLICAOF new 16379",
     ]
-    assert set(done[-5:]) >= {
+    assert set(done[done.index("old: REPLICAOF new 16379") :]) >= {
+        f"old: CONFIG SET {c.MAX_LAG_SETTING} {max_lag_s(node.state)}",
+        "new: CONFIG SET min-replicas-to-write 1",
         "old: CONFIG SET min-replicas-to-write 1",
         "old: CLIENT UNPAUSE",
         f"old: CONFIG SET {c.PING_SETTING} {c.PING_S}",
@@ -628,9 +641,9 @@ def test_two_handovers_at_once_move_the_primary_once_and_lose_nothing(real_clust
     assert problems and writer.lost() == set()
 
 
-@pytest.mark.parametrize("at", ["CLIENT PAUSE", "SENTINEL FAILOVER"])
+@pytest.mark.parametrize("at", ["CLIENT PAUSE", "SENTINEL FAILOVER", "MULTI", "EXEC"])
 def test_crash_during_a_handover_leaves_a_primary_that_serves(real_cluster: RealCluster, at: str):
-    """In the pause, or when a Sentinel has its order already."""
+    """In the pause, when a Sentinel has its order, or just before or after the demotion."""
     node = real_cluster.nodes[real_cluster.primary]
     processes: list[subprocess.Popen[bytes]] = []
 
@@ -653,8 +666,9 @@ def test_crash_during_a_handover_leaves_a_primary_that_serves(real_cluster: Real
         )
         writer.go_on()
     assert writer.lost() == set()
-    primary = real_cluster.nodes[real_cluster.primary]
-    patiently(lambda: asks_for(primary) <= 1, "it asks for no more replicas than before")
+    for each in real_cluster.nodes.values():
+        patiently(lambda n=each: asks_for(n) == 1, "the write guard is as before")
+        patiently(lambda n=each: "0" not in max_lag(n), "the write guard is on")
 
 
 def test_a_pod_that_is_lost_during_its_handover_does_not_keep_the_lock(real_cluster: RealCluster):

@@ -28,7 +28,8 @@ type Cluster struct {
 	SentinelUser string // with which Sentinel logs in to Redis
 	PeersUser    string // with which Sentinel logs in to other Sentinels
 	MinReplicas  int    // replicas that must be in sync for the primary to accept writes
-	PauseMS      int    // how long a handover may pause writes
+	MaxLag       int    // in seconds, up to which a replica counts as in sync
+	PauseMS      int    // how long writes may be paused before Sentinel reports the primary as down
 	Persistence  Persistence
 	PauseAfter   PauseAfter
 	OwnUsers     []string // users whose connections do not count as clients
@@ -159,7 +160,7 @@ func (c *Cluster) Reload() *Cluster {
 // Persists returns whether Redis keeps an append-only file.
 func (c *Cluster) Persists() bool { return c.Persistence != NoPersistence }
 
-// Pause returns how long a handover or a restore may pause writes.
+// Pause returns how long a restore may pause writes.
 func (c *Cluster) Pause() time.Duration { return time.Duration(c.PauseMS) * time.Millisecond }
 
 // RedisModules returns the lines of the charm's redis.conf that load modules.

@@ -17,7 +17,7 @@ import (
 )
 
 // Handover makes the target the only eligible replica, pauses writes until the target has caught up, sends SENTINEL FAILOVER,
-// demotes the old primary, and resumes writes. tryTarget has these steps.
+// redirects the clients, and demotes the old primary. tryTarget has these steps.
 type Handover struct {
 	cluster    *config.Cluster
 	source     string     // host of the current primary
@@ -28,7 +28,7 @@ type Handover struct {
 	tried      []string
 	noReplies  int // consecutive requests that the executing Sentinel did not answer
 	savedGuard int // write guard of the source before the handover
-	guarded    bool
+	suspended  bool
 	failures   failure.Log
 }
 
@@ -38,6 +38,8 @@ var ErrOutcomeOpen = errors.New("the outcome of the handover is still open")
 const (
 	// A Sentinel counts as gone after this many consecutive unanswered requests.
 	maxNoReplies = 3
+
+	guardNotRestored = "handover: the write guard of the target is not restored yet; its own agent sees to that"
 
 	// A PING advances the replication offset, and a replica that is ahead of the target at its promotion needs a full sync.
 	noPing = 1_000_000_000
@@ -96,6 +98,7 @@ func (h *Handover) Run(ctx context.Context) error {
 		}
 		// The source is still the primary but may stop, so every candidate in sync must be eligible again.
 		h.restorePriorities(ctx, config.Without(h.candidates, target), h.source)
+		h.failures.Note(node.RedisAt(h.cluster, target).SetGuard(ctx, h.cluster.MinReplicas), guardNotRestored)
 		if target == executor {
 			return err
 		}
@@ -122,10 +125,14 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	slog.Info("handover: begins", "source", h.source, "target", target)
 	h.tried = append(h.tried, target)
 	savedGuard, guardErr := h.redis.Guard(ctx)
-	h.savedGuard, h.guarded = savedGuard, false
+	if guardErr != nil {
+		return fmt.Errorf("the write guard cannot be read: %w", guardErr)
+	}
+	h.savedGuard, h.suspended = savedGuard, false
 	// The pause does not wait for a replica that does not reply.
 	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.withdraw(ctx, host) })
-	failure.Warn(h.limitGuard(ctx, target), "handover: the write guard of the target cannot be checked")
+	// Clients may reach the target before a replica does, and would get NOREPLICAS. No other replica is eligible until then.
+	failure.Warn(node.RedisAt(c, target).SetGuard(ctx, 0), "handover: the write guard of the target cannot be lowered")
 	promotesOnly := func(s topology.Sentinel) error { return h.checkPromotesOnly(s, target) }
 	if err := h.waitForSentinel(ctx, sentinel, promotesOnly); err != nil {
 		return fmt.Errorf("the %s is not ready: %w", sentinel, err)
@@ -140,13 +147,9 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	}
 
 	pausedAt := time.Now()
-	h.pauseWrites(ctx)
-	// On a slow machine the pause can expire before it is renewed, so the guard blocks writes too.
-	if h.guarded = guardErr == nil; h.guarded {
-		guardErr = h.redis.SetGuard(ctx, config.StartGuard)
-	}
-	if guardErr != nil {
-		return h.abort(ctx, fmt.Errorf("the write guard cannot be set: %w", guardErr))
+	h.suspended = true
+	if err := h.redis.Suspend(ctx); err != nil {
+		return h.abort(ctx, fmt.Errorf("writes cannot be paused: %w", err))
 	}
 	if !poll.Until(c.Limits.Offsets, poll.Fast, func() bool { return h.haveCaughtUp(ctx, target, present) }) {
 		if _, err := h.checkCaughtUp(ctx, target); err != nil {
@@ -173,30 +176,22 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	slog.Info("handover: a Sentinel was asked to fail over", "sentinel", executor, "target", target, "answer", answer)
 	chosen, isSettled := h.waitForOutcome(ctx, sentinel)
 	if !isSettled {
-		// The pause lasts until the failover ends or the pause expires. The promoted replica may accept writes by then, so no
-		// other replica is made eligible.
+		// The agent beside the source ends the pause. The promoted replica may accept writes, so no other is made eligible.
 		return fmt.Errorf("%w: the %s was asked to fail over to %s (%s), and has named no new primary within %s",
 			ErrOutcomeOpen, sentinel, config.ShortName(target), answer, config.SentinelWait)
 	}
 	if chosen == h.source {
 		return h.abort(ctx, fmt.Errorf("the %s gave up the failover", sentinel))
 	}
-	if h.redis.IsPrimary(ctx) {
-		failure.Warn(h.redis.Demote(ctx, chosen), "handover: the old primary cannot be demoted")
-	}
+	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", time.Since(pausedAt).Round(time.Millisecond))
+	h.redirectClients(ctx)
+	failure.Warn(h.redis.Demote(ctx, chosen), "handover: the old primary cannot be demoted")
 	if h.redis.IsReplica(ctx) {
 		h.resumeWrites(ctx)
 	}
-	slog.Info("handover: done", "primary", chosen, "paused", time.Since(pausedAt).Round(time.Millisecond))
+	slog.Info("handover: done", "primary", chosen)
 
-	// Wait until Sentinel records the new primary, so that clients of the source find it before the source stops. By then it
-	// has told the other replicas whom to follow, which can be a second after the promotion.
-	if !poll.Until(config.SentinelWait, poll.Fast, func() bool {
-		state, err := sentinel.State(ctx)
-		return err == nil && state.Recorded != h.source
-	}) {
-		slog.Warn("handover: the Sentinel has not recorded the new primary yet", "sentinel", executor)
-	}
+	h.failures.Note(h.restoreGuard(ctx, chosen), guardNotRestored)
 	// A host that was tried earlier may be gone. If it is not, its own agent makes it eligible.
 	h.restorePriorities(ctx, config.Without(h.candidates, append(h.tried, chosen)...), chosen)
 	return nil
@@ -209,14 +204,21 @@ func (h *Handover) withdraw(ctx context.Context, host string) bool {
 	return err == nil
 }
 
-// limitGuard lowers a write guard of the target that dates from before a scale-down.
-func (h *Handover) limitGuard(ctx context.Context, target string) error {
-	redis := node.RedisAt(h.cluster, target)
-	guard, err := redis.Guard(ctx)
-	if err != nil || guard <= h.cluster.MinReplicas {
+// restoreGuard raises the write guard of the new primary as far as its online replicas meet it. It waits for those that are
+// expected: the other candidates and the old primary.
+func (h *Handover) restoreGuard(ctx context.Context, primary string) error {
+	c, redis, online := h.cluster, node.RedisAt(h.cluster, primary), 0
+	var err error
+	poll.Until(c.Limits.Sync, poll.Fast, func() bool {
+		var info topology.Info
+		info, err = redis.Info(ctx, node.Replication)
+		online = len(info.OnlineUnits(c))
+		return err == nil && online >= min(len(h.candidates), c.MinReplicas)
+	})
+	if err != nil {
 		return err
 	}
-	return redis.SetGuard(ctx, h.cluster.MinReplicas)
+	return redis.RaiseGuard(ctx, min(online, c.MinReplicas))
 }
 
 func (h *Handover) checkPromotesOnly(s topology.Sentinel, target string) error {
@@ -272,11 +274,6 @@ func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, 
 	return err
 }
 
-// pauseWrites pauses writes on the source. The pause is too short for Sentinel to report the source as down.
-func (h *Handover) pauseWrites(ctx context.Context) {
-	h.failures.Note(h.redis.Do(ctx, node.Pause(h.cluster)), "handover: writes cannot be paused; the write guard refuses them")
-}
-
 func (h *Handover) abort(ctx context.Context, cause error) error {
 	h.resumeWrites(ctx)
 	return cause
@@ -284,11 +281,11 @@ func (h *Handover) abort(ctx context.Context, cause error) error {
 
 // resumeWrites reverts the settings of the source. What fails here, the agent beside the source reverts later.
 func (h *Handover) resumeWrites(ctx context.Context) {
-	if h.guarded {
+	if h.suspended {
 		failure.Warn(h.redis.SetGuard(ctx, h.savedGuard), "handover: the write guard cannot be set back")
+		failure.Warn(h.redis.Resume(ctx), "handover: the pause cannot be ended")
 	}
-	err := h.redis.Do(ctx, node.Unpause(), node.ConfigSet(config.PingSetting, config.PingSeconds))
-	failure.Warn(err, "handover: the pause cannot be ended")
+	failure.Warn(h.redis.Set(ctx, config.PingSetting, config.PingSeconds), "handover: the PINGs to the replicas cannot be resumed")
 }
 
 // checkCaughtUp returns the replication offset of the source if the target has reached it, and an error otherwise.
@@ -317,9 +314,13 @@ func (h *Handover) checkOffset(ctx context.Context, host string, offset int) err
 }
 
 // haveCaughtUp returns whether the target and the other replicas have all writes: a replica that has just synced may become
-// eligible at the last moment. It skips earlier targets, which may be gone: the pause would expire during the wait.
+// eligible at the last moment. It skips earlier targets, which may be gone: clients would wait for them.
 func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []string) bool {
-	h.pauseWrites(ctx)
+	// If this agent was stalled, the one beside the source has resumed writes.
+	if err := h.redis.Suspend(ctx); err != nil {
+		h.failures.Note(err, "handover: the pause cannot be renewed")
+		return false
+	}
 	offset, err := h.checkCaughtUp(ctx, target)
 	if err != nil {
 		return false
@@ -335,8 +336,6 @@ func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []str
 // unless another replica became eligible at the last moment.
 func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (primary string, isSettled bool) {
 	isSettled = poll.Until(config.SentinelWait, poll.Fast, func() bool {
-		// Renew the pause on every poll, so that it lasts on a slow machine.
-		h.pauseWrites(ctx)
 		state, err := sentinel.State(ctx)
 		h.failures.Note(err, "handover: the Sentinel does not tell the outcome")
 		chosen, hasChosen := state.Chosen()
@@ -344,7 +343,7 @@ func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (
 			primary = chosen
 			return true
 		}
-		// The Sentinel of the source may have demoted it already.
+		// The agent beside the source may have demoted it already.
 		source, err := h.redis.Info(ctx, node.Replication)
 		primary = source.PrimaryHost
 		return err == nil && source.IsReplica()

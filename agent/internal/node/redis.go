@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"pod-agent/internal/config"
@@ -167,21 +168,29 @@ func (r Redis) IsUnguarded(ctx context.Context) bool {
 	return err == nil && guard < config.StartGuard
 }
 
-// Pause is the command that holds writes for the time that the charm allows.
-func Pause(c *config.Cluster) Command { return Command{"CLIENT", "PAUSE", c.PauseMS, "WRITE"} }
-
-// Unpause is the command that ends a Pause.
-func Unpause() Command { return Command{"CLIENT", "UNPAUSE"} }
-
-// Demote makes a Redis a replica and closes its client connections, as Sentinel does. A client that only publishes or subscribes
-// would otherwise stay on the replica without noticing.
+// Demote makes a Redis a replica, closes its client connections, and ends any pause. A client that only publishes or subscribes
+// would otherwise stay on the replica without noticing. It is one transaction, so that no client gets UNBLOCKED or READONLY.
 func (r Redis) Demote(ctx context.Context, primary string) error {
-	reply, err := r.text(ctx, Command{"REPLICAOF", primary, r.cluster.RedisPort})
-	// A Redis that follows this primary already says more than OK.
-	if err != nil || reply != "OK" {
+	info, err := r.Info(ctx, Replication)
+	if err != nil {
 		return err
 	}
-	return r.CloseClients(ctx)
+	if !info.IsReplica() || info.PrimaryHost != primary {
+		follow := Command{"REPLICAOF", primary, r.cluster.RedisPort}
+		// A Redis above maxmemory refuses every transaction, unless it is paused.
+		commands := []Command{Pause(r.cluster), {"MULTI"}, kill(NormalClients), kill(Subscribers), follow, {"EXEC"}}
+		replies, err := r.Ask(ctx, commands...)
+		if err != nil {
+			return err
+		}
+		results, _ := replies[len(replies)-1].([]any)
+		for _, result := range results {
+			if err, isError := result.(error); isError {
+				return r.failed(follow, err)
+			}
+		}
+	}
+	return r.Resume(ctx)
 }
 
 // StepDown demotes a replaced primary and makes it ineligible. Its offset includes writes that no replica received, so until it
@@ -226,7 +235,30 @@ func (r Redis) Clients(ctx context.Context, kind ClientType) ([]topology.Client,
 func (r Redis) Disconnect(ctx context.Context, kinds ...ClientType) error {
 	var commands []Command
 	for _, kind := range kinds {
-		commands = append(commands, Command{"CLIENT", "KILL", "TYPE", string(kind)})
+		commands = append(commands, kill(kind))
+	}
+	return r.Do(ctx, commands...)
+}
+
+func kill(kind ClientType) Command { return Command{"CLIENT", "KILL", "TYPE", string(kind)} }
+
+// CloseApplications is CloseClients without the connections of agents and Sentinels, so the handover lock stays.
+func (r Redis) CloseApplications(ctx context.Context) error {
+	var commands []Command
+	for _, kind := range []ClientType{NormalClients, Subscribers} {
+		clients, err := r.Clients(ctx, kind)
+		if err != nil {
+			return err
+		}
+		for _, each := range clients {
+			// A connection that has sent nothing yet may be that of an agent.
+			if !each.IsNew() && !slices.Contains(r.cluster.OwnUsers, each.User) {
+				commands = append(commands, Command{"CLIENT", "KILL", "ID", each.ID})
+			}
+		}
+	}
+	if len(commands) == 0 {
+		return nil
 	}
 	return r.Do(ctx, commands...)
 }

@@ -9,29 +9,25 @@ import (
 	"pod-agent/internal/node"
 )
 
-const (
-	// The Service counts as switched after so many probes in a row reach the primary. For a second it may route to both pods.
-	switchedProbes = 6
-	probeInterval  = 300 * time.Millisecond
-)
+const probeInterval = 200 * time.Millisecond
 
 // closeClientsAfterSwitch closes all client connections of a former primary once the primary Service routes to the new one,
 // however long that takes. An open connection stays with its pod, and a client that only reads or publishes gets no error from a
 // replica, so it would not notice the change.
 func closeClientsAfterSwitch(ctx context.Context, c *config.Cluster) {
-	host, exists := c.ServiceHost()
-	if !exists {
+	own := node.LocalRedis(c)
+	// A Redis that does not answer is restarted, and so loses its clients.
+	probe, _ := own.ProbeService(ctx)
+	if probe == nil {
 		return
 	}
-	for streak := 0; streak < switchedProbes; {
+	for !probe.ReachesSuccessor(ctx) || !probe.HasMoved() {
 		time.Sleep(probeInterval)
-		if node.RedisAt(c, host).IsPrimary(ctx) {
-			streak++
-		} else {
-			streak = 0
+		if node.LocalSentinel(c).Advertises(ctx, c.Host) {
+			return // It is the primary again.
 		}
 	}
-	if own := node.LocalRedis(c); own.IsReplica(ctx) {
+	if own.IsReplica(ctx) {
 		failure.Warn(own.CloseClients(ctx), "primary Service: the clients of the former primary cannot be disconnected")
 	}
 }

@@ -122,18 +122,22 @@ func OnSwitch(ctx context.Context, c *config.Cluster, oldPrimary, primary string
 
 // demoteOwn makes the local Redis follow its successor. With two primaries, the acknowledged writes of one are lost, and a hook
 // would demote the old primary much later.
-func demoteOwn(ctx context.Context, c *config.Cluster, primary string) (err error) {
+func demoteOwn(ctx context.Context, c *config.Cluster, primary string) error {
 	patient := *c
 	patient.Limits.Answer *= 2
 	own := node.LocalRedis(&patient)
-	if own.IsPrimary(ctx) && c.IsUnit(primary) {
-		err = own.StepDown(ctx, primary)
-	} else if own.IsPrimary(ctx) {
-		// It stays eligible: the outside Redis is about to be replaced, and this one has the most data.
-		err = own.Demote(ctx, primary)
+	switch {
+	case own.IsReplica(ctx):
+		// A handover may have died just after the demotion.
+		return own.Resume(ctx)
+	case !own.IsPrimary(ctx):
+		return nil
+	case own.IsSuspended(ctx) && own.IsLocked(ctx):
+		// It acknowledges no write. The handover demotes it when clients are no longer sent here.
+		return nil
+	case c.IsUnit(primary):
+		return own.StepDown(ctx, primary)
 	}
-	if own.IsReplica(ctx) {
-		err = failure.Join(err, own.Do(ctx, node.Unpause()))
-	}
-	return err
+	// It stays eligible: the outside Redis is about to be replaced, and this one has the most data.
+	return own.Demote(ctx, primary)
 }

@@ -118,6 +118,10 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 		return poll.Short, false
 	}
 	w.transfer = transfer{}
+	if w.own().IsSuspended(ctx) && !w.own().IsLocked(ctx) {
+		w.endAbandonedPause(ctx, info)
+		return poll.Short, false
+	}
 	if !w.succeeded(w.allowReadsAfterSync(ctx, info), "watch: this replica has the data, but still refuses reads") {
 		return poll.Short, false
 	}
@@ -151,6 +155,17 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 		}
 	}
 	return poll.Long, false
+}
+
+// endAbandonedPause ends the pause of a handover whose agent is gone. A failover may still be running, so a primary then refuses
+// writes as after a start, by the guard that the handover has raised.
+func (w *watch) endAbandonedPause(ctx context.Context, info topology.Info) {
+	if info.IsPrimary() {
+		w.followSuccessor(ctx)
+	}
+	if w.succeeded(w.own().Resume(ctx), "watch: the pause of an interrupted handover cannot be ended") {
+		slog.Info("watch: no handover runs; its pause is ended")
+	}
 }
 
 // restart stops Redis; RunRedis then decides its role again.

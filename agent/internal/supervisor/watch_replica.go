@@ -37,7 +37,7 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 	}
 	// A unit of an earlier revision may have given it another number.
 	if info.Priority == config.Eligible {
-		w.failures.Note(w.resetGuard(ctx), "write guard: it cannot be set")
+		w.failures.Note(w.resetGuard(ctx, primary), "write guard: it cannot be set")
 		return true
 	}
 	if primary.IsLocked(ctx) || w.own().IsStopping(ctx) || !w.raisePrimaryGuard(ctx, primary) {
@@ -52,10 +52,13 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 }
 
 // resetGuard gives a replica the usual write guard, which takes effect as soon as it is promoted.
-func (w *watch) resetGuard(ctx context.Context) error {
+func (w *watch) resetGuard(ctx context.Context, primary node.Redis) error {
 	needs, err := w.own().Guard(ctx)
 	if err != nil || needs == w.cluster.MinReplicas {
 		return err
+	}
+	if needs == 0 && primary.IsLocked(ctx) {
+		return nil // This is the target of a handover.
 	}
 	return w.own().SetGuard(ctx, w.cluster.MinReplicas)
 }

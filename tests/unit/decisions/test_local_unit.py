@@ -39,6 +39,12 @@ def test_the_charm_sets_the_lag_and_leaves_the_rest_to_the_pod_agent():
     assert acting_steps(state) == (SetRedis(H1, "min-replicas-max-lag", lag),)
 
 
+def test_the_charm_leaves_the_write_guard_off_during_a_handover():
+    paused = {**SETTINGS, "min-replicas-max-lag": "0"}
+    state = with_redis(at_rest(host=H1, is_leader=False), h1=replica(H0, settings=paused))
+    assert acting_steps(state) == ()
+
+
 def test_a_replica_in_sync_that_may_not_be_promoted_is_looked_at_again():
     late = replica(H0, priority=0, settings={**SETTINGS, "replica-priority": "0"}, has_log=False)
     state = with_redis(at_rest(host=H1, is_leader=False), h1=late)

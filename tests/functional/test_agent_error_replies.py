@@ -1,0 +1,75 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""During a planned change, clients see a delay or a closed connection, and no error reply."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator
+
+import pytest
+import redis
+
+import constants as c
+from decisions.redis_config import max_lag_s
+from tests.functional.helpers.pod_agent import asks_for, end, hand_over
+from tests.functional.helpers.real_cluster import CREDENTIALS, RealCluster, patiently
+from trials.clients import replies, wire
+
+
+@contextlib.contextmanager
+def no_error_replies(cluster: RealCluster) -> Iterator[None]:
+    access = wire.Access(
+        cluster.app, cluster.hosts, CREDENTIALS["default"], CREDENTIALS["sentinel-default"]
+    )
+    seen: list[replies.Seen] = []
+    with cluster.writer() as writer, replies.running(access, "", seen.append):
+        patiently(lambda: len(seen) >= len(replies.STYLES), "all clients are served")
+        yield
+        writer.go_on()
+    assert replies.count(seen) == {}
+    assert writer.acknowledged <= cluster.keys(cluster.primary)
+
+
+@pytest.mark.parametrize("change", ["switchover", "stop"])
+def test_handover_sends_no_error_reply(real_cluster: RealCluster, change: str):
+    old = real_cluster.primary_node
+    with no_error_replies(real_cluster):
+        assert (hand_over(old) if change == "switchover" else end(old)) == 0
+    assert real_cluster.primary != old.host
+    assert asks_for(real_cluster.primary_node) == 1
+
+
+def test_new_primary_does_not_refuse_writes_while_the_old_one_is_its_only_replica(
+    real_cluster: RealCluster,
+):
+    old, (target, gone) = real_cluster.primary_node, real_cluster.replicas
+    real_cluster.hurry()
+    real_cluster.kill(gone, "redis")
+    with no_error_replies(real_cluster):
+        assert hand_over(old, target) == 0
+    assert old.redis.view([c.MAX_LAG_SETTING]).settings == {
+        c.MAX_LAG_SETTING: str(max_lag_s(old.state))
+    }
+
+
+def test_unplanned_demotion_closes_a_blocked_client_even_above_maxmemory(
+    real_cluster: RealCluster,
+):
+    old, target = real_cluster.primary_node, real_cluster.replicas[0]
+    before = old.client().config_get("maxmemory*")
+    with old.client() as client:
+        blocked = client.connection_pool.get_connection()
+        blocked.send_command("BLPOP", "empty", 0)
+        patiently(lambda: client.info("clients")["blocked_clients"] == 1, "it is blocked")
+        client.config_set("maxmemory-policy", "noeviction", "maxmemory", 1)
+        try:
+            real_cluster.sentinel(target).force_failover()
+            patiently(lambda: "the primary has changed" in old.log("sentinel"), "it is replaced")
+            assert "cannot be demoted" not in old.log("sentinel")
+            with pytest.raises(redis.ConnectionError):
+                blocked.read_response()
+        finally:
+            for name in ("maxmemory", "maxmemory-policy"):
+                old.client().config_set(name, before[name])
