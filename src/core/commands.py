@@ -63,7 +63,7 @@ RESERVED = frozenset(_OF_ADMINISTRATORS.split())
 EVERYWHERE = frozenset(_CATEGORIES.split() + _OF_CLIENTS.split()) | RESERVED
 """Others come with a later version or with a module."""
 ONE_DATABASE = "select|N"
-"""Stands for ``select|0`` and so on. Redis calls these rules deprecated, so no file has them."""
+"""Stands for ``select|0`` and so on. Redis calls these rules deprecated, so they may go."""
 BUILT_IN = ("vectorset", "lua")
 """Servers list these as modules, but they are part of them. Their commands declare all keys."""
 

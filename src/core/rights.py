@@ -173,7 +173,10 @@ def unknown_to(known: Collection[str], rules: str) -> str:
 def on_nodes(rules: str) -> dict[str, str]:
     """Return by kind of node the rights of a user with rules from ``parse``."""
     root, *selectors = parts = groups(rules)
-    limited = [_limited(root, _TO_CONNECT), *(_limited(words, ()) for words in selectors)]
+    # Rules that name databases would mean nothing beside the SELECT of @connection.
+    names_databases = any(word.startswith("+select|") for words in parts for word in words)
+    always = (*_TO_CONNECT, "-select") if names_databases else _TO_CONNECT
+    limited = [_limited(root, always), *(_limited(words, ()) for words in selectors)]
     patterns = dict.fromkeys(each for words in parts for each in _narrowed_subscriptions(words))
     if patterns:
         # PSUBSCRIBE needs the right to the very pattern. It only listens, and nothing secret is

@@ -123,6 +123,24 @@ def test_an_ordinary_line_means_what_it_means_to_the_server(server: redis.Redis,
     compare(server, listed.removeprefix(f"user {THEIRS} "))
 
 
+@pytest.mark.parametrize(
+    "rules",
+    [
+        "~* +@read +select|1",
+        "~* -@all +get +select|0 +select|1",
+        "~a:* +get (+select|1)",
+        "~* +@all -select +select|1",
+        "~* +@all +select|1",
+        "~* +select|1 +@connection",
+    ],
+)
+def test_a_line_that_names_databases_gets_no_others(server: redis.Redis, rules: str):
+    words, probes = f"on >{FIRST} {rules}", "SELECT 0, SELECT 1, SELECT 2"
+    assert give_to_server(server, words)
+    compare(server, words)
+    assert allowed(server, OURS, probes) == allowed(server, THEIRS, probes)
+
+
 def is_true(server: redis.Redis, why: str, words: str) -> bool:
     """Whether the server confirms the reason of a refusal."""
     logins = passwords_of(THEIRS)
