@@ -254,3 +254,6 @@ REPLICAOF_SHOWN_S = 3600
 """How long the status tells of a ``REPLICAOF`` by hand."""
 RECENT_S = 400
 """How long a slow write counts: more than the period of update-status."""
+
+QUOTES = "\"'`\u00ab\u00bb\u2018\u2019\u201a\u201b\u201c\u201d\u201e\u201f\u2039\u203a"
+"""The quotation marks that editors and chats put around a typed value."""

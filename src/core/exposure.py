@@ -8,6 +8,8 @@ import re
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 
+from constants import QUOTES
+
 _TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
 """By value of the option: the type of the Services."""
 MOST_ANNOTATION_CHARACTERS = 8000
@@ -20,7 +22,6 @@ ANNOTATIONS_OF = {
     REPLICAS: "loadbalancer-replicas-annotations",
 }
 """By Service: the option whose annotations it gets on top of the shared ones."""
-_QUOTES = "\"'\u2018\u2019\u201c\u201d"
 
 Annotations = Mapping[str, Mapping[str, str]]
 """By Service, ``PRIMARY`` or ``REPLICAS``; one without annotations is absent."""
@@ -71,10 +72,10 @@ def _parse_list(text: str) -> dict[str, str] | None:
     pairs = [pair.strip() for pair in text.split(",") if pair.strip()]
     for number, pair in enumerate(pairs, start=1):
         key, equals, typed = (part.strip() for part in pair.partition("="))
-        key, value = key.strip(_QUOTES), typed.strip(_QUOTES)
+        key, value = key.strip(QUOTES), typed.strip(QUOTES)
         # The comma was inside the quotes. The last quote of the whole text is stripped already.
-        is_cut = number < len(pairs) and typed and typed[0] in _QUOTES and typed[-1] not in _QUOTES
-        is_one_word = re.fullmatch(rf"(?!=)[^\s;\\{_QUOTES}]*|\{{[^\s;]*\}}", value)
+        is_cut = number < len(pairs) and typed and typed[0] in QUOTES and typed[-1] not in QUOTES
+        is_one_word = re.fullmatch(rf"(?!=)[^\s;\\{QUOTES}]*|\{{[^\s;]*\}}", value)
         if not equals or is_cut or not is_one_word or found.setdefault(key, value) != value:
             return None
     return found or None

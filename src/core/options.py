@@ -67,7 +67,6 @@ PERSISTENCE = {"durable": "always", "fast": "no", "none": "no"}
 """The ``appendfsync`` of each. With ``fast`` a service beside Redis syncs the file."""
 EVENT_CLASSES = "g$lshzxetdmA"
 """Those that every supported release knows."""
-_QUOTES = "\"'`\u00ab\u00bb\u2018\u2019\u201a\u201b\u201c\u201d\u201e\u201f\u2039\u203a"
 _LABEL = r"[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
 _DNS_NAME = re.compile(rf"(?=.{{1,253}}$)(\*\.)?({_LABEL}\.)*(?!\d+$){_LABEL}", re.ASCII | re.I)
 _APPLICATION = re.compile(r"[a-z][a-z0-9-]*")
@@ -87,7 +86,7 @@ def plain(value: object) -> str:
     kinds = {"Pd": "-", "Cf": ""}
     text = unicodedata.normalize("NFKC", str(value))
     text = "".join(kinds.get(unicodedata.category(each), each) for each in text)
-    return " ".join(text.split()).strip(_QUOTES + " ")
+    return " ".join(text.split()).strip(c.QUOTES + " ")
 
 
 def _bytes(number: str, unit: str) -> int:

@@ -45,6 +45,8 @@ def test_annotations_become_texts_and_stay_the_same_when_read_again():
         'a.io/internal="true",b="x"',
         "'a.io/internal=true','b=x'",
         "a.io/internal=\u201ctrue\u201d,,b=x,b=x",
+        "a.io/internal=\u201etrue\u201c,b=\u00abx\u00bb",
+        "b=x,a.io/internal=`true`",
     ],
 )
 def test_a_list_means_the_same_as_json(typed: str):
@@ -73,6 +75,7 @@ def test_a_value_of_a_list_is_all_after_the_first_equals_sign(value: str):
         "a=true,a=false",
         "subnets=one,two",
         'tags="x=1,y=2"',
+        "tags=`x=1,y=2`",
         '{"a": "true"',
         "{a=true}",
         '["a"]',
