@@ -70,6 +70,7 @@ class Fault:
         may_lose: lost writes are counted but are not wrong.
         silent: the network of a primary stops without a word, as when its machine does: the last
             write that it acknowledged to each client is counted but is not wrong.
+        planned: a change during which no client may get an error reply.
     """
 
     name: str
@@ -81,6 +82,7 @@ class Fault:
     noticed: bool = False
     may_lose: bool = False
     silent: bool = False
+    planned: bool = False
 
 
 def _kill_process(scene: Scene) -> None:
@@ -267,8 +269,8 @@ CUT_OFF_S = (2.3, None)
 FAULTS = {
     fault.name: fault
     for fault in (
-        Fault("switchover", _switchover, SOME, target_s=PLANNED_S),
-        Fault("delete-pod", _delete_pod, target_s=PLANNED_S),
+        Fault("switchover", _switchover, SOME, target_s=PLANNED_S, planned=True),
+        Fault("delete-pod", _delete_pod, target_s=PLANNED_S, planned=True),
         Fault(
             "remove-primary",
             _remove_primary,
@@ -276,6 +278,7 @@ FAULTS = {
             prepare=_highest_is_primary,
             after=lambda units: units - 1,
             target_s=PLANNED_S,
+            planned=True,
         ),
         Fault(
             "remove-several",
@@ -283,16 +286,18 @@ FAULTS = {
             MANY,
             prepare=_highest_is_primary,
             after=_after_several,
+            planned=True,
         ),
-        Fault("refresh", _roll_out, target_s=PLANNED_S),
+        Fault("refresh", _roll_out, target_s=PLANNED_S, planned=True),
         Fault(
             "slow-refresh",
             _slow_roll_out,
             SOME,
             prepare=partial(_fill, value_bytes=ROLL_BYTES),
             target_s=PLANNED_S,
+            planned=True,
         ),
-        Fault("bad-revision", _bad_revision, MANY),
+        Fault("bad-revision", _bad_revision, MANY, planned=True),
         Fault("to-zero", _to_zero_and_back, (1, 3)),
         Fault("kill-process", _kill_process, target_s=(1.2, None)),
         Fault("slow-load", _slow_load, SOME, prepare=_fill, target_s=(3.5, None)),
@@ -300,7 +305,7 @@ FAULTS = {
         Fault("kill-pod", _kill_pod, target_s=POD_S, noticed=True, silent=True),
         Fault("lose-pod", _lose_pod, target_s=POD_S, noticed=True, silent=True),
         Fault("all-pods", _all_pods, SOME, silent=True),
-        Fault("drain", _drain, SOME),
+        Fault("drain", _drain, SOME, planned=True),
         Fault("freeze", _freeze),
         Fault("slow-disk", _slow_disk),
         Fault("busy-disk", _busy_disk),
@@ -397,6 +402,7 @@ HEAD = (
     "worst",
     "keep s",
     "worst",
+    "error replies",
     "lost follow",
     "hold",
     "name",
@@ -432,6 +438,7 @@ def summary(trials: Sequence[Trial], down_after_s: float) -> str:
                 _target(name, units, gap, worst_gap, down_after_s),
                 *_gaps([one.gap_name_s for one in cell]),
                 *_gaps([one.gap_keep_s for one in cell]),
+                trial.error_replies(cell),
                 str(sum(one.lost for one in cell)),
                 str(sum(one.lost_hold for one in cell)),
                 str(sum(one.lost_name for one in cell)),
@@ -494,6 +501,7 @@ def run_once(cluster: Cluster, fault: Fault, units: int, number: int, results: R
             folder=folder,
             may_lose=fault.may_lose,
             silent=fault.silent,
+            planned=fault.planned,
             keep=results.keep,
             one_name=results.one_name,
         )

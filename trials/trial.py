@@ -12,13 +12,14 @@ import shutil
 import statistics
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 from lab import LabError
-from trials.clients import checker, history
+from trials.clients import checker, history, replies
 from trials.clients.checker import RecordLog, WriteLog
 from trials.clients.reader import Read, ReaderProcess
 from trials.clients.writer import Write
@@ -26,7 +27,7 @@ from trials.cluster import CALM_LIMIT_S, TROUBLE, Cluster
 from trials.logs import LogMarks
 from trials.scene import Scene, wait, wait_for_writes
 from trials.waiting import LOOK_EVERY_S, until
-from trials.writers import BY_SENTINEL, Writers, stop
+from trials.writers import BY_SENTINEL, Writers, service_host, stop
 
 WARM_S = 1.0
 """Writes that nothing disturbs, before."""
@@ -46,6 +47,7 @@ class Trial:
         gap_hold_s: the same, of the client that holds on.
         gap_name_s: the same, of the client of the Service that reconnects; ``None`` without it.
         gap_keep_s: the same, of the client of the Service that keeps its connection.
+        error_replies: how many the clients of `replies` got, by kind and then by client.
         moves: how often the client that follows Sentinel went on with another host.
         lost: acknowledged writes that are gone, of that client.
         lost_hold: the same, of the client that holds on.
@@ -71,6 +73,7 @@ class Trial:
     gap_hold_s: float = 0.0
     gap_name_s: float | None = None
     gap_keep_s: float | None = None
+    error_replies: dict[str, dict[str, int]] = field(default_factory=dict)
     moves: int = 0
     lost: int = 0
     lost_hold: int = 0
@@ -101,8 +104,17 @@ class Trial:
         return (
             f"{self.name}, {self.units} units, {self.number}: gap {self.gap_s:.2f} s{name}, "
             f"lost {lost}, two primaries {self.two_primaries_s:.1f} s"
-            f"{inside}, settled {settled}" + ("" if not self.wrong else "  WRONG")
+            f"{inside}, settled {settled}, error replies: {error_replies([self])}"
+            + ("" if not self.wrong else "  WRONG")
         )
+
+
+def error_replies(trials: Sequence[Trial]) -> str:
+    """Return the error replies of all clients in some trials, such as ``12 READONLY``."""
+    total = Counter[str]()
+    for trial in trials:
+        total.update({kind: sum(by.values()) for kind, by in trial.error_replies.items()})
+    return ", ".join(f"{number} {kind}" for kind, number in total.most_common()) or "none"
 
 
 def median_and_worst(values: Sequence[float | None]) -> tuple[float | None, float | None]:
@@ -128,17 +140,22 @@ class _Clients:
             cluster.model.spawn, cluster.access, keys=keys, log=folder / "reader"
         )
         self.reads = RecordLog(folder / "reader", Read)
+        service = service_host(cluster.access) if one_name else ""
+        self.replies = replies.RepliesProcess(
+            cluster.model.spawn, cluster.access, service, folder / "replies"
+        )
 
     def warm_up(self) -> None:
         for client, log in self.writers.logs.items():
             wait_for_writes(log, f"the writer {client}")
         if len(self._cluster.alive()) > 1:
             wait(lambda: any(r.error is None for r in self.reads.read()), "the reader")
+        wait(self.replies.are_served, "the clients that count error replies")
         time.sleep(WARM_S)
 
     def stop(self) -> list[str]:
         """End all; return which had ended by themselves."""
-        return [*self.writers.stop(), *stop([self._reader])]
+        return [*self.writers.stop(), *stop([self._reader, self.replies])]
 
 
 def run(
@@ -151,6 +168,7 @@ def run(
     folder: Path,
     may_lose: bool = False,
     silent: bool = False,
+    planned: bool = False,
     keep: bool = False,
     one_name: bool = True,
 ) -> Trial:
@@ -167,6 +185,7 @@ def run(
         may_lose: lost writes are counted but are not wrong.
         silent: the network of a primary stops without a word, so that the last write that it
             acknowledged to each client may be lost, see `checker.unreplicated`.
+        planned: an error reply is wrong, unless there is only one unit, which has to restart.
         keep: keep the folder also when all was right.
         one_name: the two clients that know only the name of the Service write too.
     """
@@ -184,6 +203,11 @@ def run(
                 inside.process.stop()
             trial.wrong += clients.stop()
         _judge(cluster, clients, scene, trial, may_lose=may_lose, silent=silent)
+        trial.error_replies = replies.count(clients.replies.seen())
+        if planned and trial.units > 1:
+            for kind, by_client in trial.error_replies.items():
+                clients_text = ", ".join(f"{n} to {client}" for client, n in by_client.items())
+                trial.wrong.append(f"{kind} in a planned change: {clients_text}")
     except TROUBLE as e:
         trial.wrong.append(str(e))
     trial.story = scene.story

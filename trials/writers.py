@@ -111,6 +111,12 @@ class Writers:
         return stop(self._processes.values())
 
 
+def service_host(access: wire.Access) -> str:
+    """Return the name of the primary Service."""
+    pod, _, domain = access.hosts[0].partition(".")
+    return f"{pod.rpartition('-')[0]}.{domain.partition('.')[2]}"
+
+
 def named(
     model: Model,
     access: wire.Access,
@@ -120,11 +126,9 @@ def named(
     client: str = "name",
 ) -> WriterProcess:
     """Start a client of ``BY_SERVICE``: it knows only the name of the application's Service."""
-    pod, _, domain = access.hosts[0].partition(".")
-    service = f"{pod.rpartition('-')[0]}.{domain.partition('.')[2]}"
     return WriterProcess(
         model.spawn,
-        dataclasses.replace(access, hosts=(service,)),
+        dataclasses.replace(access, hosts=(service_host(access),)),
         key=f"{prefix}{client}",
         log=folder / client,
         mode=BY_SERVICE[client],

@@ -46,6 +46,7 @@ def run(cluster: Cluster, name: str, units: int, folder: Path) -> Trial:
         folder=folder / f"{name}-{units}",
         may_lose=fault.may_lose,
         silent=fault.silent,
+        planned=fault.planned,
     )
 
 
@@ -91,6 +92,28 @@ def test_only_one_side_of_five_partitioned_units_takes_writes(cluster: Cluster, 
     found = run(cluster, "cut-pair", 5, tmp_path)
     assert found.wrong == [], f"{found.line()}; its logs: {found.kept}"
     assert found.inside_s is not None
+
+
+@pytest.mark.long
+def test_trial_detects_error_replies_in_a_planned_change(cluster: Cluster, tmp_path: Path):
+    cluster.restore(3)
+
+    def refuse_writes(scene: Scene) -> None:
+        # The pod agent lowers the guard again.
+        cluster.ask(scene.the_primary(), "redis", "CONFIG SET min-replicas-to-write 1000")
+
+    folder = tmp_path / "refusing"
+    found = trial.run(
+        cluster,
+        refuse_writes,
+        name="control",
+        number=1,
+        units_after=3,
+        folder=folder,
+        planned=True,
+    )
+    assert set(found.error_replies) == {"NOREPLICAS", "EXECABORT"}
+    assert [text.split()[0] for text in found.wrong] == ["EXECABORT", "NOREPLICAS"]
 
 
 def test_trial_detects_lost_writes_and_keeps_its_logs(cluster: Cluster, tmp_path: Path):

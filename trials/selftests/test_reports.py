@@ -103,8 +103,23 @@ def test_the_clients_of_the_service_stand_side_by_side_in_the_matrix():
     ]
     assert "name 0.90 s, keep 2.60 s, lost 0 / 0 / 0 / 1" in trials[0].line()
     text = faults.summary(trials, 1.0)
-    assert "name s worst keep s worst lost follow hold name keep" in line_of(text, "fault")
-    assert "0.80 0.90 2.80 3.30 0 0 0 3" in line_of(text, "freeze")
+    assert "name s worst keep s worst error replies lost follow hold name keep" in line_of(
+        text, "fault"
+    )
+    assert "0.80 0.90 2.80 3.30 none 0 0 0 3" in line_of(text, "freeze")
+
+
+def test_the_matrix_adds_up_error_replies_by_kind():
+    first = {
+        "LOADING": {"Service plain": 1},
+        "READONLY": {"Service plain": 2, "Service blocked": 3},
+    }
+    trials = [
+        Trial("freeze", 1, 3, error_replies=first),
+        Trial("freeze", 2, 3, error_replies={"READONLY": {"Sentinel plain": 4}}),
+    ]
+    assert "error replies: 5 READONLY, 1 LOADING" in trials[0].line()
+    assert " 9 READONLY, 1 LOADING " in line_of(faults.summary(trials, 1.0), "freeze")
 
 
 def record(name: str, cpu_s: float, rc: int = 0) -> HookRecord:
