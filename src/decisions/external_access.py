@@ -125,17 +125,23 @@ def _closed(state: ClusterState) -> ExposureRecord:
     is_gone = record.is_closing and report and report.is_closed and not _other_keepers(state)
     if is_gone or not (record.may_be_open or state.service.has_external):
         return ExposureRecord()
-    return ExposureRecord(is_closing=True, needs_tls=record.needs_tls)
+    return ExposureRecord(is_closing=True, needs_tls=record.needs_tls and not _is_stuck(state))
 
 
 def _needs_tls(state: ClusterState) -> bool:
     """Whether TLS has to stay on: it ends only when the Services are as all options ask."""
     if state.config.is_tls_kept:
         report = _report(state)
-        is_applied = report and not report.error and not _is_to_change(state)
-        return not is_applied or widening.has_invalid_option(state)
+        is_confirmed = (report and not report.error) or _is_stuck(state)
+        return not is_confirmed or _is_to_change(state) or widening.has_invalid_option(state)
     has_tls = state.config.tls and not tls_rollout.changing(state)
     return state.exposure.record.needs_tls or has_tls
+
+
+def _is_stuck(state: ClusterState) -> bool:
+    """Whether valid options turn TLS off, and the pod agent cannot start to report before that."""
+    is_asked = state.config.is_tls_kept and not widening.has_invalid_option(state)
+    return is_asked and tls_rollout.lacks_certificate(state)
 
 
 def _may_widen(state: ClusterState) -> bool:

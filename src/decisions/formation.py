@@ -57,7 +57,7 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     if not (state.record_committed and state.passwords.are_committed):
         return
-    if not (tls_rollout.redis_serves(state) and tls_rollout.sentinel_serves(state)):
+    if tls_rollout.lacks_certificate(state):
         # TLS is on and there is no certificate: nothing starts that would speak plain text.
         return
     if _can_run(state, c.SENTINEL):

@@ -99,6 +99,11 @@ def sentinel_serves(state: ClusterState) -> ServedCertificate | None:
     return _latest(state, wanted) if may_change else now
 
 
+def lacks_certificate(state: ClusterState) -> bool:
+    """Whether a node of this unit is to start with TLS, and has no certificate for that."""
+    return not (redis_serves(state) and sentinel_serves(state))
+
+
 def is_changing(state: ClusterState) -> bool:
     return state.tls.active and bool(changing(state))
 

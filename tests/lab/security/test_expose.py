@@ -15,10 +15,12 @@ from pathlib import Path
 
 import pytest
 
+from lab.timeouts import scaled
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from tests.lab.security.helpers.authority import authorities, go_to_tls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import writers
+from trials.authority import Authority
 from trials.clients import checker
 from trials.clients.checker import WriteLog
 from trials.clients.writer import WriterProcess
@@ -263,6 +265,35 @@ def test_nothing_is_exposed_beyond_what_was_asked_for(tmp_path: Path):
         model.config(APP, {"expose-external": "loadbalancer"})
         until_answer(cluster, ping, "AuthenticationError")
         assert annotations(cluster) == {primary: {"a.io/name": "redis"}}
+    finally:
+        cluster.destroy()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("option", ["false", "loadbalancer"])
+def test_tls_can_be_turned_off_when_an_expired_certificate_keeps_redis_down(
+    tmp_path: Path, option: str
+):
+    cluster, life_s = TlsCluster("expired", tmp_path), scaled(75)
+    model = cluster.model
+    issued = Authority("first").issue("redis", days=life_s / 86400)
+    expires_s = time.monotonic() + life_s
+    try:
+        cluster.form(1, resources=issued.write(tmp_path))
+        model.trust(APP)
+        model.config(APP, {"enable-tls": True, "expose-external": "loadbalancer"})
+        address, _ = endpoints(cluster)
+        time.sleep(max(0, expires_s - time.monotonic()))
+        model.kill_pod(f"{APP}/0")
+        cluster.until(lambda: cluster.shows(APP, "blocked", "cert-file expired"))
+        model.wait_idle(LIMIT_S)
+
+        model.config(APP, {"enable-tls": False, "expose-external": option})
+        if option == "false":
+            cluster.until(lambda: cluster.not_active(1))
+            assert external_services(cluster) == {}
+        else:
+            until_answer(cluster, lambda: ask(cluster, address, "PING"), "AuthenticationError")
     finally:
         cluster.destroy()
 

@@ -99,7 +99,8 @@ def with_tls(state: ClusterState, *plain: str) -> ClusterState:
     """Return a state with ``enable-tls``, in which all hosts but these serve TLS."""
     served = {h: PLAIN if h in plain else ServedCertificate("a", "b") for h in state.planned}
     records = {h: TlsRecord(Mode.TLS, redis=each, sentinel=each) for h, each in served.items()}
-    view = TlsView(wanted=True, active=True, records=records)
+    own = served[state.host]
+    view = TlsView(wanted=True, active=True, records=records, redis=own, sentinel=own)
     return replace(state, config=replace(state.config, tls=True), tls=view)
 
 
@@ -166,6 +167,18 @@ def test_tls_goes_off_behind_open_services_once_they_are_as_asked():
     assert not recorded(state).needs_tls
     # The operator may have removed the certificates first.
     assert not recorded(replace(state, tls=replace(state.tls, problem="none"))).needs_tls
+
+
+@pytest.mark.parametrize(("option", "after"), [("loadbalancer", OPEN), ("false", CLOSING)])
+def test_tls_goes_off_without_a_report_if_the_leader_has_no_certificate_to_start_with(
+    option: str, after: ExposureRecord
+):
+    state = with_tls(exposed(option, replace(after, needs_tls=True)))
+    state = replace(state, config=replace(state.config, is_tls_kept=True))
+    assert recorded(state).needs_tls
+    state = replace(state, tls=replace(state.tls, redis=None, sentinel=None))
+    assert recorded(state) == after
+    assert recorded(replace(state, config=replace(state.config, problem="invalid"))).needs_tls
 
 
 def test_services_that_an_earlier_application_has_left_are_closed_or_taken_over():
