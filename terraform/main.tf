@@ -15,6 +15,25 @@ resource "juju_application" "redis" {
   storage_directives = var.storage_directives
   trust              = var.trust
   units              = var.units
+
+  lifecycle {
+    # The provider would destroy the application and its volumes, also after a `juju set-constraints`.
+    ignore_changes = [constraints, storage_directives]
+  }
+}
+
+check "constraints" {
+  assert {
+    condition     = var.constraints == null || var.constraints == juju_application.redis.constraints
+    error_message = "A change of constraints is not applied, since it would destroy the application and its volumes. Use juju set-constraints, and set the variable to what the application has: ${jsonencode(juju_application.redis.constraints)}."
+  }
+}
+
+check "storage_directives" {
+  assert {
+    condition     = jsonencode(coalesce(var.storage_directives, {})) == jsonencode(coalesce(juju_application.redis.storage_directives, {}))
+    error_message = "A change of storage_directives is not applied, since it would destroy the application and its volumes. Expand the volumes with kubectl, and set the variable back to ${jsonencode(juju_application.redis.storage_directives)}."
+  }
 }
 
 resource "juju_offer" "endpoint" {

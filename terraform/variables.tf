@@ -25,7 +25,7 @@ variable "config" {
 }
 
 variable "constraints" {
-  description = "Constraints of Juju. A change destroys the application and creates it anew."
+  description = "Constraints of Juju, at creation. A later change is ignored with a warning, since it would destroy the application."
   type        = string
   default     = null
 }
@@ -56,7 +56,7 @@ variable "revision" {
 }
 
 variable "storage_directives" {
-  description = "Size or pool of the storage database. The default is 1 GiB, and Juju cannot grow it."
+  description = "Size or pool of the storage database, at creation. The default is 1 GiB, and Juju cannot grow it. A later change is ignored with a warning, since it would destroy the application."
   type        = map(string)
   default     = {}
 }

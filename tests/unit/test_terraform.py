@@ -83,6 +83,16 @@ def test_module_deploys_this_charm():
     assert named(MODULE, "output")["application"]["value"] == "${juju_application.redis}"
 
 
+@pytest.mark.parametrize("name", ["constraints", "storage_directives"])
+def test_a_change_that_would_destroy_the_data_is_ignored_with_a_warning(name: str):
+    (application,) = resources(MODULE, "juju_application")
+    assert application[name] == f"${{var.{name}}}"
+    assert name in application["lifecycle"][0]["ignore_changes"]
+    (warning,) = named(MODULE, "check")[name]["assert"]
+    assert f"juju_application.redis.{name}" in warning["condition"]
+    assert f"var.{name}" in warning["condition"]
+
+
 @pytest.mark.parametrize("role", ["provides", "requires"])
 def test_outputs_have_every_endpoint(role: str):
     assert named(MODULE, "locals")[role] == sorted(METADATA[role])
