@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Upload packed charms and their image to Charmhub, and release them to a channel."""
+"""Upload packed charms and their image to Charmhub, release them, and publish the library."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from pathlib import Path
 import yaml
 
 METADATA = Path(__file__).parents[1] / "metadata.yaml"
+LIBRARY = "charms.redis_k8s.v0.redis"
 
 
 class ReleaseError(Exception):
@@ -22,7 +23,7 @@ class ReleaseError(Exception):
 
 
 def release(files: Sequence[Path], channel: str) -> None:
-    """Release each file with the image that metadata.yaml names."""
+    """Release each file with the image that metadata.yaml names, then publish the library."""
     metadata = yaml.safe_load(METADATA.read_text())
     charm = metadata["name"]
     # Charmhub learns the names of the resources from an uploaded charm.
@@ -38,6 +39,8 @@ def release(files: Sequence[Path], channel: str) -> None:
     for revision in revisions:
         _charmcraft("release", charm, f"--revision={revision}", f"--channel={channel}", *resources)
         print(f"Released revision {revision} of {charm} to {channel}")
+    # It succeeds if Charmhub has this version, and fails if the content differs from that.
+    print(_charmcraft("publish-lib", LIBRARY), end="")
 
 
 def _upload(*words: str) -> int:

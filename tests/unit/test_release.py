@@ -7,6 +7,7 @@ import os
 from pathlib import Path
 
 import pytest
+import yaml
 
 from scripts.release import ReleaseError, release
 
@@ -32,10 +33,23 @@ def calls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 def test_charm_is_released_with_every_resource(calls: Path):
     release([Path("a.charm")], "latest/edge")
-    assert calls.read_text().splitlines()[-1] == (
+    assert calls.read_text().splitlines()[-2] == (
         "release redis-k8s --revision=50 --channel=latest/edge --resource=redis-image:7 "
         "--resource=cert-file:2 --resource=key-file:2 --resource=ca-cert-file:2"
     )
+
+
+def test_library_is_published_after_the_charm(calls: Path):
+    release([Path("a.charm")], "latest/edge")
+    assert calls.read_text().splitlines()[-1] == "publish-lib charms.redis_k8s.v0.redis"
+
+
+def test_workflow_releases_once_where_skopeo_is_new_enough():
+    workflow = Path(__file__).parents[2] / ".github/workflows/release.yaml"
+    jobs = yaml.safe_load(workflow.read_text())["jobs"].values()
+    (job,) = [each for each in jobs if "make release" in str(each)]
+    assert job["runs-on"] == "ubuntu-24.04"
+    assert "strategy" not in job
 
 
 @pytest.mark.parametrize(
@@ -52,3 +66,4 @@ def test_nothing_is_released_after_a_failure(
     with pytest.raises(ReleaseError, match=text):
         release([Path("a.charm")], "latest/edge")
     assert "release " not in calls.read_text()
+    assert "publish-lib" not in calls.read_text()

@@ -1,0 +1,83 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The requests of Charmhub's API that a release makes, on a loopback port."""
+
+import base64
+import json
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+RESOURCE = {
+    **dict.fromkeys(("name", "sha256", "sha3-384", "sha384", "sha512"), "x"),
+    "bases": [{"name": "all", "channel": "all", "architectures": ["all"]}],
+    "created-at": "2026-01-01T00:00:00",
+    "revision": 1,
+    "size": 1,
+    "type": "file",
+}
+
+
+class FakeCharmhub(HTTPServer):
+    """Numbers uploads from 1, and has revision 1 of each file resource."""
+
+    def __init__(self, library: dict):
+        super().__init__(("127.0.0.1", 0), _Handler)
+        self.library = library
+        self.uploads = 0
+        self.releases: list[dict] = []
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def environment(self) -> dict[str, str]:
+        """Return the variables with which charmcraft talks to this server only."""
+        address = f"127.0.0.1:{self.server_port}"
+        names = ("STORE_API", "UPLOAD", "REGISTRY", "STORE_SSO")
+        return {
+            **{f"CHARMCRAFT_{name}_URL": f"http://{address}" for name in names},
+            "CHARMCRAFT_AUTH": base64.b64encode(b"test").decode(),
+            # charmcraft looks for the image in Docker first.
+            "DOCKER_HOST": f"tcp://{address}",
+            "no_proxy": "127.0.0.1",
+        }
+
+    def answer(self, method: str, path: str, body: bytes) -> dict | None:
+        match method, path.strip("/").split("/"):
+            case "GET", [*_, "whoami"]:
+                account = {"display-name": "Test", "username": "test", "id": "1"}
+                return {"account": account, "packages": None, "channels": None, "permissions": []}
+            case "POST", ["unscanned-upload"]:
+                return {"successful": True, "upload_id": "1"}
+            case "POST", ["v1", "charm", "redis-k8s", *_, "revisions"]:
+                self.uploads += 1
+                return {"status-url": "/review"}
+            case "GET", ["review"]:
+                return {
+                    "revisions": [{"status": "approved", "revision": self.uploads, "errors": []}]
+                }
+            case "GET", [*_, "resources", _, "revisions"]:
+                return {"revisions": [RESOURCE]}
+            case "GET", [*_, "upload-credentials"]:
+                return {"image-name": "registry/image", "username": "u", "password": "p"}
+            case "POST", [*_, "blob"]:
+                return {}
+            case "POST", [*_, "releases"]:
+                self.releases += json.loads(body)
+                return {}
+            case "POST", [*_, "libraries", "bulk"]:
+                return {"libraries": [self.library]}
+            case "POST", [*_, "libraries", "redis-k8s", _]:
+                self.library |= json.loads(body)
+                return self.library
+        return None
+
+
+class _Handler(BaseHTTPRequestHandler):
+    def do_GET(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        answer = self.server.answer(self.command, self.path, body)
+        self.send_response(404 if answer is None else 200)
+        self.end_headers()
+        self.wfile.write(json.dumps(answer or {}).encode())
+
+    def do_POST(self):
+        self.do_GET()
