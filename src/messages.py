@@ -298,11 +298,17 @@ REFRESH_PAUSED = (
 PAUSE_NEEDS_TRUST = (
     "pause-after-unit-refresh needs trust: run juju trust {app} --scope=cluster, or set it to none"
 )
-_spread = "tags=anti-pod.app.kubernetes.io/name={app},anti-pod.topology-key=kubernetes.io/hostname"
-SHARED_NODE = "A majority ({units}) shares the node {node}: add the constraint " + _spread
+# Juju applies new constraints only when something else changes, such as the model's configuration.
+_spread = (
+    "spread the units, which replaces all pods: juju set-constraints {app} "
+    "$(juju constraints {app}) tags=anti-pod.app.kubernetes.io/name={app},"
+    "anti-pod.topology-key=kubernetes.io/hostname && "
+    "juju model-config extra-info=spread-$(date +%s)"
+)
+SHARED_NODE = "A majority ({units}) shares the node {node}; " + _spread
 ONLY_NODE = (
-    "All units run on {node}, the only node that the charm can see. If the cluster has more, add "
-    "the constraint " + _spread
+    "All units run on {node}, the only node that the charm can see. If the cluster has more, "
+    + _spread
 )
 RECORDER_STALLED = "Continuous backup stores nothing: {reason}"
 BACKUP_FAILED = "Backup {name} failed: {reason}"

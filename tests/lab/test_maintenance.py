@@ -78,9 +78,7 @@ def test_two_nodes_are_drained_one_after_the_other(cluster: Cluster):
 
     assert fewest == 2
     cluster.settle()
-    warning = (
-        f"shares the node node-2: add the constraint tags=anti-pod.app.kubernetes.io/name={APP}"
-    )
+    warning = "shares the node node-2; spread the units"
     cluster.until(lambda: cluster.shows(APP, "active", warning))
     cluster.model.uncordon("node-0", "node-1")
 

@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import json
+import re
+import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -101,8 +103,20 @@ def test_a_shared_node_is_a_warning_only_if_there_is_another(juju: Juju, is_only
     pods = [f"{APP}-0", f"{APP}-2"]
     report(juju, sharedNode={"name": "worker-1", "pods": pods, "isOnlyNode": is_only_node})
     note = juju.action(1, "status")["nodes"]
-    assert "worker-1" in note and note.endswith(CONSTRAINT)
+    assert "worker-1" in note and CONSTRAINT in note
     assert juju.update_status(0).app_status == testing.ActiveStatus("" if is_only_node else note)
+
+
+def test_the_remedy_for_a_shared_node_keeps_other_constraints_and_applies_them(juju: Juju):
+    pods = [f"{APP}-0", f"{APP}-2"]
+    report(juju, sharedNode={"name": "worker-1", "pods": pods, "isOnlyNode": False})
+    _, commands = juju.update_status(0).app_status.message.split("replaces all pods: ")
+    fake = 'juju() { if [ "$1" = constraints ]; then echo arch=amd64 mem=4G; else echo "$@"; fi; }'
+    sets, applies = subprocess.check_output(
+        f"{fake}; {commands}", shell=True, text=True
+    ).splitlines()
+    assert sets == f"set-constraints {APP} arch=amd64 mem=4G {CONSTRAINT}"
+    assert re.fullmatch(r"model-config extra-info=spread-\d+", applies)
 
 
 @pytest.mark.parametrize(
