@@ -61,7 +61,7 @@ def next_hook(model: Model, unit: Unit, events: Sequence[Hook], now: float) -> H
     if hook := _storage_hook(model, unit):
         return hook
     if alive:
-        version = model.apps[unit.app].config_version
+        version = model.apps[unit.app].config_of(unit).version
         if told.config_version != version:
             return Hook("config-changed", "config-changed", version=version)
     for relation in _relations_of(model, unit):
@@ -95,7 +95,8 @@ def committed(model: Model, unit: Unit, hook: Hook) -> None:
         if not told.started and start not in unit.queue:
             unit.queue.appendleft(start)
     elif hook.kind == "upgrade-charm":
-        unit.queue.appendleft(Hook("config-changed", "config-changed", version=app.config_version))
+        version = app.config_of(unit).version
+        unit.queue.appendleft(Hook("config-changed", "config-changed", version=version))
     elif hook.kind == "start":
         told.started = True
     elif hook.kind == "stop":

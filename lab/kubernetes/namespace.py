@@ -138,6 +138,7 @@ class Cluster:
 
     def _make_pod(self, unit: Unit, node: str | None) -> Revision:
         revision = self._sets.revision_for(unit)
+        unit.charm_dir = revision.charm_dir
         labels = {
             NAME_LABEL: unit.app,
             REVISION_LABEL: revision.name,

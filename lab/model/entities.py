@@ -114,6 +114,8 @@ class Unit:
     workload: Status = field(default_factory=lambda: Status("waiting", "installing agent"))
     agent: Status = field(default_factory=lambda: Status("allocating"))
     version: str = ""
+    charm_dir: str = ""
+    """The charm of its last pod."""
     address: str = ""
     told: Told = field(default_factory=Told)
     state: dict[str, str] = field(default_factory=dict)
@@ -140,6 +142,14 @@ class Unit:
 
 
 @dataclass
+class CharmConfig:
+    """The options that a unit sees; a new ``version`` brings config-changed."""
+
+    settings: dict[str, Any]
+    version: int
+
+
+@dataclass
 class Application:
     """One application and its units, by name.
 
@@ -150,6 +160,8 @@ class Application:
         base: whose Python the charm runs on; empty for the lab's own.
         python: the directory of that Python, see ``lab.bases.python_home``.
         opened_ports: of all units, as its Service has them.
+        former_configs: by the directory of a former charm, what its units still see. Juju 3.6
+            keeps options for each charm (``Unit.ConfigSettings`` in state/unit.go), 4.0 does not.
         trusted: whether it may do all that the API of Kubernetes offers.
         rolling: whether its pods are being replaced; not while the partition holds the rest.
     """
@@ -164,6 +176,7 @@ class Application:
     status: Status = field(default_factory=lambda: Status("unset"))
     scale: int = 0
     config_version: int = 0
+    former_configs: dict[str, CharmConfig] = field(default_factory=dict)
     charm_version: int = 0
     leader: str = ""
     leader_until: float = float("inf")
@@ -185,6 +198,11 @@ class Application:
             if spec.get("default") is not None
         }
         return {**defaults, **self.config}
+
+    def config_of(self, unit: Unit) -> CharmConfig:
+        """Return the options as a unit sees them."""
+        former = self.former_configs.get(unit.charm_dir)
+        return former or CharmConfig(self.settings(), self.config_version)
 
 
 @dataclass

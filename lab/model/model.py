@@ -12,7 +12,7 @@ from typing import Any
 from lab import toolfaults
 from lab.families import in_family
 from lab.model.checks import checked_config, checked_params, minimum
-from lab.model.entities import Action, Application, HookRecord, Storage, Unit
+from lab.model.entities import Action, Application, CharmConfig, HookRecord, Storage, Unit
 from lab.model.errors import ModelError, UnknownError
 from lab.model.leases import Leases
 from lab.model.log import DebugLog
@@ -203,6 +203,8 @@ class Model:
             if app.trusted != trusted:
                 app.trusted = trusted
                 app.config_version += 1
+                for former in app.former_configs.values():
+                    former.version += 1
                 self.touch()
 
     def add_storage(self, unit: Unit, name: str) -> Storage:
@@ -331,6 +333,9 @@ class Model:
             if meta.storage != app.meta.storage:
                 raise ModelError(STORAGE_CHANGED)
             known = app.meta.endpoints
+            if self.settings.juju_version.startswith("3."):
+                app.former_configs[app.charm_dir] = CharmConfig(app.settings(), app.config_version)
+                app.former_configs.pop(charm_dir, None)
             app.charm_dir, app.meta = charm_dir, meta
             app.charm_version += 1
             app.config = {name: v for name, v in app.config.items() if name in meta.config}

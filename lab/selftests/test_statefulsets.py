@@ -5,6 +5,8 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
+import pytest
+
 from lab import Model
 from lab.selftests.helpers.kubernetes_api import RESOURCES, api
 from lab.selftests.helpers.probe import IDLE_S, PROBE, Recorder, lab_home, model, sh
@@ -71,6 +73,29 @@ def test_the_partition_holds_a_refresh_and_the_way_back(model: Model, tmp_path: 
     assert hold_below(model, 0) == 200
     assert revisions(model) == (back, back) and of_pods(model) == [back, back]
     assert "stop" in seen.names("probe/0") and "stop" not in seen.names("probe/1")
+
+
+@pytest.mark.parametrize(("version", "is_seen"), [("3.6.28", False), ("4.0.15", True)])
+def test_a_held_unit_sees_changed_options_only_on_juju_4(
+    model: Model, version: str, is_seen: bool
+):
+    model.deploy(PROBE, units=2, resources=RESOURCES, trust=True)
+    model.settings({"juju_version": version})
+    revisions(model)
+    assert hold_below(model, 1) == 200
+    model.refresh("probe", PROBE)
+    revisions(model)
+
+    seen = Recorder(model)
+    model.config("probe", {"number": 7})
+    revisions(model)
+    assert ("config-changed" in seen.names("probe/0")) == is_seen
+    assert ("7" in sh(model, "probe/0", "config-get number")) == is_seen
+    assert "7" in sh(model, "probe/1", "config-get number")
+
+    assert hold_below(model, 0) == 200
+    revisions(model)
+    assert "7" in sh(model, "probe/0", "config-get number")
 
 
 def test_a_recreated_statefulset_adopts_its_pods_and_nothing_else(model: Model):

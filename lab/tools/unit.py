@@ -41,7 +41,7 @@ class UnitTools(Family):
     def config_get(self, argv: list[str], _: str) -> str:
         """Return the options that are set or have a default, or one of them."""
         flags = parse(argv, "", "all a")
-        settings = self.app.settings()
+        settings = self.app.config_of(self.unit).settings
         if flags.words:
             return show(settings.get(flags.words[0]), flags)
         if flags.on("all") or flags.on("a"):

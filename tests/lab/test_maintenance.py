@@ -114,6 +114,18 @@ def test_a_broken_revision_takes_one_pod_and_one_refresh_goes_back(cluster: Clus
 
 
 @pytest.mark.long
+def test_a_pause_ends_when_it_is_turned_off(cluster: Cluster):
+    trust(cluster)
+    cluster.model.config(APP, {PAUSE: "all"})
+    cluster.until(lambda: differs(partition(cluster), 2))
+    cluster.model.refresh(APP, ROOT)
+    cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 1 of 3 pods"))
+
+    cluster.model.config(APP, {PAUSE: "none"})
+    wait_for_end_of_refresh(cluster)
+
+
+@pytest.mark.long
 def test_a_refresh_pauses_until_it_is_resumed(cluster: Cluster):
     model = cluster.model
     model.trust(APP, trusted=False)

@@ -2,6 +2,7 @@
 //
 // The agent of every pod reports where the pods run and how far a refresh is. Only that of the lowest unit changes the budget and
 // the partition: Kubernetes replaces its pod last, so it runs the revision that is known to work until the refresh is over.
+// The exception is rollout.endsPause.
 package maintenance
 
 import (

@@ -71,6 +71,17 @@ func (r rollout) decide() verdict {
 	return released
 }
 
+// endsPause returns whether a pod other than the lowest is to release the next one. On Juju 3.6 only refreshed units see a
+// changed option, so the lowest unit does not learn that the pause is turned off.
+func (r rollout) endsPause(pod string) bool {
+	wanted := r.decide()
+	if r.pause.Pauses() || wanted.phase != Replacing || wanted.partition >= r.partition {
+		return false
+	}
+	highest := r.pods[len(r.pods)-1]
+	return highest.name == pod && highest.isRefreshed
+}
+
 func (r rollout) restingPartition() int {
 	switch {
 	case !r.isFinished:

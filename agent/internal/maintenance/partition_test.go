@@ -53,6 +53,29 @@ func TestDecide(t *testing.T) {
 	}
 }
 
+func TestTheHighestPodEndsAPauseThatIsTurnedOff(t *testing.T) {
+	for _, each := range []struct {
+		name, pods, own string
+		given           rollout
+		wanted          bool
+	}{
+		{"after the first pod", "oon", "2", rollout{partition: 2}, true},
+		{"after the second", "onn", "2", rollout{partition: 1}, true},
+		{"in another pod", "onn", "1", rollout{partition: 1}, false},
+		{"the pause is on", "oon", "2", rollout{partition: 2, pause: config.PauseAll}, false},
+		{"a refreshed pod lacks the data", "ocn", "2", rollout{partition: 1}, false},
+		{"the next pod is released", "oon", "2", rollout{partition: 1}, false},
+		{"its own options may be outdated", "ooo", "2", rollout{partition: 4}, false},
+		{"at rest", "nnn", "2", rollout{isFinished: true, partition: 2}, false},
+		{"no pods", "", "2", rollout{partition: 2}, false},
+	} {
+		each.given.pods = podsOf(each.pods)
+		if found := each.given.endsPause(each.own); found != each.wanted {
+			t.Errorf("%s: %t", each.name, found)
+		}
+	}
+}
+
 func parse[T any](t *testing.T, text string) (value T) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(text), &value); err != nil {

@@ -33,15 +33,19 @@ type observation struct {
 	rollout
 	revision string // the new one
 	oldImage string
+	listed   []kube.Pod // nil outside a refresh
 }
 
-// keepPartition returns the refresh in progress, if any. In the lowest unit it also sets the partition.
+// keepPartition returns the refresh in progress, if any. In the lowest unit it also sets the partition, and in the highest
+// it ends a pause that is turned off.
 func keepPartition(ctx context.Context, api *kube.Client, c *config.Cluster) (*Refresh, error) {
 	seen, err := observe(ctx, api, c)
 	if err != nil {
 		return nil, err
 	}
-	if wanted := seen.decide(); isKeeper(c) && wanted.partition != seen.partition {
+	// While the lowest unit is down, one more pod could cost the majority.
+	endsPause := seen.endsPause(config.PodOf(c.Host)) && whatIsLacking(ctx, c, seen.listed, seen.pods[0].name) != Starting
+	if wanted := seen.decide(); (isKeeper(c) || endsPause) && wanted.partition != seen.partition {
 		if err := api.SetPartition(ctx, wanted.partition); err != nil {
 			return nil, err
 		}
@@ -112,7 +116,7 @@ func observe(ctx context.Context, api *kube.Client, c *config.Cluster) (observat
 }
 
 func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod) observation {
-	seen := observation{revision: set.Status.UpdateRevision}
+	seen := observation{revision: set.Status.UpdateRevision, listed: pods}
 	seen.rollout = rollout{
 		partition:  set.Partition(),
 		isFinished: set.Status.CurrentRevision == seen.revision,
