@@ -32,6 +32,15 @@ REDIS_ENDS = (
     'Redis exits on every start, last with "{words}": refresh to the previous revision, or see '
     "kubectl logs {pod} -c redis"
 )
+SENTINEL_ENDS = (
+    'Sentinel exits on every start, last with "{words}": roll back to the previous image or '
+    "revision, or see kubectl logs {pod} -c sentinel"
+)
+REFRESH_FAILED = "Refresh failed, {unit} cannot start: {reason}. To roll back: {back}"
+CANNOT_START = (
+    "{unit} cannot start: {reason}. If a refresh caused it, roll back: juju refresh {app} "
+    "--path OLD_FILE --resource redis-image=OLD_IMAGE"
+)
 ALL_LOST = "No unit has any data: attach the old volumes, or run start-empty on {leader}"
 DAMAGED = (
     "{bytes} of {total} bytes are damaged in {file}: run repair-data on {unit}, or restore a "
@@ -400,6 +409,8 @@ WHY_LEAVES = "units are being removed: {units}"
 WHY_REFRESHING = "a refresh is in progress, waiting for {units}"
 WHY_REPLACED = "Kubernetes replaces the pod of {unit}"
 WHY_NOT_STARTED = "Redis or Sentinel has not started on {unit}"
+WHY_IMAGE_LACKS = "the image has no {names}"
+WHY_EXITS = '{server} exits with "{words}"'
 WHY_NOT_COPIED = "{unit} does not have the data yet"
 WHY_MIXED = "a refresh is in progress, units run different versions: {versions}"
 WHY_DATABASES = "databases are being added"

@@ -140,6 +140,8 @@ class ClusterState:
     """By host: its ``VolumeView.data_time`` before its Redis started."""
     legacy_data: Mapping[str, LegacyData] = field(default_factory=dict)
     empty: frozenset[str] = frozenset()
+    start_failures: Mapping[str, str] = field(default_factory=dict)
+    """By host: why its Redis or Sentinel cannot start."""
 
     # Nodes
     redis: Mapping[str, RedisView] = field(default_factory=dict)

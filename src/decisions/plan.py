@@ -21,6 +21,7 @@ from decisions import (
     metrics,
     password_rotation,
     server_setup,
+    start_failure,
     tls_rollout,
     upgrade,
 )
@@ -47,6 +48,7 @@ DECISIONS = (
     metrics.unit_steps,
     logs_and_dashboards.unit_steps,
     upgrade.unit_steps,
+    start_failure.unit_steps,
     # What it does for the others before it leaves.
     failover.leaving_steps,
     # What the leader does for all.

@@ -45,7 +45,7 @@ def status(state: ClusterState) -> str | None:
         all=refresh.pods,
         app=state.app,
         reason=_awaited(state, refresh),
-        back=_way_back(state, refresh),
+        back=rollback_command(state, refresh),
     )
 
 
@@ -54,7 +54,7 @@ def _awaited(state: ClusterState, refresh: Refresh) -> str:
     return texts.get(refresh.phase, messages.WHY_REPLACED).format(unit=state.unit(refresh.pod))
 
 
-def _way_back(state: ClusterState, refresh: Refresh) -> str:
+def rollback_command(state: ClusterState, refresh: Refresh) -> str:
     """Return the command that goes back. Only a unit with the old revision knows it."""
     if state.unit(state.host) in map(state.unit, refresh.refreshed):
         return f"see the status of {state.units(state.planned[:1])}"

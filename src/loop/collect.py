@@ -129,6 +129,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
         initialised=peers.app_data(c.INITIALISED_KEY) == "true",
         data_times={h: float(text) for h, text in peers.unit_data(c.DATA_TIME_KEY).items()},
         empty=frozenset(peers.unit_data(c.EMPTY_KEY)),
+        start_failures=peers.unit_data(c.START_FAILURE_KEY),
         legacy_data=peers.legacy_data(),
         config=config,
         setup=collect_setup.setup_view(hook, config.persistence),
@@ -326,6 +327,10 @@ def _with_causes(hook: Hook, state: ClusterState) -> ClusterState:
     redis_answers = state.own_redis is not None or state.is_loading(state.host)
     if state.pod.redis.current and not (state.own_sentinel and redis_answers):
         state = state.with_volume(unusable_path=_read(agent.unusable, None))
+    sentinel_answers = state.own_sentinel is not None or state.host in state.sentinel_refusals
+    if c.SENTINEL in state.pod.sentinel.services and not sentinel_answers:
+        ended = _read(hook.sentinel_agent.last_output, None)
+        state = state.with_pod(sentinel=replace(state.pod.sentinel, ended=ended))
     if may_be_empty(state):
         # Without an answer the volume counts as one with data.
         state = state.with_volume(is_empty=_read(lambda: not hook.redis.data_time(), False))

@@ -37,16 +37,16 @@ from decisions import (
     redis_config,
     refresh_hold,
     server_setup,
+    start_failure,
     tls_rollout,
     upgrade,
 )
 from decisions.failover import is_needed
 from decisions.health import is_primary, is_serving, sentinel_is_right
 from decisions.recovery import all_lost, damaged
+from decisions.start_failure import WORDS_LIMIT
 from decisions.upgrade import unsupported_data, way_back
 
-_WORDS_LIMIT = 120
-"""Of what a service printed, so much is shown."""
 LEAVING = ops.MaintenanceStatus(messages.LEAVING)
 
 
@@ -102,7 +102,14 @@ def _redis_ends(state: ClusterState) -> str | None:
         return None
     if found := re.search(r"listening on port (\d+)", words):
         return messages.PORT_TAKEN.format(port=found[1])
-    return messages.REDIS_ENDS.format(words=words[:_WORDS_LIMIT], pod=state.host.split(".")[0])
+    return messages.REDIS_ENDS.format(words=words[:WORDS_LIMIT], pod=state.host.split(".")[0])
+
+
+def _sentinel_ends(state: ClusterState) -> str | None:
+    words = state.pod.sentinel.ended
+    if words is None:
+        return None
+    return messages.SENTINEL_ENDS.format(words=words[:WORDS_LIMIT], pod=state.host.split(".")[0])
 
 
 def _departing_not_moved(state: ClusterState) -> str | None:
@@ -357,6 +364,7 @@ OF_UNIT = (
     Rule(ops.BlockedStatus, recovery.unusable),
     # Where it ends since its port is taken, another Redis may refuse the charm.
     Rule(ops.BlockedStatus, _redis_ends),
+    Rule(ops.BlockedStatus, _sentinel_ends),
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.REDIS)),
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.SENTINEL)),
     Rule(
@@ -429,6 +437,7 @@ NO_UNITS_RULES = Rules((Rule(ops.WaitingStatus, lambda _: messages.NO_UNITS),))
 APP_RULES = Rules(
     problems=(
         *COMMON,
+        Rule(ops.BlockedStatus, start_failure.app_status),
         Rule(ops.WaitingStatus, _no_peers),
         Rule(ops.WaitingStatus, password_rotation.not_given),
         Rule(ops.WaitingStatus, _no_primary),

@@ -212,8 +212,9 @@ class PodAgent:
     # What it reports in files
 
     def last_output(self) -> str | None:
-        """Return what a Redis that ends at each start has printed last."""
-        return agent_reports.last_output(self._files.report(c.ENDED))
+        """Return the last output of this container's server, if it exits on every start."""
+        path = c.SENTINEL_ENDED if self.name == c.SENTINEL else c.ENDED
+        return agent_reports.last_output(self._files.report(path))
 
     def damage(self) -> AofDamage | None:
         return agent_reports.damage(self._files.report(c.DAMAGED))

@@ -120,6 +120,18 @@ def test_a_line_that_sentinel_refuses_is_dropped_and_the_rest_stays(node: Node):
     assert (view.primary_host, view.config_epoch, view.others) == (PRIMARY, 7, {REPLICA})
 
 
+def test_the_second_failed_start_in_a_row_is_reported_with_its_cause(node: Node):
+    conf = node.inside(c.SENTINEL_CONF)
+    refused = conf.read_text() + f"sentinel known-sentinel {APP} {PRIMARY} 26379 {OTHER_ID}\n"
+    reports = []
+    for _ in range(2):
+        conf.write_text(refused)
+        assert node.run(c.AGENT, "run-sentinel") == 1
+        reports.append(node.inside(c.SENTINEL_ENDED).read_text())
+    assert reports[0] == ""
+    assert reports[1].startswith("exit status 1: Duplicate runid")
+
+
 def test_stopping_sentinel_waits_for_its_redis_also_after_a_password_change(make_cluster):
     node = start_alone(make_cluster(1))
     node.kill("sentinel")

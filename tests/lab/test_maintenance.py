@@ -5,11 +5,15 @@
 
 from __future__ import annotations
 
+import subprocess
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 
+from lab import images
+from lab.client import cache
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 from trials import rollouts
 
@@ -111,6 +115,31 @@ def test_a_broken_revision_takes_one_pod_and_one_refresh_goes_back(cluster: Clus
     assert cluster.ask(UNITS[2], "redis", "STRLEN filler:499") == [str(2**20)]
     cluster.ask(cluster.primary(), "redis", *(f"UNLINK filler:{n}" for n in range(500)))
     cluster.until(lambda: differs(partition(cluster), 0))
+
+
+@pytest.mark.long
+def test_a_broken_image_blocks_the_application_with_its_cause(cluster: Cluster, tmp_path: Path):
+    trust(cluster)
+    kept = pod_ids(cluster, 0, 1)
+    image = tmp_path / "image"
+    subprocess.run(["cp", "-a", images.image("redis-7.0", cache()).root, image], check=True)
+    (library,) = image.glob("usr/lib/*/liblzf.so.1")
+    library.unlink()
+
+    cluster.model.attach_resource(APP, "redis-image", str(image))
+    cluster.until(
+        lambda: (
+            cluster.shows(UNITS[2], "blocked", "liblzf.so.1")
+            + cluster.shows(APP, "blocked", f"Refresh failed, {UNITS[2]} cannot start")
+            + cluster.shows(APP, "blocked", "liblzf.so.1")
+            + cluster.shows(UNITS[0], "active", f"{WAY_BACK} --resource redis-image=redis:")
+        ),
+        hold_s=HELD_S,
+    )
+    assert pod_ids(cluster, 0, 1) == kept
+
+    cluster.model.attach_resource(APP, "redis-image", "redis-7.0")
+    wait_for_end_of_refresh(cluster)
 
 
 @pytest.mark.long

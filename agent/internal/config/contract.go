@@ -36,6 +36,7 @@ const (
 	DamageReport     = LiveDir + "damaged"
 	UnreadableReport = LiveDir + "unread"
 	EndedReport      = LiveDir + "ended"
+	SentinelEnded    = LiveDir + "sentinel-ended"
 	FailoverReport   = LiveDir + "failover"
 	ReplicaOfReport  = LiveDir + "replicaof.json"
 	SentinelServes   = LiveDir + "sentinel-serves"

@@ -27,6 +27,7 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"REPAIR_PERMIT":        RepairPermit,
 		"DAMAGED":              DamageReport,
 		"UNREAD":               UnreadableReport,
+		"SENTINEL_ENDED":       SentinelEnded,
 		"ENDED":                EndedReport,
 		"FAILOVER":             FailoverReport,
 		"REPLICAOF_REPORT":     ReplicaOfReport,

@@ -78,6 +78,12 @@ func (p *process) kill() {
 }
 
 // exitStatus describes how the server has exited, such as "signal: killed".
+// hasFailed returns whether a process that has exited did so with an error of its own, and was not killed.
+func (p *process) hasFailed() bool {
+	state := p.command.ProcessState
+	return state != nil && !state.Success() && state.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL
+}
+
 func (p *process) exitStatus() string {
 	if p.exit == nil {
 		return "exit status 0"

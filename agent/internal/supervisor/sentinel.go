@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -37,8 +38,9 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	}
 	sentinel, err := launch(c, nil, conf, append([]string{"--sentinel"}, sentinelOptions(c)...)...)
 	if err != nil {
-		return err
+		return failure.Join(err, reportFailedStart(err.Error()))
 	}
+	starting := time.AfterFunc(sentinelStartTime, func() { files.Discard(config.SentinelEnded) })
 	go limitClients(ctx, sentinel, func(c *config.Cluster) node.Server { return node.LocalSentinel(c).Server })
 	if wakesCharm {
 		// A restart resets the SENTINEL DEBUG settings, and the charm sets them again.
@@ -46,6 +48,10 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	}
 	select {
 	case <-sentinel.exited:
+		if starting.Stop() && sentinel.hasFailed() {
+			cause := strings.TrimSuffix(sentinel.exitStatus()+": "+sentinel.lastLogLine(), ": ")
+			failure.Warn(reportFailedStart(cause), "sentinel: the charm cannot be told why it exits")
+		}
 		// Pebble restarts the service.
 		return failure.Join(fmt.Errorf("Sentinel has ended: %s", sentinel.exitStatus()), dropRefusedLine(sentinel.lines()))
 	case <-stopped:
@@ -56,6 +62,17 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	}
 	sentinel.stop()
 	return nil
+}
+
+// A Sentinel that has run for so long has started.
+const sentinelStartTime = 10 * time.Second
+
+// reportFailedStart tells the charm the cause from the second failure in a row on. The first only leaves an empty report.
+func reportFailedStart(cause string) error {
+	if !files.Exists(config.SentinelEnded) {
+		cause = ""
+	}
+	return files.WriteAtomic(config.SentinelEnded, cause)
 }
 
 // hasNames returns whether every peer has a line in /etc/hosts. IP addresses need none.

@@ -81,6 +81,22 @@ def test_a_refreshed_leader_leaves_the_way_back_to_the_lowest_unit(juju: Juju):
     assert shown == f"{stands}juju refresh {APP} --path OLD_FILE"
 
 
+def test_a_broken_image_blocks_the_application_until_the_unit_runs(juju: Juju):
+    report(juju, refresh=refresh("starting", image="redis:7.2.16"))
+    ended = juju.path(2, c.SENTINEL, c.SENTINEL_ENDED)
+    ended.parent.mkdir(exist_ok=True)
+    ended.write_text("exit status 127: no libssl")
+    juju.cluster.freeze(host(2))
+    assert juju.update_status(2).unit_status.name == "blocked"
+    assert juju.changed(0, by=2).app_status == testing.BlockedStatus(
+        f'Refresh failed, {APP}/2 cannot start: Sentinel exits with "exit status 127: no libssl". '
+        f"To roll back: juju refresh {APP} --path OLD_FILE --resource redis-image=redis:7.2.16"
+    )
+    ended.unlink()
+    juju.update_status(2)
+    assert juju.changed(0, by=2).app_status.name == "active"
+
+
 def test_only_a_pause_needs_trust(juju: Juju):
     report(juju, forbidden=True)
     assert juju.update_status(0).app_status == testing.ActiveStatus()

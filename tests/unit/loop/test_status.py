@@ -378,6 +378,13 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         ),
     ),
     (
+        "blocked",
+        messages.SENTINEL_ENDS.format(words="exit status 127", pod="redis-k8s-1"),
+        replace(REPLICA, sentinels={}).with_pod(
+            sentinel=replace(REPLICA.pod.sentinel, ended="exit status 127")
+        ),
+    ),
+    (
         "waiting",
         "Waiting for Juju to set up the peer relation",
         ClusterState(app=APP, host=H1, has_peer_relation=False),
@@ -587,7 +594,20 @@ NOT_TAKEN = replace(
 FORUM = Client(2, "forum", can={"forum/0": False})
 OLD_CLIENT = replace(at_rest(), clients=ClientsView((FORUM,)))
 LET_IN = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"forum"})))
+BROKEN = replace(with_redis(at_rest(), h2=None), start_failures={H2: "why"})
 APP_CASES: list[tuple[str, str, ClusterState]] = [
+    ("blocked", messages.CANNOT_START.format(unit=f"{APP}/2", reason="why", app=APP), BROKEN),
+    (
+        "blocked",
+        f"Refresh failed, {APP}/2 cannot start: why. "
+        f"To roll back: juju refresh {APP} --path OLD_FILE --resource redis-image=redis:7",
+        replace(
+            BROKEN,
+            maintenance=MaintenanceView(refresh=Refresh(Phase.STARTING, H2, (H2,), 3, "redis:7")),
+        ),
+    ),
+    # The unit runs again, with a release that does not remove the key.
+    ("active", "", replace(at_rest(), start_failures={H2: "why"})),
     ("blocked", messages.HOLDS_WRITES.format(leader=f"{APP}/leader"), following.held()),
     (
         "waiting",

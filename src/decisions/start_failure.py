@@ -1,0 +1,52 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A unit whose servers cannot start publishes why, and the leader shows it with the rollback."""
+
+from collections.abc import Iterator
+
+import constants as c
+import messages
+from core.state import ClusterState
+from core.steps import SetUnitData, Step
+from decisions import recovery, refresh_hold, upgrade
+
+WORDS_LIMIT = 120
+"""Of what a server printed, so many characters are shown."""
+
+
+def unit_steps(state: ClusterState) -> Iterator[Step]:
+    if state.is_leaving or state.stopping:
+        return
+    cause = _cause(state)
+    if cause != state.start_failures.get(state.host, ""):
+        yield SetUnitData(c.START_FAILURE_KEY, cause)
+
+
+def _cause(state: ClusterState) -> str:
+    """Return why a server of this unit cannot start; empty also if the volume is at fault."""
+    for names in state.missing.values():
+        return messages.WHY_IMAGE_LACKS.format(names="; no ".join(names))
+    of_volume = (recovery.damaged, recovery.volume_full, recovery.unusable)
+    if upgrade.unsupported_data(state) or any(problem(state) for problem in of_volume):
+        return ""
+    for name, container in state.containers.items():
+        if container.ended:
+            words = container.ended[:WORDS_LIMIT]
+            return messages.WHY_EXITS.format(server=name.capitalize(), words=words)
+    return ""
+
+
+def app_status(state: ClusterState) -> str | None:
+    # A unit that was rolled back to an earlier release leaves its key behind.
+    failed = state.start_failures.keys() - (state.redis.keys() & state.sentinels.keys())
+    host = next((each for each in reversed(state.planned) if each in failed), None)
+    if host is None:
+        return None
+    unit, cause = state.unit(host), state.start_failures[host]
+    refresh = state.maintenance.refresh
+    if refresh and unit in map(state.unit, refresh.refreshed):
+        back = refresh_hold.rollback_command(state, refresh)
+        return messages.REFRESH_FAILED.format(unit=unit, reason=cause, back=back)
+    text = messages.CANNOT_START.format(unit=unit, reason=cause, app=state.app)
+    return "; ".join(filter(None, (text, upgrade.status(state))))
