@@ -271,6 +271,8 @@ TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 
 # Active, with something to know.
 
+UNITS_MISSING = "Degraded: no answer from {units}"
+NO_REDUNDANCY = "Degraded, cannot survive another failure: no answer from {units}"
 FOLLOWS = "follows {source}, read-only"
 SOURCE_WARNING = "about the source: {warning}"
 SOURCE_UNWATCHED = "cannot check the former source for writes: {reason}"

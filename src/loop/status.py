@@ -28,6 +28,7 @@ from decisions import (
     following,
     health,
     migration,
+    missing_units,
     outsiders,
     password_rotation,
     placement,
@@ -470,6 +471,7 @@ APP_RULES = Rules(
     ),
     notes=(
         following.note,
+        missing_units.note,
         following.warning_note,
         way_back,
         lambda state: refresh_hold.status(state) or upgrade.status(state),

@@ -14,6 +14,7 @@ import pytest
 
 from lab import images
 from lab.client import cache
+from lab.timeouts import scaled
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 from trials import rollouts
 
@@ -85,6 +86,22 @@ def test_two_nodes_are_drained_one_after_the_other(cluster: Cluster):
     warning = "shares the node node-2; spread the units"
     cluster.until(lambda: cluster.shows(APP, "active", warning))
     cluster.model.uncordon("node-0", "node-1")
+
+
+@pytest.mark.long
+def test_the_application_names_a_lost_unit_until_it_is_back(cluster: Cluster):
+    lost = next(unit for unit in cluster.replicas() if unit != cluster.leader())
+    degraded = f"cannot survive another failure: no answer from {lost}"
+    # Well before update-status, which comes every five minutes.
+    limit_s = scaled(120)
+
+    cluster.model.kill_pod(lost, hold_s=3600)
+    cluster.until(lambda: cluster.shows(APP, "active", degraded), limit_s)
+    cluster.model.return_pod(lost)
+    cluster.until(
+        lambda: ["still degraded"] * (not cluster.shows(APP, "active", "Degraded")), limit_s
+    )
+    cluster.settle()
 
 
 @pytest.mark.long

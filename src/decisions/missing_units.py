@@ -1,0 +1,32 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Which units are missing, as with a dead node: Juju shows them as active for minutes."""
+
+import messages
+from core.state import ClusterState
+
+
+def note(state: ClusterState) -> str | None:
+    """Return the text for the application's status."""
+    missing = _missing_hosts(state)
+    if not missing:
+        return None
+    voters = state.sentinels.keys() & set(state.planned) - missing
+    text = messages.UNITS_MISSING if len(voters) > state.quorum else messages.NO_REDUNDANCY
+    return text.format(units=state.units(missing))
+
+
+def _missing_hosts(state: ClusterState) -> set[str]:
+    """Return the hosts whose Redis is silent, if a hook is sure to follow when it answers again.
+
+    Sentinel wakes the charm when a replica that it reports as down is back, and Juju when a unit
+    joins. Once all have joined, the charm looks again until Sentinel has discovered them.
+    """
+    sentinel = state.own_sentinel
+    if sentinel is None or not state.asked_all:
+        return set()
+    silent = set(state.planned) - state.redis.keys() - state.redis_refusals.keys()
+    undiscovered = silent - {each.host for each in sentinel.replicas}
+    down = {each.host for each in sentinel.replicas if each.down}
+    return silent & (down | (state.not_joined or undiscovered))

@@ -1,0 +1,65 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the application's status says of units that do not answer."""
+
+from dataclasses import replace
+
+import ops
+import pytest
+
+import messages
+from core.state import ClusterState
+from core.steps import Requeue
+from decisions import missing_units, plan
+from errors import ErrorKind
+from loop import status
+from tests.unit.support.states import APP, H1, H2, all_sentinels, at_rest, with_redis
+
+
+def lose(size: int, *numbers: int, is_noticed: bool = True) -> ClusterState:
+    state = at_rest(size)
+    lost = {state.planned[number] for number in numbers}
+    known = state.own_sentinel.replicas
+    replicas = tuple(replace(each, down=is_noticed and each.host in lost) for each in known)
+    return replace(
+        state,
+        redis={host: view for host, view in state.redis.items() if host not in lost},
+        sentinels={
+            host: replace(view, replicas=replicas)
+            for host, view in state.sentinels.items()
+            if host not in lost
+        },
+    )
+
+
+@pytest.mark.parametrize(
+    ("size", "numbers", "text"),
+    [
+        (3, [2], messages.NO_REDUNDANCY),
+        (4, [1], messages.NO_REDUNDANCY),
+        (5, [2], messages.UNITS_MISSING),
+        (5, [2, 4], messages.NO_REDUNDANCY),
+    ],
+)
+def test_missing_units_are_named_with_what_is_left(size: int, numbers: list[int], text: str):
+    units = ", ".join(f"{APP}/{number}" for number in numbers)
+    shown = list(status.app_statuses(lose(size, *numbers)))
+    assert shown == [ops.ActiveStatus(text.format(units=units))]
+
+
+def test_a_unit_is_not_named_before_sentinel_reports_it_since_no_hook_would_follow():
+    assert missing_units.note(lose(3, 2, is_noticed=False)) is None
+
+
+def test_a_unit_that_answers_is_not_missing():
+    assert missing_units.note(replace(lose(3, 2), redis=at_rest().redis)) is None
+    assert missing_units.note(replace(lose(3, 2), redis_refusals={H2: ErrorKind.LOADING})) is None
+
+
+def test_a_unit_that_has_never_started_is_named():
+    known = tuple(each for each in at_rest().own_sentinel.replicas if each.host == H1)
+    state = all_sentinels(with_redis(at_rest(), h2=None), replicas=known)
+    assert f"{APP}/2" in missing_units.note(state)
+    assert Requeue(messages.WHY_NOT_COMPLETE) in plan.next_steps(state)
+    assert f"{APP}/2" in missing_units.note(replace(state, not_joined=frozenset({H2})))
