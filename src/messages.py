@@ -192,7 +192,9 @@ BY_HAND = "Changed at runtime, lost on restart: {settings}; changing the option 
 # Waiting: another unit, Juju or time acts.
 
 SOURCE_NO_LINK = "Writes are refused; waiting for the link to {source}"
-NO_UNITS = "No units: add some with juju scale-application"
+NO_UNITS = (
+    "No units: add some with juju scale-application, unless the application is being removed"
+)
 NO_PEERS = "Waiting for Juju to set up the peer relation"
 NO_PEBBLE = "Waiting for Kubernetes to start {containers}"
 NO_PASSWORDS = "Waiting for Juju to return the secret with the passwords"

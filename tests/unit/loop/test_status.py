@@ -744,7 +744,11 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         "The Sentinels name redis-k8s/0 as primary, but it is a replica of redis-k8s/1",
         with_redis(at_rest(), h0=replica(H1)),
     ),
-    ("waiting", "No units: add some with juju scale-application", LEAVES),
+    (
+        "waiting",
+        "No units: add some with juju scale-application, unless the application is being removed",
+        LEAVES,
+    ),
     (
         "waiting",
         "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed; "
