@@ -77,13 +77,13 @@ func (p *process) kill() {
 	_ = p.command.Process.Kill() // It fails only once the server has exited.
 }
 
-// exitStatus describes how the server has exited, such as "signal: killed".
 // hasFailed returns whether a process that has exited did so with an error of its own, and was not killed.
 func (p *process) hasFailed() bool {
 	state := p.command.ProcessState
 	return state != nil && !state.Success() && state.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL
 }
 
+// exitStatus describes how the server has exited, such as "signal: killed".
 func (p *process) exitStatus() string {
 	if p.exit == nil {
 		return "exit status 0"
