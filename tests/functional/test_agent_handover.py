@@ -491,7 +491,7 @@ def test_target_with_an_unknown_offset_does_not_count_as_caught_up(real_cluster:
     assert "did not catch up" in node.log("hand-over")
     assert ASKED not in node.log("hand-over")
     assert node.redis.view().is_primary
-    real_cluster.write_at_once(node.host, "taken at once")
+    real_cluster.write(node.host, "taken again")
 
 
 @pytest.mark.long
@@ -565,7 +565,7 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
         "new: CONFIG SET min-replicas-to-write 0",
         f"old: CONFIG SET {c.PING_SETTING} {1000000000}",
         f"old: CONFIG SET {c.MAX_LAG_SETTING} 0",
-        "old: CLIENT PAUSE 60000 WRITE",
+        f"old: CLIENT PAUSE {365 * 86_400_000} WRITE",
         f"old: CONFIG SET min-replicas-to-write {c.START_GUARD}",
         "other: SENTINEL FAILOVER redis-k8s",
         f"old: CLIENT PAUSE {pause_ms(node.state)} WRITE",

@@ -160,7 +160,7 @@ func (c *Cluster) Reload() *Cluster {
 // Persists returns whether Redis keeps an append-only file.
 func (c *Cluster) Persists() bool { return c.Persistence != NoPersistence }
 
-// Pause returns how long a restore may pause writes.
+// Pause returns how long writes may be paused before Sentinel reports the primary as down.
 func (c *Cluster) Pause() time.Duration { return time.Duration(c.PauseMS) * time.Millisecond }
 
 // RedisModules returns the lines of the charm's redis.conf that load modules.

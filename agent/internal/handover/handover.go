@@ -26,9 +26,9 @@ type Handover struct {
 	targets    []string   // the candidates to try
 	epoch      int        // of the latest failover
 	tried      []string
-	noReplies  int // consecutive requests that the executing Sentinel did not answer
-	savedGuard int // write guard of the source before the handover
-	suspended  bool
+	noReplies  int       // consecutive requests that the executing Sentinel did not answer
+	savedGuard int       // write guard of the source before the handover
+	pausedAt   time.Time // zero until this attempt pauses writes
 	failures   failure.Log
 }
 
@@ -128,7 +128,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	if guardErr != nil {
 		return fmt.Errorf("the write guard cannot be read: %w", guardErr)
 	}
-	h.savedGuard, h.suspended = savedGuard, false
+	h.savedGuard, h.pausedAt = savedGuard, time.Time{}
 	// The pause does not wait for a replica that does not reply.
 	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.withdraw(ctx, host) })
 	// Clients may reach the target before a replica does, and would get NOREPLICAS. No other replica is eligible until then.
@@ -146,8 +146,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		}
 	}
 
-	pausedAt := time.Now()
-	h.suspended = true
+	h.pausedAt = time.Now()
 	if err := h.redis.Suspend(ctx); err != nil {
 		return h.abort(ctx, fmt.Errorf("writes cannot be paused: %w", err))
 	}
@@ -183,7 +182,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	if chosen == h.source {
 		return h.abort(ctx, fmt.Errorf("the %s gave up the failover", sentinel))
 	}
-	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", time.Since(pausedAt).Round(time.Millisecond))
+	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", time.Since(h.pausedAt).Round(time.Millisecond))
 	h.redirectClients(ctx)
 	failure.Warn(h.redis.Demote(ctx, chosen), "handover: the old primary cannot be demoted")
 	if h.redis.IsReplica(ctx) {
@@ -274,14 +273,19 @@ func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, 
 	return err
 }
 
+// abort lets the source go on as the primary. A paused Redis does not answer Sentinel, so after a long pause the Sentinels may be
+// failing over by themselves. Then the source refuses writes as after a start, until the agent beside it has ruled that out.
 func (h *Handover) abort(ctx context.Context, cause error) error {
+	if !h.pausedAt.IsZero() && time.Since(h.pausedAt) > h.cluster.Pause() {
+		h.savedGuard = config.StartGuard
+	}
 	h.resumeWrites(ctx)
 	return cause
 }
 
 // resumeWrites reverts the settings of the source. What fails here, the agent beside the source reverts later.
 func (h *Handover) resumeWrites(ctx context.Context) {
-	if h.suspended {
+	if !h.pausedAt.IsZero() {
 		failure.Warn(h.redis.SetGuard(ctx, h.savedGuard), "handover: the write guard cannot be set back")
 		failure.Warn(h.redis.Resume(ctx), "handover: the pause cannot be ended")
 	}

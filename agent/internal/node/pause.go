@@ -7,8 +7,9 @@ import (
 	"pod-agent/internal/config"
 )
 
-// handoverPause outlasts the handover lock, so an agent ends the pause before it expires.
-const handoverPause = time.Minute
+// handoverPause never expires in practice: an agent ends it. The write guard is off meanwhile, so a pod that was frozen for longer
+// than the pause would acknowledge writes after another had replaced it.
+const handoverPause = 365 * 24 * time.Hour
 
 // Pause is the command that pauses writes for too short a time for Sentinel to report the node as down.
 func Pause(c *config.Cluster) Command { return Command{"CLIENT", "PAUSE", c.PauseMS, "WRITE"} }

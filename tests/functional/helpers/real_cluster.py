@@ -339,6 +339,11 @@ class Node:
         """Stop processes where they stand: connections stay open, nothing answers."""
         self._signal(signal.SIGSTOP, names)
 
+    @property
+    def agent_groups(self) -> list[int]:
+        """Return the process groups of the pod agents, which ``freeze`` leaves running."""
+        return [each.pid for each in self._processes.values()]
+
     def thaw(self) -> None:
         self._signal(signal.SIGCONT, ())
 
