@@ -15,6 +15,7 @@ import constants as c
 from core import commands, passwords
 from core.exposure import ExternalReport
 from core.pod import ServiceView
+from decisions import tls_rollout
 from loop.collect import collect
 from model import certificates
 from tests.unit.support.juju import DECLARED, Juju, Related
@@ -167,8 +168,10 @@ def test_a_refresh_keeps_the_load_balancers_of_a_release(
 
 @pytest.mark.parametrize("option", ["false", "off?"])
 def test_every_unit_keeps_tls_while_the_record_needs_it(
-    juju: Juju, asked: list[dict], option: str
+    juju: Juju, asked: list[dict], option: str, monkeypatch: pytest.MonkeyPatch
 ):
+    # A leader without a certificate could never report on the Services, and does not wait.
+    monkeypatch.setattr(tls_rollout, "lacks_certificate", lambda _: False)
     configure(juju, EXPOSED)
     assert not wants_tls(juju, 1)
     juju.app_data[c.EXPOSURE_KEY] = json.dumps(record(juju) | {"needs_tls": True})
