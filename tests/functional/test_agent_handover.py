@@ -560,6 +560,13 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
             step = step.replace(host, name)
         if orders.search(step) and step not in done[-3:]:
             done.append(step)
+    # The other replica need not wait for the old primary.
+    admission = [
+        "new: CONFIG SET min-replicas-to-write 1",
+        f"other: CONFIG SET replica-priority {c.ELIGIBLE}",
+    ]
+    assert done.index(admission[0]) < done.index(admission[1])
+    done = [step for step in done if step not in admission]
     assert done[: done.index("old: REPLICAOF new 16379") + 1] == [
         "other: CONFIG SET replica-priority 0",
         "new: CONFIG SET min-replicas-to-write 0",
@@ -568,6 +575,7 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
         f"old: CLIENT PAUSE {365 * 86_400_000} WRITE",
         f"old: CONFIG SET min-replicas-to-write {c.START_GUARD}",
         "other: SENTINEL FAILOVER redis-k8s",
+        "old: CONFIG SET replica-priority 0",
         f"old: CLIENT PAUSE {pause_ms(node.state)} WRITE",
         "old: CLIENT KILL TYPE normal",
         "old: CLIENT KILL TYPE pubsub",
@@ -575,11 +583,10 @@ def test_handover_sends_its_commands_in_order(real_cluster: RealCluster):
     ]
     assert set(done[done.index("old: REPLICAOF new 16379") :]) >= {
         f"old: CONFIG SET {c.MAX_LAG_SETTING} {max_lag_s(node.state)}",
-        "new: CONFIG SET min-replicas-to-write 1",
         "old: CONFIG SET min-replicas-to-write 1",
         "old: CLIENT UNPAUSE",
         f"old: CONFIG SET {c.PING_SETTING} {c.PING_S}",
-        f"other: CONFIG SET replica-priority {c.ELIGIBLE}",
+        f"old: CONFIG SET replica-priority {c.ELIGIBLE}",
     }
 
 

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import signal
 import time
@@ -14,6 +15,7 @@ import redis
 
 import constants as c
 from decisions.redis_config import pause_ms
+from lab.timeouts import scaled
 from tests.functional.helpers.pod_agent import asks_for, hand_over
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import PATIENCE_S, RealCluster, patiently
@@ -25,7 +27,7 @@ FROZEN_S = 62
 def test_abort_after_a_long_pause_leaves_the_write_guard_to_the_agent_beside_redis(
     real_cluster: RealCluster,
 ):
-    """The Sentinels may be failing over by then, since a paused Redis does not answer them."""
+    """The Sentinels may be failing over by then, since a paused Redis may not answer them."""
     node, target = real_cluster.primary_node, real_cluster.replicas[0]
     long_pause_s = pause_ms(node.state) / 1000
 
@@ -45,6 +47,44 @@ def test_abort_after_a_long_pause_leaves_the_write_guard_to_the_agent_beside_red
     assert guards[-1] == f"CONFIG SET min-replicas-to-write {c.START_GUARD}"
     patiently(lambda: asks_for(node) == 1, "the write guard is as before")
     real_cluster.write(node.host, "taken again")
+
+
+def test_old_primary_is_ineligible_and_the_other_replica_eligible_before_the_demotion(
+    real_cluster: RealCluster,
+):
+    """The old primary lacks the latest writes, so it must not win if the new one dies."""
+    node, (target, other) = real_cluster.primary_node, real_cluster.replicas
+    priorities: list[str] = []
+
+    def priority(host: str) -> str:
+        return real_cluster.nodes[host].client().config_get("replica-priority")["replica-priority"]
+
+    def delays_the_demotion(command: Command) -> None:
+        if command.words == "MULTI" and command.host == node.host:
+            with contextlib.suppress(AssertionError):
+                patiently(lambda: priority(other) == "1", "it is eligible", within_s=scaled(5))
+            priorities.extend([priority(node.host), priority(other)])
+
+    real_cluster.leave_settings()
+    with proxy_for(node, real_cluster.hosts, delays_the_demotion):
+        node.set(answer=PATIENCE_S)
+        assert hand_over(node, target) == 0
+    assert priorities == ["0", "1"]
+    assert priority(node.host) == "1"
+
+
+def test_agent_of_a_replica_ends_a_pause_that_the_agent_of_the_primary_leaves(
+    real_cluster: RealCluster,
+):
+    """The agent of an earlier revision does not know that pause."""
+    node = real_cluster.primary_node
+    node.apply(tend=0)
+    with node.client() as client:
+        client.config_set(c.MAX_LAG_SETTING, 0, "min-replicas-to-write", c.START_GUARD)
+        client.client_pause(int(2000 * PATIENCE_S), all=False)
+        with pytest.raises(redis.ResponseError, match="NOREPLICAS"):
+            node.client(timeout_s=PATIENCE_S).set("waits for the end of the pause", 1)
+        client.config_set("min-replicas-to-write", 1)
 
 
 @pytest.mark.long

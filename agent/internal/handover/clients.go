@@ -19,9 +19,9 @@ const (
 
 // redirectClients returns when neither a Sentinel nor the primary Service sends clients to the old primary, which as a replica
 // would answer READONLY. The clients need not wait that long: they are disconnected whenever they may find the new primary.
-func (h *Handover) redirectClients(ctx context.Context) {
+func (h *Handover) redirectClients(ctx context.Context, primary string) {
 	var group sync.WaitGroup
-	group.Go(func() { h.followService(ctx) })
+	group.Go(func() { h.followService(ctx, node.RedisAt(h.cluster, primary)) })
 	for _, host := range h.cluster.PeersAndLeaving() {
 		group.Go(func() { h.followSentinel(ctx, node.SentinelAt(h.cluster, host)) })
 	}
@@ -50,14 +50,18 @@ func (h *Handover) followSentinel(ctx context.Context, sentinel node.Sentinel) {
 	}
 }
 
-// followService waits until the primary Service routes only to the new primary.
-func (h *Handover) followService(ctx context.Context) {
+// followService waits until the primary Service routes only to the new primary, or that is gone. Sentinel reads the priority of
+// the old primary only once that is a replica, and must not promote it without the latest writes.
+func (h *Handover) followService(ctx context.Context, primary node.Redis) {
 	probe, err := h.redis.ProbeService(ctx)
 	if probe == nil {
 		failure.Warn(err, "handover: the primary Service cannot be probed")
 		return
 	}
 	if !poll.Until(redirectLimit, probeInterval, func() bool {
+		if !primary.IsPrimary(ctx) {
+			return true
+		}
 		if probe.ReachesSuccessor(ctx) {
 			h.disconnectClients(ctx)
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"pod-agent/internal/config"
@@ -183,17 +184,46 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		return h.abort(ctx, fmt.Errorf("the %s gave up the failover", sentinel))
 	}
 	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", time.Since(h.pausedAt).Round(time.Millisecond))
-	h.redirectClients(ctx)
-	failure.Warn(h.redis.Demote(ctx, chosen), "handover: the old primary cannot be demoted")
+	h.finish(ctx, chosen)
+	return nil
+}
+
+// finish makes the other nodes eligible replicas of the promoted one. The source comes last, because it stays a paused primary
+// while clients are redirected. It lacks the writes of that time, so it is ineligible until it has caught up.
+func (h *Handover) finish(ctx context.Context, primary string) {
+	priority, err := h.redis.Setting(ctx, "replica-priority")
+	wasEligible := err == nil && priority != config.NotEligible
+	h.withdraw(ctx, h.source)
+
+	// A host that was tried earlier may be gone. If it is not, its own agent makes it eligible.
+	others := config.Without(h.candidates, append(h.tried, primary)...)
+	var group sync.WaitGroup
+	for _, host := range others {
+		group.Go(func() { h.admit(ctx, host, primary) })
+	}
+	h.redirectClients(ctx, primary)
+	failure.Warn(h.redis.Demote(ctx, primary), "handover: the old primary cannot be demoted")
 	if h.redis.IsReplica(ctx) {
 		h.resumeWrites(ctx)
 	}
-	slog.Info("handover: done", "primary", chosen)
+	slog.Info("handover: done", "primary", primary)
+	group.Wait()
 
-	h.failures.Note(h.restoreGuard(ctx, chosen), guardNotRestored)
-	// A host that was tried earlier may be gone. If it is not, its own agent makes it eligible.
-	h.restorePriorities(ctx, config.Without(h.candidates, append(h.tried, chosen)...), chosen)
-	return nil
+	h.failures.Note(h.restoreGuard(ctx, primary), guardNotRestored)
+	if wasEligible && !h.redis.IsStopping(ctx) {
+		h.restorePriorities(ctx, []string{h.source}, primary)
+	}
+}
+
+// admit makes a replica eligible as soon as it follows the new primary, to which Sentinel points it up to a second after the
+// promotion. The write guard comes first: a primary without one must have no eligible replica.
+func (h *Handover) admit(ctx context.Context, host, primary string) {
+	poll.Until(redirectLimit, poll.Fast, func() bool {
+		info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
+		return err != nil || info.Follows(primary)
+	})
+	h.failures.Note(h.restoreGuard(ctx, primary), guardNotRestored)
+	h.restorePriorities(ctx, []string{host}, primary)
 }
 
 // withdraw makes a replica ineligible, and returns whether it has confirmed that.
@@ -273,10 +303,11 @@ func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, 
 	return err
 }
 
-// abort lets the source go on as the primary. A paused Redis does not answer Sentinel, so after a long pause the Sentinels may be
-// failing over by themselves. Then the source refuses writes as after a start, until the agent beside it has ruled that out.
+// abort lets the source go on as the primary. A paused Redis may not answer Sentinel, so after a long pause the Sentinels may be
+// failing over by themselves. Then the source refuses writes as after a start, until the agent beside it has ruled that out. With
+// two units it could not do so while the other is down, and the other cannot fail over alone.
 func (h *Handover) abort(ctx context.Context, cause error) error {
-	if !h.pausedAt.IsZero() && time.Since(h.pausedAt) > h.cluster.Pause() {
+	if !h.pausedAt.IsZero() && time.Since(h.pausedAt) > h.cluster.Pause() && len(h.cluster.Peers) > 2 {
 		h.savedGuard = config.StartGuard
 	}
 	h.resumeWrites(ctx)

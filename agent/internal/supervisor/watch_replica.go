@@ -32,6 +32,10 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 		return false
 	}
 	w.behindSince = time.Time{}
+	// During a refresh, the agent beside the primary may be of a revision that does not end such a pause. The guard stays raised.
+	if primary.IsSuspended(ctx) && !primary.IsLocked(ctx) {
+		w.failures.Note(primary.Resume(ctx), "watch: the pause of an interrupted handover cannot be ended on the primary")
+	}
 	if !w.cluster.IsPlanned() {
 		return !info.IsEligible() || w.withdraw(ctx, info, "its unit is being removed")
 	}
