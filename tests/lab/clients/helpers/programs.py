@@ -85,18 +85,23 @@ def missing(name: str) -> list[str]:
 
 
 def built(name: str) -> Path:
-    """Return the directory of a program that can be run, made if it is not in the cache."""
+    """Return the directory of the program of a language, ready to run."""
     language = LANGUAGES[name]
-    files = {each.name: each.read_text() for each in sorted((HERE / name).iterdir())}
-    files[language.file] = language.text
-    digest = hashlib.sha256(repr((files, language.build)).encode()).hexdigest()[:16]
-    place = places.cache() / "languages" / f"{name}-{digest}"
+    return installed(HERE / name, language.build, {language.file: language.text})
+
+
+def installed(source: Path, build: Sequence[str], more: Mapping[str, str] | None = None) -> Path:
+    """Return a copy of a directory, with more files, in which the build commands have run."""
+    files = {each.name: each.read_text() for each in sorted(source.iterdir()) if each.is_file()}
+    files |= more or {}
+    digest = hashlib.sha256(repr((files, build)).encode()).hexdigest()[:16]
+    place = places.cache() / "languages" / f"{source.name}-{digest}"
     if not place.exists():
         place.parent.mkdir(parents=True, exist_ok=True)
         made = Path(tempfile.mkdtemp(dir=place.parent))
         for file, text in files.items():
             (made / file).write_text(text)
-        for command in language.build:
+        for command in build:
             subprocess.run(["sh", "-c", command], cwd=made, check=True)
         made.rename(place)
     return place
