@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A handover that stalls during its pause loses no write when it goes on."""
+"""A handover that stalls or is abandoned during its pause loses no write."""
 
 from __future__ import annotations
 

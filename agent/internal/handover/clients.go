@@ -50,8 +50,8 @@ func (h *Handover) followSentinel(ctx context.Context, sentinel node.Sentinel) {
 	}
 }
 
-// followService waits until the primary Service routes only to the new primary, or that is gone. Sentinel reads the priority of
-// the old primary only once that is a replica, and must not promote it without the latest writes.
+// followService waits until the primary Service routes only to the new primary. It stops early if the new primary fails: Sentinel
+// cannot see that the old one is ineligible until it is demoted, and must not promote it without the latest writes.
 func (h *Handover) followService(ctx context.Context, primary node.Redis) {
 	probe, err := h.redis.ProbeService(ctx)
 	if probe == nil {
@@ -60,6 +60,7 @@ func (h *Handover) followService(ctx context.Context, primary node.Redis) {
 	}
 	if !poll.Until(redirectLimit, probeInterval, func() bool {
 		if !primary.IsPrimary(ctx) {
+			slog.Warn("handover: the new primary does not answer as a primary; not waiting for the Service", "primary", primary.Host)
 			return true
 		}
 		if probe.ReachesSuccessor(ctx) {

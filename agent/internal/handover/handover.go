@@ -191,7 +191,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 // finish makes the other nodes eligible replicas of the promoted one. The source comes last, because it stays a paused primary
 // while clients are redirected. It lacks the writes of that time, so it is ineligible until it has caught up.
 func (h *Handover) finish(ctx context.Context, primary string) {
-	priority, err := h.redis.Setting(ctx, "replica-priority")
+	priority, err := h.redis.Priority(ctx)
 	wasEligible := err == nil && priority != config.NotEligible
 	h.withdraw(ctx, h.source)
 

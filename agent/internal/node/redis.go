@@ -124,8 +124,13 @@ func (r Redis) Modules(ctx context.Context) (paths []string, err error) {
 
 // SetPriority sets replica-priority.
 func (r Redis) SetPriority(ctx context.Context, priority int) error {
-	return r.Set(ctx, "replica-priority", priority)
+	return r.Set(ctx, prioritySetting, priority)
 }
+
+const prioritySetting = "replica-priority"
+
+// Priority returns the replica priority, which INFO shows only for a replica.
+func (r Redis) Priority(ctx context.Context) (int, error) { return r.Setting(ctx, prioritySetting) }
 
 // Guard returns the write guard.
 func (r Redis) Guard(ctx context.Context) (int, error) { return r.Setting(ctx, config.GuardSetting) }

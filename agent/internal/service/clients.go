@@ -17,8 +17,9 @@ const probeInterval = 200 * time.Millisecond
 func closeClientsAfterSwitch(ctx context.Context, c *config.Cluster) {
 	own := node.LocalRedis(c)
 	// A Redis that does not answer is restarted, and so loses its clients.
-	probe, _ := own.ProbeService(ctx)
+	probe, err := own.ProbeService(ctx)
 	if probe == nil {
+		failure.Warn(err, "primary Service: the former primary does not answer; its clients are not disconnected")
 		return
 	}
 	for !probe.ReachesSuccessor(ctx) || !probe.HasMoved() {

@@ -123,4 +123,4 @@ def test_workers_survive_switchovers_a_refresh_and_a_lost_pod(cluster: Cluster, 
                 queue.check(when)
             except AssertionError as e:
                 assert queue.is_running
-                pytest.xfail(f"nothing closes the connections of a lost pod: {e}")
+                pytest.xfail(f"the worker runs but takes no job: {e}")
