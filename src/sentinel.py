@@ -90,11 +90,6 @@ class Sentinel:
     def set_quorum(self, quorum: int) -> None:
         self.set_option("quorum", str(quorum))
 
-    def unwatch(self) -> None:
-        """Stop watching the application and sending messages to the other Sentinels."""
-        with self._connect() as client, contextlib.suppress(redis.ResponseError):
-            ask(client, "SENTINEL", "REMOVE", self._name)
-
     def force_failover(self) -> None:
         """Replace a dead primary without a vote. For a living one there is the step Handover."""
         with self._connect() as client:

@@ -24,7 +24,7 @@ from decisions import server_setup, tls_rollout
 from decisions.client_access import Reply, RevokeSecret, ShareCredentials
 from decisions.following import StartBackup
 from decisions.logs_and_dashboards import SendLogs
-from errors import RedisClientError, WorkloadError
+from errors import WorkloadError
 from model import app_secrets
 from model.hook import Hook
 from relations import valkey_client
@@ -82,11 +82,9 @@ def _hand_over(step: s.Handover, hook: Hook, state: ClusterState) -> None:
 
 def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
     if not step.keeps_state:
-        try:
-            # First, so that the other Sentinels get no more hello from it.
-            Sentinel(state.host, state.access).unwatch()
-        except RedisClientError as e:
-            logger.info("This Sentinel has ended already: %s", e)
+        # First, so that the other Sentinels get no more hello from it. SENTINEL REMOVE would do
+        # that too, but clients would get an error reply until Redis has stopped.
+        hook.sentinel.stop(c.SENTINEL)
     hook.redis.stop(c.REDIS)
     hook.sentinel.stop(c.SENTINEL)
     if not step.keeps_state:

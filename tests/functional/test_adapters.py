@@ -341,14 +341,6 @@ def test_a_quorum_out_of_reach_is_no_majority(cluster: AnyCluster):
     assert not watcher.view().has_majority
 
 
-def test_a_sentinel_can_stop_watching(cluster: AnyCluster):
-    watcher = cluster.sentinel(cluster.replicas[0])
-    watcher.unwatch()
-    assert watcher.view().primary_host is None
-    watcher.unwatch()  # twice is no error
-    cluster.settle()
-
-
 @pytest.mark.real_timing
 def test_a_sentinel_sees_that_a_replica_went_down(cluster: AnyCluster):
     replica, watcher = cluster.replicas[0], cluster.sentinel(cluster.primary)
