@@ -33,6 +33,7 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 		refusal = failure.Join(refusal, obstacles[i])
 	}
 	if len(h.targets) > 0 {
+		h.preferSameVersion(ctx)
 		return h, nil
 	}
 	for _, host := range config.Without(wanted, others...) {
@@ -42,6 +43,20 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 		refusal = fmt.Errorf("no unit but %s stays", config.ShortName(source))
 	}
 	return nil, fmt.Errorf("no replica can take over now: %w", refusal)
+}
+
+// preferSameVersion puts the targets with the version of the source first. A newer primary may end the chance of a rollback.
+func (h *Handover) preferSameVersion(ctx context.Context) {
+	if len(h.targets) < 2 {
+		return
+	}
+	// A server that does not reply has no version. The handover checks its target again.
+	own, _ := h.redis.Info(ctx, node.General)
+	same := poll.Filter(h.targets, func(host string) bool {
+		info, _ := node.RedisAt(h.cluster, host).Info(ctx, node.General)
+		return info.Server == own.Server
+	})
+	h.targets = append(same, config.Without(h.targets, same...)...)
 }
 
 func sourceRedis(c *config.Cluster, source string) node.Redis {
