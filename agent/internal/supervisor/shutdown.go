@@ -15,6 +15,7 @@ import (
 	"pod-agent/internal/handover"
 	"pod-agent/internal/node"
 	"pod-agent/internal/poll"
+	"pod-agent/internal/topology"
 )
 
 // shutdown stops Redis when its pod stops. A Redis that has the data keeps running until its peers have them too, for as long as
@@ -25,6 +26,7 @@ type shutdown struct {
 	server   *process
 	since    time.Time
 	served   time.Time // when this Redis was last seen as a replica, or as a primary that accepts writes
+	absent   []string  // the replicas that had withdrawn and were down when this node last tried a handover
 	failures failure.Log
 }
 
@@ -38,6 +40,7 @@ func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 	failure.Warn(err, "shutdown: the other units may not see that this pod is stopping")
 	s.waitForPeers(ctx)
 	for s.own().IsPrimary(ctx) {
+		s.absent = s.findAbsent(ctx)
 		s.handOver(ctx)
 		if !s.own().IsPrimary(ctx) || !s.mayWait(ctx) {
 			break
@@ -126,6 +129,23 @@ func (s *shutdown) checkMayExit(ctx context.Context) error {
 	return err
 }
 
+// findAbsent returns the replicas that are down and cannot be promoted. It asks before a handover, because Sentinel forgets the
+// priorities of the replicas at a failover.
+func (s *shutdown) findAbsent(ctx context.Context) []string {
+	c := s.cluster
+	return poll.Filter(s.silent(ctx, c.Others(c.Host)), func(host string) bool {
+		return guard.Eligibilities(ctx, c, []string{host}, c.Host).Count(topology.Unpromotable) == 1
+	})
+}
+
+// silent returns those of hosts whose Redis does not reply.
+func (s *shutdown) silent(ctx context.Context, hosts []string) []string {
+	return poll.Filter(hosts, func(host string) bool {
+		_, err := node.RedisAt(s.cluster, host).Info(ctx, node.Replication)
+		return err != nil
+	})
+}
+
 // handOver makes a replica the primary. It retries the lock, because the pod that holds it may be stopping too.
 func (s *shutdown) handOver(ctx context.Context) {
 	var err error
@@ -176,7 +196,8 @@ func (s *shutdown) withdraw(ctx context.Context) (release func()) {
 	if len(guard.StayingReplicas(ctx, c, primary.Host, c.Host)) < c.MinReplicas {
 		release, err = primary.Subscribe(ctx, config.HandoverChannel, config.WithdrawalName)
 		failure.Warn(err, "shutdown: the handover lock cannot be taken")
-		failure.Warn(guard.Relax(ctx, c, primary.Host, c.Host), "write guard: that of the primary cannot be lowered")
+		gone := append(s.silent(ctx, s.absent), c.Host)
+		failure.Warn(guard.Relax(ctx, c, primary.Host, gone...), "write guard: that of the primary cannot be lowered")
 	}
 	return release
 }
