@@ -148,6 +148,10 @@ class Trouble(Inside):
         """Undo every cut of a unit's pod."""
         self._ask("heal", unit=unit)
 
+    def restart_controller(self) -> None:
+        """Let every unit agent connect again, as after a restart of Juju's controller."""
+        self._ask("restart_controller")
+
     def resolved(self, unit: str) -> None:
         """Retry a failed hook at once."""
         self._ask("resolved", unit=unit)

@@ -125,6 +125,11 @@ class Trouble(Requests):
         self._pod(unit).heal()
         self.controller.agent(unit).set_connected(True)
 
+    def op_restart_controller(self) -> None:
+        """Let every unit agent connect again."""
+        for agent in list(self.controller.agents.values()):
+            agent.reconnect()
+
     def op_resolved(self, unit: str) -> None:
         """Retry a failed hook now."""
         with self.model.lock:

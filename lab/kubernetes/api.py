@@ -138,7 +138,8 @@ class Api:
             return self.objects.list(resource, query.get("labelSelector", ""))
         if verb == "delete":
             self._webhook.admit(self.objects.get(resource, name), has_hung_up=has_hung_up)
-            done = self.objects.delete(resource, name)
+            uid = _object(body or b"{}").get("preconditions", {}).get("uid")
+            done = self.objects.delete(resource, name, uid)
         elif verb == "create":
             new = _object(body)
             self._webhook.admit(new, has_hung_up=has_hung_up)

@@ -21,10 +21,11 @@ class Kind:
 _READ = ("get", "list")
 _ALL = (*_READ, "patch", "create", "delete")
 KINDS = {
-    "pods": Kind("Pod", "v1", (*_READ, "patch")),
+    "pods": Kind("Pod", "v1", (*_READ, "patch", "delete")),
     "services": Kind("Service", "v1", _ALL),
     "nodes": Kind("Node", "v1", _READ, is_namespaced=False),
     "statefulsets": Kind("StatefulSet", "apps/v1", (*_READ, "patch")),
+    "controllerrevisions": Kind("ControllerRevision", "apps/v1", _READ),
     "poddisruptionbudgets": Kind("PodDisruptionBudget", "policy/v1", _ALL),
 }
 """By the name that they have in a path."""

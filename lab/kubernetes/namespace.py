@@ -83,9 +83,17 @@ class Cluster:
     def changed(self) -> None:
         """Act on a change of objects, or of what an application's pods are to be made of."""
         with self._model.lock:
+            self._end_deleted_pods()
             self._sets.roll()
             self._note_counts(self._ready_pods())
         self.look()
+
+    def _end_deleted_pods(self) -> None:
+        pods = self.objects.of_kind("pods")
+        for agent in self._agents.values():
+            metadata = pods.get(agent.unit.pod, {}).get("metadata", {})
+            if "deletionTimestamp" in metadata and agent.is_up:
+                agent.end_pod(graceful=True, hold_s=0.0)
 
     # What Juju and the StatefulSet make.
 
@@ -138,18 +146,14 @@ class Cluster:
 
     def _make_pod(self, unit: Unit, node: str | None) -> Revision:
         revision = self._sets.revision_for(unit)
-        unit.charm_dir = revision.charm_dir
+        unit.charm_dir, unit.charm_version = revision.charm_dir, revision.charm_version
         labels = {
             NAME_LABEL: unit.app,
             REVISION_LABEL: revision.name,
             "apps.kubernetes.io/pod-index": str(unit.number),
             "statefulset.kubernetes.io/pod-name": unit.pod,
         }
-        containers = [
-            {"name": name, "image": revision.resources.get(revision.meta.images.get(name, ""), "")}
-            for name in ("charm", *revision.meta.containers)
-        ]
-        spec: Object = {"containers": containers}
+        spec = revision.pod_spec
         status: Object = {"phase": "Pending", "conditions": []}
         if node is not None:
             spec["nodeName"] = node
@@ -340,6 +344,7 @@ class Cluster:
     def _note_status(self, ready: Set[str]) -> dict[str, str]:
         """Let the objects of pods say what is so with them; return their addresses."""
         addresses = {unit.pod: unit.address for unit in self._model.units()}
+        started = {agent.unit.pod: agent.started for agent in self._agents.values()}
         for name, pod in self.objects.of_kind("pods").items():
             address = addresses.get(name, "")
             is_ready = "True" if address and name in ready else "False"
@@ -350,6 +355,10 @@ class Cluster:
             if node := pod["spec"].get("nodeName"):
                 status["hostIP"] = self.nodes.addresses[node]
             if address:
+                status["containerStatuses"] = [
+                    {"name": container, "state": {"running": {"startedAt": at}}}
+                    for container, at in started.get(name, {}).items()
+                ]
                 status["podIP"] = address
                 status["podIPs"] = [{"ip": each} for each in self._network.addresses_of(address)]
             self.objects.set_part("pods", name, "status", status)

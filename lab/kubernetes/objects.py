@@ -60,7 +60,7 @@ class Objects:
                 **({"namespace": namespace} if KINDS[kind].is_namespaced else {}),
                 "uid": str(uuid.uuid4()),
                 "resourceVersion": self._version(),
-                "creationTimestamp": _now(),
+                "creationTimestamp": now(),
                 "labels": dict(labels),
                 **({} if owner is None else {"ownerReferences": [owner]}),
             }
@@ -81,6 +81,13 @@ class Objects:
             service = self._all["services"][name]
             spec = {**service["spec"], "ports": list(ports)}
             service["spec"] = self._service_spec(name, spec, service["spec"])
+
+    def mark_terminating(self, pod: str) -> None:
+        """Give a pod a ``deletionTimestamp``, unless it has one."""
+        with self._lock:
+            metadata = self._all["pods"][pod]["metadata"]
+            if "deletionTimestamp" not in metadata:
+                metadata.update(deletionTimestamp=now(), resourceVersion=self._version())
 
     def drop(self, kind: str, name: str) -> None:
         """Remove an object, if it is there."""
@@ -215,16 +222,21 @@ class Objects:
                     made["metadata"][key] = metadata[key]
             return copy.deepcopy(made)
 
-    def delete(self, kind: str, name: str) -> Object:
-        """Remove a Service or a budget.
+    def delete(self, kind: str, name: str, uid: str | None = None) -> Object:
+        """Remove a Service or a budget, or mark a pod as terminating.
 
         Raises:
-            ApiError: there is none, or it is of another kind.
+            ApiError: there is none, it has another ``uid``, or it is of another kind.
         """
         with self._lock:
-            self.get(kind, name)
+            found = self.get(kind, name)
             _check_verb(kind, "delete")
-            self.drop(kind, name)
+            if uid not in (None, found["metadata"]["uid"]):
+                raise ApiError(409, "Conflict", f"Precondition failed: UID in precondition: {uid}")
+            if kind == "pods":
+                self.mark_terminating(name)
+            else:
+                self.drop(kind, name)
             return {"kind": "Status", "apiVersion": "v1", "status": "Success"}
 
     def _admitted(self, kind: str, name: str, new: Object, before: Object) -> Object:
@@ -257,24 +269,29 @@ class Objects:
         return services.completed(spec, before, taken)
 
 
-def partition_of(statefulset: Object) -> int:
-    """Return the lowest ordinal that gets the newest revision."""
-    return statefulset["spec"]["updateStrategy"]["rollingUpdate"]["partition"]
+def partition_of(statefulset: Object) -> int | None:
+    """Return the lowest ordinal that gets the newest revision; None: the strategy is OnDelete."""
+    return statefulset["spec"]["updateStrategy"].get("rollingUpdate", {}).get("partition")
 
 
 def _statefulset_spec(spec: Object, before: Object) -> Object:
-    partition = spec.get("updateStrategy", {}).get("rollingUpdate", {}).get("partition", 0)
-    field = "spec.updateStrategy.rollingUpdate.partition"
-    if type(partition) is not int or partition < 0:
-        raise InvalidError(f"{field}: Invalid value: {partition!r}")
-    patch = {"updateStrategy": {"rollingUpdate": {"partition": partition}}}
-    spec = merged(spec, patch, MERGE)
-    if spec != merged(before, patch, MERGE):
+    field, strategy = "spec.updateStrategy", spec.get("updateStrategy", {})
+    if {**spec, "updateStrategy": None} != {**before, "updateStrategy": None}:
         raise ApiError(400, "BadRequest", f"of a StatefulSet the lab changes only {field}")
-    return spec
+    if strategy.get("type") == "OnDelete":
+        if "rollingUpdate" in strategy:
+            why = "only allowed for updateStrategy 'RollingUpdate'"
+            raise InvalidError(f"{field}.rollingUpdate: Invalid value: {why}")
+        return spec
+    partition = strategy.get("rollingUpdate", {}).get("partition", 0)
+    if type(partition) is not int or partition < 0:
+        raise InvalidError(f"{field}.rollingUpdate.partition: Invalid value: {partition!r}")
+    strategy = {"type": "RollingUpdate", "rollingUpdate": {"partition": partition}}
+    return {**spec, "updateStrategy": strategy}
 
 
-def _now() -> str:
+def now() -> str:
+    """Return the time as the API writes it."""
     return datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Protocol
 
 from lab.model import Unit
@@ -20,6 +21,11 @@ class Runner(Protocol):
     @property
     def is_up(self) -> bool:
         """Whether there is a pod, and nobody has asked for its end."""
+        ...
+
+    @property
+    def started(self) -> Mapping[str, str]:
+        """When each container of the pod was last started, as the API writes it."""
         ...
 
     def is_pod_ready(self) -> bool:

@@ -35,15 +35,25 @@ class Revision:
     images: Mapping[str, Image]
     python: str
     resources: Mapping[str, str]
+    charm_version: int
 
     @classmethod
     def of(cls, app: Application) -> Revision:
         """Return what the application has now."""
         digest = hashlib.sha256(f"{app.charm_dir} {app.charm_version}".encode()).hexdigest()
         name = f"{app.name}-{digest[:10]}"
-        return cls(
-            name, app.charm_dir, app.meta, dict(app.images), app.python, dict(app.resources)
-        )
+        images, resources = dict(app.images), dict(app.resources)
+        return cls(name, app.charm_dir, app.meta, images, app.python, resources, app.charm_version)
+
+    @property
+    def pod_spec(self) -> Object:
+        """The ``spec`` of its pods."""
+        containers = [
+            {"name": name, "image": self.resources.get(self.meta.images.get(name, ""), "")}
+            for name in ("charm", *self.meta.containers)
+        ]
+        args = ["init", "--charm-modified-version", str(self.charm_version)]
+        return {"initContainers": [{"name": "charm-init", "args": args}], "containers": containers}
 
 
 class StatefulSets:
@@ -112,7 +122,7 @@ class StatefulSets:
 
     def revision_for(self, unit: Unit) -> Revision:
         """Return what the next pod of a unit is made of."""
-        if unit.number < partition_of(self._object(unit.app)):
+        if unit.number < (partition_of(self._object(unit.app)) or 0):
             return self._current[unit.app]
         return Revision.of(self._model.apps[unit.app])
 
@@ -132,6 +142,11 @@ class StatefulSets:
             }
             # Juju lowers the number only when the units that leave are dead.
             spec = {**self._object(name)["spec"], "replicas": len(app.units)}
+            spec["template"] = {"spec": update.pod_spec}
+            if update.name not in self._objects.of_kind("controllerrevisions"):
+                namespace = self._object(name)["metadata"]["namespace"]
+                labels, owner = {NAME_LABEL: name}, self.owner(name)
+                self._objects.make("controllerrevisions", namespace, update.name, labels, owner)
             self._objects.set_part("statefulsets", name, "spec", spec)
             self._objects.set_part("statefulsets", name, "status", status)
 
@@ -142,7 +157,7 @@ class StatefulSets:
             if app.rolling or app.removed or current.name == Revision.of(app).name:
                 continue
             is_at_partition = all(self._is_updated(agent.unit) for agent in self._released(app))
-            if not is_at_partition or self._are_all_updated(app):
+            if not is_at_partition or self._is_complete(app):
                 app.rolling = True
                 self._model.show()
                 threading.Thread(target=self._roll, args=(app,), daemon=True).start()
@@ -167,7 +182,7 @@ class StatefulSets:
                 model.seen.wait(_READY_POLL_S)
 
     def _finish(self, app: Application) -> None:
-        if not app.removed and self._are_all_updated(app):
+        if not app.removed and self._is_complete(app):
             self._current[app.name] = Revision.of(app)
         app.rolling = False
         self._rolled()
@@ -175,9 +190,9 @@ class StatefulSets:
 
     def _released(self, app: Application) -> list[Runner]:
         """Return the agents of the units that the partition does not hold, the highest first."""
-        if app.removed:
+        partition = None if app.removed else partition_of(self._object(app.name))
+        if partition is None:
             return []
-        partition = partition_of(self._object(app.name))
         units = sorted(app.units.values(), key=lambda unit: -unit.number)
         return [self._agents[u.name] for u in units if u.number >= partition and u.life == "alive"]
 
@@ -189,8 +204,10 @@ class StatefulSets:
             updated.append(agent)
         return updated
 
-    def _are_all_updated(self, app: Application) -> bool:
-        return all(self._is_updated(unit) for unit in app.units.values() if unit.life == "alive")
+    def _is_complete(self, app: Application) -> bool:
+        alive = [unit for unit in app.units.values() if unit.life == "alive"]
+        is_rolling_update = partition_of(self._object(app.name)) is not None
+        return is_rolling_update and all(map(self._is_updated, alive))
 
     def _is_updated(self, unit: Unit) -> bool:
         update = Revision.of(self._model.apps[unit.app])

@@ -116,6 +116,8 @@ class Unit:
     version: str = ""
     charm_dir: str = ""
     """The charm of its last pod."""
+    charm_version: int = 0
+    """The count of refreshes when that pod's template was written."""
     address: str = ""
     told: Told = field(default_factory=Told)
     state: dict[str, str] = field(default_factory=dict)

@@ -6,6 +6,7 @@ import itertools
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import threading
 import time
@@ -260,6 +261,15 @@ class Pod:
         finally:
             for file in files:
                 file.close()
+
+    def listen(self, port: int) -> socket.socket:
+        """Return a socket that listens at the pod's loopback address."""
+
+        def make() -> socket.socket:
+            sandbox.setns(self._namespace, sandbox.CLONE_NEWNET)
+            return socket.create_server(("127.0.0.1", port), backlog=1024)
+
+        return sandbox.in_thread(make)
 
     def pebble_socket(self, container: str) -> str:
         """Return the path of the container's Pebble socket, as the controller sees it."""

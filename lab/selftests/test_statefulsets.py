@@ -57,10 +57,6 @@ def test_the_partition_holds_a_refresh_and_the_way_back(model: Model, tmp_path: 
     current, new = revisions(model)
     assert current == old != new and of_pods(model) == [old, new]
 
-    seen = Recorder(model)
-    model.kill_pod("probe/0")
-    seen.wait("probe/0", "start")
-    assert of_pods(model) == [old, new]
     assert [has_new_charm(model, unit) for unit in ("probe/0", "probe/1")] == [False, True]
 
     # The way back is a revision of its own, and the partition holds it too.
@@ -73,6 +69,38 @@ def test_the_partition_holds_a_refresh_and_the_way_back(model: Model, tmp_path: 
     assert hold_below(model, 0) == 200
     assert revisions(model) == (back, back) and of_pods(model) == [back, back]
     assert "stop" in seen.names("probe/0") and "stop" not in seen.names("probe/1")
+
+
+@pytest.mark.parametrize("cause", ["recreated", "reconnected"])
+def test_a_held_unit_runs_hooks_again_only_with_the_new_revision(model: Model, cause: str):
+    model.deploy(PROBE, units=2, resources=RESOURCES, trust=True)
+    revisions(model)
+    model.elect("probe/0")
+    assert hold_below(model, 1) == 200
+    model.refresh("probe", PROBE)
+    old, new = revisions(model)
+
+    seen = Recorder(model)
+    if cause == "recreated":
+        model.kill_pod("probe/0")
+    else:
+        model.restart_controller()
+
+    def unit() -> dict:
+        return model.status()["applications"]["probe"]["units"]["probe/0"]
+
+    model.wait(lambda _: "not communicating" in unit()["agent"]["message"], IDLE_S)
+    assert of_pods(model) == [old, new] and unit()["leader"]
+
+    on_delete = {"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}}}
+    assert api(model, "PATCH", path_of(model), on_delete, unit="probe/1")[0] == 200
+    assert hold_below(model, 0) == 422
+    other = {"preconditions": {"uid": "of-another-pod"}}
+    assert api(model, "DELETE", "/pods/probe-0", other, unit="probe/1")[0] == 409
+    assert seen.names("probe/0") == []
+    assert api(model, "DELETE", "/pods/probe-0", unit="probe/1")[0] == 200
+    seen.wait("probe/0", "start")
+    assert of_pods(model) == [new, new] and "stop" not in seen.names("probe/0")
 
 
 @pytest.mark.parametrize(("version", "is_seen"), [("3.6.28", False), ("4.0.15", True)])

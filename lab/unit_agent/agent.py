@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import signal
+import socket
 import threading
 import time
+from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
 
@@ -20,6 +22,8 @@ from lab.unit_agent.uniter import Uniter
 from lab.unit_agent.unpacking import archive_of, unpack
 
 LATE_DEPARTED_S = 1.0
+PROBE_PORT = 65301
+"""Open for as long as Juju's unit agent runs; in the lab only from SIGTERM on."""
 
 
 class Agent:
@@ -32,10 +36,11 @@ class Agent:
         self._network = host.network
         self._state = State(unit, host.model)
         self._dispatch = Dispatch(self._state)
-        self._uniter = Uniter(host, self._state, self._dispatch)
         self._kubelet = Kubelet(host, self._state)
+        self._uniter = Uniter(host, self._state, self._dispatch, self._kubelet)
         self._agent_done = threading.Event()
         self._returned = threading.Event()
+        self._probe_port: socket.socket | None = None
         self._ending: threading.Thread | None = None
         self._thread = threading.Thread(target=self._run, name=unit.name, daemon=True)
 
@@ -48,6 +53,11 @@ class Agent:
     def ready(self) -> bool:
         """True from the commit of ``start`` in this pod until the pod ends."""
         return self._state.ready
+
+    @property
+    def started(self) -> Mapping[str, str]:
+        """When each container of the pod was last started, as the API writes it."""
+        return self._kubelet.started
 
     def is_pod_ready(self) -> bool:
         """Return whether every container of the pod passes its readiness probe."""
@@ -72,6 +82,9 @@ class Agent:
                 raise ModelError(f"the pod of {self.unit.name} is not up")
             self._state.end = End(graceful, hold_s)
             if graceful:
+                self._host.cluster.objects.mark_terminating(self.unit.pod)
+                if not self._state.has_exited:
+                    self._probe_port = pod.listen(PROBE_PORT)
                 self._ending = threading.Thread(
                     target=pod.terminate, args=(grace_s, self._agent_done), daemon=True
                 )
@@ -106,6 +119,13 @@ class Agent:
             else:
                 self._state.log("INFO", "kubelet", "the pod is cut off, and its network silent")
             self._update_presence()
+
+    def reconnect(self) -> None:
+        """Start the agent's worker anew, as after a restart of the controller."""
+        with self._model.lock:
+            if self.is_up and self._state.connected:
+                self._uniter.restart_worker()
+                self._model.touch()
 
     def set_frozen(self, frozen: bool) -> None:
         """Note that the agent's own processes stand still, or run again."""
@@ -182,6 +202,7 @@ class Agent:
             for storage in model.storages.values():
                 storage.mounted = storage.mounted or storage.unit == unit.name
             resolver.pod_started(model, unit, interrupted)
+            self._uniter.check_charm_version()
             for name in (container.name for container in spec.containers):
                 path = pod.pebble_socket(name)
                 self._state.watchers[name] = Watcher(
@@ -196,6 +217,8 @@ class Agent:
         for watcher in self._state.watchers.values():
             watcher.start()
         self._host.pods_changed(unit.app)
+        # The pod may have been deleted while it started.
+        self._host.cluster.changed()
 
     def _stop(self) -> None:
         """Run ``stop`` while the workloads are ending, then let the pod end too."""
@@ -208,6 +231,9 @@ class Agent:
         self._state.ready = False
         self._stop_watchers()
         self._agent_done.set()
+        if self._probe_port is not None:
+            self._probe_port.close()
+            self._probe_port = None
         if self._ending is not None:
             self._ending.join()
             self._ending = None

@@ -6,10 +6,13 @@ import os
 import signal
 import time
 
+from lab.kubernetes.objects import now as api_time
 from lab.unit_agent.state import Host, State
 
 RESTART_BACKOFF_S = (0.0, 10.0, 20.0, 40.0, 80.0, 160.0, 300.0)
 RESTART_FORGOTTEN_S = 600.0
+AGENT_MISSED_S = 45.0
+"""Three of Pebble's checks, 10 s apart, then three liveness probes, 5 s apart."""
 
 
 class Kubelet:
@@ -22,10 +25,12 @@ class Kubelet:
         self._deaths: dict[str, tuple[int, float]] = {}
         self._up_at = 0.0
         self._probed = (0, False)
+        self.started: dict[str, str] = {}
 
     def begin(self) -> None:
         """Begin with a new pod."""
         self._deaths.clear()
+        self.started = dict.fromkeys(("charm", *self._state.up().workloads), api_time())
         self._up_at, self._probed = self._model.clock(), (0, False)
 
     def is_pod_ready(self) -> bool:
@@ -68,12 +73,24 @@ class Kubelet:
         def restart() -> None:
             if self._state.pod is pod and self._state.end is None:
                 pod.restart_container(name)
+                self.started[name] = api_time()
+                self._host.cluster.look()
                 if name == "charm":
                     with self._model.lock:
                         self._state.charm_died = True
                         self._model.touch()
 
         self._host.later(delay, restart)
+
+    def expect_no_agent(self) -> None:
+        """Restart the container ``charm`` once its liveness probe has missed the unit agent."""
+        pod = self._state.pod
+
+        def kill() -> None:
+            if self._state.pod is pod and self._state.end is None:
+                self.kill_container("charm")
+
+        self._host.later(AGENT_MISSED_S, kill)
 
     def kill_container(self, name: str) -> None:
         """Kill a container that fails its liveness probe."""

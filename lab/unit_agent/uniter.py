@@ -9,6 +9,7 @@ from lab.model import Action, Hook, ModelError, Status
 from lab.pods import PodError
 from lab.tools import CommitError, HookContext
 from lab.unit_agent.dispatch import Dispatch
+from lab.unit_agent.kubelet import Kubelet
 from lab.unit_agent.state import End, Host, State
 
 WORKER_RESTART_S = 3.0
@@ -17,8 +18,9 @@ WORKER_RESTART_S = 3.0
 class Uniter:
     """Waits on the model until the resolver names a hook, runs it, and tells what became of it."""
 
-    def __init__(self, host: Host, state: State, dispatch: Dispatch) -> None:
+    def __init__(self, host: Host, state: State, dispatch: Dispatch, kubelet: Kubelet) -> None:
         self._host = host
+        self._kubelet = kubelet
         self._state = state
         self._unit = state.unit
         self._model = state.model
@@ -40,6 +42,7 @@ class Uniter:
                     elif (
                         self._state.connected
                         and not self._state.frozen
+                        and not self._state.has_exited
                         and now >= self._state.pause_until
                     ):
                         hook = resolver.next_hook(model, unit, self._state.events, now)
@@ -57,7 +60,7 @@ class Uniter:
 
     def _next_time(self, now: float) -> float | None:
         unit = self._unit
-        if not self._state.connected or self._state.frozen:
+        if not self._state.connected or self._state.frozen or self._state.has_exited:
             return None
         moments = [unit.update_status_at]
         if unit.failed is not None:
@@ -72,7 +75,7 @@ class Uniter:
         unit = self._unit
         if self._state.pod is None or self._state.lost:
             status = Status("allocating" if not unit.told.installed else "lost", "no pod")
-        elif not self._state.connected or self._state.frozen:
+        elif not self._state.connected or self._state.frozen or self._state.has_exited:
             status = Status("lost", "agent is not communicating with the server")
         elif unit.failed is not None:
             kind = "action" if unit.failed.kind == "action" else "hook"
@@ -174,8 +177,23 @@ class Uniter:
         self._unit.actions.remove(action)
         self._model.touch()
 
+    def check_charm_version(self) -> None:
+        """Exit, as a worker does that starts in a pod from before the last refresh.
+
+        The unit keeps its lease, because the agent claims it each time its container restarts.
+        Source: Juju 3.6 and 4.0, ``enforcedCharmModifiedVersion`` in worker/uniter/uniter.go.
+        """
+        own, latest = self._unit.charm_version, self._model.apps[self._unit.app].charm_version
+        self._state.has_exited = own != latest
+        if self._state.has_exited:
+            text = f"remote charm modified version ({latest}) does not match agent's ({own})"
+            self._state.log("INFO", "juju.worker.uniter", text)
+            self._state.ready = False
+            self._kubelet.expect_no_agent()
+
     def restart_worker(self) -> None:
         """Begin as a unit agent's worker that was started again."""
+        self.check_charm_version()
         self._state.pause_until = self._model.clock() + WORKER_RESTART_S
         self._state.members.clear()
         self._state.events.clear()
@@ -188,7 +206,7 @@ class Uniter:
         unit = self._unit
         # A unit that is dying has its own stop in its removal; SIGTERM brings none.
         alive = unit.told.started and unit.life == "alive" and unit.failed is None
-        if alive and self._state.connected:
+        if alive and self._state.connected and not self._state.has_exited:
             hook = Hook("stop", "stop")
             rc, context = self._dispatch.execute(hook)
             if context is not None and rc != 0:
