@@ -95,7 +95,7 @@ pre-refresh-check:
 resume-refresh:
   description: |
     Go on with a refresh that pause-after-unit-refresh has paused: with "first" to its end, with
-    "all" by one unit. Runs on any unit, and needs trust.
+    "all" by one unit. Run it on the highest unit. It needs trust.
   params:
     check-health-of-refreshed-units:
       type: boolean

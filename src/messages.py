@@ -36,7 +36,8 @@ SENTINEL_ENDS = (
     'Sentinel exits on every start, last with "{words}": roll back to the previous image or '
     "revision, or see kubectl logs {pod} -c sentinel"
 )
-REFRESH_FAILED = "Refresh failed, {unit} cannot start: {reason}. To roll back: {back}"
+REFRESH_FAILED = "Refresh failed, {unit} cannot start: {reason}. {back}"
+TO_ROLL_BACK = "To roll back: {command}"
 CANNOT_START = (
     "{unit} cannot start: {reason}. If a refresh caused it, roll back: juju refresh {app} "
     "--path OLD_FILE --resource redis-image=OLD_IMAGE"
@@ -303,11 +304,14 @@ NO_WAY_BACK = (
     "Refresh to {new}: the primary {unit} runs it, so rollback to {old} is no longer possible"
 )
 REFRESHING = "Refresh of the charm: waiting for {units}"
-REFRESH_WAITS = "Refresh, {done} of {all} pods: {reason}. To go back: {back}"
+REFRESH_WAITS = "Refresh, {done} of {all} pods: {reason}. {remarks}"
 REFRESH_PAUSED = (
-    "Refresh paused, {done} of {all} pods. To go on: juju run {app}/leader resume-refresh. "
-    "To go back: {back}"
+    "Refresh paused, {done} of {all} pods. To go on: juju run {unit} resume-refresh. {remarks}"
 )
+REFRESHED_AHEAD = "Recreated, and so refreshed early: {units}"
+HELD_WITHOUT_HOOKS = "Juju runs no hooks or actions on {units} until the refresh reaches them"
+TO_GO_BACK = "To go back: {command}"
+NO_ROLLBACK = "A rollback is no longer possible: the primary has the new data format"
 PAUSE_NEEDS_TRUST = (
     "pause-after-unit-refresh needs trust: run juju trust {app} --scope=cluster, or set it to none"
 )

@@ -17,7 +17,7 @@ class Phase(enum.Enum):
     REPLACING = "replacing"
     """Kubernetes may replace the pod."""
     STARTING = "starting"
-    """Redis or Sentinel does not answer in the refreshed pod."""
+    """Redis or Sentinel does not answer in the pod."""
     COPYING = "copying"
     """The refreshed pod lacks the data."""
     PAUSED = "paused"
@@ -36,6 +36,10 @@ class Refresh:
     pods: int
     old_image: str = ""
     """Empty: the refresh keeps the image."""
+    ahead: tuple[str, ...] = ()
+    """The refreshed pods that were recreated before their turn."""
+    without_hooks: tuple[str, ...] = ()
+    """The old pods whose unit agent has exited; Juju starts it only with the new revision."""
 
 
 @dataclass(frozen=True)

@@ -3,10 +3,12 @@
 
 """Where a refresh stands, and how to go on or back. The pod agent keeps the partition itself."""
 
+from collections.abc import Iterator
+
 import messages
 from core.maintenance import NO_PAUSE, Phase, Refresh
 from core.state import ClusterState
-from decisions import take_over
+from decisions import take_over, upgrade
 
 CHECK_WORKLOAD = "check-workload-container"
 CHECK_DATA = "check-compatibility"
@@ -15,9 +17,9 @@ START_CHECKS = (CHECK_WORKLOAD, CHECK_DATA, CHECK_OTHERS)
 """The parameters of ``force-refresh-start``."""
 
 
-def is_refreshed_last(state: ClusterState) -> bool:
-    """Whether this unit keeps the old revision to the end, and so can show the way back."""
-    return state.planned[:1] == (state.host,)
+def _old_hosts(state: ClusterState, refresh: Refresh) -> list[str]:
+    refreshed = set(map(state.unit, refresh.refreshed))
+    return [host for host in state.planned if state.unit(host) not in refreshed]
 
 
 def needs_trust(state: ClusterState) -> str | None:
@@ -32,7 +34,15 @@ def paused(state: ClusterState) -> str | None:
 
 
 def unit_note(state: ClusterState) -> str | None:
-    return status(state) if is_refreshed_last(state) else None
+    """Return the status in the lowest old unit, which knows the rollback command.
+
+    The highest unit shows it too while old units run no hooks, since the leader may be one.
+    """
+    refresh = state.maintenance.refresh
+    if refresh is None:
+        return None
+    showing = _old_hosts(state, refresh)[:1] + [*state.planned[-1:]] * bool(refresh.without_hooks)
+    return status(state) if state.host in showing else None
 
 
 def status(state: ClusterState) -> str | None:
@@ -43,10 +53,19 @@ def status(state: ClusterState) -> str | None:
     return text.format(
         done=len(refresh.refreshed),
         all=refresh.pods,
-        app=state.app,
+        # Not the leader: this command has to work even if the status is never updated again.
+        unit=state.units(state.planned[-1:]),
         reason=_awaited(state, refresh),
-        back=rollback_command(state, refresh),
+        remarks=". ".join(_remarks(state, refresh)),
     )
+
+
+def _remarks(state: ClusterState, refresh: Refresh) -> Iterator[str]:
+    if refresh.ahead:
+        yield messages.REFRESHED_AHEAD.format(units=state.units(refresh.ahead))
+    if refresh.without_hooks:
+        yield messages.HELD_WITHOUT_HOOKS.format(units=state.units(refresh.without_hooks))
+    yield rollback(state, refresh, messages.TO_GO_BACK)
 
 
 def _awaited(state: ClusterState, refresh: Refresh) -> str:
@@ -54,10 +73,18 @@ def _awaited(state: ClusterState, refresh: Refresh) -> str:
     return texts.get(refresh.phase, messages.WHY_REPLACED).format(unit=state.unit(refresh.pod))
 
 
-def rollback_command(state: ClusterState, refresh: Refresh) -> str:
-    """Return the command that goes back. Only a unit with the old revision knows it."""
-    if state.unit(state.host) in map(state.unit, refresh.refreshed):
-        return f"see the status of {state.units(state.planned[:1])}"
+def rollback(state: ClusterState, refresh: Refresh, offer: str) -> str:
+    """Return ``offer`` with the rollback command, or that a rollback is not possible."""
+    if upgrade.hosts_behind_primary(state):
+        return messages.NO_ROLLBACK
+    return offer.format(command=_rollback_command(state, refresh))
+
+
+def _rollback_command(state: ClusterState, refresh: Refresh) -> str:
+    """Only a unit with the old revision knows it."""
+    old = _old_hosts(state, refresh)
+    if state.host not in old:
+        return f"see the status of {state.units(old[:1])}"
     revision = state.maintenance.charmhub_revision
     charm = "--path OLD_FILE" if revision is None else f"--revision {revision}"
     image = f" --resource redis-image={refresh.old_image}" if refresh.old_image else ""

@@ -18,6 +18,7 @@ from decisions.health import (
     is_primary,
     lacks_databases,
     needs_restart,
+    primary_of,
     sentinel_is_right,
 )
 
@@ -65,6 +66,12 @@ def _reads(state: ClusterState, host: str, other: str) -> bool:
     return own is None or written is None or reads(own, written)
 
 
+def hosts_behind_primary(state: ClusterState) -> list[str]:
+    """Return the hosts whose version cannot read the data of the primary."""
+    primary = primary_of(state)
+    return [host for host in state.planned if primary and not _reads(state, host, primary)]
+
+
 def way_back(state: ClusterState) -> str | None:
     """Return whether a rollback to the former version is possible; None: no version differs."""
     primary = state.agreed_primary
@@ -72,8 +79,7 @@ def way_back(state: ClusterState) -> str | None:
         return None
     unit, current = state.unit(primary), server(state.redis[primary].version)
     ahead = [h for h in state.planned if not _reads(state, primary, h)]
-    behind = [h for h in state.planned if not _reads(state, h, primary)]
-    if behind:
+    if behind := hosts_behind_primary(state):
         old = server(state.redis[behind[0]].version)
         return messages.NO_WAY_BACK.format(unit=unit, new=current, old=old)
     if ahead:

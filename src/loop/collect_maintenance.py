@@ -9,14 +9,12 @@ from dataclasses import replace
 import constants as c
 from core.maintenance import MaintenanceView
 from core.state import ClusterState
-from decisions.refresh_hold import is_refreshed_last
 from model.hook import Hook
 
 
 def maintenance_view(hook: Hook, state: ClusterState) -> MaintenanceView:
-    """Return the pod agent's report, in the units that show it."""
-    shows = state.asked_all or is_refreshed_last(state)
-    if not shows or c.SERVICE_KEEPER not in state.pod.sentinel.running:
+    """Return the pod agent's report."""
+    if c.SERVICE_KEEPER not in state.pod.sentinel.running:
         return MaintenanceView()
     view = hook.sentinel_agent.maintenance_report()
     return replace(view, charmhub_revision=_charmhub_revision(hook)) if view.refresh else view

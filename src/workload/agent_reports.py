@@ -164,6 +164,8 @@ def _refresh(report: _Report) -> Refresh:
         refreshed=tuple(map(str, report.value("refreshed", list))),
         pods=report.value("pods", int),
         old_image=report.value("oldImage", str),
+        ahead=report.optional_texts("ahead"),
+        without_hooks=report.optional_texts("withoutHooks"),
     )
 
 

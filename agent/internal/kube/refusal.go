@@ -39,6 +39,11 @@ func HasCode(err error, code int) bool {
 	return errors.As(err, &refusal) && refusal.Code == code
 }
 
+// IsOutdated returns whether a request has failed because its object has changed or gone since it was read.
+func IsOutdated(err error) bool {
+	return HasCode(err, http.StatusConflict) || HasCode(err, http.StatusNotFound)
+}
+
 // LacksRight returns whether the role of the service account forbids a request. A quota or a policy has the same code.
 func LacksRight(err error) bool {
 	var refusal *Refusal

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Metadata is what all objects have.
@@ -14,16 +15,52 @@ type Metadata struct {
 	Labels            map[string]string
 	Annotations       map[string]string
 	OwnerReferences   []any
+	CreationTimestamp time.Time
 	DeletionTimestamp string // empty: it is not being deleted
+}
+
+// PodSpec is that of a pod, or of the template for pods.
+type PodSpec struct {
+	NodeName       string // empty: it is not scheduled
+	Containers     []struct{ Name, Image string }
+	InitContainers []struct{ Args []string }
+}
+
+// CharmVersion returns Juju's count of refreshes at the time the spec was written; empty: it has none.
+func (s PodSpec) CharmVersion() string {
+	for _, each := range s.InitContainers {
+		if at := slices.Index(each.Args, "--charm-modified-version"); at >= 0 && at+1 < len(each.Args) {
+			return each.Args[at+1]
+		}
+	}
+	return ""
 }
 
 // Pod says where a pod runs, and what.
 type Pod struct {
 	Metadata Metadata
-	Spec     struct {
-		NodeName   string // empty: it is not scheduled
-		Containers []struct{ Name, Image string }
+	Spec     PodSpec
+	Status   struct {
+		ContainerStatuses []struct {
+			Name  string
+			State struct {
+				Running *struct{ StartedAt time.Time }
+			}
+		}
 	}
+}
+
+// IsTerminating returns whether the pod is being deleted.
+func (p Pod) IsTerminating() bool { return p.Metadata.DeletionTimestamp != "" }
+
+// RunsSince returns whether a container was started before a time, and still runs.
+func (p Pod) RunsSince(container string, at time.Time) bool {
+	for _, each := range p.Status.ContainerStatuses {
+		if each.Name == container {
+			return each.State.Running != nil && each.State.Running.StartedAt.Before(at)
+		}
+	}
+	return false
 }
 
 // Revision returns the revision of the StatefulSet that the pod was made of.
@@ -45,7 +82,11 @@ type StatefulSet struct {
 	Spec     struct {
 		Replicas       int
 		Ordinals       struct{ Start int }
-		UpdateStrategy struct{ RollingUpdate struct{ Partition int } }
+		Template       struct{ Spec PodSpec }
+		UpdateStrategy struct {
+			Type          string
+			RollingUpdate struct{ Partition int }
+		}
 	}
 	Status struct {
 		Replicas, UpdatedReplicas       int
@@ -55,6 +96,11 @@ type StatefulSet struct {
 
 // Partition returns how many pods, from the lowest, keep the current revision.
 func (s StatefulSet) Partition() int { return s.Spec.UpdateStrategy.RollingUpdate.Partition }
+
+const onDelete = "OnDelete"
+
+// IsOnDelete returns whether Kubernetes replaces no pod by itself, and gives the new revision to each that is deleted.
+func (s StatefulSet) IsOnDelete() bool { return s.Spec.UpdateStrategy.Type == onDelete }
 
 // Budget is a PodDisruptionBudget.
 type Budget struct {
@@ -117,10 +163,34 @@ func (k *Client) StatefulSet(ctx context.Context) (set StatefulSet, err error) {
 	return set, err
 }
 
-// SetPartition lets Kubernetes replace all pods but so many of the lowest.
-func (k *Client) SetPartition(ctx context.Context, partition int) error {
-	spec := Fields{"updateStrategy": Fields{"rollingUpdate": Fields{"partition": partition}}}
-	return k.inGroup("apps").Patch(ctx, "statefulsets/"+k.app, Fields{"spec": spec})
+// RevisionTime returns when a revision of the StatefulSet was created.
+func (k *Client) RevisionTime(ctx context.Context, name string) (time.Time, error) {
+	var revision struct{ Metadata Metadata }
+	err := k.inGroup("apps").ask(ctx, "GET", "controllerrevisions/"+name, nil, &revision)
+	return revision.Metadata.CreationTimestamp, err
+}
+
+// SetPartition lets Kubernetes replace all pods but so many of the lowest, unless the StatefulSet has changed since it was read.
+func (k *Client) SetPartition(ctx context.Context, set StatefulSet, partition int) error {
+	return k.setStrategy(ctx, set, Fields{"type": "RollingUpdate", "rollingUpdate": Fields{"partition": partition}})
+}
+
+// SetOnDelete sets that update strategy, unless the StatefulSet has changed since it was read.
+func (k *Client) SetOnDelete(ctx context.Context, set StatefulSet) error {
+	return k.setStrategy(ctx, set, Fields{"type": onDelete, "rollingUpdate": nil})
+}
+
+func (k *Client) setStrategy(ctx context.Context, set StatefulSet, strategy Fields) error {
+	change := Fields{"spec": Fields{"updateStrategy": strategy}}
+	if version := set.Metadata.ResourceVersion; version != "" {
+		change["metadata"] = Fields{"resourceVersion": version}
+	}
+	return k.inGroup("apps").Patch(ctx, "statefulsets/"+k.app, change)
+}
+
+// DeletePod deletes this pod, and no successor of the same name.
+func (k *Client) DeletePod(ctx context.Context, pod Pod) error {
+	return k.ask(ctx, "DELETE", "pods/"+pod.Metadata.Name, Fields{"preconditions": Fields{"uid": pod.Metadata.UID}}, nil)
 }
 
 const budgets = "poddisruptionbudgets"

@@ -1,8 +1,7 @@
 // Package maintenance keeps drains and refreshes from taking more pods than the application can spare.
 //
-// The agent of every pod reports where the pods run and how far a refresh is. Only that of the lowest unit changes the budget and
-// the partition: Kubernetes replaces its pod last, so it runs the revision that is known to work until the refresh is over.
-// The exception is rollout.endsPause.
+// The agent of every pod reports where the pods run and how far a refresh is. That of the lowest unit keeps the budget; for the
+// partition see rollout.mayChange.
 package maintenance
 
 import (
@@ -19,7 +18,8 @@ import (
 )
 
 const (
-	// The lowest unit has to raise the partition before the first new pod of a refresh is ready.
+	// The lowest unit has to raise the partition before the first new pod of a refresh is ready. During a refresh every
+	// agent looks this often.
 	keeperInterval   = time.Second
 	observerInterval = 5 * time.Second
 	// Between two looks at the nodes, the budget and the owners.
@@ -64,7 +64,7 @@ func Keep(ctx context.Context, cluster *config.Cluster) {
 			}
 		}
 		k.publish(report)
-		if isKeeper(k.cluster) {
+		if isKeeper(k.cluster) || report.Refresh != nil {
 			time.Sleep(keeperInterval)
 		} else {
 			time.Sleep(observerInterval)

@@ -2,19 +2,31 @@ package maintenance
 
 import (
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"strconv"
+	"strings"
 	"testing"
+	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/kube"
 )
 
-// podsOf takes a letter for each pod, the lowest first: o(ld), n(ew and healthy), s(tarting) or c(opying).
+// podsOf takes a letter for each pod, the lowest first. Refreshed pods are n(ew and healthy), s(tarting), c(opying) or m(issing).
+// The others are o(ld and healthy), d(own), t(erminating) or x (stranded).
 func podsOf(letters string) (pods []podState) {
 	for index, letter := range letters {
-		lacks := map[rune]Phase{'s': Starting, 'c': Copying}[letter]
-		pods = append(pods, podState{strconv.Itoa(index), letter != 'o', lacks})
+		pod := podState{
+			name: strconv.Itoa(index), isRefreshed: strings.ContainsRune("nscm", letter),
+			isMissing: letter == 'm', isTerminating: letter == 't', isStranded: letter == 'x',
+		}
+		if strings.ContainsRune("smdtx", letter) {
+			pod.lacks = Starting
+		} else if letter == 'c' {
+			pod.lacks = Copying
+		}
+		pods = append(pods, pod)
 	}
 	return pods
 }
@@ -45,6 +57,16 @@ func TestDecide(t *testing.T) {
 		{"the last pod starts", "snn", rollout{staying: 3, pause: all}, verdict{}},
 		{"going back midway", "ooo", rollout{partition: 1, pause: all}, verdict{2, Replacing, "2"}},
 		{"fewer pods than the partition", "oo", rollout{partition: 4, pause: all}, verdict{1, Replacing, "1"}},
+		{"a terminating pod stays released", "ots", rollout{}, verdict{1, Replacing, "1"}},
+		{"an old pod is down", "don", rollout{partition: 2}, verdict{2, Starting, "0"}},
+		{"the next pod is down", "odn", rollout{partition: 2}, verdict{1, Replacing, "1"}},
+		{"all old pods are down", "ddn", rollout{partition: 2}, verdict{1, Replacing, "1"}},
+		{"a held pod was recreated", "xon", rollout{partition: 2, pause: all}, verdict{onDelete, Replacing, "0"}},
+		{"all pods were", "xxs", rollout{partition: 2, pause: all}, verdict{onDelete, Replacing, "0"}},
+		{"it is deleted", "mon", rollout{partition: 3, isOnDelete: true}, verdict{onDelete, Replacing, "0"}},
+		{"its successor starts", "son", rollout{partition: 3, isOnDelete: true}, verdict{2, Starting, "0"}},
+		{"the pause goes on", "non", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
+		{"no old pod is left", "snn", rollout{partition: 3, isOnDelete: true, pause: all}, verdict{}},
 	} {
 		each.given.pods = podsOf(each.pods)
 		if found := each.given.decide(); found != each.wanted {
@@ -53,25 +75,26 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func TestTheHighestPodEndsAPauseThatIsTurnedOff(t *testing.T) {
+func TestWhoChangesThePartition(t *testing.T) {
 	for _, each := range []struct {
-		name, pods, own string
-		given           rollout
-		wanted          bool
+		name, pods string
+		given      rollout
+		wanted     string
 	}{
-		{"after the first pod", "oon", "2", rollout{partition: 2}, true},
-		{"after the second", "onn", "2", rollout{partition: 1}, true},
-		{"in another pod", "onn", "1", rollout{partition: 1}, false},
-		{"the pause is on", "oon", "2", rollout{partition: 2, pause: config.PauseAll}, false},
-		{"a refreshed pod lacks the data", "ocn", "2", rollout{partition: 1}, false},
-		{"the next pod is released", "oon", "2", rollout{partition: 1}, false},
-		{"its own options may be outdated", "ooo", "2", rollout{partition: 4}, false},
-		{"at rest", "nnn", "2", rollout{isFinished: true, partition: 2}, false},
-		{"no pods", "", "2", rollout{partition: 2}, false},
+		{"at rest", "nnn", rollout{isFinished: true, partition: 2}, "0"},
+		{"no hold has begun", "oon", rollout{}, "01"},
+		{"during a hold", "oon", rollout{partition: 2}, "012"},
+		{"after the last pod was recreated", "nnn", rollout{isFinished: true, isOnDelete: true, partition: 3}, "012"},
 	} {
 		each.given.pods = podsOf(each.pods)
-		if found := each.given.endsPause(each.own); found != each.wanted {
-			t.Errorf("%s: %t", each.name, found)
+		found := ""
+		for index, pod := range each.given.pods {
+			if each.given.mayChange(pod.name, index == 0) {
+				found += pod.name
+			}
+		}
+		if found != each.wanted {
+			t.Errorf("%s: %s", each.name, found)
 		}
 	}
 }
@@ -97,12 +120,47 @@ func TestRefreshFollowsFromTheObjects(t *testing.T) {
 	cluster := &config.Cluster{App: "db", PauseAfter: config.PauseFirst}
 
 	wanted := &Refresh{Phase: Paused, Pod: "db-1", Refreshed: []string{"db-2"}, Pods: 3, OldImage: "redis:7.2"}
-	if found := newObservation(cluster, set, pods).refresh(); !reflect.DeepEqual(found, wanted) {
+	if found := newObservation(cluster, set, pods, time.Time{}, nil).refresh(); !reflect.DeepEqual(found, wanted) {
 		t.Errorf("%+v, not %+v", found, wanted)
 	}
 	pods[0].Metadata.Labels[resumedLabel], pods[1].Spec = "new", pods[0].Spec
-	if found := newObservation(cluster, set, pods).refresh(); found.Phase != Replacing || found.OldImage != "" {
+	if found := newObservation(cluster, set, pods, time.Time{}, nil).refresh(); found.Phase != Replacing || found.OldImage != "" {
 		t.Errorf("resumed, with the same image: %+v", found)
+	}
+}
+
+func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
+	const before, after = `{"running": {"startedAt": "2026-01-01T10:00:00Z"}}`, `{"running": {"startedAt": "2026-01-01T12:00:00Z"}}`
+	const waiting = `{"waiting": {}}`
+	began := time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC)
+	set := parse[kube.StatefulSet](t, `{
+		"spec": {"replicas": 1, "template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},
+		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
+	for _, each := range []struct {
+		name, version, charm, redis string
+		lacks                       Phase
+		lacksHooks, isStranded      bool
+	}{
+		{"held", "1", before, before, "", false, false},
+		{"on a dead node", "1", before, before, Starting, false, false},
+		{"a hook will start its Redis", "1", before, after, Starting, false, false},
+		{"pending", "1", waiting, waiting, Starting, true, true},
+		{"recreated", "1", after, after, Starting, true, true},
+		{"recreated while only the constraints change", "2", after, after, Starting, false, false},
+		{"the controller has restarted", "1", after, before, "", true, false},
+		{"and one request fails", "1", waiting, before, Starting, true, false},
+		{"and a hook had started Redis again", "1", after, after, "", true, false},
+	} {
+		pod := parse[kube.Pod](t, fmt.Sprintf(`{
+			"metadata": {"name": "db-0", "labels": {"controller-revision-hash": "old"}},
+			"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", %q]}]},
+			"status": {"containerStatuses": [
+				{"name": "charm", "state": %s}, {"name": "redis", "state": %s}, {"name": "sentinel", "state": %s}]}}`,
+			each.version, each.charm, each.redis, before))
+		found := newObservation(&config.Cluster{App: "db"}, set, []kube.Pod{pod}, began, []Phase{each.lacks}).pods[0]
+		if found.lacksHooks != each.lacksHooks || found.isStranded != each.isStranded {
+			t.Errorf("%s: %+v", each.name, found)
+		}
 	}
 }
 

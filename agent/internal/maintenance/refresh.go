@@ -1,58 +1,91 @@
 package maintenance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
+	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/kube"
 	"pod-agent/internal/node"
+	"pod-agent/internal/poll"
 	"pod-agent/internal/topology"
 )
 
 const (
-	// On the lowest pod: the revision whose refresh the operator has resumed. It ends with that pod, and so with the refresh.
-	resumedLabel   = "redis-k8s/resumed-revision"
-	redisContainer = "redis"
+	// On the pods: the revision whose refresh the operator has resumed.
+	resumedLabel      = "redis-k8s/resumed-revision"
+	charmContainer    = "charm"
+	redisContainer    = "redis"
+	sentinelContainer = "sentinel"
 )
 
 // Refresh tells the charm where a refresh stands.
 type Refresh struct {
-	Phase     Phase    `json:"phase"`
-	Pod       string   `json:"pod"` // the pod that the phase is about
-	Refreshed []string `json:"refreshed"`
-	Pods      int      `json:"pods"`
-	OldImage  string   `json:"oldImage"` // empty: the refresh keeps the image
+	Phase        Phase    `json:"phase"`
+	Pod          string   `json:"pod"` // the pod that the phase is about
+	Refreshed    []string `json:"refreshed"`
+	Ahead        []string `json:"ahead,omitempty"` // refreshed because they were recreated
+	WithoutHooks []string `json:"withoutHooks,omitempty"`
+	Pods         int      `json:"pods"`
+	OldImage     string   `json:"oldImage"` // empty: the refresh keeps the image
 }
 
 // observation is a rollout with what Kubernetes says beyond it.
 type observation struct {
 	rollout
-	revision string // the new one
+	set      kube.StatefulSet
 	oldImage string
 	listed   []kube.Pod // nil outside a refresh
 }
 
-// keepPartition returns the refresh in progress, if any. In the lowest unit it also sets the partition, and in the highest
-// it ends a pause that is turned off.
+// keepPartition applies the verdict, and returns the refresh in progress, if any.
 func keepPartition(ctx context.Context, api *kube.Client, c *config.Cluster) (*Refresh, error) {
 	seen, err := observe(ctx, api, c)
 	if err != nil {
 		return nil, err
 	}
-	// While the lowest unit is down, one more pod could cost the majority.
-	endsPause := seen.endsPause(config.PodOf(c.Host)) && whatIsLacking(ctx, c, seen.listed, seen.pods[0].name) != Starting
-	if wanted := seen.decide(); (isKeeper(c) || endsPause) && wanted.partition != seen.partition {
-		if err := api.SetPartition(ctx, wanted.partition); err != nil {
+	if seen.mayChange(config.PodOf(c.Host), isKeeper(c)) {
+		// Where another agent was first, the next pass sees its change.
+		if err := seen.apply(ctx, api); err != nil && !kube.IsOutdated(err) {
 			return nil, err
 		}
-		slog.Info("refresh: the partition is set", "partition", wanted.partition, "phase", wanted.phase, "pod", wanted.pod)
-		seen.partition = wanted.partition
 	}
 	return seen.refresh(), nil
+}
+
+func (o *observation) apply(ctx context.Context, api *kube.Client) error {
+	switch wanted := o.decide(); {
+	case wanted.partition == onDelete && o.isOnDelete:
+		// One pass after the change of strategy, so that the StatefulSet controller has seen it.
+		return o.deleteStranded(ctx, api)
+	case wanted.partition == onDelete:
+		return api.SetOnDelete(ctx, o.set)
+	case wanted.partition != o.partition || o.isOnDelete:
+		if err := api.SetPartition(ctx, o.set, wanted.partition); err != nil {
+			return err
+		}
+		slog.Info("refresh: the partition is set", "partition", wanted.partition, "phase", wanted.phase, "pod", wanted.pod)
+		o.partition, o.isOnDelete = wanted.partition, false
+	}
+	return nil
+}
+
+func (o *observation) deleteStranded(ctx context.Context, api *kube.Client) error {
+	for _, state := range o.pods {
+		if pod, _ := find(o.listed, state.name); state.isStranded && !state.isTerminating {
+			if err := api.DeletePod(ctx, pod); err != nil {
+				return err
+			}
+			slog.Warn("refresh: deleted a held pod that Juju cannot start; it gets the new revision", "pod", state.name)
+		}
+	}
+	return nil
 }
 
 // Show returns a report with the refresh as it is now.
@@ -78,12 +111,16 @@ func Release(ctx context.Context, c *config.Cluster, resume bool) (pod string, e
 		return "", errors.New("no pod is left to replace")
 	}
 	if resume {
-		change := kube.Fields{"metadata": kube.Fields{"labels": kube.Fields{resumedLabel: seen.revision}}}
-		if err := api.Patch(ctx, "pods/"+seen.pods[0].name, change); err != nil {
-			return "", err
+		change := kube.Fields{"metadata": kube.Fields{"labels": kube.Fields{resumedLabel: seen.set.Status.UpdateRevision}}}
+		for _, each := range seen.listed {
+			if err := api.Patch(ctx, "pods/"+each.Metadata.Name, change); err != nil && !kube.IsOutdated(err) {
+				return "", err
+			}
 		}
 	}
-	return seen.pods[next].name, api.SetPartition(ctx, next)
+	// The operator's order holds whatever has changed meanwhile.
+	seen.set.Metadata.ResourceVersion = ""
+	return seen.pods[next].name, api.SetPartition(ctx, seen.set, next)
 }
 
 func openAndObserve(ctx context.Context, c *config.Cluster) (*kube.Client, observation, error) {
@@ -100,55 +137,74 @@ func observe(ctx context.Context, api *kube.Client, c *config.Cluster) (observat
 	if err != nil {
 		return observation{}, err
 	}
-	var pods []kube.Pod
-	if status := set.Status; status.CurrentRevision != status.UpdateRevision || status.UpdatedReplicas < status.Replicas {
-		if pods, err = api.Pods(ctx); err != nil {
-			return observation{}, err
-		}
+	if s := set.Status; s.CurrentRevision == s.UpdateRevision && s.UpdatedReplicas >= s.Replicas && !set.IsOnDelete() {
+		return newObservation(c, set, nil, time.Time{}, nil), nil
 	}
-	seen := newObservation(c, set, pods)
-	if next := seen.next(); next >= 0 {
-		for index := next + 1; index < len(seen.pods); index++ {
-			seen.pods[index].lacks = whatIsLacking(ctx, c, pods, seen.pods[index].name)
-		}
+	pods, err := api.Pods(ctx)
+	if err != nil {
+		return observation{}, err
 	}
-	return seen, nil
+	began, err := api.RevisionTime(ctx, set.Status.UpdateRevision)
+	if err != nil {
+		return observation{}, err
+	}
+	names := podNames(c, set)
+	return newObservation(c, set, pods, began, poll.All(names, func(name string) Phase { return whatIsLacking(ctx, c, pods, name) })), nil
 }
 
-func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod) observation {
-	seen := observation{revision: set.Status.UpdateRevision, listed: pods}
+func podNames(c *config.Cluster, set kube.StatefulSet) (names []string) {
+	for index := range set.Spec.Replicas {
+		names = append(names, fmt.Sprintf("%s-%d", c.App, set.Spec.Ordinals.Start+index))
+	}
+	return names
+}
+
+// newObservation takes when the refresh began, and what each pod lacks; outside a refresh these and the pods are zero.
+func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, began time.Time, lacks []Phase) observation {
+	revision := set.Status.UpdateRevision
+	seen := observation{set: set, listed: pods}
 	seen.rollout = rollout{
 		partition:  set.Partition(),
-		isFinished: set.Status.CurrentRevision == seen.revision,
+		isOnDelete: set.IsOnDelete(),
+		isFinished: set.Status.CurrentRevision == revision,
 		staying:    len(c.Peers),
 		pause:      c.PauseAfter,
+		isResumed:  slices.ContainsFunc(pods, func(p kube.Pod) bool { return p.Metadata.Labels[resumedLabel] == revision }),
 	}
-	var lowest, highest kube.Pod
-	for index := range set.Spec.Replicas {
-		name := fmt.Sprintf("%s-%d", c.App, set.Spec.Ordinals.Start+index)
+	if seen.isOnDelete {
+		seen.partition = set.Spec.Replicas
+	}
+	var newImage string
+	for index, name := range podNames(c, set) {
 		pod, exists := find(pods, name)
-		isRefreshed := pod.Revision() == seen.revision
-		if !exists {
+		state := podState{name: name, isMissing: !exists, isTerminating: pod.IsTerminating(), isRefreshed: pod.Revision() == revision}
+		switch {
+		case !exists:
 			// It counts as what it will be made of.
-			isRefreshed = seen.isFinished || index >= seen.partition
+			state.isRefreshed = seen.isFinished || seen.isOnDelete || index >= seen.partition
+		case state.isRefreshed:
+			newImage = pod.Image(redisContainer)
+		default:
+			seen.oldImage = cmp.Or(seen.oldImage, pod.Image(redisContainer))
+			state.lacksHooks = pod.Spec.CharmVersion() != set.Spec.Template.Spec.CharmVersion() && !pod.RunsSince(charmContainer, began)
 		}
-		seen.pods = append(seen.pods, podState{name: name, isRefreshed: isRefreshed})
-		if index == 0 {
-			lowest = pod
+		if lacks != nil && (state.isRefreshed || lacks[index] == Starting) {
+			state.lacks = lacks[index]
 		}
-		highest = pod
+		hasRestarted := !pod.RunsSince(redisContainer, began) || !pod.RunsSince(sentinelContainer, began)
+		state.isStranded = state.lacksHooks && hasRestarted && state.lacks == Starting
+		seen.pods = append(seen.pods, state)
 	}
-	seen.isResumed = lowest.Metadata.Labels[resumedLabel] == seen.revision
-	// Until the highest pod is new, nobody knows whether the image changes.
-	if old := lowest.Image(redisContainer); highest.Revision() != seen.revision || highest.Image(redisContainer) != old {
-		seen.oldImage = old
+	// Until a pod is new, nobody knows whether the image changes.
+	if seen.oldImage == newImage {
+		seen.oldImage = ""
 	}
 	return seen
 }
 
 // whatIsLacking asks Redis and Sentinel themselves, because a new pod is ready for Kubernetes before its Redis has started.
 func whatIsLacking(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) Phase {
-	if pod, exists := find(pods, name); !exists || pod.Metadata.DeletionTimestamp != "" {
+	if pod, exists := find(pods, name); !exists || pod.IsTerminating() {
 		return Starting
 	}
 	host := name + strings.TrimPrefix(c.Host, config.PodOf(c.Host))
@@ -170,9 +226,15 @@ func (o observation) refresh() *Refresh {
 		return nil
 	}
 	refresh := &Refresh{Phase: wanted.phase, Pod: wanted.pod, Refreshed: []string{}, Pods: len(o.pods), OldImage: o.oldImage}
-	for _, pod := range o.pods {
+	for index, pod := range o.pods {
 		if pod.isRefreshed {
 			refresh.Refreshed = append(refresh.Refreshed, pod.name)
+		}
+		if o.isAhead(index) {
+			refresh.Ahead = append(refresh.Ahead, pod.name)
+		}
+		if pod.lacksHooks && !pod.isTerminating {
+			refresh.WithoutHooks = append(refresh.WithoutHooks, pod.name)
 		}
 	}
 	return refresh

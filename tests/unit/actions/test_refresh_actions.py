@@ -63,7 +63,7 @@ def test_a_pause_names_the_commands_that_go_on_and_back(juju: Juju):
     report(juju, refresh=refresh("paused", image="redis:7.2.16"))
     Path(juju.context(0).charm_root, ".juju-charm").write_text("ch:amd64/redis-k8s-57\n")
     text = (
-        f"Refresh paused, 1 of 3 pods. To go on: juju run {APP}/leader resume-refresh. "
+        f"Refresh paused, 1 of 3 pods. To go on: juju run {APP}/2 resume-refresh. "
         f"To go back: juju refresh {APP} --revision 57 --resource redis-image=redis:7.2.16"
     )
     after = juju.update_status(0)
@@ -79,6 +79,28 @@ def test_a_refreshed_leader_leaves_the_way_back_to_the_lowest_unit(juju: Juju):
     assert juju.update_status(2).app_status.message == f"{stands}see the status of {APP}/0"
     shown = juju.update_status(0).unit_status.message
     assert shown == f"{stands}juju refresh {APP} --path OLD_FILE"
+
+
+def test_a_recreated_lowest_unit_leaves_the_rollback_to_the_next(juju: Juju):
+    early = {"pod": f"{APP}-1", "ahead": [f"{APP}-0"]}
+    report(juju, refresh=refresh("paused", (0, 2)) | early)
+    stands = (
+        f"Refresh paused, 2 of 3 pods. To go on: juju run {APP}/2 resume-refresh. "
+        f"Recreated, and so refreshed early: {APP}/0. To go back: "
+    )
+    after = juju.update_status(0)
+    assert after.app_status == testing.BlockedStatus(f"{stands}see the status of {APP}/1")
+    assert after.unit_status == testing.ActiveStatus()
+    shown = juju.update_status(1).unit_status.message
+    assert shown == f"{stands}juju refresh {APP} --path OLD_FILE"
+
+
+def test_the_highest_unit_names_those_without_hooks(juju: Juju):
+    report(juju, refresh=refresh("paused"))
+    assert juju.update_status(2).unit_status == testing.ActiveStatus()
+    report(juju, refresh=refresh("paused") | {"withoutHooks": [f"{APP}-0", f"{APP}-1"]})
+    shown = juju.update_status(2).unit_status.message
+    assert f"Juju runs no hooks or actions on {APP}/0, {APP}/1 until" in shown
 
 
 def test_a_broken_image_blocks_the_application_until_the_unit_runs(juju: Juju):

@@ -643,7 +643,10 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         messages.REFRESH_PAUSED.format(
-            done=1, all=3, app=APP, back=f"juju refresh {APP} --path OLD_FILE"
+            done=1,
+            all=3,
+            unit=f"{APP}/2",
+            remarks=f"To go back: juju refresh {APP} --path OLD_FILE",
         ),
         replace(
             at_rest(), maintenance=MaintenanceView(refresh=Refresh(Phase.PAUSED, H1, (H2,), 3))
