@@ -7,8 +7,10 @@ import (
 	"io"
 	"net"
 	"os"
+	"os/signal"
 	"slices"
 	"strconv"
+	"syscall"
 
 	"pod-agent/internal/backup"
 	"pod-agent/internal/config"
@@ -76,6 +78,8 @@ disruption budget and the partition of the StatefulSet.`, asService(keepKubernet
 	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withCluster(serveMetrics)},
 	{"wake-charm", "", `Sends the charm a Pebble notice when another command requests one. Runs as root, because
 some Juju versions read only root's notices.`, wakeCharm},
+	{"linger", "", `On SIGTERM, marks this container as stopping, and keeps its Pebble running until Juju's unit
+agent has exited.`, linger},
 	{"wake-later", "WHEN [UNITS]", `Asks "wake-charm" for a delayed notice. WHEN is "later" (after a pause),
 "again" (after a pause as long as the last hook took) or "here" (once this pod is in sync and its Sentinel
 counts UNITS units).`, wakeLater},
@@ -91,6 +95,12 @@ primary need them, if they do.`, withCluster(checkModulesOff)},
 	{"read", "FILE", `Prints FILE. The charm runs "read" and "write" as the Redis user, because following that
 user's symlinks as root is unsafe.`, readFile},
 	{"write", "FILE", `Replaces FILE atomically with stdin.`, writeFile},
+}
+
+func linger(ctx context.Context, _ []string) error {
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
+	defer stop()
+	return wake.Linger(ctx)
 }
 
 func handOver(ctx context.Context, c *config.Cluster, arguments []string) error {

@@ -88,6 +88,8 @@ class ContainerView:
     services: frozenset[str] = frozenset()
     foreign: frozenset[str] = frozenset()
     """Active services of the image; one may have the name of one of the charm's."""
+    is_stopping: bool = False
+    """Pebble is stopping its services, and exits afterwards."""
     lacks_agent: bool = False
     """The pod agent has to be copied into it before anything else."""
     image: Image | None = None

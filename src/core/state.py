@@ -185,8 +185,13 @@ class ClusterState:
         return Access(self.master_name, password, transport=self.transport)
 
     @property
+    def is_pod_stopping(self) -> bool:
+        return any(container.is_stopping for container in self.containers.values())
+
+    @property
     def stopping(self) -> bool:
-        return isinstance(self.trigger, Stop)
+        """Whether this is the hook ``stop``, or one that runs before it in a stopping pod."""
+        return isinstance(self.trigger, Stop) or (self.is_pod_stopping and not self.is_leaving)
 
     @property
     def ordered(self) -> Switchover | None:

@@ -265,7 +265,7 @@ def execute(hook: Hook, step: Step, state: ClusterState) -> None:
 def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
     """Run the loop for one event and return the last state."""
     decision = run(HookDriver(hook), trigger)
-    if decision.reasons:
+    if decision.reasons and not decision.state.is_pod_stopping:
         ask_again(hook, decision.reasons, decision.state)
     hook.memory.given = redis_config.applied(decision.state)
     problem = _handover_problem(hook, decision.state)

@@ -63,16 +63,20 @@ class Workload:
         try:
             services = client.get_services()
             plan = client.get_plan()
+            running = frozenset(s.name for s in services if s.is_running())
+            # That service is the first to exit.
+            has_no_wake = c.WAKE_SERVICE in plan.services.keys() - running
+            is_stopping = has_no_wake and self._container.exists(c.STOPPING_MARKER)
         except (pebble.Error, OSError) as e:
             logger.debug("Pebble of %s gives no answer: %s", self.name, e)
             return ContainerView()
         # By their directory, since an image may have services with the same names.
         own = {n: s for n, s in plan.services.items() if s.command.startswith(f"{c.AGENT} ")}
-        running = frozenset(s.name for s in services if s.is_running())
         wake = own.get(c.WAKE_SERVICE)
         memory = wake.environment.get(c.MEMORY_MARK) if wake else None
         return ContainerView(
             ready=True,
+            is_stopping=is_stopping,
             memory_bytes=int(memory) if memory else None,
             current=wake is not None and fingerprint in (None, wake.summary),
             running=running & own.keys(),

@@ -187,7 +187,9 @@ def _layer(state: ClusterState, image: Image, services: dict[str, ServiceDict]) 
         **_service(fingerprint(state), "wake-charm"),
         "environment": {c.MEMORY_MARK: str(image.memory_bytes or "")},
     }
-    return {"summary": "redis-k8s", "services": {**services, c.WAKE_SERVICE: wake}}
+    linger = _service("Keeps Pebble running until the last hook has ended", "linger")
+    common = {c.WAKE_SERVICE: wake, c.LINGER_SERVICE: linger}
+    return {"summary": "redis-k8s", "services": {**services, **common}}
 
 
 def _service(summary: str, command: str, user: str = "root", group: str = "root") -> ServiceDict:

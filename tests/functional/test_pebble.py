@@ -125,6 +125,7 @@ def test_only_the_services_for_hosts_labels_and_notices_run_as_root(written: Con
         c.NAMES_SERVICE: "keep-names",
         c.SERVICE_KEEPER: "keep-service",
         c.WAKE_SERVICE: "wake-charm",
+        c.LINGER_SERVICE: "linger",
     }
     assert by_root == {name: f"{c.AGENT} {command}" for name, command in wanted.items()}
     assert {plan[name].user for name in plan.keys() - by_root} == {"redis"}

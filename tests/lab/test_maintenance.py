@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -14,6 +15,7 @@ import pytest
 
 from lab import images
 from lab.client import cache
+from lab.kubernetes.objects import partition_of
 from lab.timeouts import scaled
 from tests.lab.helpers.lab_cluster import APP, ROOT, Cluster
 from trials import rollouts
@@ -42,9 +44,8 @@ def budgets(cluster: Cluster) -> dict[str, int]:
     return {name: budget["spec"]["maxUnavailable"] for name, budget in found.items()}
 
 
-def partition(cluster: Cluster) -> int:
-    spec = cluster.model.objects("statefulsets")[APP]["spec"]
-    return spec["updateStrategy"]["rollingUpdate"]["partition"]
+def partition(cluster: Cluster) -> int | None:
+    return partition_of(cluster.model.objects("statefulsets")[APP])
 
 
 def pod_ids(cluster: Cluster, *numbers: int) -> list[str | None]:
@@ -169,6 +170,131 @@ def test_a_pause_ends_when_it_is_turned_off(cluster: Cluster):
 
     cluster.model.config(APP, {PAUSE: "none"})
     wait_for_end_of_refresh(cluster)
+
+
+def pause_a_refresh(cluster: Cluster) -> None:
+    """Pause after the highest unit, with the lowest as the leader and the primary."""
+    trust(cluster)
+    cluster.model.config(APP, {PAUSE: "first"})
+    cluster.until(lambda: differs(partition(cluster), 2))
+    cluster.model.elect(UNITS[0])
+    if cluster.primary() != UNITS[0]:
+        cluster.switch_to(UNITS[0])
+    cluster.model.refresh(APP, ROOT)
+    cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 1 of 3 pods"))
+
+
+def resume(cluster: Cluster) -> None:
+    """Run the command of the application's status."""
+    shown = cluster.model.status()["applications"][APP]["status"]["message"]
+    (unit,) = re.findall(r"juju run (\S+) resume-refresh", shown)
+    assert cluster.model.run(unit, "resume-refresh").status == "completed"
+    wait_for_end_of_refresh(cluster)
+    cluster.model.config(APP, {PAUSE: "none"})
+
+
+def test_pebble_outlives_the_last_hook_of_a_pod_and_sends_no_notice(cluster: Cluster):
+    primary = cluster.primary()
+    folder = cluster.model.dir / "logs" / primary.replace("/", "-")
+    hooks = len(cluster.model.hooks())
+    cluster.model.kill_pod(primary, graceful=True, hold_s=3600)
+    cluster.until(lambda: differs(pod_ids(cluster, UNITS.index(primary)), [None]))
+    logs = [(folder / f"{name}.log").read_text() for name in ("redis", "sentinel")]
+    cluster.model.return_pod(primary)
+
+    assert "stop" in [each.name for each in cluster.model.hooks(hooks) if each.unit == primary]
+    for log in logs:
+        stopping = log[log.rindex("Stopping all running services") :]
+        assert "GET /v1/plan" in stopping and 'Service "linger" stopped' in stopping
+        assert "POST /v1/notices" not in stopping and "POST /v1/services" not in stopping
+    cluster.settle()
+
+
+def test_a_pod_that_is_deleted_during_a_pause_returns_refreshed(cluster: Cluster):
+    pause_a_refresh(cluster)
+    held = pod_ids(cluster, 1)
+
+    cluster.model.kill_pod(UNITS[0], graceful=True)
+    cluster.until(
+        lambda: (
+            cluster.shows(APP, "blocked", "paused, 2 of 3 pods")
+            + cluster.shows(APP, "blocked", f"refreshed early: {UNITS[0]}")
+            + cluster.shows(UNITS[1], "active", WAY_BACK)
+            + cluster.not_served()
+        )
+    )
+    assert pod_ids(cluster, 1) == held and partition(cluster) == 2
+    resume(cluster)
+
+
+@pytest.mark.long
+def test_all_pods_return_when_they_are_lost_during_a_pause(cluster: Cluster):
+    pause_a_refresh(cluster)
+    for unit in UNITS:
+        cluster.model.kill_pod(unit, graceful=True)
+    wait_for_end_of_refresh(cluster)
+    cluster.model.config(APP, {PAUSE: "none"})
+
+
+@pytest.mark.long
+def test_a_pause_outlasts_a_restart_of_the_controller(cluster: Cluster):
+    pause_a_refresh(cluster)
+    held = pod_ids(cluster, 0, 1)
+
+    cluster.model.restart_controller()
+    without_hooks = f"no hooks or actions on {UNITS[0]}, {UNITS[1]}"
+    cluster.until(lambda: cluster.shows(UNITS[2], "active", without_hooks) + cluster.not_served())
+    assert pod_ids(cluster, 0, 1) == held
+
+    # No hook will start this Redis again.
+    cluster.model.oom(UNITS[1], "redis")
+    cluster.until(lambda: cluster.shows(UNITS[2], "active", "paused, 2 of 3 pods"))
+    assert pod_ids(cluster, 0) == held[:1]
+    resume(cluster)
+
+
+@pytest.mark.long
+def test_a_rollback_is_offered_only_while_the_primary_has_the_old_format(tmp_path: Path):
+    cluster = Cluster("rollback", tmp_path)
+    try:
+        cluster.form(4)
+        units = [f"{APP}/{number}" for number in range(4)]
+        cluster.model.trust(APP)
+        cluster.model.config(APP, {PAUSE: "first"})
+        cluster.until(lambda: differs(partition(cluster), 3))
+        cluster.model.attach_resource(APP, "redis-image", "redis-8.0")
+        cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 1 of 4 pods"))
+
+        # The second handover passes over the lowest unit, which is refreshed by then.
+        for number in (0, 1):
+            assert cluster.primary() == units[number]
+            cluster.model.kill_pod(units[number], graceful=True)
+            paused = f"paused, {number + 2} of 4 pods"
+            cluster.until(lambda text=paused: cluster.shows(APP, "blocked", text))
+        assert cluster.primary() == units[2]
+        cluster.until(lambda: cluster.shows(units[2], "active", WAY_BACK))
+
+        cluster.model.oom(units[2], "redis")
+        cluster.until(lambda: cluster.shows(APP, "blocked", "rollback is no longer possible"))
+        assert all(cluster.shows(unit, "active", WAY_BACK) for unit in units)
+    finally:
+        cluster.destroy()
+
+
+@pytest.mark.long
+def test_writes_go_on_while_a_new_pod_is_slow_to_start_redis(cluster: Cluster):
+    """A rollout without trust stops the primary's pod as soon as the one before it exists."""
+    primary, (slow, _) = cluster.primary(), cluster.replicas()
+    cluster.model.kill_pod(slow, graceful=True, hold_s=3600)
+    cluster.until(lambda: differs(pod_ids(cluster, UNITS.index(slow)), [None]))
+    cluster.model.kill_pod(primary, graceful=True, hold_s=3600)
+    cluster.until(lambda: differs(pod_ids(cluster, UNITS.index(primary)), [None]))
+
+    (last,) = set(UNITS) - {primary, slow}
+    cluster.until(lambda: differs(cluster.ask(last, "redis", "SET slow 1"), ["OK"]), hold_s=5)
+    for unit in (slow, primary):
+        cluster.model.return_pod(unit)
+    cluster.settle()
 
 
 @pytest.mark.long

@@ -6,14 +6,15 @@ import "time"
 
 // Written by root: the charm, or a service that runs as root.
 const (
-	Dir           = "/etc/redis-k8s/"
-	ClusterJSON   = Dir + "cluster.json"
-	RedisBase     = Dir + "redis.conf"
-	SentinelBase  = Dir + "sentinel.conf"
-	Alarm         = Dir + "alarm"
-	StoredUntil   = Dir + "stored-until" // the time up to which continuous backup is in the store, in ms since 1970
-	RequestPipe   = Dir + "requests"
-	ServiceReport = Dir + "service.json"
+	Dir            = "/etc/redis-k8s/"
+	ClusterJSON    = Dir + "cluster.json"
+	RedisBase      = Dir + "redis.conf"
+	SentinelBase   = Dir + "sentinel.conf"
+	Alarm          = Dir + "alarm"
+	StoredUntil    = Dir + "stored-until" // the time up to which continuous backup is in the store, in ms since 1970
+	StoppingMarker = Dir + "stopping"     // Pebble is stopping its services
+	RequestPipe    = Dir + "requests"
+	ServiceReport  = Dir + "service.json"
 )
 
 // Of the package maintenance.

@@ -21,6 +21,7 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"ALARM":                Alarm,
 		"STORED_UNTIL":         StoredUntil,
 		"MAINTENANCE_REPORT":   MaintenanceReport,
+		"STOPPING_MARKER":      StoppingMarker,
 		"TRUST_SIGNAL":         TrustSignal,
 		"SERVICE_REPORT":       ServiceReport,
 		"EMPTY_PRIMARY_PERMIT": EmptyPrimaryPermit,

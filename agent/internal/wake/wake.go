@@ -44,7 +44,11 @@ func Request(words ...string) error {
 	return err
 }
 
+// sendNotice sends none in a pod that is stopping: Juju would run its hook before it lets the pod go.
 func sendNotice() {
+	if files.Exists(config.StoppingMarker) {
+		return
+	}
 	command := exec.Command("/charm/bin/pebble", "notify", config.NoticeKey)
 	command.Env = append(os.Environ(), "HOME=/tmp")
 	failures.Note(command.Run(), "wake-charm: Pebble takes no notice")

@@ -10,6 +10,7 @@ from collections.abc import Callable
 
 import pytest
 from ops import hookcmds, testing
+from ops.pebble import ServiceStatus
 
 import constants as c
 import messages
@@ -271,6 +272,16 @@ def test_the_last_unit_keeps_its_sentinel_state_for_when_it_comes_back(deploy: D
     juju.stop(0)
     assert not juju.cluster.redises[host(0)].running
     assert juju.path(0, c.SENTINEL, c.SENTINEL_CONF).exists()
+
+
+def test_a_hook_in_a_stopping_pod_starts_no_service(juju: Juju):
+    stopped = {c.WAKE_SERVICE: ServiceStatus.INACTIVE}
+    before = juju.container(1, c.REDIS).service_statuses
+    juju.set_container(1, c.REDIS, service_statuses={**before, **stopped})
+    juju.path(1, c.REDIS, c.STOPPING_MARKER).touch()
+    after = juju.update_status(1)
+    assert after.unit_status == testing.MaintenanceStatus("The pod is stopping")
+    assert stopped.items() <= after.get_container(c.REDIS).service_statuses.items()
 
 
 def test_the_stop_hook_of_a_pod_that_comes_back_ends_nothing_for_good(juju: Juju):

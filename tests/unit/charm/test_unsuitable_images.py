@@ -129,7 +129,7 @@ def test_an_image_of_valkey_is_used_by_its_own_names(deploy: Deploy):
     for name in (c.REDIS, c.SENTINEL):
         assert juju.known(0, name)["server"] == "valkey-server"
         services = after.get_container(name).plan.services
-        by_root = {c.NAMES_SERVICE, c.SERVICE_KEEPER, c.WAKE_SERVICE}
+        by_root = {c.NAMES_SERVICE, c.SERVICE_KEEPER, c.WAKE_SERVICE, c.LINGER_SERVICE}
         users = {n: (s.user, s.group) for n, s in services.items() if n not in by_root}
         assert set(users.values()) == {("valkey", "valkey")}
 
