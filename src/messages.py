@@ -311,6 +311,7 @@ REFRESH_PAUSED = (
 REFRESHED_AHEAD = "Recreated, and so refreshed early: {units}"
 HELD_WITHOUT_HOOKS = "Juju runs no hooks or actions on {units} until the refresh reaches them"
 TO_GO_BACK = "To go back: {command}"
+ROLLBACK_ELSEWHERE = "Whether and how to roll back: see the status of {unit}"
 NO_ROLLBACK = "A rollback is no longer possible: the primary has the new data format"
 PAUSE_NEEDS_TRUST = (
     "pause-after-unit-refresh needs trust: run juju trust {app} --scope=cluster, or set it to none"

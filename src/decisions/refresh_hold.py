@@ -74,21 +74,19 @@ def _awaited(state: ClusterState, refresh: Refresh) -> str:
 
 
 def rollback(state: ClusterState, refresh: Refresh, offer: str) -> str:
-    """Return ``offer`` with the rollback command, or that a rollback is not possible."""
+    """Return ``offer`` with the rollback command, or that a rollback is not possible.
+
+    Only an old unit knows the command, and whether its server reads the primary's data.
+    """
     if upgrade.hosts_behind_primary(state):
         return messages.NO_ROLLBACK
-    return offer.format(command=_rollback_command(state, refresh))
-
-
-def _rollback_command(state: ClusterState, refresh: Refresh) -> str:
-    """Only a unit with the old revision knows it."""
     old = _old_hosts(state, refresh)
     if state.host not in old:
-        return f"see the status of {state.units(old[:1])}"
+        return messages.ROLLBACK_ELSEWHERE.format(unit=state.units(old[:1]))
     revision = state.maintenance.charmhub_revision
     charm = "--path OLD_FILE" if revision is None else f"--revision {revision}"
     image = f" --resource redis-image={refresh.old_image}" if refresh.old_image else ""
-    return f"juju refresh {state.app} {charm}{image}"
+    return offer.format(command=f"juju refresh {state.app} {charm}{image}")
 
 
 # The actions

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import subprocess
 from collections.abc import Iterator
@@ -274,9 +275,11 @@ def test_a_rollback_is_offered_only_while_the_primary_has_the_old_format(tmp_pat
         assert cluster.primary() == units[2]
         cluster.until(lambda: cluster.shows(units[2], "active", WAY_BACK))
 
+        # Only refreshed units are left to take over.
         cluster.model.oom(units[2], "redis")
-        cluster.until(lambda: cluster.shows(APP, "blocked", "rollback is no longer possible"))
-        assert all(cluster.shows(unit, "active", WAY_BACK) for unit in units)
+        cluster.until(lambda: cluster.shows(units[2], "blocked", "cannot read the data of the"))
+        cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 3 of 4 pods"))
+        assert "To go back" not in json.dumps(cluster.model.status())
     finally:
         cluster.destroy()
 

@@ -24,6 +24,7 @@ CONSTRAINT = (
     f"tags=anti-pod.app.kubernetes.io/name={APP},anti-pod.topology-key=kubernetes.io/hostname"
 )
 NO_WORKLOAD, NO_DATA = {"check-workload-container": False}, {"check-compatibility": False}
+ELSEWHERE = "Whether and how to roll back: see the status of"
 NO_OTHERS = {"run-pre-refresh-checks": False}
 
 
@@ -75,10 +76,10 @@ def test_a_pause_names_the_commands_that_go_on_and_back(juju: Juju):
 def test_a_refreshed_leader_leaves_the_way_back_to_the_lowest_unit(juju: Juju):
     report(juju, refresh=refresh("copying"))
     juju.leader = 2
-    stands = f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet. To go back: "
-    assert juju.update_status(2).app_status.message == f"{stands}see the status of {APP}/0"
+    stands = f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet. "
+    assert juju.update_status(2).app_status.message == f"{stands}{ELSEWHERE} {APP}/0"
     shown = juju.update_status(0).unit_status.message
-    assert shown == f"{stands}juju refresh {APP} --path OLD_FILE"
+    assert shown == f"{stands}To go back: juju refresh {APP} --path OLD_FILE"
 
 
 def test_a_recreated_lowest_unit_leaves_the_rollback_to_the_next(juju: Juju):
@@ -86,13 +87,13 @@ def test_a_recreated_lowest_unit_leaves_the_rollback_to_the_next(juju: Juju):
     report(juju, refresh=refresh("paused", (0, 2)) | early)
     stands = (
         f"Refresh paused, 2 of 3 pods. To go on: juju run {APP}/2 resume-refresh. "
-        f"Recreated, and so refreshed early: {APP}/0. To go back: "
+        f"Recreated, and so refreshed early: {APP}/0. "
     )
     after = juju.update_status(0)
-    assert after.app_status == testing.BlockedStatus(f"{stands}see the status of {APP}/1")
+    assert after.app_status == testing.BlockedStatus(f"{stands}{ELSEWHERE} {APP}/1")
     assert after.unit_status == testing.ActiveStatus()
     shown = juju.update_status(1).unit_status.message
-    assert shown == f"{stands}juju refresh {APP} --path OLD_FILE"
+    assert shown == f"{stands}To go back: juju refresh {APP} --path OLD_FILE"
 
 
 def test_the_highest_unit_names_those_without_hooks(juju: Juju):

@@ -653,6 +653,17 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         ),
     ),
     (
+        "blocked",
+        messages.REFRESH_PAUSED.format(
+            done=2, all=3, unit=f"{APP}/2", remarks=messages.NO_ROLLBACK
+        ),
+        replace(
+            at_rest(),
+            formats={H0: 12, H1: 11, H2: 12},
+            maintenance=MaintenanceView(refresh=Refresh(Phase.PAUSED, H1, (H0, H2), 3)),
+        ),
+    ),
+    (
         "waiting",
         messages.STORE_AWAITED,
         replace(at_rest(), backups=BackupsView(is_store_awaited=True)),
