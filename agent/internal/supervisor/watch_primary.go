@@ -103,6 +103,11 @@ func (w *watch) guardIfCutOff(ctx context.Context) bool {
 	own, stateErr := sentinel.State(ctx)
 	others, othersErr := sentinel.OtherSentinels(ctx)
 	w.failures.Note(cmp.Or(stateErr, othersErr), "watch: the local Sentinel does not tell whether this primary is cut off")
+	if topology.HasLostReplicas(c, own, 1) {
+		if needs, err := w.own().Guard(ctx); w.succeeded(err, "write guard: it cannot be read") && needs == 0 {
+			own.Replicas = topology.SeenEligible(own.Replicas)
+		}
+	}
 	if topology.IsCutOff(c, own, others, own.DownAfterMS/2) {
 		w.guardAsRestarted(ctx, "this primary is cut off")
 	}

@@ -66,6 +66,18 @@ func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
 	return left < c.MinReplicas && promotable > 0
 }
 
+// SeenEligible returns replicas as they are to be judged while the write guard is 0. Sentinel assumes its default priority for
+// one that it has not reached since the last failover. That one is ineligible: it would have raised the guard otherwise.
+func SeenEligible(replicas []KnownNode) []KnownNode {
+	seen := slices.Clone(replicas)
+	for i := range seen {
+		if seen[i].Priority != config.Eligible {
+			seen[i].Priority = config.NotEligible
+		}
+	}
+	return seen
+}
+
 // IsCutOff returns whether the other side of a network partition could replace the local primary: it has the replicas, and enough
 // Sentinels for a failover. others are the Sentinels that own knows.
 func IsCutOff(c *config.Cluster, own Sentinel, others []KnownNode, limitMS int) bool {
