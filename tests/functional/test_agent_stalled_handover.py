@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import os
 import signal
+import threading
 import time
 
 import pytest
@@ -16,7 +17,7 @@ import redis
 import constants as c
 from decisions.redis_config import pause_ms
 from lab.timeouts import scaled
-from tests.functional.helpers.pod_agent import asks_for, hand_over
+from tests.functional.helpers.pod_agent import Apart, asks_for, hand_over
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import PATIENCE_S, RealCluster, patiently
 
@@ -47,6 +48,55 @@ def test_abort_after_a_long_pause_leaves_the_write_guard_to_the_agent_beside_red
     assert guards[-1] == f"CONFIG SET min-replicas-to-write {c.START_GUARD}"
     patiently(lambda: asks_for(node) == 1, "the write guard is as before")
     real_cluster.write(node.host, "taken again")
+
+
+def test_abort_after_a_long_pause_restores_the_write_guard_if_the_other_of_two_units_is_lost(
+    make_cluster: Apart,
+):
+    """The agent beside Redis could not lower it without a majority of the Sentinels."""
+    cluster = make_cluster(2)
+    cluster.form()
+    node, target = cluster.nodes.values()
+    patiently(lambda: asks_for(node) == 0, "two units have no write guard")
+
+    def loses_the_target(command: Command) -> None:
+        if command.words.startswith("CLIENT PAUSE"):
+            target.kill()
+
+    with proxy_for(node, cluster.hosts, loses_the_target):
+        node.set(offsets=pause_ms(node.state) / 1000)
+        assert hand_over(node) == 1
+    assert "did not catch up" in node.log("hand-over")
+    cluster.write_at_once(node.host, "taken again")
+
+
+@pytest.mark.real_timing
+def test_abort_acknowledges_no_write_if_the_sentinels_of_two_units_have_failed_over(
+    make_cluster: Apart,
+):
+    """The primary stalls in the pause, and continues before its agent kills it."""
+    cluster = make_cluster(2)
+    cluster.form()
+    node, target = cluster.nodes.values()
+    patiently(lambda: asks_for(node) == 0, "two units have no write guard")
+    waiting = node.client(timeout_s=PATIENCE_S).connection_pool.get_connection()
+    has_stalled = threading.Event()
+
+    def stalls(command: Command) -> None:
+        if command.words.endswith(f"to-write {c.START_GUARD}") and not has_stalled.is_set():
+            has_stalled.set()
+            waiting.send_command("SET", "sent in the pause", 1)
+            node.freeze("redis")
+            patiently(lambda: cluster.named == {target.host}, "the Sentinels fail over")
+            node.thaw()
+
+    with proxy_for(node, cluster.hosts, stalls):
+        node.apply(answer=PATIENCE_S)
+        assert hand_over(node) == 1
+    with pytest.raises(redis.RedisError, match="NOREPLICAS|closed"):
+        waiting.read_response()
+    patiently(lambda: node.redis.view().link_up, "the old primary follows")
+    cluster.write(target.host, "taken again")
 
 
 def test_old_primary_is_ineligible_and_the_other_replica_eligible_before_the_demotion(

@@ -304,14 +304,25 @@ func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, 
 }
 
 // abort lets the source go on as the primary. A paused Redis may not answer Sentinel, so after a long pause the Sentinels may be
-// failing over by themselves. Then the source refuses writes as after a start, until the agent beside it has ruled that out. With
-// two units it could not do so while the other is down, and the other cannot fail over alone.
+// failing over by themselves. Then the source refuses writes as after a start, until the agent beside it has ruled that out.
 func (h *Handover) abort(ctx context.Context, cause error) error {
-	if !h.pausedAt.IsZero() && time.Since(h.pausedAt) > h.cluster.Pause() && len(h.cluster.Peers) > 2 {
+	if !h.pausedAt.IsZero() && time.Since(h.pausedAt) > h.cluster.Pause() && h.mayBeReplaced(ctx) {
 		h.savedGuard = config.StartGuard
 	}
 	h.resumeWrites(ctx)
 	return cause
+}
+
+// mayBeReplaced returns whether the Sentinels can fail over by themselves, or have begun to. With two units that takes both, and
+// so does lifting the write guard: while one is down, a raised guard would only stop all writes.
+func (h *Handover) mayBeReplaced(ctx context.Context) bool {
+	c := h.cluster
+	if len(c.Peers) > 2 {
+		return true
+	}
+	sentinels := node.AskSentinels(ctx, c, c.Peers)
+	hasBegun := func(s topology.Sentinel) bool { return s.IsFailingOver() || s.Advertised != h.source }
+	return len(sentinels) == len(c.Peers) || slices.ContainsFunc(sentinels, hasBegun)
 }
 
 // resumeWrites reverts the settings of the source. What fails here, the agent beside the source reverts later.
