@@ -99,6 +99,32 @@ def test_abort_acknowledges_no_write_if_the_sentinels_of_two_units_have_failed_o
     cluster.write(target.host, "taken again")
 
 
+def test_old_primary_stays_ineligible_if_it_is_demoted_during_a_check_by_its_agent(
+    real_cluster: RealCluster,
+):
+    """That agent has seen a primary, and the demotion releases the handover lock."""
+    node, target = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
+    is_checking, is_demoted = threading.Event(), threading.Event()
+
+    def delays_the_check(command: Command) -> None:
+        if command.words.startswith("SENTINEL SENTINELS"):
+            is_checking.set()
+            is_demoted.wait(PATIENCE_S)
+
+    # It cannot catch up with the new primary.
+    node.client().config_set("masterauth", "wrong")
+    target.set(sync=0)
+    with proxy_for(node, real_cluster.hosts, delays_the_check) as proxy:
+        node.set(answer=PATIENCE_S)
+        assert is_checking.wait(PATIENCE_S)
+        process = target.spawn(c.AGENT, "hand-over", node.host, target.host, log="hand-over")
+        code = process.wait(timeout=PATIENCE_S)
+        is_demoted.set()
+        node.until_checked()
+    assert code == 0
+    assert f"CONFIG SET replica-priority {c.ELIGIBLE}" not in proxy.words(node.host)
+
+
 def test_old_primary_is_ineligible_and_the_other_replica_eligible_before_the_demotion(
     real_cluster: RealCluster,
 ):

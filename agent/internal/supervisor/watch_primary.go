@@ -184,7 +184,7 @@ func (w *watch) withdrawReplica(ctx context.Context, host string) {
 // tendPrimary reconciles the settings of a primary.
 func (w *watch) tendPrimary(ctx context.Context, info topology.Info) {
 	c, own := w.cluster, w.own()
-	w.failures.Note(own.SetPriority(ctx, config.Eligible), "watch: the priority cannot be set")
+	w.failures.Note(w.makePrimaryEligible(ctx), "watch: the priority cannot be set")
 	w.failures.Note(own.Set(ctx, config.PingSetting, config.PingSeconds), "watch: the period of PINGs cannot be set")
 	needs, err := own.Guard(ctx)
 	if !w.succeeded(err, "write guard: it cannot be read") {
@@ -204,6 +204,16 @@ func (w *watch) tendPrimary(ctx context.Context, info topology.Info) {
 	}
 	w.reportOutsiders(info)
 	w.followSuccessor(ctx)
+}
+
+// makePrimaryEligible restores the priority of a primary. It asks for the role again, after the priority: Redis may have been
+// demoted and made ineligible since this check began, and then lacks writes.
+func (w *watch) makePrimaryEligible(ctx context.Context) error {
+	priority, err := w.own().Priority(ctx)
+	if err != nil || priority == config.Eligible || !w.own().IsPrimary(ctx) {
+		return err
+	}
+	return w.own().SetPriority(ctx, config.Eligible)
 }
 
 // enoughStay counts the replicas anew, without those that stop: the last of them lowers the guard while it is still online.
