@@ -17,7 +17,7 @@ import redis
 import constants as c
 from decisions.redis_config import pause_ms
 from lab.timeouts import scaled
-from tests.functional.helpers.pod_agent import Apart, asks_for, hand_over
+from tests.functional.helpers.pod_agent import Apart, asks_for, claim, hand_over
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import PATIENCE_S, RealCluster, patiently
 
@@ -123,6 +123,22 @@ def test_old_primary_stays_ineligible_if_it_is_demoted_during_a_check_by_its_age
         node.until_checked()
     assert code == 0
     assert f"CONFIG SET replica-priority {c.ELIGIBLE}" not in proxy.words(node.host)
+
+
+def test_no_replica_becomes_eligible_once_the_next_handover_has_begun(real_cluster: RealCluster):
+    """The new primary's pod may stop while clients are still redirected to it."""
+    node, target = real_cluster.primary_node, real_cluster.nodes[real_cluster.replicas[0]]
+    with contextlib.ExitStack() as next_handover:
+
+        def begins_the_next(command: Command) -> None:
+            if command.words == "MULTI" and command.host == node.host:
+                next_handover.enter_context(claim(target))
+
+        with proxy_for(node, real_cluster.hosts, begins_the_next):
+            node.set(sync=1)
+            assert hand_over(node, target.host) == 0
+        assert node.redis.view().priority == c.NOT_ELIGIBLE
+    patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "its own agent makes it eligible")
 
 
 def test_old_primary_is_ineligible_and_the_other_replica_eligible_before_the_demotion(

@@ -416,6 +416,8 @@ func (h *Handover) restorePriority(ctx context.Context, host, primary string) er
 		return fmt.Errorf("it is not in sync with %s", config.ShortName(primary))
 	case !info.IsPersisted(h.cluster):
 		return errors.New("its append-only file lacks data")
+	case primary != h.source && node.RedisAt(h.cluster, primary).IsLocked(ctx):
+		return fmt.Errorf("the handover lock of %s is held", config.ShortName(primary))
 	}
 	return redis.SetPriority(ctx, config.Eligible)
 }
