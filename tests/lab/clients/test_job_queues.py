@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Workers of Celery, RQ and BullMQ, with default settings, outlive changes of the primary."""
+"""Workers of Celery, RQ and BullMQ outlive changes of the primary, as their guide says."""
 
 from __future__ import annotations
 
@@ -9,8 +9,8 @@ import os
 import signal
 import subprocess
 import sys
-from collections.abc import Iterator, Sequence
-from contextlib import ExitStack
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
@@ -42,11 +42,11 @@ QUEUES = {
 class JobQueue:
     """A running worker, which nothing restarts."""
 
-    def __init__(self, cluster: Cluster, name: str, url: str, folder: Path):
+    def __init__(self, cluster: Cluster, name: str, env: Mapping[str, str], folder: Path):
         language, worker, self._sender = QUEUES[name]
         self._name, self._cluster, self._log = name, cluster, folder / name
         self._place = programs.installed(HERE / language, programs.LANGUAGES[language].build)
-        self._env = {**os.environ, "REDIS_URL": url, "RQ_REDIS_URL": url, "C_FORCE_ROOT": "1"}
+        self._env = {**os.environ, **env, "C_FORCE_ROOT": "1"}
         with self._log.open("w") as log:
             self._worker = self._spawn(worker, stdout=log, start_new_session=True)
 
@@ -88,14 +88,17 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
         made.destroy()
 
 
-def test_workers_survive_switchovers_a_refresh_and_a_lost_pod(cluster: Cluster, tmp_path: Path):
-    shop = Shop(cluster, "shop", charm(tmp_path))
+@contextmanager
+def workers(cluster: Cluster, folder: Path, **env: str) -> Iterator[Callable[[str], None]]:
+    """Run a worker of each queue for a related application; yield a check that all do a job."""
+    shop = Shop(cluster, "shop", charm(folder))
     shop.integrate()
     cluster.until(shop.not_served)
+    env |= dict.fromkeys(("REDIS_URL", "RQ_REDIS_URL"), shop.given()["url"])
     with ExitStack() as running:
         queues = []
         for name in QUEUES:
-            queues.append(JobQueue(cluster, name, shop.given()["url"], tmp_path))
+            queues.append(JobQueue(cluster, name, env, folder))
             running.callback(queues[-1].close)
 
         def check(when: str) -> None:
@@ -105,22 +108,39 @@ def test_workers_survive_switchovers_a_refresh_and_a_lost_pod(cluster: Cluster, 
             print(f"All workers do a job {when}", flush=True)
 
         check("at first")
+        yield check
+
+
+def test_default_workers_survive_switchovers_a_refresh_and_a_forced_deletion(
+    cluster: Cluster, tmp_path: Path
+):
+    with workers(cluster, tmp_path) as check:
         for number in range(1, SWITCHOVERS + 1):
             cluster.switch_to(cluster.replicas()[0])
             check(f"after switchover {number}")
         with cluster.restarting("redis", *cluster.alive()):
             cluster.model.refresh(APP, cluster.charm)
         check("after a refresh")
+        # Deleted by force. The node lives, so its kernel closes the connections.
+        with cluster.restarting("redis", primary := cluster.primary()):
+            cluster.model.kill_pod(primary, graceful=True, grace_s=1, hold_s=AWAY_S)
+        check("after a forced deletion of the primary's pod")
+
+
+def test_workers_with_the_settings_of_the_guide_survive_a_dead_node(
+    cluster: Cluster, tmp_path: Path
+):
+    (tmp_path / "celeryconfig.py").write_text(programs.LANGUAGES["python"].queue_settings)
+    (tmp_path / "settings.js").write_text(programs.LANGUAGES["node"].queue_settings)
+    settings = {
+        "PYTHONPATH": str(tmp_path),
+        "CELERY_CONFIG_MODULE": "celeryconfig",
+        "BULLMQ_SETTINGS": str(tmp_path / "settings.js"),
+    }
+    with workers(cluster, tmp_path, **settings) as check:
+        cluster.switch_to(cluster.replicas()[0])
+        check("after a switchover")
+        # The network goes first, so nothing closes the connections.
         with cluster.restarting("redis", primary := cluster.primary()):
             cluster.model.kill_pod(primary, hold_s=AWAY_S)
-        cluster.settle()
-        when = "after the loss of the primary's pod"
-        by_name = dict(zip(QUEUES, queues, strict=True))
-        by_name.pop("RQ").check(when)
-        assert all(queue.is_running for queue in queues)
-        for queue in by_name.values():
-            try:
-                queue.check(when)
-            except AssertionError as e:
-                assert queue.is_running
-                pytest.xfail(f"the worker runs but takes no job: {e}")
+        check("after the primary's node has died")

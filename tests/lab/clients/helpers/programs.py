@@ -27,6 +27,7 @@ from trials.clients.writer import Write
 
 HERE = Path(__file__).parents[1] / "languages"
 PAGE = ROOT / "docs/how-to/client-libraries.md"
+QUEUES_HEADING = "## Job queues"
 
 
 @dataclass(frozen=True)
@@ -46,7 +47,15 @@ class Language:
     @property
     def text(self) -> str:
         """The program that connects."""
-        (found,) = re.findall(rf"```{self.fence}\n(.*?)```", PAGE.read_text(), re.DOTALL)
+        return self._example(PAGE.read_text().partition(QUEUES_HEADING)[0])
+
+    @property
+    def queue_settings(self) -> str:
+        """The settings for a job queue."""
+        return self._example(PAGE.read_text().partition(QUEUES_HEADING)[2])
+
+    def _example(self, part: str) -> str:
+        (found,) = re.findall(rf"```{self.fence}\n(.*?)```", part, re.DOTALL)
         return found
 
 

@@ -1,11 +1,13 @@
 // Copyright 2026 The redis-k8s Authors
 // See LICENSE file for licensing details.
 
-// With the argument "work", a BullMQ worker with default settings. Without, prints the result of one job.
+// With the argument "work", a BullMQ worker. Without, prints the result of one job.
+// The settings are the defaults, unless BULLMQ_SETTINGS names a module.
 
 const { Queue, QueueEvents, Worker } = require("bullmq");
 
-const options = { connection: { url: process.env.REDIS_URL } };
+const { REDIS_URL: url, BULLMQ_SETTINGS: settings } = process.env;
+const options = settings ? require(settings).options(url) : { connection: { url } };
 
 async function send() {
   const events = new QueueEvents("jobs", options);

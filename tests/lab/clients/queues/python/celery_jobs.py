@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A Celery application with default settings. As a program it prints the result of one task."""
+"""A Celery application. As a program it prints the result of one task."""
 
 import os
 
