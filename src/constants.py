@@ -88,8 +88,9 @@ SERVICE_KEEPER = "primary-service"
 DATA_CHECK = "data"
 """Readiness check in the container redis: its Redis has the data."""
 WAKE_SERVICE = "wake"
-LINGER_SERVICE = "linger"
 """Sends the charm notices, as root: some versions of Juju pass on no others."""
+LINGER_SERVICE = "linger"
+"""Keeps Pebble running until the last hook of a stopping pod has ended."""
 
 REDIS_PORT = 6379
 SENTINEL_PORT = 26379

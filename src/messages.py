@@ -308,7 +308,7 @@ REFRESH_WAITS = "Refresh, {done} of {all} pods: {reason}. {remarks}"
 REFRESH_PAUSED = (
     "Refresh paused, {done} of {all} pods. To go on: juju run {unit} resume-refresh. {remarks}"
 )
-REFRESHED_AHEAD = "Recreated, and so refreshed early: {units}"
+REFRESHED_AHEAD = "Refreshed early: {units}"
 HELD_WITHOUT_HOOKS = "Juju runs no hooks or actions on {units} until the refresh reaches them"
 TO_GO_BACK = "To go back: {command}"
 ROLLBACK_ELSEWHERE = "Whether and how to roll back: see the status of {unit}"

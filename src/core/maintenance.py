@@ -37,7 +37,7 @@ class Refresh:
     old_image: str = ""
     """Empty: the refresh keeps the image."""
     ahead: tuple[str, ...] = ()
-    """The refreshed pods that were recreated before their turn."""
+    """The pods that were refreshed before their turn."""
     without_hooks: tuple[str, ...] = ()
     """The old pods whose unit agent has exited; Juju starts it only with the new revision."""
 

@@ -53,14 +53,22 @@ type Pod struct {
 // IsTerminating returns whether the pod is being deleted.
 func (p Pod) IsTerminating() bool { return p.Metadata.DeletionTimestamp != "" }
 
-// RunsSince returns whether a container was started before a time, and still runs.
-func (p Pod) RunsSince(container string, at time.Time) bool {
+// startOf returns when a container was started; zero: it does not run.
+func (p Pod) startOf(container string) time.Time {
 	for _, each := range p.Status.ContainerStatuses {
-		if each.Name == container {
-			return each.State.Running != nil && each.State.Running.StartedAt.Before(at)
+		if each.Name == container && each.State.Running != nil {
+			return each.State.Running.StartedAt
 		}
 	}
-	return false
+	return time.Time{}
+}
+
+// Runs returns whether a container runs.
+func (p Pod) Runs(container string) bool { return !p.startOf(container).IsZero() }
+
+// RunsSince returns whether a container was started before a time, and still runs.
+func (p Pod) RunsSince(container string, at time.Time) bool {
+	return p.Runs(container) && p.startOf(container).Before(at)
 }
 
 // Revision returns the revision of the StatefulSet that the pod was made of.

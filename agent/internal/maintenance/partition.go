@@ -37,7 +37,7 @@ type podState struct {
 	// Juju's unit agent exits at its start if the pod is older than the last refresh. So a held pod runs no hook once it is
 	// recreated, or once its unit agent has reconnected to the controller.
 	lacksHooks bool
-	// It lacks hooks, and needs one to start Redis or Sentinel. Only the new revision brings it back.
+	// It has no Redis, and only the new revision can bring one: it lacks hooks, or has a revision that was taken back.
 	isStranded bool
 }
 
@@ -101,7 +101,12 @@ func (r rollout) isPausedAfterFirst() bool { return r.pause == config.PauseFirst
 // pod; they cannot undo each other's work, because a released pod stays released. But a refreshed pod begins no hold: the old
 // revision may be one that it cannot work with. At rest only the lowest does, because the units learn of an option one by one.
 func (r rollout) mayChange(pod string, isLowest bool) bool {
-	isOld := slices.ContainsFunc(r.pods, func(p podState) bool { return p.name == pod && !p.isRefreshed })
+	at := slices.IndexFunc(r.pods, func(p podState) bool { return p.name == pod })
+	if at >= 0 && r.pods[at].isStranded {
+		// It would delete its own pod, and maybe leave no agent that ends OnDelete.
+		return false
+	}
+	isOld := at >= 0 && !r.pods[at].isRefreshed
 	return isLowest || isOld || r.isOnDelete || !r.isFinished && r.partition > 0
 }
 

@@ -84,6 +84,7 @@ func TestWhoChangesThePartition(t *testing.T) {
 		{"at rest", "nnn", rollout{isFinished: true, partition: 2}, "0"},
 		{"no hold has begun", "oon", rollout{}, "01"},
 		{"during a hold", "oon", rollout{partition: 2}, "012"},
+		{"a pod is stranded", "xon", rollout{partition: 2}, "12"},
 		{"after the last pod was recreated", "nnn", rollout{isFinished: true, isOnDelete: true, partition: 3}, "012"},
 	} {
 		each.given.pods = podsOf(each.pods)
@@ -134,30 +135,36 @@ func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
 	const waiting = `{"waiting": {}}`
 	began := time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC)
 	set := parse[kube.StatefulSet](t, `{
-		"spec": {"replicas": 1, "template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},
+		"spec": {"replicas": 2, "template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},
 		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
+	silent, noRedis, nothing := probe{lacks: Starting}, probe{Starting, true, false}, probe{Starting, true, true}
 	for _, each := range []struct {
-		name, version, charm, redis string
-		lacks                       Phase
-		lacksHooks, isStranded      bool
+		name, revision, version, charm, redis string
+		found                                 probe
+		lacksHooks, isStranded                bool
 	}{
-		{"held", "1", before, before, "", false, false},
-		{"on a dead node", "1", before, before, Starting, false, false},
-		{"a hook will start its Redis", "1", before, after, Starting, false, false},
-		{"pending", "1", waiting, waiting, Starting, true, true},
-		{"recreated", "1", after, after, Starting, true, true},
-		{"recreated while only the constraints change", "2", after, after, Starting, false, false},
-		{"the controller has restarted", "1", after, before, "", true, false},
-		{"and one request fails", "1", waiting, before, Starting, true, false},
-		{"and a hook had started Redis again", "1", after, after, "", true, false},
+		{"held", "old", "1", before, before, probe{}, false, false},
+		{"on a dead node", "old", "1", before, before, silent, false, false},
+		{"a hook will start its Redis", "old", "1", before, after, noRedis, false, false},
+		{"pending", "old", "1", waiting, waiting, silent, true, true},
+		{"recreated", "old", "1", after, after, nothing, true, true},
+		{"recreated just before the refresh", "old", "1", after, before, nothing, true, true},
+		{"recreated while only the constraints change", "old", "2", after, after, nothing, false, false},
+		{"the controller has restarted", "old", "1", after, before, probe{}, true, false},
+		{"and then the container of Redis", "old", "1", after, after, noRedis, true, true},
+		{"and then only the process", "old", "1", after, before, noRedis, true, false},
+		{"and then Sentinel is gone", "old", "1", after, after, probe{Starting, false, true}, true, false},
+		{"and a request times out", "old", "1", waiting, after, silent, true, false},
+		{"a broken revision was taken back", "broken", "1", before, before, nothing, false, true},
+		{"its image cannot be pulled", "broken", "1", before, waiting, silent, false, true},
+		{"a working revision was taken back", "other", "1", before, before, probe{}, false, false},
 	} {
 		pod := parse[kube.Pod](t, fmt.Sprintf(`{
-			"metadata": {"name": "db-0", "labels": {"controller-revision-hash": "old"}},
+			"metadata": {"name": "db-0", "labels": {"controller-revision-hash": %q}},
 			"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", %q]}]},
-			"status": {"containerStatuses": [
-				{"name": "charm", "state": %s}, {"name": "redis", "state": %s}, {"name": "sentinel", "state": %s}]}}`,
-			each.version, each.charm, each.redis, before))
-		found := newObservation(&config.Cluster{App: "db"}, set, []kube.Pod{pod}, began, []Phase{each.lacks}).pods[0]
+			"status": {"containerStatuses": [{"name": "charm", "state": %s}, {"name": "redis", "state": %s}]}}`,
+			each.revision, each.version, each.charm, each.redis))
+		found := newObservation(&config.Cluster{App: "db"}, set, []kube.Pod{pod}, began, []probe{each.found, {}}).pods[0]
 		if found.lacksHooks != each.lacksHooks || found.isStranded != each.isStranded {
 			t.Errorf("%s: %+v", each.name, found)
 		}

@@ -19,10 +19,9 @@ import (
 
 const (
 	// On the pods: the revision whose refresh the operator has resumed.
-	resumedLabel      = "redis-k8s/resumed-revision"
-	charmContainer    = "charm"
-	redisContainer    = "redis"
-	sentinelContainer = "sentinel"
+	resumedLabel   = "redis-k8s/resumed-revision"
+	charmContainer = "charm"
+	redisContainer = "redis"
 )
 
 // Refresh tells the charm where a refresh stands.
@@ -30,7 +29,7 @@ type Refresh struct {
 	Phase        Phase    `json:"phase"`
 	Pod          string   `json:"pod"` // the pod that the phase is about
 	Refreshed    []string `json:"refreshed"`
-	Ahead        []string `json:"ahead,omitempty"` // refreshed because they were recreated
+	Ahead        []string `json:"ahead,omitempty"` // refreshed before their turn
 	WithoutHooks []string `json:"withoutHooks,omitempty"`
 	Pods         int      `json:"pods"`
 	OldImage     string   `json:"oldImage"` // empty: the refresh keeps the image
@@ -149,7 +148,7 @@ func observe(ctx context.Context, api *kube.Client, c *config.Cluster) (observat
 		return observation{}, err
 	}
 	names := podNames(c, set)
-	return newObservation(c, set, pods, began, poll.All(names, func(name string) Phase { return whatIsLacking(ctx, c, pods, name) })), nil
+	return newObservation(c, set, pods, began, poll.All(names, func(name string) probe { return probePod(ctx, c, pods, name) })), nil
 }
 
 func podNames(c *config.Cluster, set kube.StatefulSet) (names []string) {
@@ -159,8 +158,8 @@ func podNames(c *config.Cluster, set kube.StatefulSet) (names []string) {
 	return names
 }
 
-// newObservation takes when the refresh began, and what each pod lacks; outside a refresh these and the pods are zero.
-func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, began time.Time, lacks []Phase) observation {
+// newObservation takes when the refresh began, and a probe of each pod; outside a refresh these and the pods are zero.
+func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, began time.Time, probes []probe) observation {
 	revision := set.Status.UpdateRevision
 	seen := observation{set: set, listed: pods}
 	seen.rollout = rollout{
@@ -188,11 +187,15 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			seen.oldImage = cmp.Or(seen.oldImage, pod.Image(redisContainer))
 			state.lacksHooks = pod.Spec.CharmVersion() != set.Spec.Template.Spec.CharmVersion() && !pod.RunsSince(charmContainer, began)
 		}
-		if lacks != nil && (state.isRefreshed || lacks[index] == Starting) {
-			state.lacks = lacks[index]
+		if probes != nil {
+			if state.isRefreshed || probes[index].lacks == Starting {
+				state.lacks = probes[index].lacks
+			}
+			isTakenBack := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
+			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete
+			// The highest pod is never held.
+			state.isStranded = (state.lacksHooks || isTakenBack) && isDown && index < set.Spec.Replicas-1
 		}
-		hasRestarted := !pod.RunsSince(redisContainer, began) || !pod.RunsSince(sentinelContainer, began)
-		state.isStranded = state.lacksHooks && hasRestarted && state.lacks == Starting
 		seen.pods = append(seen.pods, state)
 	}
 	// Until a pod is new, nobody knows whether the image changes.
@@ -202,27 +205,43 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 	return seen
 }
 
-// whatIsLacking asks Redis and Sentinel themselves, because a new pod is ready for Kubernetes before its Redis has started.
-func whatIsLacking(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) Phase {
+// hasNoRedis returns whether Redis is certain not to run, and no pod agent is about to restart it. A timeout or an error reply is
+// no evidence, because the pod is deleted for it.
+func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
+	if pod.IsTerminating() {
+		return false
+	}
+	hasRestarted := !pod.RunsSince(redisContainer, began)
+	return !pod.Runs(redisContainer) || found.redisRefuses && (found.sentinelRefuses || hasRestarted)
+}
+
+// probe is what the servers of a pod show.
+type probe struct {
+	lacks                         Phase
+	redisRefuses, sentinelRefuses bool // connections
+}
+
+// probePod asks Redis and Sentinel themselves, because a new pod is ready for Kubernetes before its Redis has started.
+func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) probe {
 	if pod, exists := find(pods, name); !exists || pod.IsTerminating() {
-		return Starting
+		return probe{lacks: Starting}
 	}
 	host := name + strings.TrimPrefix(c.Host, config.PodOf(c.Host))
 	// No answer is a state of the pod, which the report names.
 	info, redisErr := node.RedisAt(c, host).Info(ctx, node.DefaultSections)
 	if _, sentinelErr := node.SentinelAt(c, host).State(ctx); redisErr != nil || sentinelErr != nil {
-		return Starting
+		return probe{Starting, node.IsRefused(redisErr), node.IsRefused(sentinelErr)}
 	}
 	if info.Progress() != topology.HasData {
-		return Copying
+		return probe{lacks: Copying}
 	}
-	return ""
+	return probe{}
 }
 
 // refresh returns nil if the partition leads no refresh, as when the lowest unit has a revision that keeps none.
 func (o observation) refresh() *Refresh {
 	wanted := o.decide()
-	if wanted.phase == "" || o.partition < o.next() {
+	if o.next() < 0 || o.partition < o.next() {
 		return nil
 	}
 	refresh := &Refresh{Phase: wanted.phase, Pod: wanted.pod, Refreshed: []string{}, Pods: len(o.pods), OldImage: o.oldImage}

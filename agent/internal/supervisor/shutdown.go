@@ -15,7 +15,6 @@ import (
 	"pod-agent/internal/handover"
 	"pod-agent/internal/node"
 	"pod-agent/internal/poll"
-	"pod-agent/internal/topology"
 )
 
 // shutdown stops Redis when its pod stops. A Redis that has the data keeps running until its peers have them too, for as long as
@@ -129,21 +128,16 @@ func (s *shutdown) checkMayExit(ctx context.Context) error {
 	return err
 }
 
-// findAbsent returns the replicas that are down and cannot be promoted. It asks before a handover, because Sentinel forgets the
+// findAbsent returns the replicas that have withdrawn and are down. It asks before a handover, because Sentinel forgets the
 // priorities of the replicas at a failover.
-func (s *shutdown) findAbsent(ctx context.Context) []string {
-	c := s.cluster
-	return poll.Filter(s.silent(ctx, c.Others(c.Host)), func(host string) bool {
-		return guard.Eligibilities(ctx, c, []string{host}, c.Host).Count(topology.Unpromotable) == 1
-	})
-}
-
-// silent returns those of hosts whose Redis does not reply.
-func (s *shutdown) silent(ctx context.Context, hosts []string) []string {
-	return poll.Filter(hosts, func(host string) bool {
-		_, err := node.RedisAt(s.cluster, host).Info(ctx, node.Replication)
-		return err != nil
-	})
+func (s *shutdown) findAbsent(ctx context.Context) (absent []string) {
+	state, _ := node.LocalSentinel(s.cluster).State(ctx) // Without a reply no replica is known to be absent.
+	for _, each := range state.Replicas {
+		if !each.IsEligible() && !each.IsUp() {
+			absent = append(absent, each.Host)
+		}
+	}
+	return absent
 }
 
 // handOver makes a replica the primary. It retries the lock, because the pod that holds it may be stopping too.
@@ -193,10 +187,10 @@ func (s *shutdown) withdraw(ctx context.Context) (release func()) {
 	}) {
 		slog.Warn("shutdown: the Sentinel of the primary still takes this replica for eligible")
 	}
-	if len(guard.StayingReplicas(ctx, c, primary.Host, c.Host)) < c.MinReplicas {
+	if staying := guard.StayingReplicas(ctx, c, primary.Host, c.Host); len(staying) < c.MinReplicas {
 		release, err = primary.Subscribe(ctx, config.HandoverChannel, config.WithdrawalName)
 		failure.Warn(err, "shutdown: the handover lock cannot be taken")
-		gone := append(s.silent(ctx, s.absent), c.Host)
+		gone := append(config.Without(s.absent, staying...), c.Host)
 		failure.Warn(guard.Relax(ctx, c, primary.Host, gone...), "write guard: that of the primary cannot be lowered")
 	}
 	return release
