@@ -196,8 +196,14 @@ class RedisK8sCharm(ops.CharmBase):
                 event.add_status(each)
 
     def _on_collect_app_status(self, event: ops.CollectStatusEvent) -> None:
-        if self._hook.state and not self._has_left_peers():
-            for each in status.app_statuses(self._hook.state):
+        state = self._hook.state
+        # In a stopping pod the agent reports nothing, so the status would lose a held refresh.
+        if (
+            state
+            and not self._has_left_peers()
+            and (state.is_leaving or not state.is_pod_stopping)
+        ):
+            for each in status.app_statuses(state):
                 event.add_status(each)
 
 

@@ -294,7 +294,9 @@ def test_writes_go_on_while_a_new_pod_is_slow_to_start_redis(cluster: Cluster):
     cluster.until(lambda: differs(pod_ids(cluster, UNITS.index(primary)), [None]))
 
     (last,) = set(UNITS) - {primary, slow}
-    cluster.until(lambda: differs(cluster.ask(last, "redis", "SET slow 1"), ["OK"]), scaled(30), hold_s=5)
+    cluster.until(
+        lambda: differs(cluster.ask(last, "redis", "SET slow 1"), ["OK"]), scaled(30), hold_s=5
+    )
     for unit in (slow, primary):
         cluster.model.return_pod(unit)
     cluster.settle()

@@ -284,6 +284,16 @@ def test_a_hook_in_a_stopping_pod_starts_no_service(juju: Juju):
     assert stopped.items() <= after.get_container(c.REDIS).service_statuses.items()
 
 
+def test_a_leader_in_a_stopping_pod_leaves_the_status_of_the_application(juju: Juju):
+    before = juju.container(0, c.REDIS).service_statuses
+    stopped = {**before, c.WAKE_SERVICE: ServiceStatus.INACTIVE}
+    juju.set_container(0, c.REDIS, service_statuses=stopped)
+    juju.path(0, c.REDIS, c.STOPPING_MARKER).touch()
+    shown = juju.update_status(0).app_status
+    juju.config = {"maxmemory": "no size"}
+    assert juju.update_status(0).app_status == shown
+
+
 def test_the_stop_hook_of_a_pod_that_comes_back_ends_nothing_for_good(juju: Juju):
     juju.stop(2)
     assert juju.path(2, c.SENTINEL, c.SENTINEL_CONF).exists()
