@@ -61,6 +61,7 @@ def container(fingerprint: str, active: set[str], **commands: str) -> MagicMock:
     layer = {"services": services}
     fake = MagicMock()
     fake.name = "redis"
+    fake.exists.return_value = False
     fake.pebble.get_plan.return_value = pebble.Plan(layer)  # type: ignore[arg-type]
     fake.pebble.get_services.return_value = [
         pebble.ServiceInfo(
