@@ -41,7 +41,9 @@ def unit_note(state: ClusterState) -> str | None:
     refresh = state.maintenance.refresh
     if refresh is None:
         return None
-    showing = _old_hosts(state, refresh)[:1] + [*state.planned[-1:]] * bool(refresh.without_hooks)
+    showing = _old_hosts(state, refresh)[:1]
+    if refresh.without_hooks:
+        showing += state.planned[-1:]
     return status(state) if state.host in showing else None
 
 

@@ -64,7 +64,7 @@ class Workload:
             services = client.get_services()
             plan = client.get_plan()
             running = frozenset(s.name for s in services if s.is_running())
-            # That service is the first to exit.
+            # A stopping Pebble ends that service at once, so other hooks save this request.
             has_no_wake = c.WAKE_SERVICE in plan.services.keys() - running
             is_stopping = has_no_wake and self._container.exists(c.STOPPING_MARKER)
         except (pebble.Error, OSError) as e:

@@ -37,7 +37,7 @@ type podState struct {
 	// Juju's unit agent exits at its start if the pod is older than the last refresh. So a held pod runs no hook once it is
 	// recreated, or once its unit agent has reconnected to the controller.
 	lacksHooks bool
-	// It has no Redis, and only the new revision can bring one: it lacks hooks, or has a revision that was taken back.
+	// It has no Redis, and only the new revision can bring one: it lacks hooks, or has a revision that was rolled back.
 	isStranded bool
 }
 

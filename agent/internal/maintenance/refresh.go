@@ -64,7 +64,10 @@ func (o *observation) apply(ctx context.Context, api *kube.Client) error {
 		// One pass after the change of strategy, so that the StatefulSet controller has seen it.
 		return o.deleteStranded(ctx, api)
 	case wanted.partition == onDelete:
-		return api.SetOnDelete(ctx, o.set)
+		if err := api.SetOnDelete(ctx, o.set); err != nil {
+			return err
+		}
+		slog.Info("refresh: the update strategy is OnDelete until a pod without Redis is replaced", "pod", wanted.pod)
 	case wanted.partition != o.partition || o.isOnDelete:
 		if err := api.SetPartition(ctx, o.set, wanted.partition); err != nil {
 			return err
@@ -191,10 +194,10 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			if state.isRefreshed || probes[index].lacks == Starting {
 				state.lacks = probes[index].lacks
 			}
-			isTakenBack := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
+			isSuperseded := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
 			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete
 			// The highest pod is never held.
-			state.isStranded = (state.lacksHooks || isTakenBack) && isDown && index < set.Spec.Replicas-1
+			state.isStranded = (state.lacksHooks || isSuperseded) && isDown && index < set.Spec.Replicas-1
 		}
 		seen.pods = append(seen.pods, state)
 	}
