@@ -77,23 +77,31 @@ def test_a_slow_handover_loses_nothing(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.primary]
     node.config = replace(node.config, down_after_ms=DOWN_AFTER_MS)
     node.write_files()
+    # The lock outlasts the stall, however busy the machine is.
+    node.set(claim=PATIENCE_S)
     guard = asks_for(node)
     is_asked, refused = threading.Event(), []
+    processes: list[subprocess.Popen[bytes]] = []
 
     def slow(command: Command) -> str | None:
         if "SENTINEL FAILOVER" in command.words:
             is_asked.set()
         elif command.words.startswith("SENTINEL") and is_asked.is_set() and not refused:
             refused.append(None)
+            # A late reply alone is no stall: the agent would time out, and continue.
+            processes[0].send_signal(signal.SIGSTOP)
             try:
                 node.client(timeout_s=DOWN_AFTER_MS / 1000).set("late", "1")
             except redis.RedisError as e:
                 refused.append(type(e))
+            finally:
+                processes[0].send_signal(signal.SIGCONT)
         return None
 
     try:
         with proxy_for(node, real_cluster.hosts, slow), real_cluster.writer() as writer:
-            assert hand_over(node) == 0, node.log("hand-over")
+            processes.append(node.spawn(c.AGENT, "hand-over", node.host, log="hand-over"))
+            assert processes[0].wait(timeout=PATIENCE_S) == 0, node.log("hand-over")
             settled_on(real_cluster, node.host)
             writer.go_on()
     finally:
