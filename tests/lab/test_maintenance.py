@@ -229,6 +229,35 @@ def test_a_pod_that_is_deleted_during_a_pause_returns_refreshed(cluster: Cluster
 
 
 @pytest.mark.long
+def test_drains_during_a_pause_keep_the_majority(tmp_path: Path):
+    """With probes as in Kubernetes, a recreated held pod is ready although it has no Redis."""
+    cluster = Cluster("drains", tmp_path, nodes=4, probe_s=5)
+    try:
+        cluster.form(3)
+        pause_a_refresh(cluster)
+        fewest = len(UNITS)
+
+        def drain_in_turn() -> None:
+            for number in (0, 1):
+                node = cluster.model.objects("pods")[f"{APP}-{number}"]["spec"]["nodeName"]
+                cluster.model.drain(node)
+                cluster.model.uncordon(node)
+
+        with ThreadPoolExecutor() as pool:
+            drains = pool.submit(drain_in_turn)
+            while not drains.done():
+                fewest = min(fewest, sum(v.sentinel is not None for v in cluster.views().values()))
+            drains.result()
+
+        assert fewest == 2
+        wait_for_end_of_refresh(cluster)
+        assert cluster.primary() == UNITS[0]
+        cluster.until(lambda: differs(budgets(cluster), {BUDGET: 1}))
+    finally:
+        cluster.destroy()
+
+
+@pytest.mark.long
 def test_all_pods_return_when_they_are_lost_during_a_pause(cluster: Cluster):
     pause_a_refresh(cluster)
     for unit in UNITS:

@@ -1,7 +1,7 @@
 // Package maintenance keeps drains and refreshes from taking more pods than the application can spare.
 //
-// The agent of every pod reports where the pods run and how far a refresh is. That of the lowest unit keeps the budget; for the
-// partition see rollout.mayChange.
+// The agent of every pod reports where the pods run and how far a refresh is. For who keeps the budget and the
+// partition, see keeper.followBudget and rollout.mayChange.
 package maintenance
 
 import (
@@ -39,6 +39,7 @@ type keeper struct {
 	api                                *kube.Client
 	statefulSet, budget, nodes, owners permission
 	published                          Report
+	stopsEvictions, hasStopped         bool // as last observed, and as last written to the budget
 	failures                           failure.Log
 }
 
@@ -58,7 +59,11 @@ func Keep(ctx context.Context, cluster *config.Cluster) {
 		}
 		if k.api != nil {
 			k.followRefresh(ctx, &report)
-			if areNodesDue || report.Forbidden != k.published.Forbidden {
+			isDue := areNodesDue || report.Forbidden != k.published.Forbidden
+			if !report.Forbidden {
+				k.followBudget(ctx, isDue)
+			}
+			if isDue {
 				k.followNodes(ctx, &report)
 				k.followOwners(ctx, report)
 			}
@@ -86,9 +91,9 @@ func (k *keeper) connect() (err error) {
 
 func (k *keeper) followRefresh(ctx context.Context, report *Report) {
 	err := k.statefulSet.try(func() error {
-		refresh, err := keepPartition(ctx, k.api, k.cluster)
+		seen, err := keepPartition(ctx, k.api, k.cluster)
 		if err == nil {
-			report.Forbidden, report.Refresh = false, refresh
+			report.Forbidden, report.Refresh, k.stopsEvictions = false, seen.refresh(), seen.stopsEvictions()
 		}
 		return err
 	})
@@ -100,15 +105,28 @@ func (k *keeper) followRefresh(ctx context.Context, report *Report) {
 	k.failures.Note(err, "refresh: the partition cannot be kept; trying again")
 }
 
+// followBudget keeps the budget in the lowest unit. Every agent stops and resumes evictions, because that unit may be the one
+// whose pod is replaced.
+func (k *keeper) followBudget(ctx context.Context, isDue bool) {
+	if k.stopsEvictions == k.hasStopped && (!isDue || !isKeeper(k.cluster)) {
+		return
+	}
+	limit := evictable(len(k.cluster.Peers))
+	if k.stopsEvictions {
+		limit = 0
+	}
+	err := k.budget.try(func() error { return keepBudget(ctx, k.api, k.cluster, limit) })
+	k.failures.Note(err, "nodes: the disruption budget cannot be kept")
+	if err == nil {
+		k.hasStopped = k.stopsEvictions
+	}
+}
+
 func (k *keeper) followNodes(ctx context.Context, report *Report) {
 	pods, err := k.api.Pods(ctx)
 	k.failures.Note(err, "nodes: the pods cannot be listed; trying again")
 	if err != nil {
 		return
-	}
-	if isKeeper(k.cluster) && !report.Forbidden {
-		err := k.budget.try(func() error { return keepBudget(ctx, k.api, k.cluster, pods) })
-		k.failures.Note(err, "nodes: the disruption budget cannot be kept")
 	}
 	shared := findSharedNode(pods, k.cluster.Peers)
 	if shared != nil {

@@ -137,7 +137,8 @@ func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
 	set := parse[kube.StatefulSet](t, `{
 		"spec": {"replicas": 2, "template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},
 		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
-	silent, noRedis, nothing := probe{lacks: Starting}, probe{Starting, true, false}, probe{Starting, true, true}
+	silent, noRedis := probe{lacks: Starting}, probe{lacks: Starting, redisRefuses: true}
+	nothing := probe{lacks: Starting, redisRefuses: true, sentinelRefuses: true}
 	for _, each := range []struct {
 		name, revision, version, charm, redis string
 		found                                 probe
@@ -153,7 +154,7 @@ func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
 		{"the controller has restarted", "old", "1", after, before, probe{}, true, false},
 		{"and then the container of Redis", "old", "1", after, after, noRedis, true, true},
 		{"and then only the process", "old", "1", after, before, noRedis, true, false},
-		{"and then Sentinel is gone", "old", "1", after, after, probe{Starting, false, true}, true, false},
+		{"and then Sentinel is gone", "old", "1", after, after, probe{lacks: Starting, sentinelRefuses: true}, true, false},
 		{"and a request times out", "old", "1", waiting, after, silent, true, false},
 		{"a broken revision was taken back", "broken", "1", before, before, nothing, false, true},
 		{"its image cannot be pulled", "broken", "1", before, waiting, silent, false, true},

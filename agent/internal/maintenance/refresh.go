@@ -7,14 +7,11 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/kube"
-	"pod-agent/internal/node"
 	"pod-agent/internal/poll"
-	"pod-agent/internal/topology"
 )
 
 const (
@@ -41,21 +38,25 @@ type observation struct {
 	set      kube.StatefulSet
 	oldImage string
 	listed   []kube.Pod // nil outside a refresh
+	probes   []probe    // likewise
 }
 
-// keepPartition applies the verdict, and returns the refresh in progress, if any.
-func keepPartition(ctx context.Context, api *kube.Client, c *config.Cluster) (*Refresh, error) {
+// keepPartition applies the verdict, and returns what it has observed.
+func keepPartition(ctx context.Context, api *kube.Client, c *config.Cluster) (observation, error) {
 	seen, err := observe(ctx, api, c)
-	if err != nil {
-		return nil, err
-	}
-	if seen.mayChange(config.PodOf(c.Host), isKeeper(c)) {
+	if err == nil && seen.mayChange(config.PodOf(c.Host), isKeeper(c)) {
 		// Where another agent was first, the next pass sees its change.
-		if err := seen.apply(ctx, api); err != nil && !kube.IsOutdated(err) {
-			return nil, err
+		if err = seen.apply(ctx, api); kube.IsOutdated(err) {
+			err = nil
 		}
 	}
-	return seen.refresh(), nil
+	return seen, err
+}
+
+// stopsEvictions returns whether a refresh is in progress and a pod cannot take over. Kubernetes counts a pod as ready for its
+// first half minute even without Redis, and would evict the next one while a recreated held pod is replaced once more.
+func (o observation) stopsEvictions() bool {
+	return slices.ContainsFunc(o.probes, func(p probe) bool { return !p.canTakeOver() })
 }
 
 func (o *observation) apply(ctx context.Context, api *kube.Client) error {
@@ -164,7 +165,7 @@ func podNames(c *config.Cluster, set kube.StatefulSet) (names []string) {
 // newObservation takes when the refresh began, and a probe of each pod; outside a refresh these and the pods are zero.
 func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, began time.Time, probes []probe) observation {
 	revision := set.Status.UpdateRevision
-	seen := observation{set: set, listed: pods}
+	seen := observation{set: set, listed: pods, probes: probes}
 	seen.rollout = rollout{
 		partition:  set.Partition(),
 		isOnDelete: set.IsOnDelete(),
@@ -206,39 +207,6 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 		seen.oldImage = ""
 	}
 	return seen
-}
-
-// hasNoRedis returns whether Redis is certain not to run, and no pod agent is about to restart it. A timeout or an error reply is
-// no evidence, because the pod is deleted for it.
-func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
-	if pod.IsTerminating() {
-		return false
-	}
-	hasRestarted := !pod.RunsSince(redisContainer, began)
-	return !pod.Runs(redisContainer) || found.redisRefuses && (found.sentinelRefuses || hasRestarted)
-}
-
-// probe is what the servers of a pod show.
-type probe struct {
-	lacks                         Phase
-	redisRefuses, sentinelRefuses bool // connections
-}
-
-// probePod asks Redis and Sentinel themselves, because a new pod is ready for Kubernetes before its Redis has started.
-func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) probe {
-	if pod, exists := find(pods, name); !exists || pod.IsTerminating() {
-		return probe{lacks: Starting}
-	}
-	host := name + strings.TrimPrefix(c.Host, config.PodOf(c.Host))
-	// No answer is a state of the pod, which the report names.
-	info, redisErr := node.RedisAt(c, host).Info(ctx, node.DefaultSections)
-	if _, sentinelErr := node.SentinelAt(c, host).State(ctx); redisErr != nil || sentinelErr != nil {
-		return probe{Starting, node.IsRefused(redisErr), node.IsRefused(sentinelErr)}
-	}
-	if info.Progress() != topology.HasData {
-		return probe{lacks: Copying}
-	}
-	return probe{}
 }
 
 // refresh returns nil if the partition leads no refresh, as when the lowest unit has a revision that keeps none.
