@@ -108,7 +108,8 @@ func (k *keeper) followRefresh(ctx context.Context, report *Report) {
 // followBudget keeps the budget in the lowest unit. Every agent stops and resumes evictions, because that unit may be the one
 // whose pod is replaced.
 func (k *keeper) followBudget(ctx context.Context, isDue bool) {
-	if k.stopsEvictions == k.hasStopped && (!isDue || !isKeeper(k.cluster)) {
+	// While evictions are stopped it looks each time, because the agent of an earlier revision may resume them.
+	if !k.stopsEvictions && !k.hasStopped && (!isDue || !isKeeper(k.cluster)) {
 		return
 	}
 	limit := evictable(len(k.cluster.Peers))
