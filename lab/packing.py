@@ -8,6 +8,7 @@ Source: the ``charm`` plugin of charmcraft, https://canonical-charmcraft.readthe
 
 from __future__ import annotations
 
+import contextlib
 import fcntl
 import hashlib
 import os
@@ -197,17 +198,23 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
 
 def _build_once(source: Path, packages: Path, target: Path, cache: Path, base: str) -> None:
     """Copy what was built of the same files before: a part's own script may take seconds."""
-    home = cache / "built"
-    home.mkdir(parents=True, exist_ok=True)
+    home, locks = cache / "built", cache / "built-locks"
+    for folder in (home, locks):
+        folder.mkdir(parents=True, exist_ok=True)
     built = home / f"{packages.name}-{_digest(source)}"
-    with (cache / "built.lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not built.exists():
+    # All users of the cache share one lock, and only those of the same charm wait for its build.
+    with (cache / "built.lock").open("w") as users, (locks / built.name).open("w") as builder:
+        with contextlib.suppress(BlockingIOError):
+            fcntl.flock(users, fcntl.LOCK_EX | fcntl.LOCK_NB)
             for old in sorted(home.iterdir(), key=os.path.getmtime)[:-_KEPT_BUILDS]:
                 shutil.rmtree(old)
+        fcntl.flock(users, fcntl.LOCK_SH)
+        fcntl.flock(builder, fcntl.LOCK_EX)
+        if not built.exists():
             with tempfile.TemporaryDirectory(dir=home) as scratch:
                 _build(source, packages, Path(scratch) / "charm", cache, base)
                 os.rename(Path(scratch) / "charm", built)
+        fcntl.flock(builder, fcntl.LOCK_UN)
         os.utime(built)
         shutil.copytree(built, target, symlinks=True, ignore=shutil.ignore_patterns("venv"))
         shutil.copytree(built / "venv", target / "venv", symlinks=True, copy_function=_link)
