@@ -211,6 +211,30 @@ def test_an_upload_that_fails_after_the_status_200_is_no_success(fake):
     assert (fake.objects, fake.uploads) == ({}, {})
 
 
+@pytest.mark.parametrize("was_completed", [True, False])
+def test_a_repeated_completion_counts_only_if_the_object_is_whole(fake, was_completed):
+    """MinIO forgets an upload when it is complete."""
+
+    def intercept(asked):
+        if asked.method != "POST" or "uploadId" not in asked.query:
+            return None
+        if not fake.uploads:
+            return refusal(404, "NoSuchUpload")
+        fake.reply(asked, b"")
+        if not was_completed:
+            fake.objects.clear()
+            fake.intercept = lambda _: refusal(404, "NoSuchUpload")
+        return HANG_UP
+
+    fake.intercept = intercept
+    store = store_at(fake, retry_s=30)
+    if was_completed:
+        store.write(NAME, iter(BLOCKS))
+        assert store.read(NAME) == b"".join(BLOCKS)
+    else:
+        assert "NoSuchUpload" in failure(store.write, NAME, iter(BLOCKS))
+
+
 def test_error_of_the_uploaded_stream_is_raised_and_leaves_no_object(fake):
     def blocks():
         yield from BLOCKS

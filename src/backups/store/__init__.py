@@ -18,7 +18,10 @@ __all__ = ["PART_BYTES", "MissingError", "Store", "StoreError", "part_bytes"]
 
 PART_BYTES = 5 << 20
 """The smallest part that S3 takes. Redis ends a copy that stands still while parts are sent."""
-_MOST_PARTS = 10_000
+_MOST_PARTS_ANYWHERE, _MOST_PARTS = 1000, 10_000
+"""Scaleway and Swift allow the first number, and S3 the second."""
+_LARGE_PART_BYTES = 64 << 20
+"""Five parts are in memory at a time, and the charm container has 1 GiB."""
 _PARTS_AT_ONCE = 3
 
 
@@ -59,6 +62,10 @@ class Store:
     def size(self, name: str) -> int:
         return self._bucket.size(self._prefix + name)
 
+    def read_start(self, name: str, most_bytes: int) -> bytes:
+        size = min(self.size(name), most_bytes)
+        return self._bucket.read_range(self._prefix + name, 0, size) if size else b""
+
     def stream(self, name: str) -> Iterator[bytes]:
         """Read an object in parts: the time limit and the retries are those of one request."""
         size = self.size(name)
@@ -85,4 +92,5 @@ class Store:
 
 def part_bytes(expected_bytes: int) -> int:
     """Return a size of parts with which an object may be twice as large as expected."""
-    return max(PART_BYTES, 2 * expected_bytes // _MOST_PARTS + 1)
+    anywhere = min(2 * expected_bytes // _MOST_PARTS_ANYWHERE + 1, _LARGE_PART_BYTES)
+    return max(PART_BYTES, anywhere, 2 * expected_bytes // _MOST_PARTS + 1)

@@ -18,6 +18,7 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from datetime import datetime, timezone
+from typing import NamedTuple
 from urllib.parse import quote, unquote_plus
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
@@ -30,6 +31,8 @@ from backups.store.transport import Response, Transport
 
 logger = logging.getLogger(__name__)
 
+_SINGLE_REQUEST_BYTES = 32 << 20
+"""A segment of the usual size is sent in one request, because each request costs latency."""
 _COMPLETION_SILENCE_S = 300.0
 """Some stores answer only when they have joined all parts."""
 _NOT_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]|&#(?:x([0-9a-fA-F]+)|([0-9]+));")
@@ -46,6 +49,11 @@ _ADVICE = {
     "RequestTimeTooSkewed": "set the clock of the Kubernetes node or of the store",
     "SignatureDoesNotMatch": "check secret-key and region",
 }
+
+
+class _SentPart(NamedTuple):
+    etag: str
+    size: int
 
 
 class S3Bucket:
@@ -91,6 +99,9 @@ class S3Bucket:
     def write(
         self, key: str, content: bytes | Iterable[bytes], part_bytes: int, parts_at_once: int
     ) -> None:
+        if isinstance(content, bytes) and len(content) <= _SINGLE_REQUEST_BYTES:
+            self._request("PUT", key, body=content)
+            return
         parts = _split([content] if isinstance(content, bytes) else content, part_bytes)
         first = next(parts, b"")
         if len(first) < part_bytes:
@@ -99,8 +110,8 @@ class S3Bucket:
         response = self._request("POST", key, {"uploads": ""})
         upload = self._field(self._document(response, "InitiateMultipartUploadResult"), "UploadId")
         try:
-            etags = self._send_parts(key, upload, itertools.chain([first], parts), parts_at_once)
-            self._complete(key, upload, etags)
+            sent = self._send_parts(key, upload, itertools.chain([first], parts), parts_at_once)
+            self._complete(key, upload, sent)
         except BaseException:
             try:
                 self._abort(key, upload)
@@ -118,31 +129,39 @@ class S3Bucket:
 
     def _send_parts(
         self, key: str, upload: str, parts: Iterable[bytes], at_once: int
-    ) -> list[str]:
-        """Return the ETag of each part. No more parts are read than can be sent."""
-        etags: list[str] = []
-        sending: deque[Future[str]] = deque()
+    ) -> list[_SentPart]:
+        """No more parts are read than can be sent."""
+        sent: list[_SentPart] = []
+        sending: deque[Future[_SentPart]] = deque()
         with ThreadPoolExecutor(at_once) as pool:
             for number, part in enumerate(parts, start=1):
                 if len(sending) == at_once:
-                    etags.append(sending.popleft().result())
+                    sent.append(sending.popleft().result())
                 sending.append(pool.submit(self._send_part, key, upload, number, part))
-            return etags + [each.result() for each in sending]
+            return sent + [each.result() for each in sending]
 
-    def _send_part(self, key: str, upload: str, number: int, part: bytes) -> str:
+    def _send_part(self, key: str, upload: str, number: int, part: bytes) -> _SentPart:
         query = {"partNumber": str(number), "uploadId": upload}
-        return self._request("PUT", key, query, body=part).headers.get("etag", "")
+        response = self._request("PUT", key, query, body=part)
+        return _SentPart(response.headers.get("etag", ""), len(part))
 
-    def _complete(self, key: str, upload: str, etags: list[str]) -> None:
+    def _complete(self, key: str, upload: str, sent: list[_SentPart]) -> None:
         root = Element("CompleteMultipartUpload", xmlns="http://s3.amazonaws.com/doc/2006-03-01/")
-        for number, etag in enumerate(etags, start=1):
+        for number, each in enumerate(sent, start=1):
             part = ElementTree.SubElement(root, "Part")
             ElementTree.SubElement(part, "PartNumber").text = str(number)
-            ElementTree.SubElement(part, "ETag").text = etag
+            ElementTree.SubElement(part, "ETag").text = each.etag
         body = ElementTree.tostring(root)
-        response = self._request(
-            "POST", key, {"uploadId": upload}, body=body, silence_s=_COMPLETION_SILENCE_S
-        )
+        try:
+            response = self._request(
+                "POST", key, {"uploadId": upload}, body=body, silence_s=_COMPLETION_SILENCE_S
+            )
+        except MissingError:
+            # If the response was lost and the request repeated, MinIO answers NoSuchUpload.
+            with contextlib.suppress(MissingError):
+                if self.size(key) == sum(each.size for each in sent):
+                    return
+            raise
         self._document(response, "CompleteMultipartUploadResult")
 
     def _abort(self, key: str, upload: str) -> None:

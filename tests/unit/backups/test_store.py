@@ -192,3 +192,9 @@ def test_printed_settings_show_no_key(kind):
 def test_any_size_fits_into_the_parts_that_s3_takes(size):
     assert part_bytes(size) >= 5 * 2**20
     assert part_bytes(size) * 10_000 > size
+
+
+@pytest.mark.parametrize("size", [10**9, 5 * 2**30, 30 * 2**30])
+def test_up_to_30_gib_fit_twice_into_the_parts_that_scaleway_and_swift_take(size):
+    assert part_bytes(size) * 1000 > 2 * size
+    assert part_bytes(size) <= 64 * 2**20
