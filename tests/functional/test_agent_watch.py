@@ -133,6 +133,25 @@ def all_ineligible(real_cluster: RealCluster) -> bool:
     return all(r.priority == c.NOT_ELIGIBLE for view in views for r in view.replicas)
 
 
+def test_the_backlog_leaves_room_within_maxmemory(real_cluster: RealCluster):
+    clients = [node.client() for node in real_cluster.nodes.values()]
+
+    def backlogs() -> set[int]:
+        return {int(each.config_get("repl-backlog-size")["repl-backlog-size"]) for each in clients}
+
+    try:
+        for each in clients:
+            each.config_set("maxmemory", 16 << 20)
+        patiently(lambda: backlogs() == {2 << 20}, "each backlog has an eighth")
+        with real_cluster.primary_node.client() as primary:
+            assert all(primary.set("page", "x" * 100_000) for _ in range(300))
+            primary.delete("page")
+    finally:
+        for each in clients:
+            each.config_set("maxmemory", 0)
+    patiently(lambda: min(backlogs()) >= 64 << 20, "each backlog has its size again")
+
+
 def test_returning_replica_resumes_with_a_partial_sync(real_cluster: RealCluster):
     """Three megabytes later; with the usual backlog of one it would copy all anew."""
     away, primary = (

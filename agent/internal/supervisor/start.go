@@ -12,7 +12,6 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
-	"pod-agent/internal/image"
 	"pod-agent/internal/node"
 	"pod-agent/internal/poll"
 	"pod-agent/internal/rdb"
@@ -243,23 +242,6 @@ func (s *start) writeConf(r role) error {
 		}
 	}
 	return files.WriteAtomic(config.RedisConf, strings.Join(lines, "\n")+"\n")
-}
-
-// replicationBuffers returns two settings. The backlog keeps writes for a replica that is disconnected or loading: a sixteenth of
-// the memory limit, or else of the data files, within bounds. The output buffer limit sets how far a slow replica may lag before
-// Redis drops it. Redis allocates this memory only as it fills.
-func replicationBuffers() []string {
-	const mib = 1 << 20
-	least, most := int64(64*mib), int64(512*mib)
-	size := (volume.AOFSize() + files.Size(config.Snapshot)) / 16
-	if limit := image.MemoryLimit(); limit > 0 {
-		least, size = 8*mib, limit/16
-	}
-	size = min(max(size, least), most)
-	return []string{
-		fmt.Sprintf("repl-backlog-size %d", size),
-		fmt.Sprintf("client-output-buffer-limit replica %d %d 120", 4*size, 2*size),
-	}
 }
 
 // askFailover asks the Sentinels of hosts, until one accepts, to promote a replica in place of this node.

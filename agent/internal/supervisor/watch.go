@@ -42,6 +42,7 @@ type watch struct {
 	lastFailoverRequest time.Time
 	outsiders           []string // the outside replicas that were last reported
 	relaxed             bool
+	backlogFits         int // the maxmemory for which the backlog has its size
 	noPrimarySince      time.Time
 	behindSince         time.Time // since when Redis is out of sync with a serving primary
 
@@ -113,6 +114,7 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 		return poll.Long, false
 	}
 	w.wasPrimary = info.IsPrimary()
+	w.fitBacklog(ctx, info)
 	if info.FollowsBackup(w.cluster) {
 		w.endTransfer(ctx, info)
 		return poll.Short, false
