@@ -176,9 +176,9 @@ list-backups:
 restore:
   description: |
     Replace all data by a backup, or by the data of a point in time. Run it on the leader. What is there
-    now is saved as a backup first, whose name the action returns. It returns after ten seconds at most;
-    the restore goes on, and the status of the leader shows it. Clients stay connected, and cannot write
-    while the primary loads it.
+    now is saved as a backup first, whose name the action returns. It waits ten seconds for the restore,
+    and before that up to 20 for a base backup in progress. The restore then continues, and the status of
+    the leader shows it. Clients stay connected, and cannot write while the primary loads it.
   params:
     backup-id:
       type: string
@@ -204,6 +204,20 @@ restore:
       description: |
         Do not save the present data first, so there is no way back. For a store that is full, or
         keys that may only read.
+    dry-run:
+      type: boolean
+      default: false
+      description: |
+        Rehearse the restore: download, replay and verify the data, but replace nothing and store
+        nothing. Reports keys, size (bytes) and duration (seconds). If that takes more than ten seconds,
+        the status of the leader and the log show them.
+    allow-failed-commands:
+      type: boolean
+      default: false
+      description: |
+        With restore-to-time, continue if replayed commands return an error, and report how many did.
+        Use it for a command that failed on the primary too, such as BF.ADD to a full filter. Any
+        other failed command means that a write is missing.
   additionalProperties: false
 
 rotate-passwords:

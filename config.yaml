@@ -94,7 +94,8 @@ options:
     description: |
       Which backups of backup-schedule to keep: how many, such as "7"; for how long, such as "30d" or
       "4 weeks"; or both, such as "7, 30d", which deletes what is beyond either. The newest always
-      stays, and so do those that you make yourself. Empty to keep all.
+      stays, and so do those that you make yourself. With continuous-backup, an age is also the recovery
+      window: the writes and base backups stay that it takes to restore that far back. Empty to keep all.
   backup-schedule:
     type: string
     default: ""

@@ -5,14 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/signal"
 	"slices"
-	"strconv"
 	"syscall"
 
-	"pod-agent/internal/backup"
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
 	"pod-agent/internal/follow"
@@ -22,7 +19,6 @@ import (
 	"pod-agent/internal/metrics"
 	"pod-agent/internal/names"
 	"pod-agent/internal/preflight"
-	"pod-agent/internal/recording"
 	"pod-agent/internal/service"
 	"pod-agent/internal/supervisor"
 	"pod-agent/internal/volume"
@@ -53,20 +49,16 @@ This is a last resort.`, withCluster(allowPromotion)},
 	{"promote", "[force]", `Makes an application that follows a source accept writes: fences the source, waits for its last
 write, verifies the fence, and begins a new term. With "force" it continues whatever fails before the new term. Logs each
 stage, and prints the result as JSON in the last line.`, withCluster(promote)},
-	{"dump", "[PORT]", `Writes all data as an RDB file to stdout, or to PORT of this pod, and checks the file. The source
-is a replica if there is one. The first key in BACKUP_KEYS, if any, encrypts the file. Prints a JSON summary to
-stderr at the end.`, withCluster(dump)},
-	{"record", "PORT", `Reads as JSON from PORT of this pod where continuous backup stands, and sends there the segments
-of the replication stream from then on. The first key in BACKUP_KEYS, if any, encrypts them.`, withCluster(record)},
+	{"dump", "[PORT]", `Sends all data as an RDB file, and checks the file. The source is a replica if there is one. The
+first key in BACKUP_KEYS, if any, encrypts the file. ` + exchangeManual, withCluster(dump)},
+	{"record", "[PORT]", `Reads an order that says where continuous backup stands, and sends the segments of the replication
+stream from there on. The first key in BACKUP_KEYS, if any, encrypts them. ` + exchangeManual, withCluster(record)},
 	{"measure", "", `Prints as JSON the bytes of memory that the data use, and the percent done of a "dump".`, withCluster(measure)},
-	{"restore", "BYTES DIGEST [PORT]", `Reads an RDB file of BYTES bytes from stdin, or from PORT of this pod, and
-replaces all data of the primary with it. DIGEST is the file's SHA-256, or "-" if unknown. The file may be encrypted
-with any key in BACKUP_KEYS, and compressed with gzip.`, withCluster(restore)},
-	{"restore-to", "TIMELINE TIME BYTES DIGEST [PORT]", `Reads a full backup as "restore" does, and then segments of
-TIMELINE, each after a line of JSON with its name, first, last and bytes. Replaces all data of the primary with those
-of TIME, in milliseconds since 1970.`, withCluster(restoreTo)},
-	{"can-restore", "[PORT]", `Reads the first megabyte of a backup from stdin, or from PORT of this pod, and fails if
-that part shows that "restore" would reject the backup.`, withCluster(canRestore)},
+	{"restore", "[PORT]", `Reads an order, a backup and, for a point in time, segments, and replaces all data of the primary
+with the result. The backup may be encrypted with any key in BACKUP_KEYS, and compressed with gzip.
+` + exchangeManual, withCluster(restore)},
+	{"can-restore", "[PORT]", `Reads an order and the start of a backup, and fails if these show that "restore" would.
+` + exchangeManual, withCluster(canRestore)},
 	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
 	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, asService(names.Keep)},
 	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
@@ -118,86 +110,6 @@ func promote(ctx context.Context, c *config.Cluster, arguments []string) error {
 		return err
 	}
 	return json.NewEncoder(os.Stdout).Encode(result)
-}
-
-func dump(ctx context.Context, c *config.Cluster, arguments []string) error {
-	to, err := openStream(arguments, os.Stdout)
-	if err != nil {
-		return err
-	}
-	defer files.Release(to)
-	summary, err := backup.Dump(ctx, c, to)
-	if err != nil {
-		return err
-	}
-	return json.NewEncoder(os.Stderr).Encode(summary)
-}
-
-func record(ctx context.Context, c *config.Cluster, arguments []string) error {
-	charm, err := openStream(arguments, nil)
-	if err != nil {
-		return err
-	}
-	defer files.Release(charm)
-	var order recording.Order
-	if err := json.NewDecoder(charm).Decode(&order); err != nil {
-		return fmt.Errorf("read the order: %w", err)
-	}
-	keys, err := backup.Keys()
-	if err != nil {
-		return err
-	}
-	return recording.Record(ctx, c, order, keys, charm)
-}
-
-func measure(ctx context.Context, c *config.Cluster, _ []string) error {
-	return json.NewEncoder(os.Stdout).Encode(backup.Measure(ctx, c))
-}
-
-func restore(ctx context.Context, c *config.Cluster, arguments []string) error {
-	size, err := strconv.ParseInt(arguments[0], 10, 64)
-	if err != nil {
-		return fmt.Errorf("read BYTES: %w", err)
-	}
-	from, err := openStream(arguments[2:], os.Stdin)
-	if err != nil {
-		return err
-	}
-	defer files.Release(from)
-	return backup.Restore(ctx, c, from, size, arguments[1])
-}
-
-func restoreTo(ctx context.Context, c *config.Cluster, arguments []string) (err error) {
-	point := backup.Point{Timeline: arguments[0], BaseDigest: arguments[3]}
-	if point.TimeMS, err = strconv.ParseInt(arguments[1], 10, 64); err != nil {
-		return fmt.Errorf("read TIME: %w", err)
-	}
-	if point.BaseBytes, err = strconv.ParseInt(arguments[2], 10, 64); err != nil {
-		return fmt.Errorf("read BYTES: %w", err)
-	}
-	from, err := openStream(arguments[4:], os.Stdin)
-	if err != nil {
-		return err
-	}
-	defer files.Release(from)
-	return backup.RestorePoint(ctx, c, from, point)
-}
-
-func canRestore(_ context.Context, c *config.Cluster, arguments []string) error {
-	from, err := openStream(arguments, os.Stdin)
-	if err != nil {
-		return err
-	}
-	defer files.Release(from)
-	return backup.CanRestore(c, from)
-}
-
-// openStream connects to the local port, or returns fallback if none is given. Pebble's streams are ten times slower.
-func openStream(port []string, fallback io.ReadWriteCloser) (io.ReadWriteCloser, error) {
-	if len(port) == 0 {
-		return fallback, nil
-	}
-	return net.Dial("tcp", net.JoinHostPort("127.0.0.1", port[0]))
 }
 
 func isReady(ctx context.Context, c *config.Cluster, _ []string) error {

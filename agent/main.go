@@ -35,10 +35,10 @@ func setUpLogging() {
 }
 
 func run(ctx context.Context, words []string) error {
-	// Sentinel calls its scripts with fixed arguments, without a command name.
+	// Sentinel calls its scripts without a command name. The first word of a switch is the primary's name, which may be any.
 	if len(words) == 2 && strings.ContainsAny(words[0][:min(1, len(words[0]))], "+-") {
 		return withCluster(onEvent)(ctx, words)
-	} else if len(words) == 7 {
+	} else if len(words) == 7 && (words[1] == "leader" || words[1] == "observer") {
 		return withCluster(onSwitch)(ctx, words)
 	}
 	for _, each := range commands {

@@ -20,14 +20,13 @@ from actions.cluster_actions import Actions
 from actions.follower_credentials import FollowerCredentialsActions
 from actions.following_actions import FollowingActions
 from actions.refresh_actions import RefreshActions
-from backups import backup_jobs, backup_storage, continuous
 from core.state import ClusterState
 from core.triggers import Departure, Routine, Stop, Trigger
 from errors import WorkloadError
-from loop import reconciler, status
+from loop import backup_steps, reconciler, status
 from loop.collect import options_of
 from model.hook import Hook, Memory
-from relations import valkey_client
+from relations import object_stores, valkey_client
 
 logger = logging.getLogger(__name__)
 
@@ -47,7 +46,7 @@ class RedisK8sCharm(ops.CharmBase):
             was_exposed = self._hook.peers.app_data(c.EXPOSURE_KEY)
             external = self._hook.peers.exposure().record.names if was_exposed else None
             self._hook.certificate.request(self, self._hook.host, extra, external)
-        backup_storage.observe(self._hook)
+        object_stores.observe(self._hook)
         if ops.tracing:
             self._tracing = ops.tracing.Tracing(
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
@@ -68,7 +67,7 @@ class RedisK8sCharm(ops.CharmBase):
             c.METRICS_RELATION,
             c.LOGS_RELATION,
             c.DASHBOARDS_RELATION,
-            *backup_storage.KINDS,
+            *object_stores.KINDS,
         )
         for event in (
             on.leader_elected,
@@ -131,17 +130,7 @@ class RedisK8sCharm(ops.CharmBase):
             self.unit.set_workload_version(state.own_redis.version)
 
     def _reconcile(self, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
-        """Run the loop, and look after the backups that run beside it."""
-        backup_jobs.log_ends(self._hook)
-        state = reconciler.reconcile(self._hook, trigger)
-        if state.stopping:
-            return state
-        continuous.keep_recorder(self._hook, state)
-        if backup_jobs.start_due(self._hook, state) or continuous.start_base(self._hook, state):
-            # The statuses and the metrics follow from the new report.
-            state = reconciler.reconcile(self._hook, trigger)
-        backup_jobs.set_alarm(self._hook, state)
-        return state
+        return reconciler.reconcile(self._hook, trigger)
 
     def _open_ports(self, _: ops.EventBase) -> None:
         """Open the ports before any hook starts Redis; Juju applies them when the hook ends."""
@@ -176,7 +165,7 @@ class RedisK8sCharm(ops.CharmBase):
         if self.model.get_relation(c.PEER_RELATION):
             self._reconcile(Stop())
         if self._is_being_removed():
-            backup_jobs.log_abandoned()
+            backup_steps.log_abandoned()
 
     def _is_being_removed(self) -> bool:
         units = self._hook.units

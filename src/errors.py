@@ -41,6 +41,10 @@ class RefusedError(RedisClientError):
         self.reply = reply
 
 
+class JobError(AdapterError):
+    """A backup or a restore has failed, or another one runs; the text says why."""
+
+
 class ActionError(AdapterError):
     """An action cannot be done."""
 

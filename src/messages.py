@@ -269,6 +269,7 @@ BACKUP_RUNS = "Creating database backup: {percent}%, {rate} MB/s"
 RESTORE_BEGINS = "Restoring a backup..."
 RESTORE_RUNS = "Restoring a backup: {percent}%, {rate} MB/s"
 RESTORE_PLAYS = "Restoring a backup: {percent}% of the writes since it are played back"
+DRY_RUN_RUNS = "Dry run, no data changes. {progress}"
 RESTORE_LOADS = "Restoring a backup: Redis checks and loads it"
 TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 
@@ -328,12 +329,21 @@ ONLY_NODE = (
     "All units run on {node}, the only node that the charm can see. If the cluster has more, "
     + _spread
 )
-RECORDER_STALLED = "Continuous backup stores nothing: {reason}"
+ARCHIVER_STALLED = "Continuous backup stores nothing: {reason}"
+BACKUP_GAP = "Continuous backup has a gap before {time}; see list-backups"
+STREAM_UNLIMITED = (
+    "Continuous backup has stored {days} days of writes, without a limit: set {options}"
+)
 BACKUP_FAILED = "Backup {name} failed: {reason}"
 """Also of an action."""
 RESTORE_FAILED = "Backup {name} was not restored: {reason}"
 """Also of an action."""
 RESTORED = "Backup {name} was restored"
+DRY_RUN_PASSED = "Dry run of backup {name} passed: {keys} keys, {size}, in {seconds:.0f} s"
+DRY_RUN_FAILED = "Dry run of backup {name} failed: {reason}"
+"""Also of an action."""
+COMMANDS_FAILED = "{count} replayed commands returned an error, the first: {first}"
+"""Follows RESTORED or DRY_RUN_PASSED; also a result of the action."""
 FOREIGN_BACKUP = "the backup is of another application: {app} in model {model}"
 """Follows RESTORED; also a result of the action."""
 NOT_DELETED = "Old backups were not deleted: {reason}"
@@ -376,7 +386,7 @@ TOO_LATE = "Too late to cancel: the status of the unit shows how it ends"
 NOT_LISTED = "The backups could not be listed: {reason}"
 LIST_CUT = "of {all} backups the newest {listed} are listed, {detailed} with details"
 """A result: the action does not fail."""
-HISTORY_CUT = "of {all} {what} the newest {listed} are listed"
+HISTORY_CUT = "of {all} {what}, {listed} are listed"
 PERIODS_NOT_LISTED = "the periods could not be listed: {reason}"
 NOTHING_TO_RESTORE = "Name what to restore: backup-id, or restore-to-time"
 BAD_TIME = (
@@ -453,7 +463,6 @@ IN_HOLE = "that time is in a hole: the nearest that can be restored are {last} a
 SEGMENT_MISSING = "segment {name} is missing"
 BAD_TIMELINE = "{file} is damaged, so its timeline is left out"
 NO_BASE = "timeline {name} has no full backup, so it is left out"
-JOB_NO_PEBBLE = "Pebble of redis: {error}"
 
 # Reasons: what follows BAD_REQUEST.
 

@@ -31,7 +31,7 @@ USUAL_RATE = 1000
 MOST_LOSS_S, LEAST_RATIO, MOST_GROWTH = 10.0, 0.9, 1.2
 RUNS_A_TURN = 5
 RECORDER_PORT = "port=65537"
-PROCESSES = {"charm": "backups.recorder", "redis": "pod-agent record"}
+PROCESSES = {"charm": "backups.archiver", "sentinel": "pod-agent record"}
 """By container of the leader."""
 BATCHES_A_SECOND = 20
 BATCH = (

@@ -6,7 +6,7 @@
 import json
 import logging
 import signal
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Hashable, Sequence
 from dataclasses import replace
 
 import ops
@@ -14,22 +14,27 @@ import ops
 import constants as c
 import messages
 from actions.handling import action, must_lead
-from backups import backup_jobs, backup_storage, job
 from backups.history import Deletion, History, Span
-from backups.job import JobError
-from backups.request import Manifest, Request
-from core import moments
-from core.backups import JobState, Report, Work, name_at
+from backups.request import Request
+from core import moments, timelines
+from core.backups import JobState, Report, Work, name_at, size_text
+from core.manifests import Manifest
 from core.options import plain
 from decisions import backup_progress, following, upgrade
-from errors import ActionError, AdapterError
+from errors import ActionError, AdapterError, JobError
+from loop import backup_steps, collect_backups
 from loop.collect import collect
 from model.hook import Hook
+from relations import object_stores
+from workload import backup_process
+from workload.backup_process import JOB
 
 logger = logging.getLogger(__name__)
 
 WAIT_S = 10.0
 """How long an action waits for a backup: nothing else happens on the unit meanwhile."""
+BASE_WAIT_S = 20.0
+"""How long an action waits for a base backup that continuous backup has started."""
 ASK_LIMIT_S = 100.0
 """Longer than the retries of a store, so that their cause is shown."""
 FINISHED = "finished"
@@ -55,10 +60,10 @@ class BackupActions(ops.Object):
 
     @action
     def _on_create_backup(self, _: ops.ActionEvent) -> dict[str, str]:
-        now_s = backup_storage.now_s()
+        now_s = collect_backups.now_s()
 
         def request() -> Request:
-            return replace(backup_storage.request(self._hook, Work.BACKUP), began_s=now_s)
+            return replace(object_stores.request(self._hook, Work.BACKUP), began_s=now_s)
 
         report = self._run(Report(Work.BACKUP, name_at(now_s), now_s), request)
         status = FINISHED if report.state is JobState.DONE else "running"
@@ -66,17 +71,17 @@ class BackupActions(ops.Object):
 
     @action
     def _on_cancel_backup(self, _: ops.ActionEvent) -> dict[str, str]:
-        if not job.cancel():
+        if not JOB.signal(signal.SIGTERM):
             raise ActionError(messages.NO_JOB)
-        job.wait(WAIT_S)
-        report = job.reports()[-1]
+        JOB.wait(WAIT_S)
+        report = backup_process.reports()[-1]
         is_late = report.state in (JobState.DONE, JobState.LOADS)
         if not is_late:
             # It handles no signal while it waits for a store that does not answer.
-            job.cancel(signal.SIGKILL)
-            job.wait(WAIT_S)
+            JOB.signal(signal.SIGKILL)
+            JOB.wait(WAIT_S)
             if not report.has_ended:
-                job.save(job.cancelled(report))
+                backup_process.save_report(report.cancelled(collect_backups.now_s()))
         self._reconcile()
         if is_late:
             raise ActionError(messages.TOO_LATE)
@@ -84,9 +89,9 @@ class BackupActions(ops.Object):
 
     @action
     def _on_list_backups(self, event: ops.ActionEvent) -> dict[str, str]:
-        request = backup_storage.request(self._hook, Work.LIST)
+        request = object_stores.request(self._hook, Work.LIST)
         try:
-            printed, logged = job.ask("backups.worker", request.encode(), ASK_LIMIT_S)
+            printed, log = JOB.ask(request.encode(), ASK_LIMIT_S)
         except JobError as e:
             text = messages.NOT_LISTED.format(reason=e)
             logger.warning("%s", text)
@@ -96,14 +101,15 @@ class BackupActions(ops.Object):
         as_json = event.params.get("output") == "json"
         rows = [_row(Manifest.decode(each), model) for each in json.loads(manifests)]
         text, left_out = _fitted(rows, _json if as_json else _table)
-        results, warnings = {"backups": text}, [logged, left_out]
+        results, warnings = {"backups": text}, [*(each.text for each in log), left_out]
         periods = [_period_row(each, model) for each in history.spans]
         flushes = [_flush_row(each, model) for each in history.deletions]
-        for name, rows, table in (
-            ("periods", periods, _period_table),
-            ("flushes", flushes, _flush_table),
+        kept = timelines.thinned(flushes[::-1], MOST_HISTORY_ROWS, _kind_of_flush)[::-1]
+        for name, rows, listed, table in (
+            ("periods", periods, periods[:MOST_HISTORY_ROWS], _period_table),
+            ("flushes", flushes, kept, _flush_table),
         ):
-            if listed := rows[:MOST_HISTORY_ROWS]:
+            if listed:
                 results[name] = _json(listed) if as_json else table(listed)
             if len(listed) < len(rows):
                 cut = messages.HISTORY_CUT.format(all=len(rows), what=name, listed=len(listed))
@@ -122,28 +128,34 @@ class BackupActions(ops.Object):
             raise ActionError(messages.TIMELINE_ALONE)
         if not (name or to_time):
             raise ActionError(messages.NOTHING_TO_RESTORE)
-        saves, now_s = not event.params.get("skip-backup"), backup_storage.now_s()
+        is_dry_run, now_s = bool(event.params.get("dry-run")), collect_backups.now_s()
+        saves = not (event.params.get("skip-backup") or is_dry_run)
 
         def request() -> Request:
             state = collect(self._hook)
             if units := state.units(upgrade.hosts_not_refreshed(state)):
                 # The agent of each pod takes part.
                 raise JobError(messages.WHY_REFRESHING.format(units=units))
-            if following.is_held(state):
+            if following.is_held(state) and not is_dry_run:
                 raise JobError(messages.NOT_WHILE_HELD)
             return replace(
-                backup_storage.request(self._hook, Work.RESTORE),
+                object_stores.request(self._hook, Work.RESTORE),
                 began_s=now_s,
                 restores=name,
                 to_time=to_time,
                 timeline=timeline,
                 started_empty_ms=int(self._hook.peers.app_data(c.STARTED_EMPTY_KEY) or 0),
                 saves=saves,
+                is_dry_run=is_dry_run,
+                allows_failed_commands=bool(event.params.get("allow-failed-commands")),
             )
 
-        report = self._run(Report(Work.RESTORE, to_time or name, now_s), request)
+        first = Report(Work.RESTORE, to_time or name, now_s, is_dry_run=is_dry_run)
+        report = self._run(first, request)
         saved_as = name_at(now_s) if saves else "none"
         results = {"restore": f"initiated for {report.name}", "saved-as": saved_as}
+        if is_dry_run:
+            results = _dry_run_results(report)
         return {**results, "warning": report.warning} if report.warning else results
 
     def _run(self, report: Report, make_request: Callable[[], Request]) -> Report:
@@ -152,22 +164,39 @@ class BackupActions(ops.Object):
         Raises:
             AdapterError: it cannot start, or has failed.
         """
+        if (latest := backup_process.latest_report(Work.BACKUP)) and latest.work is Work.BASE:
+            # The operator cannot know that it has started.
+            JOB.wait(BASE_WAIT_S)
+        if JOB.runs():
+            raise JobError(messages.JOB_RUNS)
+        backup_steps.end_jobs(self._hook)
         try:
             request = make_request()
         except AdapterError as e:
-            backup_jobs.refuse(self._hook, report, e)
+            backup_steps.end_job(report.failed(e, collect_backups.now_s(), retry_after_s=0))
         else:
-            backup_jobs.start(self._hook, request)
+            backup_steps.start_job(request)
             # At once: the status may still show how the job before has ended.
             self.model.unit.status = ops.MaintenanceStatus(backup_progress.progress(report))
-            job.wait(WAIT_S)
-            backup_jobs.log_ends(self._hook)
+            JOB.wait(WAIT_S)
+            backup_steps.end_jobs(self._hook)
         # First: the schedule may start the next job.
-        report = job.latest(report.work) or report
+        report = backup_process.latest_report(report.work) or report
         self._reconcile()
         if report.state in (JobState.FAILED, JobState.CANCELLED):
             raise ActionError(report.text)
         return report
+
+
+def _dry_run_results(report: Report) -> dict[str, str]:
+    if report.state is not JobState.DONE:
+        return {"dry-run": f"running for {report.name}; the status will show the result"}
+    return {
+        "dry-run": f"passed for {report.name}",
+        "keys": str(report.keys),
+        "size": str(report.data_bytes),
+        "duration": f"{report.ended_s - report.began_s:.1f}",
+    }
 
 
 def _time_to_restore(typed: object) -> str:
@@ -219,12 +248,18 @@ def _period_row(span: Span, own_model: str) -> Row:
 
 
 def _flush_row(deletion: Deletion, own_model: str) -> Row:
+    database: Row = {} if deletion.database is None else {"database": deletion.database}
     return {
         "restore-to-time": moments.text_of(deletion.time_ms),
         "before": deletion.command,
         "timeline": deletion.timeline,
         **_owner(deletion, own_model),
+        **database,
     }
+
+
+def _kind_of_flush(row: Row) -> Hashable:
+    return _application(row), row["before"], row.get("database")
 
 
 def _json(rows: Sequence[Row]) -> str:
@@ -248,8 +283,12 @@ def _period_table(rows: Sequence[Row]) -> str:
 
 def _flush_table(rows: Sequence[Row]) -> str:
     head = ["restore-to-time", "before", "timeline"]
-    cells = [[*(str(row[key]) for key in head), _application(row)] for row in rows]
-    return _columns([*head, "application"], cells)
+    last = ["database"] if any("database" in row for row in rows) else []
+    cells = [
+        [*(str(row[key]) for key in head), _application(row), *(str(row.get(k, "")) for k in last)]
+        for row in rows
+    ]
+    return _columns([*head, "application", *last], cells)
 
 
 def _columns(head: list[str], body: Sequence[list[str]]) -> str:
@@ -264,15 +303,8 @@ def _application(row: Row) -> str:
 
 
 def _cells(row: Row) -> list[str]:
-    size = _size(int(row["size"])) if "size" in row else ""
+    size = size_text(int(row["size"])) if "size" in row else ""
     return [str(row["backup-id"]), FINISHED, _application(row), size, str(row.get("keys", ""))]
-
-
-def _size(size_bytes: int) -> str:
-    for unit, power in (("GB", 9), ("MB", 6), ("kB", 3)):
-        if size_bytes >= 10**power:
-            return f"{size_bytes / 10**power:.1f} {unit}"
-    return f"{size_bytes} B"
 
 
 def _fitted(rows: Sequence[Row], render: Callable[[Sequence[Row]], str]) -> tuple[str, str]:

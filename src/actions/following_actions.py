@@ -12,7 +12,6 @@ import ops
 import constants as c
 import messages
 from actions.handling import action, must_lead
-from backups import backup_storage
 from core.backups import Work
 from core.following import Hold, Promotion, SourceReport
 from core.state import ClusterState
@@ -22,6 +21,7 @@ from decisions import following
 from errors import ActionError, RefusedError
 from loop.reconciler import execute, reconcile
 from model.hook import Hook
+from relations import object_stores
 
 logger = logging.getLogger(__name__)
 
@@ -71,7 +71,7 @@ class FollowingActions(ops.Object):
         saves = has_data and bool(self._hook.stores) and not event.params.get("skip-backup")
         if saves:
             # A store that cannot be used fails the action, before any write is refused.
-            backup_storage.request(self._hook, Work.BACKUP)
+            object_stores.request(self._hook, Work.BACKUP)
         for step in following.begin_steps(state, report, replaces_data, saves):
             execute(self._hook, step, state)
         reconcile(self._hook, Routine())

@@ -1,20 +1,85 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Reads what continuous backup has in the store, with few requests however long it has run."""
+"""Reads what the store has: backups and timelines, with few requests however old they are."""
 
 import logging
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from concurrent import futures
+from dataclasses import replace
 
-from backups.request import Manifest
-from backups.store import MissingError, Store
+import messages
+from backups.store import MissingError, Store, StoreError
 from core import timelines
+from core.backups import name_at, time_of
+from core.manifests import MANIFEST, Manifest, Origin
 from core.timelines import Base, Gap, Period, Segment, Timeline
 
 logger = logging.getLogger(__name__)
 
 REQUESTS_AT_ONCE = 16
+_READS_AT_ONCE = 32
+
+
+# Backups
+
+
+def listed(store: Store) -> list[str]:
+    """Return the backups, the newest first."""
+    names = set(store.names())
+    return sorted((name for name in names if f"{name}{MANIFEST}" in names), reverse=True)
+
+
+def read_manifest(store: Store, file: str) -> Manifest:
+    return Manifest.decode(store.read(file).decode(errors="replace"))
+
+
+def read_manifests(
+    store: Store, names: Sequence[str], limit_s: float | None = None
+) -> list[Manifest]:
+    """Return a manifest for each backup. One that was not read in time has only its name."""
+    pool = futures.ThreadPoolExecutor(_READS_AT_ONCE)
+    try:
+        reads = {name: pool.submit(read_manifest, store, f"{name}{MANIFEST}") for name in names}
+        finished = futures.wait(reads.values(), limit_s).done
+    finally:
+        pool.shutdown(wait=False, cancel_futures=True)
+    manifests, problems = [], []
+    for name, read in reads.items():
+        manifest = Manifest()
+        try:
+            if read in finished:
+                manifest = read.result()
+            else:
+                problems.append(f"{name}: {messages.JOB_SLOW.format(seconds=limit_s)}")
+        except StoreError as e:
+            problems.append(f"{name}: {e}")
+        manifests.append(replace(manifest, backup_id=name))
+    if problems:
+        logger.warning("%d manifests were not read, such as of %s", len(problems), problems[0])
+    return manifests
+
+
+def own_backups(store: Store, origin: Origin, since_s: float = 0) -> list[Manifest]:
+    """Return the backups of this application since a time, the newest first.
+
+    Raises:
+        StoreError: also for a single manifest, because retention would take that backup for gone.
+    """
+
+    def read(name: str) -> Manifest:
+        try:
+            return replace(read_manifest(store, f"{name}{MANIFEST}"), backup_id=name)
+        except MissingError:
+            return Manifest()
+
+    since = name_at(since_s)
+    names = [name for name in listed(store) if time_of(name) is not None and name >= since]
+    with futures.ThreadPoolExecutor(_READS_AT_ONCE) as pool:
+        return [each for each in pool.map(read, names) if each.deployment == origin.deployment]
+
+
+# Timelines
 
 
 def read_timeline(store: Store, name: str) -> Timeline | None:
@@ -39,7 +104,13 @@ def read_timelines(store: Store) -> list[Timeline]:
         return [each for each in pool.map(lambda name: read_timeline(store, name), names) if each]
 
 
-def _segments_in(store: Store, timeline: Timeline, folder: str) -> list[Segment]:
+def own_timelines(store: Store, origin: Origin) -> list[Timeline]:
+    """Return the timelines of this application, the oldest first."""
+    return [each for each in read_timelines(store) if each.deployment == origin.deployment]
+
+
+def segments_in(store: Store, timeline: Timeline, folder: str) -> list[Segment]:
+    """Return the segments in the folder of an hour."""
     found = (Segment.named(timeline.name, name) for name in store.names(folder))
     return [each for each in found if each and each.path.startswith(folder)]
 
@@ -48,7 +119,7 @@ def segments(store: Store, timeline: Timeline, from_ms: int, until_ms: int) -> l
     """Return the segments that end in the hours from one time to another, the oldest first."""
     folders = timelines.hour_folders(timeline.name, from_ms, until_ms)
     with futures.ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
-        hours = list(pool.map(lambda folder: _segments_in(store, timeline, folder), folders))
+        hours = list(pool.map(lambda folder: segments_in(store, timeline, folder), folders))
     return sorted((each for hour in hours for each in hour), key=lambda each: each.until_ms)
 
 
@@ -56,9 +127,14 @@ def latest_segments(store: Store, timeline: Timeline) -> list[Segment]:
     """Return the segments of the last hour that has any, the oldest first."""
     folders = timelines.hour_folders(timeline.name, timeline.first_ms, timeline.last_hour_ms)
     for folder in reversed(folders):
-        if found := _segments_in(store, timeline, folder):
+        if found := segments_in(store, timeline, folder):
             return sorted(found, key=lambda each: each.until_ms)
     return []
+
+
+def last_segment(store: Store, timeline: Timeline) -> Segment | None:
+    latest = latest_segments(store, timeline)
+    return latest[-1] if latest else None
 
 
 def periods(store: Store, manifests: Iterable[Manifest]) -> list[Period]:
@@ -66,8 +142,7 @@ def periods(store: Store, manifests: Iterable[Manifest]) -> list[Period]:
     bases = [each.base for each in manifests if each.base]
 
     def period_of(timeline: Timeline) -> Period | None:
-        latest = latest_segments(store, timeline)
-        return timelines.period_of(timeline, latest[-1] if latest else None, bases)
+        return timelines.period_of(timeline, last_segment(store, timeline), bases)
 
     based = [each for each in read_timelines(store) if any(map(each.has, bases))]
     with futures.ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:

@@ -29,6 +29,7 @@ class Deletion:
 
     time_ms: int
     command: str
+    database: int | None
     timeline: str
     application: str
     model: str
@@ -48,7 +49,8 @@ class History:
             line = period.timeline
             names = (line.name, line.application, line.model)
             spans.append(Span(period.from_ms, period.until_ms, *names))
-            deletions += [Deletion(each.time_ms, each.command, *names) for each in period.flushes]
+            for each in period.flushes:
+                deletions.append(Deletion(each.time_ms, each.command, each.database, *names))
         for hole in timelines.holes(periods):
             line = hole.after.timeline
             spans.append(Span(hole.from_ms, hole.until_ms, "", line.application, line.model))

@@ -4,9 +4,13 @@
 """Backups and restores as values: their names, how they go, and what a unit sees of them."""
 
 import enum
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timezone
 
+import messages
+
+RETRY_S = 3600.0
+"""After a failed backup the schedule tries again this much later, or at its next time."""
 _NAME = "%Y-%m-%dT%H:%M:%SZ"
 
 
@@ -21,6 +25,13 @@ def time_of(name: str) -> int | None:
         return int(datetime.strptime(name, _NAME).replace(tzinfo=timezone.utc).timestamp())
     except ValueError:
         return None
+
+
+def size_text(size_bytes: int) -> str:
+    for unit, power in (("GB", 9), ("MB", 6), ("kB", 3)):
+        if size_bytes >= 10**power:
+            return f"{size_bytes / 10**power:.1f} {unit}"
+    return f"{size_bytes} B"
 
 
 class Work(str, enum.Enum):
@@ -65,24 +76,106 @@ class Report:
     """What to know though it succeeds, such as that old backups were not deleted."""
     is_logged: bool = False
     """A hook has written its end to Juju's log."""
+    is_dry_run: bool = False
+    keys: int = 0
+    """Of the data that a restore has verified."""
+    data_bytes: int = 0
+    """The size of that data as an RDB file."""
 
     @property
     def has_ended(self) -> bool:
         return self.state not in (JobState.RUNS, JobState.LOADS)
 
+    def done(self, now_s: float) -> "Report":
+        """Return the report after a success."""
+        text = messages.RESTORED.format(name=self.name) if self.work is Work.RESTORE else ""
+        if self.is_dry_run:
+            size, seconds = size_text(self.data_bytes), now_s - self.began_s
+            text = messages.DRY_RUN_PASSED.format(
+                name=self.name, keys=self.keys, size=size, seconds=seconds
+            )
+        text = "; ".join(filter(None, (text, self.warning)))
+        return replace(self, state=JobState.DONE, text=text, ended_s=now_s)
+
+    def failed(self, reason: object, now_s: float, retry_after_s: float = RETRY_S) -> "Report":
+        form = messages.RESTORE_FAILED if self.work is Work.RESTORE else messages.BACKUP_FAILED
+        text = (messages.DRY_RUN_FAILED if self.is_dry_run else form).format(
+            name=self.name, reason=reason
+        )
+        return replace(
+            self, state=JobState.FAILED, text=text, ended_s=now_s, retry_s=now_s + retry_after_s
+        )
+
+    def cancelled(self, now_s: float) -> "Report":
+        return replace(self.failed(messages.JOB_CANCELLED, now_s), state=JobState.CANCELLED)
+
+
+class RestorePhase(str, enum.Enum):
+    """The values are those of the pod agent."""
+
+    FETCHING = "fetching"
+    LOADING = "loading"
+    RESTORED = "restored"
+    FAILED = "failed"
+
 
 @dataclass(frozen=True)
-class RecorderReport:
-    """How continuous backup goes."""
+class RestoreStatus:
+    """What the pod agent says of the latest restore."""
+
+    name: str
+    began_s: int
+    phase: RestorePhase
+    cause: str = ""
+
+
+@dataclass(frozen=True)
+class VolumeNotes:
+    """What the volume says of jobs, even of those of an earlier pod."""
+
+    backup: str = ""
+    """The name of a backup that has started and not finished."""
+    restore: RestoreStatus | None = None
+    has_incoming: bool = False
+    """The pod agent has the file of a restore."""
+
+
+@dataclass(frozen=True)
+class BackupFiles:
+    """What the charm has told the pod agent."""
+
+    alarm_s: int | None = None
+    has_progress: bool = False
+    """The exporter has metrics of continuous backup."""
+
+
+@dataclass(frozen=True)
+class ArchiverReport:
+    """How continuous backup is doing."""
 
     store_problem: str = ""
     redis_problem: str = ""
     lacks_base_s: float | None = None
-    """When the store was last found without a backup from which the timeline goes on."""
+    """When the store was last found without a base backup of the current timeline."""
+    gap_ms: int = 0
+    """When the latest gap ended; 0: there was none."""
+    gap_stored_s: float = 0.0
+    """When this archiver stored the first segment after that gap; 0: another one did."""
+    oldest_ms: int = 0
+    """Since when the store has segments; 0: not known."""
 
     @property
     def problem(self) -> str:
         return self.store_problem or self.redis_problem
+
+
+@dataclass(frozen=True)
+class ArchiverView:
+    runs: bool = False
+    is_current: bool = False
+    """It runs with the current credentials and keys."""
+    has_log: bool = False
+    report: ArchiverReport = ArchiverReport()
 
 
 @dataclass(frozen=True)
@@ -92,9 +185,22 @@ class BackupsView:
     problem: str | None = None
     """Why nothing can be stored until the operator acts."""
     is_store_awaited: bool = False
+    job_runs: bool = False
     reports: tuple[Report, ...] = ()
     """Of this pod, the oldest first."""
+    volume: VolumeNotes | None = None
+    """None: not read."""
+    files: BackupFiles | None = None
+    """None: the container is not ready."""
     restoring: frozenset[str] = frozenset()
     """The hosts that have published that Redis loads their backup."""
     now_s: float = 0.0
-    recorder: RecorderReport = RecorderReport()
+    archiver: ArchiverView = ArchiverView()
+
+    @property
+    def latest_backup(self) -> Report | None:
+        return next((each for each in self.reports if each.work is not Work.RESTORE), None)
+
+    @property
+    def latest_restore(self) -> Report | None:
+        return next((each for each in self.reports if each.work is Work.RESTORE), None)

@@ -6,20 +6,28 @@
 docs/explanation/continuous-backup.md describes the format. Times are milliseconds since 1970.
 """
 
+import collections
+import functools
 import json
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import asdict, dataclass, replace
 from datetime import datetime, timezone
+from typing import TypeVar
+
+from core.backups import time_of
 
 FOLDER = "continuous"
 DESCRIPTION = ".json"
 """Ends the name of the description of a timeline."""
 HOUR_MS = 3_600_000
 MOST_FLUSHES = 1000
-"""A description keeps the latest ones."""
+"""How many a description keeps; see ``thinned``."""
 _FORMAT = 1
+_OPTIONAL_WITH_DEFAULTS = (("database", None), ("gaps", 0))
 _SEGMENT = re.compile(r"(\d{1,19})-(\d{1,19})-(\d{1,14})-([0-9a-f]{40})", re.ASCII)
+
+T = TypeVar("T")
 
 
 def hour_folder(timeline: str, time_ms: int) -> str:
@@ -33,7 +41,7 @@ def hour_folders(timeline: str, from_ms: int, until_ms: int) -> list[str]:
     return [hour_folder(timeline, hour * HOUR_MS) for hour in hours]
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, slots=True)
 class Segment:
     """The stream from the offset ``first`` up to ``last``, as the name of its object says."""
 
@@ -55,7 +63,13 @@ class Segment:
         found = _SEGMENT.fullmatch(name)
         if found is None or int(found[1]) >= int(found[2]):
             return None
-        return cls(timeline, int(found[1]), int(found[2]), int(found[3]), found[4])
+        return cls(timeline, int(found[1]), int(found[2]), int(found[3]), _shared(found[4]))
+
+
+@functools.lru_cache
+def _shared(history: str) -> str:
+    """Return one object for equal texts, because a restore can list a million segments."""
+    return history
 
 
 @dataclass(frozen=True)
@@ -65,6 +79,22 @@ class Flush:
     command: str
     offset: int
     time_ms: int
+    database: int | None = None
+    """Of a ``FLUSHDB``, if it is known."""
+
+
+def thinned(flushes: Sequence[T], most: int, kind_of: Callable[[T], Hashable]) -> list[T]:
+    """Return at most so many of the flushes, which are given oldest first.
+
+    The most frequent kind loses its oldest, so that a routine flush of one database does not push
+    out the accident in another.
+    """
+    counts: collections.Counter[Hashable] = collections.Counter()
+    ranks = []
+    for position, each in reversed(list(enumerate(flushes))):
+        counts[kind_of(each)] += 1
+        ranks.append((counts[kind_of(each)], -position))
+    return [flushes[at] for at in sorted(-negated for _, negated in sorted(ranks)[:most])]
 
 
 @dataclass(frozen=True)
@@ -84,6 +114,7 @@ class Base:
     offset: int
     time_ms: int
     """It has no write that came later."""
+    deployment: str
 
 
 @dataclass(frozen=True)
@@ -102,13 +133,23 @@ class Timeline:
     """No segment ends in a later hour than this time is in."""
     histories: tuple[History, ...] = ()
     flushes: tuple[Flush, ...] = ()
+    gaps: int = 0
+    """How many gaps the application has had before this timeline."""
 
     @property
     def path(self) -> str:
         return f"{FOLDER}/{self.name}{DESCRIPTION}"
 
+    @property
+    def started_ms(self) -> int:
+        """When it started, to the second. Its name begins with that time."""
+        return (time_of(self.name.rpartition("-")[0]) or 0) * 1000
+
     def has(self, base: Base) -> bool:
-        """Whether the stream of this timeline goes on from a backup."""
+        """Whether the stream of this timeline continues from a backup."""
+        # A standby has the replication ID and the offsets of its source, but not always its data.
+        if base.deployment != self.deployment:
+            return False
         for history, following in zip(self.histories, [*self.histories[1:], None], strict=True):
             is_before_next = following is None or base.offset <= following.first
             if history.id == base.history and is_before_next:
@@ -122,15 +163,17 @@ class Timeline:
         if not histories or histories[-1].id != segment.history:
             histories.append(History(segment.history, segment.first))
         earlier = [each for each in self.flushes if each.offset < segment.first]
+        kept = thinned([*earlier, *flushes], MOST_FLUSHES, lambda f: (f.command, f.database))
         return replace(
             self,
             last_hour_ms=max(self.last_hour_ms, segment.until_ms // HOUR_MS * HOUR_MS),
             histories=tuple(histories),
-            flushes=(*earlier, *flushes)[-MOST_FLUSHES:],
+            flushes=tuple(kept),
         )
 
     def encode(self) -> str:
-        return json.dumps({"format": _FORMAT, **asdict(self)})
+        fields = asdict(self, dict_factory=_without_defaults)
+        return json.dumps({"format": _FORMAT, **fields})
 
     @classmethod
     def decode(cls, text: str) -> "Timeline | None":
@@ -149,12 +192,22 @@ class Timeline:
                 int(found["last_hour_ms"]),
                 tuple(History(str(each["id"]), int(each["first"])) for each in found["histories"]),
                 tuple(
-                    Flush(str(each["command"]), int(each["offset"]), int(each["time_ms"]))
+                    Flush(
+                        str(each["command"]),
+                        int(each["offset"]),
+                        int(each["time_ms"]),
+                        int(each["database"]) if "database" in each else None,
+                    )
                     for each in found["flushes"]
                 ),
+                int(found.get("gaps", 0)),
             )
         except (ValueError, TypeError, KeyError):
             return None
+
+
+def _without_defaults(fields: list[tuple[str, object]]) -> dict[str, object]:
+    return {name: value for name, value in fields if (name, value) not in _OPTIONAL_WITH_DEFAULTS}
 
 
 @dataclass(frozen=True)

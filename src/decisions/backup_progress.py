@@ -7,12 +7,16 @@ from collections.abc import Iterator
 
 import constants as c
 import messages
-from core.backups import JobState, Report, Work
+from core import moments
+from core.backups import BackupsView, JobState, Report, Work
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
 
 RESTORED_SHOWN_S, NOT_RESTORED_SHOWN_S = 120.0, 3600.0
 """For how long the status shows how a restore has ended. The data move on; the log keeps it."""
+GAP_SHOWN_S = 3600.0
+UNLIMITED_AFTER_DAYS = 7
+"""So many days of writes may be in the store before the status says that nothing deletes them."""
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
@@ -34,9 +38,33 @@ def store_awaited(state: ClusterState) -> str | None:
     return messages.STORE_AWAITED if state.backups.is_store_awaited else None
 
 
-def recorder_stalled(state: ClusterState) -> str | None:
-    reason = state.backups.recorder.problem
-    return messages.RECORDER_STALLED.format(reason=reason) if reason else None
+def archiver_stalled(state: ClusterState) -> str | None:
+    reason = state.backups.archiver.report.problem
+    return messages.ARCHIVER_STALLED.format(reason=reason) if reason else None
+
+
+def gap_shown_until_s(view: BackupsView) -> float:
+    report = view.archiver.report
+    return max(report.gap_ms / 1000, report.gap_stored_s) + GAP_SHOWN_S if report.gap_ms else 0.0
+
+
+def recent_gap(state: ClusterState) -> str | None:
+    view = state.backups
+    if view.now_s >= gap_shown_until_s(view):
+        return None
+    return messages.BACKUP_GAP.format(time=moments.text_of(view.archiver.report.gap_ms))
+
+
+def unlimited_stream(state: ClusterState) -> str | None:
+    """Segments expire only when a later base backup is older than the retention."""
+    view, oldest_ms = state.backups, state.backups.archiver.report.oldest_ms
+    days = int(view.now_s - oldest_ms / 1000) // (24 * 3600) if oldest_ms else 0
+    unset = [
+        n for n in ("backup-schedule", "backup-retention") if not state.config.accepted.get(n)
+    ]
+    if days < UNLIMITED_AFTER_DAYS or not unset:
+        return None
+    return messages.STREAM_UNLIMITED.format(days=days, options=" and ".join(unset))
 
 
 def loading(state: ClusterState) -> str | None:
@@ -58,14 +86,15 @@ def running(state: ClusterState) -> str | None:
 
 def progress(report: Report) -> str:
     begins = messages.RESTORE_BEGINS if report.work is Work.RESTORE else messages.BACKUP_BEGINS
-    return report.text or begins
+    text = report.text or begins
+    return messages.DRY_RUN_RUNS.format(progress=text) if report.is_dry_run else text
 
 
 def shown_until_s(report: Report) -> float:
     """Return until when the status shows the end of a job. That of a backup stays."""
     if report.work is not Work.RESTORE:
         return float("inf")
-    is_restored = report.state is JobState.DONE
+    is_restored = report.state is JobState.DONE and not report.is_dry_run
     return report.ended_s + (RESTORED_SHOWN_S if is_restored else NOT_RESTORED_SHOWN_S)
 
 

@@ -11,7 +11,7 @@ ready, and the pod agents do the rest.
 import hashlib
 import hmac
 from collections.abc import Iterator
-from dataclasses import asdict, astuple, dataclass, replace
+from dataclasses import asdict, astuple, replace
 
 import constants as c
 import messages
@@ -20,13 +20,9 @@ from core.following import AgentSource, Link, Order, SourceReport, holds_writes
 from core.nodes import RedisView
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
-from decisions import backup_progress, upgrade
+from decisions import backup_progress, backups, upgrade
+from decisions.backups import StartBackup
 from decisions.health import primary_of
-
-
-@dataclass(frozen=True)
-class StartBackup(Step):
-    leader_only = True
 
 
 def term(state: ClusterState) -> int:
@@ -166,7 +162,7 @@ def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
 def _backup_steps(state: ClusterState, order: Order) -> Iterator[Step]:
     if not order.held_s:
         yield SetAppData(c.ORDER_KEY, replace(order, held_s=state.backups.now_s).encode())
-    elif _backup(state, order) is None and all(r.has_ended for r in state.backups.reports):
+    elif _backup(state, order) is None and backups.can_start(state):
         # The end of each job wakes the charm.
         yield StartBackup()
 

@@ -12,6 +12,7 @@ from core.state import ClusterState
 from core.steps import Requeue, Step
 from decisions import (
     backup_progress,
+    backups,
     client_access,
     external_access,
     failover,
@@ -62,6 +63,8 @@ DECISIONS = (
     metrics.leader_steps,
     logs_and_dashboards.leader_steps,
     upgrade.leader_steps,
+    # Backups come last, so that they see the cluster as the other steps leave it.
+    backups.unit_steps,
     # What causes no event when it changes, so the unit looks again.
     formation.patience_steps,
 )

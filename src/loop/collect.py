@@ -14,7 +14,6 @@ from typing import TypeVar
 
 import constants as c
 import sentinel
-from backups import backup_storage
 from core import options
 from core.access import Access, Mode, TlsRecord, Transport
 from core.nodes import RedisView, SentinelView
@@ -25,7 +24,7 @@ from core.triggers import Routine, Stop, Trigger
 from decisions import migration, redis_config, server_setup, upgrade
 from decisions.health import is_held_up, may_be_empty, needs_all_hosts, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
-from loop import collect_relations, collect_setup, collect_users
+from loop import collect_backups, collect_relations, collect_setup, collect_users
 from loop.collect_following import following_view
 from loop.collect_maintenance import maintenance_view
 from model.hook import Hook
@@ -64,6 +63,7 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     state = collect_users.add_chosen_users(hook, state)
     state = _with_causes(hook, state)
     state = collect_setup.add_check(hook, state)
+    state = collect_backups.add_files(hook, state)
     return _with_reports(hook, state)
 
 
@@ -78,7 +78,7 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         metrics=observability.metrics_view(hook),
         logs=observability.logs_view(hook),
         dashboards=observability.dashboards_view(hook),
-        backups=backup_storage.view(hook, state),
+        backups=collect_backups.backups_view(hook, state),
         rollout=collect_relations.rollout_view(hook),
         following=following_view(hook),
     )

@@ -9,12 +9,10 @@ from dataclasses import replace
 from typing import Any
 
 import constants as c
-from backups import backup_jobs, backup_storage
 from core import acl, module_rights, passwords, redis_interface, valkey_interface
 from core import steps as s
 from core.access import Access
 from core.acl import Credentials
-from core.backups import Work
 from core.commands import Server
 from core.pod import Image
 from core.state import ClusterState
@@ -22,9 +20,9 @@ from core.steps import Step
 from decisions import password_rotation as rotation
 from decisions import server_setup, tls_rollout
 from decisions.client_access import Reply, RevokeSecret, ShareCredentials
-from decisions.following import StartBackup
 from decisions.logs_and_dashboards import SendLogs
 from errors import WorkloadError
+from loop import backup_steps
 from model import app_secrets
 from model.hook import Hook
 from relations import valkey_client
@@ -202,11 +200,6 @@ def _send_logs(step: SendLogs, hook: Hook, state: ClusterState) -> None:
     hook.container(step.container).add_layer(layer, "redis-k8s-logs")
 
 
-def _start_backup(_: StartBackup, hook: Hook, state: ClusterState) -> None:
-    request = backup_storage.request(hook, Work.BACKUP)
-    backup_jobs.start(hook, replace(request, began_s=state.backups.now_s))
-
-
 EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.SetAppData: lambda step, hook, _: hook.peers.set_app_data(step.key, step.text),
     s.SetUnitData: lambda step, hook, _: hook.peers.set_unit_data(step.key, step.text),
@@ -260,5 +253,5 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
         state.host, state.access
     ),
     SendLogs: _send_logs,
-    StartBackup: _start_backup,
+    **backup_steps.EXECUTORS,
 }

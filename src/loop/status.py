@@ -411,7 +411,7 @@ UNIT_RULES = Rules(
     notes=(
         refresh_hold.unit_note,
         _expires_soon,
-        backup_progress.recorder_stalled,
+        backup_progress.archiver_stalled,
         backup_progress.ended,
         redis_config.crowded,
         recovery.slow,
@@ -480,6 +480,8 @@ APP_RULES = Rules(
         client_access.is_open,
         external_access.plain_text_note,
         client_access.refused_request,
+        backup_progress.recent_gap,
+        backup_progress.unlimited_stream,
         outsiders.replicas_note,
         redis_config.has_no_limit,
     ),

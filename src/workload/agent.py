@@ -8,46 +8,34 @@ root would follow it. So the pod agent reads and writes there for the charm, as 
 """
 
 import io
-import logging
 import pathlib
 from collections.abc import Sequence
 
 import ops
-from ops import pebble
 
 import constants as c
 from core import access
 from core.access import ServedCertificate
+from core.backups import RestoreStatus
 from core.commands import Server
 from core.following import Promotion, SourceReport
 from core.maintenance import MaintenanceView
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
 from core.server_setup import Setting
-from errors import RefusedError, WorkloadError
-from workload import agent_reports, preflight
+from errors import RefusedError
+from workload import agent_reports, backup_agent, preflight
+from workload.agent_commands import AgentCommands, CommandError, log_output
 from workload.container import File, Workload, pebble_errors
-
-logger = logging.getLogger(__name__)
 
 _OWNER_MARK = f"{c.SENTINEL_DIR}/owner"
 _AGENT = pathlib.Path(__file__).parents[2] / "bin/pod-agent"
 """The pod agent for the machine that the charm is packed for; charmcraft.yaml builds it."""
-_LIMIT_S = 5.0
-"""For each command that has no limit of its own."""
 _HELPER_LIMIT_S = 30.0
 """For the helper Redis of a check."""
 _PROMOTION_LIMIT_S = 120.0
 """More than the sum of the limits that the pod agent has for its steps."""
 _KUBERNETES_LIMIT_S = 60.0
 """For the commands that ask Kubernetes, where Juju's webhook may hold each change for 10 s."""
-
-
-class CommandError(WorkloadError):
-    """A command of the pod agent has failed."""
-
-    def __init__(self, container: str, command: str, cause: str):
-        super().__init__(f"pod-agent {command} in container {container}: {cause}")
-        self.cause = cause
 
 
 class PodAgent:
@@ -59,6 +47,7 @@ class PodAgent:
     def __init__(self, container: ops.Container):
         self._container = container
         self._files = Workload(container)
+        self._commands = AgentCommands(container.name, container)
         self.name = container.name
         self._verdicts: dict[tuple[str, str], str] = {}
 
@@ -73,7 +62,7 @@ class PodAgent:
 
     def image(self) -> Image:
         """Return the server, the user and the memory limit that the container offers."""
-        return agent_reports.image(self._ask("inspect"))
+        return agent_reports.image(self._commands.ask("inspect"))
 
     def check_settings(
         self, image: Image, modules: Sequence[str], settings: Sequence[Setting]
@@ -102,7 +91,7 @@ class PodAgent:
         """Ask once in a hook, however many passes it has."""
         if (command, question) not in self._verdicts:
             answer = io.StringIO()
-            self._run([command], answer, (image.user, image.group), question, limit_s)
+            self._commands.run([command], answer, (image.user, image.group), question, limit_s)
             self._verdicts[command, question] = answer.getvalue()
         return self._verdicts[command, question]
 
@@ -110,12 +99,13 @@ class PodAgent:
 
     def own_storage(self, user: str, group: str) -> None:
         """Give the files of Redis and Sentinel on the volume to their user, where needed."""
-        if self._ask("check-volume", run_as=(user, group)):
-            self._order("own-volume", user)
+        if self._commands.ask("check-volume", run_as=(user, group)):
+            self._commands.order("own-volume", user)
 
     def unusable(self) -> str | None:
         """Return the first path on the volume that the user of Redis cannot read and write."""
-        return self._ask("check-volume", run_as=self._server_user()).strip() or None
+        user = self._commands.server_user()
+        return self._commands.ask("check-volume", run_as=user).strip() or None
 
     def has_sentinel_conf(self, owner_mark: str) -> bool:
         """Whether the volume holds the ``sentinel.conf`` of this unit and this application."""
@@ -123,23 +113,23 @@ class PodAgent:
         return files.exists(c.SENTINEL_CONF) and files.report(_OWNER_MARK) == owner_mark
 
     def sentinel_conf(self) -> str:
-        return self._ask("read", c.SENTINEL_CONF, run_as=self._server_user())
+        return self._commands.ask("read", c.SENTINEL_CONF, run_as=self._commands.server_user())
 
     def write_sentinel_conf(self, conf: File, owner_mark: str) -> None:
-        self._write_as_user(conf)
-        self._write_as_user(File(_OWNER_MARK, owner_mark))
+        self._commands.write_as_user(conf.path, conf.text)
+        self._commands.write_as_user(_OWNER_MARK, owner_mark)
 
     # The role of Redis
 
     def permit_empty_primary(self) -> None:
         """Allow it once to start an empty primary."""
-        self._write_as_user(File(c.EMPTY_PRIMARY_PERMIT, ""))
+        self._commands.write_as_user(c.EMPTY_PRIMARY_PERMIT, "")
 
     def permit_repair(self, size_bytes: int) -> None:
-        self._write_as_user(File(c.REPAIR_PERMIT, f"{size_bytes}\n"))
+        self._commands.write_as_user(c.REPAIR_PERMIT, f"{size_bytes}\n")
 
     def allow_promotion(self, host: str) -> None:
-        self._order("allow-promotion", host)
+        self._commands.order("allow-promotion", host)
 
     def hand_over(self, source: str, target: str) -> None:
         """Make the replica ``target`` the primary.
@@ -148,7 +138,7 @@ class PodAgent:
             RefusedError: the source is still the primary, or the outcome is open.
         """
         try:
-            self._order("hand-over", source, target, limit_s=c.HANDOVER_LIMIT_S)
+            self._commands.order("hand-over", source, target, limit_s=c.HANDOVER_LIMIT_S)
         except CommandError as e:
             raise RefusedError(e.cause) from e
 
@@ -161,7 +151,7 @@ class PodAgent:
         words = ("promote", "force") if is_forced else ("promote",)
         output = _LoggedOutput("promote")
         try:
-            self._run(words, output, None, None, _PROMOTION_LIMIT_S)
+            self._commands.run(words, output, None, None, _PROMOTION_LIMIT_S)
         except CommandError as e:
             raise RefusedError(e.cause) from e
         return agent_reports.promotion(output.getvalue())
@@ -173,12 +163,14 @@ class PodAgent:
 
     def show_refresh(self) -> MaintenanceView:
         """Ask Kubernetes where a refresh stands."""
-        return agent_reports.maintenance(self._ask("show-refresh", limit_s=_KUBERNETES_LIMIT_S))
+        return agent_reports.maintenance(
+            self._commands.ask("show-refresh", limit_s=_KUBERNETES_LIMIT_S)
+        )
 
     def release_pod(self, ends_pause: bool) -> str:
         """Let Kubernetes replace the next pod, and return its name."""
         words = ("release-pod", "resume") if ends_pause else ("release-pod",)
-        return self._ask(*words, limit_s=_KUBERNETES_LIMIT_S).strip()
+        return self._commands.ask(*words, limit_s=_KUBERNETES_LIMIT_S).strip()
 
     def signal_trust(self) -> None:
         """Have it ask Kubernetes again for what was denied."""
@@ -193,21 +185,24 @@ class PodAgent:
         ``again``: this hook was woken as well, so the pause gets longer.
         """
         if units is not None:
-            self._order("wake-later", "here", str(units))
+            self._commands.order("wake-later", "here", str(units))
         else:
-            self._order("wake-later", "again" if again else "later")
+            self._commands.order("wake-later", "again" if again else "later")
+
+    def alarm(self) -> int | None:
+        text = self._files.report(c.ALARM)
+        return int(text) if text.isdecimal() else None
 
     def set_alarm(self, time_s: int | None) -> None:
         """Have it wake the charm from a time on, until the alarm is set anew."""
-        text = "" if time_s is None else str(time_s)
-        if self._files.report(c.ALARM) != text:
-            with pebble_errors(self._container) as container:
-                container.push(c.ALARM, text, permissions=0o600)
-
-    def set_stored_until(self, time_ms: int) -> None:
-        """Have it measure the lag of continuous backup from a time."""
         with pebble_errors(self._container) as container:
-            container.push(c.STORED_UNTIL, str(time_ms), permissions=0o644)
+            container.push(c.ALARM, "" if time_s is None else str(time_s), permissions=0o600)
+
+    def start_lag_metric(self, time_ms: int) -> None:
+        """Have it measure the lag of continuous backup from a time."""
+        text = backup_agent.encode(backup_agent.ArchiveProgress(time_ms))
+        with pebble_errors(self._container) as container:
+            container.push(c.ARCHIVE_PROGRESS, text, permissions=0o644)
 
     # What it reports in files
 
@@ -231,6 +226,9 @@ class PodAgent:
     def source_report(self) -> SourceReport | None:
         return agent_reports.source(self._files.report(c.SOURCE_REPORT))
 
+    def restore_status(self) -> RestoreStatus | None:
+        return agent_reports.restore_status(self._files.report(c.RESTORE_STATE))
+
     def led_failover(self) -> str:
         """Return the last failover that this Sentinel has led: see ``constants.FAILOVER``."""
         return agent_reports.failover(self._files.report(c.FAILOVER))
@@ -238,70 +236,6 @@ class PodAgent:
     def sentinel_serves(self) -> ServedCertificate | None:
         """Return what Sentinel serves since its start; None: it has not started."""
         return access.parse(self._files.report(c.SENTINEL_SERVES))
-
-    # Running a command
-
-    def _server_user(self) -> tuple[str, str]:
-        """Return user and group of Redis or Sentinel, by the charm's layer."""
-        with pebble_errors(self._container) as container:
-            server = container.get_plan().services.get(self.name)
-        if server is None:
-            raise WorkloadError(f"Pebble of {self.name}: the charm's services are not there yet")
-        return server.user, server.group
-
-    def _write_as_user(self, file: File) -> None:
-        self._order("write", file.path, run_as=self._server_user(), stdin=file.text)
-
-    def _ask(
-        self, *words: str, run_as: tuple[str, str] | None = None, limit_s: float = _LIMIT_S
-    ) -> str:
-        """Run a command and return its output, which may have passwords and is never logged."""
-        result = io.StringIO()
-        self._run(words, result, run_as, None, limit_s)
-        return result.getvalue()
-
-    def _order(
-        self,
-        *words: str,
-        run_as: tuple[str, str] | None = None,
-        stdin: str | None = None,
-        limit_s: float = _LIMIT_S,
-    ) -> None:
-        """Run a command that has no result, and log its output however it ends."""
-        output = io.StringIO()
-        try:
-            self._run(words, output, run_as, stdin, limit_s)
-        finally:
-            _log_output(words[0], output.getvalue())
-
-    def _run(
-        self,
-        words: Sequence[str],
-        stdout: io.StringIO,
-        run_as: tuple[str, str] | None,
-        stdin: str | None,
-        limit_s: float,
-    ) -> None:
-        user, group = run_as or (None, None)
-        stderr = io.StringIO()
-        with pebble_errors(self._container) as container:
-            process = container.exec(
-                [c.AGENT, *words],
-                # Pebble would start it in the home of the user, which may not exist.
-                working_dir="/",
-                timeout=limit_s,
-                user=user,
-                group=group,
-                stdin=stdin,
-                stdout=stdout,
-                stderr=stderr,
-            )
-            try:
-                process.wait()
-            except pebble.ExecError as e:
-                cause = stderr.getvalue().strip() or f"it ended with {e.exit_code}"
-                raise CommandError(self.name, words[0], cause) from None
-        _log_output(words[0], stderr.getvalue())
 
 
 class _LoggedOutput(io.StringIO):
@@ -312,11 +246,5 @@ class _LoggedOutput(io.StringIO):
         self._command = command
 
     def write(self, text: str, /) -> int:
-        _log_output(self._command, text)
+        log_output(self._command, text)
         return super().write(text)
-
-
-def _log_output(command: str, text: str) -> None:
-    # All lines at once, since each entry is a call of juju-log.
-    if text.strip():
-        logger.info("pod-agent %s: %s", command, text.strip())

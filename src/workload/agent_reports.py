@@ -11,6 +11,7 @@ import re
 from datetime import datetime, timezone
 from typing import TypeVar
 
+from core.backups import RestorePhase, RestoreStatus
 from core.exposure import ExternalReport
 from core.following import Hold, Link, Promotion, SourceReport
 from core.maintenance import MaintenanceView, Phase, Refresh, SharedNode
@@ -222,3 +223,13 @@ def undone_replicaof(text: str) -> UndoneReplicaOf | None:
     except (ValueError, OverflowError, OSError) as e:
         raise WorkloadError("A report of the pod agent has no valid time") from e
     return UndoneReplicaOf(time, report.text("address", _ADDRESS), report.value("copied", bool))
+
+
+def restore_status(text: str) -> RestoreStatus | None:
+    """Parse ``RESTORE_STATE``. The pod agent converts the text of earlier releases."""
+    if not text.startswith("{"):
+        return None
+    report = _Report(text)
+    phase = RestorePhase(report.text("phase", "|".join(each.value for each in RestorePhase)))
+    name, cause = report.value("name", str), report.optional("cause", "")
+    return RestoreStatus(name[:1024], report.value("began-s", int), phase, cause[:2000])

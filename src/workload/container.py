@@ -33,12 +33,18 @@ _EMPTY_LOG_BYTES = 96
 
 
 @contextlib.contextmanager
-def pebble_errors(container: ops.Container) -> Iterator[ops.Container]:
+def errors_of_pebble(name: str) -> Iterator[None]:
     """Raise WorkloadError for whatever goes wrong with the Pebble of a container."""
     try:
-        yield container
+        yield
     except (pebble.Error, ops.ModelError, OSError) as e:
-        raise WorkloadError(f"Pebble of {container.name}: {e}") from e
+        raise WorkloadError(f"Pebble of {name}: {e}") from e
+
+
+@contextlib.contextmanager
+def pebble_errors(container: ops.Container) -> Iterator[ops.Container]:
+    with errors_of_pebble(container.name):
+        yield container
 
 
 def _data_files(container: ops.Container, directory: str) -> list[pebble.FileInfo]:

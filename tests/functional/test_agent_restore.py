@@ -28,10 +28,12 @@ from tests.functional.helpers.restore import (
     keep,
     left,
     loads,
+    order,
     restored,
     restoring,
     slow,
 )
+from workload.backup_agent import RestoreResult
 from workload.redis_node import BACKUP_PORT
 
 IPV4, IPV6 = "192.0.2.1", "2001:db8::1"
@@ -105,7 +107,7 @@ def test_a_restore_listens_on_each_address_of_its_pod(
     network = "".join(f"ip address add {each} dev lo && " for each in addresses)
     script = f"""
         printf '%s pod.example\\n' {" ".join(addresses)} >/etc/hosts
-        sleep infinity | {c.AGENT} restore 1 - &
+        {{ printf '{order(1)}'; sleep infinity; }} | {c.AGENT} restore &
         for address in {" ".join(addresses)}; do
             until : 2>/dev/null <>/dev/tcp/$address/{BACKUP_PORT}; do sleep 0.1; done
         done
@@ -252,21 +254,51 @@ def test_invalid_backup_is_refused_and_the_data_are_untouched(alone: Node):
     assert alone.client().keys() == ["later"]
 
 
-def test_file_that_crashes_redis_leaves_the_old_data_without_memory_for_a_trial_load(alone: Node):
-    twice = b"REDIS0009\xfe\x00" + 2 * b"\x00\x01k\x01v" + b"\xff" + bytes(8)
-    (alone.directory / "etc" / BACKUP).write_bytes(twice)
+def test_a_trial_load_stays_within_the_memory_of_its_container(alone: Node):
+    # It does not say how much memory it takes: 40,000 empty values, with keys of two bytes.
+    keys = b"".join(b"\x00\x02" + n.to_bytes(2, "big") + b"\x00" for n in range(40_000))
+    (alone.directory / "etc" / BACKUP).write_bytes(
+        b"REDIS0009\xfe\x00" + keys + b"\xff" + bytes(8)
+    )
     # The root of a node is its own.
     limit = "mkdir -p /sys/fs/cgroup && echo 1000000 >/sys/fs/cgroup/memory.max"
-    restore = f"{c.AGENT} restore {len(twice)} - <{c.CONFIG_DIR}/{BACKUP}"
-    assert alone.run("sh", "-c", f"{limit} && {restore}") == 1
+    assert restoring(alone, before=limit).wait(timeout=PATIENCE_S) == 1
+    assert "85% of the container's limit" in alone.log("restore")
+    assert alone.client().keys() == ["later"]
+
+
+def test_file_that_crashes_redis_leaves_the_old_data_without_memory_for_a_trial_load(alone: Node):
+    head = b"REDIS0009\xfa\x08used-mem\x06900000\xfe\x00"
+    twice = head + 2 * b"\x00\x01k\x01v" + b"\xff" + bytes(8)
+    (alone.directory / "etc" / BACKUP).write_bytes(twice)
+    limit = "mkdir -p /sys/fs/cgroup && echo 1000000 >/sys/fs/cgroup/memory.max"
+    assert restoring(alone, before=limit).wait(timeout=PATIENCE_S) == 1
     assert "RDB has duplicated key" in alone.log("redis")
     assert alone.client().keys() == ["later"]
+
+
+def test_a_dry_run_verifies_the_backup_and_changes_nothing(alone: Node):
+    backup = alone.directory / "etc" / BACKUP
+    history = alone.client().info("replication")["master_replid"]
+
+    assert restoring(alone, is_dry_run=True).wait(timeout=PATIENCE_S) == 0
+
+    result = RestoreResult.decode(alone.log("restore"))
+    assert (result.keys, result.bytes) == (KEYS, backup.stat().st_size)
+    backup.write_bytes(b"REDIS0009\xfe\x00" + 2 * b"\x00\x01k\x01v" + b"\xff" + bytes(8))
+    assert restoring(alone, is_dry_run=True).wait(timeout=PATIENCE_S) == 1
+    assert alone.client().keys() == ["later"]
+    assert alone.client().info("replication")["master_replid"] == history
+    assert not [*alone.inside(c.STORAGE_DIR).glob("restore-*")]
 
 
 def test_unrestorable_backup_is_detected_from_its_header(alone: Node):
     backup = alone.directory / "etc" / BACKUP
     whole = backup.read_bytes()
     assert can_restore(alone) == (0, "")
+    assert "are needed" in can_restore(alone, size=10**15)[1]
+    alone.client().config_set("maxmemory", "1mb")
+    assert "of memory, and Redis may take 1" in can_restore(alone)[1]
     backup.write_bytes(b"nothing of the kind")
     assert can_restore(alone) == (1, "it is no RDB file\n")
     backup.write_bytes(whole.replace(b"REDIS00", b"REDIS09", 1))

@@ -3,6 +3,7 @@
 
 """A restore on three nodes, under a writer, with a pod that is killed at each step."""
 
+import json
 import os
 import signal
 import threading
@@ -10,7 +11,6 @@ import threading
 import pytest
 
 import constants as c
-from backups.request import RESTORE_STATE
 from tests.functional.helpers.pod_agent import fill, persist, soon_loaded
 from tests.functional.helpers.proxy import proxy_for
 from tests.functional.helpers.real_cluster import PATIENCE_S, patiently
@@ -31,7 +31,6 @@ class Restore:
         patiently(lambda: "backup" in cluster.keys(self.own.host), "it is replicated")
         keep(self.own)
         self.primary.client().rename("backup", "old")
-        self.own.inside(RESTORE_STATE).write_text("name")
 
     def begin(self):
         self.process = restoring(self.own)
@@ -56,8 +55,8 @@ class Restore:
         patiently(lambda: all(cluster.keys(h) == found for h in cluster.hosts), "all have it")
         assert found & {"old", "backup"} == {serves}
         assert serves == "backup" or writer.lost() == set()
-        noted = self.own.inside(RESTORE_STATE).read_text().partition("\n")[2]
-        assert noted != "loads" and (noted == "serves") == (serves == "backup")
+        noted = json.loads(self.own.inside(c.RESTORE_STATE).read_text())["phase"]
+        assert noted != "loading" and (noted == "restored") == (serves == "backup")
         patiently(lambda: not self.primary.client().function_list(), "the mark is gone")
 
 

@@ -21,8 +21,8 @@ import pytest
 import constants as c
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.pod_agent import KEYS, fill, start_alone
-from tests.functional.helpers.real_cluster import Node, RealCluster
-from tests.functional.helpers.restore import BACKUP, can_restore, keep, left, restored
+from tests.functional.helpers.real_cluster import PATIENCE_S, Node, RealCluster
+from tests.functional.helpers.restore import BACKUP, can_restore, keep, left, restored, restoring
 from tests.unit.support.states import CREDENTIALS
 
 COMMANDS = b"*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n"
@@ -143,8 +143,6 @@ def test_free_space_is_checked_against_the_uncompressed_size(node: Node, dump: b
     backup(node).write_bytes(packed)
     # The mounts of a process are its own.
     small_volume = f"mount -t tmpfs -o size=80m tmpfs {c.STORAGE_DIR}"
-    restore = f"{c.AGENT} restore {len(packed)} - <{c.CONFIG_DIR}/{BACKUP}"
-    assert node.run("sh", "-c", f"{small_volume} && {restore}") == 1
-    assert "80 MiB free, which is enough for 8 MiB of data; unpacked it has more" in node.log(
-        "run"
-    )
+    assert restoring(node, before=small_volume).wait(timeout=PATIENCE_S) == 1
+    cause = "79 MiB free, which is enough for 7 MiB of data; unpacked it has more"
+    assert cause in node.log("restore")

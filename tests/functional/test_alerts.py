@@ -54,6 +54,7 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
     found = {series("redis_planned_units", ""): steady(len(units))}
     found[series("redis_last_backup_failed", "")] = steady()
     found[series("redis_continuous_backup_lag_seconds", "0")] = steady(9)
+    found[series("redis_continuous_backup_gaps_total", "0")] = steady(2)
     # A backup every 20 minutes, which takes a quarter of an hour.
     due = (str((minute + 5) // 20 * 1200) for minute in range(MINUTES + 1))
     found[series("redis_next_backup_timestamp_seconds", "")] = " ".join(due)
@@ -169,6 +170,11 @@ FAULTS: dict[str, Mapping[str, str]] = {
     "RedisBackupFailed": {series("redis_last_backup_failed", ""): after("0", "1")},
     "RedisContinuousBackupBehind": {
         series("redis_continuous_backup_lag_seconds", "0"): after("9", "9+60")
+    },
+    # The leader changes with it.
+    "RedisContinuousBackupGap": {
+        series("redis_continuous_backup_gaps_total", "0"): ended("2"),
+        series("redis_continuous_backup_gaps_total", "1"): after("_", "3"),
     },
     "RedisBackupOverdue": {series("redis_next_backup_timestamp_seconds", ""): steady(-60)},
     "RedisSourceLinkDown": {

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import hashlib
 import itertools
 import json
@@ -24,20 +25,26 @@ from datetime import datetime, timezone
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 from urllib.request import ProxyHandler, build_opener
 
 import pytest
 
-from backups import job, worker
-from backups.job import JobError
+from backups import archive, snapshot, worker
+from backups.job import CancelledError, Job, Reporter
 from backups.request import Manifest, Origin, Request, StoreSettings
+from backups.restore import restore as run_restore
 from backups.store import PART_BYTES, Store, StoreError, signature
 from core.backups import Report, Work, name_at, time_of
+from core.manifests import MANIFEST
 from core.schedule import Retention
+from errors import JobError
 from tests.functional.helpers.addresses import BLOCK
 from trials import object_store
 from trials.authority import Authority
+from workload import backup_process
+from workload.backup_agent import Measurement, RestoreOrder
 
 Open = Callable[..., Store]
 NAME = "2026-07-20T12:30:00Z"
@@ -69,27 +76,32 @@ def store(info: dict[str, Any], request: pytest.FixtureRequest) -> Store:
 @pytest.fixture(autouse=True)
 def _job_folder(tmp_path, monkeypatch):
     """Any backup that takes long reports its progress there."""
-    monkeypatch.setattr(job, "FOLDER", tmp_path)
+    monkeypatch.setattr(backup_process, "FOLDER", tmp_path)
 
 
 class Agent:
-    """In place of the pod agent: prints some blocks, and fails for a reason, if there is one."""
+    """In place of the pod agent: sends some blocks, and fails for a reason, if there is one."""
 
     def __init__(self, blocks: Iterable[bytes], reason: str = "", keys: int = 5):
         self._blocks, self._reason, self._keys = blocks, reason, keys
 
-    def run(self, *_: str, end: Callable[[str], None]) -> Iterator[bytes]:
+    def dump(self, _: str):
+        return contextlib.nullcontext(self)
+
+    def receive(self) -> Iterator[bytes]:
         yield from self._blocks
         if self._reason:
             raise JobError(self._reason)
-        end(json.dumps({"keys": self._keys}))
 
-    def measure(self) -> worker.Measure:
-        return worker.Measure(0, 0)
+    def result(self) -> str:
+        return json.dumps({"keys": self._keys})
+
+    def measure(self) -> Measurement:
+        return Measurement(0, 0)
 
     def notify(self) -> None: ...
 
-    def note(self, path: str, line: str) -> None: ...
+    def note_backup(self, name: str) -> None: ...
 
 
 def request_at(name: str, work: Work, origin: Origin = ABOUT, **more: Any) -> Request:
@@ -99,17 +111,17 @@ def request_at(name: str, work: Work, origin: Origin = ABOUT, **more: Any) -> Re
 
 def create(store: Store, agent: Any, name: str, origin: Origin) -> None:
     request = request_at(name, Work.BACKUP, origin)
-    worker.create(store, agent, request, worker.Reporter(request))
+    snapshot.create(Job(request, store, agent, Reporter(request)))
 
 
 def test_backup_is_listed_with_all_its_details(store: Store):
-    assert worker.listed(store) == []
+    assert archive.listed(store) == []
     assert sum(map(len, DATA)) > 4 * PART_BYTES
     for name in (OLDER, NAME):
         create(store, Agent(DATA), name, ABOUT)
-    assert worker.listed(store) == [NAME, OLDER]
+    assert archive.listed(store) == [NAME, OLDER]
     assert b"".join(store.stream(NAME)) == b"".join(DATA)
-    assert worker.read_manifests(store, [NAME]) == [
+    assert archive.read_manifests(store, [NAME]) == [
         Manifest(
             **asdict(ABOUT),
             backup_id=NAME,
@@ -130,7 +142,7 @@ def test_backup_that_fails_at_its_end_leaves_no_object(store: Store):
 
 def test_object_without_a_manifest_is_not_listed(store: Store):
     store.write(NAME, b"a backup whose process was killed")
-    assert worker.listed(store) == []
+    assert archive.listed(store) == []
 
 
 @pytest.mark.parametrize("about", [ABOUT, OTHER_UNIT], ids=["same", "other"])
@@ -138,7 +150,7 @@ def test_next_backup_removes_only_the_leftovers_of_a_killed_one(store, monkeypat
     write = store.write
 
     def dies(name, *more):
-        if name.endswith(worker.MANIFEST):
+        if name.endswith(MANIFEST):
             raise SystemExit
         write(name, *more)
 
@@ -176,7 +188,7 @@ def test_the_next_backup_aborts_the_upload_of_a_killed_one_and_no_other(info):
         with opener.open(info["endpoint"] + asked.target) as answer:
             return sorted(re.findall("way/(.*?)</Key>", answer.read().decode()))
 
-    store.write(f"{NAME}.redis-k8s-1{worker.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
+    store.write(f"{NAME}.redis-k8s-1{snapshot.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
     for name in (NAME, f"{NAME}.other"):
         command = [sys.executable, "-c", KILLED, json.dumps(where), name]
         subprocess.run(command, cwd=Path(worker.__file__).parents[1], check=True)
@@ -211,8 +223,8 @@ def scheduled(
     request = request_at(
         name, Work.SCHEDULE, about, due_s=time_of(due or name), retention=retention
     )
-    reporter = worker.Reporter(request)
-    worker.back_up(store, agent, request, reporter)
+    reporter = Reporter(request)
+    worker.back_up(Job(request, store, agent, reporter))
     assert reporter.report.warning == ""
     return reporter.report
 
@@ -220,21 +232,21 @@ def scheduled(
 def test_an_application_that_is_deployed_again_deletes_no_backup_of_the_lost_one(store):
     scheduled(store, OLDER, Agent([b"x"]))
     scheduled(store, NAME, Agent([b"x"]), OTHER_APP)
-    assert worker.listed(store) == [NAME, OLDER]
+    assert archive.listed(store) == [NAME, OLDER]
 
 
 def test_empty_backups_do_not_displace_the_last_one_with_data(store):
     scheduled(store, OLDER, Agent([b"x"]))
     for name in (NAME, LATER):
         scheduled(store, name, Agent([b"x"], keys=0))
-    assert worker.listed(store) == [LATER, OLDER]
+    assert archive.listed(store) == [LATER, OLDER]
 
 
 def test_a_backup_that_fails_makes_room_for_the_next(store):
     for name in (OLDER, NAME):
         scheduled(store, name, Agent([b"x"]), number=2)
     killed = "2026-07-20T13:00:00Z"
-    store.write(f"{killed}.redis-k8s-0{worker.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
+    store.write(f"{killed}.redis-k8s-0{snapshot.UNFINISHED}", json.dumps(asdict(ABOUT)).encode())
     store.write(killed, b"x")
     with pytest.raises(JobError, match="full"):
         scheduled(store, LATER, Agent([b"x"], "full"))
@@ -246,14 +258,14 @@ def test_a_damaged_manifest_is_named_and_stops_no_other_backup(store, content):
     store.write(OLDER, b"x")
     store.write(f"{OLDER}.json", content)
     scheduled(store, NAME, Agent([b"x"]), due=OLDER)
-    assert worker.listed(store) == [NAME, OLDER]
+    assert archive.listed(store) == [NAME, OLDER]
     with pytest.raises(JobError, match=f"^{OLDER}.json is damaged"):
-        worker.check(store, Restoring([]), OLDER)
+        restore(store, Restoring([]), OLDER, LATER)
 
 
 def test_the_backups_of_this_application_are_known_by_their_manifests(store: Store):
     def found(since_s: int) -> list[str]:
-        return [each.backup_id for each in worker.own_backups(store, ABOUT, since_s)]
+        return [each.backup_id for each in archive.own_backups(store, ABOUT, since_s)]
 
     for name in (OLDER, NAME):
         create(store, Agent([b"x"]), name, ABOUT)
@@ -275,7 +287,7 @@ def test_backups_past_their_retention_are_deleted(store: Store):
     # One is there since it was due, so nothing is made.
     found = scheduled(store, skipped, Agent([b"other"]), due=names[-1])
     assert (found.stored, found.stored_bytes) == (names[-1], 1)
-    assert worker.listed(store) == [*names[:-4:-1], by_hand]
+    assert archive.listed(store) == [*names[:-4:-1], by_hand]
     scheduled(store, last, Agent([b"x"]), number=None, days=1)
     assert set(store.names()) == {
         "dump.rdb",
@@ -322,7 +334,7 @@ def test_a_list_names_a_closed_port_before_the_action_gives_up(info: dict[str, A
 
 def ask_for_list(info: dict[str, Any]) -> list[Manifest]:
     request = Request(Work.LIST, StoreSettings("s3", info, {}), ABOUT)
-    printed, _ = job.ask("backups.worker", request.encode(), 60)
+    printed, _ = backup_process.JOB.ask(request.encode(), 60)
     return [Manifest.decode(each) for each in json.loads(printed.splitlines()[0])]
 
 
@@ -336,7 +348,7 @@ def test_a_backup_that_is_cancelled_ends_and_nothing_stays(store: Store):
 
     before = signal.signal(signal.SIGTERM, worker.cancel)
     try:
-        with pytest.raises(JobError, match="^it was cancelled$"):
+        with pytest.raises(CancelledError, match="^it was cancelled$"):
             create(store, Agent(blocks()), NAME, ABOUT)
     finally:
         signal.signal(signal.SIGTERM, before)
@@ -346,21 +358,22 @@ def test_a_backup_that_is_cancelled_ends_and_nothing_stays(store: Store):
 class Restoring(Agent):
     """Notes what it is to restore."""
 
-    def run(
-        self, *words: str, stdin: Iterable[bytes] = (), end: Callable[[str], None]
-    ) -> Iterator[bytes]:
-        if words == ("dump",):
-            yield from super().run(end=end)
-        else:
-            self.restored = (*words[1:], b"".join(stdin))
+    def check_restorable(self, *_: object) -> None: ...
+
+    @contextlib.contextmanager
+    def restore(self, _: str, order: RestoreOrder) -> Iterator[SimpleNamespace]:
+        blocks: list[bytes] = []
+        result = {"keys": 0, "bytes": 0, "failed-commands": 0, "first-failure": ""}
+        yield SimpleNamespace(send=blocks.extend, result=lambda: json.dumps(result))
+        self.restored = (order.bytes, order.digest, b"".join(blocks))
 
 
 def restore(store: Store, agent: Any, name: str, saved_as: str, saves: bool = True) -> Report:
     request = request_at(saved_as, Work.RESTORE, restores=name, saves=saves)
-    reporter = worker.Reporter(request)
+    reporter = Reporter(request)
     before = signal.getsignal(signal.SIGTERM)
     try:
-        worker.restore(store, agent, request, reporter)
+        run_restore(Job(request, store, agent, reporter))
     finally:
         signal.signal(signal.SIGTERM, before)
     return reporter.report
@@ -390,7 +403,7 @@ def test_read_only_credentials_restore_if_no_data_need_saving(info, store):
     with pytest.raises(StoreError, match="AccessDenied"):
         restore(reading, agent, OLDER, NAME)
     restore(reading, agent, OLDER, NAME, saves=False)
-    assert agent.restored == ("7", "-", b"content")
+    assert agent.restored == (7, "", b"content")
 
 
 def test_restore_saves_the_current_data_and_streams_the_backup_to_the_agent(store: Store):
@@ -399,11 +412,11 @@ def test_restore_saves_the_current_data_and_streams_the_backup_to_the_agent(stor
     agent = Restoring([b"what is there"])
     whole = b"".join(DATA)
     restore(store, agent, OLDER, NAME)
-    assert agent.restored == (str(len(whole)), hashlib.sha256(whole).hexdigest(), whole)
+    assert agent.restored == (len(whole), hashlib.sha256(whole).hexdigest(), whole)
     restore(store, agent, "dump.rdb", LATER)
-    assert agent.restored == ("17", "-", b"put there by hand")
+    assert agent.restored == (17, "", b"put there by hand")
     assert store.read(NAME) == b"what is there"
-    assert worker.listed(store) == [LATER, NAME, OLDER]
+    assert archive.listed(store) == [LATER, NAME, OLDER]
 
 
 class Unreliable(BaseHTTPRequestHandler):
@@ -456,7 +469,7 @@ def test_backup_completes_although_every_tenth_request_fails(
         assert b"".join(through.stream(NAME)) == b"".join(DATA)
         assert next(Unreliable.count) > 35
         server.shutdown()
-    assert worker.listed(store) == [NAME]
+    assert archive.listed(store) == [NAME]
 
 
 def test_proxy_reaches_a_store_whose_name_does_not_resolve_locally(info, store, monkeypatch):
@@ -467,7 +480,7 @@ def test_proxy_reaches_a_store_whose_name_does_not_resolve_locally(info, store, 
         through = Store("s3", where, {"http": f"http://{HOST}:{server.server_port}"})
         create(through, Agent([b"x"]), NAME, ABOUT)
         server.shutdown()
-    assert worker.listed(store) == [NAME]
+    assert archive.listed(store) == [NAME]
 
 
 class Slow(Unreliable):
@@ -529,6 +542,6 @@ def test_a_store_that_fails_in_the_middle_is_named(info, store, monkeypatch, van
         with pytest.raises(StoreError, match=f"^{address}: {reason}"):
             create(through, Agent(DATA), NAME, ABOUT)
         server.shutdown()
-    assert worker.listed(store) == []
+    assert archive.listed(store) == []
     create(store, Agent([b"x"]), LATER, ABOUT)
     assert set(store.names()) == {LATER, f"{LATER}.json"}

@@ -5,8 +5,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import gzip
 import os
+import random
 import re
 import shutil
 import signal
@@ -18,7 +20,6 @@ import pytest
 import redis
 
 import constants as c
-from backups import job
 from backups.store import Store
 from core.moments import text_of
 from errors import AdapterError
@@ -28,9 +29,17 @@ from lab.timeouts import scaled
 from tests.functional.helpers.data_types import write_each_type
 from tests.functional.helpers.fake_store import BUCKET, FakeStore
 from tests.functional.helpers.pod_agent import Apart, start_alone
-from tests.functional.helpers.real_cluster import Node, patiently
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, patiently
 from tests.functional.helpers.recording import Recording
+from tests.functional.helpers.restore import order
+from trials.clients import digest
+from trials.clients.operations import SHORT_TTL_MS
+from trials.clients.raw import Server
+from trials.clients.workload import Workload
+from workload import backup_process
+from workload.backup_agent import Replay
 
+SEED = os.environ.get("PAIRS_SEED") or "1"
 LATER_MS = 4102444800_000
 IMAGES = [
     "redis-7.0",
@@ -43,7 +52,7 @@ IMAGES = [
 
 @pytest.fixture
 def store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Store]:
-    monkeypatch.setattr(job, "FOLDER", tmp_path / "job")
+    monkeypatch.setattr(backup_process, "FOLDER", tmp_path / "job")
     with FakeStore() as server, server.listening():
         keys = {"access-key": "who", "secret-key": "the-key"}
         yield Store("s3", {"endpoint": server.endpoint, "bucket": BUCKET, **keys}, {})
@@ -64,13 +73,14 @@ def recording(make_cluster: Apart, store: Store) -> Recording:
 
 
 def leftovers(node: Node) -> list[str]:
-    return [path.name for path in node.inside(c.STORAGE_DIR).glob("restore-*")]
+    names = [path.name for path in node.inside(c.STORAGE_DIR).glob("restore-*")]
+    return [name for name in names if name != "restore-state"]
 
 
-def refusal(recording: Recording, moment: str = "latest") -> str:
+def refusal(recording: Recording, moment: str = "latest", **more) -> str:
     """Return why a restore fails, which has touched nothing."""
     with pytest.raises(AdapterError) as failed:
-        recording.restore(moment)
+        recording.restore(moment, **more)
     assert recording.node.client().keys() == ["present"]
     assert leftovers(recording.node) == []
     return str(failed.value)
@@ -116,6 +126,38 @@ def test_a_time_has_what_redis_had_then(make_cluster: Apart, store: Store, name:
     assert recording.restore("latest").name == end
     assert client.keys() == ["after"]
     assert leftovers(node) == []
+
+
+@pytest.mark.parametrize(
+    "name", ["redis-8.0", *(each for each in IMAGES if "redis-8.0" not in str(each))]
+)
+def test_a_real_workload_is_restored_after_its_expiries_have_passed(
+    make_cluster: Apart, store: Store, name: str
+):
+    cluster = make_cluster(1)
+    (node,) = cluster.nodes.values()
+    node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
+    tools = str(image(name, cache()).root)
+    start_alone(cluster, tools)
+    server, dice = Server(node.host, CREDENTIALS["default"]), random.Random(f"{SEED} {name}")
+    # Redis 8.0.2 does not replicate the update of a vector.
+    without = ("vector_updates",) if name == "redis-8.0" else ()
+    moments = {}
+    with contextlib.closing(Workload(server, dice.getrandbits(32), without)) as workload:
+        for _ in range(300):
+            workload.send()
+        recording = Recording(node, store, tools)
+        for _ in range(3):
+            for _ in range(dice.randrange(100, 400)):
+                workload.send()
+            found = digest.take(server)
+            moments[recording.cut()] = found
+    expiry_s = time.time() + SHORT_TTL_MS[1] / 1000
+    patiently(lambda: time.time() > expiry_s, "the short expiries have passed")
+
+    for moment in dice.sample(sorted(moments), len(moments)):
+        recording.restore(moment)
+        assert digest.differences(moments[moment], digest.take(server)) == []
 
 
 def test_a_key_that_has_expired_in_the_full_backup_lives_on_if_it_was_extended(
@@ -174,13 +216,40 @@ def test_a_missing_damaged_or_foreign_segment_is_named(recording: Recording):
     assert refusal(recording, text_of(first.until_ms)).startswith("its full backup: ")
 
 
-def test_a_command_that_fails_in_the_playback_fails_the_restore(recording: Recording):
+def test_a_command_that_fails_in_the_playback_fails_the_restore_unless_allowed(recording):
     segment, store = recording.segments[1], recording.store
     whole = store.read(segment.path)
     store.write(segment.path, changed(b"$3\r\nSET\r\n", b"$3\r\nNEW\r\n")(whole))
-    assert refusal(recording) == "a helper Redis cannot apply the writes: unknown command 'NEW'"
+    assert refusal(recording) == (
+        "a helper Redis cannot apply the writes: unknown command 'NEW'. "
+        "If the command failed on the primary too, restore with allow-failed-commands=true"
+    )
     store.write(segment.path, changed(b"$3\r\nSET\r\n", b"$3\r\nGET\r\n")(whole))
     assert "wrong number of arguments for 'get'" in refusal(recording)
+
+    warning = recording.restore("latest", allows_failed_commands=True).warning
+
+    assert warning.startswith("1 replayed commands returned an error, the first: get: wrong")
+    assert set(recording.node.client().keys()) == {"base", "key:0", "key:2"}
+
+
+def test_writes_to_a_missing_database_are_never_replayed_into_another(recording: Recording):
+    with recording.node.client() as client:
+        client.execute_command("SELECT", 9)
+        client.set("present", "of another database")
+        client.execute_command("SELECT", 0)
+    recording.cut()
+    with recording.node.inside(c.REDIS_CONF).open("a") as conf:
+        conf.write("databases 4\n")
+
+    assert "raise the option databases" in refusal(recording, allows_failed_commands=True)
+
+
+def test_a_dry_run_replays_the_writes_and_changes_nothing(recording: Recording):
+    report = recording.restore("latest", is_dry_run=True)
+
+    assert (report.keys, report.data_bytes > 0) == (4, True)
+    assert recording.node.client().keys() == ["present"]
 
 
 def test_the_playback_leaves_redis_its_memory_and_its_volume(make_cluster: Apart, store: Store):
@@ -199,7 +268,7 @@ def test_the_playback_leaves_redis_its_memory_and_its_volume(make_cluster: Apart
     # Less than the data alone, whatever Redis has given back of its own memory by now.
     limit = 50_000_000
     recording.agent.before = f"mkdir -p /sys/fs/cgroup && echo {limit} >/sys/fs/cgroup/memory.max"
-    assert re.search(r"more than the \d+ MiB of memory that are free", refusal(recording, moment))
+    assert re.search(r"more than \d+ MiB of memory", refusal(recording, moment))
     recording.agent.before = f"mount -t tmpfs -o size=150m tmpfs {c.STORAGE_DIR}"
     assert refusal(recording, moment).startswith("the volume has ")
 
@@ -210,11 +279,12 @@ def test_a_killed_playback_leaves_the_old_data_and_no_helper(
     node, pipe = recording.node, f"{c.CONFIG_DIR}/pipe"
     os.mkfifo(node.inside(pipe))
     base = recording.store.read(recording.base.name)
-    command = f"exec {c.AGENT} restore-to one 1 {len(base)} - <{pipe}"
+    line = order(len(base), point=Replay("one", 1, recording.agent.redis_conf()))
+    command = f"exec {c.AGENT} restore <{pipe}"
     process = node.spawn("sh", "-c", command, log="restore")
     socket = node.inside(f"{c.LIVE_DIR}/playback")
     with node.inside(pipe).open("wb", buffering=0) as given:
-        given.write(base)
+        given.write(line.encode() + base)
         patiently(socket.exists, "the helper runs")
         # The path of a socket has 107 bytes at most.
         monkeypatch.chdir(socket.parent)

@@ -13,18 +13,19 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 
-from backups.request import RESTORE_STATE
+from constants import RESTORE_STATE
 from core.backups import name_at
 from tests.functional.helpers.restore import KEY, OTHER_KEY
 from tests.lab.helpers.backups import done, listed, lost_of_backup
 from tests.lab.helpers.damage import SHORT_BASE, sh
-from tests.lab.helpers.lab_cluster import APP, Cluster
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from tests.lab.security.helpers.tls import switch
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import cluster as trials_cluster
-from trials import object_store
+from trials import object_store, rewinding
 from trials.authority import Authority
-from trials.filling import fill_mb
+from trials.filling import fill, fill_mb
+from trials.waiting import until
 
 
 @pytest.fixture(scope="module")
@@ -109,7 +110,7 @@ def test_a_killed_backup_is_logged_without_any_event(cluster: Cluster):
 
 
 def lock_of(unit: str) -> str:
-    return f"/var/lib/juju/agents/unit-{unit.replace('/', '-')}/charm/job/lock"
+    return f"/var/lib/juju/agents/unit-{unit.replace('/', '-')}/charm/job/job.lock"
 
 
 @pytest.mark.long
@@ -228,6 +229,64 @@ def test_restore_brings_back_deleted_data(cluster: Cluster):
     )
 
 
+def recorded_now(cluster: trials_cluster.Cluster) -> str:
+    """Return a time with all writes so far, when it can be restored."""
+    for _ in range(2):
+        # The first wait may end with a recovery window that starts later.
+        moment = rewinding.moment_at(time.monotonic() + 1)
+        waited = until(lambda at=moment: rewinding.not_recorded(cluster, at), LIMIT_S, hold_s=0)
+        assert waited.since_s is not None, waited.missing
+    return moment
+
+
+def test_a_point_in_time_is_rehearsed_and_restored(cluster: Cluster):
+    """The story of docs/how-to/restore-to-a-time.md."""
+    cluster.model.config(APP, {"continuous-backup": True})
+    cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
+    leader, primary = cluster.leader(), cluster.primary()
+    recorded_now(cluster)
+    assert cluster.ask(primary, "redis", "FLUSHALL", "SET order:past paid") == ["OK", "OK"]
+    params = {"restore-to-time": recorded_now(cluster)}
+    assert cluster.ask(primary, "redis", "RENAME order:past order:present") == ["OK"]
+
+    done(cluster, leader, "restore", **params, **{"dry-run": True})
+    cluster.until(lambda: cluster.shows(leader, "active", f"{params['restore-to-time']} passed"))
+    assert keys(cluster, primary) == {"order:present"}
+
+    done(cluster, leader, "restore", **params)
+    cluster.until(lambda: rewinding.not_restored(cluster, leader, params["restore-to-time"]))
+    cluster.until(lambda: [u for u in cluster.units() if keys(cluster, u) != {"order:past"}])
+    cluster.until(lambda: cluster.shows(APP, "active", "Continuous backup has a gap"))
+    cluster.model.config(APP, {"continuous-backup": False})
+    cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
+
+
+@pytest.mark.long
+def test_a_full_cache_is_restored_in_place_to_a_point_in_time(tmp_path):
+    cluster = Cluster("full-cache", tmp_path, {"maxmemory-policy": "allkeys-lru"}, memory_mb=512)
+    try:
+        cluster.form(1)
+        (unit,) = cluster.alive()
+        with object_store.related(cluster.model, APP, tmp_path):
+            fill(cluster, keys=36_000, value_bytes=10_000)
+            assert "evicted_keys:0" not in cluster.ask(unit, "redis", "INFO stats")
+            cluster.model.config(APP, {"continuous-backup": True})
+            cluster.settle(1)
+            recorded_now(cluster)
+            assert cluster.ask(unit, "redis", "SET order:past paid") == ["OK"]
+            moment = recorded_now(cluster)
+            assert cluster.ask(unit, "redis", "RENAME order:past order:present") == ["OK"]
+            server = cluster.model.pids(unit, "redis", "redis-server")
+
+            done(cluster, unit, "restore", **{"restore-to-time": moment})
+
+            cluster.until(lambda: rewinding.not_restored(cluster, unit, moment))
+            assert keys(cluster, unit) == {"order:past"}
+            assert server[0] in cluster.model.pids(unit, "redis", "redis-server")
+    finally:
+        cluster.destroy()
+
+
 @pytest.mark.long
 def test_no_unit_is_active_while_the_primary_loads_a_backup(cluster: Cluster):
     primary, leader = cluster.primary(), cluster.leader()
@@ -253,7 +312,7 @@ def test_no_unit_is_active_while_the_primary_loads_a_backup(cluster: Cluster):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("noted", [".", "loads", "serves"])
+@pytest.mark.parametrize("noted", [".", "loading", "restored"])
 def test_after_a_lost_pod_the_status_says_which_data_serve(cluster: Cluster, noted: str):
     cluster.model.wait_idle(90, hold_s=3.0)
     unit = cluster.leader()
@@ -267,7 +326,7 @@ def test_after_a_lost_pod_the_status_says_which_data_serve(cluster: Cluster, not
         cluster.model.kill_pod(unit)
     cluster.until(lambda: cluster.shows(unit, "active", f"Backup {backup} was"))
     is_restored = not cluster.shows(unit, "active", "was restored")
-    assert is_restored or noted != "serves"
+    assert is_restored or noted != "restored"
     wanted = {"order:backup" if is_restored else "order:old"}
     cluster.until(lambda: [u for u in cluster.units() if keys(cluster, u) != wanted], hold_s=1.0)
 

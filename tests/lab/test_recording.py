@@ -95,7 +95,9 @@ def lag_s(cluster: Cluster, unit: str) -> list[float]:
     )
     lines = cluster.model.exec(unit, "charm", ["python3", "-c", code]).stdout.splitlines()
     assert "redis_up 1" in lines
-    return [float(each.split()[1]) for each in lines if each.startswith("redis_continuous_")]
+    return [
+        float(each.split()[1]) for each in lines if each.startswith("redis_continuous_backup_lag")
+    ]
 
 
 def test_it_is_no_replica_of_the_primary_and_only_the_leader_measures_it(
@@ -125,8 +127,8 @@ def test_a_flush_in_a_script_is_noted(cluster: Cluster, period: Recorded):
 
 def test_a_killed_recorder_comes_back_without_any_event(cluster: Cluster, period: Recorded):
     unit = cluster.leader()
-    lock = f"/var/lib/juju/agents/unit-{unit.replace('/', '-')}/charm/job/recorder.lock"
-    killed = cluster.model.exec(unit, "charm", ["sh", "-c", f"kill -9 $(cut -d' ' -f1 {lock})"])
+    lock = f"/var/lib/juju/agents/unit-{unit.replace('/', '-')}/charm/job/archiver.lock"
+    killed = cluster.model.exec(unit, "charm", ["sh", "-c", f"kill -9 $(cat {lock})"])
 
     assert killed.returncode == 0, killed
     assert_has_every_write(cluster, period)
@@ -225,8 +227,11 @@ def test_beyond_the_buffer_a_hole_is_listed_and_refused(cluster: Cluster, folder
         fill(cluster, keys=2000, value_bytes=100_000)
         inside = rewinding.moment_at(time.monotonic())
         assert cluster.ask(cluster.primary(), "redis", "SET served 1") == ["OK"]
+        # Until repl-timeout, Redis buffers the stream for the recorder.
+        cluster.until(lambda: [unit for unit in cluster.alive() if is_read(cluster, unit)])
 
     assert len(up_to_now(cluster)) == count + 1
+    cluster.until(lambda: cluster.shows(APP, "active", "Continuous backup has a gap"))
     hole = rewinding.listed(cluster, "periods")[1]
     assert not hole["restorable"] and hole["from"] < inside < hole["to"]
     refused = cluster.model.run(cluster.leader(), "restore", {"restore-to-time": inside})
@@ -238,3 +243,7 @@ def stands_still(cluster: Cluster, unit: str) -> bool:
         "name=redis-k8s:time" in line and " idle=0 " in line
         for line in cluster.ask(unit, "redis", "CLIENT LIST")
     )
+
+
+def is_read(cluster: Cluster, unit: str) -> bool:
+    return RECORDER_PORT in "".join(cluster.ask(unit, "redis", "INFO replication"))

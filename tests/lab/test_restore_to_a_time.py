@@ -98,7 +98,7 @@ def test_a_restore_that_loses_its_pod_in_the_playback_leaves_the_old_data(cluste
     with ThreadPoolExecutor() as pool:
         pool.submit(cluster.model.run, leader, "restore", {"restore-to-time": past})
         waits = f"until test -e {c.LIVE_DIR}/playback; do sleep 0.02; done"
-        cluster.model.exec(leader, "redis", ["sh", "-c", waits], timeout_s=120)
+        cluster.model.exec(leader, "sentinel", ["sh", "-c", waits], timeout_s=120)
         cluster.model.kill_pod(leader)
 
     def shown(status) -> str:

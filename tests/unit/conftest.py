@@ -12,12 +12,12 @@ from pathlib import Path
 import pytest
 import yaml
 
-from backups import job
 from core.state import ClusterState
 from core.steps import Step
 from decisions import plan
 from tests.unit.support import invariants
 from tests.unit.support.juju import Juju
+from workload import backup_process
 
 # ops.testing writes YAML for each hook, by default with the half of PyYAML that is in Python.
 yaml.SafeDumper, yaml.SafeLoader = yaml.CSafeDumper, yaml.CSafeLoader  # type: ignore[misc]
@@ -32,7 +32,7 @@ def _directories_in_memory(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture(autouse=True)
 def _own_job_folder(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(job, "FOLDER", tmp_path / "job")
+    monkeypatch.setattr(backup_process, "FOLDER", tmp_path / "job")
 
 
 @pytest.fixture

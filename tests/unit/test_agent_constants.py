@@ -7,18 +7,11 @@ import json
 from pathlib import Path
 
 import constants as c
-from backups.backup_jobs import INCOMING
-from backups.request import RESTORE_STATE
 from workload.redis_node import BACKUP_PORT
 
 SHARED = json.loads((Path(__file__).parents[1] / "contract/constants.json").read_text())
 
 
 def test_constants_are_those_of_the_pod_agent():
-    own = {
-        **vars(c),
-        "BACKUP_PORT": BACKUP_PORT,
-        "RESTORE_INCOMING": INCOMING,
-        "RESTORE_STATE": RESTORE_STATE,
-    }
+    own = {**vars(c), "BACKUP_PORT": BACKUP_PORT}
     assert {name: str(own[name]) for name in SHARED} == SHARED

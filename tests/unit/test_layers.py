@@ -20,10 +20,10 @@ LAYERS = (
     {"core"},
     {"decisions"},
     {"workload"},
+    {"backups"},
     {"sentinel"},
     {"model"},
     {"relations"},
-    {"backups"},
     {"loop"},
     {"actions"},
     {"charm"},
@@ -34,7 +34,7 @@ PURE = sorted(name for name in MODULES if name.partition(".")[0] in ("core", "de
 PURE_IMPORTS = {
     *("collections", "dataclasses", "enum", "functools", "itertools", "typing"),
     *("cronsim", "datetime", "hashlib", "hmac", "ipaddress", "json", "re", "unicodedata"),
-    *("base64", "urllib.parse"),
+    *("base64", "math", "urllib.parse"),
 }
 """All that pure modules may reach outside ``src/``: no ops, no redis, no file, no clock."""
 IMPURE_CALLS = {"open", "now", "utcnow", "today"}
@@ -46,7 +46,7 @@ OWNERS = {
     "charmlibs": {"model.certificates"},
     "yaml": {"relations.observability"},
     "obstore": {"backups.store.azure_gcs"},
-    "object_storage": {"backups.backup_storage"},
+    "object_storage": {"relations.object_stores"},
 }
 """By foreign package: the modules that use it."""
 
@@ -98,6 +98,11 @@ def test_values_and_decisions_reach_no_ops_redis_file_or_clock(name: str):
     assert reaches(name) - MODULES.keys() <= allowed
     called = {ast.unparse(node.func) for node in nodes(name) if isinstance(node, ast.Call)}
     assert {each.rpartition(".")[2] for each in called}.isdisjoint(IMPURE_CALLS)
+
+
+def test_the_processes_beside_the_hooks_use_no_model_of_juju():
+    beside = [name for name in MODULES if name.partition(".")[0] == "backups"]
+    assert [name for name in beside if "ops" in imports(name)] == []
 
 
 def test_imports_are_followed_through_other_modules():

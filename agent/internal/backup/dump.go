@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -83,10 +82,7 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	if err := stored.Close(); err != nil {
 		return Summary{}, fmt.Errorf("the upload of the copy has ended early: %w", err)
 	}
-	found := Summary{Host: source.Host, Encrypted: stored != to}
-	if keys := keysRead.FindStringSubmatch(output.String()); keys != nil {
-		found.Keys, _ = strconv.Atoi(keys[1]) // The pattern matches only digits.
-	}
+	found := Summary{Host: source.Host, Encrypted: stored != to, Keys: maxMatch(keysRead, output.Bytes())}
 	origin := rdb.OriginIn(begin)
 	found.Format, found.Server = origin.Format, origin.Server
 	found.Place = rdb.PlaceIn(begin)

@@ -1,10 +1,10 @@
 package backup
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"syscall"
@@ -15,6 +15,7 @@ import (
 	"pod-agent/internal/files"
 	"pod-agent/internal/guard"
 	"pod-agent/internal/node"
+	"pod-agent/internal/playback"
 	"pod-agent/internal/poll"
 	"pod-agent/internal/replication"
 	"pod-agent/internal/topology"
@@ -27,32 +28,58 @@ import (
 // A backup's replication offset is this far ahead of the old data, so a node that has the backup counts as newer.
 const offsetLead = 1 << 30
 
-// Restore reads a backup, checks size, digest ("-": unknown) and content, and replaces all data with it.
-func Restore(ctx context.Context, c *config.Cluster, from io.Reader, size int64, digest string) error {
-	return restoreFile(ctx, c, func() error { return receive(from, config.RestoreIncoming, size, digest) })
+// RestoreOrder says what to restore. The charm sends it before the backup.
+type RestoreOrder struct {
+	Name     string `json:"name"`    // as the charm shows it
+	BeganS   int64  `json:"began-s"` // tells this restore from an earlier one
+	Bytes    int64  `json:"bytes"`   // of the backup, as it is stored
+	Digest   string `json:"digest"`  // its SHA-256; empty: not known
+	Point    *Point `json:"point"`   // nil: no segments follow the backup
+	IsDryRun bool   `json:"is-dry-run"`
 }
 
-// restoreFile replaces all data with config.RestoreIncoming, which write makes.
-func restoreFile(ctx context.Context, c *config.Cluster, write func() error) error {
+// RestoreResult describes the data that a restore has loaded, or a dry run would have.
+type RestoreResult struct {
+	Keys  int   `json:"keys"`
+	Bytes int64 `json:"bytes"` // of the RDB file
+	playback.Failures
+}
+
+// Restore fetches a backup, replays segments if there are any, verifies the result, and replaces all data with it.
+func Restore(ctx context.Context, c *config.Cluster, order RestoreOrder, from *bufio.Reader) (result RestoreResult, err error) {
 	port, err := openBackupPort(c)
 	if err != nil {
-		return err
+		return result, err
 	}
 	defer files.Release(port)
 	syscall.Umask(0o077)
 	defer files.Discard(config.RestoreIncoming)
-	if err := write(); err != nil {
-		return err
+	if !order.IsDryRun {
+		Status{Name: order.Name, BeganS: order.BeganS, Phase: Fetching}.save()
 	}
+	if order.Point == nil {
+		err = receive(from, config.RestoreIncoming, order)
+	} else {
+		result.Failures, err = replay(ctx, c, from, order)
+	}
+	if err != nil {
+		return result, err
+	}
+	result.Bytes = files.Size(config.RestoreIncoming)
+	if order.IsDryRun {
+		result.Keys, err = verify(ctx, c, order)
+		return result, err
+	}
+
 	// From here on, the restore does not depend on the charm's process.
 	if err := files.WriteAtomic(markFile, ""); err != nil {
-		return err
+		return result, err
 	}
-	setRestoreState(stateBegun, stateLoads)
-	if err = checkBackup(ctx, c, config.RestoreIncoming); err == nil {
+	advanceStatus(Fetching, Loading, "")
+	if result.Keys, err = verify(ctx, c, order); err == nil {
 		err = replaceData(ctx, c.Reload(), port)
 	}
-	return conclude(ctx, c, err)
+	return result, conclude(ctx, c, err)
 }
 
 // openBackupPort also acts as a lock: only one process per pod can work on a restore.

@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -11,16 +10,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"strconv"
-	"strings"
-	"syscall"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
 	"pod-agent/internal/image"
 	"pod-agent/internal/node"
 	"pod-agent/internal/rdb"
+	"pod-agent/internal/tempredis"
 )
 
 // Checks that run before a restore changes any data.
@@ -34,61 +31,89 @@ var (
 )
 
 // CanRestore reads the start of a backup and returns an error if Restore would reject it.
-func CanRestore(c *config.Cluster, from io.Reader) error {
+func CanRestore(ctx context.Context, c *config.Cluster, order RestoreOrder, from io.Reader) error {
 	if files.Exists(markFile) {
 		return errors.New("another restore is in progress")
 	}
-	_, origin, err := unwrap(from)
+	// A dry run that was cancelled late may still verify its data.
+	port, err := openBackupPort(c)
 	if err != nil {
 		return err
 	}
-	return rdb.Server(c.Server).CheckReads(origin)
+	files.Release(port)
+	content, origin, err := unwrap(from)
+	if err != nil {
+		return err
+	}
+	if err := rdb.Server(c.Server).CheckReads(origin); err != nil {
+		return err
+	}
+	if _, _, err := roomOnVolume(order.Bytes); err != nil {
+		return err
+	}
+	head, _ := io.ReadAll(io.LimitReader(content, rdb.PlaceBytes)) // unwrap has read as much already.
+	// The writes after a base backup may delete data, so maxmemory is no limit for it.
+	return checkMemory(ctx, c, rdb.UsedMemoryIn(head), order.Point == nil)
 }
 
-// checkBackup returns an error if a Redis configured like the local one could not load an RDB file and keep its data.
-func checkBackup(ctx context.Context, c *config.Cluster, path string) error {
-	server, own := rdb.Server(c.Server), node.LocalRedis(c)
+// checkMemory returns an error unless the data of a server that used so many bytes fits into Redis, or else into a helper.
+func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis bool) error {
+	most := tempredis.MemoryRoom()
+	if isForRedis {
+		memory, err := node.LocalRedis(c).Info(ctx, node.Memory)
+		if err != nil {
+			return fmt.Errorf("Redis gives no answer: %w", err)
+		}
+		most = cmp.Or(int64(memory.MaxMemory), image.MemoryLimit())
+	}
+	// That number includes buffers, which do not count.
+	if most > 0 && used*9/10 > most {
+		return fmt.Errorf("its data take %d MiB of memory, and Redis may take %d", used>>20, most>>20)
+	}
+	return nil
+}
+
+// verify returns the number of keys in config.RestoreIncoming, and an error if the local Redis could not load and keep them.
+func verify(ctx context.Context, c *config.Cluster, order RestoreOrder) (keys int, err error) {
+	const path = config.RestoreIncoming
+	output, err := runChecker(rdb.Server(c.Server), path)
+	if err != nil {
+		return 0, err
+	}
+	databases, err := node.LocalRedis(c).Setting(ctx, "databases")
+	if err != nil {
+		return 0, fmt.Errorf("Redis gives no answer: %w", err)
+	}
+	if last := maxMatch(database, output); last >= databases {
+		return 0, fmt.Errorf("it has keys in database %d: raise the option databases to %d", last, last+1)
+	}
+	used := cmp.Or(int64(maxMatch(usedMemory, output)), files.Size(path))
+	if err := checkMemory(ctx, c, used, true); err != nil {
+		return 0, err
+	}
+	// A helper has just written the result of a replay. Where none fits, the checker has loaded each value, one at a time.
+	if limit := image.MemoryLimit(); order.Point == nil && (limit == 0 || used <= limit*3/4) {
+		err = loadInHelper(ctx, c, path, databases)
+	}
+	return maxMatch(keysRead, output), err
+}
+
+// runChecker returns the output of the image's RDB checker for a file that passes.
+func runChecker(server rdb.Server, path string) ([]byte, error) {
 	origin, err := rdb.OriginOf(path)
 	if err != nil {
-		return fmt.Errorf("it cannot be checked: %w", err)
+		return nil, fmt.Errorf("it cannot be checked: %w", err)
 	}
 	if err := server.CheckReads(origin); err != nil {
-		return err
+		return nil, err
 	}
 	output, err := exec.Command(server.RDBChecker(), path).CombinedOutput()
 	if errors.As(err, new(*exec.ExitError)) {
-		return fmt.Errorf("it is damaged: %s", rdb.CheckerCause(string(output), err))
+		return nil, fmt.Errorf("it is damaged: %s", rdb.CheckerCause(string(output), err))
 	} else if err != nil {
-		return fmt.Errorf("it cannot be checked: %w", err)
+		return nil, fmt.Errorf("it cannot be checked: %w", err)
 	}
-	if err := checkEnd(path, int64(maxMatch(endOfData, output))); err != nil {
-		return err
-	}
-	memory, err := own.Info(ctx, node.Memory)
-	if err != nil {
-		return fmt.Errorf("Redis gives no answer: %w", err)
-	}
-	databases, err := own.Setting(ctx, "databases")
-	if err != nil {
-		return fmt.Errorf("Redis gives no answer: %w", err)
-	}
-	if last := maxMatch(database, output); last >= databases {
-		return fmt.Errorf("it has keys in database %d: raise the option databases to %d", last, last+1)
-	}
-	needed, limit := cmp.Or(maxMatch(usedMemory, output), int(files.Size(path))), int(image.MemoryLimit())
-	// used-mem includes buffers, which do not count.
-	if most := cmp.Or(memory.MaxMemory, limit); most > 0 && needed*9/10 > most {
-		return fmt.Errorf("its data take %d MiB of memory, and Redis may take %d", needed>>20, most>>20)
-	}
-	if limit > 0 && memory.ResidentMemory+needed > limit*3/4 {
-		// A helper would exceed the container's memory limit. The checker has already loaded each value, one at a time.
-		return nil
-	}
-	modules, err := own.Modules(ctx)
-	if err != nil {
-		return fmt.Errorf("Redis gives no answer: %w", err)
-	}
-	return loadInHelper(c.Server, path, databases, modules)
+	return output, checkEnd(path, int64(maxMatch(endOfData, output)))
 }
 
 // checkEnd returns an error if a file goes on after its RDB data. The checker and Redis would ignore the rest.
@@ -122,40 +147,23 @@ func maxMatch(pattern *regexp.Regexp, text []byte) (most int) {
 	return most
 }
 
-// loadInHelper loads the file in a second Redis without a TCP port, because the checker accepts module values and duplicate keys.
-func loadInHelper(server string, path string, databases int, modules []string) error {
-	helper := exec.Command(server, "--port", "0", "--unixsocket", config.LiveDir+"helper", "--save", "", "--crash-log-enabled", "no",
-		"--dir", filepath.Dir(path), "--dbfilename", filepath.Base(path), "--databases", strconv.Itoa(databases))
-	for _, module := range modules {
-		helper.Args = append(helper.Args, "--loadmodule", module)
+// loadInHelper loads the file in a helper Redis, because the checker accepts module values and duplicate keys.
+func loadInHelper(ctx context.Context, c *config.Cluster, path string, databases int) error {
+	modules, err := node.LocalRedis(c).Modules(ctx)
+	if err != nil {
+		return fmt.Errorf("Redis gives no answer: %w", err)
 	}
-	runtime.LockOSThread()
-	helper.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	output, err := helper.StdoutPipe()
+	helper, err := tempredis.Start(tempredis.Options{
+		Program: c.Server, Socket: config.LiveDir + "helper", Dir: filepath.Dir(path), Modules: modules,
+		Settings: []string{"crash-log-enabled no", "dbfilename " + filepath.Base(path), "databases " + strconv.Itoa(databases)},
+	})
 	if err != nil {
 		return err
 	}
-	if err := helper.Start(); err != nil {
-		return fmt.Errorf("start a helper Redis: %w", err)
+	defer helper.Stop()
+	go helper.WatchRoom(0)
+	if err := helper.AwaitReady(ctx); err != nil {
+		return helper.Failure("load it", err)
 	}
-	defer func() {
-		// The helper may have ended already, and its output has the result.
-		_ = helper.Process.Kill()
-		_ = helper.Wait()
-	}()
-	// The first warning during loading names the cause.
-	cause := ""
-	for lines := bufio.NewScanner(output); lines.Scan(); {
-		switch line := lines.Text(); {
-		case strings.Contains(line, "DB loaded from disk"):
-			return nil
-		case strings.Contains(strings.ToLower(line), "ready to accept"):
-			return errors.New("a helper Redis does not find it")
-		case strings.Contains(line, "Server initialized"), strings.Contains(line, "WARNING"), strings.Contains(line, "' loaded from"):
-			cause = ""
-		case cause == "" && strings.Contains(line, " # "):
-			cause = rdb.LogText(line)
-		}
-	}
-	return fmt.Errorf("a helper Redis cannot load it: %s", cmp.Or(cause, "it was killed"))
+	return nil
 }

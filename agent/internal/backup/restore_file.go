@@ -58,16 +58,23 @@ var otherContainers = []struct {
 	{0, "-----BEGIN AGE ENCRYPTED FILE-----", "encrypted with age --armor"},
 }
 
-// receive writes the RDB file in a backup to path. size and digest describe the backup as it is stored.
-func receive(from io.Reader, path string, size int64, digest string) error {
-	free, err := freeBytes()
-	if err != nil {
-		return err
+// roomOnVolume returns how large the RDB file of a backup may be, and an error if one that has size in the store cannot fit.
+func roomOnVolume(size int64) (room, free int64, err error) {
+	if free, err = freeBytes(); err != nil {
+		return 0, 0, err
 	}
 	// A backup counts twice: each Redis stores the RDB file that it receives, then writes its append-only file.
-	room := (free - spareBytes) / 2
-	if size > room {
-		return fmt.Errorf("the volume has %d MiB free, %d are needed", free>>20, (2*size+spareBytes)>>20)
+	if room = (free - spareBytes) / 2; size > room {
+		return 0, 0, fmt.Errorf("the volume has %d MiB free, %d are needed", free>>20, (2*size+spareBytes)>>20)
+	}
+	return room, free, nil
+}
+
+// receive writes the RDB file in the backup of an order to path.
+func receive(from io.Reader, path string, order RestoreOrder) error {
+	room, free, err := roomOnVolume(order.Bytes)
+	if err != nil {
+		return err
 	}
 	sum, received := sha256.New(), counter(0)
 	content, _, err := unwrap(io.TeeReader(from, io.MultiWriter(sum, &received)))
@@ -81,9 +88,9 @@ func receive(from io.Reader, path string, size int64, digest string) error {
 		return err
 	case written > room:
 		return fmt.Errorf("the volume has %d MiB free, which is enough for %d MiB of data; unpacked it has more", free>>20, room>>20)
-	case int64(received) != size:
-		return fmt.Errorf("the backup has changed since it was made: it has %d bytes, not %d", received, size)
-	case digest != "-" && digest != hex.EncodeToString(sum.Sum(nil)):
+	case int64(received) != order.Bytes:
+		return fmt.Errorf("the backup has changed since it was made: it has %d bytes, not %d", received, order.Bytes)
+	case order.Digest != "" && order.Digest != hex.EncodeToString(sum.Sum(nil)):
 		return errors.New("the backup has changed since it was made: it has another SHA-256 than its manifest")
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -30,15 +29,6 @@ const (
 	markLibrary = "redis_k8s_restore"
 	// Exists until the outcome is known. The function name is written to it just before the last block of the backup is sent.
 	markFile = config.DataDir + "restore-mark"
-)
-
-// restoreState is the second line of config.RestoreState: one of the constants, or the text of an error.
-type restoreState string
-
-const (
-	stateBegun  restoreState = ""
-	stateLoads  restoreState = "loads"
-	stateServes restoreState = "serves"
 )
 
 // markOldData loads the mark, waits until the replicas have it, and returns its function name.
@@ -108,9 +98,9 @@ func conclude(ctx context.Context, c *config.Cluster, cause error) error {
 		isCertain, result = outcome(ctx, c.Reload(), cause)
 	}
 	if result == nil {
-		setRestoreState(stateLoads, stateServes)
+		advanceStatus(Loading, Restored, "")
 	} else {
-		setRestoreState(stateLoads, restoreState(result.Error()))
+		advanceStatus(Loading, Failed, result.Error())
 	}
 	files.Discard(markFile)
 	wake.Charm(wake.Now)
@@ -162,6 +152,7 @@ func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain boo
 
 // ConcludeKilledRestores records the outcome of each killed restore command in this pod, and removes its file. It never returns.
 func ConcludeKilledRestores(ctx context.Context, c *config.Cluster) {
+	migrateStatus()
 	for range time.Tick(time.Second) {
 		if !files.Exists(markFile) && !files.Exists(config.RestoreIncoming) {
 			continue
@@ -180,13 +171,4 @@ func ConcludeKilledRestores(ctx context.Context, c *config.Cluster) {
 		}
 		files.Release(port)
 	}
-}
-
-// setRestoreState changes the state that the charm reads, if it is still from. The restore goes on without it.
-func setRestoreState(from, to restoreState) {
-	text, err := files.ReadIfExists(config.RestoreState)
-	if name, state, _ := strings.Cut(text, "\n"); name != "" && restoreState(state) == from {
-		err = files.WriteAtomic(config.RestoreState, name+"\n"+string(to))
-	}
-	failure.Warn(err, "restore: its state cannot be recorded for the charm")
 }

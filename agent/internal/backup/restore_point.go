@@ -21,13 +21,12 @@ import (
 
 const playbackDir = config.DataDir + "restore-playback"
 
-// Point is what to restore.
+// Point is the time to restore, and how to get there.
 type Point struct {
-	Timeline string
-	TimeMS   int64
-	// Of the full backup, as Restore takes them.
-	BaseBytes  int64
-	BaseDigest string
+	Timeline       string `json:"timeline"`
+	TimeMS         int64  `json:"time-ms"`
+	Settings       string `json:"settings"` // the redis.conf of this unit, which only the container redis has
+	AllowsFailures bool   `json:"allows-failures"`
 }
 
 // announcement is a line of JSON before each segment: what the store calls it, and what that name says.
@@ -38,44 +37,39 @@ type announcement struct {
 	Bytes int64  `json:"bytes"`
 }
 
-// RestorePoint reads a full backup and then segments, and replaces all data with those of a time.
-func RestorePoint(ctx context.Context, c *config.Cluster, from io.Reader, point Point) error {
-	return restoreFile(ctx, c, func() error { return playBack(ctx, c, bufio.NewReader(from), point) })
-}
-
-// playBack writes the data of a point to config.RestoreIncoming.
-func playBack(ctx context.Context, c *config.Cluster, from *bufio.Reader, point Point) error {
+// replay reads a full backup and then segments, and writes the data of the order's point to config.RestoreIncoming.
+func replay(ctx context.Context, c *config.Cluster, from *bufio.Reader, order RestoreOrder) (failures playback.Failures, err error) {
 	// While it exists, the charm knows of this work, and the agent cleans up if this process is killed.
 	if err := errors.Join(os.WriteFile(config.RestoreIncoming, nil, 0o600), os.MkdirAll(playbackDir, 0o700)); err != nil {
-		return fmt.Errorf("the volume does not take it: %w", err)
+		return failures, fmt.Errorf("the volume does not take it: %w", err)
 	}
 	defer files.Discard(playbackDir)
 	path := filepath.Join(playbackDir, playback.File)
-	if err := receiveBase(c, from, path, point); err != nil {
-		return fmt.Errorf("its full backup: %w", err)
+	if err := receiveBase(c, from, path, order); err != nil {
+		return failures, fmt.Errorf("its full backup: %w", err)
 	}
-	player, err := playback.Start(ctx, c, playbackDir, spareBytes)
+	player, err := playback.Start(ctx, c, playbackDir, order.Point.Settings, spareBytes)
 	if err != nil {
-		return err
+		return failures, err
 	}
 	defer player.Stop()
-	if err := playSegments(from, player, point); err != nil {
-		return err
+	if err := playSegments(from, player, *order.Point); err != nil {
+		return failures, err
 	}
-	if err := player.Save(ctx); err != nil {
-		return err
+	if failures, err = player.Save(ctx, order.Point.AllowsFailures); err != nil {
+		return failures, err
 	}
-	// As in receive, the data have to fit twice. They are there once.
+	// As in receive, the data has to fit twice. It is there once.
 	if free, err := freeBytes(); err != nil {
-		return err
+		return failures, err
 	} else if size := files.Size(path); size+spareBytes > free {
-		return fmt.Errorf("the volume has %d MiB free, %d are needed", (free+size)>>20, (2*size+spareBytes)>>20)
+		return failures, fmt.Errorf("the volume has %d MiB free, %d are needed", (free+size)>>20, (2*size+spareBytes)>>20)
 	}
-	return os.Rename(path, config.RestoreIncoming)
+	return failures, os.Rename(path, config.RestoreIncoming)
 }
 
-func receiveBase(c *config.Cluster, from io.Reader, path string, point Point) error {
-	if err := receive(io.LimitReader(from, point.BaseBytes), path, point.BaseBytes, point.BaseDigest); err != nil {
+func receiveBase(c *config.Cluster, from io.Reader, path string, order RestoreOrder) error {
+	if err := receive(io.LimitReader(from, order.Bytes), path, order); err != nil {
 		return err
 	}
 	origin, err := rdb.OriginOf(path)
@@ -110,7 +104,7 @@ func playSegments(from *bufio.Reader, player *playback.Player, point Point) erro
 		if err != nil {
 			return fmt.Errorf("segment %s: %w", announced.Name, err)
 		}
-		if _, err := player.Write(next.Between(player.Offset, next.OffsetAt(point.TimeMS))); err != nil {
+		if err := player.Apply(next.Between(player.Offset, next.OffsetAt(point.TimeMS))); err != nil {
 			return err
 		}
 		before = &next.Header

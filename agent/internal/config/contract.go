@@ -6,15 +6,15 @@ import "time"
 
 // Written by root: the charm, or a service that runs as root.
 const (
-	Dir            = "/etc/redis-k8s/"
-	ClusterJSON    = Dir + "cluster.json"
-	RedisBase      = Dir + "redis.conf"
-	SentinelBase   = Dir + "sentinel.conf"
-	Alarm          = Dir + "alarm"
-	StoredUntil    = Dir + "stored-until" // the time up to which continuous backup is in the store, in ms since 1970
-	StoppingMarker = Dir + "stopping"     // Pebble is stopping its services
-	RequestPipe    = Dir + "requests"
-	ServiceReport  = Dir + "service.json"
+	Dir             = "/etc/redis-k8s/"
+	ClusterJSON     = Dir + "cluster.json"
+	RedisBase       = Dir + "redis.conf"
+	SentinelBase    = Dir + "sentinel.conf"
+	Alarm           = Dir + "alarm"
+	ArchiveProgress = Dir + "archive-progress.json" // of continuous backup
+	StoppingMarker  = Dir + "stopping"              // Pebble is stopping its services
+	RequestPipe     = Dir + "requests"
+	ServiceReport   = Dir + "service.json"
 )
 
 // Of the package maintenance.
@@ -52,7 +52,7 @@ const (
 	OutdatedMarker = DataDir + "outdated"
 	// RestoreIncoming is the backup that a restore has received.
 	RestoreIncoming = DataDir + "restore-incoming"
-	// RestoreState is read by the charm, also after the pod is replaced: a line from the charm, then the state.
+	// RestoreState has the status of the latest restore, until the charm has logged its end.
 	RestoreState = DataDir + "restore-state"
 	// TermFile has the latest Term that this unit has learnt.
 	TermFile = DataDir + "term"

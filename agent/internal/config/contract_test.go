@@ -19,7 +19,7 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"SENTINEL_BASE":        SentinelBase,
 		"SENTINEL_CONF":        SentinelConf,
 		"ALARM":                Alarm,
-		"STORED_UNTIL":         StoredUntil,
+		"ARCHIVE_PROGRESS":     ArchiveProgress,
 		"MAINTENANCE_REPORT":   MaintenanceReport,
 		"STOPPING_MARKER":      StoppingMarker,
 		"TRUST_SIGNAL":         TrustSignal,

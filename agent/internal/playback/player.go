@@ -12,17 +12,37 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
+	"strings"
 	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
 	"pod-agent/internal/poll"
 	"pod-agent/internal/replication"
+	"pod-agent/internal/tempredis"
 )
 
 // File is the RDB file in the directory of a Player: first the base, in the end the result.
 const File = "dump.rdb"
+
+// Not every server knows the settings of TLS, so they are left out and not overridden.
+var accessSetting = regexp.MustCompile(`(?m)^(tls-\S+|aclfile|requirepass|masteruser|masterauth) .*\n`)
+
+// The helper waits for the agent however slow the store is, and evicts nothing: the stream has the evictions of the primary.
+const ownSettings = `
+dbfilename %s
+appendonly no
+replicaof 127.0.0.1 %d
+masterauth %s
+repl-timeout 2000000
+repl-backlog-size 16kb
+timeout 0
+maxmemory 0
+io-threads 1
+loglevel notice
+crash-log-enabled no`
 
 // Player has the data of a base and of all that was written to it since.
 type Player struct {
@@ -30,26 +50,36 @@ type Player struct {
 	ReplicationID string
 	Offset        int64
 
-	helper  *helper
+	helper  *tempredis.Server
 	link    net.Conn
 	written int64
 }
 
-// Start loads File in dir. The caller stops the Player. It ends by itself before it leaves the volume less than spareBytes, or the
-// container too little memory.
-func Start(ctx context.Context, c *config.Cluster, dir string, spareBytes int64) (*Player, error) {
+// Failures are the replayed commands that have returned an error.
+type Failures struct {
+	Count int    `json:"failed-commands"`
+	First string `json:"first-failure"` // its name and its error
+}
+
+// Start loads File in dir. settings is the redis.conf of this unit, because modules and settings decide what a command does. The
+// caller stops the Player. It fails before it leaves the volume less than spareBytes, or the container too little memory.
+func Start(ctx context.Context, c *config.Cluster, dir, settings string, spareBytes int64) (*Player, error) {
 	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		return nil, fmt.Errorf("open a port for a helper Redis: %w", err)
 	}
 	defer files.Release(port)
 	password := rand.Text()
-	h, err := startHelper(c.Server, dir, port.Addr().(*net.TCPAddr).Port, password)
+	own := fmt.Sprintf(ownSettings, File, port.Addr().(*net.TCPAddr).Port, password)
+	helper, err := tempredis.Start(tempredis.Options{
+		Program: c.Server, Socket: config.LiveDir + "playback", Dir: dir,
+		Settings: []string{accessSetting.ReplaceAllString(settings+"\n", ""), own},
+	})
 	if err != nil {
 		return nil, err
 	}
-	go watchRoom(ctx, c, h, spareBytes)
-	p := &Player{helper: h}
+	go helper.WatchRoom(spareBytes)
+	p := &Player{helper: helper}
 	if err = p.load(ctx); err == nil {
 		p.link, err = replication.Resume(port, password, c.Limits.Patient)
 	}
@@ -58,60 +88,86 @@ func Start(ctx context.Context, c *config.Cluster, dir string, spareBytes int64)
 		err = os.Remove(filepath.Join(dir, File))
 	}
 	if err != nil {
-		return nil, h.failure("load the full backup", err)
+		return nil, helper.Failure("load the full backup", err)
 	}
 	return p, nil
 }
 
 func (p *Player) load(ctx context.Context) error {
-	for !p.helper.hasExited() {
-		// It opens its socket a moment after its start.
-		if info, err := p.helper.info(ctx); err == nil && info["loading"] == "0" {
-			p.ReplicationID = info["master_replid"]
-			p.Offset, err = strconv.ParseInt(info["master_repl_offset"], 10, 64)
-			return err
-		}
-		time.Sleep(poll.Fast)
+	if err := p.helper.AwaitReady(ctx); err != nil {
+		return err
 	}
-	return errors.New("it has exited")
+	info, err := p.info(ctx)
+	if err == nil {
+		p.ReplicationID = info["master_replid"]
+		p.Offset, err = strconv.ParseInt(info["master_repl_offset"], 10, 64)
+	}
+	return err
 }
 
-// Write takes the next bytes of the stream. They may end anywhere.
-func (p *Player) Write(stream []byte) (int, error) {
-	written, err := p.link.Write(stream)
-	p.written += int64(written)
+// info returns the fields of INFO.
+func (p *Player) info(ctx context.Context) (map[string]string, error) {
+	text, err := p.helper.Info(ctx, "stats", "replication", "commandstats").Result()
+	fields := map[string]string{}
+	for line := range strings.Lines(text) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+		fields[name] = value
+	}
+	return fields, err
+}
+
+// Apply takes the next commands of the stream.
+func (p *Player) Apply(commands []byte) error {
+	parts, err := withoutClock(commands)
 	if err != nil {
-		return written, p.helper.failure("apply the writes", err)
+		return err
 	}
-	return written, nil
-}
-
-// Save writes File, with every command and every transaction that has arrived whole. It fails if one of them has failed.
-func (p *Player) Save(ctx context.Context) error {
-	if err := p.awaitApplied(ctx); err != nil {
-		return p.helper.failure("apply the writes", err)
-	}
-	if err := p.helper.client.Save(ctx).Err(); err != nil {
-		return p.helper.failure("save the result", err)
+	written, err := parts.WriteTo(p.link)
+	p.written += written
+	if err != nil {
+		return p.helper.Failure("apply the writes", err)
 	}
 	return nil
 }
 
-// awaitApplied relies on the one thread of the helper: it runs what it has read before it answers another client.
-func (p *Player) awaitApplied(ctx context.Context) error {
+// Save writes File, with every transaction that has arrived whole, and stops the helper. A replica only logs a command that
+// fails, and may then have other data than its primary had. So that is an error, unless it is allowed.
+func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error) {
+	info, err := p.awaitApplied(ctx)
+	if err != nil {
+		return Failures{}, p.helper.Failure("apply the writes", err)
+	}
+	count, err := strconv.Atoi(info["unexpected_error_replies"])
+	switch selects := info["cmdstat_select"]; {
+	case err != nil:
+		return Failures{}, fmt.Errorf("a helper Redis does not count failed commands: %w", err)
+	case selects != "" && !strings.HasSuffix(selects, ",failed_calls=0"):
+		return Failures{}, errors.New("the writes use a database that this application lacks: raise the option databases")
+	case count > 0 && !allowsFailures:
+		return Failures{}, fmt.Errorf("%w. If the command failed on the primary too, restore with allow-failed-commands=true",
+			p.helper.Failure("apply the writes", errors.New("a command has failed")))
+	}
+	if err := p.helper.Save(ctx).Err(); err != nil {
+		return Failures{}, p.helper.Failure("save the result", err)
+	}
+	if first := p.helper.Stop(); count > 0 {
+		return Failures{count, first}, nil
+	}
+	return Failures{}, nil
+}
+
+// awaitApplied returns the last INFO. It relies on the one thread of the helper, which runs what it has read before it answers.
+func (p *Player) awaitApplied(ctx context.Context) (map[string]string, error) {
 	end := strconv.FormatInt(p.Offset+p.written, 10)
 	for {
-		info, err := p.helper.info(ctx)
+		info, err := p.info(ctx)
 		switch {
 		case err != nil:
-			return err
-		case info["unexpected_error_replies"] != "0":
-			// A replica only logs that, and goes on with other data than its primary had.
-			return errors.New("a command has failed")
+			return nil, err
 		case info["master_link_status"] == "up" && info["slave_read_repl_offset"] == end:
-			return nil
+			return info, nil
 		case info["master_link_status"] != "up" && info["master_link_down_since_seconds"] != "-1":
-			return errors.New("it has closed the connection")
+			return nil, errors.New("it has closed the connection")
 		}
 		time.Sleep(poll.Fast)
 	}
@@ -120,5 +176,5 @@ func (p *Player) awaitApplied(ctx context.Context) error {
 // Stop ends the helper, and frees its memory.
 func (p *Player) Stop() {
 	files.Release(p.link)
-	p.helper.stop()
+	p.helper.Stop()
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"pod-agent/internal/files"
+	"pod-agent/internal/tempredis"
 )
 
 // CommandsQuestion asks what ACL rules can name on a Redis with some module files.
@@ -38,7 +39,7 @@ func ListCommands(ctx context.Context, q CommandsQuestion) (Commands, error) {
 	if err != nil {
 		return Commands{}, err
 	}
-	defer h.stop()
+	defer h.Stop()
 	var found Commands
 	if found.Commands, err = h.Do(ctx, "COMMAND", "LIST").StringSlice(); err != nil {
 		return Commands{}, fmt.Errorf("COMMAND LIST to a helper Redis: %w", err)
@@ -46,11 +47,11 @@ func ListCommands(ctx context.Context, q CommandsQuestion) (Commands, error) {
 	if found.Categories, err = h.Do(ctx, "ACL", "CAT").StringSlice(); err != nil {
 		return Commands{}, fmt.Errorf("ACL CAT to a helper Redis: %w", err)
 	}
-	found.Modules, err = h.modules(ctx)
+	found.Modules, err = modulesOf(ctx, h)
 	return found, err
 }
 
-func (h *helper) modules(ctx context.Context) ([]Module, error) {
+func modulesOf(ctx context.Context, h *tempredis.Server) ([]Module, error) {
 	entries, err := h.Do(ctx, "MODULE", "LIST").Slice()
 	if err != nil {
 		return nil, fmt.Errorf("MODULE LIST to a helper Redis: %w", err)

@@ -13,6 +13,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
 	"pod-agent/internal/node"
+	"pod-agent/internal/tempredis"
 )
 
 // ModulesQuestion asks whether the data of a primary can do with fewer module files.
@@ -40,7 +41,7 @@ func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesQuestion) 
 	} else if err != nil {
 		return "", err
 	}
-	defer after.stop()
+	defer after.Stop()
 	primary := node.RedisAt(c, q.Primary).Connect(helperLimit, "")
 	defer files.Release(primary)
 	if reason, err := findIndexes(ctx, primary, after); reason != "" || err != nil {
@@ -58,7 +59,7 @@ func saveEmpty(ctx context.Context, dir string, modules []string) error {
 	if err != nil {
 		return fmt.Errorf("try the present modules: %w", err)
 	}
-	defer before.stop()
+	defer before.Stop()
 	if err := before.Save(ctx).Err(); err != nil {
 		return fmt.Errorf("SAVE to a helper Redis: %w", err)
 	}
@@ -66,7 +67,7 @@ func saveEmpty(ctx context.Context, dir string, modules []string) error {
 }
 
 // findIndexes looks for indexes of a search module that goes. They are data, and no keys.
-func findIndexes(ctx context.Context, primary *redis.Client, after *helper) (reason string, err error) {
+func findIndexes(ctx context.Context, primary *redis.Client, after *tempredis.Server) (reason string, err error) {
 	if after.Do(ctx, "FT._LIST").Err() == nil {
 		return "", nil
 	}
@@ -82,7 +83,7 @@ func findIndexes(ctx context.Context, primary *redis.Client, after *helper) (rea
 // search looks through the keys of the primary for a value that the helper cannot load.
 type search struct {
 	primary  *redis.Conn
-	after    *helper
+	after    *tempredis.Server
 	deadline time.Time
 	tried    map[string]bool // by type
 }

@@ -9,6 +9,7 @@ import (
 
 	"pod-agent/internal/files"
 	"pod-agent/internal/node"
+	"pod-agent/internal/tempredis"
 )
 
 // SettingsQuestion asks whether the server takes module files and settings.
@@ -66,9 +67,9 @@ func CheckSettings(ctx context.Context, q SettingsQuestion) (Verdict, error) {
 	} else if err != nil {
 		return Verdict{}, err
 	}
-	defer started.stop()
+	defer started.Stop()
 	for name, taken := range verdict.Taken {
-		if taken.Value, _, err = started.setting(ctx, name); err != nil {
+		if taken.Value, _, err = settingOf(ctx, started, name); err != nil {
 			return Verdict{}, err
 		}
 		verdict.Taken[name] = taken
@@ -81,10 +82,10 @@ func tryEach(ctx context.Context, dir string, q SettingsQuestion) (Verdict, erro
 	if err != nil {
 		return Verdict{}, err
 	}
-	defer running.stop()
+	defer running.Stop()
 	verdict := Verdict{Taken: map[string]Taken{}}
 	for _, each := range q.Settings {
-		value, isKnown, err := running.setting(ctx, each.Name)
+		value, isKnown, err := settingOf(ctx, running, each.Name)
 		if err != nil {
 			return Verdict{}, err
 		}
@@ -109,7 +110,7 @@ func tryEach(ctx context.Context, dir string, q SettingsQuestion) (Verdict, erro
 	return verdict, nil
 }
 
-func (h *helper) setting(ctx context.Context, name string) (value string, isKnown bool, err error) {
+func settingOf(ctx context.Context, h *tempredis.Server, name string) (value string, isKnown bool, err error) {
 	found, err := h.ConfigGet(ctx, name).Result()
 	if err != nil {
 		return "", false, fmt.Errorf("CONFIG GET %s to a helper Redis: %w", name, err)

@@ -16,8 +16,14 @@ type Place struct {
 	Copied   int64  `json:"copied"`   // in seconds since 1970
 }
 
-// PlaceIn reads the fields at the beginning of an RDB file.
-func PlaceIn(begin []byte) Place {
+// UsedMemoryIn returns how many bytes the server used that wrote an RDB file, given PlaceBytes of it; 0: the file does not say.
+func UsedMemoryIn(begin []byte) int64 {
+	bytes, _ := strconv.ParseInt(fieldsIn(begin)["used-mem"], 10, 64) // 0 on failure
+	return bytes
+}
+
+// fieldsIn reads the fields at the beginning of an RDB file.
+func fieldsIn(begin []byte) map[string]string {
 	const magicBytes, fieldCode = 9, 0xfa
 	fields := map[string]string{}
 	for rest := begin[min(magicBytes, len(begin)):]; len(rest) > 0 && rest[0] == fieldCode; {
@@ -25,6 +31,12 @@ func PlaceIn(begin []byte) Place {
 		name, rest = shortString(rest[1:])
 		fields[name], rest = shortString(rest)
 	}
+	return fields
+}
+
+// PlaceIn reads the place at the beginning of an RDB file.
+func PlaceIn(begin []byte) Place {
+	fields := fieldsIn(begin)
 	place := Place{History: fields["repl-id"]}
 	for name, number := range map[string]*int64{"repl-offset": &place.Offset, "repl-stream-db": &place.Database, "ctime": &place.Copied} {
 		var err error

@@ -10,7 +10,7 @@ import (
 	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
 	"pod-agent/internal/node"
-	"pod-agent/internal/segment"
+	"pod-agent/internal/resp"
 )
 
 const (
@@ -54,7 +54,7 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 }
 
 // timeOf returns the time that a command of the stream publishes, if it is a tick.
-func timeOf(command segment.Command) (timeMS int64, isTick bool) {
+func timeOf(command resp.Command) (timeMS int64, isTick bool) {
 	if !command.Is("PUBLISH") || string(command.Words[1]) != timeChannel {
 		return 0, false
 	}
@@ -62,7 +62,7 @@ func timeOf(command segment.Command) (timeMS int64, isTick bool) {
 	return timeMS, err == nil
 }
 
-func isOff(command segment.Command) bool {
+func isOff(command resp.Command) bool {
 	return command.Is("PUBLISH") && string(command.Words[1]) == timeChannel && string(command.Words[2]) == offMessage
 }
 

@@ -3,7 +3,9 @@ package recording
 import (
 	"errors"
 	"slices"
+	"strconv"
 
+	"pod-agent/internal/resp"
 	"pod-agent/internal/segment"
 )
 
@@ -30,9 +32,10 @@ type cutter struct {
 	parsed        int // bytes of whole commands
 	whole         int // the same, without an open transaction
 	inTransaction bool
-	flushCommand  string // of the open transaction
-	lastSelect    int64  // the offset before the last SELECT, or before its transaction
-	firstWrite    int64  // the offset after the first write that no segment has; 0: none
+	flush         segment.Flush // of the open transaction, without its mark
+	database      *int          // the selected one; nil: the stream has not named it yet
+	lastSelect    int64         // the offset before the last SELECT, or before its transaction
+	firstWrite    int64         // the offset after the first write that no segment has; 0: none
 	lastWrite     int64
 
 	loose     []segment.Flush // without Command, it is only a mark
@@ -55,7 +58,7 @@ func (c *cutter) end() segment.Position {
 // resume prepares for a new link, which begins at end.
 func (c *cutter) resume(history string) {
 	c.history, c.stream, c.parsed = history, c.stream[:c.whole], c.whole
-	c.inTransaction, c.flushCommand = false, ""
+	c.inTransaction, c.flush = false, segment.Flush{}
 }
 
 var errOff = errors.New("continuous backup was turned off there")
@@ -65,7 +68,7 @@ func (c *cutter) feed(block []byte, nowMS int64) error {
 	c.stream = append(c.stream, block...)
 	before := c.whole
 	for {
-		command, err := segment.FirstCommand(c.stream[c.parsed:])
+		command, err := resp.First(c.stream[c.parsed:])
 		if err != nil {
 			return err
 		} else if command.Size == 0 {
@@ -82,21 +85,24 @@ func (c *cutter) feed(block []byte, nowMS int64) error {
 	return nil
 }
 
-func (c *cutter) take(command segment.Command, nowMS int64) {
+func (c *cutter) take(command resp.Command, nowMS int64) {
 	begin := c.end().Offset
 	switch {
 	case command.Is("PING"), command.Is("PUBLISH"), command.Is("SPUBLISH"), command.Is("REPLCONF"):
 	case command.Is("SELECT"):
 		c.lastSelect = begin
+		if number, err := strconv.Atoi(string(command.Words[1])); err == nil {
+			c.database = &number
+		}
 	case command.Is("MULTI"):
 		c.inTransaction = true
 	case command.Is("EXEC"):
 		c.inTransaction = false
 	default:
 		if command.Is("FLUSHALL") {
-			c.flushCommand = "FLUSHALL"
-		} else if command.Is("FLUSHDB") && c.flushCommand == "" {
-			c.flushCommand = "FLUSHDB"
+			c.flush = segment.Flush{Command: "FLUSHALL"}
+		} else if command.Is("FLUSHDB") && c.flush.Command == "" {
+			c.flush = segment.Flush{Command: "FLUSHDB", Database: c.database}
 		}
 		c.lastWrite = c.from.Offset + int64(c.parsed)
 		if c.firstWrite == 0 {
@@ -107,9 +113,9 @@ func (c *cutter) take(command segment.Command, nowMS int64) {
 		return
 	}
 	c.whole = c.parsed
-	if c.flushCommand != "" {
-		c.loose = append(c.loose, segment.Flush{Mark: segment.Mark{Offset: begin, TimeMS: nowMS}, Command: c.flushCommand})
-		c.flushCommand = ""
+	if c.flush.Command != "" {
+		c.flush.Mark = segment.Mark{Offset: begin, TimeMS: nowMS}
+		c.loose, c.flush = append(c.loose, c.flush), segment.Flush{}
 	}
 	if timeMS, isTick := timeOf(command); isTick && timeMS < nowMS+mostAheadMS {
 		c.tick(timeMS)

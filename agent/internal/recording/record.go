@@ -25,7 +25,8 @@ import (
 )
 
 const (
-	segmentBytes = 4 << 20
+	// Segments are uploaded one at a time, so this size and the latency of the store limit the write rate.
+	segmentBytes = 16 << 20
 	busyAge      = 2 * time.Second  // of a segment with writes
 	idleAge      = 10 * time.Second // of one without
 	// The first segments of a timeline count as busy, so that its period is listed soon after its base.
@@ -37,8 +38,8 @@ const (
 	readPause = 5 * time.Millisecond
 	// After this long without a byte, no tick is on its way, and the source may be the wrong one.
 	silenceLimit = time.Second
-	// Redis keeps for a replica what it does not read. So one whose segments are not taken lets go.
-	blockedLimit = time.Second
+	// For this long a source is kept although it gives no reply. Redis waits as long for a replica.
+	doubtLimit = 10 * time.Second
 	// If the option has just been turned off, the charm ends this process meanwhile.
 	offPause = 5 * time.Second
 )
@@ -170,7 +171,7 @@ func (r *recorder) beginTimeline(ctx context.Context, s survey) error {
 // read returns nil when another source is due.
 func (r *recorder) read(ctx context.Context, stream *replication.Stream, source link) error {
 	block := make([]byte, 256<<10)
-	heard, looked, surveyed := time.Now(), time.Now(), time.Now()
+	heard, looked, surveyed, confirmed := time.Now(), time.Now(), time.Now(), time.Now()
 	for r.failed == nil && (source.until == 0 || r.cutter.end().Offset < source.until) {
 		size, err := stream.ReadWithin(block, lookPeriod)
 		if size > 0 {
@@ -184,9 +185,8 @@ func (r *recorder) read(ctx context.Context, stream *replication.Stream, source 
 		if isSilent {
 			r.cutter.settleByArrival()
 		}
-		letGo := time.AfterFunc(blockedLimit, func() { files.Release(stream) })
+		// While this waits for the store, Redis buffers the stream, up to its output buffer limit and repl-timeout.
 		r.cutIfDue()
-		letGo.Stop()
 		if time.Since(looked) > lookPeriod {
 			looked = time.Now()
 			if err := r.acknowledge(stream, source); err != nil {
@@ -194,10 +194,15 @@ func (r *recorder) read(ctx context.Context, stream *replication.Stream, source 
 			}
 		}
 		if (isSilent || source.info.IsPrimary()) && time.Since(surveyed) > silenceLimit {
-			if !r.isStillBest(ctx, source) {
+			// A Redis that takes a large value is slow to reply, and then only this link has the stream.
+			if isBest, isCertain := r.isStillBest(ctx, source); isBest {
+				confirmed = time.Now()
+			} else if isCertain || time.Since(confirmed) > doubtLimit {
 				return nil
 			}
 			surveyed = time.Now()
+		} else if size > 0 && !source.info.IsPrimary() {
+			confirmed = heard
 		}
 		if size < len(block)/8 {
 			time.Sleep(readPause)
@@ -214,21 +219,25 @@ func (r *recorder) acknowledge(stream *replication.Stream, source link) error {
 	return stream.Acknowledge(r.cutter.from.Offset + int64(len(r.cutter.stream)))
 }
 
-// isStillBest returns whether to stay with a source. A survey that fails is a no.
-func (r *recorder) isStillBest(ctx context.Context, source link) bool {
+// isStillBest returns whether to stay with a source. isCertain is false if it gives no reply, and no other has the next byte.
+func (r *recorder) isStillBest(ctx context.Context, source link) (isBest, isCertain bool) {
 	r.cluster = r.cluster.Reload()
 	s, err := takeSurvey(ctx, r.cluster)
 	if err != nil {
-		return false
+		return false, false
 	} else if source.until != 0 {
-		return s.mayCatchUp()
+		return s.mayCatchUp(), true
 	}
 	sources, end := s.sources(), r.cutter.end()
 	best := slices.IndexFunc(sources, func(each member) bool {
-		// It may have sent more since it replied.
-		return each.info.Stream.History == end.History && each.info.Stream.BacklogFrom <= end.Offset
+		// The open link delivers what the backlog no longer has, such as the rest of a large value.
+		hasNextByte := each.host == source.host || each.info.Stream.BacklogFrom <= end.Offset
+		return each.info.Stream.History == end.History && hasNextByte
 	})
-	return best >= 0 && sources[best].host == source.host
+	if best < 0 {
+		return false, !slices.Contains(s.silent, source.host)
+	}
+	return sources[best].host == source.host, true
 }
 
 func (r *recorder) cutIfDue() {

@@ -27,6 +27,7 @@ type survey struct {
 	primary  member   // the one that Sentinel names; its info is zero if it does not reply
 	guard    int      // of the primary
 	replicas []member // the local one first
+	silent   []string // the hosts that give no reply, load their data, or shut down
 }
 
 func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
@@ -49,6 +50,9 @@ func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
 	})
 	s := survey{guard: config.StartGuard}
 	for _, each := range members {
+		if each.info.Role == "" {
+			s.silent = append(s.silent, each.host)
+		}
 		if each.host == primary {
 			s.primary = each
 		} else if each.info.Follows(primary) {

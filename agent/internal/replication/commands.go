@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/resp"
 	"pod-agent/internal/topology"
 )
 
@@ -60,7 +61,7 @@ func passCommands(to io.Writer, from io.Reader, databases int, tail *Tail) error
 		}
 		if isInTransaction {
 			// It was only queued, and EXEC would run the rest too.
-			if _, err := output.WriteString(encodeWords("DISCARD") + encodeWords("SELECT", strconv.Itoa(command.database))); err != nil {
+			if _, err := output.WriteString(resp.Encode("DISCARD") + resp.Encode("SELECT", strconv.Itoa(command.database))); err != nil {
 				return err
 			}
 		}
@@ -108,7 +109,7 @@ func passCommand(output *bufio.Writer, input *bufio.Reader) (command passedComma
 			copy(word, renamedChannel)
 		case position == 1 && command.name == "SELECT":
 			if command.database, err = strconv.Atoi(string(word)); err != nil {
-				return command, errProtocol
+				return command, resp.ErrProtocol
 			}
 		}
 		length += len("\r\n")
@@ -135,7 +136,7 @@ func passHeader(output *bufio.Writer, input *bufio.Reader, kind byte) (number, s
 	if err != nil {
 		return 0, 0, err
 	}
-	number, err = parseHeader(line, kind)
+	number, err = resp.ParseHeader(line, kind)
 	if err == nil {
 		_, err = output.Write(line)
 	}

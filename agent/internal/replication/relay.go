@@ -2,13 +2,11 @@ package replication
 
 import (
 	"bufio"
-	"bytes"
 	"crypto/subtle"
 	"errors"
 	"fmt"
 	"io"
 	"net"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -16,6 +14,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
 	"pod-agent/internal/rdb"
+	"pod-agent/internal/resp"
 	"pod-agent/internal/topology"
 )
 
@@ -55,9 +54,9 @@ func (u *Upstream) Info() (topology.Info, error) {
 	if err != nil {
 		return topology.Info{}, err
 	}
-	length, err := parseHeader([]byte(header), '$')
+	length, err := resp.ParseHeader([]byte(header), '$')
 	if err != nil || length > mostInfoBytes {
-		return topology.Info{}, errProtocol
+		return topology.Info{}, resp.ErrProtocol
 	}
 	text := make([]byte, length+len("\r\n"))
 	if _, err := io.ReadFull(u.link.replies, text); err != nil {
@@ -127,7 +126,7 @@ func Welcome(connection net.Conn, password string) (*Downstream, error) {
 	}
 	d := &Downstream{connection: connection, commands: bufio.NewReader(connection)}
 	for isAuthenticated := false; ; {
-		words, err := readWords(d.commands)
+		words, err := resp.ReadWords(d.commands, mostWords, mostWordBytes)
 		switch {
 		case err != nil:
 			return nil, err
@@ -168,7 +167,7 @@ type Relay struct {
 func (r *Relay) Run() error {
 	defer files.Release(r.From.connection)
 	replica := timedConnection{r.To.connection, silenceLimit}
-	if _, err := io.WriteString(r.From.link.commands, encodeWords(r.To.psync...)); err != nil {
+	if _, err := io.WriteString(r.From.link.commands, resp.Encode(r.To.psync...)); err != nil {
 		return err
 	}
 	go r.passAcknowledgements()
@@ -225,7 +224,7 @@ func (r *Relay) passCopy(replica io.Writer) error {
 func (r *Relay) passAcknowledgements() {
 	defer files.Release(r.From.connection)
 	for {
-		words, err := readWords(r.To.commands)
+		words, err := resp.ReadWords(r.To.commands, mostWords, mostWordBytes)
 		if err != nil {
 			return
 		}
@@ -236,64 +235,10 @@ func (r *Relay) passAcknowledgements() {
 			if r.HidesOffset {
 				words = []string{"REPLCONF", "ACK", "0"}
 			}
-			text = encodeWords(words...)
+			text = resp.Encode(words...)
 		}
 		if _, err := io.WriteString(r.From.link.commands, text); err != nil {
 			return
 		}
 	}
-}
-
-var errProtocol = errors.New("this is not the protocol of Redis")
-
-func parseHeader(line []byte, kind byte) (int, error) {
-	text := bytes.TrimSpace(line)
-	if len(text) == 0 {
-		return 0, nil
-	}
-	number, err := strconv.Atoi(string(text[1:]))
-	if text[0] != kind || err != nil || number < 0 {
-		return 0, errProtocol
-	}
-	return number, nil
-}
-
-// readWords reads one command of a replica. An empty line has no words.
-func readWords(input *bufio.Reader) ([]string, error) {
-	header := func(kind byte, most int) (int, error) {
-		line, err := input.ReadSlice('\n')
-		if err != nil {
-			return 0, err
-		}
-		number, err := parseHeader(line, kind)
-		if number > most {
-			return 0, errProtocol
-		}
-		return number, err
-	}
-	count, err := header('*', mostWords)
-	if err != nil {
-		return nil, err
-	}
-	words := make([]string, count)
-	for i := range words {
-		length, err := header('$', mostWordBytes)
-		if err != nil {
-			return nil, err
-		}
-		word := make([]byte, length+len("\r\n"))
-		if _, err := io.ReadFull(input, word); err != nil {
-			return nil, err
-		}
-		words[i] = string(word[:length])
-	}
-	return words, nil
-}
-
-func encodeWords(words ...string) string {
-	command := fmt.Sprintf("*%d\r\n", len(words))
-	for _, word := range words {
-		command += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
-	}
-	return command
 }

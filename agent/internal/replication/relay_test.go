@@ -10,21 +10,22 @@ import (
 	"testing"
 	"testing/iotest"
 
+	"pod-agent/internal/resp"
 	"pod-agent/internal/topology"
 )
 
 func TestOnlyTheChannelOfTheSentinelsIsRenamed(t *testing.T) {
-	hello, large := encodeWords("PUBLISH", helloChannel, "text"), strings.Repeat("x", 3*bufferBytes)
+	hello, large := resp.Encode("PUBLISH", helloChannel, "text"), strings.Repeat("x", 3*bufferBytes)
 	renamed := map[string]string{
-		hello:                                    encodeWords("PUBLISH", renamedChannel, "text"),
-		encodeWords("publish", helloChannel, ""): encodeWords("publish", renamedChannel, ""),
+		hello:                                    resp.Encode("PUBLISH", renamedChannel, "text"),
+		resp.Encode("publish", helloChannel, ""): resp.Encode("publish", renamedChannel, ""),
 	}
 	commands := []string{
 		hello,
-		encodeWords("publish", helloChannel, ""),
-		encodeWords("PUBLISH", helloChannel+"s", helloChannel),
-		encodeWords("SET", helloChannel, hello),
-		encodeWords("SET", "", large),
+		resp.Encode("publish", helloChannel, ""),
+		resp.Encode("PUBLISH", helloChannel+"s", helloChannel),
+		resp.Encode("SET", helloChannel, hello),
+		resp.Encode("SET", "", large),
 		"\n",
 	}
 	random := rand.New(rand.NewPCG(1, 2))
@@ -51,15 +52,15 @@ func TestOnlyTheChannelOfTheSentinelsIsRenamed(t *testing.T) {
 
 func TestAStreamOfAnotherProtocolEnds(t *testing.T) {
 	for _, stream := range []string{"HTTP/1.1 400\r\n", "*1\r\n$-1\r\n", "*x\r\n"} {
-		if err := passCommands(io.Discard, strings.NewReader(stream), 16, new(Tail)); !errors.Is(err, errProtocol) {
+		if err := passCommands(io.Discard, strings.NewReader(stream), 16, new(Tail)); !errors.Is(err, resp.ErrProtocol) {
 			t.Errorf("%q: %v", stream, err)
 		}
 	}
 }
 
 func TestTheTailStartsAfterTheLastWriteOfAnyLink(t *testing.T) {
-	write := encodeWords("pingx", "a")
-	idle := encodeWords("ping") + "\n" + encodeWords("MULTI") + encodeWords("SELECT", "1") + encodeWords("PUBLISH", "a", "b") + encodeWords("EXEC")
+	write := resp.Encode("pingx", "a")
+	idle := resp.Encode("ping") + "\n" + resp.Encode("MULTI") + resp.Encode("SELECT", "1") + resp.Encode("PUBLISH", "a", "b") + resp.Encode("EXEC")
 	var tail Tail
 	link := func(psync, answer, stream string) topology.Span {
 		tail.begin(startOf(strings.Fields(psync), answer))
@@ -84,11 +85,11 @@ func TestTheTailStartsAfterTheLastWriteOfAnyLink(t *testing.T) {
 }
 
 func TestNothingFollowsASelectThatWillFail(t *testing.T) {
-	multi, high, rest := encodeWords("MULTI"), encodeWords("SELECT", "16"), encodeWords("FLUSHDB")+encodeWords("EXEC")
-	whole := multi + encodeWords("SELECT", "15") + rest
+	multi, high, rest := resp.Encode("MULTI"), resp.Encode("SELECT", "16"), resp.Encode("FLUSHDB")+resp.Encode("EXEC")
+	whole := multi + resp.Encode("SELECT", "15") + rest
 	for stream, wanted := range map[string]string{
 		whole + high + rest: whole + high,
-		multi + high + rest: multi + high + encodeWords("DISCARD") + high,
+		multi + high + rest: multi + high + resp.Encode("DISCARD") + high,
 	} {
 		var got bytes.Buffer
 		if err := passCommands(&got, strings.NewReader(stream), 16, new(Tail)); err != io.EOF || got.String() != wanted {

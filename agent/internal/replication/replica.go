@@ -15,6 +15,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
 	"pod-agent/internal/node"
+	"pod-agent/internal/resp"
 )
 
 // Fetch requests a full sync from a Redis and writes the RDB file. valkeyVersion is that of the file's reader; "" for Redis.
@@ -106,7 +107,7 @@ func (l primaryLink) copyFile(to io.Writer, size string) error {
 
 // ask sends a command and returns the first line of the reply. An error names only the first word, because AUTH has a password.
 func (l primaryLink) ask(words ...string) (string, error) {
-	if _, err := io.WriteString(l.commands, encodeWords(words...)); err != nil {
+	if _, err := io.WriteString(l.commands, resp.Encode(words...)); err != nil {
 		return "", fmt.Errorf("%s: %w", words[0], err)
 	}
 	// Redis sends empty lines until the transfer begins.

@@ -12,6 +12,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
 	"pod-agent/internal/node"
+	"pod-agent/internal/resp"
 )
 
 // Stream is the link of a replica that has no data, and only reads the writes from some offset on.
@@ -87,7 +88,7 @@ func (s *Stream) Read(block []byte) (int, error) { return s.ReadWithin(block, s.
 
 // Acknowledge keeps the link alive. WAIT counts this replica for the writes up to the offset.
 func (s *Stream) Acknowledge(offset int64) error {
-	_, err := io.WriteString(s.link.commands, encodeWords("REPLCONF", "ACK", strconv.FormatInt(offset, 10)))
+	_, err := io.WriteString(s.link.commands, resp.Encode("REPLCONF", "ACK", strconv.FormatInt(offset, 10)))
 	return err
 }
 

@@ -34,7 +34,8 @@ type Mark struct {
 // Flush is a FLUSHALL or FLUSHDB. Its mark is just before it, or before its transaction, and is one of the segment's marks.
 type Flush struct {
 	Mark
-	Command string `json:"command"`
+	Command  string `json:"command"`
+	Database *int   `json:"database,omitempty"` // of a FLUSHDB; nil: not known
 }
 
 // Header describes a segment.

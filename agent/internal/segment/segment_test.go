@@ -71,17 +71,3 @@ func TestATimeSelectsTheCommandsBeforeItsLastMark(t *testing.T) {
 		}
 	}
 }
-
-func TestACommandCountsOnlyWhenItIsWhole(t *testing.T) {
-	for i := range len(set) {
-		if command, err := FirstCommand([]byte(set[:i])); command.Size != 0 || err != nil {
-			t.Errorf("%d bytes: %v, %v", i, command, err)
-		}
-	}
-	if command, err := FirstCommand([]byte(set + "*")); command.Size != len(set) || !command.Is("SET") || err != nil {
-		t.Errorf("got %v, %v", command, err)
-	}
-	if _, err := FirstCommand([]byte("+OK\r\n")); err == nil {
-		t.Error("a reply counts as a command")
-	}
-}

@@ -7,6 +7,7 @@ import (
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
+	"pod-agent/internal/recording"
 )
 
 // alarm wakes the charm at a time that the charm has written to a file, so it outlives this process. It rings again and again
@@ -30,13 +31,12 @@ func (a *alarm) rings(setting string, now time.Time) bool {
 
 // recorderOverdue returns the setting of an alarm for when continuous backup should have stored more. Its process may have died,
 // and a hook starts the next one.
-func recorderOverdue(storedUntil string) string {
+func recorderOverdue(progress *recording.Progress) string {
 	const patience = 15 * time.Second
-	timeMS, err := strconv.ParseInt(storedUntil, 10, 64)
-	if err != nil {
+	if progress == nil {
 		return ""
 	}
-	return strconv.FormatInt(time.UnixMilli(timeMS).Add(patience).Unix(), 10)
+	return strconv.FormatInt(time.UnixMilli(progress.UntilMS).Add(patience).Unix(), 10)
 }
 
 func ringAlarm() {
@@ -44,9 +44,9 @@ func ringAlarm() {
 	for now := range time.Tick(time.Second) {
 		setting, err := files.ReadIfExists(config.Alarm)
 		failures.Note(err, "wake-charm: the alarm cannot be read")
-		storedUntil, err := files.ReadIfExists(config.StoredUntil)
+		progress, err := recording.ReadProgress()
 		failures.Note(err, "wake-charm: the progress of continuous backup cannot be read")
-		if ringer.rings(setting, now) || recorder.rings(recorderOverdue(storedUntil), now) {
+		if ringer.rings(setting, now) || recorder.rings(recorderOverdue(progress), now) {
 			sendNotice()
 		}
 	}

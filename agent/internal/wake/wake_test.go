@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"pod-agent/internal/recording"
 )
 
 func TestWakerSchedule(t *testing.T) {
@@ -77,12 +79,13 @@ func TestAlarmRingsUntilItIsSetAnew(t *testing.T) {
 
 func TestTheCharmIsWokenWhenTheRecorderIsOverdue(t *testing.T) {
 	var recorder alarm
+	stored := &recording.Progress{UntilMS: 1_000_000}
 	for _, each := range []struct {
-		storedUntil string
-		now         int64
-		rings       bool
-	}{{"", 1000, false}, {"1000000", 1014, false}, {"1000000", 1015, true}, {"1000000", 1016, false}, {"1000000", 1045, true}} {
-		if got := recorder.rings(recorderOverdue(each.storedUntil), time.Unix(each.now, 0)); got != each.rings {
+		progress *recording.Progress
+		now      int64
+		rings    bool
+	}{{nil, 1000, false}, {stored, 1014, false}, {stored, 1015, true}, {stored, 1016, false}, {stored, 1045, true}} {
+		if got := recorder.rings(recorderOverdue(each.progress), time.Unix(each.now, 0)); got != each.rings {
 			t.Errorf("%+v: %t", each, got)
 		}
 	}

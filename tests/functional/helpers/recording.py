@@ -5,55 +5,79 @@
 
 from __future__ import annotations
 
+import contextlib
 import gzip
 import json
+import shlex
 import signal
 import socket
+import subprocess
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 import constants as c
-from backups import worker
-from backups.job import JobError
+from backups import archive, restore, snapshot
+from backups.job import Job, Reporter
 from backups.request import Origin, Request, StoreSettings
 from backups.store import Store
 from core.backups import Report, Work
 from core.moments import text_of
 from core.timelines import Segment, Timeline
+from errors import JobError
 from tests.functional.helpers.real_cluster import CREDENTIALS, PATIENCE_S, Node
+from workload.agent_commands import Exchange
+from workload.backup_agent import ArchiveProgress, BackupAgent, Measurement
 
 ORIGIN = Origin("redis-k8s", "prod", "redis-k8s/0", deployment="prod/1")
 
 
-class NodeAgent:
-    """In place of ``worker.Agent``: runs the real pod agent of a node, without Pebble."""
+class NodeAgent(BackupAgent):
+    """Runs the real pod agent of a node, without Pebble."""
 
     def __init__(self, node: Node, tools: str = ""):
+        super().__init__(self)
         self._node, self._tools = node, tools
+        self._processes: list[subprocess.Popen[bytes]] = []
         self.before = "true"
         """A shell command that runs first, with the root of the agent."""
+        self.progress = ArchiveProgress(0)
 
-    def run(
-        self, *words: str, stdin: Iterable[bytes] = (), end: Callable[[str], None]
-    ) -> Iterator[bytes]:
-        node, given, sent = self._node, f"{c.CONFIG_DIR}/given", f"{c.CONFIG_DIR}/sent"
-        node.inside(given).write_bytes(b"".join(stdin))
-        (node.directory / "agent.log").unlink(missing_ok=True)
-        command = f"{self.before} && exec {c.AGENT} {' '.join(words)} <{given} >{sent}"
-        if node.spawn("sh", "-c", command, log="agent", tools=self._tools).wait(
-            timeout=PATIENCE_S
-        ):
-            raise JobError(node.log("agent").strip())
-        yield node.inside(sent).read_bytes()
-        end(node.log("agent"))
+    @contextlib.contextmanager
+    def exchange(self, command: str, environment: Mapping[str, str]) -> Iterator[Exchange]:
+        node, log = self._node, f"{command}-{time.monotonic_ns()}"
+        exports = " ".join(f"{name}={shlex.quote(text)}" for name, text in environment.items())
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            server.settimeout(PATIENCE_S)
+            words = f"{c.AGENT} {command} {server.getsockname()[1]}"
+            script = f"export {exports}; {self.before} && exec {words} >/dev/null"
+            process = node.spawn("sh", "-c", script, log=log, tools=self._tools)
+            self._processes.append(process)
+            connection = server.accept()[0]
 
-    def measure(self) -> worker.Measure:
-        return worker.Measure(0, 0)
+        def wait() -> str:
+            if process.wait(timeout=PATIENCE_S):
+                raise JobError(node.log(log).strip())
+            return node.log(log)
+
+        with connection:
+            yield Exchange(connection, wait)
+
+    def kill(self) -> None:
+        for each in self._processes:
+            each.kill()
+            each.wait()
+
+    def measure(self) -> Measurement:
+        return Measurement(0, 0)
+
+    def redis_conf(self) -> str:
+        return self._node.inside(c.REDIS_CONF).read_text()
+
+    def publish(self, progress: ArchiveProgress) -> None:
+        self.progress = progress
 
     def notify(self) -> None: ...
-
-    def note(self, path: str, line: str) -> None: ...
 
 
 class Recording:
@@ -63,8 +87,8 @@ class Recording:
         self.node, self.store, self.agent = node, store, NodeAgent(node, tools)
         self.segments: list[Segment] = []
         request = self._request(Work.BACKUP)
-        worker.create(store, self.agent, request, worker.Reporter(request))
-        self.base = worker.read_manifests(store, [request.name])[0].base
+        snapshot.create(Job(request, store, self.agent, Reporter(request)))
+        self.base = archive.read_manifests(store, [request.name])[0].base
         self._now_ms, self._marks = self.base.time_ms, []
         self._from = self._position(self.base.offset)
         times = (self._now_ms, self._now_ms)
@@ -114,12 +138,12 @@ class Recording:
                 assert replies.readline().startswith((b"+OK", b"+CONTINUE"))
             return replies.read(last - first)
 
-    def restore(self, moment: str, **more: str) -> Report:
+    def restore(self, moment: str, **more: object) -> Report:
         """Raises AdapterError."""
         request = replace(self._request(Work.RESTORE), to_time=moment, saves=False, **more)
-        reporter, handler = worker.Reporter(request), signal.getsignal(signal.SIGTERM)
+        reporter, handler = Reporter(request), signal.getsignal(signal.SIGTERM)
         try:
-            worker.restore(self.store, self.agent, request, reporter)
+            restore.restore(Job(request, self.store, self.agent, reporter))
         finally:
             signal.signal(signal.SIGTERM, handler)
         return reporter.report

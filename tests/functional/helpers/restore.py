@@ -6,11 +6,14 @@
 from __future__ import annotations
 
 import hashlib
+import re
 import subprocess
 
 import constants as c
 from tests.functional.helpers.real_cluster import PATIENCE_S, Node, patiently
+from workload.backup_agent import RestoreOrder, encode
 
+_RESULT = re.compile(r"^\{.*\}\n\Z", re.MULTILINE)
 BACKUP = "backup.rdb"
 KEY = "AGE-SECRET-KEY-13WRYN8R0Z9GSEZS3NUJZSYA858RLZC2HV7N6W3U628LJ82V80VMQ4KFPKA"
 OTHER_KEY = "AGE-SECRET-KEY-1NXDYPTLNELC56GD0HAJTSVWJQAXVYJXS7C6RHQFS3HMXXFE06SJQJJ8NP5"
@@ -23,23 +26,34 @@ def keep(node: Node, tools: str = "", keys: str = "") -> None:
     assert process.wait(timeout=PATIENCE_S) == 0, node.log("dump")
 
 
+def order(size: int, digest: str = "", **more: object) -> str:
+    """Return the line that a restore reads first."""
+    return f"{encode(RestoreOrder('name', 1, size, digest, **more))}\n"
+
+
 def restoring(
-    node: Node, size: int | None = None, digest: str = "", tools: str = "", keys: str = ""
+    node: Node,
+    size: int | None = None,
+    digest: str = "",
+    tools: str = "",
+    keys: str = "",
+    before: str = "true",
+    **more: object,
 ) -> subprocess.Popen[bytes]:
-    """Have the pod agent of a node restore what ``keep`` has left."""
-    backup = node.directory / "etc" / BACKUP
+    """Have the pod agent of a node restore what ``keep`` has left, after a shell command."""
+    backup, given = (node.directory / "etc" / BACKUP).read_bytes(), f"{c.CONFIG_DIR}/given"
     (node.directory / "restore.log").unlink(missing_ok=True)
-    digest = digest or hashlib.sha256(backup.read_bytes()).hexdigest()
-    words = f"{c.AGENT} restore {size or backup.stat().st_size} {digest}"
-    return node.spawn(
-        *("sh", "-c", f"export BACKUP_KEYS='{keys}'; exec {words} <{c.CONFIG_DIR}/{BACKUP}"),
-        log="restore",
-        tools=tools,
-    )
+    line = order(size or len(backup), digest or hashlib.sha256(backup).hexdigest(), **more)
+    node.inside(given).unlink(missing_ok=True)
+    node.inside(given).write_bytes(line.encode() + backup)
+    script = f"export BACKUP_KEYS='{keys}'; {before} && exec {c.AGENT} restore <{given}"
+    return node.spawn("sh", "-c", script, log="restore", tools=tools)
 
 
 def restored(node: Node) -> tuple[int, str]:
-    return restoring(node).wait(timeout=PATIENCE_S), node.log("restore")
+    """Return the exit code of a restore, and what it has printed apart from its result."""
+    code = restoring(node).wait(timeout=PATIENCE_S)
+    return code, _RESULT.sub("", node.log("restore"))
 
 
 def left(node: Node) -> set[str]:
@@ -57,10 +71,10 @@ def loads(node: Node) -> None:
     patiently(lambda: node.client().info("persistence")["loading"], "it loads the backup")
 
 
-def can_restore(node: Node, keys: str = "") -> tuple[int, str]:
+def can_restore(node: Node, keys: str = "", size: int = 1) -> tuple[int, str]:
     """Have the pod agent look at the beginning of what ``keep`` has left."""
     (node.directory / "can.log").unlink(missing_ok=True)
-    command = (
-        f"head -c 1000000 {c.CONFIG_DIR}/{BACKUP} | BACKUP_KEYS='{keys}' {c.AGENT} can-restore"
-    )
-    return node.spawn("sh", "-c", command, log="can").wait(timeout=PATIENCE_S), node.log("can")
+    given = f"{{ printf '{order(size)}'; head -c 1000000 {c.CONFIG_DIR}/{BACKUP}; }}"
+    command = f"{given} | BACKUP_KEYS='{keys}' {c.AGENT} can-restore"
+    code = node.spawn("sh", "-c", command, log="can").wait(timeout=PATIENCE_S)
+    return code, _RESULT.sub("", node.log("can"))

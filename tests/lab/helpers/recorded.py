@@ -13,7 +13,7 @@ import sys
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from backups import archive, worker
+from backups import archive
 from backups.store import Store
 from core.timelines import Gap, Period
 from lab import Model
@@ -63,5 +63,5 @@ def _read(store: Store, period: Period) -> Recorded:
 
 if __name__ == "__main__":
     opened = Store("s3", json.load(sys.stdin), {})
-    periods = archive.periods(opened, worker.read_manifests(opened, worker.listed(opened)))
+    periods = archive.periods(opened, archive.read_manifests(opened, archive.listed(opened)))
     print(json.dumps([asdict(_read(opened, each)) for each in periods]))

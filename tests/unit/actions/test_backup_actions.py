@@ -21,17 +21,19 @@ from ops import testing
 import constants as c
 import messages
 from actions.backup_actions import RESULT_LIMIT_BYTES
-from backups import job
 from backups.history import History
-from backups.job import JobError
-from backups.request import BACKUP_STATE, RESTORE_STATE, Manifest, StoreSettings
+from backups.request import Manifest, StoreSettings
 from core.backups import JobState, Report, Work, name_at
 from core.moments import parse_ms
 from core.schedule import Retention
 from core.timelines import Base, Flush, Period, Segment, Timeline
+from errors import JobError, WorkloadError
 from tests.unit.support.juju import CHARM, MODEL, Juju, host
-from tests.unit.support.stores import KEYS, NOW_S, S3, STORE, Jobs, relate
+from tests.unit.support.stores import KEYS, NOW_S, S3, STORE, Jobs, done, failed, relate
 from tests.unit.support.whole_charm import Deploy
+from workload import backup_process
+from workload.backup_process import JOB, latest_report, save_report
+from workload.container import Workload
 
 NAMES = ["2026-07-20T12:30:00Z", "2026-07-19T12:30:00Z"]
 
@@ -74,9 +76,7 @@ def test_an_integrator_that_has_not_answered_is_waited_for(juju: Juju):
 
 def test_without_a_store_or_a_schedule_their_packages_are_not_imported():
     lines = "import sys, charm; print({'object_storage', 'obstore', 'cronsim'} & {*sys.modules})"
-    printed = subprocess.check_output(
-        [sys.executable, "-c", lines], cwd=Path(job.__file__).parents[1]
-    )
+    printed = subprocess.check_output([sys.executable, "-c", lines], cwd=Path(c.__file__).parent)
     assert printed == b"set()\n"
 
 
@@ -90,7 +90,7 @@ def logged(caplog: pytest.LogCaptureFixture):
     """Return what lists the level and the text of each line on jobs."""
     caplog.set_level(logging.INFO)
     return lambda: [
-        (r.levelname, r.message) for r in caplog.records if r.name == "backups.backup_jobs"
+        (r.levelname, r.message) for r in caplog.records if r.name == "loop.backup_steps"
     ]
 
 
@@ -125,25 +125,25 @@ def test_a_backup_that_goes_on_is_shown_and_watched(stored: Juju, jobs: Jobs):
     assert alarm_in_s(stored, jobs, 1) == 10
     with pytest.raises(testing.ActionFailed, match=messages.JOB_RUNS):
         stored.action(1, "create-backup")
-    job.save(replace(job.latest(Work.BACKUP), text="5 MB"))
+    save_report(replace(latest_report(Work.BACKUP), text="5 MB"))
     jobs.now_s += 600
     assert stored.update_status(1).unit_status == testing.MaintenanceStatus("5 MB")
     assert alarm_in_s(stored, jobs, 1) == 60
 
 
 def test_a_failure_fails_the_action_and_is_logged_once(stored: Juju, jobs: Jobs, logged):
-    jobs.ends = lambda report: job.failed(report, "no such bucket")
+    jobs.ends = lambda report: failed(report, "no such bucket")
     text = f"Backup {NAME} failed: no such bucket"
-    with pytest.raises(testing.ActionFailed, match=text) as failed:
+    with pytest.raises(testing.ActionFailed, match=text) as refusal:
         stored.action(1, "create-backup")
-    assert failed.value.state.unit_status == testing.ActiveStatus(text)
+    assert refusal.value.state.unit_status == testing.ActiveStatus(text)
     assert stored.update_status(1).unit_status == testing.ActiveStatus(text)
     assert logged()[1:] == [("WARNING", text)]
 
 
 def test_a_process_that_has_died_is_logged_once_with_its_output(stored: Juju, jobs: Jobs, logged):
-    job.save(Report(Work.SCHEDULE, NAME, NOW_S))
-    (job.FOLDER / "backup.log").write_text(TRACEBACK)
+    save_report(Report(Work.SCHEDULE, NAME, NOW_S))
+    (backup_process.FOLDER / "job.log").write_text(TRACEBACK)
     text = f"Backup {NAME} failed: {messages.JOB_DIED}"
     for _ in range(2):
         assert stored.update_status(1).unit_status == testing.ActiveStatus(text)
@@ -151,7 +151,7 @@ def test_a_process_that_has_died_is_logged_once_with_its_output(stored: Juju, jo
 
 
 def test_a_backup_that_was_lost_with_its_pod_is_logged_by_the_next(stored, jobs, logged):
-    stored.path(1, c.REDIS, BACKUP_STATE).write_text(NAME)
+    stored.path(1, c.REDIS, c.BACKUP_STATE).write_text(NAME)
     stored.update_status(1)
     new_pod()
     stored.update_status(1)
@@ -159,51 +159,56 @@ def test_a_backup_that_was_lost_with_its_pod_is_logged_by_the_next(stored, jobs,
 
 
 def new_pod() -> None:
-    for file in job.FOLDER.iterdir():
+    for file in backup_process.FOLDER.iterdir():
         file.unlink()
 
 
 RESTORE = Report(Work.RESTORE, "a.rdb", NOW_S)
-NO_PEBBLE = job.failed(RESTORE, "no Pebble")
+NO_PEBBLE = RESTORE.failed("no Pebble", NOW_S)
 RESTORED = "Backup a.rdb was restored"
 
 
+def noted(phase: str, began_s: int = NOW_S, **more: str) -> str:
+    """Return a status as the pod agent writes it."""
+    return json.dumps({"name": "a.rdb", "began-s": began_s, "phase": phase, **more})
+
+
 @pytest.mark.parametrize(
-    ("process", "noted", "shown"),
+    ("process", "status", "shown"),
     [
-        (None, f"{NAME} a.rdb", "Backup a.rdb was not restored: it did not finish"),
-        (None, f"{NAME} a.rdb\nserves", RESTORED),
-        (None, f"{NAME} a.rdb\nloads", messages.RESTORE_LOADS),
-        (None, "2026-07-18T12:30:00Z a.rdb\nserves", ""),
-        (RESTORE, f"{NAME} a.rdb\nloads", messages.RESTORE_LOADS),
-        (RESTORE, f"{NAME} a.rdb\nno memory", "Backup a.rdb was not restored: no memory"),
+        (None, noted("fetching"), "Backup a.rdb was not restored: it did not finish"),
+        (None, noted("restored"), RESTORED),
+        (None, noted("loading"), messages.RESTORE_LOADS),
+        (None, noted("restored", NOW_S - 25 * 3600), ""),
+        (RESTORE, noted("loading"), messages.RESTORE_LOADS),
+        (RESTORE, noted("failed", cause="no memory"), "Backup a.rdb was not restored: no memory"),
         (RESTORE, "", f"Backup a.rdb was not restored: {messages.JOB_DIED}"),
-        (NO_PEBBLE, f"{NAME} a.rdb", NO_PEBBLE.text),
-        (NO_PEBBLE, f"{NAME} a.rdb\nserves", RESTORED),
+        (NO_PEBBLE, noted("fetching"), NO_PEBBLE.text),
+        (NO_PEBBLE, noted("restored"), RESTORED),
         # An earlier restore of the same backup.
-        (NO_PEBBLE, f"{NAMES[1]} a.rdb\nserves", NO_PEBBLE.text),
+        (NO_PEBBLE, noted("restored", NOW_S - 3600), NO_PEBBLE.text),
     ],
 )
 def test_a_restore_that_lost_its_process_shows_which_data_serve(
-    stored: Juju, jobs: Jobs, process, noted, shown
+    stored: Juju, jobs: Jobs, process, status, shown
 ):
     if process:
-        job.save(replace(process, ended_s=NOW_S))
-    stored.path(1, c.REDIS, RESTORE_STATE).write_text(noted)
+        save_report(replace(process, ended_s=NOW_S))
+    stored.path(1, c.REDIS, c.RESTORE_STATE).write_text(status)
     for _ in range(2):
         assert stored.update_status(1).unit_status.message == shown
 
 
 @pytest.mark.parametrize("then", ["time passes", "new pod", "later failure"])
 def test_that_a_backup_was_restored_is_shown_only_while_it_is_news(stored, jobs, then):
-    job.save(job.done(RESTORE))
-    stored.path(0, c.REDIS, RESTORE_STATE).write_text(f"{NAME} a.rdb\nserves")
+    save_report(done(RESTORE))
+    stored.path(0, c.REDIS, c.RESTORE_STATE).write_text(noted("restored"))
     assert stored.update_status(0).unit_status.message == RESTORED
     if then == "later failure":
-        jobs.ends = lambda report: job.failed(report, "it is damaged")
-        with pytest.raises(testing.ActionFailed) as failed:
+        jobs.ends = lambda report: failed(report, "it is damaged")
+        with pytest.raises(testing.ActionFailed) as refusal:
             stored.action(0, "restore", **{"backup-id": "b.rdb"})
-        assert failed.value.state.unit_status.message == failed.value.message
+        assert refusal.value.state.unit_status.message == refusal.value.message
         return
     if then == "new pod":
         new_pod()
@@ -215,13 +220,13 @@ def test_that_a_backup_was_restored_is_shown_only_while_it_is_news(stored, jobs,
 
 def test_all_units_show_that_redis_loads_a_backup(stored: Juju, jobs: Jobs):
     loads = testing.MaintenanceStatus(messages.RESTORE_LOADS)
-    job.save(replace(RESTORE, state=JobState.LOADS))
+    save_report(replace(RESTORE, state=JobState.LOADS))
     jobs.runs = True
     after = stored.update_status(0)
     assert after.unit_status == after.app_status == loads
-    jobs.end(job.done)
+    jobs.end(done)
     with pytest.MonkeyPatch.context() as other_pod:
-        other_pod.setattr(job, "FOLDER", job.FOLDER / "other")
+        other_pod.setattr(backup_process, "FOLDER", backup_process.FOLDER / "other")
         assert stored.changed(1, by=0).unit_status == loads
     assert stored.update_status(0).app_status == testing.ActiveStatus()
     new_pod()
@@ -269,7 +274,7 @@ def test_the_leader_starts_a_backup_that_is_due_in_any_hook(at_two: Juju, jobs: 
 def test_the_alarm_is_set_for_the_next_backup(at_two: Juju, jobs: Jobs, cron, fails, again):
     at_two.config["backup-schedule"] = cron
     at_two.update_status(0)
-    jobs.end((lambda report: job.failed(report, "no")) if fails else None)
+    jobs.end((lambda report: failed(report, "no")) if fails else None)
     at_two.update_status(0)
     jobs.now_s += alarm_in_s(at_two, jobs) - 1
     at_two.update_status(0)
@@ -290,7 +295,7 @@ def test_a_due_backup_waits_for_a_redis_to_copy(at_two: Juju, jobs: Jobs):
     for number in range(3):
         at_two.cluster.kill(host(number), c.REDIS)
     at_two.update_status(0)
-    assert (jobs.started, alarm_in_s(at_two, jobs)) == ([], 30)
+    assert (jobs.started, alarm_in_s(at_two, jobs)) == ([], 26)
 
 
 def test_a_schedule_without_a_store_is_logged_once_and_made_up_for(juju, jobs, logged):
@@ -328,7 +333,7 @@ def test_the_metrics_of_backups_outlive_pods_units_and_leaders(stored: Juju, job
     }
     assert facts(stored) == good
     jobs.now_s += 60
-    jobs.ends = lambda report: job.failed(report, "no")
+    jobs.ends = lambda report: failed(report, "no")
     with pytest.raises(testing.ActionFailed):
         stored.action(0, "create-backup")
     stored.update_status(0)
@@ -339,7 +344,7 @@ def test_the_metrics_of_backups_outlive_pods_units_and_leaders(stored: Juju, job
     due = facts(stored)["redis_next_backup_timestamp_seconds"]
     assert name_at(int(due)) == "2026-07-21T00:00:00Z"
     later = name_at(jobs.now_s + 1)
-    jobs.end(lambda report: job.done(replace(report, stored=later)))
+    jobs.end(lambda report: done(replace(report, stored=later)))
     assert facts(stored)["redis_last_backup_failed"] == "0"
 
 
@@ -389,13 +394,13 @@ def test_nothing_is_cancelled_where_nothing_runs(juju: Juju):
 )
 def test_a_cancellation_ends_the_process_or_fails(stored, jobs, monkeypatch, state, is_late):
     sent = []
-    monkeypatch.setattr(job, "cancel", lambda by=signal.SIGTERM: sent.append(by) or True)
+    monkeypatch.setattr(JOB, "signal", lambda by: sent.append(by) or True)
     jobs.ends = None
-    job.save(replace(RESTORE, state=state))
+    save_report(replace(RESTORE, state=state))
     with pytest.raises(testing.ActionFailed, match="Too late") if is_late else nullcontext():
         stored.action(0, "cancel-backup")
     assert (signal.SIGKILL in sent) != is_late
-    assert (job.latest(Work.RESTORE).state is JobState.CANCELLED) != is_late
+    assert (latest_report(Work.RESTORE).state is JobState.CANCELLED) != is_late
 
 
 def test_what_looks_like_a_number_stays_text(juju: Juju, jobs: Jobs):
@@ -412,7 +417,7 @@ def store_has(monkeypatch: pytest.MonkeyPatch, *manifests: Manifest, periods=())
     printed = (
         f"{json.dumps([each.encode() for each in manifests])}\n{History.of(periods).encode()}"
     )
-    monkeypatch.setattr(job, "ask", lambda *_: (printed, ""))
+    monkeypatch.setattr(JOB, "ask", lambda *_: (printed, []))
 
 
 def test_the_list_is_a_table_or_json(stored: Juju, monkeypatch: Any):
@@ -449,7 +454,7 @@ def test_a_long_list_fits_the_result_of_an_action(stored, monkeypatch, output, c
 
 def period(name: str, from_s: int, until_s: int, *flushes: Flush, model: str = MODEL) -> Period:
     timeline = Timeline(name, "redis-k8s", model, model, 0, 0, 0, flushes=flushes)
-    base = Base("base", "id", 0, (NOW_S + from_s) * 1000)
+    base = Base("base", "id", 0, (NOW_S + from_s) * 1000, model)
     return Period(timeline, (base,), Segment(name, 0, 1, (NOW_S + until_s) * 1000, "id"))
 
 
@@ -483,7 +488,7 @@ def test_many_flushes_fit_the_result_of_an_action(stored: Juju, monkeypatch: Any
     store_has(monkeypatch, periods=[period("t" * 100, 0, 2, *[FLUSH] * 1000, model="m" * 63)])
     results = stored.action(2, "list-backups", output="json")
     assert len(results["flushes"]) <= RESULT_LIMIT_BYTES
-    assert results["warning"] == "of 1000 flushes the newest 300 are listed"
+    assert results["warning"] == "of 1000 flushes, 300 are listed"
 
 
 @pytest.mark.parametrize(
@@ -509,13 +514,13 @@ def test_a_restore_takes_a_time(stored: Juju, jobs: Jobs, typed: str, meant: str
     ],
 )
 def test_a_restore_does_not_guess_what_is_meant(stored: Juju, jobs: Jobs, params, text):
-    with pytest.raises(testing.ActionFailed) as failed:
+    with pytest.raises(testing.ActionFailed) as refusal:
         stored.action(0, "restore", **params)
-    assert (failed.value.message, jobs.started) == (text, [])
+    assert (refusal.value.message, jobs.started) == (text, [])
 
 
 def test_a_restore_of_another_application_says_so(stored: Juju, jobs: Jobs, logged):
-    jobs.ends = lambda report: job.done(replace(report, warning="it is of shop"))
+    jobs.ends = lambda report: done(replace(report, warning="it is of shop"))
     assert stored.action(0, "restore", **{"backup-id": "a.rdb"})["warning"] == "it is of shop"
     assert stored.update_status(0).unit_status.message == f"{RESTORED}; it is of shop"
     assert logged()[-1] == ("WARNING", f"{RESTORED}; it is of shop")
@@ -525,7 +530,7 @@ def test_a_list_that_cannot_be_had_fails(stored: Juju, monkeypatch: Any):
     def fail(*_: object) -> None:
         raise JobError("http://store:9000: AccessDenied")
 
-    monkeypatch.setattr(job, "ask", fail)
+    monkeypatch.setattr(JOB, "ask", fail)
     with pytest.raises(testing.ActionFailed, match="AccessDenied"):
         stored.action(0, "list-backups")
 
@@ -558,3 +563,47 @@ def test_nothing_is_restored_during_a_refresh(stored: Juju, jobs: Jobs):
     with pytest.raises(testing.ActionFailed, match="not restored: a refresh is in progress"):
         stored.action(0, "restore", **{"backup-id": NAMES[0]})
     assert jobs.started == []
+
+
+def test_a_dry_run_reports_keys_size_and_duration_and_saves_nothing(stored: Juju, jobs: Jobs):
+    jobs.ends = lambda report: replace(report, keys=12, data_bytes=3400).done(NOW_S + 2.5)
+
+    results = stored.action(0, "restore", **{"backup-id": "a.rdb", "dry-run": True})
+
+    figures = {"keys": "12", "size": "3400", "duration": "2.5"}
+    assert results == {"dry-run": "passed for a.rdb", **figures}
+    assert (jobs.started[0].is_dry_run, jobs.started[0].saves) == (True, False)
+    shown = "Dry run of backup a.rdb passed: 12 keys, 3.4 kB, in 2 s"
+    assert stored.update_status(0).unit_status == testing.ActiveStatus(shown)
+
+
+def test_a_dry_run_that_is_not_over_claims_no_result(stored: Juju, jobs: Jobs):
+    jobs.ends = None
+
+    results = stored.action(0, "restore", **{"backup-id": "a.rdb", "dry-run": True})
+
+    assert list(results) == ["dry-run"] and results["dry-run"].startswith("running")
+    assert stored.update_status(0).unit_status.message.startswith("Dry run, no data changes")
+
+
+def test_an_accident_is_listed_among_routine_flushes(stored: Juju, monkeypatch: Any):
+    routine = [Flush("FLUSHDB", 2, FLUSH.time_ms + n, database=5) for n in range(1, 700)]
+    accident = replace(FLUSH, command="FLUSHDB", database=0)
+    store_has(monkeypatch, periods=[period("t", 0, 2, accident, *routine)])
+
+    table = stored.action(2, "list-backups")["flushes"].splitlines()
+
+    assert table[0].endswith("| application | database")
+    assert table[-1] == "2026-07-20T02:03:05.250Z | FLUSHDB | t        | redis-k8s   | 0"
+
+
+def test_a_note_that_cannot_be_removed_stops_no_scheduled_backup(at_two, jobs, monkeypatch):
+    def read_only(*_: object) -> None:
+        raise WorkloadError("read-only file system")
+
+    at_two.path(0, c.REDIS, c.BACKUP_STATE).write_text(NAMES[1])
+    monkeypatch.setattr(Workload, "remove", read_only)
+
+    at_two.update_status(0)
+
+    assert [each.work for each in jobs.started] == [Work.SCHEDULE]

@@ -13,12 +13,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from backups import job, worker
-from backups.job import JobError
+from backups import archive, job, process, snapshot, worker
 from backups.request import Manifest, Origin, Request, StoreSettings
 from backups.store import StoreError
 from core.backups import JobState, Work, time_of
-from core.schedule import Retention
+from errors import JobError
+from workload import backup_process
+from workload.backup_agent import Measurement
 
 DAYS = [f"2026-07-{day:02}T02:00:00Z" for day in range(9, 0, -1)]
 SETTINGS = StoreSettings("s3", {"access-key": "who-it-is\n", "secret-key": "the-secret"}, {})
@@ -43,7 +44,7 @@ STORED_BY_328AF6A = {
 
 def test_a_manifest_is_read_and_written_as_released():
     later = json.dumps({**STORED_BY_328AF6A, "of-a-later-release": 1})
-    no_place = {"history": "", "offset": None, "database": None, "copied": None}
+    no_place = {"key-id": "", "history": "", "offset": None, "database": None, "copied": None}
     assert json.loads(Manifest.decode(later).encode()) == {**STORED_BY_328AF6A, **no_place}
     assert Manifest.decode('{"bytes": "many", "keys": true, "model": 7}') == Manifest()
 
@@ -56,21 +57,23 @@ def test_a_request_reaches_the_process_and_shows_no_key():
 def test_a_transfer_tells_its_size_and_rate(monkeypatch: pytest.MonkeyPatch):
     shown = []
     times = itertools.count(step=4.0)
-    monkeypatch.setattr(worker.time, "monotonic", lambda: next(times))
-    list(worker.Transfer([b"x" * 8_000_000] * 2, lambda *figures: shown.append(figures)))
+    monkeypatch.setattr(job.time, "monotonic", lambda: next(times))
+    list(job.Transfer([b"x" * 8_000_000] * 2, lambda *figures: shown.append(figures)))
     assert shown == [(8_000_000, 2), (16_000_000, 2)]
 
 
 def test_progress_is_a_figure_that_redis_has_given_and_fails_no_backup():
-    reporter, shown = worker.Reporter(REQUEST), []
+    reporter, shown = job.Reporter(REQUEST), []
     for percent in (0, 7, None, 100):
 
         def measure(percent=percent):
             if percent is None:
                 raise JobError("no answer")
-            return worker.Measure(0, percent)
+            return Measurement(0, percent)
 
-        worker.show_dump_progress(SimpleNamespace(measure=measure), reporter, 2)
+        snapshot.show_progress(
+            job.Job(REQUEST, None, SimpleNamespace(measure=measure), reporter), 2
+        )
         shown.append(reporter.report.text.removeprefix("Creating database backup: "))
     assert shown == ["", "7%, 2 MB/s", "7%, 2 MB/s", "99%, 2 MB/s"]
 
@@ -78,13 +81,16 @@ def test_progress_is_a_figure_that_redis_has_given_and_fails_no_backup():
 def test_a_crash_is_reported_with_its_traceback_and_without_keys(monkeypatch, caplog):
     class Panic(BaseException): ...
 
-    def crash(_, info, __):
+    def crash(_, info, *__):
         raise Panic(f"bad header {info}")
 
     woken = []
-    monkeypatch.setattr(worker, "Store", crash)
+    monkeypatch.setattr(process, "Store", crash)
     monkeypatch.setattr(signal, "signal", lambda *_: None)
-    worker.run(REQUEST, SimpleNamespace(notify=lambda: woken.append(job.latest(Work.BACKUP))))
+    worker.run(
+        REQUEST,
+        SimpleNamespace(notify=lambda: woken.append(backup_process.latest_report(Work.BACKUP))),
+    )
     (report,) = woken
     assert report.state is JobState.FAILED
     assert "failed: unexpected error, see juju debug-log: Panic: bad header" in report.text
@@ -102,24 +108,8 @@ def test_manifests_that_the_store_withholds_leave_the_others_readable(caplog):
             raise StoreError("AccessDenied")
         return b'{"keys": 3}'
 
-    found = worker.read_manifests(SimpleNamespace(read=read), DAYS, limit_s=1.0)
+    found = archive.read_manifests(SimpleNamespace(read=read), DAYS, limit_s=1.0)
     answers.set()
     assert [each.backup_id for each in found] == DAYS
     assert [each.keys for each in found] == [None, None, *[3] * 7]
     assert "2 manifests were not read" in caplog.text
-
-
-@pytest.mark.parametrize("made", range(len(DAYS) + 1))
-def test_retention_keeps_the_newest_within_both_limits(made: int):
-    names = DAYS[:made]
-    now_s = time_of(DAYS[0]) + 24 * 3600
-    for number, days in itertools.product((None, 1, 3, 9, 10), (None, *range(1, 10))):
-        since = DAYS[days - 1] if days else None
-        gone = worker.outdated(names, Retention(number, days), now_s)
-        kept = [name for name in names if name not in gone]
-        assert kept == names[: len(kept)]
-        assert bool(kept) == bool(names)
-        assert len(kept) <= (number or made)
-        assert all(name >= (since or "") for name in kept[1:])
-        # And no more goes than has to.
-        assert all(names.index(n) >= (number or made) or n < (since or "") for n in gone)

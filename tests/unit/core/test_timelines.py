@@ -43,7 +43,7 @@ def test_a_damaged_or_later_description_is_not_used(text):
     [(A, 99, False), (A, 100, True), (A, 301, False), (B, 301, True), ("c" * 40, 200, False)],
 )
 def test_a_base_lies_on_the_stream_of_its_timeline(history, offset, is_base):
-    assert LINE.has(Base("name", history, offset, 0)) is is_base
+    assert LINE.has(Base("name", history, offset, 0, LINE.deployment)) is is_base
 
 
 def test_a_segment_that_goes_back_undoes_what_was_noted_after_it():
@@ -56,7 +56,8 @@ def test_a_segment_that_goes_back_undoes_what_was_noted_after_it():
 
 
 def test_periods_begin_at_a_base_and_holes_lie_between_those_of_one_application():
-    bases = [Base("1", A, 150, 1500), Base("2", A, 250, 2500), Base("3", B, 600, 6000)]
+    places = [("1", A, 150, 1500), ("2", A, 250, 2500), ("3", B, 600, 6000)]
+    bases = [Base(*each, LINE.deployment) for each in places]
     first = timelines.period_of(LINE, segment(300, 400), bases)
     second = timelines.period_of(replace(LINE, first=500), segment(600, 700), bases)
     other = replace(second, timeline=replace(LINE, deployment="other"))

@@ -14,11 +14,10 @@ import pytest
 
 import constants as c
 import messages
-from backups import job
 from core import acl
 from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
 from core.acl import User, digest
-from core.backups import BackupsView, JobState, RecorderReport, Report, Work
+from core.backups import ArchiverReport, ArchiverView, BackupsView, JobState, Report, Work
 from core.following import Link
 from core.maintenance import MaintenanceView, Phase, Refresh
 from core.nodes import KnownReplica, Logins
@@ -185,9 +184,12 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "active",
         "Continuous backup stores nothing: it is full",
-        replace(at_rest(), backups=BackupsView(recorder=RecorderReport("it is full"))),
+        replace(
+            at_rest(),
+            backups=BackupsView(archiver=ArchiverView(report=ArchiverReport("it is full"))),
+        ),
     ),
-    ("active", "Backup dump.rdb was restored", with_job(at_rest(), job.done(RESTORE))),
+    ("active", "Backup dump.rdb was restored", with_job(at_rest(), RESTORE.done(0))),
     (
         "maintenance",
         "Turning TLS on: waiting for redis-k8s/2",
@@ -1010,7 +1012,7 @@ def test_a_restore_explains_what_it_causes_but_not_a_lost_primary():
 
 
 def test_a_restore_is_not_shown_once_its_keys_are_gone():
-    restored = with_job(REPLICA, job.done(replace(RESTORE, restores_keys=True)))
+    restored = with_job(REPLICA, replace(RESTORE, restores_keys=True).done(0))
     assert "was restored" in of_unit(with_redis(restored, h1=replica(H0, has_keys=True))).message
     assert of_unit(with_redis(restored, h1=replica(H0, has_keys=False))) == ops.ActiveStatus()
 

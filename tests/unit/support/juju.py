@@ -31,6 +31,7 @@ from tests.fakes import Cluster
 from tests.unit.support.secret_tools import SecretTools
 from workload import agent
 from workload.agent import PodAgent
+from workload.agent_commands import AgentCommands
 from workload.container import File, Workload
 
 APP = "redis-k8s"
@@ -156,7 +157,7 @@ class Juju:
         monkeypatch.setattr(
             PodAgent, "hand_over", lambda _, *hosts: self.cluster.hand_over(*hosts)
         )
-        monkeypatch.setattr(PodAgent, "_write_as_user", lambda _, file: self._write(file))
+        monkeypatch.setattr(AgentCommands, "write_as_user", lambda _, *f: self._write(File(*f)))
         monkeypatch.setattr(PodAgent, "sentinel_conf", lambda _: self._sentinel_conf())
         self._secret_tools = SecretTools()
         monkeypatch.setattr(app_secrets, "hookcmds", self._secret_tools)

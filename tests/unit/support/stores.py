@@ -6,14 +6,15 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
-from types import SimpleNamespace
 
 import pytest
 
-from backups import backup_storage, job
 from backups.request import Request
 from core.backups import Report, time_of
+from loop import collect_backups
 from tests.unit.support.juju import Juju, Related
+from workload import backup_process
+from workload.backup_process import JOB
 
 S3 = {"bucket": "backups", "endpoint": "http://store:9000", "path": "redis"}
 KEYS = {"access-key": "who", "secret-key": "the key"}
@@ -32,26 +33,32 @@ def relate(juju: Juju, name: str = "s3-credentials", number: int = STORE, /, **s
     juju.related[number] = Integrator(f"store-{number}", units, asks=says, endpoint=name)
 
 
+def done(report: Report) -> Report:
+    return report.done(collect_backups.now_s())
+
+
+def failed(report: Report, reason: str) -> Report:
+    return report.failed(reason, collect_backups.now_s())
+
+
 class Jobs:
     """In place of processes and the clock, in one pod: what was started, and how it goes."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch):
         self.started: list[Request] = []
         self.runs = False
-        self.ends = lambda report: job.done(replace(report, stored=report.name, stored_bytes=7))
+        self.ends = lambda report: done(replace(report, stored=report.name, stored_bytes=7))
         """What becomes of a report while an action waits; None: the job goes on."""
         self.now_s = NOW_S
-        monkeypatch.setattr(backup_storage, "now_s", lambda: self.now_s)
-        monkeypatch.setattr(job, "time", SimpleNamespace(time=lambda: self.now_s))
-        monkeypatch.setattr(job, "start", self._start)
-        monkeypatch.setattr(job, "runs", lambda: self.runs)
-        monkeypatch.setattr(job, "wait", lambda _: self.ends and self.end(self.ends))
+        monkeypatch.setattr(collect_backups, "now_s", lambda: self.now_s)
+        monkeypatch.setattr(JOB, "start", self._start)
+        monkeypatch.setattr(JOB, "runs", lambda: self.runs)
+        monkeypatch.setattr(JOB, "wait", lambda _: self.ends and self.end(self.ends))
 
-    def _start(self, _: str, request: str, report: Report) -> None:
+    def _start(self, request: str) -> None:
         self.started.append(Request.decode(request))
-        job.save(report)
         self.runs = True
 
     def end(self, change=None) -> None:
-        job.save((change or self.ends)(job.reports()[-1]))
+        backup_process.save_report((change or self.ends)(backup_process.reports()[-1]))
         self.runs = False

@@ -18,7 +18,7 @@ from lab import LabError
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from tests.lab.security.helpers.authority import follow_renewal, go_to_tls, served
 from tests.lab.security.helpers.tls_cluster import TlsCluster
-from trials import sides
+from trials import object_store, rewinding, sides
 from trials.clients import wire
 
 AGENT = "/opt/redis-k8s/pod-agent"
@@ -273,6 +273,27 @@ def _record_nothing(cluster: Cluster) -> None:
     cluster.model.config(APP, {"continuous-backup": False})
 
 
+_store = ExitStack()
+
+
+def _interrupt_continuous_backup(cluster: Cluster) -> None:
+    folder = Path(_store.enter_context(TemporaryDirectory()))
+    _store.enter_context(object_store.related(cluster.model, APP, folder))
+    for _ in range(2):
+        cluster.model.config(APP, {"continuous-backup": False})
+        cluster.model.wait_idle(LIMIT_S, hold_s=2.0)
+        cluster.model.config(APP, {"continuous-backup": True})
+        cluster.model.wait_idle(LIMIT_S, hold_s=2.0)
+        moment = rewinding.moment_at(time.monotonic())
+        cluster.until(lambda moment=moment: rewinding.not_recorded(cluster, moment))
+
+
+def _end_continuous_backup(cluster: Cluster) -> None:
+    _record_nothing(cluster)
+    cluster.model.remove_application(object_store.APP)
+    _store.close()
+
+
 def _leave(cluster: Cluster) -> None:
     cluster.model.remove_unit(APP, len(cluster.units()))
 
@@ -394,6 +415,12 @@ FAULTS = (
         ("RedisContinuousBackupBehind",),
         _record_without_a_store,
         _record_nothing,
+    ),
+    Fault(
+        "continuous backup is turned off and on",
+        ("RedisContinuousBackupGap",),
+        _interrupt_continuous_backup,
+        _end_continuous_backup,
     ),
     Fault(
         "the source is gone", ("RedisSourceLinkDown",), _FOLLOWING.lose_the_source, _FOLLOWING.end

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Where backups go, by the relation with one integrator of object stores; and what hooks see.
+"""Where backups go, by the relation with one integrator of object stores.
 
 Source: https://github.com/canonical/object-storage-integrator
 """
@@ -9,18 +9,14 @@ Source: https://github.com/canonical/object-storage-integrator
 import logging
 import os
 import re
-import time
 
 import ops
 
-import constants as c
 import messages
-from backups import job, recorder_process
-from backups.job import JobError
-from backups.request import Origin, Request, StoreSettings
-from core.backups import BackupsView, RecorderReport, Work
-from core.state import ClusterState
-from errors import AdapterError
+from backups.request import Request, StoreSettings
+from core.backups import Work
+from core.manifests import Origin
+from errors import JobError
 from model.hook import Hook
 
 logger = logging.getLogger(__name__)
@@ -55,31 +51,8 @@ def observe(hook: Hook) -> None:
     hook.stores = {KINDS[name]: libraries[KINDS[name]](hook.charm, name) for name in related}
 
 
-def now_s() -> float:
-    return time.time()
-
-
-def view(hook: Hook, state: ClusterState) -> BackupsView:
-    is_continuous = state.config.continuous_backup
-    is_wanted = bool(hook.stores or state.config.accepted["backup-schedule"] or is_continuous)
-    problem, is_store_awaited = None, False
-    # Only the leader shows it, and reading secrets takes time.
-    if is_wanted and state.is_leader:
-        try:
-            request(hook, Work.BACKUP)
-        except StoreAwaitedError:
-            is_store_awaited = True
-        except AdapterError as e:
-            problem = str(e)
-    restoring = frozenset(hook.peers.unit_data(c.RESTORING_KEY))
-    recorder = recorder_process.report() if is_continuous and state.is_leader else RecorderReport()
-    return BackupsView(
-        is_wanted, problem, is_store_awaited, job.reports(), restoring, now_s(), recorder
-    )
-
-
 def request(hook: Hook, work: Work) -> Request:
-    """Return a request for the process ``backups.worker`` with the store and the keys of backups.
+    """Return a request for a process beside the hooks, with the store and the keys of backups.
 
     Raises:
         AdapterError: nothing can be stored; the text says what to do.

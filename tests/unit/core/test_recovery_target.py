@@ -9,7 +9,7 @@ import pytest
 
 import messages
 from core.moments import text_of
-from core.points import NoPointError, Wish, choose
+from core.recovery_target import NoPointError, Target, choose
 from core.timelines import Base, Flush, Period, Segment, Timeline
 
 
@@ -17,7 +17,7 @@ def period(name: str, *times_ms: int, application: str = "app", flushes=()) -> P
     """Return one with a backup at each time but the last, which is its end. Offsets are times."""
     *bases_ms, end_ms = times_ms
     timeline = Timeline(name, application, "prod", name, 0, 0, 0, flushes=tuple(flushes))
-    bases = tuple(Base(f"{name}-{each}", "id", each, each) for each in bases_ms)
+    bases = tuple(Base(f"{name}-{each}", "id", each, each, name) for each in bases_ms)
     return Period(timeline, bases, Segment(name, 0, end_ms, end_ms, "id"))
 
 
@@ -27,7 +27,7 @@ ALL = [NEW, SHOP, OLD]
 
 
 def chosen(periods, time_ms, **wished) -> tuple[str, int]:
-    point = choose(periods, Wish(time_ms, "app", "prod", **wished))
+    point = choose(periods, Target(time_ms, "app", "prod", **wished))
     return point.base.name, point.time_ms
 
 

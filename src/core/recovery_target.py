@@ -21,8 +21,8 @@ class NoPointError(AdapterError):
 
 
 @dataclass(frozen=True)
-class Wish:
-    """What the operator asks for, and who that is."""
+class Target:
+    """The time that the operator asks for, and for which application."""
 
     time_ms: int | None
     """None: the latest."""
@@ -42,35 +42,37 @@ class Point:
     time_ms: int
 
 
-def choose(periods: Sequence[Period], wish: Wish) -> Point:
+def choose(periods: Sequence[Period], target: Target) -> Point:
     """Return what to restore. Raises NoPointError."""
-    candidates = sorted(_candidates(periods, wish), key=lambda each: each.from_ms)
-    if wish.time_ms is None:
-        period = _latest(candidates, wish.lost_ms)
+    candidates = sorted(_candidates(periods, target), key=lambda each: each.from_ms)
+    if target.time_ms is None:
+        period = _latest(candidates, target.lost_ms)
         time_ms = period.until_ms
     else:
-        period, time_ms = _containing(candidates, wish.time_ms), wish.time_ms
-    base = next((b for b in period.bases if b.name == wish.base), period.base_for(time_ms))
+        period, time_ms = _containing(candidates, target.time_ms), target.time_ms
+    base = next((b for b in period.bases if b.name == target.base), period.base_for(time_ms))
     has_later_flush = any(f.time_ms >= time_ms and f.offset < base.offset for f in period.flushes)
     if base.time_ms > time_ms or has_later_flush:
         raise NoPointError(messages.BASE_TOO_NEW.format(name=base.name))
     return Point(period, base, time_ms)
 
 
-def _candidates(periods: Sequence[Period], wish: Wish) -> Sequence[Period]:
+def _candidates(periods: Sequence[Period], target: Target) -> Sequence[Period]:
     """Return the periods that can be meant: at least one, and all of one application."""
     if not periods:
         raise NoPointError(messages.NO_PERIOD)
-    if wish.timeline:
-        periods = [each for each in periods if each.timeline.name.lower() == wish.timeline.lower()]
+    if target.timeline:
+        periods = [
+            each for each in periods if each.timeline.name.lower() == target.timeline.lower()
+        ]
         if not periods:
             raise NoPointError(messages.NO_SUCH_TIMELINE)
-    if wish.base:
-        periods = [each for each in periods if any(b.name == wish.base for b in each.bases)]
+    if target.base:
+        periods = [each for each in periods if any(b.name == target.base for b in each.bases)]
         if not periods:
-            raise NoPointError(messages.NOT_A_BASE.format(name=wish.base))
+            raise NoPointError(messages.NOT_A_BASE.format(name=target.base))
     # By names, so that an application that is deployed again finds what it had.
-    own = [each for each in periods if _owner(each) == (wish.model, wish.application)]
+    own = [each for each in periods if _owner(each) == (target.model, target.application)]
     if not own and len({_owner(each) for each in periods}) > 1:
         raise NoPointError(messages.MANY_SOURCES)
     return own or periods

@@ -1,0 +1,87 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"os"
+
+	"pod-agent/internal/backup"
+	"pod-agent/internal/config"
+	"pod-agent/internal/files"
+	"pod-agent/internal/recording"
+)
+
+// The commands that move data share one protocol. src/workload/backup_agent.py is its other end.
+const exchangeManual = `
+Data goes through PORT of this pod, or else through stdin and stdout. An order is a line of JSON before the data.
+On success, stderr has the result as JSON.`
+
+// exchange runs a command on the local port in its arguments, because Pebble's streams are ten times slower.
+func exchange[Result any](port []string, run func(from *bufio.Reader, to io.WriteCloser) (Result, error)) error {
+	var from io.Reader = os.Stdin
+	var to io.WriteCloser = os.Stdout
+	if len(port) > 0 {
+		connection, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", port[0]))
+		if err != nil {
+			return err
+		}
+		defer files.Release(connection)
+		from, to = connection, connection
+	}
+	result, err := run(bufio.NewReader(from), to)
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stderr).Encode(result)
+}
+
+// withOrder is exchange for a command that reads an order first.
+func withOrder[Order, Result any](port []string, run func(order Order, from *bufio.Reader, to io.Writer) (Result, error)) error {
+	return exchange(port, func(from *bufio.Reader, to io.WriteCloser) (result Result, err error) {
+		var order Order
+		line, err := from.ReadBytes('\n')
+		if err == nil {
+			err = json.Unmarshal(line, &order)
+		}
+		if err != nil {
+			return result, fmt.Errorf("read the order: %w", err)
+		}
+		return run(order, from, to)
+	})
+}
+
+type noResult struct{}
+
+func dump(ctx context.Context, c *config.Cluster, port []string) error {
+	return exchange(port, func(_ *bufio.Reader, to io.WriteCloser) (backup.Summary, error) { return backup.Dump(ctx, c, to) })
+}
+
+func record(ctx context.Context, c *config.Cluster, port []string) error {
+	return withOrder(port, func(order recording.Order, _ *bufio.Reader, to io.Writer) (noResult, error) {
+		keys, err := backup.Keys()
+		if err == nil {
+			err = recording.Record(ctx, c, order, keys, to)
+		}
+		return noResult{}, err
+	})
+}
+
+func restore(ctx context.Context, c *config.Cluster, port []string) error {
+	return withOrder(port, func(order backup.RestoreOrder, from *bufio.Reader, _ io.Writer) (backup.RestoreResult, error) {
+		return backup.Restore(ctx, c, order, from)
+	})
+}
+
+func canRestore(ctx context.Context, c *config.Cluster, port []string) error {
+	return withOrder(port, func(order backup.RestoreOrder, from *bufio.Reader, _ io.Writer) (noResult, error) {
+		return noResult{}, backup.CanRestore(ctx, c, order, from)
+	})
+}
+
+func measure(ctx context.Context, c *config.Cluster, _ []string) error {
+	return json.NewEncoder(os.Stdout).Encode(backup.Measure(ctx, c))
+}

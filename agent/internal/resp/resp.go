@@ -1,0 +1,120 @@
+// Package resp reads and writes commands in the protocol of Redis, for the connections on which the agent is not a client.
+package resp
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+)
+
+// ErrProtocol means that the bytes are not a command.
+var ErrProtocol = errors.New("this is not the protocol of Redis")
+
+// A line such as "*3" is never longer.
+const mostHeaderBytes = 24
+
+// Encode returns a command as it is sent.
+func Encode(words ...string) string {
+	var command strings.Builder
+	fmt.Fprintf(&command, "*%d\r\n", len(words))
+	for _, word := range words {
+		fmt.Fprintf(&command, "$%d\r\n%s\r\n", len(word), word)
+	}
+	return command.String()
+}
+
+// ParseHeader returns the number in a line such as "*3" or "$5". An empty line has the number 0.
+func ParseHeader(line []byte, kind byte) (int, error) {
+	text := bytes.TrimSpace(line)
+	if len(text) == 0 {
+		return 0, nil
+	}
+	number, err := strconv.Atoi(string(text[1:]))
+	if text[0] != kind || err != nil || number < 0 {
+		return 0, ErrProtocol
+	}
+	return number, nil
+}
+
+// ReadWords reads one command of at most mostWords words, each of at most mostBytes. An empty line has no words.
+func ReadWords(input *bufio.Reader, mostWords, mostBytes int) ([]string, error) {
+	header := func(kind byte, most int) (int, error) {
+		line, err := input.ReadSlice('\n')
+		if err != nil {
+			return 0, err
+		}
+		number, err := ParseHeader(line, kind)
+		if number > most {
+			return 0, ErrProtocol
+		}
+		return number, err
+	}
+	count, err := header('*', mostWords)
+	if err != nil {
+		return nil, err
+	}
+	words := make([]string, count)
+	for i := range words {
+		length, err := header('$', mostBytes)
+		if err != nil {
+			return nil, err
+		}
+		word := make([]byte, length+len("\r\n"))
+		if _, err := io.ReadFull(input, word); err != nil {
+			return nil, err
+		}
+		words[i] = string(word[:length])
+	}
+	return words, nil
+}
+
+// Command is a command in a buffer.
+type Command struct {
+	Size  int       // in bytes; 0: the buffer has only a part of it
+	Words [3][]byte // the first ones; they point into the buffer
+}
+
+// Is compares the name of the command, which has the case that the client gave it.
+func (c Command) Is(name string) bool {
+	return len(c.Words[0]) == len(name) && bytes.EqualFold(c.Words[0], []byte(name))
+}
+
+// First parses the command at the start of a buffer, and copies nothing.
+func First(buffer []byte) (Command, error) {
+	var command Command
+	count, at, err := headerAt(buffer, 0, '*')
+	if at == 0 {
+		return Command{}, err
+	}
+	for i := range count {
+		var size int
+		if size, at, err = headerAt(buffer, at, '$'); at == 0 || size > len(buffer)-at-len("\r\n") {
+			return Command{}, err
+		}
+		if i < len(command.Words) {
+			command.Words[i] = buffer[at : at+size]
+		}
+		at += size + len("\r\n")
+	}
+	command.Size = at
+	return command, nil
+}
+
+// headerAt also returns where the next line starts; 0: this one is incomplete, or wrong.
+func headerAt(buffer []byte, at int, kind byte) (number, next int, err error) {
+	start := buffer[at:min(at+mostHeaderBytes, len(buffer))]
+	length := bytes.IndexByte(start, '\n') + 1
+	if length == 0 && len(start) == mostHeaderBytes {
+		return 0, 0, ErrProtocol
+	} else if length == 0 {
+		return 0, 0, nil
+	}
+	if number, err = ParseHeader(start[:length], kind); err != nil {
+		return 0, 0, err
+	}
+	return number, at + length, nil
+}

@@ -1,0 +1,261 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The process of continuous backup: it uploads the segments that the pod agent cuts.
+
+It reads a ``Request``, and runs until a hook kills it. One thread takes segments into a buffer,
+one uploads them, one looks for their base backup, and one takes new credentials and keys.
+"""
+
+import collections
+import logging
+import os
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any, NamedTuple
+
+from backups import archive, process
+from backups.request import Request
+from backups.store import Store
+from backups.uploader import CHECK_PERIOD_S, Uploader, find_base
+from core.backups import ArchiverReport
+from core.timelines import Segment, Timeline
+from errors import AdapterError
+from workload import backup_process
+from workload.backup_agent import ArchiveProgress, BackupAgent, CutSegment
+from workload.backup_process import ARCHIVER, JOB
+
+logger = logging.getLogger(__name__)
+
+BUFFER_BYTES = 64 << 20
+_MOST_POSITIONS = 1000
+_RETRY_S = 10.0
+"""For one request. Then the status shows the cause, and the request is sent again."""
+_PAUSE_S = 1.0
+_BASE_PAUSE_S = 2.0
+_PATIENCE_S = 30.0
+"""For how long there may be nothing to read, as in a failover, before the status shows it."""
+_REMINDER_S = 10.0
+"""Between the notices that ask for a base backup."""
+
+
+class Pending(NamedTuple):
+    cut: CutSegment
+    key_id: str
+
+
+class Uploaded(NamedTuple):
+    """What a base backup has to match."""
+
+    store: Store
+    timeline: Timeline
+    key_id: str
+
+
+class Buffer:
+    """The segments that the store does not have yet. Adding to a full buffer waits."""
+
+    def __init__(self, most_bytes: int):
+        self._pending: collections.deque[Pending] = collections.deque()
+        self._room = most_bytes
+        self._changed = threading.Condition()
+
+    def add(self, pending: Pending) -> None:
+        size = len(pending.cut.content)
+        with self._changed:
+            self._changed.wait_for(lambda: not self._pending or size <= self._room)
+            self._pending.append(pending)
+            self._room -= size
+            self._changed.notify_all()
+
+    def oldest(self) -> Pending:
+        with self._changed:
+            self._changed.wait_for(lambda: self._pending)
+            return self._pending[0]
+
+    def drop_oldest(self) -> None:
+        with self._changed:
+            self._room += len(self._pending.popleft().cut.content)
+            self._changed.notify_all()
+
+
+class Archiver:
+    """Runs the threads, and keeps the report that hooks read."""
+
+    def __init__(self, request: Request, agent: BackupAgent):
+        self.request, self._agent = request, agent
+        self._buffer = Buffer(BUFFER_BYTES)
+        self._latest: collections.deque[Segment] = collections.deque(maxlen=_MOST_POSITIONS)
+        """The segments that were last read, the oldest first."""
+        self._uploaded: Uploaded | None = None
+        self._report = ArchiverReport()
+        self._lock, self._stopped = threading.Lock(), threading.Event()
+        self._waits_since_s: float | None = None
+
+    def run(self) -> None:
+        """Archive until the settings name a store that has another stream."""
+        _in_background(self._take_requests)
+        opened, uploader = self._open()
+        self._latest.extend(uploader.found)
+        last = uploader.found[-1] if uploader.found else None
+        if last:
+            self._publish(uploader, last)
+        _in_background(self._keep_reading)
+        _in_background(self._watch_base)
+        while not self._stopped.is_set():
+            cut, key_id = self._buffer.oldest()
+            if self.request.store != opened.store:
+                opened, uploader = self._open()
+                # The response to the last upload may have been lost.
+                if (uploader.found[-1] if uploader.found else None) not in (last, cut.segment):
+                    logger.info("The store is another one; starting again")
+                    self.stop()
+                    return
+            try:
+                timeline = uploader.upload(cut)
+            except AdapterError as e:
+                self._store_failed(e)
+                continue
+            self._buffer.drop_oldest()
+            if last is None or last.timeline != timeline.name:
+                self._update(gap_stored_s=time.time())
+            last, self._uploaded = cut.segment, Uploaded(uploader.store, timeline, key_id)
+            self._publish(uploader, last)
+
+    def stop(self) -> None:
+        """Have each thread return when its current request has."""
+        self._stopped.set()
+
+    def _take_requests(self) -> None:
+        for line in ARCHIVER.requests():
+            self.request = Request.decode(line)
+
+    # To the store
+
+    def _open(self) -> tuple[Request, Uploader]:
+        """Return when the store of the latest request has answered."""
+        while True:
+            request = self.request
+            try:
+                uploader = Uploader(process.open_store(request, _RETRY_S), request.origin)
+            except AdapterError as e:
+                self._store_failed(e)
+            else:
+                self._update(store_problem="")
+                return request, uploader
+
+    def _store_failed(self, error: AdapterError) -> None:
+        self._update(store_problem=str(error))
+        time.sleep(_PAUSE_S)
+
+    def _publish(self, uploader: Uploader, last: Segment) -> None:
+        timeline = uploader.timeline
+        assert timeline, "it has a segment"
+        gap_ms = timeline.started_ms if timeline.gaps else 0
+        self._update(store_problem="", gap_ms=gap_ms, oldest_ms=uploader.oldest_ms)
+        try:
+            self._agent.publish(ArchiveProgress(last.until_ms, timeline.gaps))
+        except AdapterError as e:
+            # The exporter is in the same container, and is away too.
+            logger.debug("%s", e)
+
+    def _watch_base(self) -> None:
+        """Ask the charm for a base backup while the timeline has none, or it was deleted."""
+        based, base, checked_s, reminded_s, problem = None, None, 0.0, 0.0, ""
+        while not self._stopped.wait(_BASE_PAUSE_S):
+            if self._uploaded is None or self._report.store_problem or JOB.runs():
+                continue
+            (store, timeline, key_id), now_s = self._uploaded, time.time()
+            is_known = base and based == (timeline.name, timeline.histories, key_id)
+            if is_known and now_s - checked_s < CHECK_PERIOD_S:
+                continue
+            try:
+                if not (is_known and base in archive.listed(store)):
+                    base = find_base(store, self.request.origin, timeline, key_id)
+            except AdapterError as e:
+                if str(e) != problem:
+                    logger.warning("The base backup cannot be looked for: %s", problem := str(e))
+                continue
+            based, checked_s, problem = (timeline.name, timeline.histories, key_id), now_s, ""
+            self._update(lacks_base_s=None if base else now_s)
+            if not base and now_s - reminded_s > _REMINDER_S:
+                reminded_s = now_s
+                self._agent.notify()
+
+    # From the pod agent
+
+    def _keep_reading(self) -> None:
+        while not self._stopped.is_set():
+            try:
+                self._read(self.request)
+            except AdapterError as e:
+                self._waits(str(e))
+                time.sleep(_PAUSE_S)
+
+    def _read(self, request: Request) -> None:
+        """Return when the keys have changed."""
+        for frame in self._agent.record(request.keys, self._latest):
+            if isinstance(frame, CutSegment):
+                self._waits("")
+                self._latest.append(frame.segment)
+                self._buffer.add(Pending(frame, request.key_id))
+                if self.request.keys != request.keys:
+                    return
+            elif frame.waits:
+                self._waits(frame.waits)
+            else:
+                logger.info("%s", frame.note)
+
+    def _waits(self, reason: str) -> None:
+        if not reason:
+            self._waits_since_s = None
+            self._update(redis_problem="")
+        elif self._waits_since_s is None:
+            self._waits_since_s = time.monotonic()
+        elif time.monotonic() - self._waits_since_s > _PATIENCE_S:
+            self._update(redis_problem=reason)
+
+    # The report
+
+    def _update(self, **changes: Any) -> None:
+        """Save the report if it changes, and wake the charm if a status changes with it."""
+        with self._lock:
+            before = self._report
+            self._report = report = replace(before, **changes)
+            if report != before:
+                backup_process.save_archiver_report(report)
+        has_turned = bool(report.problem) != bool(before.problem)
+        if has_turned and report.problem:
+            logger.warning("Nothing is stored: %s", report.problem)
+        elif has_turned:
+            logger.info("Writes are stored again")
+        if has_turned or report.gap_ms != before.gap_ms:
+            self._agent.notify()
+
+
+def _in_background(target: Callable[[], None]) -> None:
+    threading.Thread(target=target, daemon=True).start()
+
+
+def main() -> None:
+    agent = BackupAgent()
+    archiver = Archiver(process.start("%(asctime)s %(message)s"), agent)
+
+    def crash(error: BaseException | None) -> None:
+        """Exit; the pod agent sees that nothing is stored, and asks for a hook."""
+        process.log_crash(error or RuntimeError(), archiver.request)
+        os._exit(1)
+
+    threading.excepthook = lambda failure: crash(failure.exc_value)
+    try:
+        archiver.run()
+    except BaseException as e:  # A panic of a compiled library is no Exception.
+        crash(e)
+    agent.notify()
+    os._exit(0)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,97 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Deletes from the store what ``core.retention`` does not keep."""
+
+import logging
+from collections.abc import Iterable
+from concurrent import futures
+from dataclasses import replace
+
+import messages
+from backups import archive
+from backups.request import Request
+from backups.store import Store, StoreError
+from core import retention, timelines
+from core.manifests import MANIFEST
+from core.schedule import Retention
+from core.timelines import Base, Segment, Timeline
+
+logger = logging.getLogger(__name__)
+
+
+def delete_outdated(store: Store, request: Request) -> str:
+    """Apply the retention of a request. Return why that failed; empty if it did not."""
+    if request.retention == Retention():
+        return ""
+    try:
+        backups = archive.own_backups(store, request.origin)
+        own = archive.own_timelines(store, request.origin)
+        ends = [(each, archive.last_segment(store, each)) for each in own]
+        cleanup = retention.plan(request.retention, request.began_s, backups, ends)
+        for timeline, end in cleanup.expired:
+            _delete(store, timeline, end)
+        for timeline, base in cleanup.trimmed:
+            _trim(store, timeline, base)
+        for name in cleanup.backups:
+            store.delete(name)
+            store.delete(f"{name}{MANIFEST}")
+            logger.info("Deleted backup %s", name)
+    except StoreError as e:
+        return messages.NOT_DELETED.format(reason=e)
+    return ""
+
+
+def _trim(store: Store, timeline: Timeline, base: Base) -> None:
+    # First, so that no recovery window is listed that lacks segments.
+    _move_start(store, timeline.name, base.offset, timeline.first_ms)
+    count, kept_ms = _delete_segments(store, timeline, base.offset, base.time_ms)
+    if count or kept_ms // timelines.HOUR_MS > timeline.first_ms // timelines.HOUR_MS:
+        _move_start(store, timeline.name, base.offset, kept_ms)
+        logger.info("Deleted %d segments from before backup %s", count, base.name)
+
+
+def _delete(store: Store, timeline: Timeline, end: Segment | None) -> None:
+    if end:
+        _move_start(store, timeline.name, end.last, timeline.first_ms)
+        _delete_segments(store, timeline, None, end.until_ms)
+    store.delete(timeline.path)
+    logger.info("Deleted timeline %s", timeline.name)
+
+
+def _move_start(store: Store, name: str, first: int, first_ms: int) -> None:
+    # The archiver may have changed the description meanwhile.
+    timeline = archive.read_timeline(store, name)
+    if timeline and (timeline.first, timeline.first_ms) != (first, first_ms):
+        changed = replace(timeline, first=first, first_ms=first_ms)
+        store.write(changed.path, changed.encode().encode())
+
+
+def _delete_segments(
+    store: Store, timeline: Timeline, offset: int | None, until_ms: int
+) -> tuple[int, int]:
+    """Delete the segments up to an offset, or all, in the hours up to a time.
+
+    One hour at a time is in memory. Returns how many were deleted, and a time before which no
+    segment is left.
+    """
+    count, kept_ms = 0, until_ms
+    for folder in timelines.hour_folders(timeline.name, timeline.first_ms, until_ms):
+        old = []
+        for each in archive.segments_in(store, timeline, folder):
+            if offset is None or each.last <= offset:
+                old.append(each.path)
+            else:
+                kept_ms = min(kept_ms, each.until_ms)
+        _delete_objects(store, old)
+        count += len(old)
+    return count, kept_ms
+
+
+def _delete_objects(store: Store, paths: Iterable[str]) -> None:
+    pool = futures.ThreadPoolExecutor(archive.REQUESTS_AT_ONCE)
+    try:
+        for deletion in [pool.submit(store.delete, each) for each in paths]:
+            deletion.result()
+    finally:
+        pool.shutdown(cancel_futures=True)

@@ -1,0 +1,50 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the processes beside the hooks share: their start, their store, and their crashes."""
+
+import logging
+import sys
+import time
+import traceback
+
+import messages
+from backups.request import Request
+from backups.store import Store
+from backups.store.failures import RETRY_S
+from workload.backup_process import LogFormatter
+
+logger = logging.getLogger(__name__)
+
+
+def start(log_format: str) -> Request:
+    """Set up the log, and return the request."""
+    formatter = LogFormatter(log_format, "%H:%M:%S")
+    formatter.converter = time.gmtime
+    handler = logging.StreamHandler()
+    handler.setFormatter(formatter)
+    logging.basicConfig(level=logging.INFO, handlers=[handler])
+    logging.captureWarnings(True)
+    return Request.decode(sys.stdin.read())
+
+
+def open_store(request: Request, retry_s: float = RETRY_S) -> Store:
+    return Store(request.store.kind, request.store.info, request.store.proxies, retry_s)
+
+
+def log_crash(error: BaseException, request: Request) -> str:
+    """Log the traceback; return the reason to show."""
+    logger.error("%s", _without_secrets("".join(traceback.format_exception(error)), request))
+    summary = " ".join(_without_secrets(f"{type(error).__name__}: {error}", request).split())
+    return messages.JOB_CRASHED.format(error=summary[:200])
+
+
+def _without_secrets(text: str, request: Request) -> str:
+    """An unforeseen error may quote its input."""
+    info = request.store.info
+    secrets = f"{request.keys} {info.get('secret-key', '')} {info.get('access-key', '')}"
+    for word in sorted(secrets.split(), key=len, reverse=True):
+        # Short words are those of the JSON around a key.
+        if len(word) > 5:
+            text = text.replace(word, "***")
+    return text

@@ -1,0 +1,112 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Finds the backup and the segments that a restore needs, by the names in the store."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+import messages
+from backups import archive
+from backups.request import Request
+from backups.store import MissingError, Store
+from core import moments, recovery_target, timelines
+from core.manifests import MANIFEST, Manifest
+from core.recovery_target import NoPointError, Point, Target
+from core.timelines import Gap, Period, Segment
+from errors import JobError
+
+
+@dataclass(frozen=True)
+class RestorePlan:
+    backup: str
+    manifest: Manifest
+    """Of a file that somebody has put into the store, only its size."""
+    point: Point | None
+    """None: the backup itself is restored."""
+    segments: Sequence[Segment]
+    warning: str
+
+    @property
+    def name(self) -> str:
+        """The backup or the time, as the status shows it."""
+        return moments.text_of(self.point.time_ms) if self.point else self.backup
+
+
+def make(store: Store, request: Request) -> RestorePlan:
+    """Return the plan for a request. Raises AdapterError if the store cannot restore that."""
+    backup, point, segments, warning = request.restores, None, [], ""
+    if request.to_time:
+        point, warning = _find_point(store, request)
+        backup, segments = point.base.name, _find_segments(store, point)
+    manifest = _find_manifest(store, backup)
+    if manifest.deployment not in ("", request.origin.deployment):
+        foreign = messages.FOREIGN_BACKUP.format(app=manifest.application, model=manifest.model)
+        warning = "; ".join(filter(None, (foreign, warning)))
+    return RestorePlan(backup, manifest, point, segments, warning)
+
+
+def _find_manifest(store: Store, name: str) -> Manifest:
+    # A bucket that is missing fails here, with its own reason.
+    if name not in store.names():
+        raise JobError(messages.NO_SUCH_BACKUP)
+    try:
+        manifest = archive.read_manifest(store, f"{name}{MANIFEST}")
+    except MissingError:
+        return Manifest(bytes=store.size(name))
+    if manifest.bytes is None or not manifest.sha256:
+        raise JobError(messages.BAD_MANIFEST.format(file=f"{name}{MANIFEST}"))
+    return manifest
+
+
+def _find_point(store: Store, request: Request) -> tuple[Point, str]:
+    """Also return a warning, if a later timeline may have been meant."""
+    periods = archive.periods(store, archive.read_manifests(store, archive.listed(store)))
+    target = _target(request)
+    try:
+        point = recovery_target.choose(periods, target)
+    except NoPointError as e:
+        if unusable := _unusable(store, periods, target, after_ms=0):
+            raise JobError(f"{e}; {unusable}") from e
+        raise
+    is_open = target.time_ms is None and not (target.timeline or target.base)
+    return point, _unusable(store, periods, target, point.time_ms) if is_open else ""
+
+
+def _find_segments(store: Store, point: Point) -> list[Segment]:
+    found = archive.chain(store, point.period, point.base, point.time_ms)
+    if isinstance(found, Gap):
+        folder = f"{timelines.FOLDER}/{point.period.timeline.name}"
+        last = "*" if found.last is None else f"{found.last:016d}"
+        name = f"{folder}/*/{found.first:016d}-{last}-*"
+        raise JobError(messages.SEGMENT_MISSING.format(name=name))
+    return found
+
+
+def _target(request: Request) -> Target:
+    lost_ms = request.started_empty_ms
+    is_recent = request.began_s * 1000 - lost_ms < recovery_target.AFTER_LOSS_MS
+    return Target(
+        time_ms=moments.parse_ms(request.to_time),
+        application=request.origin.application,
+        model=request.origin.model,
+        timeline=request.timeline,
+        base=request.restores,
+        lost_ms=lost_ms if is_recent else None,
+    )
+
+
+def _unusable(store: Store, periods: Sequence[Period], target: Target, after_ms: int) -> str:
+    """Name a timeline that may have been meant, and has no period; empty: there is none."""
+    usable = {each.timeline.name for each in periods}
+    for file in sorted(store.names(timelines.FOLDER), reverse=True):
+        name = file.removesuffix(timelines.DESCRIPTION)
+        if name == file or name in usable:
+            continue
+        found = archive.read_timeline(store, name)
+        if found is None:
+            return messages.BAD_TIMELINE.format(file=f"{timelines.FOLDER}/{file}")
+        is_own = (found.model, found.application) == (target.model, target.application)
+        if is_own and found.first_ms > after_ms:
+            return messages.NO_BASE.format(name=name)
+    return ""

@@ -1,0 +1,93 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Makes a full backup.
+
+The store has two objects for each backup: an RDB file, named as the backup, and a manifest, which
+is written last. Only what has a manifest is listed. A third one, ``NAME.UNIT.unfinished``, marks a
+backup in progress. It distinguishes what a killed process has left from an operator's file.
+"""
+
+import json
+import logging
+from collections.abc import Sequence
+from dataclasses import asdict, replace
+
+import messages
+from backups import archive
+from backups.job import CancelledError, Job, Transfer
+from backups.store import Store, StoreError
+from core.backups import name_at
+from core.manifests import MANIFEST, Manifest, Origin
+from errors import AdapterError, JobError, WorkloadError
+
+logger = logging.getLogger(__name__)
+
+UNFINISHED = ".unfinished"
+"""The suffix of the name of the mark."""
+
+
+def create(job: Job) -> None:
+    """Store the current data, under the time at which the request started."""
+    request, store = job.request, job.store
+    name, origin = name_at(request.began_s), request.origin
+    # A store that refuses does so before Redis is copied.
+    marks = [each for each in store.names() if each.endswith(UNFINISHED)]
+    own = f".{origin.unit.replace('/', '-')}{UNFINISHED}"
+    # A unit makes one backup at a time, so these are leftovers. They may fill the store.
+    _remove_unfinished(store, origin, [each for each in marks if each.endswith(own)])
+    expected_bytes, mark = job.agent.measure().bytes, name + own
+    # Of two units that begin in the same second, at least one sees the mark of the other.
+    store.write(mark, json.dumps(asdict(origin)).encode())
+    if any(each.startswith(name) and each != mark for each in store.names()):
+        store.delete(mark)
+        raise JobError(messages.BACKUP_EXISTS)
+    try:
+        with job.agent.dump(request.keys) as dump:
+            transfer = Transfer(dump.receive(), lambda _, rate: show_progress(job, rate))
+            # The store gets the end of the file only when the pod agent has checked it all.
+            store.write(name, transfer, expected_bytes)
+            summary = Manifest.decode(dump.result())
+    except (JobError, WorkloadError, CancelledError):
+        _remove_unfinished(store, origin, [mark])
+        raise
+    manifest = replace(
+        summary,
+        **asdict(origin),
+        backup_id=name,
+        made_by=request.work.value,
+        key_id=request.key_id,
+        bytes=transfer.size,
+        sha256=transfer.digest.hexdigest(),
+    )
+    store.write(f"{name}{MANIFEST}", manifest.encode().encode())
+    job.reporter.update(stored=name, stored_bytes=transfer.size)
+    _remove_unfinished(store, origin, [mark, *marks])
+
+
+def show_progress(job: Job, rate: int) -> None:
+    try:
+        percent = job.agent.measure().percent
+    except AdapterError as e:
+        logger.info("The progress is not known: %s", e)
+        return
+    # Redis says 0 until it has a figure, and 100 while the end is on its way to the store.
+    if percent:
+        job.reporter.update(text=messages.BACKUP_RUNS.format(percent=min(percent, 99), rate=rate))
+
+
+def _remove_unfinished(store: Store, origin: Origin, marks: Sequence[str]) -> None:
+    """Remove the marks of backups of this application, and files and parts without manifest."""
+    try:
+        names = set(store.names() if marks else ())
+        for mark in dict.fromkeys(marks):
+            name = mark.partition(".")[0]
+            owner = archive.read_manifest(store, mark).deployment if mark in names else None
+            if owner == origin.deployment:
+                if name in names and f"{name}{MANIFEST}" not in names:
+                    store.delete(name)
+                store.delete(mark)
+                if name not in names:
+                    store.abort(name)
+    except StoreError as e:
+        logger.warning("Not all of an unfinished backup was removed: %s", e)

@@ -1,0 +1,135 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What carries out the steps of ``decisions.backups``. The actions start their jobs here too."""
+
+import logging
+import signal
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import messages
+from backups.request import Request
+from core import schedule
+from core.backups import ArchiverReport, JobState, Report, Work
+from core.state import ClusterState
+from core.steps import Step
+from decisions import backups
+from errors import JobError, WorkloadError
+from loop import collect_backups
+from model.hook import Hook
+from relations import object_stores
+from workload import backup_process
+from workload.backup_process import ARCHIVER, JOB
+
+logger = logging.getLogger(__name__)
+
+_EXIT_LIMIT_S = 2.0
+"""For a process that has been killed."""
+
+
+def start_job(request: Request) -> None:
+    """Start the process of a backup or a restore. Raises JobError if another one runs."""
+    if JOB.runs():
+        raise JobError(messages.JOB_RUNS)
+    backup_process.save_report(request.first_report)
+    JOB.start(request.encode())
+    if request.work is not Work.RESTORE:
+        logger.info("Backup %s started by %s", request.name, request.work.value)
+    else:
+        kind = "Dry run" if request.is_dry_run else "Restore"
+        logger.info("%s of backup %s started", kind, request.name)
+
+
+def end_job(report: Report) -> None:
+    entries = JOB.take_log()
+    if any(each.level >= logging.ERROR for each in entries):
+        # As in hooks, an error is a bug. What the world does to a job is a warning.
+        level = logging.ERROR
+    elif report.state is JobState.FAILED or report.warning:
+        level = logging.WARNING
+    else:
+        level = logging.INFO
+    logger.log(level, "%s", "\n".join([_summary(report), *(each.text for each in entries)]))
+    backup_process.save_report(replace(report, is_logged=True))
+
+
+def _summary(report: Report) -> str:
+    if report.work is Work.RESTORE:
+        saved = f"; the data before it are in backup {report.stored}" if report.stored else ""
+        return report.text + saved
+    if report.state is not JobState.DONE:
+        return report.text
+    if report.stored != report.name:
+        return f"Backup {report.name} is not needed: the store has {report.stored}"
+    finished = f"Backup {report.name} finished: {report.stored_bytes} bytes"
+    return f"{finished}. {report.text}" if report.text else finished
+
+
+def end_jobs(hook: Hook) -> None:
+    """Execute only the steps that end jobs, so that an action sees how its own has ended."""
+    for step in backups.end_steps(collect_backups.jobs_view(hook)):
+        try:
+            EXECUTORS[type(step)](step, hook, None)
+        except WorkloadError as e:
+            logger.debug("The loop repeats %s: %s", step, e)
+
+
+def log_abandoned() -> None:
+    """Log the job of a removed unit, which has no later hook."""
+    for report in backup_process.reports():
+        if report.state is JobState.RUNS:
+            ended = report.failed(messages.JOB_UNFINISHED, collect_backups.now_s())
+            logger.warning("%s", ended.text)
+
+
+def _start_backup(step: backups.StartBackup, hook: Hook, state: ClusterState) -> None:
+    request = object_stores.request(hook, step.work)
+    if step.work is not Work.BACKUP:
+        retention = schedule.parse_retention(state.config.accepted["backup-retention"])
+        assert retention is not None, "the option is checked"
+        request = replace(request, retention=retention)
+    start_job(replace(request, began_s=state.backups.now_s, due_s=step.due_s))
+
+
+def _start_archiver(_: backups.StartArchiver, hook: Hook, __: ClusterState) -> None:
+    request = object_stores.request(hook, Work.BASE)
+    backup_process.save_archiver_report(ArchiverReport())
+    backup_process.save_archiver_digest(request.digest)
+    ARCHIVER.start(request.encode())
+    logger.info("Continuous backup started on this unit")
+
+
+def _update_archiver(_: backups.UpdateArchiver, hook: Hook, __: ClusterState) -> None:
+    request = object_stores.request(hook, Work.BASE)
+    ARCHIVER.send(request.encode())
+    backup_process.save_archiver_digest(request.digest)
+
+
+def _stop_archiver(*_: object) -> None:
+    """The next archiver reads again what this one has not stored."""
+    ARCHIVER.signal(signal.SIGKILL)
+    ARCHIVER.wait(_EXIT_LIMIT_S)
+    logger.info("Continuous backup stopped on this unit")
+
+
+def _log_archiver(*_: object) -> None:
+    for level, text in ARCHIVER.take_log():
+        logger.log(level, "Continuous backup: %s", text)
+
+
+EXECUTORS: dict[type[Step], Callable[[Any, Hook, Any], object]] = {
+    backups.StartBackup: _start_backup,
+    backups.EndJob: lambda step, _, __: end_job(step.report),
+    backups.AwaitRestore: lambda step, _, __: backup_process.save_report(step.report),
+    backups.RemoveFile: lambda step, hook, _: hook.redis.remove(step.path),
+    backups.StartArchiver: _start_archiver,
+    backups.UpdateArchiver: _update_archiver,
+    backups.StopArchiver: _stop_archiver,
+    backups.LogArchiver: _log_archiver,
+    backups.StartLagMetric: lambda _, hook, state: hook.redis_agent.start_lag_metric(
+        int(state.backups.now_s * 1000)
+    ),
+    backups.SetAlarm: lambda step, hook, _: hook.redis_agent.set_alarm(step.time_s),
+}

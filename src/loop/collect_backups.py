@@ -1,0 +1,77 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What a hook sees of backups: the store, the processes beside it, and their files."""
+
+import logging
+import time
+from dataclasses import replace
+
+import constants as c
+from core.backups import ArchiverView, BackupFiles, BackupsView, VolumeNotes, Work
+from core.state import ClusterState
+from errors import AdapterError, WorkloadError
+from model.hook import Hook
+from relations import object_stores
+from relations.object_stores import StoreAwaitedError
+from workload import backup_process
+from workload.backup_process import ARCHIVER, JOB
+
+logger = logging.getLogger(__name__)
+
+
+def now_s() -> float:
+    return time.time()
+
+
+def jobs_view(hook: Hook) -> BackupsView:
+    """Return the part of the view that is about the jobs of this pod."""
+    # First: a process writes its last report before it exits.
+    job_runs, reports = JOB.runs(), backup_process.reports()
+    volume = None
+    if not job_runs and (hook.stores or reports):
+        try:
+            # In this order: the pod agent writes its status first, and removes its file last.
+            has_incoming = hook.redis.exists(c.RESTORE_INCOMING)
+            restore = hook.redis_agent.restore_status()
+            volume = VolumeNotes(hook.redis.report(c.BACKUP_STATE), restore, has_incoming)
+        except WorkloadError as e:
+            logger.debug("The notes of backups are read in a later hook: %s", e)
+    return BackupsView(job_runs=job_runs, reports=reports, volume=volume, now_s=now_s())
+
+
+def backups_view(hook: Hook, state: ClusterState) -> BackupsView:
+    is_continuous = state.config.continuous_backup
+    is_wanted = bool(hook.stores or state.config.accepted["backup-schedule"] or is_continuous)
+    view = replace(
+        jobs_view(hook),
+        is_wanted=is_wanted,
+        restoring=frozenset(hook.peers.unit_data(c.RESTORING_KEY)),
+    )
+    digest = None
+    # Only the leader shows a problem, and reading secrets takes time.
+    if is_wanted and state.is_leader:
+        try:
+            digest = object_stores.request(hook, Work.BASE).digest
+        except StoreAwaitedError:
+            view = replace(view, is_store_awaited=True)
+        except AdapterError as e:
+            view = replace(view, problem=str(e))
+    archiver = ArchiverView(has_log=ARCHIVER.has_log())
+    if ARCHIVER.runs():
+        is_current = digest == backup_process.archiver_digest()
+        report = backup_process.archiver_report()
+        archiver = replace(archiver, runs=True, is_current=is_current, report=report)
+    return replace(view, archiver=archiver)
+
+
+def add_files(hook: Hook, state: ClusterState) -> ClusterState:
+    if not state.pod.redis.services:
+        # Their directory comes with the services.
+        return state
+    try:
+        files = BackupFiles(hook.redis_agent.alarm(), hook.redis.exists(c.ARCHIVE_PROGRESS))
+    except WorkloadError as e:
+        logger.debug("The alarm is read in a later hook: %s", e)
+        return state
+    return replace(state, backups=replace(state.backups, files=files))

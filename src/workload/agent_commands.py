@@ -1,0 +1,180 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Runs commands of the pod agent through Pebble, for hooks and for the processes beside them."""
+
+import contextlib
+import functools
+import io
+import logging
+import socket
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+
+import ops
+from ops import pebble
+
+import constants as c
+from errors import JobError, WorkloadError
+from workload.container import errors_of_pebble
+
+logger = logging.getLogger(__name__)
+
+LIMIT_S = 5.0
+"""For each command that has no limit of its own."""
+_CONNECT_LIMIT_S = 30.0
+_BLOCK_BYTES = 1 << 20
+
+User = tuple[str, str]
+"""A user and a group."""
+
+
+class CommandError(WorkloadError):
+    """A command of the pod agent has failed."""
+
+    def __init__(self, container: str, command: str, cause: str):
+        super().__init__(f"pod-agent {command} in container {container}: {cause}")
+        self.cause = cause
+
+
+class AgentCommands:
+    """The commands in one container. Methods raise WorkloadError if one or Pebble fails."""
+
+    def __init__(self, name: str, client: ops.Container | pebble.Client):
+        self._name, self._client = name, client
+
+    def server_user(self) -> User:
+        """Return user and group of Redis or Sentinel, by the charm's layer."""
+        with errors_of_pebble(self._name):
+            server = self._client.get_plan().services.get(self._name)
+        if server is None:
+            raise WorkloadError(f"Pebble of {self._name}: the charm's services are not there yet")
+        return server.user, server.group
+
+    def write_as_user(self, path: str, text: str) -> None:
+        self.order("write", path, run_as=self.server_user(), stdin=text)
+
+    def ask(self, *words: str, run_as: User | None = None, limit_s: float = LIMIT_S) -> str:
+        """Run a command and return its output, which may have passwords and is never logged."""
+        result = io.StringIO()
+        self.run(words, result, run_as, None, limit_s)
+        return result.getvalue()
+
+    def order(
+        self,
+        *words: str,
+        run_as: User | None = None,
+        stdin: str | None = None,
+        limit_s: float = LIMIT_S,
+    ) -> None:
+        """Run a command that has no result, and log its output however it ends."""
+        output = io.StringIO()
+        try:
+            self.run(words, output, run_as, stdin, limit_s)
+        finally:
+            log_output(words[0], output.getvalue())
+
+    def run(
+        self,
+        words: Sequence[str],
+        stdout: io.StringIO,
+        run_as: User | None,
+        stdin: str | None,
+        limit_s: float,
+    ) -> None:
+        user, group = run_as or (None, None)
+        stderr = io.StringIO()
+        with errors_of_pebble(self._name):
+            process = self._client.exec(
+                [c.AGENT, *words],
+                # Pebble would start it in the home of the user, which may not exist.
+                working_dir="/",
+                timeout=limit_s,
+                user=user,
+                group=group,
+                stdin=stdin,
+                stdout=stdout,
+                stderr=stderr,
+            )
+            try:
+                process.wait()
+            except pebble.ExecError as e:
+                cause = stderr.getvalue().strip() or f"it ended with {e.exit_code}"
+                raise CommandError(self._name, words[0], cause) from None
+        log_output(words[0], stderr.getvalue())
+
+    @contextlib.contextmanager
+    def exchange(self, command: str, environment: Mapping[str, str]) -> Iterator["Exchange"]:
+        """Run a command that moves data, as the user of the server and without a time limit."""
+        user, group = self.server_user()
+        # The containers of a pod share their network.
+        with errors_of_pebble(self._name), socket.create_server(("127.0.0.1", 0)) as server:
+            server.settimeout(_CONNECT_LIMIT_S)
+            process = self._client.exec(
+                [c.AGENT, command, str(server.getsockname()[1])],
+                working_dir="/",
+                environment=dict(environment),
+                user=user,
+                group=group,
+            )
+            connection = server.accept()[0]
+
+        def wait() -> str:
+            with errors_of_pebble(self._name):
+                try:
+                    output, result = process.wait_output()
+                except pebble.ExecError as e:
+                    log_output(command, str(e.stdout or ""))
+                    cause = str(e.stderr or "").strip()
+                    raise JobError(cause or f"the pod agent ended with {e.exit_code}") from None
+            log_output(command, output)
+            return result or ""
+
+        with connection:
+            connection.settimeout(None)
+            yield Exchange(connection, wait)
+
+
+class Exchange:
+    """The connection to a running command. Methods raise JobError with the cause of its failure.
+
+    Args:
+        connection: carries the data. When it is closed early, the command fails.
+        wait: returns the result of the command when it has exited.
+    """
+
+    def __init__(self, connection: socket.socket, wait: Callable[[], str]):
+        self._connection, self._wait = connection, functools.cache(wait)
+
+    def send(self, blocks: Iterable[bytes]) -> None:
+        for block in blocks:
+            try:
+                self._connection.sendall(block)
+            except ConnectionError:
+                self._wait()
+                return
+
+    def reader(self) -> io.BufferedReader:
+        """End the input, and return the output."""
+        # It fails if the command has exited, and then the result has the cause.
+        with contextlib.suppress(OSError):
+            self._connection.shutdown(socket.SHUT_WR)
+        return self._connection.makefile("rb")
+
+    def receive(self) -> Iterator[bytes]:
+        """End the input, and yield the output. It ends without an error only after a success."""
+        with self.reader() as output, contextlib.suppress(ConnectionResetError):
+            while block := output.read1(_BLOCK_BYTES):
+                yield block
+        self._wait()
+
+    def result(self) -> str:
+        """End the input, and return the result when the command has exited."""
+        for _ in self.receive():
+            pass
+        return self._wait()
+
+
+def log_output(command: str, text: str) -> None:
+    # All lines at once, since each entry is a call of juju-log.
+    if text.strip():
+        logger.info("pod-agent %s: %s", command, text.strip())

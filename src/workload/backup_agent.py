@@ -1,0 +1,201 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The calls of the pod agent that backups and restores make, and the values that they exchange.
+
+agent/backup_commands.go is the other end. The commands run in the container ``sentinel``: it has
+the image, the volume and the memory limit of the container ``redis``, and its memory is unused.
+"""
+
+import contextlib
+import json
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict, dataclass, field
+from typing import Any
+
+from ops import pebble
+
+import constants as c
+from core.timelines import Flush, Segment
+from workload.agent_commands import AgentCommands, Exchange
+from workload.container import errors_of_pebble
+
+
+@dataclass(frozen=True)
+class Measurement:
+    bytes: int
+    """The memory that the data uses."""
+    percent: int
+    """Of a dump in progress."""
+
+
+@dataclass(frozen=True)
+class Replay:
+    """How to get from a base backup to a point in time."""
+
+    timeline: str
+    time_ms: int
+    settings: str = field(repr=False)
+    """The ``redis.conf`` of this unit."""
+    allows_failures: bool = False
+
+
+@dataclass(frozen=True)
+class RestoreOrder:
+    name: str
+    began_s: int
+    bytes: int
+    digest: str
+    """The SHA-256 of the backup; empty: not known."""
+    point: Replay | None = None
+    is_dry_run: bool = False
+
+
+@dataclass(frozen=True)
+class RestoreResult:
+    keys: int
+    bytes: int
+    """Of the RDB file."""
+    failed_commands: int
+    first_failure: str
+
+    @classmethod
+    def decode(cls, text: str) -> "RestoreResult":
+        found = json.loads(text)
+        return cls(found["keys"], found["bytes"], found["failed-commands"], found["first-failure"])
+
+
+@dataclass(frozen=True)
+class CutSegment:
+    """A segment on its way to the store."""
+
+    segment: Segment
+    flushes: tuple[Flush, ...]
+    content: bytes
+
+
+@dataclass(frozen=True)
+class RecordingNews:
+    waits: str
+    """Why the pod agent reads nothing."""
+    note: str
+    """For the log."""
+
+
+@dataclass(frozen=True)
+class ArchiveProgress:
+    """The source of the metrics of continuous backup."""
+
+    until_ms: int
+    """The store has the writes up to this time."""
+    gaps: int | None = None
+    """None: the store has not been read yet."""
+
+
+def encode(value: RestoreOrder | ArchiveProgress) -> str:
+    """Return a value as the pod agent reads it."""
+    return json.dumps(
+        asdict(value, dict_factory=lambda pairs: {k.replace("_", "-"): v for k, v in pairs})
+    )
+
+
+def framed(segment: Segment, content: bytes) -> bytes:
+    """Return a stored segment as ``restore`` reads it: after a line that describes it."""
+    place = {"name": segment.path, "first": segment.first, "last": segment.last}
+    return f"{json.dumps({**place, 'bytes': len(content)})}\n".encode() + content
+
+
+class BackupAgent:
+    """The pod agent, from a process beside the hooks. Methods raise AdapterError."""
+
+    def __init__(self, commands: AgentCommands | None = None):
+        self._redis = _pebble_of(c.REDIS)
+        self._commands = commands or AgentCommands(c.SENTINEL, _pebble_of(c.SENTINEL))
+
+    # Commands that move data. ``keys`` are those of ``backup-key``.
+
+    def dump(self, keys: str) -> contextlib.AbstractContextManager[Exchange]:
+        """Start a snapshot. Its output is the backup, and its result a part of the manifest."""
+        return self._exchange("dump", keys)
+
+    def check_restorable(self, keys: str, order: RestoreOrder, start: bytes) -> None:
+        """Raise JobError if an order and the start of its backup show that it would fail."""
+        with self._exchange("can-restore", keys) as exchange:
+            exchange.send([f"{encode(order)}\n".encode(), start])
+            exchange.result()
+
+    @contextlib.contextmanager
+    def restore(self, keys: str, order: RestoreOrder) -> Iterator[Exchange]:
+        """Start a restore, which waits for the backup and then for its ``framed`` segments."""
+        with self._exchange("restore", keys) as exchange:
+            exchange.send([f"{encode(order)}\n".encode()])
+            yield exchange
+
+    def record(self, keys: str, latest: Sequence[Segment]) -> Iterator[CutSegment | RecordingNews]:
+        """Yield the segments that follow the latest ones, which are given oldest first."""
+        with self._exchange("record", keys) as exchange:
+            exchange.send([_record_order(latest)])
+            with exchange.reader() as output, contextlib.suppress(ConnectionResetError):
+                while (line := output.readline()).endswith(b"\n"):
+                    frame = json.loads(line)
+                    content = output.read(frame.get("bytes", 0))
+                    if len(content) == frame.get("bytes", 0):
+                        yield _frame(frame, content)
+            exchange.result()
+
+    def _exchange(self, command: str, keys: str) -> contextlib.AbstractContextManager[Exchange]:
+        return self._commands.exchange(command, {"BACKUP_KEYS": keys})
+
+    # The others
+
+    def measure(self) -> Measurement:
+        found = json.loads(self._commands.ask("measure", limit_s=30))
+        return Measurement(found["bytes"], found["percent"])
+
+    def redis_conf(self) -> str:
+        with errors_of_pebble(c.REDIS), self._redis.pull(c.REDIS_CONF) as file:
+            return file.read()
+
+    def note_backup(self, name: str) -> None:
+        """Write ``BACKUP_STATE``; an empty name removes it."""
+        if name:
+            self._commands.write_as_user(c.BACKUP_STATE, name)
+            return
+        with errors_of_pebble(c.REDIS):
+            self._redis.remove_path(c.BACKUP_STATE, recursive=True)
+
+    def publish(self, progress: ArchiveProgress) -> None:
+        with errors_of_pebble(c.REDIS):
+            self._redis.push(c.ARCHIVE_PROGRESS, encode(progress), permissions=0o644)
+
+    def notify(self) -> None:
+        """Wake the charm. If that fails, the alarm of ``decisions.backups`` does it."""
+        with contextlib.suppress(pebble.Error, OSError):
+            self._redis.notify(pebble.NoticeType.CUSTOM, c.NOTICE_KEY)
+
+
+def _pebble_of(container: str) -> pebble.Client:
+    return pebble.Client(f"/charm/containers/{container}/pebble.socket")
+
+
+def _record_order(latest: Sequence[Segment]) -> bytes:
+    timeline = latest[-1].timeline if latest else ""
+    positions = [
+        {"history": each.history, "offset": each.last, "time-ms": each.until_ms}
+        for each in reversed(latest)
+        if each.timeline == timeline
+    ]
+    return f"{json.dumps({'timeline': timeline, 'positions': positions})}\n".encode()
+
+
+def _frame(line: dict[str, Any], content: bytes) -> CutSegment | RecordingNews:
+    header = line.get("segment")
+    if not header:
+        return RecordingNews(line.get("waits", ""), line.get("note", ""))
+    first, to = header["from"]["offset"], header["to"]
+    flushes = tuple(
+        Flush(each["command"], each["offset"], each["time-ms"], each.get("database"))
+        for each in header.get("flushes", ())
+    )
+    segment = Segment(header["timeline"], first, to["offset"], to["time-ms"], to["history"])
+    return CutSegment(segment, flushes, content)

@@ -1,0 +1,244 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Starts, watches and stops the processes that run beside the hooks, and keeps their reports.
+
+A process holds a file lock as long as it lives. So one that has died, alone or with its pod, never
+counts as running, whatever files it has left. It reads its request from a pipe, because a request
+contains keys. It cannot reach Juju, so it logs to a file that a later hook passes on.
+"""
+
+import contextlib
+import errno
+import fcntl
+import json
+import logging
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from dataclasses import asdict
+from typing import Any, NamedTuple
+
+import messages
+from core.backups import ArchiverReport, JobState, Report, Work
+from errors import JobError
+
+FOLDER = pathlib.Path(__file__).parents[2] / "job"
+"""In the charm's directory, which is deleted with the pod."""
+_PAUSE_S = 0.1
+_LOG_LIMIT = 20_000
+"""How many characters at the end of a log are passed on."""
+
+
+class LogEntry(NamedTuple):
+    level: int
+    text: str
+
+
+class LogFormatter(logging.Formatter):
+    """Writes each record of a background process as one line that a hook reads as a LogEntry."""
+
+    def format(self, record: logging.LogRecord) -> str:
+        return json.dumps(LogEntry(record.levelno, super().format(record)[-_LOG_LIMIT:]))
+
+
+class Process:
+    """At most one of each name runs in a pod."""
+
+    def __init__(self, name: str, module: str):
+        self.name, self.module = name, module
+
+    def runs(self) -> bool:
+        with contextlib.suppress(FileNotFoundError), self._file("lock").open() as lock:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+            except BlockingIOError:
+                return True
+        return False
+
+    def start(self, request: str) -> None:
+        """Start the process, which outlives the hook. Raises JobError if one runs."""
+        FOLDER.mkdir(mode=0o700, exist_ok=True)
+        with self._file("lock").open("a") as lock, self._file("log").open("ab") as log:
+            try:
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                raise JobError(messages.JOB_RUNS) from None
+            lock.truncate(0)
+            process = subprocess.Popen(
+                [sys.executable, "-m", self.module],
+                stdin=subprocess.PIPE,
+                stdout=log,
+                stderr=log,
+                env=_environment(),
+                # Juju kills the processes of a hook by their group.
+                start_new_session=True,
+                # The lock lasts as long as any process has the file open.
+                pass_fds=[lock.fileno()],
+            )
+            lock.write(str(process.pid))
+        assert process.stdin
+        # Only now does it start its work: if the hook is killed earlier, it gets no request.
+        with contextlib.suppress(BrokenPipeError), process.stdin:
+            process.stdin.write(request.encode())
+
+    def ask(self, request: str, limit_s: float) -> tuple[str, list[LogEntry]]:
+        """Run another process of the module to its end; return its output and its log.
+
+        Raises:
+            JobError: it has failed, with the last entry of its log, or it takes too long.
+        """
+        try:
+            process = subprocess.run(
+                [sys.executable, "-m", self.module],
+                input=request,
+                capture_output=True,
+                text=True,
+                timeout=limit_s,
+                env=_environment(),
+            )
+        except subprocess.TimeoutExpired:
+            raise JobError(messages.JOB_SLOW.format(seconds=limit_s)) from None
+        log = _entries(process.stderr)
+        if not process.returncode:
+            return process.stdout, log
+        text = "\n".join(each.text for each in log)
+        before, _, last = text.rpartition("\n")
+        if before:
+            logging.getLogger(__name__).warning("%s", before)
+        raise JobError(last or messages.JOB_DIED)
+
+    def send(self, request: str) -> None:
+        """Give the running process a new request. Raises JobError if it does not listen."""
+        try:
+            pipe = os.open(self._file("requests"), os.O_WRONLY | os.O_NONBLOCK)
+            with open(pipe, "w") as requests:
+                requests.write(f"\n{request}\n")
+        except OSError as e:
+            is_starting = e.errno in (errno.ENOENT, errno.ENXIO)
+            raise JobError(f"the {self.name} {'is starting' if is_starting else e}") from e
+
+    def requests(self) -> Iterator[str]:
+        """Yield what ``send`` sends, for ever. Only the process itself calls this."""
+        with contextlib.suppress(FileExistsError):
+            os.mkfifo(self._file("requests"), 0o600)
+        # As a writer too, so that the pipe does not end when a hook closes it.
+        with open(os.open(self._file("requests"), os.O_RDWR)) as pipe:
+            yield from (line for line in pipe if line.strip())
+
+    def signal(self, number: signal.Signals) -> bool:
+        """Send the process a signal; return False if there is none."""
+        if not self.runs():
+            return False
+        if process_id := self._file("lock").read_text():
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(int(process_id), number)
+        return True
+
+    def wait(self, limit_s: float) -> None:
+        """Return when the process has exited, or the time is over."""
+        deadline_s = time.monotonic() + limit_s
+        while self.runs() and time.monotonic() < deadline_s:
+            time.sleep(_PAUSE_S)
+
+    def has_log(self) -> bool:
+        return self._file("log").exists() and self._file("log").stat().st_size > 0
+
+    def take_log(self) -> list[LogEntry]:
+        """Return the latest entries of the log, and empty it."""
+        if not self.has_log():
+            return []
+        with self._file("log").open("r+", errors="replace") as log:
+            text = log.read()
+            log.truncate(0)
+        return _entries(text)
+
+    def _file(self, suffix: str) -> pathlib.Path:
+        return FOLDER / f"{self.name}.{suffix}"
+
+
+JOB = Process("job", "backups.worker")
+"""Makes a backup, or restores one."""
+ARCHIVER = Process("archiver", "backups.archiver")
+"""Uploads the segments of continuous backup."""
+
+
+def _environment() -> dict[str, str]:
+    # Nothing of the hook, whose tools stop working when it ends.
+    path = os.pathsep.join(os.path.abspath(each) for each in sys.path)
+    return {"PYTHONPATH": path, "PATH": os.environ.get("PATH", os.defpath)}
+
+
+def _entries(text: str) -> list[LogEntry]:
+    """What the logger did not write comes from an interpreter that has crashed: one error."""
+    entries: list[LogEntry] = []
+    unformatted = []
+    for line in text.splitlines():
+        try:
+            level, message = json.loads(line)
+            entries.append(LogEntry(int(level), str(message)))
+        except (ValueError, TypeError):
+            unformatted.append(line)
+    if crash := "\n".join(unformatted).strip():
+        entries.append(LogEntry(logging.ERROR, crash[-_LOG_LIMIT:]))
+    room, first = _LOG_LIMIT, len(entries)
+    while first and room > 0:
+        first -= 1
+        room -= len(entries[first].text)
+    return entries[first:]
+
+
+# Reports
+
+
+def save_report(report: Report) -> None:
+    _save("restore" if report.work is Work.RESTORE else "backup", asdict(report))
+
+
+def latest_report(work: Work) -> Report | None:
+    """Return the report of the latest restore, or of the latest backup of any kind."""
+    found = _load("restore" if work is Work.RESTORE else "backup")
+    if found is None:
+        return None
+    return Report(work=Work(found.pop("work")), state=JobState(found.pop("state")), **found)
+
+
+def reports() -> tuple[Report, ...]:
+    """Return the reports of this pod, the oldest first."""
+    found = (latest_report(Work.BACKUP), latest_report(Work.RESTORE))
+    return tuple(sorted((each for each in found if each), key=lambda each: each.began_s))
+
+
+def save_archiver_report(report: ArchiverReport) -> None:
+    _save(ARCHIVER.name, asdict(report))
+
+
+def archiver_report() -> ArchiverReport:
+    return ArchiverReport(**(_load(ARCHIVER.name) or {}))
+
+
+def save_archiver_digest(digest: str) -> None:
+    """Note the digest of the request that the archiver was last given."""
+    _save("archiver-request", {"digest": digest})
+
+
+def archiver_digest() -> str:
+    return (_load("archiver-request") or {}).get("digest", "")
+
+
+def _save(name: str, fields: dict[str, Any]) -> None:
+    FOLDER.mkdir(mode=0o700, exist_ok=True)
+    fresh = FOLDER / f"{name}.new"
+    fresh.write_text(json.dumps(fields))
+    fresh.replace(FOLDER / f"{name}.json")
+
+
+def _load(name: str) -> dict[str, Any] | None:
+    try:
+        return json.loads((FOLDER / f"{name}.json").read_text())
+    except FileNotFoundError:
+        return None

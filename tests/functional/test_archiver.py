@@ -1,0 +1,139 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The archiver and the pod agent record a real Redis into a store that is slow, or changes."""
+
+from __future__ import annotations
+
+import itertools
+import os
+import random
+import threading
+import time
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from backups import archive, archiver, process
+from backups.request import Request, StoreSettings
+from core.backups import Work
+from core.timelines import Segment
+from tests.functional.helpers.fake_store import BUCKET, FakeStore, refusal
+from tests.functional.helpers.pod_agent import Apart, start_alone
+from tests.functional.helpers.real_cluster import Node, patiently
+from tests.functional.helpers.recording import ORIGIN, NodeAgent
+from tests.functional.helpers.restore import KEY
+from workload import backup_process
+
+MIB = 1 << 20
+
+
+class Running:
+    """An archiver in threads of the test, beside a Redis with a backlog of 1 MiB."""
+
+    def __init__(self, node: Node, server: FakeStore):
+        self.server, self.client = server, node.client(timeout_s=60)
+        self.client.config_set("repl-backlog-size", MIB)
+        self.agent = NodeAgent(node)
+        info = {"endpoint": server.endpoint, "bucket": BUCKET, "access-key": "who"}
+        settings = StoreSettings("s3", {**info, "secret-key": "the-key"}, {})
+        self.archiver = archiver.Archiver(Request(Work.BASE, settings, ORIGIN), self.agent)
+        self.thread = threading.Thread(target=self.archiver.run, daemon=True)
+        self.thread.start()
+        self.catch_up()
+
+    def change(self, **info: str) -> None:
+        request = self.archiver.request
+        settings = replace(request.store, info={**request.store.info, **info})
+        backup_process.ARCHIVER.send(replace(request, store=settings).encode())
+        patiently(lambda: self.archiver.request.store == settings, "it has the settings")
+
+    def catch_up(self) -> None:
+        """Return when the store has all writes so far."""
+        self.client.set("mark", 1)
+        now_ms = time.time() * 1000
+        patiently(lambda: self.agent.progress.until_ms > now_ms, "the store has the writes")
+
+    def segments(self) -> list[Segment]:
+        """Return all that are stored. There is one timeline, and no byte of it is missing."""
+        store = process.open_store(self.archiver.request)
+        (timeline,) = archive.read_timelines(store)
+        found = archive.segments(store, timeline, timeline.first_ms, int(time.time() * 1000))
+        assert all(a.last == b.first for a, b in itertools.pairwise(found))
+        return found
+
+
+@pytest.fixture
+def running(make_cluster: Apart, tmp_path: Path, monkeypatch) -> Iterator[Running]:
+    monkeypatch.setattr(backup_process, "FOLDER", tmp_path)
+    cluster = make_cluster(1)
+    (node,) = cluster.nodes.values()
+    node.set(continuousBackup=True)
+    with FakeStore() as server, server.listening():
+        made = Running(start_alone(cluster), server)
+        yield made
+        made.archiver.stop()
+        made.agent.kill()
+
+
+def test_a_value_far_larger_than_the_backlog_leaves_no_gap(running: Running):
+    running.client.set("large", os.urandom(100 * MIB))
+    running.client.set("next", os.urandom(8 * MIB))
+    running.catch_up()
+
+    assert max(each.last - each.first for each in running.segments()) > 100 * MIB
+    assert running.agent.progress.gaps == 0
+
+
+@pytest.mark.long
+def test_twenty_megabytes_a_second_leave_no_gap_with_a_distant_store(running: Running):
+    """The figure of docs/explanation/continuous-backup.md."""
+    running.server.intercept = lambda _: time.sleep(0.3)
+    running.client.config_set("auto-aof-rewrite-percentage", 0)
+    value, begun_s = random.Random(1).randbytes(10**6), time.monotonic()
+    for number in range(800):
+        running.client.set("page", value)
+        time.sleep(max(0.0, begun_s + number / 20 - time.monotonic()))
+    took_s, lag_s = time.monotonic() - begun_s, time.time() - running.agent.progress.until_ms / 1e3
+    running.catch_up()
+
+    print(f"{800 / took_s:.1f} MB/s, and then {lag_s:.1f} s behind")
+    assert len(running.segments()) > 40
+
+
+def test_new_credentials_keep_the_buffer(running: Running):
+    def refuses_old_keys(asked):
+        is_old = "Credential=who/" in asked.headers["Authorization"]
+        return refusal(403, "InvalidAccessKeyId") if is_old else None
+
+    running.server.intercept = refuses_old_keys
+    for _ in range(8):
+        running.client.set("page", os.urandom(MIB))
+    patiently(lambda: "InvalidAccessKeyId" in backup_process.archiver_report().problem, "it fails")
+
+    running.change(**{"access-key": "another"})
+    running.catch_up()
+
+    assert sum(each.last - each.first for each in running.segments()) > 8 * MIB
+    assert backup_process.archiver_report().problem == ""
+
+
+def test_a_new_key_encrypts_the_next_segments_of_the_same_timeline(running: Running):
+    running.archiver.request = replace(running.archiver.request, keys=KEY)
+    for _ in range(2):
+        running.catch_up()
+    running.catch_up()
+
+    first, *_, last = (running.server.objects[each.path] for each in running.segments())
+    assert first.startswith(b"\x1f\x8b") and last.startswith(b"age-encryption.org/")
+
+
+def test_another_store_gets_no_part_of_the_stream(running: Running):
+    running.change(path="elsewhere")
+    running.client.set("later", 1)
+
+    patiently(lambda: not running.thread.is_alive(), "it has stopped")
+
+    assert not any(key.startswith("elsewhere") for key in running.server.objects)

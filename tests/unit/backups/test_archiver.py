@@ -1,0 +1,115 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""What the archiver stores; tests/functional/test_archiver.py runs it with Redis."""
+
+import threading
+from dataclasses import replace
+
+import pytest
+
+from backups import archive
+from backups.archiver import Buffer, Pending
+from backups.store import StoreError
+from backups.uploader import Uploader, find_base
+from core.backups import Work
+from core.timelines import MOST_FLUSHES, Flush
+from tests.unit.support.archives import (
+    ORIGIN,
+    A,
+    B,
+    C,
+    Store,
+    back_up,
+    cut,
+    record,
+    restorable_hours,
+)
+
+
+def test_a_full_buffer_takes_no_more_until_a_segment_is_stored():
+    buffer, segments = Buffer(2), [Pending(cut(hour), "") for hour in range(3)]
+    adding = threading.Thread(target=lambda: [*map(buffer.add, segments)], daemon=True)
+    adding.start()
+    adding.join(0.2)
+    assert adding.is_alive()
+
+    assert buffer.oldest() == segments[0]
+    buffer.drop_oldest()
+    adding.join(30)
+    assert not adding.is_alive()
+
+
+def test_an_archiver_continues_where_its_own_application_has_stopped():
+    store = Store()
+    record(store, range(3))
+    record(store, range(5), B, replace(ORIGIN, deployment="other"))
+
+    assert Uploader(store, ORIGIN).found == [cut(2).segment]
+
+
+def test_gaps_are_counted_across_archivers():
+    store = Store()
+    for hours, history in ((range(2), A), (range(2, 4), A), (range(5, 6), B), (range(7, 8), C)):
+        record(store, hours, history)
+
+    assert [each.gaps for each in archive.read_timelines(store)] == [0, 1, 2]
+
+
+def test_a_segment_that_is_sent_again_notes_its_flush_once():
+    store, flush = Store(), Flush("FLUSHALL", 150, 1)
+    uploader = record(store, range(1))
+    store.changes = 1
+    with pytest.raises(StoreError):
+        uploader.upload(cut(1, A, flush))
+    store.changes = 9
+
+    uploader.upload(cut(1, A, flush))
+
+    assert archive.read_timelines(store)[0].flushes == (flush,)
+
+
+def test_a_routine_flush_does_not_push_out_an_accident():
+    store = Store()
+    accidents = (Flush("FLUSHDB", 1, 1, database=0), Flush("FLUSHALL", 2, 2))
+    routine = [Flush("FLUSHDB", 150, n, database=5) for n in range(2 * MOST_FLUSHES)]
+    uploader = record(store, range(0))
+
+    uploader.upload(cut(0, A, *accidents))
+    uploader.upload(cut(1, A, *routine))
+
+    assert archive.read_timelines(store)[0].flushes == (*accidents, *routine[2 - MOST_FLUSHES :])
+
+
+@pytest.mark.parametrize(
+    "changes", [{"history": B}, {"deployment": "a standby"}], ids=["stream", "application"]
+)
+def test_only_a_backup_of_its_own_stream_and_application_is_a_base(changes):
+    store = Store()
+    timeline = record(store, range(3)).timeline
+    back_up(store, 1, Work.BACKUP, **changes)
+    assert (find_base(store, ORIGIN, timeline, ""), restorable_hours(store)) == (None, [])
+
+    own = back_up(store, 2, Work.BACKUP)
+    assert (find_base(store, ORIGIN, timeline, ""), restorable_hours(store)) == (own, [(2, 3)])
+
+
+@pytest.mark.parametrize("key_id", ["", "old", "new"])
+@pytest.mark.parametrize("of_backup", ["", "old", None], ids=["plain", "old key", "unknown key"])
+def test_a_base_has_the_key_of_the_new_segments(of_backup, key_id):
+    store = Store()
+    timeline = record(store, range(3)).timeline
+    back_up(store, 1, Work.BASE, key_id=of_backup or "", encrypted=of_backup != "")
+
+    assert (find_base(store, ORIGIN, timeline, key_id) is not None) == (of_backup == key_id)
+
+
+def test_a_long_timeline_is_listed_by_as_few_requests_as_a_short_one():
+    store = Store()
+    record(store, range(500))
+    back_up(store, 0, Work.BASE)
+    manifests = archive.read_manifests(store, archive.listed(store))
+    store.listings = 0
+
+    assert len(archive.periods(store, manifests)) == 1
+    assert store.listings == 2

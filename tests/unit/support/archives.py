@@ -1,0 +1,99 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A store in memory, and the segments and backups of continuous backup in it."""
+
+from __future__ import annotations
+
+import collections
+from dataclasses import asdict
+
+from backups import archive
+from backups.store import MissingError, StoreError
+from backups.uploader import Uploader
+from core.backups import Work, name_at
+from core.manifests import Manifest, Origin
+from core.timelines import Flush, Gap, Segment
+from workload.backup_agent import CutSegment
+
+ORIGIN = Origin("redis", "prod", "redis/0", deployment="prod/1")
+A, B, C = "a" * 40, "b" * 40, "c" * 40
+HOUR_S, DAY_S = 3600, 24 * 3600
+BEGIN_S = 20_000 * DAY_S
+
+
+class Store:
+    """It refuses every change once ``changes`` are used up."""
+
+    def __init__(self):
+        self.folders: dict[str, dict[str, bytes]] = collections.defaultdict(dict)
+        self.changes = 10**9
+        self.listings = 0
+
+    def names(self, folder: str = "") -> list[str]:
+        self.listings += 1
+        return list(self.folders[folder])
+
+    def read(self, path: str) -> bytes:
+        folder, _, name = path.rpartition("/")
+        if name not in self.folders[folder]:
+            raise MissingError(path)
+        return self.folders[folder][name]
+
+    def write(self, path: str, content: bytes) -> None:
+        self._change()
+        folder, _, name = path.rpartition("/")
+        self.folders[folder][name] = content
+
+    def delete(self, path: str) -> None:
+        self._change()
+        folder, _, name = path.rpartition("/")
+        self.folders[folder].pop(name, None)
+
+    def _change(self) -> None:
+        self.changes -= 1
+        if self.changes < 0:
+            raise StoreError("it is away")
+
+    @property
+    def segment_count(self) -> int:
+        return sum(len(names) for folder, names in self.folders.items() if folder.count("/") == 2)
+
+
+def timeline_of(history: str) -> str:
+    """Return a name that sorts as the history does."""
+    return f"{name_at(BEGIN_S + ord(history[0]))}-{history[0]}"
+
+
+def cut(hour: int, history: str = A, *flushes: Flush) -> CutSegment:
+    """Return the segment of an hour; the offset is 100 times the hour."""
+    until_ms = (BEGIN_S + (hour + 1) * HOUR_S) * 1000
+    segment = Segment(timeline_of(history), 100 * hour, 100 * hour + 100, until_ms, history)
+    return CutSegment(segment, flushes, b"x")
+
+
+def record(store: Store, hours: range, history: str = A, origin: Origin = ORIGIN) -> Uploader:
+    uploader = Uploader(store, origin)
+    for hour in hours:
+        uploader.upload(cut(hour, history))
+    return uploader
+
+
+def back_up(store: Store, hour: int, work: Work, history: str = A, **changes) -> str:
+    """Store a backup from the middle of an hour."""
+    time_s = BEGIN_S + hour * HOUR_S + HOUR_S // 2
+    name = name_at(time_s)
+    place = {"history": history, "offset": 100 * hour + 50, "copied": time_s}
+    fields = {**asdict(ORIGIN), "made_by": work.value, "keys": 1, **place, **changes}
+    store.write(name, b"")
+    store.write(f"{name}.json", Manifest(backup_id=name, **fields).encode().encode())
+    return name
+
+
+def restorable_hours(store: Store) -> list[tuple[int, int]]:
+    """Return the recovery windows, each of which has all that it needs."""
+    periods = archive.periods(store, archive.read_manifests(store, archive.listed(store)))
+    for each in periods:
+        assert not isinstance(archive.chain(store, each, each.bases[0], each.until_ms), Gap)
+    hours = [((p.from_ms // 1000 - BEGIN_S), (p.until_ms // 1000 - BEGIN_S)) for p in periods]
+    return [(first // HOUR_S, last // HOUR_S) for first, last in hours]

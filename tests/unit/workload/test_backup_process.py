@@ -1,0 +1,153 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The supervisor of the processes beside the hooks, with real processes."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import logging
+import os
+import signal
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+
+import messages
+from core.backups import JobState, Report, Work
+from errors import JobError
+from workload import backup_process
+from workload.backup_process import LogEntry, Process
+
+BEGIN = """
+import json, logging, pathlib, signal, sys, time
+from core.backups import Work
+from workload import backup_process
+from workload.backup_process import save_report
+backup_process.FOLDER = folder = pathlib.Path(json.load(sys.stdin)["folder"])
+report = backup_process.latest_report(Work.BACKUP)
+logging.basicConfig(level=logging.INFO)
+logging.root.handlers[0].setFormatter(backup_process.LogFormatter())
+"""
+BEGUN = Report(Work.BACKUP, "first", 1.0)
+WORK = Process("work", "the_work")
+Start = Callable[[str], None]
+
+
+@pytest.fixture
+def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
+    """Return what starts the lines of a program."""
+    monkeypatch.syspath_prepend(tmp_path)
+
+    def begin(lines: str) -> None:
+        (tmp_path / "the_work.py").write_text(BEGIN + lines)
+        backup_process.save_report(BEGUN)
+        WORK.start(json.dumps({"folder": str(backup_process.FOLDER), "key": "secret"}))
+
+    yield begin
+    WORK.signal(signal.SIGKILL)
+    WORK.wait(10)
+
+
+def ended() -> Report:
+    WORK.wait(30)
+    assert not WORK.runs()
+    return backup_process.latest_report(Work.BACKUP)
+
+
+def process_id() -> int:
+    return int((backup_process.FOLDER / "work.lock").read_text())
+
+
+def test_before_the_first_one_there_is_nothing_to_see():
+    assert (backup_process.reports(), WORK.take_log()) == ((), [])
+    assert not WORK.signal(signal.SIGTERM)
+
+
+def test_it_says_how_it_has_ended(start: Start):
+    start(
+        "while not (folder / 'go').exists(): time.sleep(0.01)\n"
+        "save_report(report.failed('no space', 2))\n"
+    )
+    assert (WORK.runs(), backup_process.reports()) == (True, (BEGUN,))
+    (backup_process.FOLDER / "go").touch()
+    assert (ended().state, ended().text) == (JobState.FAILED, "Backup first failed: no space")
+
+
+def test_there_is_one_at_a_time(start: Start):
+    start("time.sleep(30)")
+    with pytest.raises(JobError, match=f"^{messages.JOB_RUNS}$"):
+        start("pass")
+    assert WORK.signal(signal.SIGTERM)
+    WORK.wait(10)
+    start("save_report(report.done(2))")
+    assert ended().state is JobState.DONE
+
+
+def test_one_that_was_killed_delays_nothing(start: Start):
+    start("time.sleep(30)")
+    os.kill(process_id(), signal.SIGKILL)
+    assert ended() == BEGUN
+    start("save_report(report.done(2))")
+    assert ended().state is JobState.DONE
+
+
+def test_its_log_is_taken_once_with_its_levels_and_a_crash_is_an_error(start: Start):
+    start("logging.info('Traceback\\nis only a word')\nimport no_such_module")
+    ended()
+    note, crash = WORK.take_log()
+    assert note == LogEntry(logging.INFO, "Traceback\nis only a word")
+    assert crash.level == logging.ERROR and "ModuleNotFoundError" in crash.text
+    assert WORK.take_log() == []
+
+
+def test_only_the_end_of_a_long_log_is_taken(start: Start):
+    start("for number in range(1000): logging.info('%100d', number)")
+    ended()
+    assert [int(each.text) for each in WORK.take_log()] == [*range(800, 1000)]
+
+
+def test_it_takes_a_later_request(start: Start):
+    with pytest.raises(JobError, match="is starting"):
+        WORK.send("early")
+    start("logging.info(next(backup_process.Process('work', '').requests()).strip())")
+    deadline_s = time.monotonic() + 30
+    while WORK.runs() and time.monotonic() < deadline_s:
+        with contextlib.suppress(JobError):
+            WORK.send("later")
+        time.sleep(0.01)
+    assert WORK.take_log() == [LogEntry(logging.INFO, "later")]
+
+
+def test_it_is_in_no_group_that_ends_with_the_hook(start: Start):
+    start("time.sleep(30)")
+    assert os.getsid(process_id()) == process_id() != os.getsid(0)
+
+
+def test_no_file_and_no_argument_has_its_keys(start: Start):
+    start("time.sleep(30)")
+    texts = [Path(f"/proc/{process_id()}/{name}").read_text() for name in ("cmdline", "environ")]
+    texts += [path.read_text() for path in backup_process.FOLDER.iterdir()]
+    assert not any("secret" in text for text in texts)
+    assert backup_process.FOLDER.stat().st_mode & 0o777 == 0o700
+
+
+def test_a_short_one_is_waited_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog):
+    monkeypatch.syspath_prepend(tmp_path)
+    question = Process("question", "the_question")
+    lines = "import json, sys, time\nfound = json.load(sys.stdin)\n"
+    (tmp_path / "the_question.py").write_text(f"{lines}print(found['what'])")
+    assert question.ask('{"what": "this"}', 10) == ("this\n", [])
+    (tmp_path / "the_question.py").write_text(f"{lines}sys.exit('no such thing')")
+    with pytest.raises(JobError, match="^no such thing$"):
+        question.ask("{}", 10)
+    (tmp_path / "the_question.py").write_text(f"{lines}found['missing']")
+    with pytest.raises(JobError, match="^KeyError"):
+        question.ask("{}", 10)
+    assert "Traceback" in caplog.text
+    (tmp_path / "the_question.py").write_text(f"{lines}time.sleep(30)")
+    with pytest.raises(JobError, match="no answer within"):
+        question.ask("{}", 0.5)
