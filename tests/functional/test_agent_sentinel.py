@@ -209,6 +209,19 @@ def test_burst_of_events_notifies_the_charm_once(make_cluster: Apart):
         assert node.notices == [NOTICE, NOTICE]
 
 
+def test_the_start_of_one_failover_does_not_time_the_next(real_cluster: RealCluster):
+    node = real_cluster.primary_node
+    note = node.inside(c.FAILOVER)
+    for event in ("+try-failover", "+promoted-slave"):
+        assert node.run(c.AGENT, event, "of a test") == 0
+    note.unlink()
+
+    assert node.run(c.AGENT, "+promoted-slave", "of a test") == 0
+
+    assert not note.exists()
+    assert "its duration cannot be recorded" in node.log("run")
+
+
 @pytest.mark.real_timing
 def test_failover_duration_is_recorded_by_the_leading_sentinel(real_cluster: RealCluster):
     old = real_cluster.nodes[real_cluster.primary]

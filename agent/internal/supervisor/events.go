@@ -42,6 +42,7 @@ func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
 		wake.Charm(wake.Now)
 	default:
 		if reason, isAbort := strings.CutPrefix(kind, "-failover-abort-"); isAbort {
+			files.Discard(failoverSinceFile)
 			wake.Charm(wake.Now)
 			slog.Warn("failover: this Sentinel has given up", "reason", reason)
 		}
@@ -82,7 +83,7 @@ func guardDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 }
 
 // A failover is timed from the old primary's last reply until the promotion. The leading Sentinel reports the two in separate
-// script calls, so this file keeps the start time.
+// script calls, so this file keeps the start time until the failover has ended.
 const failoverSinceFile = config.LiveDir + "failover-since"
 
 func recordLastReply(ctx context.Context, c *config.Cluster) error {
@@ -95,6 +96,10 @@ func recordLastReply(ctx context.Context, c *config.Cluster) error {
 }
 
 func recordFailover() error {
+	nowMS := time.Now().UnixMilli()
+	// The calls run side by side, so on a slow disk the first may still be writing.
+	poll.Until(config.SentinelWait, poll.Short, func() bool { return files.Exists(failoverSinceFile) })
+	defer files.Discard(failoverSinceFile)
 	text, err := os.ReadFile(failoverSinceFile)
 	if err != nil {
 		return err
@@ -103,7 +108,6 @@ func recordFailover() error {
 	if err != nil {
 		return fmt.Errorf("read %s: %w", failoverSinceFile, err)
 	}
-	nowMS := time.Now().UnixMilli()
 	slog.Info("failover: a replica is promoted", "since_last_reply", time.Duration(nowMS-sinceMS)*time.Millisecond)
 	return files.WriteAtomic(config.FailoverReport, fmt.Sprintf("%d %d\n", nowMS/1000, nowMS-sinceMS))
 }
