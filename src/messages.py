@@ -199,6 +199,7 @@ NO_UNITS = (
 NO_PEERS = "Waiting for Juju to set up the peer relation"
 NO_PEBBLE = "Waiting for Kubernetes to start {containers}"
 NO_PASSWORDS = "Waiting for Juju to return the secret with the passwords"
+FIRST_START = "Waiting for the first primary to start"
 NO_PRIMARY = "Waiting for the leader to name a primary"
 NO_FIND = "Waiting for {units} to report the data of the previous charm"
 NO_CERTIFICATE = "Waiting for the certificate of {unit} from the relation certificates"

@@ -142,6 +142,11 @@ def _no_primary(state: ClusterState) -> str | None:
     return migration.waiting_status(state) or (messages.NO_PRIMARY if waits else None)
 
 
+def _first_start(state: ClusterState) -> str | None:
+    """While nothing runs in the leader's pod it asks no host, so no other rule would apply."""
+    return None if state.initialised or state.asked_all else messages.FIRST_START
+
+
 def _no_sentinel(state: ClusterState) -> str | None:
     if state.own_sentinel is not None:
         return None
@@ -442,6 +447,7 @@ APP_RULES = Rules(
         Rule(ops.WaitingStatus, _no_peers),
         Rule(ops.WaitingStatus, password_rotation.not_given),
         Rule(ops.WaitingStatus, _no_primary),
+        Rule(ops.WaitingStatus, _first_start),
         Rule(ops.WaitingStatus, password_rotation.units_refuse),
         Rule(ops.WaitingStatus, _no_agreement),
         Rule(ops.WaitingStatus, _any_fails_over),

@@ -694,6 +694,11 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "waiting",
+        "Waiting for the first primary to start",
+        replace(at_rest(), initialised=False, asked_all=False, redis={}, sentinels={}),
+    ),
+    (
+        "waiting",
         "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed; "
         "no answer from redis-k8s/1, redis-k8s/2",
         with_sentinels(at_rest(), h1=None, h2=None),
