@@ -9,6 +9,9 @@ from core.state import ClusterState
 
 def note(state: ClusterState) -> str | None:
     """Return the text for the application's status."""
+    if not (state.asked_all or state.pod.redis.running or state.pod.sentinel.running):
+        # The leader's pod is new, and has asked no host yet.
+        return messages.UNITS_MISSING.format(units=state.unit(state.host))
     missing = _missing_hosts(state)
     if not missing:
         return None

@@ -9,6 +9,7 @@ import ops
 import pytest
 
 import messages
+from core.pod import PodView
 from core.state import ClusterState
 from core.steps import Requeue
 from decisions import missing_units, plan
@@ -63,3 +64,8 @@ def test_a_unit_that_has_never_started_is_named():
     assert f"{APP}/2" in missing_units.note(state)
     assert Requeue(messages.WHY_NOT_COMPLETE) in plan.next_steps(state)
     assert f"{APP}/2" in missing_units.note(replace(state, not_joined=frozenset({H2})))
+
+
+def test_a_leader_in_whose_pod_nothing_runs_yet_names_itself():
+    new_pod = replace(lose(3), pod=PodView(), asked_all=False, redis={}, sentinels={})
+    assert missing_units.note(new_pod) == "Degraded: no answer from redis-k8s/0"
