@@ -158,6 +158,14 @@ func (c *cutter) settleByArrival() {
 	}
 }
 
+// settleEnd is for the last commands of a timeline. It leaves out those that were read late, as after a wait for the store: with
+// the time of their arrival, the recovery window would include later writes that were never read.
+func (c *cutter) settleEnd() {
+	if c.arrivalMS-c.settled().TimeMS <= mostUntimedMS {
+		c.settleByArrival()
+	}
+}
+
 // settle adds a mark, and the loose ones before it whose times agree with it.
 func (c *cutter) settle(until segment.Mark) {
 	for len(c.loose) > 0 && c.loose[0].Offset < until.Offset {

@@ -146,3 +146,13 @@ func TestNothingIsRecordedFromWhileTheOptionWasOff(t *testing.T) {
 	}
 	wantAt(t, cut(t, c), 9000, setA+tickAt(1100))
 }
+
+func TestATimelineEndsBeforeWritesThatWereReadLate(t *testing.T) {
+	for arrivalMS, endMS := range map[int64]int64{1150: 1150, 60_000: 1100} {
+		c := fed(t, arrival{1101, tickAt(1100)}, arrival{arrivalMS, setA})
+		c.settleEnd()
+		if found := cut(t, c).To.TimeMS; found != endMS {
+			t.Errorf("read at %d: it ends at %d, not %d", arrivalMS, found, endMS)
+		}
+	}
+}

@@ -102,7 +102,7 @@ func (r *recorder) connectAndRead(ctx context.Context) error {
 	end := r.cutter.end()
 	found, err := s.choose(r.candidates(), provesByTick(ctx, r.cluster))
 	if errors.Is(err, errBroken) {
-		r.cutter.settleByArrival()
+		r.cutter.settleEnd()
 		r.endTimeline(err)
 		return nil
 	} else if err != nil {
