@@ -24,7 +24,7 @@ from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import cluster as trials_cluster
 from trials import object_store, rewinding
 from trials.authority import Authority
-from trials.filling import fill, fill_mb
+from trials.filling import fill_mb
 from trials.waiting import until
 
 
@@ -268,7 +268,8 @@ def test_a_full_cache_is_restored_in_place_to_a_point_in_time(tmp_path):
         cluster.form(1)
         (unit,) = cluster.alive()
         with object_store.related(cluster.model, APP, tmp_path):
-            fill(cluster, keys=36_000, value_bytes=10_000)
+            script = "for n = 1, 2000 do redis.call('SETRANGE', ARGV[1] .. n, 9999, 'x') end"
+            cluster.ask(unit, "redis", *(f'EVAL "{script}" 0 page:{n}:' for n in range(18)))
             assert "evicted_keys:0" not in cluster.ask(unit, "redis", "INFO stats")
             cluster.model.config(APP, {"continuous-backup": True})
             cluster.settle(1)
