@@ -95,7 +95,7 @@ options:
       Which backups of backup-schedule to keep: how many, such as "7"; for how long, such as "30d" or
       "4 weeks"; or both, such as "7, 30d", which deletes what is beyond either. The newest always
       stays, and so do those that you make yourself. With continuous-backup, an age is also the recovery
-      window: the writes and base backups stay that it takes to restore that far back. Empty to keep all.
+      window: the writes and base backups needed to restore that far back are kept. Empty to keep all.
   backup-schedule:
     type: string
     default: ""

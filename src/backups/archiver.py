@@ -99,7 +99,7 @@ class Archiver:
         _in_background(self._take_requests)
         opened, uploader = self._open()
         self._latest.extend(uploader.found)
-        last = uploader.found[-1] if uploader.found else None
+        last = uploader.last_found
         if last:
             self._publish(uploader, last)
         _in_background(self._keep_reading)
@@ -109,8 +109,8 @@ class Archiver:
             if self.request.store != opened.store:
                 opened, uploader = self._open()
                 # The response to the last upload may have been lost.
-                if (uploader.found[-1] if uploader.found else None) not in (last, cut.segment):
-                    logger.info("The store is another one; starting again")
+                if uploader.last_found not in (last, cut.segment):
+                    logger.info("The new store has a different stream; restarting")
                     self.stop()
                     return
             try:
@@ -176,7 +176,8 @@ class Archiver:
                     base = find_base(store, self.request.origin, timeline, key_id)
             except AdapterError as e:
                 if str(e) != problem:
-                    logger.warning("The base backup cannot be looked for: %s", problem := str(e))
+                    logger.warning("Cannot check the store for a base backup: %s", e)
+                problem = str(e)
                 continue
             based, checked_s, problem = (timeline.name, timeline.histories, key_id), now_s, ""
             self._update(lacks_base_s=None if base else now_s)

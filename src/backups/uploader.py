@@ -29,6 +29,10 @@ class Uploader:
         """Where the stream in the store ended at the creation, the oldest first."""
         self._checked_s = time.monotonic()
 
+    @property
+    def last_found(self) -> Segment | None:
+        return self.found[-1] if self.found else None
+
     def upload(self, cut: CutSegment) -> Timeline:
         """Store a segment, after the description that it changes; return that description."""
         segment, origin, known = cut.segment, self._origin, self.timeline

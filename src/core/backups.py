@@ -4,7 +4,8 @@
 """Backups and restores as values: their names, how they go, and what a unit sees of them."""
 
 import enum
-from dataclasses import dataclass, replace
+import json
+from dataclasses import asdict, dataclass, replace
 from datetime import datetime, timezone
 
 import messages
@@ -81,6 +82,14 @@ class Report:
     """Of the data that a restore has verified."""
     data_bytes: int = 0
     """The size of that data as an RDB file."""
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def decode(cls, text: str) -> "Report":
+        found = json.loads(text)
+        return cls(work=Work(found.pop("work")), state=JobState(found.pop("state")), **found)
 
     @property
     def has_ended(self) -> bool:
@@ -163,6 +172,13 @@ class ArchiverReport:
     """When this archiver stored the first segment after that gap; 0: another one did."""
     oldest_ms: int = 0
     """Since when the store has segments; 0: not known."""
+
+    def encode(self) -> str:
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def decode(cls, text: str) -> "ArchiverReport":
+        return cls(**json.loads(text))
 
     @property
     def problem(self) -> str:

@@ -153,7 +153,8 @@ def _end_restore(view: BackupsView) -> Iterator[Step]:
         if phase is RestorePhase.RESTORED:
             report = report.done(view.now_s)
         elif not report.has_ended:
-            report = report.failed(own and own.cause or messages.JOB_DIED, view.now_s)
+            cause = own.cause if own else ""
+            report = report.failed(cause or messages.JOB_DIED, view.now_s)
         yield EndJob(report)
     if status:
         yield RemoveFile(c.RESTORE_STATE)

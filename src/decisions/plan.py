@@ -63,7 +63,7 @@ DECISIONS = (
     metrics.leader_steps,
     logs_and_dashboards.leader_steps,
     upgrade.leader_steps,
-    # Backups come last, so that they see the cluster as the other steps leave it.
+    # Backups matter less than any step that keeps Redis serving.
     backups.unit_steps,
     # What causes no event when it changes, so the unit looks again.
     formation.patience_steps,

@@ -11,7 +11,7 @@ import contextlib
 import json
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, field
-from typing import Any
+from typing import IO
 
 from ops import pebble
 
@@ -136,11 +136,8 @@ class BackupAgent:
         with self._exchange("record", keys) as exchange:
             exchange.send([_record_order(latest)])
             with exchange.reader() as output, contextlib.suppress(ConnectionResetError):
-                while (line := output.readline()).endswith(b"\n"):
-                    frame = json.loads(line)
-                    content = output.read(frame.get("bytes", 0))
-                    if len(content) == frame.get("bytes", 0):
-                        yield _frame(frame, content)
+                while frame := _read_frame(output):
+                    yield frame
             exchange.result()
 
     def _exchange(self, command: str, keys: str) -> contextlib.AbstractContextManager[Exchange]:
@@ -188,10 +185,19 @@ def _record_order(latest: Sequence[Segment]) -> bytes:
     return f"{json.dumps({'timeline': timeline, 'positions': positions})}\n".encode()
 
 
-def _frame(line: dict[str, Any], content: bytes) -> CutSegment | RecordingNews:
-    header = line.get("segment")
+def _read_frame(output: IO[bytes]) -> CutSegment | RecordingNews | None:
+    """Read a line of JSON and the bytes that it announces; None: the output ends before them."""
+    line = output.readline()
+    if not line.endswith(b"\n"):
+        return None
+    found = json.loads(line)
+    size = found.get("bytes", 0)
+    content = output.read(size)
+    if len(content) < size:
+        return None
+    header = found.get("segment")
     if not header:
-        return RecordingNews(line.get("waits", ""), line.get("note", ""))
+        return RecordingNews(found.get("waits", ""), found.get("note", ""))
     first, to = header["from"]["offset"], header["to"]
     flushes = tuple(
         Flush(each["command"], each["offset"], each["time-ms"], each.get("database"))

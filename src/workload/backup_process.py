@@ -20,15 +20,18 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from dataclasses import asdict
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import messages
-from core.backups import ArchiverReport, JobState, Report, Work
+from core.backups import ArchiverReport, Report, Work
 from errors import JobError
+
+logger = logging.getLogger(__name__)
 
 FOLDER = pathlib.Path(__file__).parents[2] / "job"
 """In the charm's directory, which is deleted with the pod."""
+_ARCHIVER_REPORT = "archiver.json"
+_ARCHIVER_DIGEST = "archiver.digest"
 _PAUSE_S = 0.1
 _LOG_LIMIT = 20_000
 """How many characters at the end of a log are passed on."""
@@ -109,7 +112,7 @@ class Process:
         text = "\n".join(each.text for each in log)
         before, _, last = text.rpartition("\n")
         if before:
-            logging.getLogger(__name__).warning("%s", before)
+            logger.warning("%s", before)
         raise JobError(last or messages.JOB_DIED)
 
     def send(self, request: str) -> None:
@@ -117,10 +120,12 @@ class Process:
         try:
             pipe = os.open(self._file("requests"), os.O_WRONLY | os.O_NONBLOCK)
             with open(pipe, "w") as requests:
+                # The first newline ends a request that a killed hook has left unfinished.
                 requests.write(f"\n{request}\n")
         except OSError as e:
-            is_starting = e.errno in (errno.ENOENT, errno.ENXIO)
-            raise JobError(f"the {self.name} {'is starting' if is_starting else e}") from e
+            if e.errno in (errno.ENOENT, errno.ENXIO):
+                raise JobError(f"the {self.name} is starting") from e
+            raise JobError(f"the {self.name} cannot be reached: {e}") from e
 
     def requests(self) -> Iterator[str]:
         """Yield what ``send`` sends, for ever. Only the process itself calls this."""
@@ -196,15 +201,13 @@ def _entries(text: str) -> list[LogEntry]:
 
 
 def save_report(report: Report) -> None:
-    _save("restore" if report.work is Work.RESTORE else "backup", asdict(report))
+    _save(_report_file(report.work), report.encode())
 
 
 def latest_report(work: Work) -> Report | None:
     """Return the report of the latest restore, or of the latest backup of any kind."""
-    found = _load("restore" if work is Work.RESTORE else "backup")
-    if found is None:
-        return None
-    return Report(work=Work(found.pop("work")), state=JobState(found.pop("state")), **found)
+    text = _load(_report_file(work))
+    return None if text is None else Report.decode(text)
 
 
 def reports() -> tuple[Report, ...]:
@@ -214,31 +217,36 @@ def reports() -> tuple[Report, ...]:
 
 
 def save_archiver_report(report: ArchiverReport) -> None:
-    _save(ARCHIVER.name, asdict(report))
+    _save(_ARCHIVER_REPORT, report.encode())
 
 
 def archiver_report() -> ArchiverReport:
-    return ArchiverReport(**(_load(ARCHIVER.name) or {}))
+    text = _load(_ARCHIVER_REPORT)
+    return ArchiverReport() if text is None else ArchiverReport.decode(text)
 
 
 def save_archiver_digest(digest: str) -> None:
     """Note the digest of the request that the archiver was last given."""
-    _save("archiver-request", {"digest": digest})
+    _save(_ARCHIVER_DIGEST, digest)
 
 
 def archiver_digest() -> str:
-    return (_load("archiver-request") or {}).get("digest", "")
+    return _load(_ARCHIVER_DIGEST) or ""
 
 
-def _save(name: str, fields: dict[str, Any]) -> None:
+def _report_file(work: Work) -> str:
+    return "restore.json" if work is Work.RESTORE else "backup.json"
+
+
+def _save(name: str, text: str) -> None:
     FOLDER.mkdir(mode=0o700, exist_ok=True)
     fresh = FOLDER / f"{name}.new"
-    fresh.write_text(json.dumps(fields))
-    fresh.replace(FOLDER / f"{name}.json")
+    fresh.write_text(text)
+    fresh.replace(FOLDER / name)
 
 
-def _load(name: str) -> dict[str, Any] | None:
+def _load(name: str) -> str | None:
     try:
-        return json.loads((FOLDER / f"{name}.json").read_text())
+        return (FOLDER / name).read_text()
     except FileNotFoundError:
         return None
