@@ -17,7 +17,15 @@ from core.options import plain
 from core.state import ClusterState
 from core.steps import PermitRepair, SetAppData
 from core.triggers import Overview, Routine, Switchover
-from decisions import external_access, following, password_rotation, placement, plan, upgrade
+from decisions import (
+    external_access,
+    following,
+    password_rotation,
+    placement,
+    plan,
+    upgrade,
+    versions,
+)
 from decisions.recovery import START_EMPTY, has_lost_all, what_is_left, why_no_repair
 from errors import ActionError, CredentialsRefusedError, SecretRefusedError
 from loop.collect import collect
@@ -146,7 +154,7 @@ class Actions(ops.Object):
         last = state.planned[0]
         if state.agreed_primary != last:
             state = self._switch(state, last)
-        return upgrade.outlook(state, formats([last], state).get(last))
+        return versions.outlook(state, formats([last], state).get(last))
 
     @action
     def _on_start_empty(self, event: ops.ActionEvent) -> dict[str, str]:

@@ -78,10 +78,6 @@ class Setup:
     modules: tuple[str, ...] = ()
     settings: tuple[Setting, ...] = ()
 
-    def needs_restart(self, redis: RedisView) -> bool:
-        at_start = (each for each in self.settings if not each.is_live)
-        return redis.modules != {*self.modules} or any(each.differs_on(redis) for each in at_start)
-
     def encode(self) -> str:
         return json.dumps(asdict(self), sort_keys=True)
 

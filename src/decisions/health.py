@@ -125,29 +125,6 @@ def known_units(state: ClusterState, view: SentinelView) -> set[str]:
     return {each.host for each in view.replicas if state.is_unit(each.host)}
 
 
-def needs_restart(state: ClusterState) -> tuple[str, ...]:
-    """Return the hosts whose Redis lacks what it reads only at its start, the primary last."""
-    setup = state.setup.recorded
-
-    def is_behind(redis: RedisView) -> bool:
-        return lacks_databases(state, redis) or (setup is not None and setup.needs_restart(redis))
-
-    behind = [h for h in state.planned if h in state.redis and is_behind(state.redis[h])]
-    return tuple(sorted(behind, key=lambda host: is_primary(state, host)))
-
-
-def lacks_databases(state: ClusterState, redis: RedisView) -> bool:
-    return int(redis.settings.get("databases", state.config.databases)) < state.config.databases
-
-
-ON_ERROR, ENDS = "propagation-error-behavior", "panic-on-replicas"
-
-
-def ends_on_errors(redis: RedisView) -> bool:
-    """Whether, as a replica, it would rather end than skip a write that it cannot execute."""
-    return redis.settings.get(ON_ERROR) == ENDS
-
-
 # Errors with which Redis or Sentinel refuse the charm
 
 _TEXTS = {

@@ -21,6 +21,7 @@ from decisions import (
     logs_and_dashboards,
     metrics,
     password_rotation,
+    restarts,
     server_setup,
     start_failure,
     tls_rollout,
@@ -42,7 +43,7 @@ DECISIONS = (
     # Role and settings of its Redis and its Sentinel, and what it publishes.
     formation.own_redis_steps,
     formation.own_sentinel_steps,
-    upgrade.restart_unit_steps,
+    restarts.unit_steps,
     client_access.unit_steps,
     external_access.unit_steps,
     backup_progress.unit_steps,
@@ -54,7 +55,8 @@ DECISIONS = (
     failover.leaving_steps,
     # What the leader does for all.
     failover.leader_steps,
-    upgrade.restart_leader_steps,
+    server_setup.database_steps,
+    restarts.leader_steps,
     password_rotation.leader_steps,
     password_rotation.waiting_steps,
     tls_rollout.leader_steps,

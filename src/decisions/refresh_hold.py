@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import messages
 from core.maintenance import NO_PAUSE, Phase, Refresh
 from core.state import ClusterState
-from decisions import take_over, upgrade
+from decisions import take_over, versions
 
 CHECK_WORKLOAD = "check-workload-container"
 CHECK_DATA = "check-compatibility"
@@ -80,7 +80,7 @@ def rollback(state: ClusterState, refresh: Refresh, offer: str) -> str:
 
     Only an old unit knows the command, and whether its server reads the primary's data.
     """
-    if upgrade.hosts_behind_primary(state):
+    if versions.hosts_behind_primary(state):
         return messages.NO_ROLLBACK
     old = _old_hosts(state, refresh)
     if state.host not in old:

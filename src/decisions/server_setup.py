@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which modules and settings the leader records, and which modules a Redis starts with.
+"""Which modules, settings and databases the leader records, and which modules a Redis loads.
 
-Settings that Redis can change follow in ``redis_config``, restarts for the rest in ``upgrade``.
+``redis_config`` applies what Redis can change while it runs, and ``restarts`` the rest.
 """
 
 from collections.abc import Iterator
@@ -14,7 +14,9 @@ import messages
 from core.server_setup import ALL, NEW, NONE, Request, Setup, module_files, module_name
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
-from decisions.health import ends_on_errors, is_primary, needs_restart, primary_of
+from decisions import pending_restart, upgrade
+from decisions.health import is_primary, primary_of
+from decisions.pending_restart import exits_on_errors
 
 
 def is_new(state: ClusterState) -> bool:
@@ -61,7 +63,7 @@ def needs_check(state: ClusterState) -> bool:
     if not state.is_leader or state.is_leaving or state.setup.request is None:
         return False
     # Clients can write data of a module for as long as the primary has it.
-    is_between_restarts = state.restarting not in needs_restart(state)
+    is_between_restarts = state.restarting not in pending_restart.hosts(state)
     return state.setup.is_pending or (
         is_between_restarts and drops_modules(state, primary_of(state))
     )
@@ -92,13 +94,37 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         yield SetAppData(c.SETUP_KEY, replace(view.in_use, settings=kept).encode())
 
 
+def database_steps(state: ClusterState) -> Iterator[Step]:
+    """Record a higher number of databases."""
+    more = state.config.more_databases
+    if not (more and state.is_leader and state.asked_all and state.initialised):
+        return
+    if state.is_leaving or state.stopping or pending_restart.loses_only_copy(state):
+        return
+    if holds_restarts(state) and state.setup.problem:
+        # The operator has to act.
+        return
+    yield Requeue(pending_restart.reason(state))
+    if not state.config.is_recorded and _may_add_databases(state):
+        yield SetAppData(c.DATABASES_KEY, str(more))
+
+
+def _may_add_databases(state: ClusterState) -> bool:
+    if not (state.redis or state.redis_refusals) and state.sentinels.keys() >= {*state.planned}:
+        # No Redis starts, as when the data needs more databases. Each will start with the record.
+        return True
+    if holds_restarts(state) or pending_restart.hosts(state) or upgrade.upgrade_blocker(state):
+        return False
+    return all(exits_on_errors(state.redis[host]) for host in state.planned)
+
+
 def _may_record(state: ClusterState, setup: Setup) -> bool:
     if {*setup.modules} <= {*state.setup.in_use.modules}:
         return True
     # From the record on, any Redis may come back with the module and become primary. Units in a
     # refresh may have an image without it.
     versions = {redis.version for redis in state.redis.values()}
-    return len(versions) <= 1 and all(ends_on_errors(redis) for redis in state.redis.values())
+    return len(versions) <= 1 and all(exits_on_errors(redis) for redis in state.redis.values())
 
 
 def _have_returned(state: ClusterState) -> bool:

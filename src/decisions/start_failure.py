@@ -9,7 +9,7 @@ import constants as c
 import messages
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
-from decisions import recovery, refresh_hold, upgrade
+from decisions import recovery, refresh_hold, upgrade, versions
 
 WORDS_LIMIT = 120
 """Of what a server printed, so many characters are shown."""
@@ -28,7 +28,7 @@ def _cause(state: ClusterState) -> str:
     for names in state.missing.values():
         return messages.WHY_IMAGE_LACKS.format(names="; no ".join(names))
     of_volume = (recovery.damaged, recovery.volume_full, recovery.unusable)
-    if upgrade.unsupported_data(state) or any(problem(state) for problem in of_volume):
+    if versions.unsupported_data(state) or any(problem(state) for problem in of_volume):
         return ""
     for name, container in state.containers.items():
         if container.ended:

@@ -21,7 +21,7 @@ from core.options import Config
 from core.pod import ContainerView, LegacyData, PodView, ServiceView
 from core.state import ClusterState
 from core.triggers import Routine, Stop, Trigger
-from decisions import migration, redis_config, server_setup, upgrade
+from decisions import migration, pending_restart, redis_config, server_setup
 from decisions.health import is_held_up, may_be_empty, needs_all_hosts, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
@@ -204,7 +204,7 @@ def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
     nearest = {state.host, state.recorded_primary or state.host}
     hosts = {*state.planned, *state.leaving} if ask_all else nearest
     guards = (c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority", c.TERM_SETTING)
-    settings = {*guards, *redis_config.wanted(state), *upgrade.NAMES}
+    settings = {*guards, *redis_config.wanted(state), *pending_restart.SETTINGS_READ}
     settings |= {each.name for each in state.setup.in_use.settings}
     asks_modules = state.setup.recorded is not None or server_setup.is_new(state)
     if not (state.pod.redis.running or state.pod.sentinel.running or state.is_leaving):

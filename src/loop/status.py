@@ -37,6 +37,7 @@ from decisions import (
     recovery,
     redis_config,
     refresh_hold,
+    restarts,
     server_setup,
     start_failure,
     tls_rollout,
@@ -46,7 +47,7 @@ from decisions.failover import is_needed
 from decisions.health import is_primary, is_serving, sentinel_is_right
 from decisions.recovery import all_lost, damaged
 from decisions.start_failure import WORDS_LIMIT
-from decisions.upgrade import unsupported_data, way_back
+from decisions.versions import unsupported_data, way_back
 
 LEAVING = ops.MaintenanceStatus(messages.LEAVING)
 
@@ -471,8 +472,8 @@ APP_RULES = Rules(
         Rule(ops.MaintenanceStatus, _rotating),
         Rule(ops.MaintenanceStatus, tls_rollout.changes),
         Rule(ops.MaintenanceStatus, external_access.progress_status),
-        Rule(ops.BlockedStatus, upgrade.only_copy),
-        Rule(ops.MaintenanceStatus, upgrade.restart_status),
+        Rule(ops.BlockedStatus, restarts.only_copy),
+        Rule(ops.MaintenanceStatus, restarts.status),
         Rule(ops.MaintenanceStatus, server_setup.waiting_status),
     ),
     notes=(

@@ -319,7 +319,7 @@ def test_databases_are_added_while_clients_write(trio: Cluster):
 
     began_s = time.monotonic()
     trio.model.config(APP, {"databases": 32})
-    trio.until(lambda: trio.shows(APP, "maintenance", "Adding databases: waiting for"))
+    trio.until(lambda: trio.shows(APP, "maintenance", "to apply databases: waiting for"))
     trio.until(few)
     trio.settle()
     ended_s = time.monotonic()

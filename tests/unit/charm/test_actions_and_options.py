@@ -145,7 +145,9 @@ def test_databases_are_added_by_one_redis_after_the_other_and_the_primary_is_the
     juju.config = {"databases": 32}
     shown = juju.run(0, lambda on, _: on.config_changed()).app_status
     units = "redis-k8s/0, redis-k8s/1, redis-k8s/2"
-    assert shown == testing.MaintenanceStatus(messages.DATABASES_COME.format(units=units))
+    assert shown == testing.MaintenanceStatus(
+        messages.RESTARTING.format(options="databases", units=units)
+    )
     order: list[int] = []
     for _ in range(60):
         for number in range(3):

@@ -10,16 +10,19 @@ from dataclasses import replace
 import pytest
 
 import constants as c
-import messages
 from core.options import Config
 from core.state import ClusterState
 from core.steps import Requeue, RestartRedis, SetAppData, SetRedis
-from decisions import upgrade
+from decisions import restarts, server_setup, upgrade
 from errors import ErrorKind
 from tests.unit.support.states import H0, H1, H2, SETTINGS, at_rest, replica
 
-AGAIN = Requeue(messages.WHY_DATABASES)
+AGAIN = Requeue("Redis is being restarted to apply databases")
 READY = {"propagation-error-behavior": "panic-on-replicas"}
+
+
+def leader_steps(state: ClusterState) -> list:
+    return [*server_setup.database_steps(state), *restarts.leader_steps(state)]
 
 
 def state(
@@ -39,63 +42,61 @@ def state(
 
 def test_the_leader_records_the_number_once():
     rest = state(16, 16, 16, to=16)
-    assert [*upgrade.restart_leader_steps(rest)] == []
+    assert leader_steps(rest) == []
     more = Config(databases=16, more_databases=32)
-    assert [*upgrade.restart_leader_steps(replace(rest, config=more))] == [AGAIN], "see below"
+    assert leader_steps(replace(rest, config=more)) == [AGAIN], "see below"
     asked = replace(state(16, 16, 16, to=16, ready=True), config=more)
-    assert [*upgrade.restart_leader_steps(asked)] == [AGAIN, SetAppData(c.DATABASES_KEY, "32")]
+    assert leader_steps(asked) == [AGAIN, SetAppData(c.DATABASES_KEY, "32")]
     recorded = replace(asked.config, is_recorded=True)
-    assert [*upgrade.restart_leader_steps(replace(asked, config=recorded))] == [AGAIN]
+    assert leader_steps(replace(asked, config=recorded)) == [AGAIN]
     disturbed = replace(asked, redis={**asked.redis, H1: replica(H0, link_up=False)})
-    assert [*upgrade.restart_leader_steps(disturbed)] == [AGAIN]
+    assert leader_steps(disturbed) == [AGAIN]
 
 
 def test_where_no_redis_can_start_the_number_is_recorded_at_once():
     more = Config(databases=16, more_databases=32)
     none = replace(state(16, 16, 16, to=16), redis={}, config=more)
-    assert [*upgrade.restart_leader_steps(none)] == [AGAIN, SetAppData(c.DATABASES_KEY, "32")]
+    assert leader_steps(none) == [AGAIN, SetAppData(c.DATABASES_KEY, "32")]
     recorded = replace(none, config=replace(more, is_recorded=True))
-    assert [*upgrade.restart_leader_steps(recorded)] == [AGAIN]
+    assert leader_steps(recorded) == [AGAIN]
     cut_off = replace(none, sentinels={H0: none.sentinels[H0]})
-    assert [*upgrade.restart_leader_steps(cut_off)] == [AGAIN]
+    assert leader_steps(cut_off) == [AGAIN]
     loading = replace(none, redis_refusals={H0: ErrorKind.LOADING})
-    assert [*upgrade.restart_leader_steps(loading)] == [AGAIN]
+    assert leader_steps(loading) == [AGAIN]
 
 
 def test_nobody_begins_before_all_would_rather_end_than_write_into_another_database():
     for host in (H0, H1, H2):
-        (first, *_) = upgrade.restart_unit_steps(state(16, 16, 16, host=host, restarting=host))
+        (first, *_) = restarts.unit_steps(state(16, 16, 16, host=host, restarting=host))
         assert first == SetRedis(host, "propagation-error-behavior", "panic-on-replicas")
-    assert [*upgrade.restart_leader_steps(state(16, 16, 16))] == [AGAIN]
+    assert leader_steps(state(16, 16, 16)) == [AGAIN]
 
 
 @pytest.mark.parametrize(
     ("has", "turn"), [((16, 16, 16), H1), ((16, 32, 16), H2), ((16, 32, 32), H0)]
 )
 def test_the_primary_is_the_last(has: tuple[int, int, int], turn: str):
-    assert [*upgrade.restart_leader_steps(state(*has, ready=True))] == [
+    assert leader_steps(state(*has, ready=True)) == [
         AGAIN,
         SetAppData(c.REDIS_RESTART_KEY, turn),
     ]
-    assert [*upgrade.restart_leader_steps(state(*has, restarting=turn, ready=True))] == [AGAIN]
+    assert leader_steps(state(*has, restarting=turn, ready=True)) == [AGAIN]
     own = state(*has, host=turn, restarting=turn, ready=True)
-    assert [*upgrade.restart_unit_steps(own)] == [RestartRedis()]
+    assert [*restarts.unit_steps(own)] == [RestartRedis()]
     other = next(h for h in (H0, H1, H2) if h != turn)
-    assert [
-        *upgrade.restart_unit_steps(state(*has, host=other, restarting=turn, ready=True))
-    ] == []
+    assert [*restarts.unit_steps(state(*has, host=other, restarting=turn, ready=True))] == []
 
 
 def test_the_only_copy_in_memory_is_not_lost_for_it():
     config = Config(more_databases=32, persistence="none")
     alone = replace(at_rest(1), config=config, initialised=True)
-    assert [*upgrade.restart_leader_steps(alone)] == []
-    assert upgrade.only_copy(replace(at_rest(2), config=config)) is None
+    assert leader_steps(alone) == []
+    assert restarts.only_copy(replace(at_rest(2), config=config)) is None
     left = replace(config, databases=32, more_databases=0)
     view = replace(alone.redis[H0], settings={**SETTINGS, "databases": "16"})
     behind = replace(alone, config=left, redis={H0: view}, restarting=H0)
-    assert RestartRedis() not in upgrade.restart_unit_steps(behind)
-    assert [*upgrade.restart_leader_steps(behind)] == []
+    assert RestartRedis() not in restarts.unit_steps(behind)
+    assert leader_steps(behind) == []
 
 
 def test_whoever_has_an_order_looks_whether_it_may_end_by_now():
@@ -107,7 +108,7 @@ def test_whoever_has_an_order_looks_whether_it_may_end_by_now():
         replace(own, redis={**own.redis, H0: alone}),
         replace(own, redis={**own.redis, H0: replace(alone, handover_claims=1)}),
     ):
-        assert [*upgrade.restart_unit_steps(other)] == [AGAIN]
+        assert [*restarts.unit_steps(other)] == [AGAIN]
 
 
 def test_a_single_unit_has_all_in_its_file_before():
@@ -116,15 +117,13 @@ def test_a_single_unit_has_all_in_its_file_before():
     for is_rewritten in (False, True):
         redis = replace(rest.redis[H0], settings=view, rewrites_log=not is_rewritten)
         wanted = [RestartRedis()] if is_rewritten else [AGAIN]
-        assert [*upgrade.restart_unit_steps(replace(rest, redis={H0: redis}))] == wanted
+        assert [*restarts.unit_steps(replace(rest, redis={H0: redis}))] == wanted
 
 
 def test_it_is_over_when_all_have_them():
-    assert [*upgrade.restart_leader_steps(state(32, 32, 32, restarting=H0))] == [
-        SetAppData(c.REDIS_RESTART_KEY, "")
-    ]
-    assert upgrade.restart_status(state(32, 32, 32)) is None
+    assert leader_steps(state(32, 32, 32, restarting=H0)) == [SetAppData(c.REDIS_RESTART_KEY, "")]
+    assert restarts.status(state(32, 32, 32)) is None
 
 
 def test_no_refresh_begins_meanwhile():
-    assert upgrade.why_not_now(state(32, 16, 16)) == messages.WHY_DATABASES
+    assert upgrade.why_not_now(state(32, 16, 16)) == AGAIN.reason

@@ -13,8 +13,8 @@ import messages
 from core.server_setup import Request, Setting, Setup, SetupView
 from core.state import ClusterState
 from core.steps import Requeue, RestartRedis, RewriteLog, SetAppData, SetRedis
-from decisions import redis_config, server_setup, upgrade
-from decisions.health import ENDS, ON_ERROR, needs_restart
+from decisions import pending_restart, redis_config, restarts, server_setup
+from decisions.pending_restart import EXIT, ON_ERROR
 from loop.collect_setup import with_missing_modules
 from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest, with_redis
 
@@ -22,6 +22,10 @@ SHIPPED = ("/m/redisearch.so", "/m/rejson.so")
 JSON = Setup(Request("json"), ("json",))
 OFF = Setup(Request("none"))
 AGAIN = Requeue(messages.WHY_SETUP)
+
+
+def restarting(options: str) -> Requeue:
+    return Requeue(messages.WHY_RESTARTS.format(options=options))
 
 
 def state(
@@ -33,7 +37,7 @@ def state(
 ) -> ClusterState:
     """Return an application with a record, each Redis of which has some modules and settings."""
     rest = at_rest(host=host, is_leader=host == H0)
-    more = {ON_ERROR: ENDS, **(settings or {})}
+    more = {ON_ERROR: EXIT, **(settings or {})}
     redis = {
         h: replace(each, modules=frozenset(has), settings={**each.settings, **more})
         for h, each in rest.redis.items()
@@ -70,7 +74,7 @@ def test_no_module_comes_while_a_replica_would_skip_its_commands():
     assert [*server_setup.leader_steps(ready)] == [SetAppData(c.SETUP_KEY, JSON.encode())]
     early = with_redis(ready, h1=at_rest().redis[H1])
     assert [*server_setup.leader_steps(early)] == [AGAIN]
-    assert [*upgrade.restart_unit_steps(replace(early, host=H1))] == [SetRedis(H1, ON_ERROR, ENDS)]
+    assert [*restarts.unit_steps(replace(early, host=H1))] == [SetRedis(H1, ON_ERROR, EXIT)]
 
 
 def test_nothing_is_recorded_unchecked_or_refused():
@@ -80,17 +84,18 @@ def test_nothing_is_recorded_unchecked_or_refused():
 
 def test_a_module_and_a_setting_of_the_start_restart_the_primary_last():
     threads = Setup(settings=(Setting("io-threads", "4", is_live=False),))
-    for behind in (state(JSON), state(threads, settings={"io-threads": "1"})):
-        assert needs_restart(behind) == (H1, H2, H0)
+    cases = {"modules": state(JSON), "redis-conf": state(threads, settings={"io-threads": "1"})}
+    for option, behind in cases.items():
+        assert pending_restart.hosts(behind) == (H1, H2, H0)
         turn = SetAppData(c.REDIS_RESTART_KEY, H1)
-        assert [*upgrade.restart_leader_steps(behind)] == [AGAIN, turn]
+        assert [*restarts.leader_steps(behind)] == [restarting(option), turn]
         assert redis_config.due(behind) == {}
 
 
 def test_a_removed_line_returns_to_the_default_and_then_leaves_the_record():
     setup = Setup(settings=(Setting("hz", "10", is_removed=True),))
     before = state(setup, settings={"hz": "50"})
-    assert (redis_config.due(before), needs_restart(before)) == ({"hz": "10"}, ())
+    assert (redis_config.due(before), pending_restart.hosts(before)) == ({"hz": "10"}, ())
     assert [*server_setup.leader_steps(before)] == []
     after = state(setup, settings={"hz": "10"})
     assert [*server_setup.leader_steps(after)] == [SetAppData(c.SETUP_KEY, Setup().encode())]
@@ -100,12 +105,21 @@ def test_a_removed_line_returns_to_the_default_and_then_leaves_the_record():
 def test_the_data_are_checked_again_before_each_restart_without_a_module():
     going = state(OFF, has=("json",))
     assert server_setup.needs_check(going)
-    assert [*upgrade.restart_leader_steps(going)] == [AGAIN]
-    assert [*upgrade.restart_leader_steps(state(OFF, has=("json",), problem="keys"))] == []
+    assert [*restarts.leader_steps(going)] == [restarting("modules")]
+    assert [*restarts.leader_steps(state(OFF, has=("json",), problem="keys"))] == []
     cleared = state(OFF, has=("json",), checked=OFF)
-    assert SetAppData(c.REDIS_RESTART_KEY, H1) in upgrade.restart_leader_steps(cleared)
+    assert SetAppData(c.REDIS_RESTART_KEY, H1) in restarts.leader_steps(cleared)
 
 
 def test_the_append_only_file_is_rewritten_before_a_module_goes():
     own = replace(state(OFF, has=("json",), host=H1), restarting=H1)
-    assert [*upgrade.restart_unit_steps(own)] == [RewriteLog(), RestartRedis()]
+    assert [*restarts.unit_steps(own)] == [RewriteLog(), RestartRedis()]
+
+
+def test_one_restart_applies_all_pending_options():
+    both = Setup(JSON.request, JSON.modules, (Setting("io-threads", "4", is_live=False),))
+    behind = state(both, settings={"io-threads": "1", "databases": "8"})
+    assert restarts.status(behind) == (
+        "Restarting Redis to apply databases, modules, redis-conf: waiting for redis-k8s/0, "
+        "redis-k8s/1, redis-k8s/2"
+    )

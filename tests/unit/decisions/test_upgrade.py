@@ -13,7 +13,7 @@ import messages
 from core.access import TlsView
 from core.pod import UnsupportedData
 from core.state import ClusterState
-from decisions import upgrade
+from decisions import upgrade, versions
 from tests.unit.support.states import H0, H1, H2, at_rest, primary, replica, sentinel
 
 FORMATS = {"7.0.15": 10, "valkey 8.1.1": 11, "8.0.2": 12, "valkey 9.1.2": 80}
@@ -29,7 +29,7 @@ READ = {
 @pytest.mark.parametrize("writer", FORMATS)
 def test_whose_data_a_server_reads(writer: str):
     written = FORMATS[writer]
-    assert {who for who, own in FORMATS.items() if upgrade.reads(own, written)} == READ[writer]
+    assert {who for who, own in FORMATS.items() if versions.reads(own, written)} == READ[writer]
 
 
 def mixed(versions: tuple[str, str, str], of: str = H0, host: str = H0) -> ClusterState:
@@ -43,7 +43,7 @@ def mixed(versions: tuple[str, str, str], of: str = H0, host: str = H0) -> Clust
 
 
 @pytest.mark.parametrize(
-    ("versions", "of", "text"),
+    ("running", "of", "text"),
     [
         (("7.0.15", "7.0.15", "7.0.15"), H0, None),
         (
@@ -55,32 +55,32 @@ def mixed(versions: tuple[str, str, str], of: str = H0, host: str = H0) -> Clust
         (("valkey 8.1.1", "valkey 9.1.2", "valkey 9.1.2"), H0, "rollback to Valkey 8.1.1 is safe"),
     ],
 )
-def test_how_long_there_is_a_way_back(versions, of, text):
-    found = upgrade.way_back(mixed(versions, of))
+def test_how_long_there_is_a_way_back(running, of, text):
+    found = versions.way_back(mixed(running, of))
     assert found == text if text is None else text in str(found)
 
 
 def test_versions_that_read_each_other_leave_every_way_open():
     state = mixed(("7.0.15", "7.0.15", "7.0.15"))
     patched = replace(state.redis[H2], version="7.0.16")
-    assert upgrade.way_back(replace(state, redis={**state.redis, H2: patched})) is None
+    assert versions.way_back(replace(state, redis={**state.redis, H2: patched})) is None
 
 
 def test_a_replica_that_cannot_copy_a_newer_primary_says_so():
     state = mixed(("8.0.2", "8.0.2", "7.0.15"), host=H2)
-    assert upgrade.unsupported_data(state) is None, "what it has not missed it need not copy"
+    assert versions.unsupported_data(state) is None, "what it has not missed it need not copy"
     down = replace(state.redis[H2], link_up=False)
     state = replace(state, redis={**state.redis, H2: down})
-    assert upgrade.unsupported_data(state) == messages.OTHER_PRIMARY.format(
+    assert versions.unsupported_data(state) == messages.OTHER_PRIMARY.format(
         own="Redis 7.0.15", unit="redis-k8s/0", theirs="Redis 8.0.2"
     )
     same = {host: 12 for host in state.redis}
-    assert upgrade.unsupported_data(replace(state, formats=same)) is None
+    assert versions.unsupported_data(replace(state, formats=same)) is None
 
 
 def test_what_the_guarded_start_has_noted_is_told():
     found = UnsupportedData(H1, "Valkey 9.1.2", "Redis 8.0.2")
-    assert upgrade.unsupported_data(
+    assert versions.unsupported_data(
         at_rest().with_volume(unsupported_data=found)
     ) == messages.OTHER_PRIMARY.format(
         own="Redis 8.0.2", unit="redis-k8s/1", theirs="Valkey 9.1.2"
@@ -138,13 +138,13 @@ def test_when_a_refresh_may_begin(state: ClusterState, reason: str | None):
     ],
 )
 def test_what_is_known_of_a_refresh(written: int | None, readers: str):
-    known = upgrade.outlook(REST, written)
+    known = versions.outlook(REST, written)
     assert readers in known["compatible-with"]
     assert known["may-go-to"] == known["compatible-with"]
 
 
 def test_one_unit_has_nobody_to_copy_from():
     assert upgrade.why_not_now(at_rest(1)) is None
-    known = upgrade.outlook(at_rest(1), 10)
+    known = versions.outlook(at_rest(1), 10)
     assert known["rollback-possible-until"].startswith("the refresh itself, ")
     assert known["no-way-back-after"] == known["rollback-possible-until"]

@@ -848,18 +848,18 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "maintenance",
-        "Restarting Redis for modules or redis-conf: waiting for redis-k8s/0",
+        "Restarting Redis to apply modules: waiting for redis-k8s/0",
         replace(at_rest(1), setup=SetupView(recorded=Setup(modules=("json",)))),
     ),
     (
         "maintenance",
-        "Adding databases: waiting for redis-k8s/0, redis-k8s/1, redis-k8s/2",
+        "Restarting Redis to apply databases: waiting for redis-k8s/0, redis-k8s/1, redis-k8s/2",
         replace(at_rest(), config=Config(more_databases=32)),
     ),
     (
         "blocked",
         (
-            "Add a unit before you raise databases: the restart of Redis would lose the "
+            "Add a unit to apply databases: the restart of Redis would lose the "
             "only copy of the data"
         ),
         replace(at_rest(1), config=Config(more_databases=32, persistence="none")),

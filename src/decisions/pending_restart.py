@@ -1,0 +1,66 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Which Redis has to restart, and for which options.
+
+Redis reads the number of databases, its modules and some settings only when it starts. The leader
+records such a value, and a restart is pending on each Redis that differs from the record.
+
+Until all have restarted, one with more databases or modules may become the primary. A replica with
+fewer would put writes into the wrong database, or skip them. So before such a value is recorded,
+each Redis is set to exit on a write that it cannot apply; it then starts with the recorded value.
+"""
+
+import messages
+from core.nodes import RedisView
+from core.state import ClusterState
+from decisions.health import is_primary
+
+ON_ERROR, EXIT = "propagation-error-behavior", "panic-on-replicas"
+SETTINGS_READ = frozenset({"databases", ON_ERROR})
+"""The settings that are collected for this, besides those of ``redis-conf``."""
+
+
+def options_of(state: ClusterState, redis: RedisView) -> set[str]:
+    """Return the options whose recorded value a Redis gets only by a restart."""
+    databases, setup = state.config.databases, state.setup.recorded
+    is_pending = {
+        "databases": int(redis.settings.get("databases", databases)) < databases,
+        "modules": setup is not None and redis.modules != {*setup.modules},
+        "redis-conf": any(
+            each.differs_on(redis) for each in state.setup.in_use.settings if not each.is_live
+        ),
+    }
+    return {option for option, differs in is_pending.items() if differs}
+
+
+def hosts(state: ClusterState) -> tuple[str, ...]:
+    """Return the hosts with a pending restart in the order of the restarts, the primary last."""
+    pending = [h for h in state.planned if h in state.redis and options_of(state, state.redis[h])]
+    return tuple(sorted(pending, key=lambda host: is_primary(state, host)))
+
+
+def unrecorded_options(state: ClusterState) -> set[str]:
+    """Return the options whose new value is recorded once every Redis exits on errors."""
+    is_new = {"databases": state.config.more_databases, "modules": state.setup.changes_modules}
+    return {option for option, changes in is_new.items() if changes}
+
+
+def exits_on_errors(redis: RedisView) -> bool:
+    """Whether, as a replica, it exits rather than skip a write that it cannot apply."""
+    return redis.settings.get(ON_ERROR) == EXIT
+
+
+def options(state: ClusterState) -> str:
+    """Return the options that restarts are needed for, for a message; empty: there are none."""
+    pending = {name for host in hosts(state) for name in options_of(state, state.redis[host])}
+    return ", ".join(sorted(pending or unrecorded_options(state)))
+
+
+def reason(state: ClusterState) -> str:
+    return messages.WHY_RESTARTS.format(options=options(state))
+
+
+def loses_only_copy(state: ClusterState) -> bool:
+    """Whether a restart would lose all data."""
+    return len(state.planned) == 1 and not state.config.persists

@@ -1,0 +1,99 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Which version of Redis or Valkey reads whose data, and until when a rollback is possible."""
+
+import constants as c
+import messages
+from core.state import ClusterState
+from decisions.health import is_primary, primary_of
+
+_READ_BY_BOTH = "{version} or later, and Valkey"
+_READ_BY_ONE = "{version} or later; only {name} can read this data"
+_READ_BY_UNKNOWN = "{version}; the data format is unknown, since Redis did not answer"
+_LAST_HANDOVER = "the handover from {unit}, which is refreshed last; no limit within one version"
+_NO_HANDOVER = "the refresh itself, since there is one unit only; no limit within one version"
+
+
+def reads(own: int, written: int) -> bool:
+    """Whether a server that writes the format ``own`` can load and copy the format ``written``."""
+    # The pod agent has the same rule for a server that does not run yet.
+    is_common = written <= c.COMMON_FORMAT
+    is_own = (own >= c.VALKEY_FORMAT) == (written >= c.VALKEY_FORMAT)
+    return written <= own and (is_common or is_own)
+
+
+def server(version: str) -> str:
+    """Return name and version for an operator, from ``RedisView.version``."""
+    name, _, number = version.rpartition(" ")
+    return f"{(name or 'redis').capitalize()} {number}"
+
+
+def unsupported_data(state: ClusterState) -> str | None:
+    """Return whose data the Redis of this unit cannot read."""
+    found = state.volume.unsupported_data
+    if found is not None:
+        text = messages.OTHER_PRIMARY if found.primary else messages.OTHER_VERSION
+        return text.format(own=found.own, theirs=found.theirs, unit=state.unit(found.primary))
+    own = state.own_redis
+    if own is None or own.is_primary or own.link_up or own.primary_host not in state.redis:
+        return None
+    primary = str(own.primary_host)
+    if _reads(state, state.host, primary):
+        return None
+    theirs = server(state.redis[primary].version)
+    unit = state.unit(primary)
+    return messages.OTHER_PRIMARY.format(own=server(own.version), theirs=theirs, unit=unit)
+
+
+def _reads(state: ClusterState, host: str, other: str) -> bool:
+    """Whether one node reads what another writes; yes where a format is not known."""
+    own, written = state.formats.get(host), state.formats.get(other)
+    return own is None or written is None or reads(own, written)
+
+
+def hosts_behind_primary(state: ClusterState) -> list[str]:
+    """Return the hosts whose version cannot read the data of the primary."""
+    primary = primary_of(state)
+    return [host for host in state.planned if primary and not _reads(state, host, primary)]
+
+
+def way_back(state: ClusterState) -> str | None:
+    """Return whether a rollback to the former version is possible; None: no version differs."""
+    primary = state.agreed_primary
+    if primary is None or not is_primary(state, primary):
+        return None
+    unit, current = state.unit(primary), server(state.redis[primary].version)
+    ahead = [h for h in state.planned if not _reads(state, primary, h)]
+    if behind := hosts_behind_primary(state):
+        old = server(state.redis[behind[0]].version)
+        return messages.NO_WAY_BACK.format(unit=unit, new=current, old=old)
+    if ahead:
+        new = server(state.redis[ahead[0]].version)
+        return messages.WAY_BACK.format(unit=unit, new=new, old=current)
+    return None
+
+
+def outlook(state: ClusterState, written: int | None) -> dict[str, str]:
+    """Return the results of ``pre-refresh-check``; ``written`` is the format of the primary."""
+    primary = str(state.agreed_primary)
+    version = server(state.redis[primary].version)
+    if written is None:
+        readers = _READ_BY_UNKNOWN
+    elif written <= c.COMMON_FORMAT:
+        readers = _READ_BY_BOTH
+    else:
+        name = "Valkey" if written >= c.VALKEY_FORMAT else "Redis"
+        readers = _READ_BY_ONE.format(version=version, name=name)
+    readers = readers.format(version=version)
+    last = _LAST_HANDOVER if len(state.planned) > 1 else _NO_HANDOVER
+    last = last.format(unit=state.unit(primary))
+    return {
+        "primary": state.unit(primary),
+        "version": version,
+        "compatible-with": readers,
+        "rollback-possible-until": last,
+        # The names that older scripts read.
+        "may-go-to": readers,
+        "no-way-back-after": last,
+    }
