@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import signal
-import socket
 import threading
 import time
 from collections.abc import Mapping
@@ -16,14 +15,13 @@ from lab.pebble_watcher import Watcher
 from lab.pods import Pod
 from lab.unit_agent.dispatch import Dispatch
 from lab.unit_agent.kubelet import Kubelet
+from lab.unit_agent.probes import ProbeServer
 from lab.unit_agent.spec import pod_spec
 from lab.unit_agent.state import GRACE_S, End, Host, State
 from lab.unit_agent.uniter import Uniter
 from lab.unit_agent.unpacking import archive_of, unpack
 
 LATE_DEPARTED_S = 1.0
-PROBE_PORT = 65301
-"""Open for as long as Juju's unit agent runs; in the lab only from SIGTERM on."""
 
 
 class Agent:
@@ -37,10 +35,10 @@ class Agent:
         self._state = State(unit, host.model)
         self._dispatch = Dispatch(self._state)
         self._kubelet = Kubelet(host, self._state)
-        self._uniter = Uniter(host, self._state, self._dispatch, self._kubelet)
+        self._uniter = Uniter(host, self._state, self._dispatch)
         self._agent_done = threading.Event()
         self._returned = threading.Event()
-        self._probe_port: socket.socket | None = None
+        self._probes: ProbeServer | None = None
         self._ending: threading.Thread | None = None
         self._thread = threading.Thread(target=self._run, name=unit.name, daemon=True)
 
@@ -83,8 +81,6 @@ class Agent:
             self._state.end = End(graceful, hold_s)
             if graceful:
                 self._host.cluster.objects.mark_terminating(self.unit.pod)
-                if not self._state.has_exited:
-                    self._probe_port = pod.listen(PROBE_PORT)
                 self._ending = threading.Thread(
                     target=pod.terminate, args=(grace_s, self._agent_done), daemon=True
                 )
@@ -203,6 +199,9 @@ class Agent:
                 storage.mounted = storage.mounted or storage.unit == unit.name
             resolver.pod_started(model, unit, interrupted)
             self._uniter.check_charm_version()
+            if self._state.has_exited:
+                self._kubelet.expect_no_agent()
+            self._probes = ProbeServer(pod, lambda: not self._state.has_exited)
             for name in (container.name for container in spec.containers):
                 path = pod.pebble_socket(name)
                 self._state.watchers[name] = Watcher(
@@ -231,9 +230,7 @@ class Agent:
         self._state.ready = False
         self._stop_watchers()
         self._agent_done.set()
-        if self._probe_port is not None:
-            self._probe_port.close()
-            self._probe_port = None
+        self._close_probes()
         if self._ending is not None:
             self._ending.join()
             self._ending = None
@@ -260,9 +257,15 @@ class Agent:
         if model.settings.departed == "late":
             self._host.later(LATE_DEPARTED_S, lambda: model.relations.leave_scopes(unit))
         self._stop_watchers()
+        self._close_probes()
         self._state.up().terminate(GRACE_S)
         self._forget_pod()
         self._host.unit_gone(unit)
+
+    def _close_probes(self) -> None:
+        if self._probes is not None:
+            self._probes.close()
+            self._probes = None
 
     def _stop_watchers(self) -> None:
         for watcher in self._state.watchers.values():

@@ -83,7 +83,7 @@ class Kubelet:
         self._host.later(delay, restart)
 
     def expect_no_agent(self) -> None:
-        """Restart the container ``charm`` once its liveness probe has missed the unit agent."""
+        """Restart the container ``charm`` of a pod whose liveness probe has never passed."""
         pod = self._state.pod
 
         def kill() -> None:

@@ -63,7 +63,7 @@ class State:
         lost: the pod was killed at once.
         connected: the pod's network reaches the controller.
         frozen: the agent's own processes stand still.
-        has_exited: the agent found that the application was refreshed since its pod was made.
+        has_exited: the uniter found that the application was refreshed since its pod was made.
         charm_died: the container ``charm`` has been restarted, and the worker in it.
         pause_until: when the worker that was started again begins, by the model's clock.
         interrupted: the hook that ended with the last pod, which the next one runs again.

@@ -9,7 +9,6 @@ from lab.model import Action, Hook, ModelError, Status
 from lab.pods import PodError
 from lab.tools import CommitError, HookContext
 from lab.unit_agent.dispatch import Dispatch
-from lab.unit_agent.kubelet import Kubelet
 from lab.unit_agent.state import End, Host, State
 
 WORKER_RESTART_S = 3.0
@@ -18,9 +17,8 @@ WORKER_RESTART_S = 3.0
 class Uniter:
     """Waits on the model until the resolver names a hook, runs it, and tells what became of it."""
 
-    def __init__(self, host: Host, state: State, dispatch: Dispatch, kubelet: Kubelet) -> None:
+    def __init__(self, host: Host, state: State, dispatch: Dispatch) -> None:
         self._host = host
-        self._kubelet = kubelet
         self._state = state
         self._unit = state.unit
         self._model = state.model
@@ -180,7 +178,7 @@ class Uniter:
     def check_charm_version(self) -> None:
         """Exit, as a worker does that starts in a pod from before the last refresh.
 
-        The unit keeps its lease, because the agent claims it each time its container restarts.
+        The agent keeps running and keeps the lease, and its probes repeat their last answers.
         Source: Juju 3.6 and 4.0, ``enforcedCharmModifiedVersion`` in worker/uniter/uniter.go.
         """
         own, latest = self._unit.charm_version, self._model.apps[self._unit.app].charm_version
@@ -188,8 +186,6 @@ class Uniter:
         if self._state.has_exited:
             text = f"remote charm modified version ({latest}) does not match agent's ({own})"
             self._state.log("INFO", "juju.worker.uniter", text)
-            self._state.ready = False
-            self._kubelet.expect_no_agent()
 
     def restart_worker(self) -> None:
         """Begin as a unit agent's worker that was started again."""

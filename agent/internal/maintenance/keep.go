@@ -94,6 +94,7 @@ func (k *keeper) followRefresh(ctx context.Context, report *Report) {
 		seen, err := keepPartition(ctx, k.api, k.cluster)
 		if err == nil {
 			report.Forbidden, report.Refresh, k.stopsEvictions = false, seen.refresh(), seen.stopsEvictions()
+			k.failures.Note(seen.labelStoppedHooks(ctx, k.api, config.PodOf(k.cluster.Host)), "refresh: cannot tell whether hooks run")
 		}
 		return err
 	})

@@ -34,7 +34,7 @@ type podState struct {
 	isTerminating bool
 	lacks         Phase // Starting, or for a refreshed pod Copying; empty: nothing
 
-	// Juju's unit agent exits at its start if the pod is older than the last refresh. So a held pod runs no hook once it is
+	// Juju's uniter exits at its start if the pod is older than the last refresh. So a held pod runs no hook once it is
 	// recreated, or once its unit agent has reconnected to the controller.
 	lacksHooks bool
 	// It has no Redis, and only the new revision can bring one: it lacks hooks, or has a revision that was rolled back.

@@ -133,6 +133,7 @@ func TestRefreshFollowsFromTheObjects(t *testing.T) {
 func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
 	const before, after = `{"running": {"startedAt": "2026-01-01T10:00:00Z"}}`, `{"running": {"startedAt": "2026-01-01T12:00:00Z"}}`
 	const waiting = `{"waiting": {}}`
+	const labelled = before + " " // the container runs, and the pod has noHooksLabel
 	began := time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC)
 	set := parse[kube.StatefulSet](t, `{
 		"spec": {"replicas": 2, "template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},
@@ -151,9 +152,10 @@ func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
 		{"recreated", "old", "1", after, after, nothing, true, true},
 		{"recreated just before the refresh", "old", "1", after, before, nothing, true, true},
 		{"recreated while only the constraints change", "old", "2", after, after, nothing, false, false},
-		{"the controller has restarted", "old", "1", after, before, probe{}, true, false},
-		{"and then the container of Redis", "old", "1", after, after, noRedis, true, true},
-		{"and then only the process", "old", "1", after, before, noRedis, true, false},
+		{"the charm's container has restarted", "old", "1", after, before, probe{}, true, false},
+		{"the controller has restarted", "old", "1", labelled, before, probe{}, true, false},
+		{"and then the container of Redis", "old", "1", labelled, after, noRedis, true, true},
+		{"and then only the process", "old", "1", labelled, before, noRedis, true, false},
 		{"and then Sentinel is gone", "old", "1", after, after, probe{lacks: Starting, sentinelRefuses: true}, true, false},
 		{"and a request times out", "old", "1", waiting, after, silent, true, false},
 		{"a broken revision was taken back", "broken", "1", before, before, nothing, false, true},
@@ -165,6 +167,9 @@ func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
 			"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", %q]}]},
 			"status": {"containerStatuses": [{"name": "charm", "state": %s}, {"name": "redis", "state": %s}]}}`,
 			each.revision, each.version, each.charm, each.redis))
+		if each.charm == labelled {
+			pod.Metadata.Labels[noHooksLabel] = "true"
+		}
 		found := newObservation(&config.Cluster{App: "db"}, set, []kube.Pod{pod}, began, []probe{each.found, {}}).pods[0]
 		if found.lacksHooks != each.lacksHooks || found.isStranded != each.isStranded {
 			t.Errorf("%s: %+v", each.name, found)

@@ -12,11 +12,14 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/kube"
 	"pod-agent/internal/poll"
+	"pod-agent/internal/unitagent"
 )
 
 const (
 	// On the pods: the revision whose refresh the operator has resumed.
-	resumedLabel   = "redis-k8s/resumed-revision"
+	resumedLabel = "redis-k8s/resumed-revision"
+	// On an old pod, by its own agent: Juju's uniter has stopped there, and will not start again.
+	noHooksLabel   = "redis-k8s/hooks-stopped"
 	charmContainer = "charm"
 	redisContainer = "redis"
 )
@@ -88,6 +91,31 @@ func (o *observation) deleteStranded(ctx context.Context, api *kube.Client) erro
 			slog.Warn("refresh: deleted a held pod that Juju cannot start; it gets the new revision", "pod", state.name)
 		}
 	}
+	return nil
+}
+
+// predatesRefresh returns whether a pod is older than the last refresh of the charm or of a resource, so that no uniter starts in it.
+func (o observation) predatesRefresh(pod kube.Pod) bool {
+	return pod.Spec.CharmVersion() != o.set.Spec.Template.Spec.CharmVersion()
+}
+
+// labelStoppedHooks tells the other pods when this one runs no more hooks; only from inside the pod can that be seen.
+func (o observation) labelStoppedHooks(ctx context.Context, api *kube.Client, name string) error {
+	pod, exists := find(o.listed, name)
+	if !exists || pod.IsTerminating() || !o.predatesRefresh(pod) || pod.Metadata.Labels[noHooksLabel] != "" {
+		return nil
+	}
+	if runs, err := unitagent.RunsHooks(ctx); runs || err != nil {
+		return err
+	}
+	// The version keeps the label off a successor of this pod.
+	metadata := kube.Fields{"resourceVersion": pod.Metadata.ResourceVersion, "labels": kube.Fields{noHooksLabel: "true"}}
+	if err := api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": metadata}); kube.IsOutdated(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	slog.Warn("refresh: Juju runs no more hooks in this pod until the refresh reaches it")
 	return nil
 }
 
@@ -189,7 +217,8 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			newImage = pod.Image(redisContainer)
 		default:
 			seen.oldImage = cmp.Or(seen.oldImage, pod.Image(redisContainer))
-			state.lacksHooks = pod.Spec.CharmVersion() != set.Spec.Template.Spec.CharmVersion() && !pod.RunsSince(charmContainer, began)
+			hasStopped := pod.Metadata.Labels[noHooksLabel] != "" || !pod.RunsSince(charmContainer, began)
+			state.lacksHooks = seen.predatesRefresh(pod) && hasStopped
 		}
 		if probes != nil {
 			if state.isRefreshed || probes[index].lacks == Starting {
