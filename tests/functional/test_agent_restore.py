@@ -156,6 +156,23 @@ def test_single_unit_persists_the_restored_data(alone: Node):
     patiently(lambda: alone.client().dbsize() == KEYS + 1, "it has both in its file")
 
 
+def test_only_the_rewrite_after_a_restore_is_uncompressed(alone: Node):
+    client, text = alone.client(), "compressible " * 1000
+    fill(alone)
+    client.set("text", text)
+    keep(alone)
+    slow(alone)
+    process = restoring(alone)
+    loads(alone)
+    patiently(lambda: client.config_get("rdbcompression")["rdbcompression"] == "no", "it is off")
+    client.config_set("key-load-delay", 0)
+
+    assert process.wait(timeout=PATIENCE_S) == 0
+    (base,) = alone.inside(c.STORAGE_DIR).glob("appendonlydir/*.base.rdb")
+    assert text.encode() in base.read_bytes()
+    assert client.config_get("rdbcompression") == {"rdbcompression": "yes"}
+
+
 @pytest.mark.parametrize("with_agent", [True, False])
 def test_single_unit_killed_during_a_restore_returns_with_its_old_data(
     alone: Node, with_agent: bool

@@ -12,7 +12,6 @@ import (
 	"io/fs"
 	"os"
 	"regexp"
-	"syscall"
 
 	"filippo.io/age"
 
@@ -60,7 +59,7 @@ var otherContainers = []struct {
 
 // roomOnVolume returns how large the RDB file of a backup may be, and an error if one that has size in the store cannot fit.
 func roomOnVolume(size int64) (room, free int64, err error) {
-	if free, err = freeBytes(); err != nil {
+	if free, err = files.FreeBytes(config.DataDir); err != nil {
 		return 0, 0, err
 	}
 	// A backup counts twice: each Redis stores the RDB file that it receives, then writes its append-only file.
@@ -94,14 +93,6 @@ func receive(from io.Reader, path string, order RestoreOrder) error {
 		return errors.New("the backup has changed since it was made: it has another SHA-256 than its manifest")
 	}
 	return nil
-}
-
-func freeBytes() (int64, error) {
-	var volume syscall.Statfs_t
-	if err := syscall.Statfs(config.DataDir, &volume); err != nil {
-		return 0, fmt.Errorf("measure the free space of the volume: %w", err)
-	}
-	return int64(volume.Bavail) * volume.Bsize, nil
 }
 
 // save writes the content of a backup to a file, and returns its size.

@@ -88,3 +88,12 @@ func Flush(path string) error {
 func Release(open io.Closer) {
 	_ = open.Close() // Its work has succeeded or failed by now, and this error changes neither.
 }
+
+// FreeBytes returns the free space of the file system that has a directory.
+func FreeBytes(dir string) (int64, error) {
+	var found syscall.Statfs_t
+	if err := syscall.Statfs(dir, &found); err != nil {
+		return 0, fmt.Errorf("measure the free space of %s: %w", dir, err)
+	}
+	return int64(found.Bavail) * found.Bsize, nil
+}

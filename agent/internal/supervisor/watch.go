@@ -46,8 +46,9 @@ type watch struct {
 	noPrimarySince      time.Time
 	behindSince         time.Time // since when Redis is out of sync with a serving primary
 
-	restoring bool // Redis has synced from a backup and accepted no write since
-	transfer  transfer
+	restoring      bool // Redis has synced from a backup and accepted no write since
+	transfer       transfer
+	isUncompressed bool // compression is off until the rewrite after a restore has started
 
 	follower      *follow.Follower
 	term          config.Term // the latest that is known
@@ -115,6 +116,7 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 	}
 	w.wasPrimary = info.IsPrimary()
 	w.fitBacklog(ctx, info)
+	w.failures.Note(w.fitCompression(ctx, info), "restore: compression cannot be changed")
 	if info.FollowsBackup(w.cluster) {
 		w.endTransfer(ctx, info)
 		return poll.Short, false

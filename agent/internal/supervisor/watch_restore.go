@@ -10,6 +10,7 @@ import (
 	"pod-agent/internal/files"
 	"pod-agent/internal/replication"
 	"pod-agent/internal/topology"
+	"pod-agent/internal/volume"
 )
 
 // The part of a restore that the primary's own agent does, even if the restore command dies.
@@ -47,6 +48,34 @@ func (w *watch) endTransfer(ctx context.Context, info topology.Info) {
 		files.Discard(config.Snapshot)
 		slog.Info("restore: this Redis is the primary again", "restored", hasBackup)
 	}
+}
+
+// fitCompression turns compression off for the rewrite of the append-only file that follows the load of a backup. Writes are
+// refused until that rewrite ends, and most of its time would go to compression.
+func (w *watch) fitCompression(ctx context.Context, info topology.Info) error {
+	const setting = "rdbcompression"
+	if w.isUncompressed {
+		if info.Loading || info.AOFRewriteDue {
+			return nil
+		}
+		// The child that rewrites has its own copy of the setting.
+		err := w.own().Set(ctx, setting, "yes")
+		w.isUncompressed = err != nil
+		return err
+	}
+	if !info.FollowsBackup(w.cluster) || !info.Loading || !w.cluster.Persists() || info.LoadingMemory == 0 {
+		return nil
+	}
+	// The file is about as large as the data in memory. It grows to twice that, and is then rewritten beside itself.
+	if room, err := volume.Room(); err != nil || room < 3*int64(info.LoadingMemory) {
+		return err
+	}
+	if found, err := w.own().Settings(ctx, setting); err != nil || found[setting] != "yes" {
+		return err
+	}
+	// Redis may take the setting even if its reply is lost.
+	w.isUncompressed = true
+	return w.own().Set(ctx, setting, "no")
 }
 
 // dropUnwrittenBackup kills a Redis that cannot write a restored backup to its append-only file, and so would never accept

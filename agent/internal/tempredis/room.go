@@ -3,10 +3,10 @@ package tempredis
 import (
 	"fmt"
 	"os"
-	"syscall"
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/files"
 	"pod-agent/internal/image"
 	"pod-agent/internal/poll"
 )
@@ -24,8 +24,7 @@ func (s *Server) WatchRoom(spareBytes int64) {
 		if room > 0 && residentBytes(s.process.Pid) > room {
 			s.refuse(fmt.Errorf("the data needs more than %d MiB of memory, %d%% of the container's limit", room>>20, memoryPercent))
 		}
-		var volume syscall.Statfs_t
-		if syscall.Statfs(config.DataDir, &volume) == nil && int64(volume.Bavail)*volume.Bsize < spareBytes {
+		if free, err := files.FreeBytes(config.DataDir); err == nil && free < spareBytes {
 			s.refuse(fmt.Errorf("the volume has less than %d MiB free while a helper Redis works on the data", spareBytes>>20))
 		}
 	}

@@ -61,6 +61,7 @@ type Info struct {
 	Loading          bool
 	LoadedPercent    int
 	HasLoadedPercent bool
+	LoadingMemory    int  // used by the server that wrote the file being loaded
 	Saving           bool // a child writes an RDB file
 	ForkPercent      int  // progress of the current child
 	Changes          int  // to keys, since LastSave
@@ -146,6 +147,7 @@ func ParseInfo(text string) Info {
 		Loading:          f.flag("loading"),
 		LoadedPercent:    f.number("loading_loaded_perc"),
 		HasLoadedPercent: f["loading_loaded_perc"] != "",
+		LoadingMemory:    f.number("loading_rdb_used_mem"),
 		Saving:           f.flag("rdb_bgsave_in_progress"),
 		ForkPercent:      f.number("current_fork_perc"),
 		Changes:          f.number("rdb_changes_since_last_save"),

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"syscall"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/files"
@@ -32,13 +31,4 @@ func StoreTerm(term config.Term) error {
 		return err
 	}
 	return files.Flush(config.DataDir)
-}
-
-// Room returns how many bytes the data files may take: those that are free, and those that they have.
-func Room() (int64, error) {
-	var volume syscall.Statfs_t
-	if err := syscall.Statfs(config.DataDir, &volume); err != nil {
-		return 0, fmt.Errorf("ask for the free space of %s: %w", config.DataDir, err)
-	}
-	return int64(volume.Bavail)*volume.Bsize + AOFSize() + files.Size(config.Snapshot), nil
 }

@@ -92,6 +92,12 @@ func AOFSize() int64 {
 	return files.Size(append(append(globAOFDir("*.aof"), globAOFDir("*.rdb")...), legacyAOF)...)
 }
 
+// Room returns how many bytes the data files may take: those that are free, and those that they have.
+func Room() (int64, error) {
+	free, err := files.FreeBytes(config.DataDir)
+	return free + AOFSize() + files.Size(config.Snapshot), err
+}
+
 // partKind is the type of a part in the manifest.
 type partKind string
 
