@@ -1,7 +1,7 @@
 check-service:
   description: |
-    Show whether Redis serves on this unit: its role, its replication link, and what the Sentinel
-    beside it reports. Changes nothing.
+    Show whether Redis is running on this unit: its role, its replication link, and what the unit's
+    Sentinel reports. Changes nothing.
   additionalProperties: false
 
 status:
@@ -12,8 +12,8 @@ status:
 
 get-initial-admin-password:
   description: |
-    Return the user name and password of the administrator of Redis. The user is "default", or
-    "admin" while the option applications-without-password opens Redis to clients without one.
+    Return the username and password of the Redis administrator. The user is "default", or "admin"
+    while the applications-without-password option opens Redis to clients without a password.
   additionalProperties: false
 
 get-sentinel-password:
@@ -22,21 +22,22 @@ get-sentinel-password:
 
 get-follower-credentials:
   description: |
-    Return what another application of this charm needs to follow this one: the keys of the secret for
-    its option replicate-from. The first call creates the user charmed-follower, which may copy all data
-    and, for a promotion, hold the writes of this application. Run it on the leader.
+    Return the credentials that a standby (another application of this charm) needs to replicate from
+    this one: the keys for its replicate-from secret. The first call creates the user
+    charmed-follower, which can replicate all data and, during a promotion, fence this application.
+    Run it on the leader.
   params:
     rotate:
       type: boolean
       default: false
       description: |
-        Replace the password. A follower keeps its link, and needs the new password for the next one.
+        Rotate the password. A standby stays connected, and needs the new password to reconnect.
   additionalProperties: false
 
 revoke-follower-credentials:
   description: |
-    Remove the user charmed-follower, which ends the links of all followers. They keep their data. Run
-    it on the leader.
+    Remove the user charmed-follower, which disconnects all standbys. They keep their data. Run it on
+    the leader.
   additionalProperties: false
 
 switchover:
@@ -53,61 +54,62 @@ switchover:
 
 follow:
   description: |
-    Follow the source that the option replicate-from names. Run it on the leader. It is needed if the
-    application has data, after a promotion, after a replicated command has failed, and to accept a
-    source that may have lost writes.
+    Make this application a standby of the source in the replicate-from option. Run it on the leader.
+    It is needed if the application has data, after a promotion, after a replicated command has
+    failed, and to accept a source that may have lost writes.
   params:
     replace-data:
       type: boolean
       default: false
       description: |
-        Confirm that the data of the source replace all data of this application. If a store is
-        related, they are saved as a backup first.
+        Confirm that the source's data replaces all data of this application. If an object store is
+        related, the current data is backed up first.
     skip-backup:
       type: boolean
       default: false
       description: |
-        Do not save the present data first, so there is no way back.
+        Do not back up the current data first. The change cannot be undone.
   additionalProperties: false
 
 promote-to-primary:
   description: |
-    Stop following the source, and accept writes. Run it on the leader. It fences the source, waits
-    for its last write, and leaves it fenced. If the source cannot be fenced, its writers must have
-    stopped. The result "lost" is "nothing" only if the fence and the last write were verified.
+    Promote this standby: stop replicating from the source, and accept writes. Run it on the leader.
+    It fences the source, waits for its last write, and leaves it fenced. If the source cannot be
+    fenced, its writers must have stopped. The result "lost" is "nothing" only if the fence and the
+    last write were verified.
   params:
     force:
       type: boolean
       default: false
       description: |
-        Go on although the source is gone, or cannot be held. Its last writes may be lost. This also
-        makes an application serve again that holds its writes for a promoted follower.
+        Promote even if the source is unreachable or cannot be fenced. Its last writes may be lost.
+        This also makes an application writable again that was fenced when its standby was promoted.
   additionalProperties: false
 
 pre-refresh-check:
   description: |
-    Prepare a refresh. Fails unless all units are in sync and no other change is in progress. Makes
-    the unit that is refreshed last the primary, so that the refresh needs one handover only, and
+    Prepare a refresh. Fails unless all units are in sync and no other change is in progress. Switches
+    the primary to the unit that is refreshed last, so that the refresh needs only one switchover, and
     returns which images can read the data and until when a rollback is possible. Run it on the
     leader.
   additionalProperties: false
 
 resume-refresh:
   description: |
-    Go on with a refresh that pause-after-unit-refresh has paused: with "first" to its end, with
-    "all" by one unit. Run it on the highest unit. It needs trust.
+    Resume a refresh that pause-after-unit-refresh has paused: all remaining units with "first", the
+    next unit with "all". Run it on the highest-numbered unit. It needs trust.
   params:
     check-health-of-refreshed-units:
       type: boolean
       default: true
       description: |
-        If false, release the next pod although a refreshed unit does not run or lacks the data.
-        This can lose data.
+        If false, refresh the next pod even if a refreshed unit is not running or lacks the data. This
+        can lose data.
   additionalProperties: false
 
 force-refresh-start:
   description: |
-    Let a refresh go from its first unit to the second although a check fails. Set at least one
+    Let a refresh continue from its first unit to the second even if a check fails. Set at least one
     parameter to false. This can lose data. Runs on any unit, and needs trust.
   params:
     check-workload-container:
@@ -117,7 +119,8 @@ force-refresh-start:
     check-compatibility:
       type: boolean
       default: true
-      description: Fail unless the refreshed unit has shown that it can read the data, by copying it.
+      description: |
+        Fail unless the refreshed unit has shown that it can read the data, by syncing it.
     run-pre-refresh-checks:
       type: boolean
       default: true
@@ -127,90 +130,96 @@ force-refresh-start:
 start-empty:
   description: |
     Start with an empty database after every unit has lost its data. Run it on the leader when the
-    status of the application asks for it. Fails while any unit has data or does not answer. To
-    attach the old volumes instead, see the guide on storage.
+    application status asks for it. Fails while any unit has data or is unreachable. To attach the old
+    volumes instead, see the storage guide.
   params:
     application:
       type: string
-      description: The name of the application, to confirm that its data is deleted for good.
+      description: |
+        The application name, to confirm that its data is permanently deleted.
   required: [application]
   additionalProperties: false
 
 repair-data:
   description: |
-    Cut off the damaged end of the append-only file of this unit. Run it on the unit whose status
-    asks for it. All writes from the damage on are lost; the bytes are kept in the folder
-    damaged-log on the volume.
+    Truncate this unit's append-only file where it is corrupt. Run it on the unit whose status asks
+    for it. All writes from that point on are lost; the removed bytes are kept in the damaged-log
+    directory on the volume.
   params:
     bytes:
       type: integer
-      description: How many bytes to cut off, as shown in the status, to confirm it.
+      description: |
+        The number of bytes to truncate, as shown in the status, as confirmation.
   required: [bytes]
   additionalProperties: false
 
 create-backup:
   description: |
-    Store a copy of all data in the related object store. Runs on any unit, and copies a replica. After
-    ten seconds the action returns; the backup goes on, and the status of the unit shows it.
+    Back up all data to the related object store. Runs on any unit, and takes the snapshot from a
+    replica. The action returns after ten seconds at most; the backup continues, and the unit status
+    shows its progress.
   additionalProperties: false
 
 cancel-backup:
   description: |
-    Cancel the backup that this unit makes, or a restore that still fetches its backup. Fails if it is
-    too late for that.
+    Cancel the backup that is running on this unit, or a restore that is still downloading its backup.
+    Fails if it is too late to cancel.
   additionalProperties: false
 
 list-backups:
   description: |
-    List the backups in the related object store, the newest first, each with its application, size and
-    number of keys. With continuous backup, also list the periods that can be restored, the holes between
-    them, and when FLUSHALL and FLUSHDB ran. Runs on any unit.
+    List the backups in the related object store, newest first, each with its application, size and
+    number of keys. With continuous backup, also list the recovery windows (the result "periods"), the
+    gaps between them, and when FLUSHALL and FLUSHDB ran. Runs on any unit.
   params:
     output:
       type: string
       enum: [table, json]
       default: table
-      description: The form of the list.
+      description: |
+        The output format.
   additionalProperties: false
 
 restore:
   description: |
-    Replace all data by a backup, or by the data of a point in time. Run it on the leader. What is there
-    now is saved as a backup first, whose name the action returns. It waits ten seconds for the restore,
-    and before that up to 20 for a base backup in progress. The restore then continues, and the status of
-    the leader shows it. Clients stay connected, and cannot write while the primary loads it.
+    Replace all data with a backup, or recover to a point in time. Run it on the leader. The current
+    data is backed up first, and the action returns that backup's name. It waits ten seconds for the
+    restore, and before that up to 20 for a base backup in progress. The restore then continues, and
+    the leader's status shows its progress. Clients stay connected, but cannot write while the primary
+    loads the data.
   params:
     backup-id:
       type: string
       minLength: 1
       description: |
-        A name that list-backups shows, or that of any RDB file beside the backups. With restore-to-time it
-        is optional, and names the backup from which the writes are played back.
+        A name that list-backups shows, or that of any RDB file stored next to the backups. With
+        restore-to-time it is optional, and names the base backup from which writes are replayed.
     restore-to-time:
       type: string
       description: |
-        A time within a period that list-backups shows, such as "2026-07-20 12:30:00" (UTC) or
-        2026-07-20T14:30:00.250+02:00; or latest. The time that list-backups shows for a FLUSHALL or
-        FLUSHDB restores every write before that command. Needs the option continuous-backup to have
-        been on at that time.
+        The target of a point-in-time recovery: a timestamp within a recovery window that list-backups
+        shows, such as "2026-07-20 12:30:00" (UTC) or 2026-07-20T14:30:00.250+02:00; or latest. The
+        time that list-backups shows for a FLUSHALL or FLUSHDB restores every write before that
+        command. The continuous-backup option must have been on at that time.
     timeline:
       type: string
       description: |
         With restore-to-time, a timeline that list-backups shows: that of another application, or an
-        earlier one for latest. Without it the time decides, among the timelines of this application.
+        earlier one for latest. By default, the timeline of this application that covers the target
+        time.
     skip-backup:
       type: boolean
       default: false
       description: |
-        Do not save the present data first, so there is no way back. For a store that is full, or
-        keys that may only read.
+        Do not back up the current data first. The restore cannot be undone. Use it if the object
+        store is full, or its credentials are read-only.
     dry-run:
       type: boolean
       default: false
       description: |
-        Rehearse the restore: download, replay and verify the data, but replace nothing and store
-        nothing. Reports keys, size (bytes) and duration (seconds). If that takes more than ten seconds,
-        the status of the leader and the log show them.
+        Test the restore: download, replay and verify the data, but replace nothing and store nothing.
+        Reports keys, size (bytes) and duration (seconds). If that takes more than ten seconds, the
+        leader's status and the log show them.
     allow-failed-commands:
       type: boolean
       default: false
@@ -222,15 +231,15 @@ restore:
 
 rotate-passwords:
   description: |
-    Give users new random passwords. Run it on the leader. The action returns at once; the old
+    Give users new random passwords. Run it on the leader. The action returns immediately; the old
     passwords stay valid until every unit uses the new ones, which takes seconds. Connected clients
-    stay connected. The status of the application shows the progress.
+    stay connected. The application status shows the progress.
   params:
     user:
       type: string
       description: |
-        One of default, sentinel-default, operator, replication, sentinel, peers, exporter.
-        Without it, all of them except those that the option system-users sets. Or the user of a
-        related application, such as relation-3 or, by valkey-client, relation-3-REQUEST: its old
-        password stays valid until all units of that application use the new one.
+        One of default, sentinel-default, operator, replication, sentinel, peers, exporter. By
+        default, all of them except those that the system-users option sets. Or the user of a related
+        application, such as relation-3 or, for valkey-client, relation-3-REQUEST: its old password
+        stays valid until all units of that application use the new one.
   additionalProperties: false

@@ -3,9 +3,9 @@ options:
     type: int
     default: 2000
     description: |
-      After how many milliseconds without an answer a Sentinel considers the primary down, from 1000
-      to 60000. A failover ends about a second later. Raise it if slow commands or a busy machine
-      keep Redis from answering for longer, since that looks like a failure.
+      Milliseconds without a reply after which a Sentinel considers the primary down
+      (down-after-milliseconds), from 1000 to 60000. A failover completes about a second later. Raise
+      it if slow commands or a busy node block Redis for longer, since that looks like a failure.
   maxmemory:
     type: string
     default: 60%
@@ -18,34 +18,35 @@ options:
     type: string
     default: noeviction
     description: |
-      What Redis does when the data reaches maxmemory. noeviction refuses writes; allkeys-lru,
-      allkeys-lfu, allkeys-random, volatile-lru, volatile-lfu, volatile-random and volatile-ttl evict
-      keys.
+      The eviction policy, applied when the data reaches maxmemory. noeviction rejects writes;
+      allkeys-lru, allkeys-lfu, allkeys-random, volatile-lru, volatile-lfu, volatile-random and
+      volatile-ttl evict keys.
   persistence:
     type: string
     default: fast
     description: |
-      When Redis writes data to the volume. fast: before it acknowledges a write, and to the disk
-      within a second. durable: to the disk before it acknowledges a write. none, for a cache: never;
-      a replica takes over when the primary fails, but all data is lost when all units stop.
+      How Redis persists data. fast: append-only file, written before a write is acknowledged and
+      fsynced every second. durable: append-only file, fsynced before a write is acknowledged. none,
+      for a cache: no persistence; a replica takes over when the primary fails, but all data is lost
+      when all units stop.
   databases:
     type: int
     default: 16
     description: |
-      The number of databases for SELECT, from 1 to 10000. It can be raised, which restarts Redis on
-      one unit after the other, but not lowered.
+      The number of databases for SELECT, from 1 to 10000. Raising it causes a rolling restart of
+      Redis. It cannot be lowered.
   maxclients:
     type: int
     default: 10000
     description: |
-      How many client connections each Redis accepts, from 100 to 1000000. It closes new ones above
-      that.
+      The maximum number of client connections to each Redis, from 100 to 1000000. Further connections
+      are rejected.
   notify-keyspace-events:
     type: string
     default: ""
     description: |
-      Which key events Redis publishes: K (by key), E (by event) or both, followed by event classes,
-      such as KEA for all events or Ex for expired keys. Empty for none.
+      Which keyspace notifications Redis publishes: K (keyspace), E (keyevent) or both, followed by
+      event classes, such as KEA for all events or Ex for expired keys. Empty disables them.
   client-output-buffer-limit-pubsub:
     type: string
     default: 32M 8M 60
@@ -55,7 +56,8 @@ options:
   timeout:
     type: int
     default: 0
-    description: After how many seconds Redis closes an idle client connection. 0 for never.
+    description: |
+      Seconds after which Redis closes an idle client connection. 0 disables the timeout.
   tcp-keepalive:
     type: int
     default: 300
@@ -71,104 +73,108 @@ options:
     type: string
     default: ""
     description: |
-      Which modules of the image Redis loads: all, none, or names separated by commas, such as
-      "json, search, timeseries, bloom". Empty: a new deployment loads all, and later nothing changes.
-      A change restarts Redis on one unit after the other. A module that has data cannot be turned off.
+      Which of the image's modules Redis loads: all, none, or a comma-separated list such as "json,
+      search, timeseries, bloom". If empty, a new deployment loads all, and an existing one keeps its
+      modules. A change causes a rolling restart of Redis. A module that has data cannot be unloaded.
   redis-conf:
     type: string
     default: ""
     description: |
-      Further settings, as lines of redis.conf, such as "io-threads 4"; at most 256 KiB and 300
-      settings. The server checks them first. They apply at once where Redis can change them, else it
-      restarts on one unit after the other. A removed line returns to the default. Settings that have
-      their own option, that the charm manages, or that would lose acknowledged writes, are refused.
+      Additional settings in redis.conf format, such as "io-threads 4"; at most 256 KiB and 300
+      settings. The server validates them first. They apply at runtime where Redis allows it, and
+      otherwise with a rolling restart. Removing a line restores the default. Settings that have their
+      own option, that the charm manages, or that would lose acknowledged writes are rejected.
   backup-key:
     type: secret
     description: |
-      A secret with a key of age-keygen, by which backups are encrypted. With several keys the first one
-      encrypts, and each decrypts. Grant the secret to the application. Without the key nobody can
-      restore these backups, so keep a copy. Unset, backups are not encrypted.
+      A secret with an age identity (from age-keygen) that encrypts backups. With several identities,
+      the first encrypts and any of them can decrypt. Grant the secret to the application. Encrypted
+      backups cannot be restored without the key, so keep a copy. If unset, backups are not encrypted.
   backup-retention:
     type: string
     default: ""
     description: |
-      Which backups of backup-schedule to keep: how many, such as "7"; for how long, such as "30d" or
-      "4 weeks"; or both, such as "7, 30d", which deletes what is beyond either. The newest always
-      stays, and so do those that you make yourself. With continuous-backup, an age is also the recovery
-      window: the writes and base backups needed to restore that far back are kept. Empty to keep all.
+      Retention policy for scheduled backups and automatic base backups: a count, such as "7"; an age,
+      such as "30d" or "4 weeks"; or both, such as "7, 30d", which deletes backups that exceed either.
+      The newest backup and manual backups are always kept. With continuous-backup, an age is also the
+      recovery window: the writes and base backups needed to restore that far back are kept. Empty
+      keeps everything.
   backup-schedule:
     type: string
     default: ""
     description: |
-      When to store a backup, in the five fields of cron and in UTC, such as "0 2 * * *" for each night
-      at two; or @hourly, @daily, @weekly, @monthly or @yearly. It begins within a minute; a missed one is
-      made up for. Needs a related object store. Empty for no schedule.
+      The backup schedule: a five-field cron expression in UTC, such as "0 2 * * *" for 02:00 every
+      day; or @hourly, @daily, @weekly, @monthly or @yearly. A backup starts within a minute of its
+      time, and a missed one runs late. Needs a related object store. Empty disables scheduled
+      backups.
   continuous-backup:
     type: boolean
     default: false
     description: |
-      Store every write within seconds, so that the action restore can go back to any point in time.
-      Needs a related object store. A first full backup starts by itself. Set backup-schedule and
-      backup-retention too: a restore plays all writes since the last full backup, and without a
-      retention the store keeps them all.
+      Archive every write within seconds, for point-in-time recovery with the restore action. Needs a
+      related object store. The first base backup starts automatically. Also set backup-schedule and
+      backup-retention: a restore replays all writes since the last base backup, and without a
+      retention policy they never expire.
   start-empty:
     type: boolean
     default: false
     description: |
       For a cache: start with an empty database when every unit has lost its volume. Otherwise the
-      application is blocked until you run the action start-empty. The charm never does this while a
-      unit has data or does not answer.
+      application is blocked until you run the start-empty action. The charm never does this while a
+      unit has data or is unreachable.
   pause-after-unit-refresh:
     type: string
     default: none
     description: |
-      When a refresh waits for the action resume-refresh. first: after the first unit. all: after
-      each unit. none: never. first and all need "juju trust". With trust and any value, the next
-      pod is replaced only when the refreshed units have the data.
+      When a refresh pauses until you run the resume-refresh action. first: after the first unit. all:
+      after each unit. none: never. first and all need "juju trust". With trust and any value, the
+      next pod is replaced only once the refreshed units have the data.
   system-users:
     type: secret
     description: |
-      A secret with passwords that you choose, one for each user: default (the administrator of
-      Redis), sentinel-default (that of Sentinel), operator, replication, sentinel, peers or exporter.
-      A password has 12 to 512 ASCII characters without spaces, quotes and backslashes. Grant the
-      secret to the application. Users that are not in it keep their passwords. The charm combines
-      those of operator, replication, sentinel and peers with a key of the application, so that
-      applications with the same secret cannot log in to each other.
+      A secret with your own passwords for the system users, one key per user: default (the Redis
+      administrator), sentinel-default (the Sentinel administrator), operator, replication, sentinel,
+      peers or exporter. A password has 12 to 512 ASCII characters without spaces, quotes or
+      backslashes. Grant the secret to the application. Users that are not in it keep their passwords.
+      The charm combines the passwords of operator, replication, sentinel and peers with a
+      per-application key, so that applications that share the secret cannot authenticate to each
+      other.
   users:
     type: secret
     description: |
-      A secret with users of your own, one on each line as in an ACL file of Redis, such as
-      "user reports on >PASSWORD ~shop:* +@read". Up to 100 users and 64 KiB. Grant the secret to the
-      application. No rule reaches the charm's users and settings, or publishes on its channels. While a
-      line is wrong, all users stay as they are. Unset, they are removed.
+      A secret with custom ACL users, one per line as in a Redis ACL file, such as "user reports on
+      >PASSWORD ~shop:* +@read". Up to 100 users and 64 KiB. Grant the secret to the application. No
+      rule can grant access to the charm's users and settings, or allow publishing on its channels.
+      While any line is invalid, all users stay unchanged. Unsetting the option removes them.
   replicate-from:
     type: secret
     description: |
-      A secret that names another Redis, of which this application is to keep a read-only copy: the key
-      url, such as rediss://user:password@host:6379, or the keys address or sentinels and primary-name,
-      with username, password and tls-ca. Grant the secret to the application. An empty application
-      begins by itself; one with data waits for the action follow. Only the action promote-to-primary
-      makes it accept writes again.
+      Make this application a read-only standby of another Redis, for migration or disaster recovery.
+      A secret that describes the source: the key url, such as rediss://user:password@host:6379, or
+      the keys address or sentinels and primary-name, with username, password and tls-ca. Grant the
+      secret to the application. An empty application starts replicating automatically; one with data
+      waits for the follow action. Only the promote-to-primary action makes it writable again.
   primary-name:
     type: string
     default: ""
     description: |
-      The name under which Sentinel clients ask for the primary: letters, digits and "_.-". By default
-      the name of the application. Clients of charmed Valkey ask for "primary". Set it when you deploy;
-      it cannot change later.
+      The Sentinel master name, which clients use to discover the primary: letters, digits and "_.-".
+      Defaults to the application name. Clients of charmed Valkey use "primary". Set it when you
+      deploy; it cannot change later.
   expose-external:
     type: string
     default: "false"
     description: |
-      Access from outside the cluster: false, nodeport or loadbalancer. One Kubernetes Service of that
-      type leads to port 6379 of the primary, and one to the replicas; the action status shows their
-      addresses. Needs juju trust, or Services that you create. Refused while Redis admits clients
-      without a password. It waits until all options are valid, and TLS and users are in effect.
+      Access from outside the Kubernetes cluster: false, nodeport or loadbalancer. One Service of that
+      type routes to port 6379 of the primary, and another to the replicas; the status action shows
+      their addresses. Needs juju trust, or Services that you create. Rejected while Redis accepts
+      clients without a password. It applies once all options are valid, and TLS and users are in
+      effect.
   expose-replicas:
     type: boolean
     default: true
     description: |
-      Whether expose-external also exposes the replicas. false exposes the primary alone.
+      Whether expose-external also exposes the replicas. false exposes only the primary.
   loadbalancer-extra-annotations:
     type: string
     default: ""
@@ -180,33 +186,33 @@ options:
     type: string
     default: ""
     description: |
-      Annotations for the load balancer of the primary alone, such as a DNS name or a fixed address.
-      They have the format of loadbalancer-extra-annotations, and override those with the same key.
+      Annotations for the primary's load balancer only, such as a DNS name or a static address. They
+      have the format of loadbalancer-extra-annotations, and override those with the same key.
   loadbalancer-replicas-annotations:
     type: string
     default: ""
     description: |
-      Annotations for the load balancer of the replicas alone, such as a DNS name or a fixed address.
-      They have the format of loadbalancer-extra-annotations, and override those with the same key.
+      Annotations for the replicas' load balancer only, such as a DNS name or a static address. They
+      have the format of loadbalancer-extra-annotations, and override those with the same key.
   enable-tls:
     type: boolean
     default: false
     description: |
-      Use TLS, and only TLS, for Redis, Sentinel, the exporter and all connections between units. The
-      certificates come from the relation certificates or, without it, from the resources cert-file,
+      Require TLS for Redis, Sentinel, the exporter and all connections between units. The
+      certificates come from the certificates relation or, without it, from the resources cert-file,
       key-file and ca-cert-file. Turning it on or off does not restart Redis.
   # charmlint: ignore[SECURITY-001] Its value is a list of applications, not a password.
   applications-without-password:
     type: string
     default: ""
     description: |
-      Applications, separated by commas, that may use Redis by the relation redis without a password,
-      because their charms have an old redis library. While one of them is related, everybody who
-      reaches port 6379 can read and write all data. Empty: none, except those that were related when
-      the previous charm was refreshed. "none": not those either.
+      Comma-separated applications that may connect through the redis relation without a password,
+      because their charms use an old redis library. While one of them is related, anyone who can
+      reach port 6379 can read and write all data. Empty allows only those that were related during
+      the refresh from the previous charm; "none" allows none.
   certificate-extra-sans:
     type: string
     default: ""
     description: |
-      Additional names and IP addresses, separated by commas, for the certificates from the relation
-      certificates, such as those by which clients outside the cluster reach the units.
+      Additional subject alternative names (DNS names and IP addresses, comma-separated) for the
+      certificates from the certificates relation, such as those that external clients connect to.

@@ -1,13 +1,13 @@
 name: redis-k8s
 display-name: Redis on Kubernetes
-summary: Redis or Valkey with automatic failover by Sentinel.
+summary: Highly available Redis or Valkey, with automatic failover by Sentinel.
 description: |
   Redis is an in-memory data store used as a database, a cache and a message broker.
 
   Each unit of this charm is a pod with one Redis and one Sentinel. One Redis is the primary, and the
-  others replicate from it. The Sentinels watch the primary and promote a replica when it fails. The
-  charm forms the cluster, scales it, moves the primary before its pod stops, and manages passwords,
-  TLS, clients and metrics.
+  others replicate from it. The Sentinels monitor the primary and promote a replica when it fails. The
+  charm forms the cluster, scales it, switches over before the primary's pod stops, and manages
+  passwords, TLS, clients, metrics, and backups with point-in-time recovery.
 
   It is for people who run applications on Kubernetes with Juju and need a Redis that keeps serving
   when a process, a pod or a node fails.
@@ -55,7 +55,7 @@ resources:
   ca-cert-file:
     type: file
     filename: ca.crt
-    description: Certificate of the authority that signed the certificate, in PEM format.
+    description: Certificate of the CA that signed cert-file, in PEM format.
 
 provides:
   redis:

@@ -143,7 +143,7 @@ class RedisK8sCharm(ops.CharmBase):
             try:
                 self._hook.sentinel_agent.signal_trust()
             except WorkloadError as e:
-                logger.warning("The pod agent is not told that trust may have changed: %s", e)
+                logger.warning("Cannot notify the pod agent that trust may have changed: %s", e)
 
     def _on_secret_remove(self, event: ops.SecretRemoveEvent) -> None:
         # Nobody reads this revision any more, so its passwords and keys leave Juju too.
@@ -159,7 +159,7 @@ class RedisK8sCharm(ops.CharmBase):
             event.remove_revision()
         except ops.ModelError as e:
             # It is gone, or this unit is no longer the leader.
-            logger.warning("Revision %s of a secret stays: %s", event.revision, e)
+            logger.warning("Cannot remove secret revision %s: %s", event.revision, e)
 
     def _on_stop(self, _: ops.StopEvent) -> None:
         if self.model.get_relation(c.PEER_RELATION):

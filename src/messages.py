@@ -10,29 +10,27 @@ users of the charm rely on are marked: their beginning stays.
 
 # Blocked: the operator acts.
 
-IMAGE_LACKS = (
-    "The image of container {container} has no {names}: attach another one as redis-image"
-)
+IMAGE_LACKS = "The image of container {container} has no {names}: attach a different redis-image"
 PORT_TAKEN = (
-    "Port {port} is taken by another process in the pod: stop it, or attach another image as "
+    "Port {port} is in use by another process in the pod: stop it, or attach a different "
     "redis-image"
 )
 REFUSES_LOGIN = (
-    "{node} refuses the charm: restore the passwords and full permissions of the users default "
-    "and operator ({reply})"
+    "Cannot authenticate to {node}: restore the passwords and full permissions of the users "
+    "default and operator ({reply})"
 )
 REFUSES_CLIENTS = (
-    "{node} refuses the charm: close unused connections, or raise maxclients ({reply})"
+    "Cannot connect to {node}: close unused connections, or raise maxclients ({reply})"
 )
-REFUSES = "{node} refuses the charm: {reply}"
-VOLUME_FULL = "The volume is full: free space on it, or expand its claim with kubectl"
+REFUSES = "{node} returned an error: {reply}"
+VOLUME_FULL = "The volume is full: free up space, or expand its PersistentVolumeClaim with kubectl"
 UNUSABLE = "Redis cannot access {path} and chown failed: change its owner on the storage side"
 CANNOT_PERSIST = "Redis cannot write to its volume: see kubectl logs {pod} -c redis"
-REDIS_ENDS = (
-    'Redis exits on every start, last with "{words}": refresh to the previous revision, or see '
+REDIS_EXITS = (
+    'Redis exits on every start, last with "{words}": roll back to the previous revision, or see '
     "kubectl logs {pod} -c redis"
 )
-SENTINEL_ENDS = (
+SENTINEL_EXITS = (
     'Sentinel exits on every start, last with "{words}": roll back to the previous image or '
     "revision, or see kubectl logs {pod} -c sentinel"
 )
@@ -44,7 +42,7 @@ CANNOT_START = (
 )
 ALL_LOST = "No unit has any data: attach the old volumes, or run start-empty on {leader}"
 DAMAGED = (
-    "{bytes} of {total} bytes are damaged in {file}: run repair-data on {unit}, or restore a "
+    "{bytes} of {total} bytes are corrupt in {file}: run repair-data on {unit}, or restore a "
     "backup"
 )
 UNREADABLE = 'Redis cannot load {file}, {total} bytes: restore a backup. Redis reports "{why}"'
@@ -57,30 +55,30 @@ OTHER_PRIMARY = (
     "version or newer"
 )
 PASSWORD_BY_HAND = (
-    "The password of {users} was changed on this unit only: set it with the option "
-    "system-users, or run rotate-passwords"
+    "The password of {users} was changed on this unit only: set it with the system-users option, "
+    "or run rotate-passwords"
 )
-NOT_MOVED = "The primary could not be moved: {reason}"
+NOT_MOVED = "Switchover failed: {reason}"
 
 SECRET_NOT_THERE = "{option}: secret not found"
 SECRET_NOT_GRANTED = "{option}: the secret is not granted: juju grant-secret NAME {app}"
-NO_KEY = "backup-key: the secret has no key of age-keygen"
+NO_KEY = "backup-key: the secret contains no age identity: create one with age-keygen"
 CHOSEN_NO_USER = "system-users: unknown user {user}; choose from {users}"
 CHOSEN_EMPTY = "system-users: the password of {user} is empty"
 CHOSEN_SHORT = "system-users: the password of {user} is shorter than {least} characters"
 CHOSEN_LONG = "system-users: the password of {user} is longer than {most} characters"
 CHOSEN_CHARACTERS = (
-    "system-users: the password of {user} may have only ASCII letters, digits and symbols, and "
-    "no space, quote or backslash"
+    "system-users: the password of {user} must be printable ASCII without spaces, quotes or "
+    "backslashes"
 )
 USERS_BAD_LINE = "users: line {line} of {key}: {why}"
 USERS_BAD_USER = "users: user {user}: {why}"
 USERS_EMPTY = "users: {key} is empty: to remove all users, reset the option"
-USERS_NOT_UTF8 = "users: {key} is not in UTF-8: save the file in that encoding"
+USERS_NOT_UTF8 = "users: {key} is not valid UTF-8: save the file in that encoding"
 USERS_TOO_LARGE = "users: the secret is larger than {most} KiB"
 USERS_TOO_MANY = "users: the secret has more than {most} users"
-SOURCE_REFUSED = "Cannot follow {source}: {reason}"
-SOURCE_LOST = "Writes are refused, and no data come from {source}: {reason}"
+SOURCE_REFUSED = "Cannot replicate from {source}: {reason}"
+SOURCE_LOST = "Read-only: replication from {source} is down: {reason}"
 SOURCE_DIVERGED = (
     "Read-only: {source} may lack writes that this application has. Keep the data here with "
     "promote-to-primary force=true on {leader}, or replace it with follow replace-data=true"
@@ -94,51 +92,52 @@ SPLIT_BRAIN = (
     "or make it a standby, or reset replicate-from if that is intended"
 )
 HAS_DATA = (
-    "To follow {source} replaces the data of this application: run follow replace-data=true on "
+    "Replicating from {source} replaces this application's data: run follow replace-data=true on "
     "{leader}, or reset replicate-from"
 )
-NOT_SAVED = "Writes are held, and the data are not saved: run follow again. {reason}"
+NOT_SAVED = "Read-only: the data was not backed up; run follow again. {reason}"
 HOLDS_WRITES = (
-    "Writes are held, since another application may accept them: follow that one, or run "
-    "promote-to-primary force=true on {leader}"
+    "Writes are held (fenced), since another application may accept them: replicate from it, or "
+    "run promote-to-primary force=true on {leader}"
 )
-ALSO_HELD = "Writes are held. {problem}"
+ALSO_HELD = "Writes are held (fenced). {problem}"
 SOURCE_NO_PLACE = "replicate-from: the secret needs url, address or sentinels"
 SOURCE_UNKNOWN_KEY = "replicate-from: unknown key {key}; choose from {keys}"
-SOURCE_CONTRADICTS = "replicate-from: {key} contradicts {other}: remove one"
+SOURCE_CONTRADICTS = "replicate-from: {key} conflicts with {other}: remove one"
 SOURCE_NEEDS = "replicate-from: {key} needs the key {other}"
 SOURCE_BAD_SCHEME = "replicate-from: {key} has an unknown scheme: use redis:// or rediss://"
 SOURCE_BAD_ADDRESS = "replicate-from: {key} has no valid host and port, such as db:6379"
 SOURCE_NOT_ONE_URL = (
-    "replicate-from: {key} has text besides the URL: remove it, or use the key password"
+    "replicate-from: {key} has text besides the URL: remove it, or use the password key"
 )
-SOURCE_NO_URL_HERE = "replicate-from: {key} takes no URL or option: use the keys tls and password"
+SOURCE_NO_URL_HERE = (
+    "replicate-from: {key} does not accept a URL or options: use the tls and password keys"
+)
 SOURCE_UNCLEAR_TLS = (
-    "replicate-from: {key} mentions TLS but does not turn it on: use rediss://, or set the key tls"
+    "replicate-from: {key} mentions TLS but does not enable it: use rediss://, or set the tls key"
 )
-SOURCE_BAD_ESCAPE = "replicate-from: {key} is not valid percent-encoding: use the key password"
-SOURCE_IS_LOCAL = "replicate-from: {key} names the pod itself, not the source"
-SOURCE_BAD_TLS = "replicate-from: tls is neither true nor false"
-SOURCE_BAD_TEXT = "replicate-from: {key} is not UTF-8 of at most {most} characters"
+SOURCE_BAD_ESCAPE = "replicate-from: {key} has invalid percent-encoding: use the password key"
+SOURCE_IS_LOCAL = "replicate-from: {key} points to the pod itself, not the source"
+SOURCE_BAD_TLS = "replicate-from: tls must be true or false"
+SOURCE_BAD_TEXT = "replicate-from: {key} must be UTF-8 of at most {most} characters"
 SOURCE_TOO_MANY = "replicate-from: {key} has more than {most} addresses"
 SOURCE_TOO_LARGE = "replicate-from: the secret is larger than {most} KiB"
 BAD_SETTING = "{option} cannot be {value}: set it to {may_be}"
 NAME_STAYS = "primary-name cannot change after deployment: set it back to {name}"
 RESTART_ALONE = (
-    "Add a unit to apply {options}: the restart of Redis would lose the only copy of the data"
+    "Add a unit to apply {options}: restarting Redis would lose the only copy of the data"
 )
 NOT_APPLIED = "{option} is not applied: {reasons}"
 TOO_FEW_DATABASES = (
-    "{file} was written with more than {databases} databases: raise the option databases to "
-    "that number"
+    "{file} was written with more than {databases} databases: raise the databases option to match"
 )
 MEMORY_FULL = (
-    "Redis refuses writes, the data has reached {size} MiB: raise maxmemory, or set a "
+    "Redis rejects writes, the data has reached {size} MiB: raise maxmemory, or set a "
     "maxmemory-policy that evicts keys"
 )
 MANY_CLIENTS = (
-    "Clients use all {most} connections to Redis, and new ones are closed: raise maxclients, "
-    "or close idle ones with the option timeout"
+    "All {most} client connections are in use, and new ones are rejected: raise maxclients, or "
+    "set timeout to close idle ones"
 )
 REFUSED_SETTING = "Redis rejected an option: {reason}"
 REFUSED_SECRET = "Juju rejected a secret: {reason}"
@@ -148,12 +147,12 @@ NOT_PEM = "{name} is not in PEM format: convert it with openssl"
 NOT_A_CERTIFICATE = "{name} is not a certificate in PEM format"
 NOT_A_KEY = "{name} is not an unencrypted private key in PEM format"
 WEAK_KEY = "{name} is too short: use an RSA key of {bits} bits or more"
-NOT_FIRST = "{certificate} must begin with the certificate of Redis, which {key} belongs to"
-OTHER_KEY = "{key} does not belong to {certificate}"
+NOT_FIRST = "{certificate} must start with the server certificate that matches {key}"
+OTHER_KEY = "{key} does not match {certificate}"
 NOT_SIGNED = "{certificate} is not signed by {authority}"
-NO_ROOT = "{authority} does not reach a root certificate: add the certificate of {missing}"
+NO_ROOT = "{authority} does not chain to a root CA: add the certificate of {missing}"
 HAS_EXPIRED = "{name} expired on {date}"
-NOT_VALID_YET = "{name} is valid only from {date}"
+NOT_VALID_YET = "{name} is not valid before {date}"
 OLD_LIBRARY = (
     "{apps} uses an old redis library without password support: refresh its charm, or add it "
     "to applications-without-password"
@@ -164,13 +163,13 @@ OLD_LIBRARY_EXPOSED = (
     "expose-external to false"
 )
 EXPOSE_WHILE_OPEN = (
-    "expose-external is refused while Redis is open without a password for {apps}: set it to "
+    "Cannot apply expose-external while Redis is open without a password for {apps}: set it to "
     "false, or applications-without-password to none"
 )
 EXPOSE_NEEDS_TRUST = (
     "expose-external needs a Service: run juju trust {app} --scope=cluster, or create one yourself"
 )
-EXPOSE_REFUSED = "The Services of expose-external cannot be updated: {reason}"
+EXPOSE_REFUSED = "Cannot update the expose-external Services: {reason}"
 BAD_REQUEST = "{app} sent an invalid valkey-client request: {why}"
 BAD_STORE = "Missing or invalid backup storage credentials"
 MANY_STORES = "More than one backup storage integrator related; relate exactly one"
@@ -187,7 +186,7 @@ BY_HAND = "Changed at runtime, lost on restart: {settings}; changing the option 
 
 # Waiting: another unit, Juju or time acts.
 
-SOURCE_NO_LINK = "Writes are refused; waiting for the link to {source}"
+SOURCE_NO_LINK = "Read-only: waiting for the replication link to {source}"
 NO_UNITS = (
     "No units: add some with juju scale-application, unless the application is being removed"
 )
@@ -195,12 +194,12 @@ NO_PEERS = "Waiting for Juju to set up the peer relation"
 NO_PEBBLE = "Waiting for Kubernetes to start {containers}"
 NO_PASSWORDS = "Waiting for Juju to return the secret with the passwords"
 FIRST_START = "Waiting for the first primary to start"
-NO_PRIMARY = "Waiting for the leader to name a primary"
+NO_PRIMARY = "Waiting for the leader to choose a primary"
 NO_FIND = "Waiting for {units} to report the data of the previous charm"
-NO_CERTIFICATE = "Waiting for the certificate of {unit} from the relation certificates"
+NO_CERTIFICATE = "Waiting for the certificate of {unit} from the certificates relation"
 STORE_AWAITED = "Waiting for the backup storage integrator to publish its settings"
-EXPOSE_PENDING = "Waiting for Kubernetes to give the Service {service} an external address"
-EXPOSE_FAILED = "Waiting for Kubernetes to answer for the Services of expose-external: {reason}"
+EXPOSE_PENDING = "Waiting for Kubernetes to assign an external address to the Service {service}"
+EXPOSE_FAILED = "Waiting for the Kubernetes API to update the expose-external Services: {reason}"
 NO_SENTINEL = "Waiting for Sentinel to answer on port {port}"
 SENTINEL_STOPPED = "Waiting for Sentinel to answer: its service is not running"
 NO_REDIS = "Waiting for Redis..."
@@ -209,13 +208,13 @@ FEW_SENTINELS = (
     "Waiting for majority: {answer} of {all} Sentinels answer, {needed} are needed; "
     "no answer from {units}"
 )
-"""Users rely on its beginning; so for the next three."""
+"""Users rely on its beginning, and on that of the next three."""
 FEW_MET = (
     "Waiting for majority: Sentinel of {unit} has discovered {met} of {all}, {needed} are needed"
 )
 FEW_HEARD = "Waiting for majority: Sentinel of {unit} lists {all} and reaches fewer than {needed}"
 NO_AGREEMENT = "Waiting for majority: the Sentinels disagree on the primary: {units}"
-FAILING_OVER = "Failover in progress: another unit takes over from {unit}"
+FAILING_OVER = "Failover in progress: another unit is taking over from {unit}"
 NOT_REWRITTEN = (
     "Cannot take over as primary: Redis failed to rewrite its append-only file; see kubectl "
     "logs {pod} -c redis"
@@ -226,54 +225,55 @@ PRIMARY_ALONE = (
 )
 PRIMARY_LOADING = "The primary {unit} is loading its data: waiting for it to answer"
 UNITS_REFUSE = (
-    "{units} refuses the charm: see its own status, or another application has its address"
+    "Cannot authenticate to {units}: see the unit status; another application may have taken over "
+    "the address"
 )
-PRIMARY_REFUSES = "The primary {unit} refuses the charm: see its own status ({reply})"
-PRIMARY_IS_REPLICA = "The Sentinels name {unit} as primary, but it is a replica of {other}"
+PRIMARY_REFUSES = "The primary {unit} returned an error: see its unit status ({reply})"
+PRIMARY_IS_REPLICA = "The Sentinels report {unit} as primary, but it is a replica of {other}"
 OUTSIDE_PRIMARY = (
     "The Sentinels promoted {host}, which is not a unit: waiting for a unit to take over"
 )
-NO_LINK = "Waiting for the replica to be in sync with {unit}"
-TOO_FEW_IN_SYNC = "Primary refuses writes: {synced} of {needed} required replicas in sync"
-UNHEARD = "Primary refuses writes: most Sentinels have not reached it yet"
-NAMES_ANOTHER = "Sentinel of {unit} names {named} as primary, but the leader recorded {recorded}"
+NO_LINK = "Waiting for the replica to sync with {unit}"
+TOO_FEW_IN_SYNC = "Primary rejects writes: {synced} of {needed} required replicas in sync"
+UNHEARD = "Primary rejects writes until a majority of Sentinels has reached it"
+NAMES_ANOTHER = "Sentinel of {unit} reports {named} as primary, but the leader recorded {recorded}"
 STILL_COUNTS = "Sentinel of {unit} still lists removed units: {others}"
 NOT_MET = "Sentinel of {unit} has not discovered {others}"
-OTHER_QUORUM = "Sentinel of {unit} has quorum {quorum}, {needed} is needed"
-LEAVING_WAITS = "Leaving: {reason}"
+OTHER_QUORUM = "Sentinel of {unit} has quorum {quorum}, expected {needed}"
+LEAVING_WAITS = "Removing unit: {reason}"
 
-# Maintenance: at work, and nothing of the above holds.
+# Maintenance: an operation is in progress, and none of the above applies.
 
 SOURCE_CHECKED = "Checking {source}"
-SOURCE_PREPARED = "Writes are held; preparing to follow {source}"
-SOURCE_COPIED = "Writes are refused; copying {source}"
+SOURCE_PREPARED = "Read-only: preparing to replicate from {source}"
+SOURCE_COPIED = "Read-only: full sync from {source} in progress"
 LOADING = "Redis is loading its data"
-LEAVING = "Leaving"
+LEAVING = "Removing unit"
 STOPPING = "The pod is stopping"
-ROTATING = "Changing passwords"
-ROTATING_WAITS = "Changing passwords: waiting for {units}"
-ROTATING_CLIENT = "Changing passwords: waiting for {apps} to use the new one"
-EXPOSE_OPENING = "Opening access from outside the cluster"
-EXPOSE_WAITS = "Access from outside the cluster changes when all units have applied {option}"
-EXPOSE_KEEPS_TLS = "TLS stays on until the Services of expose-external match the options"
-EXPOSE_CLOSING = "Closing access from outside the cluster"
+ROTATING = "Rotating passwords"
+ROTATING_WAITS = "Rotating passwords: waiting for {units}"
+ROTATING_CLIENT = "Rotating passwords: waiting for {apps} to use the new one"
+EXPOSE_OPENING = "Enabling external access"
+EXPOSE_WAITS = "External access will change once all units have applied {option}"
+EXPOSE_KEEPS_TLS = "TLS stays on until the expose-external Services match the options"
+EXPOSE_CLOSING = "Disabling external access"
 SETUP_WAITS = "Checking modules and redis-conf: waiting for all units to be ready"
 RESTARTING = "Restarting Redis to apply {options}: waiting for {units}"
 BACKUP_BEGINS = "Creating database backup..."
 BACKUP_RUNS = "Creating database backup: {percent}%, {rate} MB/s"
 RESTORE_BEGINS = "Restoring a backup..."
 RESTORE_RUNS = "Restoring a backup: {percent}%, {rate} MB/s"
-RESTORE_PLAYS = "Restoring a backup: {percent}% of the writes since it are played back"
+RESTORE_REPLAYS = "Restoring a backup: {percent}% of later writes replayed"
 DRY_RUN_RUNS = "Dry run, no data changes. {progress}"
-RESTORE_LOADS = "Restoring a backup: Redis checks and loads it"
+RESTORE_LOADS = "Restoring a backup: Redis is verifying and loading it"
 TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 
 # Active, with something to know.
 
 UNITS_MISSING = "Degraded: no answer from {units}"
 NO_REDUNDANCY = "Degraded, cannot survive another failure: no answer from {units}"
-FOLLOWS = "follows {source}, read-only"
-SOURCE_WARNING = "about the source: {warning}"
+FOLLOWS = "follows {source} as a read-only standby"
+SOURCE_WARNING = "source warning: {warning}"
 SOURCE_UNWATCHED = "cannot check the former source for writes: {reason}"
 OPEN = "Redis is open without a password for {apps}"
 OPEN_STILL = (
@@ -283,31 +283,30 @@ OPEN_STILL = (
 EXPOSED_PLAIN = "Redis is exposed outside the cluster without TLS: set enable-tls"
 EXPIRES_SOON = "The certificate of {unit} expires on {date}"
 SERVICE_STALE = (
-    "The Service {app} may lead to a replica: the charm could not update it in Kubernetes "
+    "The Service {app} may route to a replica: the charm could not update it in Kubernetes "
     "({reason})"
 )
 OUTSIDE_REPLICA = (
     "{hosts} replicates from the primary and is not a unit: stop it, or keep its "
     "replica-priority at 0"
 )
-REPLICAOF_UNDONE = "REPLICAOF {address} on the primary was undone at {time} UTC; no data changed"
+REPLICAOF_UNDONE = "REPLICAOF {address} on the primary was reverted at {time} UTC; no data changed"
 REPLICAOF_COPIED = (
-    "REPLICAOF {address} on the primary replaced all data, and was undone at {time} UTC: later "
-    "writes there are not copied"
+    "REPLICAOF {address} on the primary replaced all data, and was reverted at {time} UTC: later "
+    "writes there are not replicated"
 )
 WAY_BACK = "Refresh to {new}: rollback to {old} is safe while {unit} is the primary"
 NO_WAY_BACK = (
     "Refresh to {new}: the primary {unit} runs it, so rollback to {old} is no longer possible"
 )
-REFRESHING = "Refresh of the charm: waiting for {units}"
+REFRESHING = "Charm refresh in progress: waiting for {units}"
 REFRESH_WAITS = "Refresh, {done} of {all} pods: {reason}. {remarks}"
 REFRESH_PAUSED = (
-    "Refresh paused, {done} of {all} pods. To go on: juju run {unit} resume-refresh. {remarks}"
+    "Refresh paused, {done} of {all} pods. To continue: juju run {unit} resume-refresh. {remarks}"
 )
 REFRESHED_AHEAD = "Refreshed early: {units}"
 HELD_WITHOUT_HOOKS = "Juju runs no hooks or actions on {units} until the refresh reaches them"
-TO_GO_BACK = "To go back: {command}"
-ROLLBACK_ELSEWHERE = "Whether and how to roll back: see the status of {unit}"
+ROLLBACK_ELSEWHERE = "For rollback instructions, see the status of {unit}"
 NO_ROLLBACK = "A rollback is no longer possible: the primary has the new data format"
 PAUSE_NEEDS_TRUST = (
     "pause-after-unit-refresh needs trust: run juju trust {app} --scope=cluster, or set it to none"
@@ -324,10 +323,10 @@ ONLY_NODE = (
     "All units run on {node}, the only node that the charm can see. If the cluster has more, "
     + _spread
 )
-ARCHIVER_STALLED = "Continuous backup stores nothing: {reason}"
+ARCHIVER_STALLED = "Continuous backup is stalled: {reason}"
 BACKUP_GAP = "Continuous backup has a gap before {time}; see list-backups"
 STREAM_UNLIMITED = (
-    "Continuous backup has stored {days} days of writes, without a limit: set {options}"
+    "Continuous backup has stored {days} days of writes, and none expire: set {options}"
 )
 BACKUP_FAILED = "Backup {name} failed: {reason}"
 """Also of an action."""
@@ -339,7 +338,7 @@ DRY_RUN_FAILED = "Dry run of backup {name} failed: {reason}"
 """Also of an action."""
 COMMANDS_FAILED = "{count} replayed commands returned an error, the first: {first}"
 """Follows RESTORED or DRY_RUN_PASSED; also a result of the action."""
-FOREIGN_BACKUP = "the backup is of another application: {app} in model {model}"
+FOREIGN_BACKUP = "the backup is from another application: {app} in model {model}"
 """Follows RESTORED; also a result of the action."""
 NOT_DELETED = "Old backups were not deleted: {reason}"
 SLOW_VOLUME = "The volume is slow: Redis waited {seconds:.1f} s for a write"
@@ -349,46 +348,48 @@ SLOW_VOLUME = "The volume is slow: Redis waited {seconds:.1f} s for a write"
 NOT_ON_LEADER = "Run this action on the leader"
 NO_SUCH_UNIT = "{unit} is not a unit of this application; choose from {units}"
 NOT_SWITCHED = "The primary has not changed: {reason}"
-NO_SOURCE = "Set the option replicate-from first"
+NO_SOURCE = "Set the replicate-from option first"
 NOT_CHECKED = "The source is still being checked: run the action again"
-NOT_FOLLOWING_NOW = "The application cannot begin to follow now: {reason}"
-NEEDS_CONSENT = "This application has data, which following replaces: add replace-data=true"
-SERVES_ALREADY = "This application neither follows a source nor holds its writes"
+NOT_FOLLOWING_NOW = "Cannot start replicating now: {reason}"
+NEEDS_CONSENT = "This application has data, which replication would replace: add replace-data=true"
+SERVES_ALREADY = "Nothing to promote: this application is neither a standby nor fenced"
 NEEDS_FORCE = (
-    "This application follows no source, so another may accept writes: make sure that none does, "
-    "and add force=true"
+    "This application is fenced and has no source, so another may accept writes: make sure that "
+    "none does, then add force=true"
 )
 NOT_PROMOTED = "Not promoted: {reason}"
-NOT_WHILE_HELD = "the application holds its writes: run promote-to-primary first"
+NOT_WHILE_HELD = "the application is read-only: run promote-to-primary first"
 NOT_NOW = "Do not refresh now: {reason}"
-NOTHING_HELD = "No refresh is held now"
-HOLD_NEEDS_TRUST = "Refreshes are held only with trust: run juju trust {app} --scope=cluster"
-REFRESH_STAYS = "The refresh stays held: {reason}. To go on at the risk of data, add {check}=false"
+NOTHING_HELD = "No refresh is paused"
+HOLD_NEEDS_TRUST = "Pausing a refresh needs trust: run juju trust {app} --scope=cluster"
+REFRESH_STAYS = (
+    "The refresh stays paused: {reason}. To continue and risk data loss, add {check}=false"
+)
 REFRESH_STARTED = "The refresh is past its first unit: use resume-refresh"
 NOTHING_FORCED = "Set at least one of {checks} to false"
 NO_SUCH_USER = "Unknown user {user}; choose from {users}"
-CHOSEN_ELSEWHERE = "The option system-users sets the password of {user}; change it there"
+CHOSEN_ELSEWHERE = "The system-users option sets the password of {user}; change it there"
 NO_SUCH_RELATION = "No application has the user {user}; existing users: {users}"
-STILL_ROTATING = "Passwords are still being changed on {units}; try again in a moment"
+STILL_ROTATING = "Password rotation is still in progress on {units}; try again in a moment"
 NOT_CONFIRMED = "This permanently deletes all data: confirm with application={app}"
 NOT_ALL_LOST = "Cannot start empty: {reason}"
 NOT_DAMAGED = "Nothing to repair on this unit"
-NOT_CONFIRMED_BYTES = "This cuts off {bytes} of {total} bytes: confirm with bytes={bytes}"
+NOT_CONFIRMED_BYTES = "This truncates {bytes} of {total} bytes: confirm with bytes={bytes}"
 NO_STORE = "No backup storage: integrate s3-integrator, azure-storage-integrator or gcs-integrator"
 JOB_RUNS = "A backup or restore is already in progress on this unit"
 NO_JOB = "No backup is in progress on this unit"
-TOO_LATE = "Too late to cancel: the status of the unit shows how it ends"
+TOO_LATE = "Too late to cancel: the unit status will show the result"
 NOT_LISTED = "The backups could not be listed: {reason}"
-LIST_CUT = "of {all} backups the newest {listed} are listed, {detailed} with details"
+LIST_CUT = "only the newest {listed} of {all} backups are listed, {detailed} with details"
 """A result: the action does not fail."""
-HISTORY_CUT = "of {all} {what}, {listed} are listed"
-PERIODS_NOT_LISTED = "the periods could not be listed: {reason}"
-NOTHING_TO_RESTORE = "Name what to restore: backup-id, or restore-to-time"
+HISTORY_CUT = "only {listed} of {all} {what} are listed"
+PERIODS_NOT_LISTED = "the recovery windows could not be listed: {reason}"
+NOTHING_TO_RESTORE = "Specify what to restore: backup-id or restore-to-time"
 BAD_TIME = (
-    'restore-to-time is no time: write "2026-07-20 12:30:00" for UTC, add an offset such as '
-    "+02:00, or write latest"
+    'restore-to-time is not a valid timestamp: use "2026-07-20 12:30:00" for UTC, add an offset '
+    "such as +02:00, or use latest"
 )
-TIMELINE_ALONE = "timeline needs restore-to-time: a time, or latest"
+TIMELINE_ALONE = "timeline needs restore-to-time: a timestamp, or latest"
 PASSWORDS_REFUSED = "Juju did not return the passwords; try again in a moment"
 PASSWORDS_NOT_MADE = "The leader has not created the passwords yet; try again in a moment"
 
@@ -396,9 +397,9 @@ PASSWORDS_NOT_MADE = "The leader has not created the passwords yet; try again in
 
 WHY_NO_PASSWORDS = "Juju did not return the passwords"
 WHY_UNITS_UNKNOWN = "Juju did not return the list of units"
-WHY_NO_KUBERNETES = "the primary Service does not lead to the primary yet"
+WHY_NO_KUBERNETES = "the primary Service does not route to the primary yet"
 WHY_FIRST_RECORD = "the leader is recording the first primary"
-WHY_ROTATING = "the passwords are being changed"
+WHY_ROTATING = "password rotation is in progress"
 WHY_NO_ANSWER = "Redis or Sentinel does not answer"
 WHY_NOT_SERVING = "Redis is not ready yet"
 WHY_FEW_REPLICAS = "the primary accepts writes with fewer replicas than usual"
@@ -408,20 +409,20 @@ WHY_NO_SUCCESSOR = "no remaining unit is the primary yet"
 WHY_STILL_FAILS_OVER = "the Sentinel of this unit is still running a failover"
 WHY_NO_MAJORITY = "the Sentinels have no majority"
 WHY_FAILING_OVER = "a failover is in progress"
-WHY_BY_ITSELF = "{unit} is being removed and hands over by itself"
-WHY_NOT_HELD = "the primary and the Sentinels do not hold writes and failovers yet"
+WHY_BY_ITSELF = "{unit} is being removed and runs its own switchover"
+WHY_NOT_HELD = "the primary is not read-only yet, or Sentinel failover is not suspended yet"
 WHY_NOT_NAMED = "the Sentinels have not recorded the new primary yet"
 WHY_NO_OTHER = "waiting for the primary to come back, since no replica was in sync"
 WHY_DATA_UNKNOWN = "waiting for all units to report their data: no answer from {units}"
-WHY_ANSWERS = "there is data, or it is about to be copied, on {units}"
+WHY_ANSWERS = "data exists, or is about to be synced, on {units}"
 WHY_NEVER_BEGAN = "the first primary has not started yet, and does not need this action"
-WHY_NEWEST = "the unit with the newest data takes over"
+WHY_NEWEST = "the unit with the newest data is taking over"
 WHY_NOT_NOTICED = "some Sentinels have not noticed yet that the primary is down: {units}"
 WHY_NOBODY_FIT = "no replica can take over: {units}"
 WHY_NOT_ALL_FIT = "some replicas could not take over: {units}"
 WHY_LEAVES = "units are being removed: {units}"
 WHY_REFRESHING = "a refresh is in progress, waiting for {units}"
-WHY_REPLACED = "Kubernetes replaces the pod of {unit}"
+WHY_REPLACED = "Kubernetes is replacing the pod of {unit}"
 WHY_NOT_STARTED = "Redis or Sentinel has not started on {unit}"
 WHY_IMAGE_LACKS = "the image has no {names}"
 WHY_EXITS = '{server} exits with "{words}"'
@@ -432,7 +433,7 @@ WHY_SETUP = "modules or redis-conf are being applied"
 WHY_TLS = "TLS is being turned on or off"
 WHY_ISSUE = "the certificate of this unit has not been issued yet"
 WHY_SENTINEL_RESTARTS = "the Sentinel of this unit is about to restart"
-WHY_ANOTHER = "another unit is handing over"
+WHY_ANOTHER = "another unit is running a switchover"
 WHY_STALE = "Sentinels still list removed units: {units}"
 WHY_OUT_OF_TIME = "the hook ran out of time"
 WHY_STUCK = "the last change has not taken effect yet"
@@ -441,23 +442,23 @@ WHY_STUCK = "the last change has not taken effect yet"
 
 JOB_SLOW = "no answer within {seconds:.0f} s"
 JOB_UNFINISHED = "it did not finish"
-JOB_DIED = "its process was killed, or has crashed"
+JOB_DIED = "its process was killed or crashed"
 JOB_CRASHED = "unexpected error, see juju debug-log: {error}"
 JOB_CANCELLED = "it was cancelled"
 NO_SUCH_BACKUP = "the store has no such backup; list-backups shows all"
-BACKUP_EXISTS = "another backup began in the same second"
-BAD_MANIFEST = "{file} is damaged; without that file the backup is restored with no digest"
-NO_PERIOD = "the store has no period of continuous backup"
-NO_SUCH_TIMELINE = "no period has that timeline; list-backups shows all"
-NOT_A_BASE = "no period goes on from backup {name}"
-BASE_TOO_NEW = "backup {name} has writes from after that time"
-MANY_SOURCES = "the store has periods of several other applications: choose a timeline"
-BEFORE_PERIODS = "the first time that can be restored is {first}"
-AFTER_PERIODS = "the last time that can be restored is {last}"
-IN_HOLE = "that time is in a hole: the nearest that can be restored are {last} and {first}"
+BACKUP_EXISTS = "another backup started in the same second"
+BAD_MANIFEST = "{file} is corrupt; delete it to restore the backup without checksum verification"
+NO_PERIOD = "the store has no recovery window from continuous backup"
+NO_SUCH_TIMELINE = "no recovery window has that timeline; list-backups shows all"
+NOT_A_BASE = "backup {name} is not a base backup"
+BASE_TOO_NEW = "backup {name} is newer than that time"
+MANY_SOURCES = "the store has recovery windows of several other applications: choose a timeline"
+BEFORE_PERIODS = "the earliest restorable time is {first}"
+AFTER_PERIODS = "the latest restorable time is {last}"
+IN_GAP = "that time is in a gap: the nearest restorable times are {last} and {first}"
 SEGMENT_MISSING = "segment {name} is missing"
-BAD_TIMELINE = "{file} is damaged, so its timeline is left out"
-NO_BASE = "timeline {name} has no full backup, so it is left out"
+BAD_TIMELINE = "{file} is corrupt, so its timeline is skipped"
+NO_BASE = "timeline {name} has no base backup, so it is skipped"
 
 # Reasons: what follows BAD_REQUEST.
 
@@ -466,50 +467,52 @@ WHY_NOT_A_LIST = "requests is not a JSON list of objects"
 WHY_BAD_ID = "a request has no unique request-id of letters and digits"
 WHY_TOO_MANY = "there are more than {most} requests"
 WHY_BAD_PREFIX = (
-    "a resource is not a key prefix of letters, digits and _.:/@- with or without a * at the end"
+    "a resource is not a key prefix of letters, digits and _.:/@- with an optional trailing *"
 )
 WHY_OWN_NAME = "a request cannot choose the name or password of its user"
 WHY_BAD_PERMISSIONS = "entity-permissions is not a list of privileges with the resource_type acl"
 WHY_OUTSIDE_PREFIX = "{pattern} is outside the prefix {prefix}"
-WHY_NO_RULE = "a word is not an ACL rule such as +get, -@write, ~keys:* or &channels:*"
+WHY_NO_RULE = "a token is not an ACL rule such as +get, -@write, ~keys:* or &channels:*"
 WHY_BAD_KEYS = "a pattern is empty, or has a quote, comma, parenthesis or unusual character"
-WHY_BAD_CHANNELS = "a channel pattern may match the charm's channels: begin it with other letters"
+WHY_BAD_CHANNELS = "a channel pattern may match the charm's channels: use a different prefix"
 WHY_NO_DATABASE_RULES = "the charm does not support rules for databases, such as db=0"
 WHY_NO_COMMAND = "the rules allow no command: add one, such as +@read"
 WHY_UNKNOWN_COMMAND = "Redis does not know the command or category of {rule}"
 WHY_RESERVED = "{rule} is reserved for the charm and the administrator"
-WHY_NEEDS_ALL_KEYS = "{rule} ignores key patterns, so it needs all keys"
-WHY_NOT_REVIEWED = "{rule} of a module may reach keys outside the patterns, so it needs all keys"
+WHY_NEEDS_ALL_KEYS = "{rule} ignores key patterns, so it needs access to all keys"
+WHY_NOT_REVIEWED = (
+    "{rule} of a module may reach keys outside the patterns, so it needs access to all keys"
+)
 WHY_LONG_RULES = "the rules are longer than {most} characters"
-WHY_NO_USER_LINE = "it does not begin with user and a name of up to 64 letters, digits and _.@:-"
+WHY_NO_USER_LINE = "it does not start with user and a name of up to 64 letters, digits and _.@:-"
 WHY_NOT_ON = "it has neither on nor off, so Redis would disable the user: add one of them"
 WHY_OFF_AND_ON = "it has both off and on: remove one of them"
-WHY_BAD_DIGEST = "a word that begins with # or ! is not a SHA-256 digest of 64 hex digits"
+WHY_BAD_DIGEST = "a token that starts with # or ! is not a SHA-256 hash of 64 hex digits"
 WHY_PASSWORD_NOT_ADDED = "it removes a password that it has not added"
 WHY_USER_TWICE = "there is another line for {user}"
 WHY_NO_PASSWORD = "it has no password: add one after >"
 WHY_BAD_PASSWORD = (
-    "a password needs {least} to {most} ASCII characters without spaces, quotes and backslashes"
+    "a password needs {least} to {most} ASCII characters without spaces, quotes or backslashes"
 )
 WHY_CHANGED = "a request has changed its resource; its user keeps {resource}"
 
 # Results of promote-to-primary.
 
-SOURCE_NOT_HELD = "not held: make sure that no client writes to it"
-SOURCE_YIELDED = "holds its writes until it follows, or is promoted by force"
+SOURCE_NOT_HELD = "not fenced: make sure that no client writes to it"
+SOURCE_YIELDED = "fenced until it becomes a standby, or is promoted with force=true"
 SOURCE_GUARDED = (
-    "refuses writes until it restarts or fails over, or min-replicas-to-write is set back"
+    "rejects writes until it restarts or fails over, or min-replicas-to-write is reset"
 )
 SOURCE_PAUSED = "pauses writes for a day, or until it restarts, fails over or gets CLIENT UNPAUSE"
-SOURCE_PARTLY_GUARDED = "refuses writes, except those of scripts"
-SOURCE_QUIET = "got no writes, but still accepts them"
-LOST_UNFENCED = "what the source takes after {time} UTC, if anything: it could not be fenced"
-LOST_BY_FAILURE = "not known, since a replicated command failed ({cause}): keys may be wrong"
-LOST_SINCE = "what the source took after {time} UTC, if anything: {reason}"
-LOST_UNKNOWN = "not known, since this unit has not seen the application in sync: {reason}"
+SOURCE_PARTLY_GUARDED = "rejects writes, except from scripts"
+SOURCE_QUIET = "received no writes, but still accepts them"
+LOST_UNFENCED = "any writes to the source after {time} UTC: it could not be fenced"
+LOST_BY_FAILURE = "unknown, since a replicated command failed ({cause}): keys may be wrong"
+LOST_SINCE = "any writes to the source after {time} UTC: {reason}"
+LOST_UNKNOWN = "unknown, since this unit has not seen the application in sync: {reason}"
 NOT_SERVING_YET = "the primary does not accept writes yet: see the status"
 
-# How a replica is not fit to take over.
+# Why a replica cannot take over.
 
 UNFIT_LOADING = "{unit} is loading its data"
 UNFIT_SILENT = "{unit} does not answer"

@@ -121,7 +121,7 @@ def _make_trouble(
 
 def _holes(cluster: Cluster) -> list[Span]:
     periods = rewinding.listed(cluster, "periods")
-    rows = [(each["from"], each["to"], each.get("timeline", "hole")) for each in periods]
+    rows = [(each["from"], each["to"], each.get("timeline", "gap")) for each in periods]
     print(table.render(("from", "to", "timeline"), rows), flush=True)
     return [Span(each["from"], each["to"]) for each in periods if not each["restorable"]]
 
@@ -132,8 +132,8 @@ def _wrong_with(cluster: Cluster, hole: Span, breaks: Sequence[Span]) -> list[st
         wrong.append(f"There is a hole from {hole.first} to {hole.last}")
     inside = datetime.fromisoformat(hole.first[:-1]) + timedelta(milliseconds=1)
     action = cluster.model.run(cluster.leader(), "restore", {"restore-to-time": str(inside)})
-    if "in a hole" not in action.message:
-        wrong.append(f"{inside} is in a hole, and not refused as such: {action.message}")
+    if "in a gap" not in action.message:
+        wrong.append(f"{inside} is in a gap, and not refused as such: {action.message}")
     return wrong
 
 

@@ -96,7 +96,7 @@ def stop_early(scene: Scene, charm: Path) -> None:
         raise TrialError(f"the rollout went on to {', '.join(gone[2:])}")
     others = sorted(set(order) - set(gone))
     shown = model.status()["applications"][APP]["status"]["message"]
-    if f"Refresh of the charm: waiting for {', '.join(others)}" not in shown:
+    if f"Charm refresh in progress: waiting for {', '.join(others)}" not in shown:
         raise TrialError(f"the application does not say who has yet to come: {shown}")
     said = scene.cluster.ask(scene.the_primary(), "redis", "SET rollout stands")
     if said != ["OK"]:

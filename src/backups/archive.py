@@ -56,7 +56,9 @@ def read_manifests(
             problems.append(f"{name}: {e}")
         manifests.append(replace(manifest, backup_id=name))
     if problems:
-        logger.warning("%d manifests were not read, such as of %s", len(problems), problems[0])
+        logger.warning(
+            "%d manifests could not be read, such as that of %s", len(problems), problems[0]
+        )
     return manifests
 
 
@@ -90,7 +92,7 @@ def read_timeline(store: Store, name: str) -> Timeline | None:
     except MissingError:
         return None
     if found is None or found.name != name:
-        logger.warning("%s is damaged, or of a later revision", path)
+        logger.warning("%s is corrupt, or from a later revision", path)
         return None
     return found
 

@@ -229,9 +229,9 @@ class Archiver:
                 backup_process.save_archiver_report(report)
         has_turned = bool(report.problem) != bool(before.problem)
         if has_turned and report.problem:
-            logger.warning("Nothing is stored: %s", report.problem)
+            logger.warning("Continuous backup is stalled: %s", report.problem)
         elif has_turned:
-            logger.info("Writes are stored again")
+            logger.info("Continuous backup has resumed")
         if has_turned or report.gap_ms != before.gap_ms:
             self._agent.notify()
 

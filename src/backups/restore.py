@@ -65,7 +65,7 @@ def _order(job: Job, plan: RestorePlan) -> RestoreOrder:
     request, replay = job.request, None
     if plan.point:
         timeline = plan.point.period.timeline.name
-        logger.info("It starts from backup %s, in timeline %s", plan.backup, timeline)
+        logger.info("Restoring from base backup %s, in timeline %s", plan.backup, timeline)
         settings = job.agent.redis_conf()
         replay = Replay(timeline, plan.point.time_ms, settings, request.allows_failed_commands)
     size, digest = plan.manifest.bytes or 0, plan.manifest.sha256
@@ -87,7 +87,7 @@ def _segment_blocks(job: Job, segments: Sequence[Segment]) -> Iterator[bytes]:
         if time.monotonic() - shown_s >= PROGRESS_PERIOD_S:
             first, last = segments[0].first, segments[-1].last
             percent = 100 * (segment.last - first) // (last - first)
-            job.reporter.update(text=messages.RESTORE_PLAYS.format(percent=percent))
+            job.reporter.update(text=messages.RESTORE_REPLAYS.format(percent=percent))
             shown_s = time.monotonic()
 
 

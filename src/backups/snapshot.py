@@ -69,7 +69,7 @@ def show_progress(job: Job, rate: int) -> None:
     try:
         percent = job.agent.measure().percent
     except AdapterError as e:
-        logger.info("The progress is not known: %s", e)
+        logger.info("Cannot read the backup's progress: %s", e)
         return
     # Redis says 0 until it has a figure, and 100 while the end is on its way to the store.
     if percent:
@@ -90,4 +90,4 @@ def _remove_unfinished(store: Store, origin: Origin, marks: Sequence[str]) -> No
                 if name not in names:
                     store.abort(name)
     except StoreError as e:
-        logger.warning("Not all of an unfinished backup was removed: %s", e)
+        logger.warning("Cannot clean up an unfinished backup: %s", e)

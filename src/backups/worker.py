@@ -82,7 +82,7 @@ def _note_backup(agent: BackupAgent, name: str) -> None:
     try:
         agent.note_backup(name)
     except AdapterError as e:
-        logger.warning("The backup is not noted on the volume: %s", e)
+        logger.warning("Cannot record the backup on the volume: %s", e)
 
 
 def print_list(request: Request) -> int:

@@ -214,7 +214,7 @@ _CHECKS: Mapping[str, tuple[_Check, str]] = {
     ),
     "certificate-extra-sans": (
         _each(_host),
-        "names of hosts in ASCII and IP addresses, separated by commas",
+        "ASCII hostnames and IP addresses, separated by commas",
     ),
 }
 """The same for each option that Juju does not check itself."""

@@ -101,6 +101,4 @@ def _containing(periods: Sequence[Period], time_ms: int) -> Period:
         raise NoPointError(messages.BEFORE_PERIODS.format(first=text_of(min(begins))))
     if not begins:
         raise NoPointError(messages.AFTER_PERIODS.format(last=text_of(max(ends))))
-    raise NoPointError(
-        messages.IN_HOLE.format(last=text_of(max(ends)), first=text_of(min(begins)))
-    )
+    raise NoPointError(messages.IN_GAP.format(last=text_of(max(ends)), first=text_of(min(begins))))

@@ -72,7 +72,7 @@ _GUARDED = {
         "no", "it suspends the fsync of persistence=durable", ("durable",)
     ),
     "aof-load-corrupt-tail-max-size": _Guarded(
-        "0", "Redis would drop acknowledged writes from a damaged file", ("durable", "fast")
+        "0", "Redis would drop acknowledged writes from a corrupt file", ("durable", "fast")
     ),
     "replica-ignore-disk-write-errors": _Guarded(
         "no", "a replica could be promoted without its data on disk", ("durable", "fast")
@@ -141,7 +141,7 @@ def _lines(text: str, persistence: str) -> tuple[tuple[str, str], ...]:
     if len(text.encode(errors="replace")) > MOST_BYTES:
         raise OptionError("redis-conf", f"it has more than {MOST_BYTES // 1024} KiB")
     if "\0" in text:
-        raise OptionError("redis-conf", "it has zero bytes, as UTF-16 has: save it as UTF-8")
+        raise OptionError("redis-conf", "it contains NUL bytes, as in UTF-16: save it as UTF-8")
     settings: dict[str, str] = {}
     faults = []
     for number, line in enumerate(text.splitlines(), start=1):
@@ -215,7 +215,7 @@ def _refusals(names: Iterable[str]) -> list[str]:
     if owned:
         found.append(f"remove {', '.join(owned)}, which the charm manages")
     if secret:
-        found.append(f"remove {', '.join(secret)}, since an option keeps no secret")
+        found.append(f"remove {', '.join(secret)}, since options are not secret")
     return found
 
 

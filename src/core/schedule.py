@@ -50,7 +50,7 @@ def _search(schedule: str, from_s: float, backwards: bool) -> int:
     try:
         return int(next(CronSim(schedule, start, reverse=backwards)).timestamp())
     except (CronSimError, StopIteration) as e:
-        raise ValueError(f"{schedule} is no schedule") from e
+        raise ValueError(f"{schedule} is not a valid schedule") from e
 
 
 @dataclass(frozen=True)

@@ -67,7 +67,7 @@ def _remarks(state: ClusterState, refresh: Refresh) -> Iterator[str]:
         yield messages.REFRESHED_AHEAD.format(units=state.units(refresh.ahead))
     if refresh.without_hooks:
         yield messages.HELD_WITHOUT_HOOKS.format(units=state.units(refresh.without_hooks))
-    yield rollback(state, refresh, messages.TO_GO_BACK)
+    yield rollback(state, refresh)
 
 
 def _awaited(state: ClusterState, refresh: Refresh) -> str:
@@ -75,8 +75,8 @@ def _awaited(state: ClusterState, refresh: Refresh) -> str:
     return texts.get(refresh.phase, messages.WHY_REPLACED).format(unit=state.unit(refresh.pod))
 
 
-def rollback(state: ClusterState, refresh: Refresh, offer: str) -> str:
-    """Return ``offer`` with the rollback command, or that a rollback is not possible.
+def rollback(state: ClusterState, refresh: Refresh) -> str:
+    """Return the rollback command, or that a rollback is not possible.
 
     Only an old unit knows the command, and whether its server reads the primary's data.
     """
@@ -88,7 +88,7 @@ def rollback(state: ClusterState, refresh: Refresh, offer: str) -> str:
     revision = state.maintenance.charmhub_revision
     charm = "--path OLD_FILE" if revision is None else f"--revision {revision}"
     image = f" --resource redis-image={refresh.old_image}" if refresh.old_image else ""
-    return offer.format(command=f"juju refresh {state.app} {charm}{image}")
+    return messages.TO_ROLL_BACK.format(command=f"juju refresh {state.app} {charm}{image}")
 
 
 # The actions

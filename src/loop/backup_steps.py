@@ -57,7 +57,7 @@ def end_job(report: Report) -> None:
 
 def _summary(report: Report) -> str:
     if report.work is Work.RESTORE:
-        saved = f"; the data before it are in backup {report.stored}" if report.stored else ""
+        saved = f"; the previous data is in backup {report.stored}" if report.stored else ""
         return report.text + saved
     if report.state is not JobState.DONE:
         return report.text

@@ -249,7 +249,7 @@ def _with_free_space(hook: Hook, state: ClusterState) -> ClusterState:
     try:
         free_bytes = shutil.disk_usage(hook.volume).free if hook.volume else None
     except OSError as e:
-        logger.info("No free space is known: %s", e)
+        logger.info("Cannot read the volume's free space: %s", e)
         return state
     return state.with_volume(free_bytes=free_bytes)
 

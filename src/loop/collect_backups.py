@@ -36,7 +36,7 @@ def jobs_view(hook: Hook) -> BackupsView:
             restore = hook.redis_agent.restore_status()
             volume = VolumeNotes(hook.redis.report(c.BACKUP_STATE), restore, has_incoming)
         except WorkloadError as e:
-            logger.debug("The notes of backups are read in a later hook: %s", e)
+            logger.debug("Cannot read the backup reports; retrying in a later hook: %s", e)
     return BackupsView(job_runs=job_runs, reports=reports, volume=volume, now_s=now_s())
 
 
@@ -72,6 +72,6 @@ def add_files(hook: Hook, state: ClusterState) -> ClusterState:
     try:
         files = BackupFiles(hook.redis_agent.alarm(), hook.redis.exists(c.ARCHIVE_PROGRESS))
     except WorkloadError as e:
-        logger.debug("The alarm is read in a later hook: %s", e)
+        logger.debug("Cannot read the backup alarm; retrying in a later hook: %s", e)
         return state
     return replace(state, backups=replace(state.backups, files=files))

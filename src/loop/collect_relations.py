@@ -28,7 +28,7 @@ def add_passwords(hook: Hook, state: ClusterState) -> ClusterState:
             content = hook.peers.secret()
             hook.credentials = passwords.parse(content) if content else None
         except CredentialsRefusedError as e:
-            logger.warning("Juju does not give the passwords: %s", e)
+            logger.warning("Juju did not return the passwords: %s", e)
             refused = True
     state = replace(state, credentials=hook.credentials)
     state = state.with_passwords(

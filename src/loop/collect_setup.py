@@ -83,7 +83,9 @@ def _check(hook: Hook, state: ClusterState, request: Request, image: Image) -> S
     if dropped := loaded - {*modules}:
         before = module_files(loaded, image.modules)
         if reason := hook.redis_agent.check_modules_off(image, primary, before, files):
-            raise _refusal("modules", f"{', '.join(sorted(dropped))} cannot go, since {reason}")
+            raise _refusal(
+                "modules", f"{', '.join(sorted(dropped))} cannot be unloaded, since {reason}"
+            )
     return Setup(request, modules, settings)
 
 

@@ -48,7 +48,7 @@ def _known_commands(state: ClusterState) -> Server:
         try:
             return node_users.known_commands(host, state.access)
         except RedisClientError as e:
-            logger.info("The commands of Redis are not known: %s", e)
+            logger.info("Cannot list the Redis commands: %s", e)
     return Server()
 
 

@@ -104,14 +104,14 @@ def _redis_ends(state: ClusterState) -> str | None:
         return None
     if found := re.search(r"listening on port (\d+)", words):
         return messages.PORT_TAKEN.format(port=found[1])
-    return messages.REDIS_ENDS.format(words=words[:WORDS_LIMIT], pod=state.host.split(".")[0])
+    return messages.REDIS_EXITS.format(words=words[:WORDS_LIMIT], pod=state.host.split(".")[0])
 
 
 def _sentinel_ends(state: ClusterState) -> str | None:
     words = state.pod.sentinel.ended
     if words is None:
         return None
-    return messages.SENTINEL_ENDS.format(words=words[:WORDS_LIMIT], pod=state.host.split(".")[0])
+    return messages.SENTINEL_EXITS.format(words=words[:WORDS_LIMIT], pod=state.host.split(".")[0])
 
 
 def _departing_not_moved(state: ClusterState) -> str | None:

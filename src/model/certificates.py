@@ -202,7 +202,7 @@ def _last_usable(model: ops.Model) -> Material | None:
         cert, key, ca = (content[name] for name in FILES)
         return check(cert, key, ca, FILES, _NAMES_HOSTS in content)
     except MaterialError as e:
-        logger.info("The last certificate is not usable any more: %s", e)
+        logger.info("The last certificate is no longer usable: %s", e)
         return None
 
 

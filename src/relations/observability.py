@@ -61,7 +61,7 @@ def _url(text: str) -> str:
     try:
         url = str(json.loads(text)["url"]) if text else ""
     except (ValueError, LookupError, TypeError):
-        logger.warning("Not an endpoint for logs: %s", text)
+        logger.warning("Invalid Loki endpoint: %s", text)
         return ""
     return url if url.startswith(("http://", "https://")) else ""
 

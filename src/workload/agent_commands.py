@@ -98,7 +98,7 @@ class AgentCommands:
             try:
                 process.wait()
             except pebble.ExecError as e:
-                cause = stderr.getvalue().strip() or f"it ended with {e.exit_code}"
+                cause = stderr.getvalue().strip() or f"it exited with {e.exit_code}"
                 raise CommandError(self._name, words[0], cause) from None
         log_output(words[0], stderr.getvalue())
 
@@ -125,7 +125,7 @@ class AgentCommands:
                 except pebble.ExecError as e:
                     log_output(command, str(e.stdout or ""))
                     cause = str(e.stderr or "").strip()
-                    raise JobError(cause or f"the pod agent ended with {e.exit_code}") from None
+                    raise JobError(cause or f"the pod agent exited with {e.exit_code}") from None
             log_output(command, output)
             return result or ""
 

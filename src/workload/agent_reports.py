@@ -34,7 +34,7 @@ class _Report:
         try:
             self._fields = dict(json.loads(text))
         except (ValueError, TypeError) as e:
-            raise WorkloadError(f"A report of the pod agent is no JSON object: {e}") from e
+            raise WorkloadError(f"A report of the pod agent is not a JSON object: {e}") from e
 
     def value(self, name: str, kind: type[T]) -> T:
         value = self._fields.get(name)

@@ -74,7 +74,7 @@ class Workload:
             has_no_wake = c.WAKE_SERVICE in plan.services.keys() - running
             is_stopping = has_no_wake and self._container.exists(c.STOPPING_MARKER)
         except (pebble.Error, OSError) as e:
-            logger.debug("Pebble of %s gives no answer: %s", self.name, e)
+            logger.debug("Pebble of %s does not answer: %s", self.name, e)
             return ContainerView()
         # By their directory, since an image may have services with the same names.
         own = {n: s for n, s in plan.services.items() if s.command.startswith(f"{c.AGENT} ")}

@@ -56,7 +56,7 @@ def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
     if mode is Mode.PLAIN or (mode is Mode.EITHER and not speaks_tls(host, port)):
         return {}
     if not transport.authorities:
-        raise OSError("it speaks TLS, and no authority is known yet")
+        raise OSError("it uses TLS, and no CA is known yet")
     return {
         "ssl": True,
         # redis-py adds those of the system, which `dispatch` hides.
@@ -118,7 +118,7 @@ def ask_all(
     for node in answers:
         threading.Thread(target=run, args=(node,), daemon=True).start()
     futures.wait(answers.values(), budget_s)
-    late = {n: UnreachableError(f"{n} gives no answer within {budget_s} s") for n in answers}
+    late = {n: UnreachableError(f"{n} did not answer within {budget_s} s") for n in answers}
     return {n: answer.result() if answer.done() else late[n] for n, answer in answers.items()}
 
 
@@ -324,7 +324,9 @@ class RedisNode:
                         raise RefusedError("the append-only file could not be rewritten")
                     return
                 time.sleep(c.PASS_PAUSE_S)
-        raise RefusedError(f"the append-only file is not rewritten in {c.MODULE_OFF_LIMIT_S:g} s")
+        raise RefusedError(
+            f"the append-only file was not rewritten within {c.MODULE_OFF_LIMIT_S:g} s"
+        )
 
     def set(self, settings: Mapping[str, str]) -> None:
         with self._connect() as client:

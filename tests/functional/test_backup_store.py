@@ -115,7 +115,7 @@ def test_a_wrong_certificate_fails_at_once_with_its_cause(fake, tmp_path, kind, 
 
 def test_a_store_without_tls_is_told_from_a_wrong_certificate(fake):
     store = store_at(fake, endpoint=fake.endpoint.removeprefix("http://"))
-    assert failure(store.names).endswith("it has no TLS; begin endpoint with http://")
+    assert failure(store.names).endswith("it does not use TLS; start endpoint with http://")
 
 
 # Causes
@@ -181,7 +181,7 @@ NO_REGION = "(no region is set, so us-east-1 was used)"
         ("", refusal(403, "Denied", f"{ACCESS_KEY}, {SECRET_KEY}"), "Denied: ***, ***"),
         ("", Reply(502, "<html><h1>Bad Gateway</h1></html>"), "HTTP 502: Bad Gateway"),
         ("", Reply(404, "page not found"), "HTTP 404: page not found; check endpoint"),
-        ("", Reply(200, "<html>Console</html>"), "no ListBucketResult of S3; check endpoint"),
+        ("", Reply(200, "<html>Console</html>"), "not an S3 ListBucketResult; check endpoint"),
         ("", Reply(200, "cut", {"Content-Length": "9"}), "ended before the whole answer"),
     ],
 )

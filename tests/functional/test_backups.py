@@ -259,7 +259,7 @@ def test_a_damaged_manifest_is_named_and_stops_no_other_backup(store, content):
     store.write(f"{OLDER}.json", content)
     scheduled(store, NAME, Agent([b"x"]), due=OLDER)
     assert archive.listed(store) == [NAME, OLDER]
-    with pytest.raises(JobError, match=f"^{OLDER}.json is damaged"):
+    with pytest.raises(JobError, match=f"^{OLDER}.json is corrupt"):
         restore(store, Restoring([]), OLDER, LATER)
 
 
@@ -385,7 +385,7 @@ def test_the_backup_of_another_application_is_restored_with_a_warning(store):
     store.write("dump.rdb", b"put there by hand")
     names = (OLDER, NAME, "dump.rdb")
     warnings = [restore(store, Restoring([]), name, LATER, saves=False).warning for name in names]
-    assert warnings == ["the backup is of another application: shop in model test", "", ""]
+    assert warnings == ["the backup is from another application: shop in model test", "", ""]
 
 
 def test_a_missing_backup_and_a_missing_bucket_are_told_apart(info, store):

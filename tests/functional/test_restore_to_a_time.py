@@ -210,7 +210,7 @@ def test_a_missing_damaged_or_foreign_segment_is_named(recording: Recording):
     offsets = f"{second.first:016d}-{second.last:016d}"
     assert refusal(recording) == f"segment continuous/one/*/{offsets}-* is missing"
     store.write(recording.timeline.path, b"{")
-    assert "continuous/one.json is damaged" in refusal(recording)
+    assert "continuous/one.json is corrupt" in refusal(recording)
     store.write(recording.timeline.path, recording.timeline.encode().encode())
     store.write(recording.base.name, store.read(recording.base.name)[:-1])
     assert refusal(recording, text_of(first.until_ms)).startswith("its full backup: ")

@@ -303,7 +303,9 @@ def test_no_unit_is_active_while_the_primary_loads_a_backup(cluster: Cluster):
     def others() -> list[str]:
         units = (APP, *cluster.units())
         return [
-            text for u in units for text in cluster.shows(u, "maintenance", "checks and loads")
+            text
+            for u in units
+            for text in cluster.shows(u, "maintenance", "verifying and loading")
         ]
 
     cluster.until(others)

@@ -81,7 +81,7 @@ def damaged(cluster: Cluster, unit: str) -> int:
 
     def missing() -> list[str]:
         status = cluster.units()[unit]["workload"]
-        at = status["current"], " bytes are damaged in appendonly" in status["message"]
+        at = status["current"], " bytes are corrupt in appendonly" in status["message"]
         return [] if at == ("blocked", True) else [str(status)]
 
     said = until(missing, LIMIT_S, hold_s=0.0)

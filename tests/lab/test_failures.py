@@ -350,7 +350,7 @@ def test_wrong_passwords_that_the_charm_cannot_repair(trio: Cluster, kind: str):
     wrong = "another-password"
     users = ("operator", "default")
     trio.ask(unit, kind, *(f"ACL SETUSER {user} resetpass >{wrong}" for user in users))
-    words = f"{kind.capitalize()} refuses the charm: restore the passwords"
+    words = f"Cannot authenticate to {kind.capitalize()}: restore the passwords"
     trio.until(lambda: trio.shows(unit, "blocked", words), tick=True)
     assert trio.not_served() == []
     with update_status_comes(trio):

@@ -128,7 +128,7 @@ def test_an_application_with_data_moves_in_after_a_confirmation(
         writers.start("new", app.service)
         goes_on(app, writers)
         assert app.run("create-backup")["backup-id"] != saved
-        with pytest.raises(ClusterError, match="holds its writes"):
+        with pytest.raises(ClusterError, match="the application is read-only"):
             app.run("restore", {"backup-id": saved})
 
         status = app.run("status")
@@ -329,7 +329,7 @@ def test_each_step_of_a_move_can_be_cut_off(model: Model, old: Node, writers: Si
 def says_whether_it_accepts_writes(app: Application) -> list[str]:
     accepts = app.service.ask("SET probe 1") == ["OK"]
     message = app.model.status()["applications"][app.name]["status"]["message"]
-    denies = message.startswith((HOLDS, "Writes are refused", "Read-only", "follows "))
+    denies = message.startswith((HOLDS, "Read-only", "follows "))
     return [f"{app.name} accepts writes: {accepts}, and says: {message}"] * (accepts == denies)
 
 

@@ -72,7 +72,7 @@ def test_no_unit_starts_empty_before_the_operator_allows_it(cluster: Cluster):
     assert begun.status == "completed", begun.message
     is_right(cluster)
     again = cluster.model.run(cluster.leader(), "start-empty", {"application": APP})
-    assert (again.status, "there is data" in again.message) == ("failed", True)
+    assert (again.status, "data exists" in again.message) == ("failed", True)
 
 
 @pytest.mark.long

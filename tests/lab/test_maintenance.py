@@ -24,7 +24,7 @@ from trials import rollouts
 UNITS = [f"{APP}/{number}" for number in range(3)]
 PAUSE = "pause-after-unit-refresh"
 BUDGET = f"{APP}-majority"
-WAY_BACK = f"To go back: juju refresh {APP} --path OLD_FILE"
+WAY_BACK = f"To roll back: juju refresh {APP} --path OLD_FILE"
 HELD_S = 20.0
 """Without a hold, Kubernetes stops the next pod within a few seconds."""
 
@@ -127,7 +127,7 @@ def test_a_broken_revision_takes_one_pod_and_one_refresh_goes_back(cluster: Clus
     assert pod_ids(cluster, 0, 1) == kept
     refused = cluster.model.run(UNITS[1], "resume-refresh")
     assert refused.status == "failed"
-    assert "The refresh stays held" in refused.message
+    assert "The refresh stays paused" in refused.message
 
     cluster.model.refresh(APP, ROOT)
     wait_for_end_of_refresh(cluster)
@@ -308,7 +308,7 @@ def test_a_rollback_is_offered_only_while_the_primary_has_the_old_format(tmp_pat
         cluster.model.oom(units[2], "redis")
         cluster.until(lambda: cluster.shows(units[2], "blocked", "cannot read the data of the"))
         cluster.until(lambda: cluster.shows(APP, "blocked", "paused, 3 of 4 pods"))
-        assert "To go back" not in json.dumps(cluster.model.status())
+        assert "To roll back" not in json.dumps(cluster.model.status())
     finally:
         cluster.destroy()
 
@@ -346,7 +346,7 @@ def test_a_refresh_pauses_until_it_is_resumed(cluster: Cluster):
     assert cluster.shows(UNITS[0], "active", WAY_BACK) == []
     assert pod_ids(cluster, 0, 1) == held
     resumed = model.run(cluster.leader(), "resume-refresh")
-    assert resumed.results["result"] == f"Kubernetes replaces the pod of {UNITS[1]}"
+    assert resumed.results["result"] == f"Kubernetes is replacing the pod of {UNITS[1]}"
     wait_for_end_of_refresh(cluster)
 
     cluster.until(lambda: differs(partition(cluster), 2))

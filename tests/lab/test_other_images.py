@@ -171,7 +171,7 @@ def test_the_port_of_redis_is_named_while_another_process_has_it(
     unit = deploy(tree)
     unit.until_status("active")
     unit.lose_port_to("redis-server --port 6379 --daemonize yes --pidfile /tmp/stranger")
-    unit.until_status("blocked", "Port 6379 is taken by another process in the pod", tick=True)
+    unit.until_status("blocked", "Port 6379 is in use by another process in the pod", tick=True)
     pid = unit.sh("sentinel", "cat /tmp/stranger").strip()
     unit.sh("sentinel", f"kill {pid}")
     unit.until_status("active", tick=True)

@@ -21,7 +21,7 @@ from trials.filling import fill
 pytestmark = pytest.mark.long
 
 LIMIT_S = 180.0
-STALLED = "Continuous backup stores nothing"
+STALLED = "Continuous backup is stalled"
 RECORDER_PORT = "port=65537"
 
 
@@ -235,7 +235,7 @@ def test_beyond_the_buffer_a_hole_is_listed_and_refused(cluster: Cluster, folder
     hole = rewinding.listed(cluster, "periods")[1]
     assert not hole["restorable"] and hole["from"] < inside < hole["to"]
     refused = cluster.model.run(cluster.leader(), "restore", {"restore-to-time": inside})
-    assert "in a hole" in refused.message
+    assert "in a gap" in refused.message
 
 
 def stands_still(cluster: Cluster, unit: str) -> bool:

@@ -46,7 +46,7 @@ def test_a_script_that_does_not_end(pair: Cluster):
     unit = pair.replicas()[0]
     script = f"AUTH {pair.password('redis')}\nEVAL_RO 'while true do end' 0\n"
     pair.model.exec(unit, "redis", ["timeout", "1", *cli("redis")], stdin=script)
-    pair.until(lambda: pair.shows(unit, "blocked", "Redis refuses the charm: BUSY"), tick=True)
+    pair.until(lambda: pair.shows(unit, "blocked", "Redis returned an error: BUSY"), tick=True)
     assert pair.ask(unit, "redis", "SCRIPT KILL") == ["OK"]
     pair.settle(tick=True)
 

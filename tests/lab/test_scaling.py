@@ -85,7 +85,7 @@ def test_a_primary_leaves_when_a_unit_that_stays_has_its_data(make_cluster: Make
     cluster.switch_to(leaves)
     cluster.model.kill_pod(stays, hold_s=15)
     cluster.model.remove_unit(APP)
-    reason = "Leaving: no replica can take over"
+    reason = "Removing unit: no replica can take over"
     # The pod that is back may be in sync, and the unit gone, before anybody has looked.
     cluster.until(lambda: cluster.showed(leaves, "waiting", reason))
     if killed:
@@ -106,7 +106,7 @@ def test_a_primary_whose_agent_had_started_anew_does_not_leave_with_the_only_cop
     cluster.model.settings({"tool_faults": "goal-state:always"})
     cluster.model.kill_pod(stays, hold_s=30)
     cluster.model.remove_unit(APP)
-    reason = "Leaving: no replica can take over"
+    reason = "Removing unit: no replica can take over"
     cluster.until(lambda: cluster.showed(leaves, "waiting", reason))
     cluster.model.settings({"tool_faults": ""})
     cluster.settle(1)

@@ -113,7 +113,7 @@ class AzureOrGcsBucket:
         elif messages := _SYSTEM_MESSAGE.findall(details):
             cause = messages[-1]
         elif "IncompleteMessage" in details:
-            cause = "the connection ended before the whole answer"
+            cause = "the connection closed before the response was complete"
         return TransientError(f"{self._address}: {cause}")
 
 

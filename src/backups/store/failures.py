@@ -105,4 +105,4 @@ class Retries:
 
 def _log_first_failure(state: tenacity.RetryCallState) -> None:
     if state.attempt_number == 1 and state.outcome:
-        logger.warning("A request to the store is repeated: %s", state.outcome.exception())
+        logger.warning("Retrying a request to the store: %s", state.outcome.exception())

@@ -116,7 +116,7 @@ class S3Bucket:
             try:
                 self._abort(key, upload)
             except StoreError as e:
-                logger.warning("The parts of %s stay in the store: %s", key, e)
+                logger.warning("Cannot abort the multipart upload of %s: %s", key, e)
             raise
 
     def abort_uploads(self, key: str) -> None:
@@ -230,12 +230,12 @@ class S3Bucket:
             root = ElementTree.fromstring(text.strip())
             if root.tag.rpartition("}")[2] == name:
                 return root
-        raise StoreError(f"{self._address}: the answer is no {name} of S3; check endpoint")
+        raise StoreError(f"{self._address}: the response is not an S3 {name}; check endpoint")
 
     def _field(self, parent: Element, name: str) -> str:
         if text := parent.findtext(f"{{*}}{name}"):
             return text
-        raise StoreError(f"{self._address}: the answer has no {name}")
+        raise StoreError(f"{self._address}: the response has no {name}")
 
 
 def _xml_character(found: re.Match[str]) -> str:

@@ -280,7 +280,9 @@ def _certificates(info: Info) -> str:
         if text:
             ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=pem)
     except (ValueError, ssl.SSLError):
-        raise StoreError("tls-ca-chain: expected certificates in PEM, or that in base64") from None
+        raise StoreError(
+            "tls-ca-chain: expected certificates in PEM, optionally base64-encoded"
+        ) from None
     return pem
 
 

@@ -86,9 +86,11 @@ class Transport:
                     f"{error.verify_message.rstrip('.')}; check tls-ca-chain and endpoint"
                 )
             case ssl.SSLEOFError() | ssl.SSLZeroReturnError() | IncompleteRead():
-                cause = "the connection ended before the whole answer"
+                cause = "the connection closed before the response was complete"
             case ssl.SSLError(reason="WRONG_VERSION_NUMBER" | "RECORD_LAYER_FAILURE"):
-                return StoreError(f"{self._address}: it has no TLS; begin endpoint with http://")
+                return StoreError(
+                    f"{self._address}: it does not use TLS; start endpoint with http://"
+                )
             case ssl.SSLError():
                 return StoreError(f"{self._address}: TLS failed: {error.reason}")
             case TimeoutError():
@@ -100,7 +102,7 @@ class Transport:
             case OSError():
                 cause = error.strerror or str(error)
             case _:
-                return StoreError(f"{self._address}: the answer is not HTTP; check endpoint")
+                return StoreError(f"{self._address}: the response is not HTTP; check endpoint")
         return TransientError(f"{self._address}: {cause}")
 
 

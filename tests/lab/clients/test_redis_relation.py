@@ -423,7 +423,7 @@ def test_after_an_outage_of_kubernetes_the_service_follows_without_a_hook(
     # It keeps the label, which nobody can move, and is a replica now.
     trio.settle()
     settled_s = time.monotonic()
-    trio.until(lambda: trio.shows(old, "active", "may lead to a replica"))
+    trio.until(lambda: trio.shows(old, "active", "may route to a replica"))
     assert role_of(trio, old) == "primary"
     assert client.acknowledged(settled_s, time.monotonic()) == 0
     client.check()

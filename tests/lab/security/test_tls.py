@@ -80,7 +80,7 @@ def test_files_are_renewed_one_by_one_while_the_service_goes_on(
     """Each attach rolls all pods, and between the two the files do not fit each other."""
     newer = authority.issue("newer").write(tmp_path)
     filed.model.attach_resource(APP, "cert-file", newer["cert-file"])
-    words = "key-file does not belong to cert-file"
+    words = "key-file does not match cert-file"
     filed.until(
         lambda: [missing for u in filed.units() for missing in filed.shows(u, "blocked", words)],
         limit_s=SWITCH_LIMIT_S,
@@ -111,9 +111,9 @@ def test_unusable_certificates_are_named(authority: Authority):
     stranger = Authority("stranger")
     wrong = [
         ((late.cert, late.key, late.ca), "cert-file expired on"),
-        ((early.cert, early.key, early.ca), "cert-file is valid only from"),
+        ((early.cert, early.key, early.ca), "cert-file is not valid before"),
         ((good.cert, good.key, stranger.pem), "cert-file is not signed by ca-cert-file"),
-        ((good.cert, late.key, good.ca), "key-file does not belong to cert-file"),
+        ((good.cert, late.key, good.ca), "key-file does not match cert-file"),
         (("x", good.key, good.ca), "cert-file is not a certificate"),
         ((good.cert, "x", good.ca), "key-file is not an unencrypted private key"),
         ((good.cert, good.key, "x"), "ca-cert-file is not a certificate"),

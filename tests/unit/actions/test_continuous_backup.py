@@ -141,4 +141,4 @@ def test_a_stream_that_nothing_limits_is_shown(juju, started, monkeypatch, days,
     oldest_ms = (jobs.now_s - days * 24 * 3600) * 1000
     backup_process.save_archiver_report(ArchiverReport(oldest_ms=oldest_ms))
 
-    assert juju.update_status(0).app_status.message.partition("limit: ")[2] == advice
+    assert juju.update_status(0).app_status.message.partition("expire: ")[2] == advice

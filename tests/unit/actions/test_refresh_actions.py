@@ -24,7 +24,7 @@ CONSTRAINT = (
     f"tags=anti-pod.app.kubernetes.io/name={APP},anti-pod.topology-key=kubernetes.io/hostname"
 )
 NO_WORKLOAD, NO_DATA = {"check-workload-container": False}, {"check-compatibility": False}
-ELSEWHERE = "Whether and how to roll back: see the status of"
+ELSEWHERE = "For rollback instructions, see the status of"
 NO_OTHERS = {"run-pre-refresh-checks": False}
 
 
@@ -64,8 +64,8 @@ def test_a_pause_names_the_commands_that_go_on_and_back(juju: Juju):
     report(juju, refresh=refresh("paused", image="redis:7.2.16"))
     Path(juju.context(0).charm_root, ".juju-charm").write_text("ch:amd64/redis-k8s-57\n")
     text = (
-        f"Refresh paused, 1 of 3 pods. To go on: juju run {APP}/2 resume-refresh. "
-        f"To go back: juju refresh {APP} --revision 57 --resource redis-image=redis:7.2.16"
+        f"Refresh paused, 1 of 3 pods. To continue: juju run {APP}/2 resume-refresh. "
+        f"To roll back: juju refresh {APP} --revision 57 --resource redis-image=redis:7.2.16"
     )
     after = juju.update_status(0)
     assert after.app_status == testing.BlockedStatus(text)
@@ -79,21 +79,21 @@ def test_a_refreshed_leader_leaves_the_way_back_to_the_lowest_unit(juju: Juju):
     stands = f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet. "
     assert juju.update_status(2).app_status.message == f"{stands}{ELSEWHERE} {APP}/0"
     shown = juju.update_status(0).unit_status.message
-    assert shown == f"{stands}To go back: juju refresh {APP} --path OLD_FILE"
+    assert shown == f"{stands}To roll back: juju refresh {APP} --path OLD_FILE"
 
 
 def test_a_recreated_lowest_unit_leaves_the_rollback_to_the_next(juju: Juju):
     early = {"pod": f"{APP}-1", "ahead": [f"{APP}-0"]}
     report(juju, refresh=refresh("paused", (0, 2)) | early)
     stands = (
-        f"Refresh paused, 2 of 3 pods. To go on: juju run {APP}/2 resume-refresh. "
+        f"Refresh paused, 2 of 3 pods. To continue: juju run {APP}/2 resume-refresh. "
         f"Refreshed early: {APP}/0. "
     )
     after = juju.update_status(0)
     assert after.app_status == testing.BlockedStatus(f"{stands}{ELSEWHERE} {APP}/1")
     assert after.unit_status == testing.ActiveStatus()
     shown = juju.update_status(1).unit_status.message
-    assert shown == f"{stands}To go back: juju refresh {APP} --path OLD_FILE"
+    assert shown == f"{stands}To roll back: juju refresh {APP} --path OLD_FILE"
 
 
 def test_the_highest_unit_names_those_without_hooks(juju: Juju):
@@ -172,15 +172,15 @@ def test_an_action_releases_the_next_pod(
 ):
     report(juju, refresh=refresh(phase))
     results = juju.action(1, action, **params)
-    assert results == {"result": f"Kubernetes replaces the pod of {APP}/1"}
+    assert results == {"result": f"Kubernetes is replacing the pod of {APP}/1"}
     assert released == [action == "resume-refresh"]
 
 
 @pytest.mark.parametrize(
     ("action", "params", "fields", "words"),
     [
-        ("resume-refresh", {}, {}, "No refresh is held"),
-        ("resume-refresh", {}, {"refresh": refresh("replacing")}, "No refresh is held"),
+        ("resume-refresh", {}, {}, "No refresh is paused"),
+        ("resume-refresh", {}, {"refresh": refresh("replacing")}, "No refresh is paused"),
         ("resume-refresh", {}, {"forbidden": True}, "juju trust"),
         ("resume-refresh", {}, {"refresh": refresh("copying")}, "does not have the data"),
         ("force-refresh-start", {}, {"refresh": refresh("paused")}, "at least one"),

@@ -112,4 +112,4 @@ def test_manifests_that_the_store_withholds_leave_the_others_readable(caplog):
     answers.set()
     assert [each.backup_id for each in found] == DAYS
     assert [each.keys for each in found] == [None, None, *[3] * 7]
-    assert "2 manifests were not read" in caplog.text
+    assert "2 manifests could not be read" in caplog.text

@@ -229,7 +229,7 @@ def test_a_primary_does_not_leave_before_another_has_its_data(
     assert not juju.cluster.sentinels[host(0)].running
     assert 100 < juju.cluster.now - began < 120
     unfit = messages.WHY_NOBODY_FIT.format(units="redis-k8s/1 does not answer")
-    assert testing.WaitingStatus(f"Leaving: {unfit}") in shown
+    assert testing.WaitingStatus(f"Removing unit: {unfit}") in shown
 
 
 @pytest.mark.long
@@ -308,7 +308,7 @@ def test_during_a_failover_the_unit_waits_and_comes_back_to_it(juju: Juju):
     juju.dying = {2}
     after = juju.departed(0, 2)
     assert after.unit_status == testing.WaitingStatus(
-        "Failover in progress: another unit takes over from redis-k8s/0"
+        "Failover in progress: another unit is taking over from redis-k8s/0"
     )
     assert juju.asked_again
 

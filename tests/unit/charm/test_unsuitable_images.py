@@ -88,7 +88,7 @@ def test_what_an_image_lacks_is_told_with_its_container():
     shown = of_unit(at_rest().with_pod(redis=lacking))
     assert shown == ops.BlockedStatus(
         "The image of container redis has no awk; no redis-cli or valkey-cli:"
-        " attach another one as redis-image"
+        " attach a different redis-image"
     )
 
 
@@ -115,7 +115,7 @@ def test_an_image_without_a_server_blocks_the_unit_until_another_is_there(deploy
     after = run(juju)
     assert after.unit_status == ops.BlockedStatus(
         "The image of container redis has no redis-server or valkey-server:"
-        " attach another one as redis-image"
+        " attach a different redis-image"
     )
     assert juju.services(0, c.REDIS) == juju.services(0, c.SENTINEL) == set()
     after = run(with_image(juju))

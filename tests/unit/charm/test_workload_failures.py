@@ -105,7 +105,7 @@ def test_a_login_that_cannot_be_mended_blocks_and_says_what_to_do(juju: Juju):
     juju.cluster.passwords["redis", host(1)] = "changed by hand"
     juju.cluster.admin_passwords["redis", host(1)] = "changed too"
     assert juju.update_status(1).unit_status == testing.BlockedStatus(
-        "Redis refuses the charm: restore the passwords and full permissions of the "
+        "Cannot authenticate to Redis: restore the passwords and full permissions of the "
         "users default and operator (WRONGPASS invalid username-password pair)"
     )
 
@@ -122,7 +122,7 @@ def test_a_full_volume_blocks(juju: Juju, monkeypatch):
     shown = type("Usage", (), dict(zip(("total", "used", "free"), usage, strict=True)))
     monkeypatch.setattr("shutil.disk_usage", lambda path: shown)
     assert juju.update_status(1).unit_status == testing.BlockedStatus(
-        "The volume is full: free space on it, or expand its claim with kubectl"
+        "The volume is full: free up space, or expand its PersistentVolumeClaim with kubectl"
     )
 
 

@@ -53,7 +53,7 @@ def test_a_time_is_restored_from_the_newest_backup_before_it(time_ms, wished, ex
     ("time_ms", "wished", "reason"),
     [
         (99, {}, messages.BEFORE_PERIODS.format(first=text_of(100))),
-        (201, {}, messages.IN_HOLE.format(last=text_of(200), first=text_of(300))),
+        (201, {}, messages.IN_GAP.format(last=text_of(200), first=text_of(300))),
         (401, {}, messages.AFTER_PERIODS.format(last=text_of(400))),
         (350, {"timeline": "old"}, messages.AFTER_PERIODS.format(last=text_of(200))),
         (120, {"base": "old-150"}, messages.BASE_TOO_NEW.format(name="old-150")),
@@ -87,5 +87,5 @@ def test_after_the_loss_of_all_data_latest_means_the_lost_data_until_they_are_re
 def test_the_time_of_a_flush_never_gives_a_backup_from_after_it():
     flushed = period("old", 100, 150, 200, flushes=[Flush("FLUSHALL", 140, 160)])
     assert chosen([flushed, period("twin", 155, 170)], 160) == ("old-100", 160)
-    with pytest.raises(NoPointError, match="has writes from after that time"):
+    with pytest.raises(NoPointError, match="is newer than that time"):
         chosen([replace(flushed, bases=flushed.bases[1:])], 160)

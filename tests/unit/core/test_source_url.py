@@ -115,5 +115,5 @@ def test_a_url_among_the_sentinels_or_replicas_is_refused():
     others = {"sentinels": {"primary-name": "main"}, "replicas": {"address": "old"}}
     for text, _ in cases(3, TLS_FORMS + ODD_TLS_FORMS, KNOWN_WRAPPERS + OTHER_WRAPPERS):
         for key, content in others.items():
-            with pytest.raises(SecretError, match=f"{key} takes no URL"):
+            with pytest.raises(SecretError, match=f"{key} does not accept a URL"):
                 source.parse({**content, key: text})

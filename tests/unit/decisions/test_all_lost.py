@@ -40,19 +40,19 @@ def test_all_is_lost_when_each_unit_has_said_that_it_has_nothing():
         (replace(LOST, leaving=frozenset({H3})), "no answer from redis-k8s/3"),
         (
             replace(LOST, redis={H1: replica(H2)}),
-            "there is data, or it is about to be copied, on redis-k8s/1",
+            "data exists, or is about to be synced, on redis-k8s/1",
         ),
         (
             replace(LOST, redis={H1: IN_MEMORY}),
-            "there is data, or it is about to be copied, on redis-k8s/1",
+            "data exists, or is about to be synced, on redis-k8s/1",
         ),
         (
             replace(LOST, redis={H1: UNREAD}),
-            "there is data, or it is about to be copied, on redis-k8s/1",
+            "data exists, or is about to be synced, on redis-k8s/1",
         ),
         (
             replace(LOST, redis_refusals={H1: ErrorKind.LOADING}),
-            "there is data, or it is about to be copied, on redis-k8s/1",
+            "data exists, or is about to be synced, on redis-k8s/1",
         ),
         (replace(LOST, initialised=False), "has not started yet"),
         (replace(LOST, units_known=False), "redis-k8s"),

@@ -138,7 +138,7 @@ def test_a_unit_that_is_alone_may_be_the_one_that_is_cut_off():
 def test_the_leader_lets_a_leaving_primary_hand_over_by_itself():
     state = leaving(at_rest(4, host=H1), H0)
     assert not any(isinstance(s, Handover) for s in acting_steps(state))
-    assert "redis-k8s/0 is being removed and hands over by itself" in reasons(state)
+    assert "redis-k8s/0 is being removed and runs its own switchover" in reasons(state)
 
 
 def test_told_of_its_departure_the_leader_hands_over():

@@ -225,9 +225,9 @@ def test_plain_passwords_go_when_no_unit_of_the_earlier_charm_is_left():
         ({"default": ""}, "is empty"),
         ({"default": "brief"}, "shorter than 12"),
         ({"default": "x" * 513}, "longer than 512"),
-        ({"default": "with spaces in it"}, "only ASCII"),
-        ({"default": 'with"quotes"in-it'}, "only ASCII"),
-        ({"default": "ümlauts-are-none"}, "only ASCII"),
+        ({"default": "with spaces in it"}, "printable ASCII"),
+        ({"default": 'with"quotes"in-it'}, "printable ASCII"),
+        ({"default": "ümlauts-are-none"}, "printable ASCII"),
     ],
 )
 def test_wrong_passwords_are_named_and_never_shown(chosen: dict[str, str], words: str):

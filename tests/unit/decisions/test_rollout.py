@@ -44,7 +44,9 @@ def test_a_unit_that_comes_with_another_says_so_and_the_others_are_waited_for():
     assert steps(seen(NEW, host=H2)) == [SetUnitData(c.CHARM_KEY, NEW)]
     state = seen(OLD, h2=NEW)
     assert steps(state) == []
-    assert upgrade.status(state) == "Refresh of the charm: waiting for redis-k8s/0, redis-k8s/1"
+    assert (
+        upgrade.status(state) == "Charm refresh in progress: waiting for redis-k8s/0, redis-k8s/1"
+    )
     assert upgrade.why_not_now(state) == messages.WHY_REFRESHING.format(
         units="redis-k8s/0, redis-k8s/1"
     )
@@ -96,7 +98,7 @@ def test_the_leader_shows_it_in_every_hook_until_it_is_over(juju: Juju):
     juju.charms[2] = NEW
     juju.run(2, lambda on, _: on.upgrade_charm())
     assert juju.unit_data[2]["charm"] == NEW and "charm" not in juju.unit_data[1]
-    text = "Refresh of the charm: waiting for redis-k8s/0, redis-k8s/1"
+    text = "Charm refresh in progress: waiting for redis-k8s/0, redis-k8s/1"
     assert juju.changed(0, by=2).app_status == testing.ActiveStatus(text)
     assert juju.update_status(0).app_status == testing.ActiveStatus(text)
     juju.charms = dict.fromkeys(range(3), NEW)

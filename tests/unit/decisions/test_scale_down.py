@@ -49,7 +49,7 @@ def test_a_unit_does_not_retire_while_its_sentinel_fails_over():
 def test_it_waits_while_another_hands_over():
     state = leaving(at_rest(4, is_leader=False), H0)
     claimed = with_redis(state, h0=primary(handover_claims=1))
-    assert "another unit is handing over" in reasons(claimed)
+    assert "another unit is running a switchover" in reasons(claimed)
     assert not any(isinstance(s, Handover) for s in acting_steps(claimed))
 
 

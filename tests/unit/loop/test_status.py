@@ -98,11 +98,11 @@ NOT_FIT = tuple(KnownReplica(h, priority=0, link_up=False, down=False) for h in 
 NAMES_BOTH = {h: replace(at_rest().sentinels[h], primary_host=h) for h in (H0, H1)}
 WRONG = "WRONGPASS invalid username-password pair or user is disabled."
 BUSY = "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
-REFUSES = (
-    "refuses the charm: restore the passwords and full permissions of the users default and "
+RESTORE_USERS = (
+    "restore the passwords and full permissions of the users default and "
     "operator (WRONGPASS invalid username-password pair or user is disabled)"
 )
-NO_CERTIFICATE = "Waiting for the certificate of redis-k8s/1 from the relation certificates"
+NO_CERTIFICATE = "Waiting for the certificate of redis-k8s/1 from the certificates relation"
 DEPARTS = replace(at_rest(), handover_problem="NOGOODSLAVE", trigger=Departure(H2))
 ROTATES = replace(at_rest(), credentials=replace(CREDENTIALS, serial=2, next={"admin": "next"}))
 
@@ -162,7 +162,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         f"Refresh, 1 of 2 pods: Redis or Sentinel has not started on {APP}/1. "
-        f"To go back: juju refresh {APP} --path OLD_FILE",
+        f"To roll back: juju refresh {APP} --path OLD_FILE",
         replace(
             all_sentinels(at_rest(2), has_majority=False),
             maintenance=MaintenanceView(refresh=Refresh(Phase.STARTING, H1, (H1,), 2)),
@@ -183,7 +183,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "active",
-        "Continuous backup stores nothing: it is full",
+        "Continuous backup is stalled: it is full",
         replace(
             at_rest(),
             backups=BackupsView(archiver=ArchiverView(report=ArchiverReport("it is full"))),
@@ -203,13 +203,13 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         "The image of container redis has no awk; no redis-cli or valkey-cli: "
-        "attach another one as redis-image",
+        "attach a different redis-image",
         lacks(REPLICA),
     ),
     (
         "blocked",
-        "Port 6379 is taken by another process in the pod: "
-        "stop it, or attach another image as redis-image",
+        "Port 6379 is in use by another process in the pod: "
+        "stop it, or attach a different redis-image",
         replace(REPLICA, redis={}).with_pod(
             redis=replace(
                 REPLICA.pod.redis, ended="Failed listening on port 6379 (TCP), aborting."
@@ -224,7 +224,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         (
-            "512 of 4096 bytes are damaged in a.incr.aof: run repair-data on redis-k8s/0, "
+            "512 of 4096 bytes are corrupt in a.incr.aof: run repair-data on redis-k8s/0, "
             "or restore a backup"
         ),
         at_rest().with_volume(damage=AofDamage(512, 4096, "a.incr.aof", "Bad file format")),
@@ -277,11 +277,11 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
             ),
         ),
     ),
-    ("blocked", "The primary could not be moved: NOGOODSLAVE", DEPARTS),
-    ("blocked", f"Redis {REFUSES}", refuses(REPLICA)),
+    ("blocked", "Switchover failed: NOGOODSLAVE", DEPARTS),
+    ("blocked", f"Cannot authenticate to Redis: {RESTORE_USERS}", refuses(REPLICA)),
     (
         "blocked",
-        f"Sentinel {REFUSES}",
+        f"Cannot authenticate to Sentinel: {RESTORE_USERS}",
         replace(
             with_sentinels(REPLICA, h1=None),
             sentinel_refusals={H1: ErrorKind.LOGIN},
@@ -291,21 +291,21 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         (
-            "Redis refuses the charm: close unused connections, or raise maxclients (max "
+            "Cannot connect to Redis: close unused connections, or raise maxclients (max "
             "number of clients reached)"
         ),
         refuses(REPLICA, ErrorKind.CLIENTS, "max number of clients reached"),
     ),
     (
         "blocked",
-        "Redis refuses the charm: BUSY Redis is busy running a script. You can only call SCRIPT "
+        "Redis returned an error: BUSY Redis is busy running a script. You can only call SCRIPT "
         "KILL or SHUTDOWN NOSAVE",
         refuses(REPLICA, ErrorKind.OTHER, BUSY),
     ),
     (
         "waiting",
         (
-            "The primary redis-k8s/0 refuses the charm: see its own status (max number of "
+            "The primary redis-k8s/0 returned an error: see its unit status (max number of "
             "clients reached)"
         ),
         replace(
@@ -318,7 +318,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         "blocked",
         (
             "The password of default, sentinel-default was changed on this unit only: set "
-            "it with the option system-users, or run rotate-passwords"
+            "it with the system-users option, or run rotate-passwords"
         ),
         REPLICA.with_passwords(
             redis_logins=logins_of("redis", default="by hand"),
@@ -336,14 +336,14 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         (
-            "Redis refuses writes, the data has reached 64 MiB: raise maxmemory, or set a "
+            "Redis rejects writes, the data has reached 64 MiB: raise maxmemory, or set a "
             "maxmemory-policy that evicts keys"
         ),
         with_redis(REPLICA, h1=primary(is_full=True, settings={"maxmemory": str(2**26)})),
     ),
     (
         "blocked",
-        "The volume is full: free space on it, or expand its claim with kubectl",
+        "The volume is full: free up space, or expand its PersistentVolumeClaim with kubectl",
         REPLICA.with_volume(free_bytes=c.MIN_FREE_BYTES - 1),
     ),
     (
@@ -361,10 +361,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "blocked",
-        (
-            "dump.rdb was written with more than 16 databases: raise the option databases "
-            "to that number"
-        ),
+        ("dump.rdb was written with more than 16 databases: raise the databases option to match"),
         at_rest().with_volume(
             damage=AofDamage(99, 99, "dump.rdb", "FATAL: more than 16 databases.")
         ),
@@ -372,7 +369,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "blocked",
         (
-            'Redis exits on every start, last with "Bad directive": refresh to the '
+            'Redis exits on every start, last with "Bad directive": roll back to the '
             "previous revision, or see kubectl logs redis-k8s-1 -c redis"
         ),
         replace(REPLICA, redis={}).with_pod(
@@ -381,7 +378,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "blocked",
-        messages.SENTINEL_ENDS.format(words="exit status 127", pod="redis-k8s-1"),
+        messages.SENTINEL_EXITS.format(words="exit status 127", pod="redis-k8s-1"),
         replace(REPLICA, sentinels={}).with_pod(
             sentinel=replace(REPLICA.pod.sentinel, ended="exit status 127")
         ),
@@ -404,10 +401,10 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ("waiting", "Waiting for Juju to return the secret with the passwords", REFUSED),
     (
         "waiting",
-        "Waiting for the leader to name a primary",
+        "Waiting for the leader to choose a primary",
         replace(REPLICA, recorded_primary=None),
     ),
-    ("waiting", "Waiting for the leader to name a primary", replace(REPLICA, credentials=None)),
+    ("waiting", "Waiting for the leader to choose a primary", replace(REPLICA, credentials=None)),
     ("waiting", NO_CERTIFICATE, replace(REPLICA, tls=TlsView(awaits_issue=True))),
     (
         "waiting",
@@ -459,12 +456,12 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ("waiting", "Waiting for Redis...", with_redis(REPLICA, h1=None)),
     (
         "waiting",
-        "Failover in progress: another unit takes over from redis-k8s/0",
+        "Failover in progress: another unit is taking over from redis-k8s/0",
         own_sentinel(failing_over=True),
     ),
     (
         "waiting",
-        "The primary could not be moved: NOGOODSLAVE",
+        "Switchover failed: NOGOODSLAVE",
         replace(REPLICA, handover_problem="NOGOODSLAVE"),
     ),
     (
@@ -483,8 +480,8 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         (
-            "redis-k8s/0 refuses the charm: see its own status, or another application has "
-            "its address"
+            "Cannot authenticate to redis-k8s/0: see the unit status; another application may "
+            "have taken over the address"
         ),
         replace(
             with_redis(REPLICA, h1=replica(H0, link_up=False)),
@@ -493,7 +490,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "waiting",
-        "Waiting for the replica to be in sync with redis-k8s/0",
+        "Waiting for the replica to sync with redis-k8s/0",
         with_redis(REPLICA, h1=replica(H0, link_up=False)),
     ),
     (
@@ -506,25 +503,25 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "waiting",
-        "Primary refuses writes: 0 of 1 required replicas in sync",
+        "Primary rejects writes: 0 of 1 required replicas in sync",
         with_redis(at_rest(), h0=primary(connected_replicas=0)),
     ),
     (
         "waiting",
-        "Primary refuses writes: most Sentinels have not reached it yet",
+        "Primary rejects writes until a majority of Sentinels has reached it",
         with_redis(at_rest(), h0=primary(settings={"min-replicas-to-write": c.START_GUARD})),
     ),
     (
         "waiting",
         (
-            "Sentinel of redis-k8s/1 names redis-k8s/2 as primary, but the leader recorded "
+            "Sentinel of redis-k8s/1 reports redis-k8s/2 as primary, but the leader recorded "
             "redis-k8s/0"
         ),
         own_sentinel(primary_host=H2),
     ),
     (
         "waiting",
-        "Sentinel of redis-k8s/1 names none as primary, but the leader recorded redis-k8s/0",
+        "Sentinel of redis-k8s/1 reports none as primary, but the leader recorded redis-k8s/0",
         own_sentinel(primary_host=None),
     ),
     (
@@ -550,18 +547,18 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         "Sentinel of redis-k8s/1 has not discovered redis-k8s/1, redis-k8s/2",
         own_sentinel(replicas=()),
     ),
-    ("waiting", "Sentinel of redis-k8s/1 has quorum 1, 2 is needed", own_sentinel(quorum=1)),
-    ("waiting", "Leaving: no replica can take over: redis-k8s/1 does not answer", ALONE),
+    ("waiting", "Sentinel of redis-k8s/1 has quorum 1, expected 2", own_sentinel(quorum=1)),
+    ("waiting", "Removing unit: no replica can take over: redis-k8s/1 does not answer", ALONE),
     (
         "waiting",
-        "The primary could not be moved: NOGOODSLAVE",
+        "Switchover failed: NOGOODSLAVE",
         replace(ALONE, handover_problem="NOGOODSLAVE"),
     ),
-    ("maintenance", "Leaving", replace(REPLICA, leaving=frozenset({H1}))),
+    ("maintenance", "Removing unit", replace(REPLICA, leaving=frozenset({H1}))),
     # It has been ended for good.
     (
         "maintenance",
-        "Leaving",
+        "Removing unit",
         replace(
             REPLICA,
             leaving=frozenset({H1}),
@@ -572,8 +569,8 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "active",
         (
-            "Clients use all 100 connections to Redis, and new ones are closed: raise "
-            "maxclients, or close idle ones with the option timeout"
+            "All 100 client connections are in use, and new ones are rejected: raise "
+            "maxclients, or set timeout to close idle ones"
         ),
         with_redis(REPLICA, h1=replica(H0, clients=100, settings={"maxclients": "1100"})),
     ),
@@ -648,7 +645,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
             done=1,
             all=3,
             unit=f"{APP}/2",
-            remarks=f"To go back: juju refresh {APP} --path OLD_FILE",
+            remarks=f"To roll back: juju refresh {APP} --path OLD_FILE",
         ),
         replace(
             at_rest(), maintenance=MaintenanceView(refresh=Refresh(Phase.PAUSED, H1, (H2,), 3))
@@ -676,7 +673,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         "The Sentinels promoted 10.0.0.9, which is not a unit: waiting for a unit to take over",
         all_sentinels(at_rest(), primary_host="10.0.0.9"),
     ),
-    ("blocked", "The primary could not be moved: NOGOODSLAVE", DEPARTS),
+    ("blocked", "Switchover failed: NOGOODSLAVE", DEPARTS),
     (
         "waiting",
         "Waiting for Juju to set up the peer relation",
@@ -689,7 +686,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "waiting",
-        "Waiting for the leader to name a primary",
+        "Waiting for the leader to choose a primary",
         replace(at_rest(), recorded_primary=None),
     ),
     (
@@ -710,12 +707,12 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "waiting",
-        "Failover in progress: another unit takes over from redis-k8s/0",
+        "Failover in progress: another unit is taking over from redis-k8s/0",
         all_sentinels(at_rest(), failing_over=True),
     ),
     (
         "waiting",
-        "The primary could not be moved: NOGOODSLAVE",
+        "Switchover failed: NOGOODSLAVE",
         replace(at_rest(), handover_problem="NOGOODSLAVE"),
     ),
     (
@@ -739,15 +736,15 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         (
-            "redis-k8s/0 refuses the charm: see its own status, or another application has "
-            "its address"
+            "Cannot authenticate to redis-k8s/0: see the unit status; another application may "
+            "have taken over the address"
         ),
         refuses(at_rest()),
     ),
     (
         "waiting",
         (
-            "The primary redis-k8s/0 refuses the charm: see its own status (max number of "
+            "The primary redis-k8s/0 returned an error: see its unit status (max number of "
             "clients reached)"
         ),
         refuses(at_rest(), ErrorKind.CLIENTS, "max number of clients reached"),
@@ -755,14 +752,14 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         (
-            "redis-k8s/1 refuses the charm: see its own status, or another application has "
-            "its address"
+            "Cannot authenticate to redis-k8s/1: see the unit status; another application may "
+            "have taken over the address"
         ),
         replace(with_sentinels(at_rest(), h1=None), sentinel_refusals={H1: ErrorKind.LOGIN}),
     ),
     (
         "waiting",
-        "The Sentinels name redis-k8s/0 as primary, but it is a replica of redis-k8s/1",
+        "The Sentinels report redis-k8s/0 as primary, but it is a replica of redis-k8s/1",
         with_redis(at_rest(), h0=replica(H1)),
     ),
     (
@@ -781,11 +778,11 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "maintenance",
-        "Changing passwords: waiting for redis-k8s/1",
+        "Rotating passwords: waiting for redis-k8s/1",
         ROTATES.with_passwords(serials={H0: 2, H2: 2}),
     ),
-    ("maintenance", "Changing passwords", ROTATES.with_passwords(serials={H0: 2, H1: 2, H2: 2})),
-    ("maintenance", "Changing passwords: waiting for shop to use the new one", NOT_TAKEN),
+    ("maintenance", "Rotating passwords", ROTATES.with_passwords(serials={H0: 2, H1: 2, H2: 2})),
+    ("maintenance", "Rotating passwords: waiting for shop to use the new one", NOT_TAKEN),
     (
         "blocked",
         (
@@ -858,15 +855,12 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "blocked",
-        (
-            "Add a unit to apply databases: the restart of Redis would lose the "
-            "only copy of the data"
-        ),
+        ("Add a unit to apply databases: restarting Redis would lose the only copy of the data"),
         replace(at_rest(1), config=Config(more_databases=32, persistence="none")),
     ),
     (
         "active",
-        "Refresh of the charm: waiting for redis-k8s/0, redis-k8s/1",
+        "Charm refresh in progress: waiting for redis-k8s/0, redis-k8s/1",
         replace(at_rest(), initialised=True, rollout=RolloutView("old", "old", {H2: "new"})),
     ),
     ("active", "", at_rest()),
@@ -972,9 +966,9 @@ def loading(state: ClusterState) -> ClusterState:
         (kubernetes_starts_it, "Waiting for Kubernetes to start container redis"),
         (no_majority, "Waiting for majority: Sentinel of redis-k8s/1 lists 3"),
         (silent, "Waiting for Sentinel to answer on port 26379"),
-        (fails_over, "Failover in progress: another unit takes over from redis-k8s/0"),
+        (fails_over, "Failover in progress: another unit is taking over from redis-k8s/0"),
         (down, "The primary redis-k8s/0 is down: waiting"),
-        (not_met, "Sentinel of redis-k8s/1 has quorum 1, 2 is needed"),
+        (not_met, "Sentinel of redis-k8s/1 has quorum 1, expected 2"),
     ],
 )
 def test_a_unit_that_loads_its_data_does_not_hide(
@@ -990,7 +984,7 @@ def test_a_unit_that_loads_its_data_does_not_hide(
     ("trouble", "words"),
     [
         (silent, "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed"),
-        (fails_over, "Failover in progress: another unit takes over from redis-k8s/0"),
+        (fails_over, "Failover in progress: another unit is taking over from redis-k8s/0"),
         (down, "The primary redis-k8s/0 is down: waiting"),
     ],
 )
@@ -1035,14 +1029,14 @@ def test_a_change_of_tls_explains_what_it_causes_but_not_lost_units():
 def test_a_removed_unit_does_not_wait_for_the_peer_relation_that_has_ended(juju: Juju):
     juju.dying.add(0)
     after = juju.run(0, lambda on, _: on.update_status(), relations=set())
-    assert after.unit_status == ops.MaintenanceStatus("Leaving")
+    assert after.unit_status == ops.MaintenanceStatus("Removing unit")
     assert after.app_status.message != messages.NO_PEERS
 
 
 def test_where_a_unit_leaves_only_that_is_told():
     leaving = frozenset({H1})
     gone = replace(REPLICA, leaving=leaving, redis={}, sentinels={})
-    assert of_unit(gone) == ops.MaintenanceStatus("Leaving")
+    assert of_unit(gone) == ops.MaintenanceStatus("Removing unit")
     full = replace(REPLICA, leaving=leaving).with_volume(free_bytes=0)
     assert of_unit(full).name == "blocked"
 
@@ -1085,8 +1079,7 @@ def test_a_reason_names_units_where_the_error_names_hosts():
     error = f"redis-k8s-10.{domain}:6379 does not answer: [Errno 111] to redis-k8s-1.{domain}."
     state = replace(REPLICA, handover_problem=error)
     assert of_unit(state).message == (
-        "The primary could not be moved: redis-k8s/10:6379 does not answer: [Errno "
-        "111] to redis-k8s/1."
+        "Switchover failed: redis-k8s/10:6379 does not answer: [Errno 111] to redis-k8s/1."
     )
 
 

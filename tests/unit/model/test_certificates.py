@@ -181,7 +181,7 @@ def test_what_is_kept_or_served_need_not_be_kept(unit: Unit):
 @pytest.mark.parametrize(
     ("files", "words"),
     [
-        (wrong_key(), "key-file does not belong to cert-file"),
+        (wrong_key(), "key-file does not match cert-file"),
         (Issued("", "", ""), "attach cert-file, key-file, ca-cert-file"),
     ],
     ids=["wrong", "missing"],
@@ -282,7 +282,7 @@ def test_what_is_wrong_with_a_file_is_named(unit: Unit):
     not_pem = "cert-file is not in PEM format: convert it with openssl"
     below = Authority("below", AUTHORITY)
     own = below.issue("redis")
-    not_first = "cert-file must begin with the certificate of Redis, which key-file belongs to"
+    not_first = "cert-file must start with the server certificate that matches key-file"
     for files, words in (
         (Issued(der, GOOD.key, GOOD.ca), not_pem),
         (Issued(GOOD.key, GOOD.cert, GOOD.ca), "cert-file is not a certificate in PEM format"),

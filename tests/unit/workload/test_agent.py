@@ -107,7 +107,9 @@ def test_a_handover_that_times_out_logs_how_far_it_came(caplog: pytest.LogCaptur
 
 
 def test_a_command_that_fails_without_a_word_is_named_with_its_exit_code():
-    with pytest.raises(WorkloadError, match="allow-promotion in container redis: it ended with 1"):
+    with pytest.raises(
+        WorkloadError, match="allow-promotion in container redis: it exited with 1"
+    ):
         printing("", error=EXIT_1).allow_promotion("a")
 
 
