@@ -341,6 +341,15 @@ COMMANDS_FAILED = "{count} replayed commands returned an error, the first: {firs
 FOREIGN_BACKUP = "the backup is from another application: {app} in model {model}"
 """Follows RESTORED; also a result of the action."""
 NOT_DELETED = "Old backups were not deleted: {reason}"
+VOLUME_LOW = (
+    "Low disk space: rewriting the append-only file may need {needed} MiB, and the volume has "
+    "{room} MiB for it; expand the volume"
+)
+VOLUME_BELOW_MAXMEMORY = (
+    "The volume has {size} MiB, and data up to maxmemory may need {needed} MiB: expand the "
+    "volume, or lower maxmemory"
+)
+"""A result of the action ``status``."""
 SLOW_VOLUME = "The volume is slow: Redis waited {seconds:.1f} s for a write"
 
 # An action failed.

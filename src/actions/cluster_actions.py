@@ -18,6 +18,7 @@ from core.state import ClusterState
 from core.steps import PermitRepair, SetAppData
 from core.triggers import Overview, Routine, Switchover
 from decisions import (
+    disk_space,
     external_access,
     following,
     password_rotation,
@@ -63,6 +64,8 @@ class Actions(ops.Object):
         results = {"primary": primary, "table": status_table(rows), "json": json.dumps(rows)}
         if note := placement.note(state):
             results["nodes"] = note
+        if note := disk_space.too_small_for_maxmemory(state):
+            results["volume"] = note
         results |= following.action_results(state, time.time())
         return results | external_access.action_results(state)
 

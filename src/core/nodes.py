@@ -58,6 +58,9 @@ class RedisView:
     has_keys: bool = False
     has_functions: bool = False
     memory_bytes: int = 0
+    dataset_bytes: int = 0
+    """That memory without buffers and other overhead."""
+    aof_bytes: int = 0
     is_full: bool = False
     """It refuses writes, since its data takes all of ``maxmemory``."""
     clients: int = 0

@@ -130,6 +130,7 @@ class PodView:
 class VolumeView:
     """The volume of this unit. Most fields are read only while Redis does not serve."""
 
+    size_bytes: int | None = None
     free_bytes: int | None = None
     has_sentinel_conf: bool = False
     unusable_path: str | None = None

@@ -93,11 +93,6 @@ def damaged(state: ClusterState) -> str | None:
     )
 
 
-def volume_full(state: ClusterState) -> str | None:
-    free = state.volume.free_bytes
-    return messages.VOLUME_FULL if free is not None and free < c.MIN_FREE_BYTES else None
-
-
 def unusable(state: ClusterState) -> str | None:
     path = state.volume.unusable_path
     return None if path is None else messages.UNUSABLE.format(path=path)

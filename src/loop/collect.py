@@ -246,12 +246,14 @@ def _with_containers(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _with_free_space(hook: Hook, state: ClusterState) -> ClusterState:
+    if not hook.volume:
+        return state
     try:
-        free_bytes = shutil.disk_usage(hook.volume).free if hook.volume else None
+        usage = shutil.disk_usage(hook.volume)
     except OSError as e:
         logger.info("Cannot read the volume's free space: %s", e)
         return state
-    return state.with_volume(free_bytes=free_bytes)
+    return state.with_volume(size_bytes=usage.total, free_bytes=usage.free)
 
 
 def _with_images(hook: Hook, state: ClusterState) -> ClusterState:

@@ -24,6 +24,7 @@ from core.triggers import Departure
 from decisions import (
     backup_progress,
     client_access,
+    disk_space,
     external_access,
     following,
     health,
@@ -367,7 +368,7 @@ COMMON = (
 """Of a unit and of the application alike."""
 
 OF_UNIT = (
-    Rule(ops.BlockedStatus, recovery.volume_full),
+    Rule(ops.BlockedStatus, disk_space.full),
     Rule(ops.BlockedStatus, recovery.unusable),
     # Where it ends since its port is taken, another Redis may refuse the charm.
     Rule(ops.BlockedStatus, _redis_ends),
@@ -419,6 +420,7 @@ UNIT_RULES = Rules(
         _expires_soon,
         backup_progress.archiver_stalled,
         backup_progress.ended,
+        disk_space.too_small_for_data,
         redis_config.crowded,
         recovery.slow,
         primary_service.stale_note,

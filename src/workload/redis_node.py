@@ -298,6 +298,8 @@ class RedisNode:
             has_keys=any(re.fullmatch(r"db\d+", str(name)) for name in info),
             has_functions=bool(info.get("number_of_libraries")),
             memory_bytes=int(info.get("used_memory", 0)),
+            dataset_bytes=int(info.get("used_memory_dataset", 0)),
+            aof_bytes=int(info.get("aof_current_size", 0)),
             is_full=_is_full(info),
             clients=int(info.get("connected_clients", 0)),
             version=_version(info),

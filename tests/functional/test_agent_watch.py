@@ -235,6 +235,8 @@ def test_a_primary_that_is_replaced_during_a_script_is_killed(real_cluster: Real
     with pytest.raises(redis.ConnectionError):
         client.eval("redis.call('set', 'in the script', 1) while true do end", 0)
     says(old, "this Redis is stalled, and is killed")
+    assert 'cause="a command" command=eval user=' in old.log("redis")
+    assert "while true" not in old.log("redis")
     patiently(lambda: old.redis.view().link_up, "it follows the new primary")
     assert "in the script" not in real_cluster.keys(old.host)
 

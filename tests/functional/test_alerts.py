@@ -75,6 +75,10 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
             series("redis_memory_used_bytes", unit): steady(80),
             series("redis_memory_max_bytes", unit): steady(0 if leads else 100),
             series("redis_errors_total", unit, err="ERR"): f"0+1x{MINUTES}",
+            series("redis_errors_total", unit, err="WRONGPASS"): f"0+1x{MINUTES}",
+            series("redis_volume_size_bytes", unit): steady(1000),
+            # The append-only file grows to twice the data, and is rewritten.
+            series("redis_volume_free_bytes", unit): f"750-4x59 750-4x{MINUTES - 60}",
             series("redis_aof_last_write_status", unit): steady(1),
             series("redis_aof_last_bgrewrite_status", unit): steady(1),
             series("redis_loading_dump_file", unit): steady(),
@@ -167,6 +171,9 @@ FAULTS: dict[str, Mapping[str, str]] = {
         series("redis_rejected_connections_total", "0"): GROWS,
     },
     "RedisForkSlow": {series("redis_latest_fork_seconds", "0"): after("0.01", "2")},
+    "RedisAccessDenied": {series("redis_errors_total", "1", err="NOPERM"): after("0", "0+9")},
+    "RedisVolumeLow": {series("redis_volume_free_bytes", "1"): "251x29 249x60"},
+    "RedisVolumeFillingUp": {series("redis_volume_free_bytes", "1"): after("500", "500-6")},
     "RedisBackupFailed": {series("redis_last_backup_failed", ""): after("0", "1")},
     "RedisContinuousBackupBehind": {
         series("redis_continuous_backup_lag_seconds", "0"): after("9", "9+60")

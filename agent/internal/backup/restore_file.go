@@ -59,7 +59,7 @@ var otherContainers = []struct {
 
 // roomOnVolume returns how large the RDB file of a backup may be, and an error if one that has size in the store cannot fit.
 func roomOnVolume(size int64) (room, free int64, err error) {
-	if free, err = files.FreeBytes(config.DataDir); err != nil {
+	if _, free, err = files.Space(config.DataDir); err != nil {
 		return 0, 0, err
 	}
 	// A backup counts twice: each Redis stores the RDB file that it receives, then writes its append-only file.

@@ -60,7 +60,7 @@ func replay(ctx context.Context, c *config.Cluster, from *bufio.Reader, order Re
 		return failures, err
 	}
 	// As in receive, the data has to fit twice. It is there once.
-	if free, err := files.FreeBytes(config.DataDir); err != nil {
+	if _, free, err := files.Space(config.DataDir); err != nil {
 		return failures, err
 	} else if size := files.Size(path); size+spareBytes > free {
 		return failures, fmt.Errorf("the volume has %d MiB free, %d are needed", (free+size)>>20, (2*size+spareBytes)>>20)

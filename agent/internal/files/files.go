@@ -89,11 +89,11 @@ func Release(open io.Closer) {
 	_ = open.Close() // Its work has succeeded or failed by now, and this error changes neither.
 }
 
-// FreeBytes returns the free space of the file system that has a directory.
-func FreeBytes(dir string) (int64, error) {
+// Space returns the size and the free bytes of the file system that has a directory.
+func Space(dir string) (size, free int64, err error) {
 	var found syscall.Statfs_t
 	if err := syscall.Statfs(dir, &found); err != nil {
-		return 0, fmt.Errorf("measure the free space of %s: %w", dir, err)
+		return 0, 0, fmt.Errorf("measure the free space of %s: %w", dir, err)
 	}
-	return int64(found.Bavail) * found.Bsize, nil
+	return int64(found.Blocks) * found.Bsize, int64(found.Bavail) * found.Bsize, nil
 }

@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -111,6 +112,13 @@ type lastLines struct {
 	lock sync.Mutex
 	text []byte
 	read func(output string) // may be nil
+	sink io.Writer           // if not nil, it alone gets the output
+}
+
+func (l *lastLines) divert(sink io.Writer) {
+	l.lock.Lock()
+	defer l.lock.Unlock()
+	l.sink = sink
 }
 
 const keptBytes = 16 << 10
@@ -118,6 +126,9 @@ const keptBytes = 16 << 10
 func (l *lastLines) Write(text []byte) (int, error) {
 	l.lock.Lock()
 	defer l.lock.Unlock()
+	if l.sink != nil {
+		return l.sink.Write(text)
+	}
 	l.text = append(l.text, text...)
 	if len(l.text) > 2*keptBytes {
 		l.text = append([]byte{}, l.text[len(l.text)-keptBytes:]...)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"pod-agent/internal/backup"
+	"pod-agent/internal/clientlog"
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
@@ -55,6 +56,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 		go w.run(ctx)
 		go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
 		go closeRefusedWriters(ctx, redis, s.cluster)
+		go clientlog.Copy(ctx, node.LocalRedis(s.cluster).Server, redis.exited, &clientlog.Slow{}, &clientlog.Denied{})
 		go maintainAOF(ctx, redis)
 		go recording.PublishTime(ctx, s.cluster, redis.exited)
 		select {

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"pod-agent/internal/clientlog"
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
@@ -42,6 +43,7 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	}
 	starting := time.AfterFunc(sentinelStartTime, func() { files.Discard(config.SentinelEnded) })
 	go limitClients(ctx, sentinel, func(c *config.Cluster) node.Server { return node.LocalSentinel(c).Server })
+	go clientlog.Copy(ctx, node.LocalSentinel(c).Server, sentinel.exited, &clientlog.Denied{})
 	if wakesCharm {
 		// A restart resets the SENTINEL DEBUG settings, and the charm sets them again.
 		wake.Charm(wake.Soon)

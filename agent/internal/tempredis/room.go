@@ -24,7 +24,7 @@ func (s *Server) WatchRoom(spareBytes int64) {
 		if room > 0 && residentBytes(s.process.Pid) > room {
 			s.refuse(fmt.Errorf("the data needs more than %d MiB of memory, %d%% of the container's limit", room>>20, memoryPercent))
 		}
-		if free, err := files.FreeBytes(config.DataDir); err == nil && free < spareBytes {
+		if _, free, err := files.Space(config.DataDir); err == nil && free < spareBytes {
 			s.refuse(fmt.Errorf("the volume has less than %d MiB free while a helper Redis works on the data", spareBytes>>20))
 		}
 	}

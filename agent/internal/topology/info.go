@@ -74,6 +74,7 @@ type Info struct {
 
 	// Section stats.
 	FailedCommands int // of the replication stream or the append-only file; Redis only logs these, and continues
+	ErrorReplies   int
 	ExpiredFields  int // of hashes
 	Channels       int // that have a subscriber
 
@@ -141,6 +142,7 @@ func ParseInfo(text string) Info {
 		Libraries:      f.number("number_of_libraries"),
 
 		FailedCommands: f.number("unexpected_error_replies"),
+		ErrorReplies:   f.number("total_error_replies"),
 		ExpiredFields:  f.number("expired_subkeys") + f.number("expired_fields"),
 		Channels:       f.number("pubsub_channels"),
 

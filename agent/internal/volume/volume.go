@@ -94,7 +94,7 @@ func AOFSize() int64 {
 
 // Room returns how many bytes the data files may take: those that are free, and those that they have.
 func Room() (int64, error) {
-	free, err := files.FreeBytes(config.DataDir)
+	_, free, err := files.Space(config.DataDir)
 	return free + AOFSize() + files.Size(config.Snapshot), err
 }
 

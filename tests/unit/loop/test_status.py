@@ -579,6 +579,16 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         "The volume is slow: Redis waited 2.3 s for a write",
         with_redis(REPLICA, h1=replica(H0, slow_write_ms=2340)),
     ),
+    (
+        "active",
+        (
+            "Low disk space: rewriting the append-only file may need 1200 MiB, and the volume "
+            "has 1000 MiB for it; expand the volume"
+        ),
+        with_redis(
+            REPLICA, h1=replica(H0, dataset_bytes=400 << 20, aof_bytes=400 << 20)
+        ).with_volume(free_bytes=600 << 20),
+    ),
     ("active", "", REPLICA),
     ("active", "", at_rest()),
 ]

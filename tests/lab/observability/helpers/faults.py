@@ -220,6 +220,11 @@ def _take_all_clients(cluster: Cluster) -> None:
         cluster.ask(unit, "redis", "CONFIG SET maxclients 11000")
 
 
+def _log_in_wrongly(cluster: Cluster) -> None:
+    script = f"{wire.CLI} -r 200 -i 0.02 AUTH nobody wrong-password >/dev/null"
+    _shell(cluster, cluster.primary(), script)
+
+
 def _fork_slowly(cluster: Cluster) -> None:
     unit = cluster.replicas()[0]
     with ThreadPoolExecutor(1) as pool:
@@ -381,7 +386,7 @@ FAULTS = (
     ),
     Fault(
         "the volume of the primary is full",
-        ("RedisCannotPersist",),
+        ("RedisCannotPersist", "RedisVolumeLow", "RedisVolumeFillingUp"),
         _fill_a_volume,
         _free_the_volumes,
     ),
@@ -400,6 +405,7 @@ FAULTS = (
         _come_in_crowds,
         _take_all_clients,
     ),
+    Fault("a client has a wrong password", ("RedisAccessDenied",), _log_in_wrongly),
     Fault("a fork takes 1.5 s", ("RedisForkSlow",), _fork_slowly, _fork_fast),
     Fault("a Sentinel is gone", ("SentinelDown",), _sentinel_ends, _sentinel_returns),
     Fault("a Sentinel stands still for 3 s", ("SentinelTilt",), _stand_still),

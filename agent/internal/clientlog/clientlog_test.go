@@ -1,0 +1,52 @@
+package clientlog
+
+import (
+	"testing"
+	"time"
+)
+
+func entry(count int64, user string) any {
+	return []any{"count", count, "reason", "auth", "object", "AUTH", "username", user, "client-info", "id=1 addr=a:1 cmd=auth"}
+}
+
+func TestEachDenialIsCountedOnce(t *testing.T) {
+	var d Denied
+	for step, each := range []struct {
+		entries []any
+		want    int
+	}{
+		{[]any{entry(2, "a")}, 2},
+		{[]any{entry(2, "a")}, 0},
+		{[]any{entry(1, "b"), entry(5, "a")}, 4},
+		// After a minute Redis starts another entry of the same kind.
+		{[]any{entry(1, "a"), entry(1, "b"), entry(5, "a")}, 1},
+		// ACL LOG RESET
+		{nil, 0},
+		{[]any{entry(3, "a")}, 3},
+	} {
+		found := 0
+		for _, denial := range d.news(each.entries) {
+			found += denial.count
+		}
+		if found != each.want {
+			t.Errorf("step %d: %d denials, want %d", step, found, each.want)
+		}
+	}
+}
+
+func TestTheLimitStartsAgainEachMinute(t *testing.T) {
+	var l limit
+	start := time.Now()
+	for minute := range 2 {
+		allowed := 0
+		for second := range 60 {
+			l.advance(start.Add(time.Duration(60*minute+second)*time.Second), "test")
+			if l.allows(2) {
+				allowed++
+			}
+		}
+		if allowed != linesPerMinute || l.omitted != 2*(60-linesPerMinute) {
+			t.Errorf("minute %d: %d lines, %d events left out", minute, allowed, l.omitted)
+		}
+	}
+}

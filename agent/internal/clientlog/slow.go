@@ -1,0 +1,78 @@
+package clientlog
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"pod-agent/internal/node"
+	"pod-agent/internal/topology"
+)
+
+const (
+	slowTopic = "slow command"
+	// Such a command may have caused a failover, and cannot occur more than once a second. So it is logged past the limit.
+	stall = time.Second
+)
+
+// Slow reads SLOWLOG.
+type Slow struct {
+	nextID int64
+	limit  limit
+}
+
+func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) error {
+	s.limit.advance(now, slowTopic)
+	entries, err := s.newEntries(ctx, server)
+	if err != nil || len(entries) == 0 {
+		return err
+	}
+	// The IDs count on while Redis drops old entries.
+	s.limit.omitted += int(at[int64](entries[0], 0) - s.nextID)
+	s.nextID = at[int64](entries[len(entries)-1], 0) + 1
+	entries = slices.DeleteFunc(entries, func(each any) bool { return durationOf(each) < stall && !s.limit.allows(1) })
+	if len(entries) == 0 {
+		return nil
+	}
+	// SLOWLOG has no user. That of a client that has disconnected is not known.
+	users := map[string]string{}
+	replies, err := server.Ask(ctx, node.Command{"CLIENT", "LIST"})
+	for _, client := range topology.ParseClients(at[string](replies, 0)) {
+		users[client.Address] = client.User
+	}
+	for _, each := range entries {
+		address := at[string](each, 4)
+		client := topology.Client{Address: address, Name: at[string](each, 5), User: users[address]}
+		command := strings.ToLower(at[string](at[[]any](each, 3), 0))
+		slog.Warn(slowTopic, append([]any{"duration", durationOf(each), "command", shortened(command)}, Fields(client)...)...)
+	}
+	return err
+}
+
+// newEntries returns those that were not read yet, the oldest first. An entry is ID, time, microseconds, words, address and name.
+func (s *Slow) newEntries(ctx context.Context, server node.Server) ([]any, error) {
+	latest := func(count int) ([]any, error) {
+		replies, err := server.Ask(ctx, node.Command{"SLOWLOG", "GET", count})
+		return slices.DeleteFunc(at[[]any](replies, 0), func(each any) bool { return at[int64](each, 0) < s.nextID }), err
+	}
+	if entries, err := latest(1); len(entries) == 0 {
+		return nil, err
+	}
+	entries, err := latest(mostEntries)
+	slices.Reverse(entries)
+	return entries, err
+}
+
+func durationOf(entry any) time.Duration {
+	return time.Duration(at[int64](entry, 2)) * time.Microsecond
+}
+
+// Fields describes a client for slog.
+func Fields(client topology.Client) []any {
+	return []any{"user", client.User, "client", client.Address, "name", shortened(client.Name)}
+}
+
+func shortened(text string) string { return fmt.Sprintf("%.100s", text) }

@@ -1,0 +1,70 @@
+package supervisor
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"syscall"
+	"time"
+
+	"pod-agent/internal/clientlog"
+	"pod-agent/internal/topology"
+)
+
+// A command that never ends does not reach SLOWLOG, and a stalled Redis answers nobody. But its crash report names the client.
+
+// killStalled kills a stalled Redis within a limit, and returns for slog what had stalled it.
+func (p *process) killStalled(limit time.Duration) []any {
+	defer p.kill()
+	pid := p.command.Process.Pid
+	switch stateOf(pid) {
+	case "D":
+		return []any{"cause", "it waits for the disk"}
+	case "T", "t":
+		return []any{"cause", "its process is stopped"}
+	}
+	// The report has the arguments of the command, so it stays out of the log.
+	report := &crashReport{client: make(chan topology.Client, 1)}
+	p.last.divert(report)
+	// Sent to the main thread, which then acknowledges no more writes.
+	if err := syscall.Tgkill(pid, pid, syscall.SIGABRT); err != nil {
+		return []any{"cause", "unknown", "error", err}
+	}
+	select {
+	case client := <-report.client:
+		return append([]any{"cause", "a command", "command", client.LastCommand}, clientlog.Fields(client)...)
+	case <-p.exited:
+	case <-time.After(limit):
+	}
+	return []any{"cause", "unknown"}
+}
+
+// stateOf returns the state of a process as ps shows it; empty: it has exited.
+func stateOf(pid int) string {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // It fails only once the process has exited.
+	_, rest, _ := strings.Cut(string(text), ") ")
+	state, _, _ := strings.Cut(rest, " ")
+	return state
+}
+
+var currentClient = regexp.MustCompile(`-- CURRENT CLIENT INFO -+\n(id=.*)\n`)
+
+// crashReport looks for the client whose command is running, in the output of Redis.
+type crashReport struct {
+	tail   []byte
+	client chan topology.Client
+}
+
+func (r *crashReport) Write(text []byte) (int, error) {
+	r.tail = append(r.tail, text...)
+	if found := currentClient.FindSubmatch(r.tail); found != nil && len(r.client) == 0 {
+		for _, client := range topology.ParseClients(string(found[1])) {
+			r.client <- client
+		}
+	}
+	// The report lists all clients first.
+	r.tail = bytes.Clone(r.tail[max(0, len(r.tail)-keptBytes):])
+	return len(text), nil
+}

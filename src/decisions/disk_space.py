@@ -1,0 +1,39 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Whether the volume of this unit is large enough for its data."""
+
+import constants as c
+import messages
+from core.state import ClusterState
+
+_COPIES = 3
+"""The append-only file grows to twice the data, and is then rewritten beside itself."""
+
+
+def full(state: ClusterState) -> str | None:
+    free = state.volume.free_bytes
+    return messages.VOLUME_FULL if free is not None and free < c.MIN_FREE_BYTES else None
+
+
+def too_small_for_data(state: ClusterState) -> str | None:
+    redis, free = state.own_redis, state.volume.free_bytes
+    # A rewrite in progress takes space that it will give back.
+    if redis is None or free is None or not redis.is_logged:
+        return None
+    # Either can be far above the size of a rewritten file.
+    needed = _COPIES * min(redis.dataset_bytes, redis.aof_bytes)
+    room = free + redis.aof_bytes
+    if room >= needed:
+        return None
+    return messages.VOLUME_LOW.format(room=room >> 20, needed=needed >> 20)
+
+
+def too_small_for_maxmemory(state: ClusterState) -> str | None:
+    redis, size = state.own_redis, state.volume.size_bytes
+    if redis is None or size is None or not state.config.persists:
+        return None
+    needed = _COPIES * int(redis.settings.get("maxmemory", 0))
+    if size >= needed:
+        return None
+    return messages.VOLUME_BELOW_MAXMEMORY.format(size=size >> 20, needed=needed >> 20)

@@ -1,0 +1,83 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Slow commands and denied requests in the log of a real Redis and Sentinel."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+import redis
+
+import constants as c
+from tests.functional.helpers.pod_agent import Apart, says, start_alone
+from tests.functional.helpers.real_cluster import PATIENCE_S, Node, patiently
+
+SECRET = "not-for-the-log"
+SPIN = (
+    "local function now() local t = redis.call('time') return t[1] * 1e6 + t[2] end "
+    "local began = now() while now() - began < ARGV[1] * 1000 do end"
+)
+
+
+@pytest.fixture
+def node(make_cluster: Apart) -> Node:
+    return start_alone(make_cluster(1))
+
+
+def test_a_slow_command_is_logged_without_its_arguments(node: Node):
+    client = node.client(timeout_s=PATIENCE_S)
+    client.client_setname('a"name=x')
+    client.eval(SPIN, 0, 50, SECRET)
+
+    says(node, "command=eval")
+    line = r"WARN slow command duration=[\d.]+m?s command=eval user=default client=\S+ name="
+    line += re.escape(r'"a\"name=x"')
+    assert re.search(line, node.log("redis"))
+    assert SECRET not in node.log("redis")
+
+
+def test_many_slow_commands_are_limited_but_hide_no_stall(node: Node):
+    client = node.client(timeout_s=PATIENCE_S)
+    client.config_set("slowlog-log-slower-than", 0)
+    for _ in range(100):
+        client.get("key")
+    says(node, "command=get")
+    client.eval_ro(SPIN, 0, 1000)
+    client.config_set("slowlog-log-slower-than", 10_000)
+
+    says(node, "command=eval_ro")
+    assert node.log("redis").count("command=get") <= 20
+
+
+def test_denials_are_logged_without_passwords_and_keys(node: Node):
+    admin = node.client()
+    admin.execute_command("ACL SETUSER", "shop", "on", ">password", "~shop:*", "+get")
+    shop = node.client()
+    shop.auth("password", "shop")
+    for command in (
+        ("AUTH", "shop", SECRET),
+        ("AUTH", f"{SECRET}\nERROR forged", "x"),
+        ("GET", SECRET),
+        ("SET", "shop:a", SECRET),
+    ):
+        with pytest.raises(redis.RedisError):
+            shop.execute_command(*command)
+        shop.auth("password", "shop")
+
+    for text in (
+        "reason=auth count=1 command=auth user=shop client=",
+        "reason=auth count=1 command=auth user=(unknown) client=",
+        "reason=key count=1 command=get user=shop client=",
+        "reason=command count=1 command=set user=shop client=",
+    ):
+        says(node, f"WARN access denied {text}")
+    assert SECRET not in node.log("redis")
+    assert len([each for each in admin.acl_log(128) if each["username"] == "shop"]) == 3
+
+
+def test_a_denied_login_to_sentinel_is_logged(node: Node):
+    with pytest.raises(redis.RedisError):
+        node.client(c.SENTINEL_PORT).auth(SECRET, "default")
+    patiently(lambda: "access denied reason=auth" in node.log("sentinel"), "it is logged")

@@ -1,0 +1,49 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""When a volume is too small."""
+
+from dataclasses import replace
+
+import pytest
+
+from core.options import Config
+from core.state import ClusterState
+from decisions import disk_space
+from tests.unit.support.states import H0, at_rest, with_redis
+
+MIB = 1 << 20
+
+
+def state(free: int, **redis) -> ClusterState:
+    rest = at_rest().with_volume(size_bytes=1024 * MIB, free_bytes=free * MIB)
+    return with_redis(rest, h0=replace(rest.redis[H0], **redis))
+
+
+@pytest.mark.parametrize(
+    ("data", "file", "warns"),
+    [
+        (300, 300, False),
+        (300, 600, False),
+        (400, 400, True),
+        # Data that compresses well, and a small file at the point of its rewrite.
+        (900, 100, False),
+        (1, 700, False),
+    ],
+)
+def test_the_status_warns_before_a_rewrite_would_fail(data: int, file: int, warns: bool):
+    seen = state(1024 - file, dataset_bytes=data * MIB, aof_bytes=file * MIB)
+    assert bool(disk_space.too_small_for_data(seen)) == warns
+
+
+def test_the_new_file_of_a_rewrite_causes_no_warning():
+    seen = state(150, dataset_bytes=300 * MIB, aof_bytes=600 * MIB, rewrites_log=True)
+    assert disk_space.too_small_for_data(seen) is None
+
+
+def test_the_default_volume_is_too_small_for_a_container_of_4_gib():
+    seen = state(1024, settings={"maxmemory": str(4096 * MIB * 60 // 100)})
+    assert "1024 MiB" in (text := str(disk_space.too_small_for_maxmemory(seen))) and "7372" in text
+    cache = replace(seen, config=Config(persistence="none"))
+    for other in (cache, state(1024, settings={"maxmemory": "0"})):
+        assert disk_space.too_small_for_maxmemory(other) is None
