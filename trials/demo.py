@@ -7,10 +7,12 @@
 the primary Service: one of them reconnects after an error, one keeps its connection. All number
 their writes, and after every step all that was acknowledged must be there, and every Sentinel
 must be right. In the end somebody deletes all data, and a restore to just before that brings
-back every write. Ends with 1 when something is wrong.
+back every write. It exits with 1 for lost writes or a cluster that does not recover, never for a
+slow machine.
 """
 
 import argparse
+import os
 import shutil
 import sys
 import tempfile
@@ -34,7 +36,12 @@ GROWN = 5
 """How many units there are at most."""
 BEFORE_S = 3.0
 """Writes that nothing disturbs, so that the picture shows what is normal."""
-STEP_LIMIT_S = 60.0
+STEP_LIMIT_S = 300.0
+SLOW_STEP_S = 60.0
+"""On an idle machine a step takes 20 s at most."""
+SILENT_S = 1.0
+"""A client without a reply for longer is not served. A busy machine causes shorter pauses."""
+LINE_WIDTH = 120
 GAP_SHOWN_S = 0.25
 LOG_TAIL = 20
 CLIENTS = {
@@ -54,6 +61,20 @@ COLUMN_NOTES = (
 )
 
 
+def short(text: str) -> str:
+    """Return a text as one line that a terminal can show."""
+    line = " ".join(text.splitlines())
+    return line if len(line) <= LINE_WIDTH else f"{line[: LINE_WIDTH - 3]}..."
+
+
+def busy_note(load: float, steps: Sequence["Step"]) -> str | None:
+    """Return that the timings mean little; ``load`` is the load average before the demo."""
+    is_slow = any(step.end_s - step.start_s > SLOW_STEP_S for step in steps)
+    if load < (os.cpu_count() or 1) / 2 and not is_slow:
+        return None
+    return "This machine was too busy for meaningful timings. Lost writes are counted exactly."
+
+
 class Progress:
     """One line that changes on a terminal; a line now and then in a file."""
 
@@ -68,7 +89,7 @@ class Progress:
             print("\r\033[K" + text[: width - 1], end="", flush=True)
         elif time.monotonic() - self._shown_s > 5:
             self._shown_s = time.monotonic()
-            print(text, flush=True)
+            print(short(text), flush=True)
 
     def say(self, text: str) -> None:
         """Show a line that stays."""
@@ -254,7 +275,7 @@ class Demo:
             raise
         self._progress.say(f"   {step.summary()}")
         for text in step.wrong:
-            self._progress.say(f"   WRONG: {text}")
+            self._progress.say(short(f"   WRONG: {text}"))
         # The next step shall not meet what this one left to do.
         self._model.wait_idle(STEP_LIMIT_S)
 
@@ -263,7 +284,7 @@ class Demo:
 
         def all_more() -> list[str]:
             broken.update(self._cluster.broken())
-            return more() + self._writers.silent(GAP_SHOWN_S)
+            return more() + self._writers.silent(SILENT_S)
 
         def tell(found: list[str]) -> None:
             self._show(
@@ -376,7 +397,7 @@ def show(demo: Demo, svg: Path, progress: Progress) -> bool:
     svg.write_text(picture(demo))
     wrong = [f"{step.name}: {text}" for step in demo.steps for text in step.wrong]
     for text in wrong:
-        print(f"WRONG: {text}")
+        print(short(f"WRONG: {text}"))
     acknowledged = sum(len(checker.acknowledged(log.read())) for log in demo.logs.values())
     lost = sum(step.lost.total() for step in demo.steps)
     print(f"Redis acknowledged {acknowledged:,} writes of the four clients, and lost {lost}.")
@@ -391,7 +412,7 @@ def show(demo: Demo, svg: Path, progress: Progress) -> bool:
     return not wrong
 
 
-def run(cluster: Cluster, svg: Path, progress: Progress) -> bool:
+def run(cluster: Cluster, svg: Path, progress: Progress, load: float) -> bool:
     """Run the demo on a formed cluster, show its results, and tell whether all was right."""
     with tempfile.TemporaryDirectory() as folder:
         demo = Demo(cluster, Path(folder), progress)
@@ -400,10 +421,13 @@ def run(cluster: Cluster, svg: Path, progress: Progress) -> bool:
             demo.run()
             complete = True
         except TROUBLE as e:
-            progress.say(f"WRONG, and the end: {e}")
+            progress.say(short(f"WRONG, and the demo stops: {e}"))
         finally:
             demo.close()
-        return show(demo, svg, progress) and complete
+        is_right = show(demo, svg, progress) and complete
+        if note := busy_note(load, demo.steps):
+            progress.say(note)
+        return is_right
 
 
 def keep_log(model: Model, file: Path) -> None:
@@ -415,7 +439,7 @@ def keep_log(model: Model, file: Path) -> None:
         return
     file.write_text("\n".join(lines) + "\n")
     loud = [line for line in lines if " WARNING " in line or " ERROR " in line]
-    print(f"The log is in {file}. Its last warnings:", *loud[-LOG_TAIL:], sep="\n  ")
+    print(f"The log is in {file}. Its last warnings:", *map(short, loud[-LOG_TAIL:]), sep="\n  ")
 
 
 def main() -> int:
@@ -428,7 +452,7 @@ def main() -> int:
     parser.add_argument("--keep", action="store_true", help="leave the model running")
     options = parser.parse_args()
     progress = Progress()
-    start_s = time.monotonic()
+    start_s, load = time.monotonic(), os.getloadavg()[0]
 
     charm = options.charm.resolve()
     cluster = Cluster(options.model, charm, image=options.image)
@@ -436,9 +460,9 @@ def main() -> int:
     right = False
     try:
         deploy(cluster, read_meta(charm).name, progress, options.image)
-        right = run(cluster, options.svg, progress)
+        right = run(cluster, options.svg, progress, load)
     except TROUBLE as e:
-        print(f"WRONG: {e}")
+        print(short(f"WRONG: {e}"))
     except KeyboardInterrupt:
         return 130
     finally:

@@ -264,3 +264,14 @@ def test_limit_of_a_failover_grows_with_down_after(
     cells = [cell.strip() for cell in found.splitlines()[-1].split("  ") if cell.strip()]
     assert cells[:5] == [fault, "3", "1", f"{gap_s:.2f}", f"{gap_s:.2f}"]
     assert cells[5] == (target or "-")
+
+
+def test_the_demo_says_when_the_machine_is_too_busy_for_its_timings():
+    quick, slow = demo.Step("kill", 0.0, 5.0), demo.Step("scale", 0.0, 90.0)
+    assert demo.busy_note(0.1, [quick]) is None
+    assert demo.busy_note(0.1, [quick, slow]) and demo.busy_note(1000.0, [quick])
+
+
+def test_the_demo_prints_a_long_error_as_one_short_line():
+    line = demo.short("no answer\n" * 140)
+    assert len(line) == demo.LINE_WIDTH and line.startswith("no answer no answer")
