@@ -14,7 +14,17 @@ parts:
     build-environment:
       - CGO_ENABLED: "0"
       - GOFLAGS: -trimpath -ldflags=-s
-    prime: [bin/pod-agent]
+    # The program contains the code of Go and of its modules, whose licences ask to be passed on.
+    override-build: |
+      craftctl default
+      {
+        echo "Go $(go env GOVERSION GOROOT | xargs)"
+        go list -deps -f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' . | sort -u
+      } | while read -r name version folder; do
+        printf '\n==== %s %s ====\n\n' "$name" "$version"
+        find "$folder/" -maxdepth 1 -type f "(" -iname "licen[cs]e*" -o -iname "copying*" -o -iname "notice*" ")" -exec cat {} +
+      done >"$CRAFT_PART_INSTALL/pod-agent-licenses.txt"
+    prime: [bin/pod-agent, pod-agent-licenses.txt]
   charm:
     plugin: charm
     source: .

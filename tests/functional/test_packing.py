@@ -165,6 +165,17 @@ def test_the_pod_agent_is_one_static_program(packed: Packed):
     assert "run-redis" in packed.run(str(program), "--help").stdout
 
 
+def test_each_module_of_the_pod_agent_has_its_licence(packed: Packed):
+    # Go lists the modules in the program.
+    program = (packed.charm / "bin/pod-agent").read_bytes()
+    modules = {name.decode() for name in re.findall(rb"\ndep\t(\S+)\tv", program)}
+    text = (packed.charm / "pod-agent-licenses.txt").read_text()
+    _, *parts = re.split(r"^==== (\S+) \S+ ====$", text, flags=re.MULTILINE)
+    licences = dict(zip(parts[::2], parts[1::2], strict=True))
+    assert "github.com/redis/go-redis/v9" in modules and set(licences) == {"Go", *modules}
+    assert [name for name in sorted(modules) if "copyright" not in licences[name].lower()] == []
+
+
 def test_every_module_is_imported_on_the_base_by_itself(packed: Packed):
     done = packed.run("python3", "-c", _EACH, *MODULES, PYTHONPATH=PATH)
     assert (done.returncode, done.stdout) == (0, ""), done.stderr
