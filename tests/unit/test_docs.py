@@ -25,7 +25,7 @@ PAGES = sorted(
 )
 TEXTS = {name: text for name, text in vars(messages).items() if name.isupper()}
 DOCS = [page for page in PAGES if page.parent == ROOT or ROOT / "docs" in page.parents]
-WORDS = ROOT / "docs/explanation/words.md"
+GLOSSARY = ROOT / "docs/explanation/words.md"
 
 
 def names(pages: Iterable[Path]) -> list[str]:
@@ -172,24 +172,30 @@ def test_the_drawing_has_the_packages_of_the_pod_agent():
     assert drawn(1) == packages(ROOT / "agent/internal", "*.go")
 
 
-BANNED = sorted(
-    phrase for row in rows(WORDS) if len(row) == 3 for phrase in re.findall(r"`([^`]+)`", row[2])
+def test_the_glossary_defines_each_term_once_in_alphabetical_order():
+    entries = rows(GLOSSARY)[1:]
+    terms = [term.lower() for term, _ in entries]
+    assert terms == sorted(set(terms))
+    assert [term for term, meaning in entries if not meaning] == []
+
+
+@pytest.mark.parametrize(
+    "term", ["high availability", "point-in-time recovery", "disaster recovery", "redis cluster"]
 )
+def test_the_readme_has_the_terms_that_people_search_for(term: str):
+    introduction = (ROOT / "README.md").read_text().split("\n## ")[0]
+    assert term in " ".join(introduction.lower().split())
 
 
-def test_the_table_of_words_bans_some():
-    assert {"master", "slave", "in step"} <= set(BANNED)
+OLD_ROLES = re.compile(r"\b(?:master|slave)\b", re.IGNORECASE)
+"""Redis' former names for primary and replica, which belong only in its commands and replies."""
 
 
 @pytest.mark.parametrize("page", DOCS, ids=lambda page: str(page.relative_to(ROOT)))
-def test_no_document_has_a_word_that_the_table_of_words_bans(page: Path):
-    if page == WORDS:
-        return
+def test_documents_say_primary_and_replica(page: Path):
     text = re.sub(r"^ *```.*?^ *```$", "", page.read_text(), flags=re.MULTILINE | re.DOTALL)
     text = re.sub(r"`[^`\n]+`", "", text)
-    words = re.compile(rf"\b(?:{'|'.join(map(re.escape, BANNED))})\b", re.IGNORECASE)
-    # A phrase may be broken between two lines.
-    assert words.findall(re.sub(r"\s+", " ", text)) == []
+    assert OLD_ROLES.findall(text) == []
 
 
 ADAPTERS = {"redis_node.py", "sentinel.py"}
@@ -199,14 +205,15 @@ ADAPTERS = {"redis_node.py", "sentinel.py"}
 @pytest.mark.parametrize(
     "file", sorted({*ROOT.glob("src/**/*.py")}), ids=lambda file: str(file.relative_to(ROOT))
 )
-def test_no_comment_of_the_source_has_such_a_word(file: Path):
+def test_comments_say_primary_and_replica(file: Path):
     if file.name in ADAPTERS:
         return
     with file.open("rb") as source:
         tokens = [*tokenize.tokenize(source.readline)]
     texts = [t.string for t in tokens if t.type == tokenize.COMMENT or t.string[:3] == '"""']
-    words = re.compile(rf"\b(?:{'|'.join(map(re.escape, BANNED))})\b", re.IGNORECASE)
-    assert [word for text in texts for word in words.findall(re.sub("``.*?``", "", text))] == []
+    assert [
+        word for text in texts for word in OLD_ROLES.findall(re.sub("``.*?``", "", text))
+    ] == []
 
 
 @pytest.mark.parametrize("page", DOCS, ids=lambda page: str(page.relative_to(ROOT)))
