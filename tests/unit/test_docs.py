@@ -174,7 +174,7 @@ def test_the_drawing_has_the_packages_of_the_pod_agent():
 
 def test_the_glossary_defines_each_term_once_in_alphabetical_order():
     entries = rows(GLOSSARY)[1:]
-    terms = [term.lower() for term, _ in entries]
+    terms = [term.lower().replace(",", "") for term, _ in entries]
     assert terms == sorted(set(terms))
     assert [term for term, meaning in entries if not meaning] == []
 
