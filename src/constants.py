@@ -107,13 +107,17 @@ PING_S = "1"
 
 SENTINEL_PERIODS_MS = {
     "info-period": "1000",
-    "ping-period": "250",
+    "ping-period": "400",
     "min-link-reconnect-period": "1000",
     "slave-reconf-timeout": "100",
     "tilt-period": "5000",
 }
 """Settings of ``SENTINEL DEBUG``, which a restart resets to 10 s, 1 s, 15 s, 10 s and 30 s. With
-these Sentinel sees a change within a second and names the new primary a second earlier."""
+these Sentinel sees a change within a second and names the new primary a second earlier.
+
+While the primary is down, Sentinel asks replicas for INFO once a second, whatever ``info-period``
+is, and does not promote one whose INFO is older than five times ``ping-period``. The difference is
+the delay that a failover tolerates; after an aborted one, the next starts 8 s later."""
 
 START_GUARD = "1000"
 """``min-replicas-to-write`` of a restarted or cut-off primary, until most Sentinels reach it."""

@@ -12,6 +12,7 @@ import pytest
 import redis
 
 import constants as c
+from errors import RefusedError
 from tests.functional.helpers.addresses import UNUSED_HOST
 from tests.functional.helpers.pod_agent import (
     NOTICE,
@@ -343,3 +344,40 @@ def test_the_charm_is_told_of_a_crash_and_of_the_failover(real_cluster: RealClus
     real_cluster.kill(old, "redis")
     patiently(lambda: old not in real_cluster.named, "another is primary")
     patiently(lambda: NOTICE in witness.notices, "the charm is told")
+
+
+@pytest.mark.real_timing
+def test_replicas_whose_info_is_half_a_second_late_can_be_promoted(real_cluster: RealCluster):
+    """Sentinel ignores a replica whose INFO is older than five times ping-period."""
+    old, asked = real_cluster.primary, real_cluster.replicas[0]
+    # One Sentinel alone starts no failover by itself.
+    real_cluster.kill(real_cluster.replicas[1])
+    real_cluster.kill(old)
+    node = real_cluster.nodes[asked]
+    sentinel = redis.Redis(
+        asked, c.SENTINEL_PORT, username="operator", password=CREDENTIALS["operator"]
+    )
+
+    def info_age_ms() -> int:
+        replicas = sentinel.sentinel_slaves(real_cluster.app)
+        return next(each["info-refresh"] for each in replicas if each["ip"] == asked)
+
+    def is_chosen_with_late_info() -> bool:
+        """Return False only if a stall of the machine made the request later than intended."""
+        node.thaw()
+        patiently(lambda: 700 <= info_age_ms() < 1000, "the next INFO is due")
+        node.freeze("redis")
+        patiently(lambda: info_age_ms() >= 1500 or info_age_ms() < 700, "the INFO is late")
+        if info_age_ms() < 1500:
+            return False
+        try:
+            node.sentinel.force_failover()
+        except RefusedError as error:
+            assert info_age_ms() >= 1700, error
+            return False
+        return True
+
+    patiently(lambda: sentinel.sentinel_master(real_cluster.app)["is_sdown"], "it is down")
+    patiently(is_chosen_with_late_info, "Sentinel accepts the failover")
+    node.thaw()
+    patiently(lambda: node.sentinel.view().primary_host == asked, "it is promoted")
