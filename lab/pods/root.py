@@ -79,12 +79,20 @@ def make_root(pod: PodSpec, name: str, base: Path, data: Path, tools: Path, name
     else:
         _show(tools / "pebble", top, "/charm/bin/pebble", read_only=True)
         _show(data / "containers" / name, top, "/charm/container")
+        _show_memory_limit(top, pod.memory_mb)
         mounts = own.mounts
     if pod.account is not None:
         _show(pod.account, top, ACCOUNT, read_only=True)
     for wanted in mounts:
         _show(wanted.source, top, wanted.target)
     return top
+
+
+def _show_memory_limit(top: Path, limit_mb: int) -> None:
+    """Let a container read its memory limit where it does on a node with cgroup v2."""
+    place = top / "sys/fs/cgroup"
+    sandbox.mount("tmpfs", place, "tmpfs", data="mode=0555")
+    (place / "memory.max").write_text(f"{limit_mb << 20 or 'max'}\n")
 
 
 def overlay(lower: Path, base: Path, target: Path) -> None:

@@ -128,6 +128,7 @@ def test_memory_beyond_the_limit_kills_the_whole_container() -> None:
     deaths: list[str] = []
     pod.on_death(lambda name, _: deaths.append(name))
     pod.start()
+    assert pod.run("one", ["cat", "/sys/fs/cgroup/memory.max"], env=ENV).stdout == f"{64 << 20}\n"
     # By Pebble, as all that a charm starts.
     pebble = {**ENV, "PEBBLE_SOCKET": "/charm/container/pebble.socket"}
     greedy = ["/charm/bin/pebble", "exec", "tail", "/dev/zero"]
