@@ -505,16 +505,16 @@ WHY_BAD_PASSWORD = (
 )
 WHY_CHANGED = "a request has changed its resource; its user keeps {resource}"
 
-# Results of promote-to-primary.
+# Results of promote-to-primary. Scripts may compare the values of `source`, so they stay.
 
-SOURCE_NOT_HELD = "not fenced: make sure that no client writes to it"
-SOURCE_YIELDED = "fenced until it becomes a standby, or is promoted with force=true"
+SOURCE_NOT_HELD = "not held: make sure that no client writes to it"
+SOURCE_YIELDED = "holds its writes until it follows, or is promoted by force"
 SOURCE_GUARDED = (
-    "rejects writes until it restarts or fails over, or min-replicas-to-write is reset"
+    "refuses writes until it restarts or fails over, or min-replicas-to-write is set back"
 )
 SOURCE_PAUSED = "pauses writes for a day, or until it restarts, fails over or gets CLIENT UNPAUSE"
-SOURCE_PARTLY_GUARDED = "rejects writes, except from scripts"
-SOURCE_QUIET = "received no writes, but still accepts them"
+SOURCE_PARTLY_GUARDED = "refuses writes, except those of scripts"
+SOURCE_QUIET = "got no writes, but still accepts them"
 LOST_UNFENCED = "any writes to the source after {time} UTC: it could not be fenced"
 LOST_BY_FAILURE = "unknown, since a replicated command failed ({cause}): keys may be wrong"
 LOST_SINCE = "any writes to the source after {time} UTC: {reason}"
