@@ -78,6 +78,8 @@ def test_denials_are_logged_without_passwords_and_keys(node: Node):
 
 
 def test_a_denied_login_to_sentinel_is_logged(node: Node):
-    with pytest.raises(redis.RedisError):
+    node.kill("sentinel")
+    node.start_sentinel(c.AGENT, "run-sentinel")
+    with pytest.raises(redis.AuthenticationError):
         node.client(c.SENTINEL_PORT).auth(SECRET, "default")
     patiently(lambda: "access denied reason=auth" in node.log("sentinel"), "it is logged")
