@@ -354,9 +354,7 @@ def test_replicas_whose_info_is_half_a_second_late_can_be_promoted(real_cluster:
     real_cluster.kill(real_cluster.replicas[1])
     real_cluster.kill(old)
     node = real_cluster.nodes[asked]
-    sentinel = redis.Redis(
-        asked, c.SENTINEL_PORT, username="operator", password=CREDENTIALS["operator"]
-    )
+    sentinel = node.client(c.SENTINEL_PORT)
 
     def info_age_ms() -> int:
         replicas = sentinel.sentinel_slaves(real_cluster.app)
@@ -367,9 +365,9 @@ def test_replicas_whose_info_is_half_a_second_late_can_be_promoted(real_cluster:
         node.thaw()
         patiently(lambda: 700 <= info_age_ms() < 1000, "the next INFO is due")
         node.freeze("redis")
-        patiently(lambda: info_age_ms() >= 1500 or info_age_ms() < 700, "the INFO is late")
-        if info_age_ms() < 1500:
+        if not 700 <= info_age_ms() < 1000:
             return False
+        patiently(lambda: info_age_ms() >= 1500, "the INFO is late")
         try:
             node.sentinel.force_failover()
         except RefusedError as error:
