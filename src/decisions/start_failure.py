@@ -9,7 +9,7 @@ import constants as c
 import messages
 from core.state import ClusterState
 from core.steps import SetUnitData, Step
-from decisions import recovery, refresh_hold, upgrade, versions
+from decisions import disk_space, recovery, refresh_hold, upgrade, versions
 
 WORDS_LIMIT = 120
 """Of what a server printed, so many characters are shown."""
@@ -27,7 +27,7 @@ def _cause(state: ClusterState) -> str:
     """Return why a server of this unit cannot start; empty also if the volume is at fault."""
     for names in state.missing.values():
         return messages.WHY_IMAGE_LACKS.format(names="; no ".join(names))
-    of_volume = (recovery.damaged, recovery.volume_full, recovery.unusable)
+    of_volume = (recovery.damaged, disk_space.full, recovery.unusable)
     if versions.unsupported_data(state) or any(problem(state) for problem in of_volume):
         return ""
     for name, container in state.containers.items():
