@@ -10,7 +10,6 @@ import (
 	"pod-agent/internal/files"
 	"pod-agent/internal/replication"
 	"pod-agent/internal/topology"
-	"pod-agent/internal/volume"
 )
 
 // The part of a restore that the primary's own agent does, even if the restore command dies.
@@ -66,8 +65,9 @@ func (w *watch) fitCompression(ctx context.Context, info topology.Info) error {
 	if !info.FollowsBackup(w.cluster) || !info.Loading || !w.cluster.Persists() || info.LoadingMemory == 0 {
 		return nil
 	}
-	// The file is about as large as the data in memory. It grows to twice that, and is then rewritten beside itself.
-	if room, err := volume.Room(); err != nil || room < 3*int64(info.LoadingMemory) {
+	// The file is about as large as the data in memory, and is written beside the old one. It grows to twice that, and is then
+	// rewritten beside itself.
+	if _, free, err := files.Space(config.DataDir); err != nil || free < 3*int64(info.LoadingMemory) {
 		return err
 	}
 	if found, err := w.own().Settings(ctx, setting); err != nil || found[setting] != "yes" {
