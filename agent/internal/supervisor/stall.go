@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"pod-agent/internal/clientlog"
 	"pod-agent/internal/topology"
 )
@@ -24,6 +26,10 @@ func (p *process) killStalled(limit time.Duration) []any {
 		return []any{"cause", "it waits for the disk"}
 	case "T", "t":
 		return []any{"cause", "its process is stopped"}
+	}
+	// A core dump would leave the data and the passwords on the volume.
+	if err := unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil); err != nil {
+		return []any{"cause", "unknown", "error", err}
 	}
 	// The report has the arguments of the command, so it stays out of the log.
 	report := &crashReport{client: make(chan topology.Client, 1)}
