@@ -49,6 +49,7 @@ def test_many_slow_commands_are_limited_but_hide_no_stall(node: Node):
 
     says(node, "command=eval_ro")
     assert node.log("redis").count("command=get") <= 20
+    assert "command=slowlog" not in node.log("redis")
 
 
 def test_denials_are_logged_without_passwords_and_keys(node: Node):

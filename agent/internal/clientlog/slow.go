@@ -16,6 +16,8 @@ const (
 	slowTopic = "slow command"
 	// Such a command may have caused a failover, and cannot occur more than once a second. So it is logged past the limit.
 	stall = time.Second
+	// The name of the connections that read the log.
+	readerName = "pod-agent-slowlog"
 )
 
 // Slow reads SLOWLOG.
@@ -33,21 +35,23 @@ func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) erro
 	// The IDs count on while Redis drops old entries.
 	s.limit.omitted += int(at[int64](entries[0], 0) - s.nextID)
 	s.nextID = at[int64](entries[len(entries)-1], 0) + 1
-	entries = slices.DeleteFunc(entries, func(each any) bool { return durationOf(each) < stall && !s.limit.allows(1) })
+	entries = slices.DeleteFunc(entries, func(each any) bool {
+		return isOwn(each) || durationOf(each) < stall && !s.limit.allows(1)
+	})
 	if len(entries) == 0 {
 		return nil
 	}
 	// SLOWLOG has no user. That of a client that has disconnected is not known.
 	users := map[string]string{}
-	replies, err := server.Ask(ctx, node.Command{"CLIENT", "LIST"})
-	for _, client := range topology.ParseClients(at[string](replies, 0)) {
+	list, err := ask(ctx, server, node.Command{"CLIENT", "LIST"})
+	text, _ := list.(string)
+	for _, client := range topology.ParseClients(text) {
 		users[client.Address] = client.User
 	}
 	for _, each := range entries {
 		address := at[string](each, 4)
 		client := topology.Client{Address: address, Name: at[string](each, 5), User: users[address]}
-		command := strings.ToLower(at[string](at[[]any](each, 3), 0))
-		slog.Warn(slowTopic, append([]any{"duration", durationOf(each), "command", shortened(command)}, Fields(client)...)...)
+		slog.Warn(slowTopic, append([]any{"duration", durationOf(each), "command", shortened(commandOf(each))}, Fields(client)...)...)
 	}
 	return err
 }
@@ -55,8 +59,9 @@ func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) erro
 // newEntries returns those that were not read yet, the oldest first. An entry is ID, time, microseconds, words, address and name.
 func (s *Slow) newEntries(ctx context.Context, server node.Server) ([]any, error) {
 	latest := func(count int) ([]any, error) {
-		replies, err := server.Ask(ctx, node.Command{"SLOWLOG", "GET", count})
-		return slices.DeleteFunc(at[[]any](replies, 0), func(each any) bool { return at[int64](each, 0) < s.nextID }), err
+		reply, err := ask(ctx, server, node.Command{"SLOWLOG", "GET", count})
+		entries, _ := reply.([]any)
+		return slices.DeleteFunc(entries, func(each any) bool { return at[int64](each, 0) < s.nextID }), err
 	}
 	if entries, err := latest(1); len(entries) == 0 {
 		return nil, err
@@ -65,6 +70,18 @@ func (s *Slow) newEntries(ctx context.Context, server node.Server) ([]any, error
 	slices.Reverse(entries)
 	return entries, err
 }
+
+func ask(ctx context.Context, server node.Server, command node.Command) (any, error) {
+	replies, err := server.Ask(ctx, node.Command{"CLIENT", "SETNAME", readerName}, command)
+	return at[any](replies, 1), err
+}
+
+// isOwn returns whether an entry is of this reader. With many clients CLIENT LIST is slow itself, and would cause the next one.
+func isOwn(entry any) bool {
+	return at[string](entry, 5) == readerName && slices.Contains([]string{"client", "slowlog"}, commandOf(entry))
+}
+
+func commandOf(entry any) string { return strings.ToLower(at[string](at[[]any](entry, 3), 0)) }
 
 func durationOf(entry any) time.Duration {
 	return time.Duration(at[int64](entry, 2)) * time.Microsecond
