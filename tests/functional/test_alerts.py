@@ -172,8 +172,8 @@ FAULTS: dict[str, Mapping[str, str]] = {
     },
     "RedisForkSlow": {series("redis_latest_fork_seconds", "0"): after("0.01", "2")},
     "RedisAccessDenied": {series("redis_errors_total", "1", err="NOPERM"): after("0", "0+9")},
-    "RedisVolumeLow": {series("redis_volume_free_bytes", "1"): "251x29 249x60"},
-    "RedisVolumeFillingUp": {series("redis_volume_free_bytes", "1"): after("500", "500-6")},
+    "RedisVolumeLow": {series("redis_volume_free_bytes", "1"): "331x29 329x60"},
+    "RedisVolumeFillingUp": {series("redis_volume_free_bytes", "1"): after("500", "500-11")},
     "RedisBackupFailed": {series("redis_last_backup_failed", ""): after("0", "1")},
     "RedisContinuousBackupBehind": {
         series("redis_continuous_backup_lag_seconds", "0"): after("9", "9+60")
