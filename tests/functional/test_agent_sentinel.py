@@ -350,7 +350,8 @@ def test_the_charm_is_told_of_a_crash_and_of_the_failover(real_cluster: RealClus
 def test_replicas_whose_info_is_half_a_second_late_can_be_promoted(real_cluster: RealCluster):
     """Sentinel ignores a replica whose INFO is older than five times ping-period."""
     old, asked = real_cluster.primary, real_cluster.replicas[0]
-    # One Sentinel alone starts no failover by itself.
+    # So it starts no failover by itself.
+    real_cluster.sentinel(asked).set_quorum(len(real_cluster.hosts) + 1)
     real_cluster.kill(real_cluster.replicas[1])
     real_cluster.kill(old)
     node = real_cluster.nodes[asked]
@@ -379,3 +380,4 @@ def test_replicas_whose_info_is_half_a_second_late_can_be_promoted(real_cluster:
     patiently(is_chosen_with_late_info, "Sentinel accepts the failover")
     node.thaw()
     patiently(lambda: node.sentinel.view().primary_host == asked, "it is promoted")
+    node.sentinel.set_quorum(2)
