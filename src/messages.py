@@ -505,7 +505,7 @@ WHY_BAD_PASSWORD = (
 )
 WHY_CHANGED = "a request has changed its resource; its user keeps {resource}"
 
-# Results of promote-to-primary. Scripts may compare the values of `source`, so they stay.
+# Results of promote-to-primary. Scripts may compare these values, so they stay.
 
 SOURCE_NOT_HELD = "not held: make sure that no client writes to it"
 SOURCE_YIELDED = "holds its writes until it follows, or is promoted by force"
@@ -515,10 +515,10 @@ SOURCE_GUARDED = (
 SOURCE_PAUSED = "pauses writes for a day, or until it restarts, fails over or gets CLIENT UNPAUSE"
 SOURCE_PARTLY_GUARDED = "refuses writes, except those of scripts"
 SOURCE_QUIET = "got no writes, but still accepts them"
-LOST_UNFENCED = "any writes to the source after {time} UTC: it could not be fenced"
-LOST_BY_FAILURE = "unknown, since a replicated command failed ({cause}): keys may be wrong"
-LOST_SINCE = "any writes to the source after {time} UTC: {reason}"
-LOST_UNKNOWN = "unknown, since this unit has not seen the application in sync: {reason}"
+LOST_UNFENCED = "what the source takes after {time} UTC, if anything: it could not be fenced"
+LOST_BY_FAILURE = "not known, since a replicated command failed ({cause}): keys may be wrong"
+LOST_SINCE = "what the source took after {time} UTC, if anything: {reason}"
+LOST_UNKNOWN = "not known, since this unit has not seen the application in sync: {reason}"
 NOT_SERVING_YET = "the primary does not accept writes yet: see the status"
 
 # Why a replica cannot take over.

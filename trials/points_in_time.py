@@ -121,7 +121,7 @@ def _make_trouble(
 
 def _holes(cluster: Cluster) -> list[Span]:
     periods = rewinding.listed(cluster, "periods")
-    rows = [(each["from"], each["to"], each.get("timeline", "gap")) for each in periods]
+    rows = [(each["from"], each["to"], each.get("timeline", "hole")) for each in periods]
     print(table.render(("from", "to", "timeline"), rows), flush=True)
     return [Span(each["from"], each["to"]) for each in periods if not each["restorable"]]
 

@@ -275,7 +275,7 @@ def _table(rows: Sequence[Row]) -> str:
 
 def _period_table(rows: Sequence[Row]) -> str:
     cells = [
-        [str(row["from"]), str(row["to"]), str(row.get("timeline", "gap")), _application(row)]
+        [str(row["from"]), str(row["to"]), str(row.get("timeline", "hole")), _application(row)]
         for row in rows
     ]
     return _columns(["from", "to", "timeline", "application"], cells)

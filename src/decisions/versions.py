@@ -11,7 +11,7 @@ from decisions.health import is_primary, primary_of
 _READ_BY_BOTH = "{version} or later, and Valkey"
 _READ_BY_ONE = "{version} or later; only {name} can read this data"
 _READ_BY_UNKNOWN = "{version}; the data format is unknown, since Redis did not answer"
-_LAST_HANDOVER = "the switchover from {unit}, which is refreshed last; no limit within one version"
+_LAST_HANDOVER = "the handover from {unit}, which is refreshed last; no limit within one version"
 _NO_HANDOVER = "the refresh itself, since there is one unit only; no limit within one version"
 
 

@@ -182,7 +182,11 @@ NO_REGION = "(no region is set, so us-east-1 was used)"
         ("", Reply(502, "<html><h1>Bad Gateway</h1></html>"), "HTTP 502: Bad Gateway"),
         ("", Reply(404, "page not found"), "HTTP 404: page not found; check endpoint"),
         ("", Reply(200, "<html>Console</html>"), "not an S3 ListBucketResult; check endpoint"),
-        ("", Reply(200, "cut", {"Content-Length": "9"}), "ended before the whole answer"),
+        (
+            "",
+            Reply(200, "cut", {"Content-Length": "9"}),
+            "closed before the response was complete",
+        ),
     ],
 )
 def test_a_failure_names_what_to_change(fake, region, reply, end):

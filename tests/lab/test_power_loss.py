@@ -29,7 +29,7 @@ def wrong(cluster: Cluster) -> list[str]:
     The disk may know how long the file is, and not have what was written there.
     """
     found = cluster.wrong(1)
-    if damage := re.search(r"(\d+) of \d+ bytes of data are damaged", " ".join(found)):
+    if damage := re.search(r"(\d+) of \d+ bytes are corrupt", " ".join(found)):
         print(f"{damage[0]}: repaired")
         cluster.model.run(f"{APP}/0", "repair-data", {"bytes": int(damage[1])})
     return found

@@ -467,7 +467,7 @@ def test_the_list_has_periods_holes_and_flushes(stored: Juju, jobs: Jobs, monkey
     results = stored.action(2, "list-backups")
     assert results["periods"].splitlines()[2:] == [
         "2026-07-20T02:03:08.000Z | 2026-07-20T02:03:09.000Z | two      | redis-k8s",
-        "2026-07-20T02:03:06.000Z | 2026-07-20T02:03:08.000Z | gap      | redis-k8s",
+        "2026-07-20T02:03:06.000Z | 2026-07-20T02:03:08.000Z | hole     | redis-k8s",
         "2026-07-20T02:03:05.000Z | 2026-07-20T02:03:07.000Z | far      | prod.redis-k8s",
         "2026-07-20T02:03:04.000Z | 2026-07-20T02:03:06.000Z | one      | redis-k8s",
     ]

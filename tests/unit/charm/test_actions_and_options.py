@@ -376,7 +376,7 @@ def test_the_check_before_a_refresh_moves_the_primary_to_the_unit_that_goes_last
         "Redis 7.0.15",
         "Redis 7.0.15 or later, and Valkey",
     )
-    assert found["rollback-possible-until"].startswith("the switchover from redis-k8s/0, ")
+    assert found["rollback-possible-until"].startswith("the handover from redis-k8s/0, ")
 
 
 def test_the_check_before_a_refresh_says_what_is_in_the_way_and_moves_nothing(juju: Juju):

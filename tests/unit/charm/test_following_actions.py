@@ -115,9 +115,9 @@ def test_a_forced_promotion_says_how_old_the_last_write_is(juju: Juju, agent: Ag
     ("hold", "skipped", "found", "lost"),
     [
         (Hold.GUARDED, "", {}, "nothing"),
-        (Hold.QUIET, "", {}, "any writes to the source after 1970-01-01 00:01:00 UTC"),
-        (Hold.PARTLY_GUARDED, "", {}, "any writes to the source after"),
-        (Hold.GUARDED, "no link", {"in_sync_s": 9, "failure": "select"}, "unknown, since a rep"),
+        (Hold.QUIET, "", {}, "what the source takes after 1970-01-01 00:01:00 UTC"),
+        (Hold.PARTLY_GUARDED, "", {}, "what the source takes after"),
+        (Hold.GUARDED, "no link", {"in_sync_s": 9, "failure": "select"}, "not known, since a rep"),
     ],
 )
 def test_only_a_verified_fence_and_last_byte_lose_nothing(
