@@ -488,7 +488,7 @@ def test_many_flushes_fit_the_result_of_an_action(stored: Juju, monkeypatch: Any
     store_has(monkeypatch, periods=[period("t" * 100, 0, 2, *[FLUSH] * 1000, model="m" * 63)])
     results = stored.action(2, "list-backups", output="json")
     assert len(results["flushes"]) <= RESULT_LIMIT_BYTES
-    assert results["warning"] == "of 1000 flushes, 300 are listed"
+    assert results["warning"] == "only 300 of 1000 flushes are listed"
 
 
 @pytest.mark.parametrize(
