@@ -192,7 +192,7 @@ def test_the_status_says_what_exposing_needs_and_it_ends_with_the_option(
     model.config(APP, {"expose-external": "loadbalancer"})
     until_it_shows("blocked", f"juju trust {APP} --scope=cluster")
     model.trust(APP)
-    until_it_shows("waiting", f"{APP}-primary-external an external address")
+    until_it_shows("waiting", f"external address to the Service {APP}-primary-external")
 
     model.config(APP, {"expose-external": "nodeport"})
     until_it_shows("active", "without TLS")
