@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import re
 import signal
+import socket
 import subprocess
 import threading
 import time
@@ -348,6 +349,26 @@ def test_a_planned_move_closes_the_connections_of_clients(real_cluster: RealClus
         patiently(
             lambda: not before & {publisher.client_id(), *pubsub_ids(node)}, "all are closed"
         )
+
+
+def test_last_replica_withdraws_although_its_wait_overruns(real_cluster: RealCluster):
+    """A peer that does not reply delays each check, as when a rollback replaces its pod."""
+    primary = real_cluster.primary_node
+    last, silent = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    real_cluster.leave_settings()
+    silent.redis.set({"replica-priority": "0"})
+    sentinel = silent.client(c.SENTINEL_PORT)
+
+    def is_seen_ineligible() -> bool:
+        seen = {each["ip"]: each for each in sentinel.sentinel_slaves(real_cluster.app)}
+        return seen[silent.host]["slave-priority"] == 0
+
+    patiently(is_seen_ineligible, "its Sentinel has read that")
+    silent.kill("redis")
+    with socket.create_server((silent.host, c.REDIS_PORT)):
+        last.set(stay=0)
+        assert end(last) == 0
+    assert asks_for(primary) == 0, last.log("redis")
 
 
 def test_write_guard_stays_while_a_replica_could_still_be_promoted(

@@ -96,8 +96,8 @@ type Limits struct {
 	Offsets time.Duration // for the target of a handover to catch up
 	Claim   time.Duration // maximum age of a handover lock
 
-	// How long a stopping pod waits for peers that lack its data. Both are below Pebble's kill-delay; StayAsPrimary also leaves
-	// time for a handover.
+	// How long a stopping pod waits for peers that lack its data. Before Pebble's kill-delay, Stay leaves a replica time to
+	// withdraw, and StayAsPrimary leaves time for a handover.
 	Stay          time.Duration
 	StayAsPrimary time.Duration
 
@@ -125,7 +125,7 @@ var DefaultLimits = Limits{
 	Sync:          time.Second,
 	Offsets:       500 * time.Millisecond,
 	Claim:         30 * time.Second,
-	Stay:          21 * time.Second,
+	Stay:          17 * time.Second,
 	StayAsPrimary: 15 * time.Second,
 	Tend:          time.Second,
 	Noticed:       4 * time.Second,

@@ -32,7 +32,7 @@ type shutdown struct {
 func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 	s := shutdown{cluster: cluster.Reload(), server: server, since: time.Now(), served: time.Now()}
 	// Stop Redis cleanly before Pebble kills the service.
-	end := time.AfterFunc(s.cluster.Limits.Stay+time.Second, server.stop)
+	end := time.AfterFunc(s.cluster.Limits.Stay+withdrawalTime(s.cluster.Limits), server.stop)
 	defer end.Stop()
 	unsubscribe, err := s.own().Subscribe(ctx, config.StoppingChannel, config.StoppingChannel)
 	defer unsubscribe()
@@ -53,6 +53,10 @@ func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 	}
 	server.stop()
 }
+
+// withdrawalTime is what a replica may need after its wait. A silent peer costs one timeout in the last check of that wait, and two
+// when the write guard is lowered. Sentinel reads the priority once a second.
+func withdrawalTime(limits config.Limits) time.Duration { return 3*limits.Answer + 2*time.Second }
 
 func (s *shutdown) own() node.Redis { return node.LocalRedis(s.cluster) }
 
