@@ -1,0 +1,77 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The application with no traffic but that of the manual's NetworkPolicy."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.lab.helpers.backups import done, listed
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
+from trials import object_store
+from trials.authority import Authority
+
+POLICY = Path(__file__).parents[3] / "docs/how-to/network-policy.yaml"
+
+
+def allowed(units: list[str]) -> Iterator[str]:
+    """Yield the packets that a pod may send, as selectors of ip-rule(8).
+
+    Ingress is enforced on the replies: without them no connection is established.
+    """
+    policy = yaml.safe_load(POLICY.read_text())["spec"]
+    policy["egress"].append({"ports": [{"port": object_store.TLS_PORT}]})
+    for direction, peers, end in (("ingress", "from", "sport"), ("egress", "to", "dport")):
+        for rule in policy[direction]:
+            for address in units if peers in rule else ["all"]:
+                for each in rule["ports"]:
+                    protocol = each.get("protocol", "TCP").lower()
+                    yield f"to {address} ipproto {protocol} {end} {each['port']}"
+
+
+def enforce(cluster: Cluster) -> None:
+    addresses = {unit: found["address"] for unit, found in cluster.units().items()}
+    selectors = allowed(list(addresses.values()))
+    rules = [f"iif lo {each} lookup main" for each in selectors] + ["iif lo prohibit"]
+    batch = "".join(f"rule add priority {n} {rule}\n" for n, rule in enumerate(rules, 100))
+    for unit in addresses:
+        result = cluster.model.exec(unit, "charm", ["ip", "-batch", "-"], stdin=batch)
+        assert result.returncode == 0, result.stderr
+    first, second, *_ = addresses
+    probe = ["bash", "-c", f"echo >/dev/tcp/{addresses[second]}/6381"]
+    assert "Permission denied" in cluster.model.exec(first, "charm", probe).stderr
+
+
+@pytest.mark.long
+def test_failover_backup_and_restore_need_no_other_traffic(tmp_path: Path):
+    cluster = Cluster("policy", tmp_path)
+    try:
+        cluster.form(3)
+        with object_store.related(cluster.model, APP, tmp_path, Authority("of the store")):
+            cluster.model.wait_idle(LIMIT_S, hold_s=1.0)
+            enforce(cluster)
+
+            old = cluster.primary()
+            cluster.model.freeze(old)
+            cluster.until(lambda: [old] * (cluster.recorded_primary() == old))
+            cluster.model.thaw(old)
+            cluster.until(lambda: cluster.wrong(3) + cluster.not_served())
+
+            # A restore is served by the leader, so it must cross the network.
+            primary, leader = cluster.primary(), cluster.replicas()[0]
+            cluster.model.elect(leader)
+            assert cluster.ask(primary, "redis", "SET order paid") == ["OK"]
+            backup = done(cluster, leader, "create-backup")["backup-id"]
+            cluster.until(lambda: [] if backup in listed(cluster) else ["it is not listed"])
+            assert cluster.ask(primary, "redis", "DEL order") == ["1"]
+            done(cluster, leader, "restore", **{"backup-id": backup})
+            cluster.until(lambda: cluster.shows(leader, "active", f"{backup} was restored"))
+            assert cluster.ask(primary, "redis", "GET order") == ["paid"]
+            assert cluster.errors() == []
+    finally:
+        cluster.destroy()

@@ -1,0 +1,33 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The NetworkPolicy of the manual has the ports of the code."""
+
+import re
+from pathlib import Path
+
+import yaml
+
+import constants as c
+
+ROOT = Path(__file__).parents[2]
+POLICY = yaml.safe_load((ROOT / "docs/how-to/network-policy.yaml").read_text())["spec"]
+
+
+def ports(rules: list[dict]) -> set[int]:
+    return {each["port"] for rule in rules for each in rule["ports"]}
+
+
+def test_units_reach_each_other_at_every_port_that_is_not_for_loopback():
+    contract = (ROOT / "agent/internal/config/contract.go").read_text()
+    numbers = map(int, re.findall(r"\wPort\s*= (\d+)$", contract, re.MULTILINE))
+    # Larger ones are only announced to Sentinel.
+    of_agent = {each for each in numbers if each < 1 << 16}
+    needed = (of_agent | set(c.NODE_PORTS.values())) - {c.RELAY_PORT, c.EXPORTER_PORT}
+    assert ports([rule for rule in POLICY["ingress"] if "from" in rule]) == needed
+    assert ports([rule for rule in POLICY["egress"] if "to" in rule]) == needed
+
+
+def test_others_reach_only_redis_sentinel_and_the_exporter():
+    open_to_all = [rule for rule in POLICY["ingress"] if "from" not in rule]
+    assert ports(open_to_all) == {*c.NODE_PORTS.values(), c.EXPORTER_PORT}
