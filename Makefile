@@ -38,7 +38,7 @@ CHARMLINT := .cache/charmlint/bin/python
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
 
-.PHONY: all setup tools pack release controller demo bench throughput move pairs faults rewinds recording stalls security clients versions backups alerts life test lint format static agent unit functional lab integration collect lock
+.PHONY: all setup tools pack release controller demo bench throughput move pairs faults rewinds recording stalls security clients versions backups alerts life test lint format static agent unit functional lab long integration collect lock
 
 all: setup
 
@@ -155,6 +155,10 @@ functional: $(setup_done)
 
 lab: $(setup_done)
 	$(PYTEST) $(LAB)
+
+# What `make test` leaves out; it takes hours.
+long: $(setup_done)
+	LAB_COMPILED=1 $(PYTEST) -m long -n 2 --dist loadgroup --no-loadscope-reorder $(LAB) $(FUNCTIONAL) $(UNIT) $(ARGS)
 
 # For CI: installs MicroK8s and Juju on this machine, and bootstraps a controller. Needs snapd.
 controller:

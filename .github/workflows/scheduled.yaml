@@ -1,0 +1,35 @@
+name: Scheduled
+
+on:
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  # The lab makes its images from Debian's packages; see lab/README.md.
+  LAB_DEBIAN_MIRROR: ${{ vars.LAB_DEBIAN_MIRROR }}
+
+# As root, since Ubuntu lets no user make namespaces.
+jobs:
+  long:
+    name: Long tests
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make long
+
+  rewinds:
+    name: Random faults with continuous backup
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make rewinds
