@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import secrets
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -291,12 +292,12 @@ def test_a_full_cache_is_restored_in_place_to_a_point_in_time(tmp_path):
 @pytest.mark.long
 def test_no_unit_is_active_while_the_primary_loads_a_backup(cluster: Cluster):
     primary, leader = cluster.primary(), cluster.leader()
-    cluster.ask(
-        primary, "redis", "FLUSHALL", *(f"SET slow:{n} {'x' * 2000}{n}" for n in range(60))
-    )
+    # Redis answers after every 1024 bytes that it has loaded, so the values must not compress.
+    writes = (f"SET slow:{n} {secrets.token_hex(600)}" for n in range(600))
+    cluster.ask(primary, "redis", "FLUSHALL", *writes)
     backup = done(cluster, leader, "create-backup")["backup-id"]
     cluster.until(lambda: [] if backup in listed(cluster) else ["it is not listed"])
-    slow = "key-load-delay 500000 loading-process-events-interval-bytes 1024"
+    slow = "key-load-delay 80000 loading-process-events-interval-bytes 1024"
     assert cluster.ask(primary, "redis", f"CONFIG SET {slow}") == ["OK"]
     done(cluster, leader, "restore", **{"backup-id": backup})
 
