@@ -31,6 +31,8 @@ from trials.filling import VALUE_BYTES, fill_mb
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1800)]
 
 SIZE_MB = int(os.environ.get("BACKUP_MB", "1000"))
+UNITS = int(os.environ.get("BACKUP_UNITS", "3"))
+"""The lab's volumes are in memory too, so larger data may fit with one unit only."""
 MEMORY_MB = 200
 """What the container with the charm may take at most."""
 GAP_S = 0.2
@@ -156,13 +158,13 @@ def measured(cluster: Cluster, unit: str) -> Iterator[Figures]:
 def test_a_gigabyte_is_saved_and_restored(tmp_path: Path):
     cluster = Cluster("large", tmp_path, storage_mb=str(5 * SIZE_MB))
     try:
-        cluster.form(3)
+        cluster.form(UNITS)
         with object_store.related(cluster.model, APP, tmp_path, Authority("of the store")):
             fill_mb(cluster, SIZE_MB)
             cluster.settle()
             before = digests(cluster, cluster.primary())
 
-            unit = cluster.replicas()[0]
+            unit = next(iter(cluster.replicas()), cluster.primary())
             # The measuring takes processor time, so the baselines have it beside them too.
             with measured(cluster, unit) as copied:
                 copy_s = plain_copy_s(cluster, unit)
@@ -185,7 +187,7 @@ def test_a_gigabyte_is_saved_and_restored(tmp_path: Path):
             with measured(cluster, leader) as restored:
                 done(cluster, leader, "restore", **{"backup-id": backup})
                 cluster.until(lambda: cluster.shows(leader, "active", f"{backup} was restored"))
-                cluster.until(lambda: cluster.wrong(3))
+                cluster.until(lambda: cluster.wrong(UNITS))
             print(f"a start of Redis: {start_s:.1f} s")
             print(f"restore: {restored.seconds:.1f} s; {restored}")
             print(f"its gap: {restored.gap_s / start_s:.2f} times a start")
