@@ -10,6 +10,7 @@ import (
 	"pod-agent/internal/files"
 	"pod-agent/internal/replication"
 	"pod-agent/internal/topology"
+	"pod-agent/internal/volume"
 )
 
 // The part of a restore that the primary's own agent does, even if the restore command dies.
@@ -65,9 +66,7 @@ func (w *watch) fitCompression(ctx context.Context, info topology.Info) error {
 	if !info.FollowsBackup(w.cluster) || !info.Loading || !w.cluster.Persists() || info.LoadingMemory == 0 {
 		return nil
 	}
-	// The file is about as large as the data in memory, and is written beside the old one. It grows to twice that, and is then
-	// rewritten beside itself.
-	if _, free, err := files.Space(config.DataDir); err != nil || free < 3*int64(info.LoadingMemory) {
+	if fits, err := fitsUncompressed(int64(info.LoadingMemory)); err != nil || !fits {
 		return err
 	}
 	if found, err := w.own().Settings(ctx, setting); err != nil || found[setting] != "yes" {
@@ -76,6 +75,18 @@ func (w *watch) fitCompression(ctx context.Context, info topology.Info) error {
 	// Redis may take the setting even if its reply is lost.
 	w.isUncompressed = true
 	return w.own().Set(ctx, setting, "no")
+}
+
+// fitsUncompressed returns whether the volume has space for an append-only file as large as the data in memory. That file is
+// written beside the old one. Later it grows to twice its size, and is then rewritten beside itself.
+func fitsUncompressed(dataBytes int64) (bool, error) {
+	const reserve = 64 << 20
+	_, free, err := files.Space(config.DataDir)
+	if err != nil || free < dataBytes+reserve {
+		return false, err
+	}
+	room, err := volume.Room()
+	return err == nil && room >= 3*dataBytes, err
 }
 
 // dropUnwrittenBackup kills a Redis that cannot write a restored backup to its append-only file, and so would never accept
