@@ -20,7 +20,7 @@ from tests.functional.helpers.restore import KEY, OTHER_KEY
 from tests.lab.helpers.backups import done, listed, lost_of_backup
 from tests.lab.helpers.damage import SHORT_BASE, sh
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
-from tests.lab.security.helpers.tls import switch
+from tests.lab.security.helpers.authority import go_to_tls
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 from trials import cluster as trials_cluster
 from trials import object_store, rewinding
@@ -358,14 +358,16 @@ def test_new_application_with_a_newer_server_restores_a_backup(cluster: Cluster)
 
 @pytest.mark.long
 def test_restore_works_with_tls_and_restarts_no_redis(tmp_path):
-    authority = Authority("of the units")
+    """Each unit has a certificate of its own, and the leader sends the backup to another."""
     cluster = TlsCluster("restore-tls", tmp_path)
     try:
-        cluster.form(3, authority.issue("whatever").write(tmp_path))
+        cluster.form(3)
         with object_store.related(cluster.model, APP, tmp_path):
             fill_mb(cluster, 20)
-            switch(cluster, True, authority, 0)
-            leader, primary = cluster.leader(), cluster.primary()
+            go_to_tls(cluster)
+            leader, primary = cluster.replicas()[0], cluster.primary()
+            cluster.model.elect(leader)
+            cluster.settle()
 
             def runs() -> list[str]:
                 infos = (cluster.ask(unit, "redis", "INFO server") for unit in cluster.units())

@@ -167,7 +167,7 @@ func findServingPrimary(ctx context.Context, c *config.Cluster) (node.Redis, err
 
 // newSource offers the received file in the way in which the primary replicates.
 func newSource(ctx context.Context, c *config.Cluster, primary node.Redis, port *net.TCPListener) (*replication.Source, error) {
-	password, tlsConfig, err := replication.PrimaryLogin(ctx, primary)
+	password, tlsConfig, err := replication.PrimaryLogin(ctx, c, primary)
 	if err != nil {
 		return nil, err
 	}

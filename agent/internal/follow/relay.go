@@ -115,7 +115,7 @@ func (f *Follower) mayLink(source *config.Source) bool {
 }
 
 func welcome(ctx context.Context, c *config.Cluster, connection net.Conn) (*replication.Downstream, error) {
-	password, settings, err := replication.PrimaryLogin(ctx, node.LocalRedis(c))
+	password, settings, err := replication.PrimaryLogin(ctx, c, node.LocalRedis(c))
 	if err != nil {
 		return nil, err
 	}

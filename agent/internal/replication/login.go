@@ -5,16 +5,22 @@ import (
 	"crypto/tls"
 	"fmt"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/node"
 )
 
 // PrimaryLogin returns what a Redis expects of its primary: that it takes a password, and speaks TLS unless the settings are nil.
-func PrimaryLogin(ctx context.Context, replica node.Redis) (password string, _ *tls.Config, err error) {
-	settings, err := replica.Settings(ctx, "masterauth", "tls-replication", "tls-cert-file", "tls-key-file")
+// The certificate is that of the local Redis: each unit may have its own, and only this unit's files are here.
+func PrimaryLogin(ctx context.Context, c *config.Cluster, replica node.Redis) (password string, _ *tls.Config, err error) {
+	settings, err := replica.Settings(ctx, "masterauth", "tls-replication")
 	if err != nil || settings["tls-replication"] != "yes" {
 		return settings["masterauth"], nil, err
 	}
-	certificate, err := tls.LoadX509KeyPair(settings["tls-cert-file"], settings["tls-key-file"])
+	own, err := node.LocalRedis(c).Settings(ctx, "tls-cert-file", "tls-key-file")
+	if err != nil {
+		return "", nil, fmt.Errorf("find the certificate of Redis: %w", err)
+	}
+	certificate, err := tls.LoadX509KeyPair(own["tls-cert-file"], own["tls-key-file"])
 	if err != nil {
 		return "", nil, fmt.Errorf("load the certificate of Redis: %w", err)
 	}
