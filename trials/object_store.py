@@ -78,7 +78,7 @@ def running(
             # It is alone, and may lead at once.
             "-master.heartbeatInterval=50ms",
             "-master.electionTimeout=100ms",
-            "-volume.max=50",
+            "-volume.max=200",
             "-volume.preStopSeconds=0",
             *(f"-{name}={port}" for name, port in ports.items()),
         ]
