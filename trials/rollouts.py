@@ -78,7 +78,9 @@ def stop_early(scene: Scene, charm: Path) -> None:
 
     def unsaid() -> list[str]:
         now = scene.cluster.units()
-        said = {name: now[name]["workload"] for name in {order[0], *replaced()}}
+        # A pod that stops keeps its Redis running for a while, and may hand over at the end.
+        stopping = [name for name in order if now[name]["workload"]["current"] == "maintenance"]
+        said = {name: now[name]["workload"] for name in {order[0], *replaced(), *stopping}}
         return [
             f"{name} says {status['current']}: {status['message']}"
             for name, status in said.items()
