@@ -178,7 +178,7 @@ func (f *Follower) open(ctx context.Context, c *config.Cluster, end context.Canc
 		CheckCopy: func(head []byte, err error) error {
 			return cmp.Or(checkCopy(c, sender, head, err), checkStreamDatabase(sender, head, databases))
 		},
-		HidesOffset: c.Source.IsThisCharm() && sender.IsPrimary(),
+		HidesOffset: func(history string) bool { return c.Source.IsThisCharm() && sender.MayBePrimaryOf(history) },
 		Databases:   databases,
 		Tail:        &f.tail,
 	}, nil

@@ -213,7 +213,7 @@ func (r *recorder) read(ctx context.Context, stream *replication.Stream, source 
 
 // acknowledge tells a primary nothing, so that WAIT never counts the recorder. A replica would wait for it when it shuts down.
 func (r *recorder) acknowledge(stream *replication.Stream, source link) error {
-	if source.info.IsPrimary() {
+	if source.info.MayBePrimaryOf(stream.History) {
 		return stream.Acknowledge(0)
 	}
 	return stream.Acknowledge(r.cutter.from.Offset + int64(len(r.cutter.stream)))

@@ -152,8 +152,8 @@ type Relay struct {
 	To   *Downstream
 	// CheckCopy may refuse a full copy before Redis gets any of it.
 	CheckCopy CopyCheck
-	// HidesOffset acknowledges only offset 0, so that WAIT never counts this replica.
-	HidesOffset bool
+	// HidesOffset returns whether to acknowledge only offset 0 of a stream with this replication ID, so that WAIT never counts it.
+	HidesOffset func(history string) bool
 	// Databases is how many the local Redis has.
 	Databases int
 	// Tail follows the end of the stream, from one link to the next.
@@ -161,6 +161,7 @@ type Relay struct {
 
 	isFullCopy      bool
 	hasAcknowledged atomic.Bool
+	showsOffset     atomic.Bool
 }
 
 // Run ends when either side does, and closes the connection to the other Redis.
@@ -175,6 +176,8 @@ func (r *Relay) Run() error {
 	if err != nil {
 		return fmt.Errorf("PSYNC: %w", err)
 	}
+	start := startOf(r.To.psync, answer)
+	r.showsOffset.Store(r.HidesOffset == nil || !r.HidesOffset(start.History))
 	if _, err := io.WriteString(replica, answer+"\r\n"); err != nil {
 		return err
 	}
@@ -183,7 +186,7 @@ func (r *Relay) Run() error {
 			return fmt.Errorf("the full copy has failed: %w", err)
 		}
 	}
-	r.Tail.begin(startOf(r.To.psync, answer))
+	r.Tail.begin(start)
 	return passCommands(replica, r.From.link.replies, r.Databases, r.Tail)
 }
 
@@ -232,7 +235,7 @@ func (r *Relay) passAcknowledgements() {
 		text := "\n"
 		if len(words) > 0 {
 			r.hasAcknowledged.Store(true)
-			if r.HidesOffset {
+			if !r.showsOffset.Load() {
 				words = []string{"REPLCONF", "ACK", "0"}
 			}
 			text = resp.Encode(words...)

@@ -92,6 +92,7 @@ type Info struct {
 	PrimaryPort   int
 	Link          Link
 	LinkNeverUp   bool
+	SilentSeconds int  // since the last byte from the primary, or since the link broke
 	Syncing       bool // a full sync is in progress
 	SyncedBytes   int
 	ReplicaOffset int
@@ -170,6 +171,7 @@ func ParseInfo(text string) Info {
 		PrimaryPort:   f.number("master_port"),
 		Link:          Link(f["master_link_status"]),
 		LinkNeverUp:   f["master_link_down_since_seconds"] == "-1",
+		SilentSeconds: max(f.number("master_last_io_seconds_ago"), f.number("master_link_down_since_seconds")),
 		Syncing:       f.flag("master_sync_in_progress"),
 		SyncedBytes:   f.number("master_sync_read_bytes"),
 		ReplicaOffset: f.number("slave_repl_offset"),
@@ -220,6 +222,11 @@ func (i Info) IsReplica() bool { return i.Role == RoleReplica }
 // IsMaster returns whether this Redis replicates from nobody. Only then can it accept writes.
 func (i Info) IsMaster() bool { return i.IsPrimary() && !i.FollowsSource }
 
+// MayBePrimaryOf returns whether this Redis may be the primary of a stream that it has sent since. A promotion changes its ID.
+func (i Info) MayBePrimaryOf(history string) bool {
+	return i.IsPrimary() || history != i.Stream.History
+}
+
 // IsEligible returns whether the priority of this replica lets Sentinel promote it.
 func (i Info) IsEligible() bool { return i.Priority != config.NotEligible }
 
@@ -227,6 +234,9 @@ func (i Info) IsEligible() bool { return i.Priority != config.NotEligible }
 func (i Info) Follows(primary string) bool {
 	return i.IsReplica() && i.PrimaryHost == primary && i.Link == LinkUp
 }
+
+// IsStale returns whether this replica has missed several PINGs of its primary.
+func (i Info) IsStale() bool { return i.SilentSeconds >= 3*config.PingSeconds }
 
 // FollowsBackup returns whether this Redis replicates from a restore, and not from an outside Redis on the same port.
 func (i Info) FollowsBackup(c *config.Cluster) bool {

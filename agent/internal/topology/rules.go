@@ -57,6 +57,21 @@ func Successor(c *config.Cluster, sentinels []Sentinel) (host string, isReplaced
 	return "", false
 }
 
+// IsUndisputed returns whether most Sentinels name this host as the primary, and none is replacing it or knows a later failover.
+func IsUndisputed(c *config.Cluster, sentinels []Sentinel) bool {
+	named, _ := MajorityPrimary(c.Peers, sentinels)
+	latest := LatestEpoch(sentinels)
+	isCurrent := func(s Sentinel) bool { return s.Advertised == c.Host && s.Epoch == latest }
+	isReplacing := func(s Sentinel) bool { return s.Recorded == c.Host && s.IsFailingOver() }
+	return named == c.Host && slices.ContainsFunc(sentinels, isCurrent) && !slices.ContainsFunc(sentinels, isReplacing)
+}
+
+// IsLeftBehind returns whether a replica has heard nothing from its primary for seconds, while another is in sync with it.
+func IsLeftBehind(own, other Info) bool {
+	isCurrent := other.Follows(own.PrimaryHost) && other.SilentSeconds <= 1 && other.IsEligible()
+	return own.IsStale() && isCurrent && other.Stream.History == own.Stream.History && other.Offset > own.Offset
+}
+
 // HasLostReplicas returns whether the local primary has too few replicas left, while a promotable one may be behind a network
 // partition. A node counts as lost once the local Sentinel, own, has waited limitMS for its reply.
 func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
