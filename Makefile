@@ -38,7 +38,7 @@ CHARMLINT := .cache/charmlint/bin/python
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
 
-.PHONY: all setup tools pack release controller demo bench throughput move pairs faults rewinds recording stalls security clients versions backups alerts life test lint format static agent unit functional lab long integration collect lock
+.PHONY: all setup tools pack release controller demo bench throughput move pairs faults confirmed quorum rewinds recording stalls security clients versions backups alerts life test lint format static agent unit functional lab long integration collect lock
 
 all: setup
 
@@ -74,6 +74,14 @@ pairs: $(setup_done)
 # ARGS takes options, see docs/contribute/run-the-faults.md.
 faults: $(setup_done)
 	@$(BIN)/python -m trials.faults $(if $(IMAGE),--image $(IMAGE)) $(ARGS)
+
+# An hour of overlapping faults under writers that use WAIT; see the same page.
+confirmed: $(setup_done)
+	@$(BIN)/python -m trials.confirmed $(if $(IMAGE),--image $(IMAGE)) $(if $(SEED),--seed $(SEED)) $(if $(OFF),--off) $(ARGS)
+
+# Single faults and throughput with and without failover-quorum; nothing else may run.
+quorum: $(setup_done)
+	@$(BIN)/python -m trials.quorum_cost $(ARGS)
 
 # Ten minutes of random trouble with continuous backup, then restores to five times; see the same page.
 rewinds: $(setup_done)

@@ -52,6 +52,23 @@ switchover:
         that is in sync.
   additionalProperties: false
 
+force-failover:
+  description: |
+    With the failover-quorum option, promote a unit although there is no evidence that it has every
+    write confirmed by WAIT. Use it when the status says that the failover waits for a unit that will
+    not return. Without confirm=true it changes nothing, and says what may be lost.
+  params:
+    unit:
+      type: string
+      description: |
+        The unit to promote, such as redis-k8s/2. Its data replaces that of all other units. By
+        default it is the unit that Sentinel has chosen.
+    confirm:
+      type: boolean
+      default: false
+      description: Accept the loss.
+  additionalProperties: false
+
 follow:
   description: |
     Make this application a standby of the source in the replicate-from option. Run it on the leader.

@@ -6,6 +6,13 @@ options:
       Milliseconds without a reply after which a Sentinel considers the primary down
       (down-after-milliseconds), from 1000 to 60000. A failover completes about a second later. Raise
       it if slow commands or a busy node block Redis for longer, since that looks like a failure.
+  failover-quorum:
+    type: boolean
+    default: false
+    description: |
+      Never lose a write that WAIT has confirmed on a majority of the units (WAIT 1 with three units,
+      WAIT 2 with five). A new primary accepts writes only with evidence that it has all of them;
+      otherwise the application waits. Needs three units or more, and persistence.
   maxmemory:
     type: string
     default: 60%

@@ -19,6 +19,7 @@ import (
 	"pod-agent/internal/metrics"
 	"pod-agent/internal/names"
 	"pod-agent/internal/preflight"
+	"pod-agent/internal/quorum"
 	"pod-agent/internal/service"
 	"pod-agent/internal/supervisor"
 	"pod-agent/internal/volume"
@@ -46,6 +47,10 @@ without losing a write. Prints its steps to stdout. If it fails, or its outcome 
 it says why on stderr.`, withCluster(handOver)},
 	{"allow-promotion", "HOST", `Makes the Redis on HOST eligible for promotion although it has not been in sync.
 This is a last resort.`, withCluster(allowPromotion)},
+	{"show-quorum", "PRIMARY", `Prints as JSON whether the primary on host PRIMARY waits for evidence, and for which units.
+Needs the option failover-quorum.`, withCluster(showQuorum)},
+	{"force-failover", "PRIMARY HOST [confirm]", `Prints as JSON which units may have confirmed writes that HOST lacks. With
+"confirm", HOST replaces the waiting primary on host PRIMARY, or is that, all the same.`, withCluster(forceFailover)},
 	{"promote", "[force]", `Makes an application that follows a source accept writes: fences the source, waits for its last
 write, verifies the fence, and begins a new term. With "force" it continues whatever fails before the new term. Logs each
 stage, and prints the result as JSON in the last line.`, withCluster(promote)},
@@ -102,6 +107,22 @@ func handOver(ctx context.Context, c *config.Cluster, arguments []string) error 
 
 func allowPromotion(ctx context.Context, c *config.Cluster, arguments []string) error {
 	return handover.AllowPromotion(ctx, c, arguments[0])
+}
+
+func showQuorum(ctx context.Context, c *config.Cluster, arguments []string) error {
+	report, err := quorum.Show(ctx, c, arguments[0])
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(report)
+}
+
+func forceFailover(ctx context.Context, c *config.Cluster, arguments []string) error {
+	risk, err := quorum.Force(ctx, c, arguments[0], arguments[1], slices.Contains(arguments[2:], "confirm"))
+	if err != nil {
+		return err
+	}
+	return json.NewEncoder(os.Stdout).Encode(risk)
 }
 
 func promote(ctx context.Context, c *config.Cluster, arguments []string) error {

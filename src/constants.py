@@ -28,6 +28,8 @@ EXPOSURE_KEY = "exposure"
 """An ``ExposureRecord``; of a unit: its pod agent may create Services for clients outside."""
 TERM_KEY = "term"
 """The latest term (docs/explanation/following.md); empty: 0."""
+QUORUM_KEY = "failover-quorum"
+"""Whether the option of that name applies (``core.failover_quorum.Activation``)."""
 ORDER_KEY = "follow"
 """The latest ``core.following.Order``."""
 REDIS_RESTART_KEY = "restart"
@@ -95,6 +97,8 @@ LINGER_SERVICE = "linger"
 REDIS_PORT = 6379
 SENTINEL_PORT = 26379
 NODE_PORTS = {REDIS: REDIS_PORT, SENTINEL: SENTINEL_PORT}
+QUORUM_PORT = 6382
+"""Where the pod agents ask each other for votes, with the option ``failover-quorum``."""
 EXPORTER_PORT = 9121
 
 NOTICE_KEY = "charmhub.io/redis-k8s/look-again"

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Every text that an operator reads in a status, or as the failure of an action.
+"""The texts of statuses and of failed actions. Some quote a cause that the pod agent reports.
 
 What is in braces is filled in by whoever shows it. docs/reference/statuses.md has each of them
 with its meaning and what to do, ``...`` in place of braces; a test compares the two. Texts that
@@ -175,6 +175,10 @@ BAD_STORE = "Missing or invalid backup storage credentials"
 MANY_STORES = "More than one backup storage integrator related; relate exactly one"
 OTHER_PYTHON = "Packed for Python {packed}, this pod has {running}: {do}"
 """The script ``wrong-python`` shows it, and has the words too."""
+NO_EVIDENCE = (
+    "Writes are refused: no unit is known to have every write confirmed by WAIT. Choose one with "
+    "`juju run {leader} force-failover`"
+)
 
 # Active: what to know.
 
@@ -186,6 +190,15 @@ BY_HAND = "Changed at runtime, lost on restart: {settings}; changing the option 
 
 # Waiting: another unit, Juju or time acts.
 
+AWAITS_EVIDENCE = (
+    "Failover waits for {units}: {primary} may lack writes confirmed by WAIT. To promote anyway, "
+    "run force-failover"
+)
+YIELDING = "Failing over to {unit}, which has every write confirmed by WAIT"
+UNADMITTED = (
+    "Too few replicas for writes: with failover-quorum, the new volume of {new} cannot sync "
+    "without an answer from {units}"
+)
 SOURCE_NO_LINK = "Read-only: waiting for the replication link to {source}"
 NO_UNITS = (
     "No units: add some with juju scale-application, unless the application is being removed"
@@ -270,6 +283,8 @@ TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 
 # Active, with something to know.
 
+QUORUM_NOT_IN_EFFECT = "failover-quorum is not in effect: {reason}"
+QUORUM_UNCONFIRMED = "failover-quorum: the primary has not reported three members yet"
 UNITS_MISSING = "Degraded: no answer from {units}"
 NO_REDUNDANCY = "Degraded, cannot survive another failure: no answer from {units}"
 FOLLOWS = "follows {source} as a read-only standby"
@@ -357,6 +372,9 @@ SLOW_VOLUME = "The volume is slow: Redis waited {seconds:.1f} s for a write"
 NOT_ON_LEADER = "Run this action on the leader"
 NO_SUCH_UNIT = "{unit} is not a unit of this application; choose from {units}"
 NOT_SWITCHED = "The primary has not changed: {reason}"
+NO_FAILOVER_WAITS = "No failover is waiting: to change the primary, run switchover"
+NOT_FORCED = "No unit was promoted: {reason}"
+CONFIRM_FAILOVER = "Promoting {unit} may lose {risk}. Run again with confirm=true to accept that"
 NO_SOURCE = "Set the replicate-from option first"
 NOT_CHECKED = "The source is still being checked: run the action again"
 NOT_FOLLOWING_NOW = "Cannot start replicating now: {reason}"
@@ -504,6 +522,18 @@ WHY_BAD_PASSWORD = (
     "a password needs {least} to {most} ASCII characters without spaces, quotes or backslashes"
 )
 WHY_CHANGED = "a request has changed its resource; its user keeps {resource}"
+
+# Of the option failover-quorum.
+
+WHY_QUORUM_NEEDS_PERSISTENCE = "it needs persistence"
+WHY_QUORUM_NEEDS_UNITS = "it needs three units or more"
+WHY_QUORUM_READ_ONLY = "the application is read-only"
+WHY_QUORUM_STARTS = "it starts when all units answer"
+WHY_SILENT = "the Redis of {unit} does not answer"
+WHY_EMPTY = "{unit} has no data, and another unit has"
+QUORUM_IN_EFFECT = "in effect: WAIT {replicas} confirms a write on a majority of {units} units"
+AT_RISK = "writes that it lacks and {units} may have confirmed"
+NO_RISK = "no confirmed write that any unit still has"
 
 # Results of promote-to-primary. Scripts may compare these values, so they stay.
 

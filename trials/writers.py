@@ -43,6 +43,7 @@ class Writers:
         prefix: of their keys, which no two clients of an application may share.
         period_s: the shortest time from one write to the next.
         one_name: the clients of the Service write too.
+        replicas: how many must confirm a write of the other two; 0: they send no ``WAIT``.
     """
 
     def __init__(
@@ -54,6 +55,7 @@ class Writers:
         period_s: float = 0.005,
         *,
         one_name: bool = False,
+        replicas: int = 0,
     ):
         self._model = model
         self._processes: dict[str, WriterProcess] = {
@@ -64,6 +66,7 @@ class Writers:
                 log=folder / mode,
                 mode=mode,
                 period_s=period_s,
+                replicas=replicas,
             )
             for mode in BY_SENTINEL
         }

@@ -33,3 +33,17 @@ jobs:
         with:
           persist-credentials: false
       - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make rewinds
+
+  confirmed:
+    name: Random faults with WAIT
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        without: ["", "1"]
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make confirmed SEED=${{ github.run_number }} OFF=${{ matrix.without }}

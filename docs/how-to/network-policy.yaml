@@ -15,6 +15,7 @@ spec:
         - port: 6379 # Redis
         - port: 26379 # Sentinel
         - port: 6380 # the primary loads a backup from here
+        - port: 6382 # the votes of failover-quorum
     - ports: # clients and standbys
         - port: 6379
         - port: 26379

@@ -20,6 +20,7 @@ from core.triggers import Overview, Routine, Switchover
 from decisions import (
     disk_space,
     external_access,
+    failover_quorum,
     following,
     password_rotation,
     placement,
@@ -28,7 +29,7 @@ from decisions import (
     versions,
 )
 from decisions.recovery import START_EMPTY, has_lost_all, what_is_left, why_no_repair
-from errors import ActionError, CredentialsRefusedError, SecretRefusedError
+from errors import ActionError, CredentialsRefusedError, RefusedError, SecretRefusedError
 from loop.collect import collect
 from loop.reconciler import ask_again, execute, reconcile
 from model.hook import Hook
@@ -48,6 +49,7 @@ class Actions(ops.Object):
         framework.observe(charm.on.get_sentinel_password_action, self._on_get_sentinel_password)
         framework.observe(charm.on.rotate_passwords_action, self._on_rotate_passwords)
         framework.observe(charm.on.switchover_action, self._on_switchover)
+        framework.observe(charm.on.force_failover_action, self._on_force_failover)
         framework.observe(charm.on.pre_refresh_check_action, self._on_pre_refresh_check)
         framework.observe(charm.on.start_empty_action, self._on_start_empty)
         framework.observe(charm.on.repair_data_action, self._on_repair_data)
@@ -66,6 +68,7 @@ class Actions(ops.Object):
             results["nodes"] = note
         if note := disk_space.too_small_for_maxmemory(state):
             results["volume"] = note
+        results |= failover_quorum.action_results(state)
         results |= following.action_results(state, time.time())
         return results | external_access.action_results(state)
 
@@ -145,6 +148,28 @@ class Actions(ops.Object):
             )
             raise ActionError(messages.NOT_SWITCHED.format(reason=after.in_units(reason)))
         return after
+
+    @action
+    def _on_force_failover(self, event: ops.ActionEvent) -> dict[str, str]:
+        state, hosts = collect(self._hook, Overview()), self._hook.hosts
+        primary = state.agreed_primary or state.host
+        unit = plain(event.params.get("unit", "")) or hosts.unit(primary)
+        if unit not in map(hosts.unit, state.planned):
+            raise ActionError(
+                messages.NO_SUCH_UNIT.format(unit=unit, units=state.units(state.planned))
+            )
+        if reason := failover_quorum.why_not_force(state, hosts.of(unit)):
+            raise ActionError(reason)
+        is_confirmed = event.params.get("confirm", False)
+        try:
+            others = self._hook.redis_agent.force_failover(primary, hosts.of(unit), is_confirmed)
+        except RefusedError as e:
+            raise ActionError(messages.NOT_FORCED.format(reason=state.in_units(str(e)))) from e
+        risk = messages.AT_RISK.format(units=state.units(others)) if others else messages.NO_RISK
+        if not is_confirmed:
+            raise ActionError(messages.CONFIRM_FAILOVER.format(unit=unit, risk=risk))
+        ask_again(self._hook, (messages.WHY_FAILING_OVER,), state)
+        return {"chosen": unit, "may-be-lost": risk}
 
     @action
     def _on_pre_refresh_check(self, _: ops.ActionEvent) -> dict[str, str]:

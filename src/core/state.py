@@ -15,6 +15,7 @@ from core.access import Access, TlsView, Transport
 from core.acl import Credentials, OperatorUser
 from core.backups import BackupsView
 from core.exposure import ExposureView
+from core.failover_quorum import QuorumView
 from core.following import FollowingView, holds_writes
 from core.maintenance import MaintenanceView
 from core.nodes import Logins, RedisView, SentinelView
@@ -172,6 +173,7 @@ class ClusterState:
     rollout: RolloutView = RolloutView()
     maintenance: MaintenanceView = MaintenanceView()
     following: FollowingView = FollowingView()
+    failover_quorum: QuorumView = QuorumView()
 
     @property
     def master_name(self) -> str:

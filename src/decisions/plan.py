@@ -16,6 +16,7 @@ from decisions import (
     client_access,
     external_access,
     failover,
+    failover_quorum,
     following,
     formation,
     logs_and_dashboards,
@@ -34,6 +35,7 @@ DECISIONS = (
     formation.record_steps,
     server_setup.leader_steps,
     following.leader_steps,
+    failover_quorum.leader_steps,
     # Who may log in to the nodes of this unit.
     password_rotation.unit_steps,
     # Files, services and logins of this unit.

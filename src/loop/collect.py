@@ -16,13 +16,14 @@ import constants as c
 import sentinel
 from core import options
 from core.access import Access, Mode, TlsRecord, Transport
+from core.failover_quorum import Activation, QuorumView
 from core.nodes import RedisView, SentinelView
 from core.options import Config
 from core.pod import ContainerView, LegacyData, PodView, ServiceView
 from core.state import ClusterState
 from core.triggers import Routine, Stop, Trigger
 from decisions import migration, pending_restart, redis_config, server_setup
-from decisions.health import is_held_up, may_be_empty, needs_all_hosts, roles_disagree
+from decisions.health import is_held_up, may_be_empty, needs_all_hosts, primary_of, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
 from loop.collect_following import following_view
@@ -81,6 +82,10 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         backups=collect_backups.backups_view(hook, state),
         rollout=collect_relations.rollout_view(hook),
         following=following_view(hook),
+        failover_quorum=QuorumView(
+            bool(hook.config["failover-quorum"]),
+            Activation.decode(hook.peers.app_data(c.QUORUM_KEY)),
+        ),
     )
     first = hook.first_state = hook.first_state or state
     own = first.tls.records.get(state.host, TlsRecord())
@@ -361,7 +366,21 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
     if state.metrics.collectors and state.pod.sentinel.ready:
         led = _read(hook.sentinel_agent.led_failover, "")
         state = replace(state, metrics=replace(state.metrics, led=led))
-    return state
+    return _with_quorum_report(hook, state)
+
+
+def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
+    view, primary = state.failover_quorum, primary_of(state)
+    # The leader, a primary that refuses writes and the actions ask all hosts.
+    if not (view.activation and state.asked_all and state.pod.redis.current) or primary is None:
+        return state
+    try:
+        report = hook.redis_agent.show_quorum(primary)
+    except WorkloadError as e:
+        # The hook of the primary's unit may not have run yet.
+        logger.info("%s", e)
+        return state
+    return replace(state, failover_quorum=replace(view, report=report))
 
 
 def _read(ask: Callable[[], T], default: T) -> T:

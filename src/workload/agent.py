@@ -18,6 +18,7 @@ from core import access
 from core.access import ServedCertificate
 from core.backups import RestoreStatus
 from core.commands import Server
+from core.failover_quorum import QuorumReport
 from core.following import Promotion, SourceReport
 from core.maintenance import MaintenanceView
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
@@ -141,6 +142,23 @@ class PodAgent:
             self._commands.order("hand-over", source, target, limit_s=c.HANDOVER_LIMIT_S)
         except CommandError as e:
             raise RefusedError(e.cause) from e
+
+    def show_quorum(self, primary: str) -> QuorumReport:
+        return agent_reports.quorum(primary, self._commands.ask("show-quorum", primary))
+
+    def force_failover(self, primary: str, host: str, is_confirmed: bool) -> tuple[str, ...]:
+        """Return the hosts that may have confirmed writes which ``host`` lacks.
+
+        Raises:
+            RefusedError: the primary does not wait, or ``host`` cannot replace it.
+        """
+        words = ("force-failover", primary, host, *["confirm"] * is_confirmed)
+        output = _LoggedOutput(words[0])
+        try:
+            self._commands.run(words, output, None, None, c.HANDOVER_LIMIT_S)
+        except CommandError as e:
+            raise RefusedError(e.cause) from e
+        return agent_reports.units_at_risk(output.getvalue())
 
     def promote(self, is_forced: bool) -> Promotion:
         """End a term in which the application holds its writes.

@@ -13,6 +13,7 @@ from typing import TypeVar
 
 from core.backups import RestorePhase, RestoreStatus
 from core.exposure import ExternalReport
+from core.failover_quorum import QuorumReport
 from core.following import Hold, Link, Promotion, SourceReport
 from core.maintenance import MaintenanceView, Phase, Refresh, SharedNode
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
@@ -206,6 +207,25 @@ def promotion(text: str) -> Promotion:
         serves=report.value("serves", bool),
         checked_s=report.optional("checked", 0),
     )
+
+
+def quorum(primary: str, text: str) -> QuorumReport:
+    """Parse a ``quorum.Report``."""
+    report = _Report(text)
+    return QuorumReport(
+        primary,
+        has_record=report.value("hasRecord", bool),
+        members=report.optional_texts("members"),
+        is_waiting=report.value("isWaiting", bool),
+        silent=report.optional_texts("silent"),
+        successor=report.optional("successor", ""),
+        unadmitted=report.optional_texts("unadmitted"),
+    )
+
+
+def units_at_risk(text: str) -> tuple[str, ...]:
+    """Parse a ``quorum.Risk``, which comes after the lines of the log."""
+    return _Report(text.rstrip().rpartition("\n")[2]).optional_texts("units")
 
 
 def _printable(text: str) -> str:

@@ -78,6 +78,8 @@ class ClusterJson:
     term: int | None = None
     """None: the first, 0."""
     source: AgentSource | None = None
+    failover_quorum: str | None = None
+    """Differs each time that the option begins to apply; None: it does not."""
 
     def encode(self) -> str:
         return json.dumps(asdict(self, dict_factory=_json_object), indent=2)

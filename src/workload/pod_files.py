@@ -47,6 +47,8 @@ def fingerprint(state: ClusterState) -> str:
         parts = (*parts, state.setup.recorded)
     if state.following.term or state.following.source:
         parts = (*parts, state.following.term, following.agent_source(state))
+    if state.failover_quorum.activation:
+        parts = (*parts, _quorum_activation(state), sorted(state.leaving))
     passwords = [
         (entry.name, entry.digests, entry.rights)
         for kind in (c.REDIS, c.SENTINEL)
@@ -253,8 +255,15 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         metrics=exporter,
         term=state.following.term or None,
         source=following.agent_source(state),
+        failover_quorum=_quorum_activation(state),
     )
     return cluster.encode()
+
+
+def _quorum_activation(state: ClusterState) -> str | None:
+    """Return a text that no other application has either, whose volume a unit may get."""
+    number = state.failover_quorum.activation
+    return _seal(state, f"failover-quorum {number}")[:8] if number else None
 
 
 def _files_of(served: ServedCertificate) -> TlsFiles:

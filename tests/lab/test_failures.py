@@ -68,6 +68,20 @@ def test_a_killed_replica_process_comes_back_as_replica(trio: Cluster):
     assert trio.primary() == primary
 
 
+@pytest.mark.long
+def test_a_replica_that_is_left_behind_is_not_eligible(trio: Cluster):
+    primary, (behind, other) = trio.primary(), trio.replicas()
+
+    def priority_is_not(unit: str, wanted: str) -> list[str]:
+        found = trio.ask(unit, "redis", "CONFIG GET replica-priority")
+        return [] if found[1] == wanted else found
+
+    trio.model.cut(behind, [primary])
+    trio.until(lambda: priority_is_not(behind, "0") + priority_is_not(other, "1"), hold_s=3.0)
+    trio.model.heal(behind)
+    trio.until(lambda: priority_is_not(behind, "1"))
+
+
 def test_a_killed_sentinel_is_the_same_sentinel_again(pair: Cluster):
     unit = pair.primary()
     identity = pair.ask(unit, "sentinel", "SENTINEL MYID")

@@ -11,6 +11,8 @@ and asks nobody: a client in the primary's own pod, which a cut leaves alone wit
 the primary Service that connects anew after any error. ``keep`` knows one address too, and keeps
 its connection as redis-py does by default: after an error reply such as READONLY it stays on it,
 and it connects anew only when that is closed or times out.
+
+With ``replicas``, a write counts as acknowledged only when ``WAIT`` has returned that many.
 Source: https://redis.io/docs/latest/develop/reference/sentinel-clients/
 """
 
@@ -29,6 +31,8 @@ from trials.clients import wire
 from trials.clients.process import ClientProcess, Record, run_client
 
 RETRY_S = 0.05
+WAIT_MS = 300
+"""Shorter than the timeout of the connection."""
 Mode = Literal["follow", "hold", "stay", "keep"]
 _OF_ONE_ADDRESS: tuple[Mode, ...] = ("stay", "keep")
 
@@ -61,9 +65,13 @@ class Writer:
         key: the list that takes the numbers.
         mode: see above.
         address: where that first host is; the host's own name when empty.
+
+    Attributes:
+        replicas: how many must confirm a write; 0: it sends no ``WAIT``.
     """
 
     def __init__(self, access: wire.Access, key: str, mode: Mode, address: str = ""):
+        self.replicas = 0
         self._access = access
         self._key = key
         self._mode = mode
@@ -76,13 +84,25 @@ class Writer:
         """Return what came of one attempt; the record has the error, if there was one."""
         start_s = time.monotonic()
         try:
-            self._connected().rpush(self._key, number)
+            confirming = self._send(number)
         except (wire.NoPrimaryError, RedisError, OSError) as e:
             failed = self._host
             self._drop(e)
             error = f"{type(e).__name__}: {e}"
             return Write(number, start_s, time.monotonic(), failed, error)
-        return Write(number, start_s, time.monotonic(), self._host)
+        error = f"Unconfirmed: WAIT returned {confirming}" if confirming < self.replicas else None
+        return Write(number, start_s, time.monotonic(), self._host, error)
+
+    def _send(self, number: int) -> int:
+        """Write a number, and return how many replicas are known to have it."""
+        if not self.replicas:
+            self._connected().rpush(self._key, number)
+            return 0
+        # WAIT is about the writes of its own connection.
+        batch = self._connected().pipeline(transaction=False)
+        batch.rpush(self._key, number)
+        batch.wait(self.replicas, WAIT_MS)
+        return int(batch.execute()[-1])
 
     def learn(self, access: wire.Access) -> None:
         """Use these passwords from the next connection on."""
@@ -129,6 +149,7 @@ class WriterProcess(ClientProcess):
         mode: ``follow``, ``hold``, ``stay`` or ``keep``.
         address: as for `Writer`.
         period_s: the shortest time from one write to the next.
+        replicas: as for `Writer`; `tell` changes it.
     """
 
     def __init__(
@@ -141,9 +162,11 @@ class WriterProcess(ClientProcess):
         mode: Mode = "follow",
         address: str = "",
         period_s: float = 0.005,
+        replicas: int = 0,
     ):
         self.key = key
         settings = {"key": key, "mode": mode, "address": address, "period_s": period_s}
+        settings["replicas"] = replicas
         super().__init__(spawn, "trials.clients.writer", access, log=log, settings=settings)
 
 
@@ -152,6 +175,7 @@ def main() -> None:
     settings = wire.read_settings()
     access = wire.Access.from_mapping(settings)
     writer = Writer(access, settings["key"], settings["mode"], settings["address"])
+    writer.replicas = settings["replicas"]
     number = 0
 
     def write() -> tuple[str, float]:
@@ -163,7 +187,9 @@ def main() -> None:
         return result.to_json(), wait_s
 
     def learn(more: dict[str, Any]) -> None:
-        writer.learn(wire.Access.from_mapping({**settings, **more}))
+        settings.update(more)
+        writer.learn(wire.Access.from_mapping(settings))
+        writer.replicas = settings["replicas"]
 
     run_client(write, settings, learn)
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"pod-agent/internal/config"
 	"pod-agent/internal/node"
 	"pod-agent/internal/topology"
 )
@@ -44,6 +45,9 @@ func (d *Denied) read(ctx context.Context, server node.Server, now time.Time) er
 	}
 	d.errorReplies = errorReplies
 	for _, each := range d.news(at[[]any](replies, 0)) {
+		if each.client.User == config.FencedUser {
+			continue // A replica waits for a generation.
+		}
 		// Another name may be a password that was typed in the wrong place.
 		if !slices.Contains(at[[]any](replies, 1), any(each.client.User)) {
 			each.client.User = "(unknown)"

@@ -42,6 +42,7 @@ type Cluster struct {
 	Limits       Limits
 
 	ContinuousBackup bool
+	FailoverQuorum   string // differs each time that the option begins to apply; empty: it does not
 }
 
 // ServedCertificate names the TLS files of a server. Empty paths mean plain text.

@@ -41,6 +41,9 @@ const (
 	FailoverReport   = LiveDir + "failover"
 	ReplicaOfReport  = LiveDir + "replicaof.json"
 	SentinelServes   = LiveDir + "sentinel-serves"
+
+	// QuorumWaiting exists while the local primary waits for evidence. The exporter reads it.
+	QuorumWaiting = LiveDir + "quorum-waiting.json"
 )
 
 // On the volume.
@@ -56,6 +59,8 @@ const (
 	RestoreState = DataDir + "restore-state"
 	// TermFile has the latest Term that this unit has learnt.
 	TermFile = DataDir + "term"
+	// QuorumRecord has the generations that this unit has joined and promised.
+	QuorumRecord = DataDir + "quorum.json"
 	// SourceReport is read by the charm and the exporter.
 	SourceReport = DataDir + "source.json"
 )
@@ -67,6 +72,7 @@ const (
 )
 
 const (
+	PrioritySetting = "replica-priority"
 	// GuardSetting is the write guard.
 	GuardSetting  = "min-replicas-to-write"
 	MaxLagSetting = "min-replicas-max-lag"
@@ -95,6 +101,18 @@ const (
 	YieldChannel = "redis-k8s:yield"
 	// ProbeKey does not exist. The reply to its deletion shows whether a source accepts writes.
 	ProbeKey = "redis-k8s:probe"
+)
+
+// Of the option failover-quorum.
+const (
+	// QuorumPort is where the agents ask each other for votes.
+	QuorumPort = 6382
+	// ReplicationUser is the user with which replicas log in without the option.
+	ReplicationUser = "replication"
+	// GenerationUserPrefix begins the name of the user of a generation. No other user has a slash in its name.
+	GenerationUserPrefix = ReplicationUser + "/"
+	// FencedUser exists on no Redis. A replica logs in with it while it must not replicate.
+	FencedUser = GenerationUserPrefix + "fenced"
 )
 
 const (

@@ -54,6 +54,8 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"PROBE_KEY":            ProbeKey,
 		"NOTICE_KEY":           NoticeKey,
 		"VALKEY_FORMAT":        FirstValkeyFormat,
+		"QUORUM_PORT":          QuorumPort,
+		"REPLICATION_USER":     ReplicationUser,
 		"BACKUP_PORT":          BackupPort,
 		"RESTORE_STATE":        RestoreState,
 		"RESTORE_INCOMING":     RestoreIncoming,

@@ -28,6 +28,30 @@ func WriteAtomic(path, text string) error {
 	return os.Rename(path+".new", path)
 }
 
+// WriteDurably is WriteAtomic for a text that must survive a loss of power.
+func WriteDurably(path, text string) error {
+	if err := os.WriteFile(path+".new", []byte(text), 0o600); err != nil {
+		return err
+	}
+	if err := Flush(path + ".new"); err != nil {
+		return err
+	}
+	if err := os.Rename(path+".new", path); err != nil {
+		return err
+	}
+	return Flush(filepath.Dir(path))
+}
+
+// RemoveDurably removes a file, if it exists, so that it is still gone after a loss of power.
+func RemoveDurably(path string) error {
+	if err := os.Remove(path); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return Flush(filepath.Dir(path))
+}
+
 // WriteReport replaces a file with a value in JSON, for the charm. No work depends on a report, so a failure is only logged.
 func WriteReport(path string, report any) {
 	text, err := json.Marshal(report)

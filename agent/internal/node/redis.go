@@ -46,6 +46,16 @@ func (r Redis) Info(ctx context.Context, section Section) (topology.Info, error)
 	return topology.ParseInfo(text), nil
 }
 
+// InfoAfter runs commands, and returns the replication section from just after them.
+func (r Redis) InfoAfter(ctx context.Context, commands ...Command) (topology.Info, error) {
+	replies, err := r.Ask(ctx, append(commands, Command{"INFO", string(Replication)})...)
+	if err != nil {
+		return topology.Info{}, err
+	}
+	text, _ := replies[len(commands)].(string)
+	return topology.ParseInfo(text), nil
+}
+
 // IsPrimary returns whether this Redis answers as a primary. No reply counts as no.
 func (r Redis) IsPrimary(ctx context.Context) bool {
 	info, err := r.Info(ctx, Replication)
@@ -124,13 +134,13 @@ func (r Redis) Modules(ctx context.Context) (paths []string, err error) {
 
 // SetPriority sets replica-priority.
 func (r Redis) SetPriority(ctx context.Context, priority int) error {
-	return r.Set(ctx, prioritySetting, priority)
+	return r.Set(ctx, config.PrioritySetting, priority)
 }
 
-const prioritySetting = "replica-priority"
-
 // Priority returns the replica priority, which INFO shows only for a replica.
-func (r Redis) Priority(ctx context.Context) (int, error) { return r.Setting(ctx, prioritySetting) }
+func (r Redis) Priority(ctx context.Context) (int, error) {
+	return r.Setting(ctx, config.PrioritySetting)
+}
 
 // Guard returns the write guard.
 func (r Redis) Guard(ctx context.Context) (int, error) { return r.Setting(ctx, config.GuardSetting) }

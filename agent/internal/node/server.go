@@ -19,12 +19,17 @@ import (
 	"pod-agent/internal/files"
 )
 
-// Server is a Redis or a Sentinel.
+// Server is a Redis, a Sentinel, or the agent of another pod.
 type Server struct {
 	Host    string
 	kind    string
 	port    int
 	cluster *config.Cluster
+}
+
+// AgentAt returns the agent beside the Redis of a host. It listens only with the option failover-quorum.
+func AgentAt(c *config.Cluster, host string) Server {
+	return Server{Host: host, kind: "agent", port: config.QuorumPort, cluster: c}
 }
 
 // String names the server in a message.

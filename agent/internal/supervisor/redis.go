@@ -17,6 +17,7 @@ import (
 	"pod-agent/internal/files"
 	"pod-agent/internal/follow"
 	"pod-agent/internal/node"
+	"pod-agent/internal/quorum"
 	"pod-agent/internal/recording"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/volume"
@@ -34,7 +35,9 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	go backup.ConcludeKilledRestores(ctx, cluster)
 	follower := &follow.Follower{}
 	go follower.Run(ctx, cluster)
-	s := &start{cluster: cluster}
+	voter := &quorum.Unit{}
+	go voter.Run(ctx)
+	s := &start{cluster: cluster, voter: voter}
 	// The first start in a pod happens during a hook, which checks the result itself.
 	wakesCharm := files.Exists(config.RedisConf)
 	pause := time.Duration(0)
@@ -51,7 +54,9 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 		if err != nil {
 			return err
 		}
-		w := &watch{cluster: s.cluster, redis: redis, role: role, wakesCharm: wakesCharm, follower: follower, term: s.term}
+		w := &watch{
+			cluster: s.cluster, redis: redis, role: role, wakesCharm: wakesCharm, follower: follower, term: s.term, voter: voter,
+		}
 		wakesCharm = true
 		go w.run(ctx)
 		go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
@@ -66,7 +71,8 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 		case <-redis.exited:
 		}
 		slog.Warn("watch: Redis has ended, and is started again", "status", redis.exitStatus())
-		s = &start{cluster: s.cluster.Reload(), isSlow: w.isSlow.Load()}
+		voter.NoteExit()
+		s = &start{cluster: s.cluster.Reload(), voter: voter, isSlow: w.isSlow.Load()}
 		if w.hasLoaded.Load() && time.Since(redis.started) > time.Second {
 			pause = 0
 			continue

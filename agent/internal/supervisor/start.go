@@ -14,6 +14,7 @@ import (
 	"pod-agent/internal/files"
 	"pod-agent/internal/node"
 	"pod-agent/internal/poll"
+	"pod-agent/internal/quorum"
 	"pod-agent/internal/rdb"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/volume"
@@ -24,6 +25,7 @@ import (
 type start struct {
 	cluster     *config.Cluster
 	volume      volume.Volume
+	voter       *quorum.Unit
 	crashed     *process         // the previous Redis of this pod, if it exited before it served
 	isSlow      bool             // the data load slowly, whatever their size
 	yieldReason string           // why a replica should replace this node, if possible; empty: no reason
@@ -48,7 +50,7 @@ func (s *start) waitForRole(ctx context.Context, stopped <-chan struct{}) (r rol
 		// The charm may change the peers during the wait.
 		s.cluster = s.cluster.Reload()
 		s.volume.Server = rdb.Server(s.cluster.Server)
-		s.failures.Note(s.volume.Repair(), "guarded start: the append-only file cannot be repaired")
+		s.failures.Note(s.repair(), "guarded start: the append-only file cannot be repaired")
 		if s.volume.DatabasesChanged() || s.volume.ModulesChanged() {
 			s.volume.ClearDamage()
 		}
@@ -102,6 +104,16 @@ func (s *start) waitForRole(ctx context.Context, stopped <-chan struct{}) (r rol
 	}
 }
 
+// repair truncates a damaged append-only file if the operator has permitted that. The unit may then lack writes that it confirmed.
+func (s *start) repair() error {
+	if s.volume.Data() == topology.Damaged && files.Exists(config.RepairPermit) {
+		if err := s.voter.Forget(); err != nil {
+			return err
+		}
+	}
+	return s.volume.Repair()
+}
+
 // examineVolume finds data that this server cannot read, and reasons for which a replica should replace this node.
 func (s *start) examineVolume() {
 	s.volume.Server = rdb.Server(s.cluster.Server)
@@ -144,7 +156,7 @@ func (s *start) asReplica(ctx context.Context, host string) (r role, isReady boo
 		return role{}, false
 	}
 	if data := s.volume.Data(); data == topology.Damaged || data == topology.Foreign {
-		if !primary.IsPrimary(ctx) {
+		if !givesData(ctx, s.cluster, primary) {
 			if data == topology.Foreign {
 				s.reportUnreadable(ownVolume, s.volume.Foreign)
 			}
@@ -162,7 +174,7 @@ func (s *start) asReplica(ctx context.Context, host string) (r role, isReady boo
 		fmt.Sprintf("replica-priority %d", config.NotEligible),
 	}
 	message := "guarded start: replica"
-	if (s.isLarge() || s.crashed != nil) && primary.IsPrimary(ctx) && primary.HasData(ctx) {
+	if (s.isLarge() || s.crashed != nil) && givesData(ctx, s.cluster, primary) && primary.HasData(ctx) {
 		message += ", by its copy alone"
 		files.Discard(config.Snapshot)
 		r.skipsLoad = true
@@ -172,6 +184,11 @@ func (s *start) asReplica(ctx context.Context, host string) (r role, isReady boo
 		slog.Info(message, "primary", host)
 	}
 	return r, isReady
+}
+
+// givesData returns whether a Redis is a primary from which replicas may sync. No reply counts as no.
+func givesData(ctx context.Context, c *config.Cluster, primary node.Redis) bool {
+	return primary.IsPrimary(ctx) && quorum.Serves(ctx, c, primary.Host)
 }
 
 // canFollow returns whether this server can read the RDB format of a primary, and the origin of that format. If it cannot, Redis
@@ -235,7 +252,11 @@ func (s *start) writeConf(r role) error {
 			}
 		}
 	}
-	lines = append(lines, r.settings...)
+	fence, err := s.voter.Prepare(s.volume.Data() == topology.AOF, r.skipsLoad)
+	if err != nil {
+		return err
+	}
+	lines = slices.Concat(lines, r.settings, fence)
 	if s.term = max(s.term, startTerm(s.cluster)); s.term > 0 {
 		for pair := range slices.Chunk(s.cluster.TermSettings(s.term), 2) {
 			lines = append(lines, fmt.Sprintf("%v %v", pair...))

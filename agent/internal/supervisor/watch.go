@@ -13,6 +13,7 @@ import (
 	"pod-agent/internal/follow"
 	"pod-agent/internal/node"
 	"pod-agent/internal/poll"
+	"pod-agent/internal/quorum"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/wake"
 )
@@ -27,6 +28,7 @@ type watch struct {
 	cluster    *config.Cluster
 	redis      *process
 	role       role
+	voter      *quorum.Unit
 	wakesCharm bool // wake the charm when Redis begins to serve
 	failures   failure.Log
 

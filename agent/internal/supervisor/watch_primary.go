@@ -36,6 +36,10 @@ func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time
 	case !isPersisted:
 		w.dropUnwrittenBackup(info)
 		return poll.Short, false
+	case w.voter.IsWaiting():
+		w.guardAsRestarted(ctx, "this primary may lack confirmed writes")
+		w.followSuccessor(ctx)
+		return poll.Short, false
 	}
 	w.guardIfVolumeFails(ctx)
 	mayBeCutOff := w.guardIfCutOff(ctx)
@@ -48,7 +52,7 @@ func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time
 			return poll.Short, false
 		}
 		// With two units, the other unit may be lost, and cannot have failed over alone.
-		if w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted(ctx) {
+		if (w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted(ctx)) && !w.voter.IsClosed() {
 			w.allowWrites(ctx)
 		} else {
 			w.followSuccessor(ctx)

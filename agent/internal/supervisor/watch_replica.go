@@ -9,6 +9,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/guard"
 	"pod-agent/internal/node"
+	"pod-agent/internal/poll"
 	"pod-agent/internal/topology"
 )
 
@@ -25,6 +26,10 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 	if w.role.skipsLoad {
 		w.restartIfNoPrimary(ctx, info, primary)
 	} else if !w.ensureAOF(ctx, info) {
+		return false
+	}
+	if w.isLeftBehind(ctx, info) {
+		w.withdraw(ctx, info, "it gets no data, and another replica does")
 		return false
 	}
 	if info.Link != topology.LinkUp {
@@ -44,7 +49,7 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 		w.failures.Note(w.resetGuard(ctx, primary), "write guard: it cannot be set")
 		return true
 	}
-	if primary.IsLocked(ctx) || w.own().IsStopping(ctx) || !w.raisePrimaryGuard(ctx, primary) {
+	if info.IsStale() && !w.term.HoldsWrites() || primary.IsLocked(ctx) || w.own().IsStopping(ctx) || !w.raisePrimaryGuard(ctx, primary) {
 		return false
 	}
 	if w.succeeded(w.own().SetPriority(ctx, config.Eligible), "watch: this replica cannot be made eligible") {
@@ -74,6 +79,17 @@ func (w *watch) withdraw(ctx context.Context, info topology.Info, why string) bo
 		slog.Info("watch: this replica is no longer eligible: " + why)
 	}
 	return isDone
+}
+
+// isLeftBehind returns whether this replica is partitioned from a primary that still serves another one. Sentinel would promote it
+// if both of those fail, whatever it has missed.
+func (w *watch) isLeftBehind(ctx context.Context, info topology.Info) bool {
+	c := w.cluster
+	// The replicas of a standby get only the PINGs of its source.
+	return info.IsStale() && info.IsEligible() && !w.term.HoldsWrites() && len(poll.Filter(c.Others(c.Host, info.PrimaryHost), func(host string) bool {
+		other, _ := node.RedisAt(c, host).Info(ctx, node.Replication) // Without a reply it is not in sync.
+		return topology.IsLeftBehind(info, other)
+	})) > 0
 }
 
 // withdrawIfBehind makes a replica ineligible while it lacks data of its primary, and lowers the primary's guard. The full sync
@@ -123,7 +139,7 @@ func (w *watch) allowReadsAfterSync(ctx context.Context, info topology.Info) err
 
 // restartIfNoPrimary restarts a replica that skipped loading and finds no primary: its own data may be the only copy left.
 func (w *watch) restartIfNoPrimary(ctx context.Context, info topology.Info, primary node.Redis) {
-	if info.Syncing || primary.IsPrimary(ctx) {
+	if info.Syncing || givesData(ctx, w.cluster, primary) {
 		w.noPrimarySince = time.Time{}
 	} else if w.noPrimarySince.IsZero() {
 		w.noPrimarySince = time.Now()

@@ -24,11 +24,5 @@ func Term() (config.Term, error) {
 
 // StoreTerm writes the term so that it survives a loss of power.
 func StoreTerm(term config.Term) error {
-	if err := files.WriteAtomic(config.TermFile, fmt.Sprintln(int(term))); err != nil {
-		return err
-	}
-	if err := files.Flush(config.TermFile); err != nil {
-		return err
-	}
-	return files.Flush(config.DataDir)
+	return files.WriteDurably(config.TermFile, fmt.Sprintln(int(term)))
 }

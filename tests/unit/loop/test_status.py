@@ -18,6 +18,7 @@ from core import acl
 from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
 from core.acl import User, digest
 from core.backups import ArchiverReport, ArchiverView, BackupsView, JobState, Report, Work
+from core.failover_quorum import Activation, QuorumReport, QuorumView
 from core.following import Link
 from core.maintenance import MaintenanceView, Phase, Refresh
 from core.nodes import KnownReplica, Logins
@@ -150,7 +151,21 @@ def switching(state: ClusterState) -> ClusterState:
 
 
 RESTORE = Report(Work.RESTORE, "dump.rdb", 0.0)
+
+
+def waits_for_evidence(**found) -> ClusterState:
+    report = QuorumReport(H0, is_waiting=True, **found)
+    return replace(at_rest(), failover_quorum=QuorumView(report=report))
+
+
+AWAITS_EVIDENCE = (
+    "waiting",
+    "Failover waits for redis-k8s/1: redis-k8s/0 may lack writes confirmed by WAIT. To promote "
+    "anyway, run force-failover",
+    waits_for_evidence(silent=(H1,)),
+)
 UNIT_CASES: list[tuple[str, str, ClusterState]] = [
+    AWAITS_EVIDENCE,
     (
         "blocked",
         "redis-conf is not applied: line 1 has no value",
@@ -605,6 +620,19 @@ OLD_CLIENT = replace(at_rest(), clients=ClientsView((FORUM,)))
 LET_IN = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"forum"})))
 BROKEN = replace(with_redis(at_rest(), h2=None), start_failures={H2: "why"})
 APP_CASES: list[tuple[str, str, ClusterState]] = [
+    AWAITS_EVIDENCE,
+    ("waiting", messages.YIELDING.format(unit=f"{APP}/2"), waits_for_evidence(successor=H2)),
+    ("blocked", messages.NO_EVIDENCE.format(leader=f"{APP}/leader"), waits_for_evidence()),
+    (
+        "active",
+        "failover-quorum is not in effect: it starts when all units answer",
+        replace(at_rest(), failover_quorum=QuorumView(True)),
+    ),
+    (
+        "active",
+        messages.QUORUM_UNCONFIRMED,
+        replace(at_rest(), failover_quorum=QuorumView(True, Activation(1, True))),
+    ),
     ("blocked", messages.CANNOT_START.format(unit=f"{APP}/2", reason="why", app=APP), BROKEN),
     (
         "blocked",

@@ -51,6 +51,8 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "unsupported_data": lambda agent: agent.unsupported_data(),
     "led_failover": lambda agent: agent.led_failover(),
     "hand_over": lambda agent: agent.hand_over("a", "b"),
+    "show_quorum": lambda agent: agent.show_quorum("a"),
+    "force_failover": lambda agent: agent.force_failover("a", "b", is_confirmed=False),
     "promote": lambda agent: agent.promote(is_forced=False),
     "source_report": lambda agent: agent.source_report(),
 }

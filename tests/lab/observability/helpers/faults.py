@@ -15,6 +15,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from lab import LabError
+from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
 from tests.lab.security.helpers.authority import follow_renewal, go_to_tls, served
 from tests.lab.security.helpers.tls_cluster import TlsCluster
@@ -248,6 +249,18 @@ def _stand_still(cluster: Cluster) -> None:
     cluster.model.thaw(unit, "sentinel")
 
 
+def _wait_for_evidence(cluster: Cluster) -> None:
+    quorum.turn(cluster, True)
+    quorum.lose_primary_with_a_stale_replica(cluster)
+
+
+def _give_evidence(cluster: Cluster) -> None:
+    for unit in cluster.alive():
+        cluster.model.return_pod(unit)
+    cluster.until(cluster.not_served)
+    quorum.turn(cluster, False)
+
+
 def _freeze_an_exporter(cluster: Cluster) -> None:
     cluster.model.freeze(cluster.replicas()[0], "redis", "exporter")
 
@@ -409,6 +422,12 @@ FAULTS = (
     Fault("a fork takes 1.5 s", ("RedisForkSlow",), _fork_slowly, _fork_fast),
     Fault("a Sentinel is gone", ("SentinelDown",), _sentinel_ends, _sentinel_returns),
     Fault("a Sentinel stands still for 3 s", ("SentinelTilt",), _stand_still),
+    Fault(
+        "a stale replica is promoted",
+        ("RedisFailoverWaiting",),
+        _wait_for_evidence,
+        _give_evidence,
+    ),
     Fault("an exporter freezes", ("HostDown",), _freeze_an_exporter, _thaw),
     Fault(
         "backups are due, and there is no store",

@@ -1,0 +1,115 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""When the option ``failover-quorum`` applies, and what statuses and actions say about it.
+
+The pod agents enforce the rule: see docs/explanation/failover-quorum.md.
+"""
+
+from collections.abc import Iterator
+
+import constants as c
+import messages
+from core.failover_quorum import Activation, QuorumReport
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData, Step
+
+LEAST_UNITS = 3
+
+
+def _obstacle(state: ClusterState) -> str | None:
+    """Return why the option cannot apply."""
+    if not state.config.persists:
+        return messages.WHY_QUORUM_NEEDS_PERSISTENCE
+    if len(state.planned) < LEAST_UNITS:
+        return messages.WHY_QUORUM_NEEDS_UNITS
+    return messages.WHY_QUORUM_READ_ONLY if state.holds_failovers else None
+
+
+def leader_steps(state: ClusterState) -> Iterator[Step]:
+    view = state.failover_quorum
+    if not state.is_leader or state.is_leaving or not state.units_known:
+        return
+    is_on = view.is_wanted and _obstacle(state) is None
+    if is_on != view.recorded.is_on:
+        yield SetAppData(c.QUORUM_KEY, Activation(view.recorded.number + is_on, is_on).encode())
+    elif is_on and state.initialised and not (_is_in_effect(state) or state.not_joined):
+        # A new generation causes no event.
+        yield Requeue(messages.WHY_QUORUM_STARTS)
+
+
+def _is_in_effect(state: ClusterState) -> bool:
+    report = state.failover_quorum.report
+    return report is not None and len(report.members) >= LEAST_UNITS
+
+
+def _waiting(state: ClusterState) -> QuorumReport | None:
+    report = state.failover_quorum.report
+    return report if report and report.is_waiting else None
+
+
+def why_not_force(state: ClusterState, host: str) -> str | None:
+    """Return why ``force-failover`` must not promote a host."""
+    if _waiting(state) is None:
+        return messages.NO_FAILOVER_WAITS
+    redis = state.redis.get(host)
+    if redis is None:
+        return messages.NOT_FORCED.format(reason=messages.WHY_SILENT.format(unit=state.unit(host)))
+    if not redis.has_keys and any(view.has_keys for view in state.redis.values()):
+        return messages.NOT_FORCED.format(reason=messages.WHY_EMPTY.format(unit=state.unit(host)))
+    return None
+
+
+# What statuses show; None: nothing
+
+
+def blocked_status(state: ClusterState) -> str | None:
+    """Return that no unit has the evidence, although all have answered."""
+    report = _waiting(state)
+    if report is None or report.silent or report.successor:
+        return None
+    return messages.NO_EVIDENCE.format(leader=f"{state.app}/leader")
+
+
+def waiting_status(state: ClusterState) -> str | None:
+    report = state.failover_quorum.report
+    if report is None:
+        return None
+    silent = state.units(report.silent)
+    if report.is_waiting and report.successor:
+        return messages.YIELDING.format(unit=state.unit(report.successor))
+    if report.is_waiting and silent:
+        return messages.AWAITS_EVIDENCE.format(units=silent, primary=state.unit(report.primary))
+    if report.unadmitted and silent:
+        return messages.UNADMITTED.format(new=state.units(report.unadmitted), units=silent)
+    return None
+
+
+def unit_status(state: ClusterState) -> str | None:
+    """Return why this unit is a primary that waits. The leader may be the unit that is missing."""
+    report = _waiting(state)
+    is_own = report is not None and report.primary == state.host
+    return blocked_status(state) or waiting_status(state) if is_own else None
+
+
+def note(state: ClusterState) -> str | None:
+    """Return that the option is set, and is not seen to protect writes."""
+    view = state.failover_quorum
+    if not view.is_wanted:
+        return None
+    if reason := _obstacle(state):
+        return messages.QUORUM_NOT_IN_EFFECT.format(reason=reason)
+    if not view.activation or (view.report and not view.report.has_record):
+        return messages.QUORUM_NOT_IN_EFFECT.format(reason=messages.WHY_QUORUM_STARTS)
+    return None if _is_in_effect(state) else messages.QUORUM_UNCONFIRMED
+
+
+def action_results(state: ClusterState) -> dict[str, str]:
+    """Return what the action ``status`` says about the option."""
+    view = state.failover_quorum
+    if not view.is_wanted:
+        return {}
+    members = view.report.members if view.report else ()
+    in_effect = messages.QUORUM_IN_EFFECT.format(replicas=len(members) // 2, units=len(members))
+    text = blocked_status(state) or waiting_status(state) or note(state) or in_effect
+    return {"failover-quorum": text}

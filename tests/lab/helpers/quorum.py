@@ -1,0 +1,58 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The option failover-quorum, and the double fault in which Sentinel promotes a stale replica."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, Cluster
+from trials.clients import wire
+
+KEYS = [f"paid:{number}" for number in range(20)]
+
+
+def wait_until_in_effect(cluster: Cluster, units: int = 3) -> None:
+    def missing() -> list[str]:
+        said = cluster.model.run(cluster.leader(), "status").results.get("failover-quorum", "")
+        return [] if said.startswith("in effect") and f"of {units} units" in said else [said]
+
+    cluster.until(missing)
+
+
+def turn(cluster: Cluster, is_on: bool) -> None:
+    cluster.model.config(APP, {"failover-quorum": is_on})
+    if is_on:
+        wait_until_in_effect(cluster)
+
+
+@dataclass(frozen=True)
+class Roles:
+    primary: str
+    confirming: str
+    stale: str
+
+
+def lose_primary_with_a_stale_replica(cluster: Cluster) -> Roles:
+    """Confirm ``KEYS`` on two units, restart one and take the other away. The third lacks them."""
+    roles = Roles(cluster.primary(), *cluster.replicas())
+    cluster.ask(roles.primary, "redis", f"DEL {' '.join(KEYS)}", "WAIT 2 0")
+    cluster.model.elect(roles.stale)
+    # Frozen with its agent, which would make it ineligible within seconds.
+    cluster.model.freeze(roles.stale, "redis")
+    cluster.model.cut(roles.stale, [roles.primary])
+    writes = [f"SET {key} 1" for key in KEYS]
+    assert cluster.ask(roles.primary, "redis", *writes, "WAIT 1 0")[-1] == "1"
+    cluster.model.kill_pod(roles.primary, hold_s=LIMIT_S)
+    with cluster.restarting("redis", roles.confirming):
+        assert cluster.model.kill_process(roles.confirming, "redis", wire.SERVER)
+    cluster.model.heal(roles.stale)
+    cluster.model.thaw(roles.stale, "redis")
+    return roles
+
+
+def count_keys(cluster: Cluster) -> list[int]:
+    """Return how many of ``KEYS`` each unit has."""
+    exists = f"EXISTS {' '.join(KEYS)}"
+    return [int(cluster.ask(unit, "redis", exists)[0]) for unit in cluster.alive()]

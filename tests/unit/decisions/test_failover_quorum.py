@@ -1,0 +1,101 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""When the option failover-quorum applies, and what is said about it."""
+
+from dataclasses import replace
+
+import pytest
+
+import constants as c
+from core.failover_quorum import Activation, QuorumReport, QuorumView
+from core.following import FollowingView
+from core.options import Config
+from core.state import ClusterState
+from core.steps import Requeue, SetAppData
+from decisions import failover_quorum
+from tests.unit.support.states import H0, H1, H2, at_rest, with_redis
+
+ON = Activation(1, True)
+IN_EFFECT = QuorumReport(H0, members=(H0, H1, H2))
+
+
+def state(report: QuorumReport | None = IN_EFFECT, recorded=ON, size=3, is_wanted=True):
+    return replace(at_rest(size), failover_quorum=QuorumView(is_wanted, recorded, report))
+
+
+def recorded(seen: ClusterState) -> Activation:
+    (step,) = failover_quorum.leader_steps(seen)
+    assert isinstance(step, SetAppData) and step.key == c.QUORUM_KEY
+    return Activation.decode(step.text)
+
+
+def test_nothing_is_recorded_or_said_without_the_option():
+    assert list(failover_quorum.leader_steps(at_rest())) == []
+    assert failover_quorum.note(at_rest()) is None
+    assert failover_quorum.action_results(at_rest()) == {}
+
+
+def test_each_activation_has_a_new_number():
+    assert recorded(state(recorded=Activation())) == ON
+    off = recorded(state(is_wanted=False))
+    assert off == Activation(1, False)
+    assert recorded(state(recorded=off)) == Activation(2, True)
+
+
+def test_only_the_leader_ends_an_activation():
+    # A unit that dropped its record alone would count as one that has lost its volume.
+    assert state(is_wanted=False).failover_quorum.activation == 1
+    assert state(recorded=Activation(1, False)).failover_quorum.activation == 0
+
+
+@pytest.mark.parametrize(
+    ("seen", "reason"),
+    [
+        (state(size=2), "three units"),
+        (replace(state(), config=Config(persistence="none")), "persistence"),
+        (replace(state(), following=FollowingView(term=1)), "read-only"),
+    ],
+)
+def test_the_status_says_when_it_cannot_apply(seen: ClusterState, reason: str):
+    assert not recorded(seen).is_on
+    assert reason in str(failover_quorum.note(seen))
+
+
+@pytest.mark.parametrize(
+    ("report", "words"),
+    [
+        (QuorumReport(H0, has_record=False), "not in effect"),
+        (None, "has not reported"),
+        (QuorumReport(H0), "has not reported"),
+        (QuorumReport(H0, members=(H0,)), "has not reported"),
+    ],
+)
+def test_it_is_in_effect_only_when_the_primary_says_so(report: QuorumReport | None, words: str):
+    assert words in failover_quorum.action_results(state(report))["failover-quorum"]
+    assert [type(step) for step in failover_quorum.leader_steps(state(report))] == [Requeue]
+    assert "WAIT 1 " in failover_quorum.action_results(state())["failover-quorum"]
+    assert list(failover_quorum.leader_steps(state())) == []
+
+
+def test_the_application_is_blocked_only_when_waiting_cannot_help():
+    waiting = QuorumReport(H0, is_waiting=True)
+    assert failover_quorum.blocked_status(state(waiting))
+    for report, words in (
+        (replace(waiting, silent=(H1,)), "waits for redis-k8s/1"),
+        (replace(waiting, successor=H2), "Failing over to redis-k8s/2"),
+        (replace(IN_EFFECT, unadmitted=(H1,), silent=(H2,)), "an answer from redis-k8s/2"),
+    ):
+        assert failover_quorum.blocked_status(state(report)) is None
+        assert words in str(failover_quorum.waiting_status(state(report)))
+    assert failover_quorum.waiting_status(state(replace(IN_EFFECT, silent=(H2,)))) is None
+
+
+def test_only_a_unit_with_data_can_be_forced_on_a_waiting_primary():
+    assert failover_quorum.why_not_force(state(), H1)
+    seen = state(QuorumReport(H0, is_waiting=True))
+    full, empty = (replace(seen.redis[H1], has_keys=has) for has in (True, False))
+    seen = with_redis(seen, h0=None, h1=full, h2=empty)
+    assert "does not answer" in str(failover_quorum.why_not_force(seen, H0))
+    assert failover_quorum.why_not_force(seen, H1) is None
+    assert "has no data" in str(failover_quorum.why_not_force(seen, H2))
