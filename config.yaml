@@ -10,9 +10,9 @@ options:
     type: boolean
     default: false
     description: |
-      Never lose a write that WAIT has confirmed on a majority of the units (WAIT 1 with three units,
-      WAIT 2 with five). A new primary accepts writes only with evidence that it has all of them;
-      otherwise the application waits. Needs three units or more, and persistence.
+      Keep the writes that WAIT has confirmed on a majority of the units (WAIT 1 with three units,
+      WAIT 2 with five) through a failover. A new primary gets replicas only with evidence that it has
+      all of them; otherwise the application waits. Needs three units or more, and persistence.
   maxmemory:
     type: string
     default: 60%
