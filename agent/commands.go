@@ -50,7 +50,8 @@ This is a last resort.`, withCluster(allowPromotion)},
 	{"show-quorum", "PRIMARY", `Prints as JSON whether the primary on host PRIMARY waits for evidence, and for which units.
 Needs the option failover-quorum.`, withCluster(showQuorum)},
 	{"force-failover", "PRIMARY HOST [confirm]", `Prints as JSON which units may have confirmed writes that HOST lacks. With
-"confirm", HOST replaces the waiting primary on host PRIMARY, or is that, all the same.`, withCluster(forceFailover)},
+"confirm", it promotes HOST anyway, and waits up to a minute for that. PRIMARY is the host of the waiting primary; the two
+may be the same.`, withCluster(forceFailover)},
 	{"promote", "[force]", `Makes an application that follows a source accept writes: fences the source, waits for its last
 write, verifies the fence, and begins a new term. With "force" it continues whatever fails before the new term. Logs each
 stage, and prints the result as JSON in the last line.`, withCluster(promote)},
@@ -118,11 +119,11 @@ func showQuorum(ctx context.Context, c *config.Cluster, arguments []string) erro
 }
 
 func forceFailover(ctx context.Context, c *config.Cluster, arguments []string) error {
-	risk, err := quorum.Force(ctx, c, arguments[0], arguments[1], slices.Contains(arguments[2:], "confirm"))
+	forced, err := quorum.Force(ctx, c, arguments[0], arguments[1], slices.Contains(arguments[2:], "confirm"))
 	if err != nil {
 		return err
 	}
-	return json.NewEncoder(os.Stdout).Encode(risk)
+	return json.NewEncoder(os.Stdout).Encode(forced)
 }
 
 func promote(ctx context.Context, c *config.Cluster, arguments []string) error {

@@ -194,7 +194,7 @@ AWAITS_EVIDENCE = (
     "Failover waits for {units}: {primary} may lack writes confirmed by WAIT. To promote anyway, "
     "run force-failover"
 )
-YIELDING = "Failing over to {unit}, which has every write confirmed by WAIT"
+YIELDING = "Failing over to {unit}: {primary} may lack writes confirmed by WAIT"
 UNADMITTED = (
     "Too few replicas for writes: with failover-quorum, the new volume of {new} cannot sync "
     "without an answer from {units}"
@@ -375,6 +375,9 @@ NOT_SWITCHED = "The primary has not changed: {reason}"
 NO_FAILOVER_WAITS = "No failover is waiting: to change the primary, run switchover"
 NOT_FORCED = "No unit was promoted: {reason}"
 CONFIRM_FAILOVER = "Promoting {unit} may lose {risk}. Run again with confirm=true to accept that"
+FORCED_NOT_SEEN = (
+    "{unit} is chosen, but not yet the primary. The failover continues, and may lose {risk}"
+)
 NO_SOURCE = "Set the replicate-from option first"
 NOT_CHECKED = "The source is still being checked: run the action again"
 NOT_FOLLOWING_NOW = "Cannot start replicating now: {reason}"

@@ -162,13 +162,16 @@ class Actions(ops.Object):
             raise ActionError(reason)
         is_confirmed = event.params.get("confirm", False)
         try:
-            others = self._hook.redis_agent.force_failover(primary, hosts.of(unit), is_confirmed)
+            forced = self._hook.redis_agent.force_failover(primary, hosts.of(unit), is_confirmed)
         except RefusedError as e:
             raise ActionError(messages.NOT_FORCED.format(reason=state.in_units(str(e)))) from e
-        risk = messages.AT_RISK.format(units=state.units(others)) if others else messages.NO_RISK
+        others = state.units(forced.at_risk)
+        risk = messages.AT_RISK.format(units=others) if others else messages.NO_RISK
         if not is_confirmed:
             raise ActionError(messages.CONFIRM_FAILOVER.format(unit=unit, risk=risk))
         ask_again(self._hook, (messages.WHY_FAILING_OVER,), state)
+        if not forced.is_promoted:
+            raise ActionError(messages.FORCED_NOT_SEEN.format(unit=unit, risk=risk))
         return {"chosen": unit, "may-be-lost": risk}
 
     @action

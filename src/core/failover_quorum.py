@@ -34,9 +34,17 @@ class QuorumReport:
     """The primary may lack confirmed writes, and refuses writes."""
     silent: tuple[str, ...] = ()
     successor: str = ""
-    """The host that has every confirmed write, and is about to replace a waiting primary."""
+    """The host that is about to replace a waiting primary, by evidence or by force."""
     unadmitted: tuple[str, ...] = ()
     """Hosts with a new volume that may not replicate until silent ones answer."""
+
+
+@dataclass(frozen=True)
+class ForcedFailover:
+    at_risk: tuple[str, ...]
+    """The hosts that may have confirmed writes which the chosen unit lacks."""
+    is_promoted: bool
+    """The chosen unit was seen as the primary."""
 
 
 @dataclass(frozen=True)

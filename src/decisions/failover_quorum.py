@@ -75,11 +75,11 @@ def waiting_status(state: ClusterState) -> str | None:
     report = state.failover_quorum.report
     if report is None:
         return None
-    silent = state.units(report.silent)
+    silent, primary = state.units(report.silent), state.unit(report.primary)
     if report.is_waiting and report.successor:
-        return messages.YIELDING.format(unit=state.unit(report.successor))
+        return messages.YIELDING.format(unit=state.unit(report.successor), primary=primary)
     if report.is_waiting and silent:
-        return messages.AWAITS_EVIDENCE.format(units=silent, primary=state.unit(report.primary))
+        return messages.AWAITS_EVIDENCE.format(units=silent, primary=primary)
     if report.unadmitted and silent:
         return messages.UNADMITTED.format(new=state.units(report.unadmitted), units=silent)
     return None

@@ -18,7 +18,7 @@ from core import access
 from core.access import ServedCertificate
 from core.backups import RestoreStatus
 from core.commands import Server
-from core.failover_quorum import QuorumReport
+from core.failover_quorum import ForcedFailover, QuorumReport
 from core.following import Promotion, SourceReport
 from core.maintenance import MaintenanceView
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
@@ -146,8 +146,8 @@ class PodAgent:
     def show_quorum(self, primary: str) -> QuorumReport:
         return agent_reports.quorum(primary, self._commands.ask("show-quorum", primary))
 
-    def force_failover(self, primary: str, host: str, is_confirmed: bool) -> tuple[str, ...]:
-        """Return the hosts that may have confirmed writes which ``host`` lacks.
+    def force_failover(self, primary: str, host: str, is_confirmed: bool) -> ForcedFailover:
+        """Find out what the promotion of ``host`` may lose and, if confirmed, promote it.
 
         Raises:
             RefusedError: the primary does not wait, or ``host`` cannot replace it.
@@ -155,10 +155,10 @@ class PodAgent:
         words = ("force-failover", primary, host, *["confirm"] * is_confirmed)
         output = _LoggedOutput(words[0])
         try:
-            self._commands.run(words, output, None, None, c.HANDOVER_LIMIT_S)
+            self._commands.run(words, output, None, None, _PROMOTION_LIMIT_S)
         except CommandError as e:
             raise RefusedError(e.cause) from e
-        return agent_reports.units_at_risk(output.getvalue())
+        return agent_reports.forced_failover(output.getvalue())
 
     def promote(self, is_forced: bool) -> Promotion:
         """End a term in which the application holds its writes.

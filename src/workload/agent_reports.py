@@ -13,7 +13,7 @@ from typing import TypeVar
 
 from core.backups import RestorePhase, RestoreStatus
 from core.exposure import ExternalReport
-from core.failover_quorum import QuorumReport
+from core.failover_quorum import ForcedFailover, QuorumReport
 from core.following import Hold, Link, Promotion, SourceReport
 from core.maintenance import MaintenanceView, Phase, Refresh, SharedNode
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
@@ -223,9 +223,10 @@ def quorum(primary: str, text: str) -> QuorumReport:
     )
 
 
-def units_at_risk(text: str) -> tuple[str, ...]:
-    """Parse a ``quorum.Risk``, which comes after the lines of the log."""
-    return _Report(text.rstrip().rpartition("\n")[2]).optional_texts("units")
+def forced_failover(text: str) -> ForcedFailover:
+    """Parse a ``quorum.Forced``, which comes after the lines of the log."""
+    report = _Report(text.rstrip().rpartition("\n")[2])
+    return ForcedFailover(report.optional_texts("units"), report.value("isPromoted", bool))
 
 
 def _printable(text: str) -> str:

@@ -71,6 +71,7 @@ def test_a_stale_replica_waits_for_the_primary_and_yields_to_it(guarded: Cluster
     assert guarded.primary() == roles.primary
     assert quorum.count_keys(guarded) == ALL
     assert not is_waiting(guarded, roles.stale)
+    assert guarded.ask(roles.stale, "redis", "CONFIG GET repl-backlog-ttl")[1] == "3600"
 
 
 def at_risk(*units: str) -> str:
@@ -129,6 +130,7 @@ def test_the_operator_chooses_when_the_volume_of_the_primary_is_lost(own: Cluste
     params = {"unit": roles.confirming, "confirm": True}
     result = own.model.run(roles.stale, "force-failover", params)
     assert roles.primary in result.results["may-be-lost"]
+    assert own.ask(roles.confirming, "redis", "ROLE")[0] == "master"
     own.settle()
     assert own.primary() == roles.confirming
     assert quorum.count_keys(own) == ALL

@@ -33,6 +33,8 @@ type keeper struct {
 	port     net.Listener
 	surveyed time.Time
 	failures *failure.Log
+
+	backlogTTL int // the value of repl-backlog-ttl that keepBacklog has replaced; 0: none
 }
 
 // Run never returns.
@@ -50,8 +52,11 @@ func (u *Unit) Run(ctx context.Context) {
 				k.report(nil)
 			} else {
 				pause = lookInterval
-				k.failures.Note(k.step(ctx), "quorum: this primary cannot get replicas yet")
+				if step := k.nextStep(ctx); step != nil {
+					k.failures.Note(step(), "quorum: this primary cannot get replicas yet")
+				}
 			}
+			k.failures.Note(k.restoreBacklogTTL(ctx), "quorum: repl-backlog-ttl cannot be restored")
 		}
 		time.Sleep(pause)
 	}
@@ -67,27 +72,23 @@ func (k *keeper) keepPort(ctx context.Context) (err error) {
 	return err
 }
 
-func (k *keeper) step(ctx context.Context) error {
-	var local process
-	own, err := k.unit.apply(ctx, k.cluster, func(bool) error {
-		local = k.unit.redis
-		return nil
-	})
+// nextStep returns what this unit has to do now; nil: nothing is due.
+func (k *keeper) nextStep(ctx context.Context) func() error {
+	own, local, err := k.unit.inspect(ctx, k.cluster)
 	switch isBlank := own.Vote.Record.isBlank(); {
 	case err != nil || !own.IsReady:
-		// watch logs a Redis that does not answer.
-		return nil
+		// watch logs a Redis that does not answer, and look one that keeps its replicas.
 	case !local.info.IsMaster():
 		k.report(nil)
 		if isBlank && local.info.Link != topology.LinkUp && k.isDue(poll.Long) {
-			return k.replicateIfUnchecked(ctx, local.info.PrimaryHost)
+			return func() error { return k.replicateIfUnchecked(ctx, local.info.PrimaryHost) }
 		}
 	case own.IsOpen && k.isDue(surveyInterval):
-		return k.tend(ctx)
+		return func() error { return k.tend(ctx) }
 	case isBlank && k.isDue(surveyInterval):
-		return k.begin(ctx, own, local.isLogged)
+		return func() error { return k.begin(ctx, own, local.isLogged) }
 	case !own.IsOpen && !isBlank && local.isLogged && (local.isChosen || k.isDue(poll.Long) && k.isNamed(ctx)):
-		return k.claim(ctx, own)
+		return func() error { return k.claim(ctx, own) }
 	}
 	return nil
 }
@@ -105,11 +106,8 @@ func (k *keeper) existing() []string { return k.cluster.PeersAndLeaving() }
 // askOthers sends a request to the other units, and adds their answers to that of this one.
 func (k *keeper) askOthers(own Answer, send func(c *config.Cluster, host string) (Answer, error), isEnough func(answers) bool) answers {
 	c := k.cluster
-	return gather(answers{own}, config.Without(k.existing(), c.Host), func(host string) (Answer, error) {
-		answer, err := send(c, host)
-		k.failures.Note(err, "quorum: a unit gives no vote", "unit", config.ShortName(host))
-		return answer, err
-	}, isEnough)
+	others := config.Without(k.existing(), c.Host)
+	return gather(answers{own}, others, k.failures, func(host string) (Answer, error) { return send(c, host) }, isEnough)
 }
 
 func (k *keeper) survey(ctx context.Context, own Answer, isEnough func(answers) bool) answers {
@@ -125,7 +123,7 @@ func (k *keeper) isNamed(ctx context.Context) bool {
 	return topology.IsUndisputed(k.cluster, node.AskSentinels(ctx, k.cluster, k.cluster.Peers))
 }
 
-// replicateIfUnchecked is step for a replica without a record or a link.
+// replicateIfUnchecked is the step for a replica without a record or a link.
 func (k *keeper) replicateIfUnchecked(ctx context.Context, primary string) error {
 	c := k.cluster
 	if usesReplicationUser(ctx, node.LocalRedis(c)) || !usesReplicationUser(ctx, node.RedisAt(c, primary)) {
@@ -134,7 +132,7 @@ func (k *keeper) replicateIfUnchecked(ctx context.Context, primary string) error
 	return k.unit.replicateUnchecked(ctx, c)
 }
 
-// begin is step for a primary without a record. It serves as without the option until all units have answered that they have none.
+// begin is the step for a primary without a record. It serves as without the option until all units have answered that they have none.
 func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 	c := k.cluster
 	all := k.survey(ctx, own, nil)
@@ -161,16 +159,13 @@ func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 	})
 }
 
-// claim is step for a primary that has been promoted, has restarted, or has promised another generation.
+// claim is the step for a primary that has been promoted, has restarted, or has promised another generation.
 func (k *keeper) claim(ctx context.Context, own Answer) error {
 	// A promise takes the replicas from any other primary, so it is asked for only if the votes would be evidence.
 	all := k.survey(ctx, own, k.isProven)
 	if !k.isProven(all) {
-		_, err := k.unit.apply(ctx, k.cluster, func(bool) error {
-			k.unit.redis.isChosen = false
-			return nil
-		})
-		return failure.Join(err, k.wait(ctx, all))
+		k.unit.dropClaim()
+		return k.wait(ctx, all)
 	}
 	return k.renew(ctx, Generation{all.votes().latest() + 1, k.cluster.Host, own.Vote.Record.Joined.Members})
 }
@@ -198,12 +193,12 @@ func (k *keeper) renew(ctx context.Context, g Generation) error {
 	}
 	k.report(&Finding{})
 	k.attach(ctx, own, func(all answers) bool { return all.votes().isMajority(g.Members, k.existing()) })
-	slog.Info("quorum: this primary has every confirmed write; a generation has begun",
+	slog.Info("quorum: a generation has begun, with this unit as its primary",
 		"generation", g.Number, "members", len(g.Members), "took", time.Since(began).Round(time.Millisecond))
 	return nil
 }
 
-// tend is step for an open primary.
+// tend is the step for an open primary.
 func (k *keeper) tend(ctx context.Context) error {
 	own, err := k.unit.refreshUser(ctx, k.cluster)
 	if err != nil || !own.IsOpen {

@@ -92,11 +92,13 @@ func (all answers) ready() answers {
 }
 
 // gather asks all hosts at once, and returns as soon as the answers are enough. The remaining requests continue.
-func gather(known answers, hosts []string, ask func(host string) (Answer, error), isEnough func(answers) bool) answers {
+func gather(known answers, hosts []string, failures *failure.Log, ask func(host string) (Answer, error), isEnough func(answers) bool) answers {
 	incoming := make(chan *Answer, len(hosts))
 	for _, host := range hosts {
 		go func() {
-			if answer, err := ask(host); err == nil {
+			answer, err := ask(host)
+			failures.Note(err, "quorum: a unit gives no vote", "unit", config.ShortName(host))
+			if err == nil {
 				incoming <- &answer
 			} else {
 				incoming <- nil

@@ -21,6 +21,9 @@ import (
 )
 
 // Unit is the part of this unit in the rule: its record, and what it lets the local Redis do. The zero value is ready.
+//
+// A unit is blank while it has no record: it is new, or has lost its volume. A primary is open while replicas can log in to it,
+// that is, while it has the ACL user of its own generation, and closed otherwise.
 type Unit struct {
 	lock       sync.Mutex
 	activation string // empty: the rule does not apply
@@ -202,9 +205,10 @@ func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
 	p.progress.Observe(info)
 	u.failures.Note(u.followVolume(c, info), "quorum: the record cannot be kept in line with the append-only file")
 	if !info.IsMaster() {
-		return u.close(ctx, c)
+		err = u.close(ctx, c)
+		u.failures.Note(err, "quorum: this former primary cannot disconnect its replicas")
 	}
-	return nil
+	return err
 }
 
 // followVolume removes the stored record of a primary while its append-only file lacks writes, as on a full volume: Redis has
@@ -273,6 +277,22 @@ func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Answer,
 
 func (u *Unit) vote(ctx context.Context, c *config.Cluster) (Answer, error) {
 	return u.apply(ctx, c, nil)
+}
+
+// inspect returns the vote of this unit, and what is known of its Redis at the same moment.
+func (u *Unit) inspect(ctx context.Context, c *config.Cluster) (own Answer, local process, err error) {
+	own, err = u.apply(ctx, c, func(bool) error {
+		local = u.redis
+		return nil
+	})
+	return own, local, err
+}
+
+// dropClaim notes that a promotion has found no evidence. The next claim needs the Sentinels to name this unit.
+func (u *Unit) dropClaim() {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	u.redis.isChosen = false
 }
 
 // promise makes the vote of this unit final for the generations before g.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"time"
 
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
@@ -36,8 +37,7 @@ func (k *keeper) wait(ctx context.Context, all answers) error {
 	successor, exists := all.votes().Successor(k.existing())
 	k.report(&Finding{IsWaiting: true, Silent: all.ready().votes().silent(k.existing()), Successor: successor})
 	c := k.cluster
-	// After an hour without replicas, Redis would change its replication ID, and its position would no longer be known.
-	if err := node.LocalRedis(c).Set(ctx, "repl-backlog-ttl", 0); err != nil || !exists {
+	if err := k.keepBacklog(ctx); err != nil || !exists {
 		return err
 	}
 	sentinels := node.AskSentinels(ctx, c, c.Peers)
@@ -46,6 +46,32 @@ func (k *keeper) wait(ctx context.Context, all answers) error {
 		return nil
 	}
 	return yield(ctx, c, successor, sentinels)
+}
+
+const backlogTTLSetting = "repl-backlog-ttl"
+
+// keepBacklog disables repl-backlog-ttl. After that long without replicas, Redis would change its replication ID, and its position
+// would no longer be known.
+func (k *keeper) keepBacklog(ctx context.Context) error {
+	redis := node.LocalRedis(k.cluster)
+	ttl, err := redis.Setting(ctx, backlogTTLSetting)
+	if err != nil || ttl == 0 {
+		return err
+	}
+	k.backlogTTL = ttl
+	return redis.Set(ctx, backlogTTLSetting, 0)
+}
+
+// restoreBacklogTTL undoes keepBacklog once this unit no longer waits.
+func (k *keeper) restoreBacklogTTL(ctx context.Context) error {
+	if k.backlogTTL == 0 || k.unit.IsWaiting() {
+		return nil
+	}
+	err := node.LocalRedis(k.cluster).Set(ctx, backlogTTLSetting, k.backlogTTL)
+	if err == nil {
+		k.backlogTTL = 0
+	}
+	return err
 }
 
 // yield has Sentinel promote the successor. The handover lock keeps the agents of the replicas from changing their priorities.
@@ -63,8 +89,7 @@ func yield(ctx context.Context, c *config.Cluster, successor string, sentinels [
 		// One that does not reply is not promoted either. If it is after all, it yields in turn.
 		_ = node.RedisAt(c, host).SetPriority(ctx, config.NotEligible)
 	})
-	latest := topology.LatestEpoch(sentinels)
-	executor := node.SentinelAt(c, sentinels[slices.IndexFunc(sentinels, func(s topology.Sentinel) bool { return s.Epoch == latest })].Host)
+	executor := node.SentinelAt(c, topology.WithLatestEpoch(sentinels).Host)
 	// Sentinel must have read the INFO of the successor since it has volunteered.
 	err = poll.Retry(config.SentinelWait, poll.Short, func() error {
 		state, err := executor.State(ctx)
@@ -78,7 +103,7 @@ func yield(ctx context.Context, c *config.Cluster, successor string, sentinels [
 	if err != nil {
 		return err
 	}
-	slog.Info("quorum: another unit has every confirmed write; a Sentinel was asked to promote it", "successor", successor)
+	slog.Info("quorum: a Sentinel was asked to promote another unit in place of this one", "successor", successor)
 	if !poll.Until(topology.FailoverRetry, poll.Short, func() bool { return own.IsReplica(ctx) }) {
 		return errors.New("Sentinel has not promoted the successor")
 	}
@@ -117,32 +142,40 @@ func Serves(ctx context.Context, c *config.Cluster, primary string) bool {
 // A forced generation is this far ahead, so that it is also later than any that only the silent units know.
 const forcedLead = 1 << 20
 
-// Risk says what the promotion of a unit without evidence may lose.
-type Risk struct {
-	Units []string `json:"units,omitempty"` // those that may have confirmed writes which the unit lacks
+// The failover to the waiting primary has to time out before Sentinel starts the next.
+const forceLimit = 60 * time.Second
+
+// Forced is the result of Force.
+type Forced struct {
+	Units      []string `json:"units,omitempty"` // those that may have confirmed writes which the chosen unit lacks
+	IsPromoted bool     `json:"isPromoted"`      // the chosen unit was seen as the primary of a new generation
 }
 
-// Force returns the Risk of promoting a host in place of a primary that waits. If isConfirmed, it also causes that.
-func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfirmed bool) (Risk, error) {
-	existing, failures := c.PeersAndLeaving(), failure.Log{}
-	all := gather(nil, existing, func(each string) (Answer, error) {
-		answer, err := ask(ctx, c, each, verbVote, request{})
-		failures.Note(err, "quorum: a unit gives no vote", "unit", config.ShortName(each))
-		return answer, err
-	}, nil)
+// Force says what the promotion of a host in place of a waiting primary may lose. If isConfirmed, it also causes that promotion,
+// and waits for it.
+func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfirmed bool) (Forced, error) {
+	existing := c.PeersAndLeaving()
+	all := gather(nil, existing, &failure.Log{}, func(each string) (Answer, error) { return ask(ctx, c, each, verbVote, request{}) }, nil)
 	isWaiting := func(each Answer) bool {
 		return each.Vote.Host == primary && each.Finding != nil && each.Finding.IsWaiting
 	}
 	chosen, hasAnswered := all.votes().of(host)
 	if !slices.ContainsFunc(all, isWaiting) {
-		return Risk{}, errors.New("the primary no longer waits")
+		return Forced{}, errors.New("the primary no longer waits")
 	} else if !hasAnswered {
-		return Risk{}, fmt.Errorf("%s does not answer", config.ShortName(host))
+		return Forced{}, fmt.Errorf("%s does not answer", config.ShortName(host))
 	}
-	risk := Risk{config.Without(all.votes().coveredBy(chosen).silent(existing), host)}
+	forced := Forced{Units: config.Without(all.votes().coveredBy(chosen).silent(existing), host)}
 	if !isConfirmed {
-		return risk, nil
+		return forced, nil
 	}
-	_, err := ask(ctx, c, host, verbForce, request{Generation: Generation{Number: all.votes().latest() + forcedLead, Primary: primary}})
-	return risk, err
+	g := Generation{Number: all.votes().latest() + forcedLead, Primary: primary}
+	if _, err := ask(ctx, c, host, verbForce, request{Generation: g}); err != nil {
+		return Forced{}, err
+	}
+	forced.IsPromoted = poll.Until(forceLimit, poll.Short, func() bool {
+		answer, _ := ask(ctx, c, host, verbVote, request{}) // Without a reply it is not promoted.
+		return answer.IsOpen
+	})
+	return forced, nil
 }

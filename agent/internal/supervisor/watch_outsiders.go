@@ -102,8 +102,7 @@ func (w *watch) replaceOutsider(ctx context.Context, outsider string, sentinels 
 	if len(eligible) == 0 || eligible[0] != c.Host || time.Since(w.lastFailoverRequest) < topology.FailoverRetry {
 		return
 	}
-	latest := topology.LatestEpoch(sentinels)
-	executor := sentinels[slices.IndexFunc(sentinels, func(s topology.Sentinel) bool { return s.Epoch == latest })].Host
+	executor := topology.WithLatestEpoch(sentinels).Host
 	if requestFailover(ctx, c, executor, "outside Redis: the Sentinels have promoted "+outsider, &w.failures) {
 		w.lastFailoverRequest = time.Now()
 	}

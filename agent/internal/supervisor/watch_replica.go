@@ -49,7 +49,7 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 		w.failures.Note(w.resetGuard(ctx, primary), "write guard: it cannot be set")
 		return true
 	}
-	if info.IsStale() && !w.term.HoldsWrites() || primary.IsLocked(ctx) || w.own().IsStopping(ctx) || !w.raisePrimaryGuard(ctx, primary) {
+	if w.missesPings(info) || primary.IsLocked(ctx) || w.own().IsStopping(ctx) || !w.raisePrimaryGuard(ctx, primary) {
 		return false
 	}
 	if w.succeeded(w.own().SetPriority(ctx, config.Eligible), "watch: this replica cannot be made eligible") {
@@ -84,13 +84,19 @@ func (w *watch) withdraw(ctx context.Context, info topology.Info, why string) bo
 // isLeftBehind returns whether this replica is partitioned from a primary that still serves another one. Sentinel would promote it
 // if both of those fail, whatever it has missed.
 func (w *watch) isLeftBehind(ctx context.Context, info topology.Info) bool {
-	c := w.cluster
-	// The replicas of a standby get only the PINGs of its source.
-	return info.IsStale() && info.IsEligible() && !w.term.HoldsWrites() && len(poll.Filter(c.Others(c.Host, info.PrimaryHost), func(host string) bool {
-		other, _ := node.RedisAt(c, host).Info(ctx, node.Replication) // Without a reply it is not in sync.
+	if !info.IsEligible() || !w.missesPings(info) {
+		return false
+	}
+	ahead := poll.Filter(w.cluster.Others(w.cluster.Host, info.PrimaryHost), func(host string) bool {
+		other, _ := node.RedisAt(w.cluster, host).Info(ctx, node.Replication) // Without a reply it is not in sync.
 		return topology.IsLeftBehind(info, other)
-	})) > 0
+	})
+	return len(ahead) > 0
 }
+
+// missesPings returns whether the primary has been silent for too long. That of a standby only passes on the PINGs of its source,
+// so its silence means nothing.
+func (w *watch) missesPings(info topology.Info) bool { return info.IsStale() && !w.term.HoldsWrites() }
 
 // withdrawIfBehind makes a replica ineligible while it lacks data of its primary, and lowers the primary's guard. The full sync
 // may take long, as for a node that was stalled and is ahead of the new primary.

@@ -166,6 +166,11 @@ func LatestEpoch(sentinels []Sentinel) (latest int) {
 	return latest
 }
 
+// WithLatestEpoch returns the first of the Sentinels that know of the latest failover. There must be one.
+func WithLatestEpoch(sentinels []Sentinel) Sentinel {
+	return slices.MaxFunc(sentinels, func(a, b Sentinel) int { return a.Epoch - b.Epoch })
+}
+
 // MajorityPrimary returns the primary that a majority of the Sentinels of voters advertises. A Sentinel that is failing over
 // advertises the new primary before it records it.
 func MajorityPrimary(voters []string, sentinels []Sentinel) (primary string, isNamed bool) {
