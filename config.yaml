@@ -208,6 +208,19 @@ options:
       Require TLS for Redis, Sentinel, the exporter and all connections between units. The
       certificates come from the certificates relation or, without it, from the resources cert-file,
       key-file and ca-cert-file. Turning it on or off does not restart Redis.
+  tls-auth-clients:
+    type: boolean
+    default: false
+    description: |
+      Require a client certificate (mutual TLS) for Redis and Sentinel, in addition to the password.
+      It must be signed by the CA of the units' certificates, or by one in tls-client-ca. Needs
+      enable-tls. Turning it on closes existing client connections; Redis does not restart. The
+      metrics port needs no client certificate.
+  tls-client-ca:
+    type: secret
+    description: |
+      Additional CAs that tls-auth-clients accepts: a secret whose key tls-ca has their certificates
+      in PEM format, each up to its root. Grant the secret to the application.
   # charmlint: ignore[SECURITY-001] Its value is a list of applications, not a password.
   applications-without-password:
     type: string

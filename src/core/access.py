@@ -20,6 +20,28 @@ class Mode(enum.Enum):
     """Some by TLS and some without, while that changes."""
 
 
+class ClientAuth(enum.Enum):
+    """How far a node is with mutual TLS."""
+
+    OFF = ""
+    PRESENTS = "presents"
+    """It connects to other nodes with the ``InternalCertificate``."""
+    REQUIRES = "requires"
+    """It also refuses clients without a certificate."""
+
+
+@dataclass(frozen=True)
+class InternalCertificate:
+    """The client certificate of the application itself, in PEM format."""
+
+    cert: str = field(repr=False)
+    key: str = field(repr=False)
+
+    @property
+    def pem(self) -> str:
+        return self.cert + self.key
+
+
 @dataclass(frozen=True)
 class Transport:
     mode: Mode = Mode.PLAIN
@@ -27,6 +49,10 @@ class Transport:
     names_hosts: bool = False
     """The certificates have the names of the units, so compare them."""
     own_host: str = ""
+    certificate: InternalCertificate | None = None
+    """Presented to the nodes of ``own_host`` whenever they ask for one."""
+    presents_to_all: bool = False
+    """Also to other hosts. The previous charm's Redis asks for one, and would refuse this."""
 
 
 @dataclass(frozen=True)
@@ -46,6 +72,7 @@ class ServedCertificate:
     """``Material.name``; empty: plain text."""
     authorities: str = ""
     """A digest of those that the node trusts."""
+    client_auth: ClientAuth = ClientAuth.OFF
 
     @property
     def mode(self) -> Mode:
@@ -57,7 +84,8 @@ class ServedCertificate:
 
     def __repr__(self) -> str:
         """Return the text for databags and files; ``parse`` reads it."""
-        return f"{self.cert}/{self.authorities}" if self.cert else "plain"
+        parts = (self.cert, self.authorities, self.client_auth.value)
+        return "/".join(filter(None, parts)) if self.cert else "plain"
 
 
 PLAIN = ServedCertificate()
@@ -65,8 +93,11 @@ PLAIN = ServedCertificate()
 
 def parse(text: str) -> ServedCertificate | None:
     """Return what ``repr`` has written; None for any other text."""
-    found = re.fullmatch("plain|([0-9a-z]+)/([0-9a-z]+)", text)
-    return ServedCertificate(found[1] or "", found[2] or "") if found else None
+    found = re.fullmatch("plain|([0-9a-z]+)/([0-9a-z]+)(?:/(presents|requires))?", text)
+    if found is None:
+        return None
+    cert, authorities, client_auth = found.groups("")
+    return ServedCertificate(cert, authorities, ClientAuth(client_auth))
 
 
 @dataclass(frozen=True)
@@ -130,6 +161,33 @@ class TlsRecord:
 
 
 @dataclass(frozen=True)
+class ClientPolicy:
+    """The options ``tls-auth-clients`` and ``tls-client-ca``, as the leader has accepted them."""
+
+    is_on: bool = False
+    authorities: str = field(default="", repr=False)
+    """In PEM format."""
+
+    def encode(self) -> str:
+        return json.dumps({"authorities": self.authorities}) if self.is_on else ""
+
+    @classmethod
+    def decode(cls, text: str) -> "ClientPolicy":
+        return cls(True, json.loads(text)["authorities"]) if text else cls()
+
+
+@dataclass(frozen=True)
+class MutualTlsView:
+    recorded: ClientPolicy = ClientPolicy()
+    wanted: ClientPolicy = ClientPolicy()
+    """Differs from ``recorded`` only on the leader, until it has recorded a change."""
+    problem: str | None = None
+    """Why the leader refuses the options."""
+    internal: InternalCertificate | None = None
+    """None: no node uses TLS."""
+
+
+@dataclass(frozen=True)
 class TlsView:
     wanted: bool = False
     active: bool = False
@@ -150,6 +208,7 @@ class TlsView:
     """What this unit's Redis serves; None: no answer."""
     sentinel: ServedCertificate | None = None
     """What this unit's Sentinel serves; None: it does not run."""
+    clients: MutualTlsView = MutualTlsView()
 
 
 def digest(*texts: str) -> str:
@@ -161,12 +220,15 @@ def tls_settings(serves: ServedCertificate) -> dict[str, str]:
     """Return the settings of Redis for this, in the order in which it takes them."""
     if serves.mode is Mode.PLAIN:
         return {"tls-replication": "no", "tls-port": "0", "port": str(c.REDIS_PORT)}
+    client_cert = "" if serves.client_auth is ClientAuth.OFF else c.CLIENT_CERT
     return {
+        # Setting it, even to the same path, also voids the TLS sessions that clients could resume.
         "tls-cert-file": f"{serves.cert_dir}/cert.pem",
         "tls-key-file": f"{serves.cert_dir}/key.pem",
         "tls-ca-cert-file": f"{c.TLS_DIR}/ca-{serves.authorities}.pem",
-        # Clients log in with passwords, and need no certificate.
-        "tls-auth-clients": "no",
+        "tls-client-cert-file": client_cert,
+        "tls-client-key-file": client_cert,
+        "tls-auth-clients": "yes" if serves.client_auth is ClientAuth.REQUIRES else "no",
         "tls-replication": "yes",
         "port": "0",
         "tls-port": str(c.REDIS_PORT),
@@ -179,4 +241,7 @@ def served_by(settings: Mapping[str, str]) -> ServedCertificate:
         return PLAIN
     cert = settings["tls-cert-file"].removeprefix(f"{c.TLS_DIR}/").removesuffix("/cert.pem")
     ca = settings["tls-ca-cert-file"].removeprefix(f"{c.TLS_DIR}/ca-").removesuffix(".pem")
-    return ServedCertificate(cert, ca)
+    if not settings["tls-client-cert-file"]:
+        return ServedCertificate(cert, ca)
+    requires = settings["tls-auth-clients"] == "yes"
+    return ServedCertificate(cert, ca, ClientAuth.REQUIRES if requires else ClientAuth.PRESENTS)

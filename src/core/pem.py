@@ -3,6 +3,7 @@
 
 """Finds certificates and keys in PEM files, however an editor, a form or a shell has left them."""
 
+import base64
 import re
 
 _BLOCK = re.compile(rb"-----BEGIN ([A-Z0-9 ]+)-----((?:(?!-----).)*)-----END \1-----", re.DOTALL)
@@ -26,3 +27,12 @@ def blocks(data: bytes, label: bytes) -> str | None:
         if kind.endswith(label)
     ]
     return b"\n".join(line for block in wanted for line in block).decode(errors="replace")
+
+
+def blocks_of_secret(text: str, label: bytes) -> str:
+    """Return the blocks in a secret's value, which may be in base64, as Kubernetes shows it."""
+    data = text.encode(errors="replace")
+    try:
+        return blocks(data, label) or blocks(base64.b64decode(data), label) or ""
+    except ValueError:
+        return ""

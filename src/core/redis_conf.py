@@ -33,6 +33,7 @@ _BY_OPTION = {
     "min-replicas-max-lag": "down-after",
     "loadmodule": "modules",
     "requirepass|masterauth": "system-users",
+    "tls-auth-clients": "tls-auth-clients",
     "tls-.*": "enable-tls",
 }
 """By pattern of names: the option that sets them."""

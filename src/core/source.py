@@ -6,7 +6,6 @@
 No error quotes a value, since a mistyped URL may have its password anywhere.
 """
 
-import base64
 import ipaddress
 import re
 from collections.abc import Mapping
@@ -194,17 +193,8 @@ def _has_tls(values: Mapping[str, str]) -> bool:
 def _pem(values: Mapping[str, str], key: str) -> str:
     if key not in values:
         return ""
-    data, label = values[key].encode(errors="replace"), _PEM_LABELS[key]
-    text = pem.blocks(data, label) or pem.blocks(_from_base64(data), label)
+    text = pem.blocks_of_secret(values[key], _PEM_LABELS[key])
     if not text or re.search(r"\bENCRYPTED\b", text):
         message = messages.NOT_A_KEY if key == "tls-key" else messages.NOT_A_CERTIFICATE
         raise SecretError(message.format(name=f"replicate-from: {key}"))
     return text + "\n"
-
-
-def _from_base64(data: bytes) -> bytes:
-    """Return a file as a secret of Kubernetes shows it; empty: it is not in base64."""
-    try:
-        return base64.b64decode(data)
-    except ValueError:
-        return b""

@@ -17,9 +17,19 @@ from dataclasses import dataclass
 
 import constants as c
 import messages
-from core.access import PLAIN, Material, Mode, ServedCertificate, TlsRecord, Transport, digest
+from core.access import (
+    PLAIN,
+    ClientAuth,
+    Material,
+    Mode,
+    ServedCertificate,
+    TlsRecord,
+    Transport,
+    digest,
+)
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData, Step
+from decisions import mutual_tls
 from decisions.health import is_primary
 
 WARN_BEFORE_S = 7 * 24 * 3600
@@ -51,6 +61,9 @@ class RestartSentinel(Step):
 class KillClients(Step):
     """Close the connections that this unit's Redis has from before TLS changed."""
 
+    aborts_plan = True
+    """The record that follows says that they are closed."""
+
 
 def wants(state: ClusterState) -> Mode:
     return Mode.TLS if state.tls.wanted else Mode.PLAIN
@@ -66,6 +79,12 @@ def authorities(state: ClusterState) -> tuple[str, ...]:
 
 def bundle(state: ClusterState) -> str:
     return "".join(f"{each.strip()}\n" for each in authorities(state))
+
+
+def node_bundle(state: ClusterState) -> str:
+    """Return what Redis and Sentinel trust: they have one file for servers and clients."""
+    of_units = bundle(state)
+    return of_units and of_units + mutual_tls.authorities(state)
 
 
 def authorities_of(state: ClusterState, host: str | None) -> str:
@@ -159,7 +178,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
         yield KillClients()
         # Redis may take old connections until it is seen to serve the new mode.
         connections = wanted if _mode(redis) is wanted else connections
-    trusted = digest(bundle(state))
+    trusted = digest(node_bundle(state))
     has_loaded = all(
         each is None or each.mode is Mode.PLAIN or each.authorities == trusted
         for each in (redis, sentinel)
@@ -179,11 +198,17 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     if sentinel is None and c.SENTINEL in state.pod.sentinel.running:
         # It is restarting, and no other one may.
         return
+    if _requires_certificates(redis) and old.redis and not _requires_certificates(old.redis):
+        yield KillClients()
     if record != old:
         had_tls = Mode.TLS in (_mode(old.redis), _mode(old.sentinel))
         if had_tls and wanted is _mode(record.redis) is _mode(record.sentinel) is Mode.PLAIN:
             yield ForgetMaterial()
         yield SetUnitData(c.TLS_KEY, record.encode())
+
+
+def _requires_certificates(serves: ServedCertificate | None) -> bool:
+    return serves is not None and serves.client_auth is ClientAuth.REQUIRES
 
 
 def _misleads(state: ClusterState) -> bool:
@@ -270,17 +295,18 @@ def _latest(state: ClusterState, wanted: Mode) -> ServedCertificate:
     material = state.tls.material
     if wanted is Mode.PLAIN or material is None:
         return PLAIN
-    return ServedCertificate(material.name, digest(bundle(state)))
+    return ServedCertificate(material.name, digest(node_bundle(state)), mutual_tls.stage(state))
 
 
 def _renewed(state: ClusterState, now: ServedCertificate) -> ServedCertificate:
     """Return what a node is to serve that keeps its mode: a renewed certificate once trusted."""
-    if now.mode is Mode.PLAIN:
-        return PLAIN
+    if now.mode is Mode.PLAIN or not bundle(state):
+        return now
     material = state.tls.material
     return ServedCertificate(
         cert=material.name if material and _trusted(state) else now.cert,
-        authorities=digest(bundle(state)) if bundle(state) else now.authorities,
+        authorities=digest(node_bundle(state)),
+        client_auth=mutual_tls.stage(state),
     )
 
 
@@ -314,7 +340,14 @@ def transport_mode(state: ClusterState) -> Mode:
 
 def transport(state: ClusterState) -> Transport:
     names_hosts = state.tls.material is not None and state.tls.material.names_hosts
-    return Transport(transport_mode(state), bundle(state), names_hosts, state.host)
+    return Transport(
+        transport_mode(state),
+        bundle(state),
+        names_hosts,
+        state.host,
+        certificate=state.tls.clients.internal,
+        presents_to_all=mutual_tls.stage(state) is not ClientAuth.OFF,
+    )
 
 
 # What the statuses show
@@ -334,9 +367,9 @@ def cannot_start(state: ClusterState) -> str | None:
 
 
 def changes(state: ClusterState) -> str | None:
-    """Show the units that have yet to enable or disable TLS; not those that leave."""
+    """Show the units that have yet to switch TLS or mutual TLS; not those that leave."""
     late = changing(state).intersection(state.planned)
     if not state.tls.active or not late:
-        return None
+        return mutual_tls.status(state)
     on_or_off, units = "on" if state.tls.wanted else "off", state.units(late)
     return messages.TLS_CHANGES.format(on_or_off=on_or_off, units=units)

@@ -7,8 +7,9 @@ import logging
 from dataclasses import replace
 
 import constants as c
+import messages
 from core import passwords
-from core.access import TlsRecord, TlsView
+from core.access import ClientPolicy, Mode, MutualTlsView, TlsRecord, TlsView
 from core.nodes import Logins
 from core.state import ClientsView, ClusterState, RolloutView
 from core.valkey_interface import ValkeyClient
@@ -96,15 +97,27 @@ def clients_view(hook: Hook, state: ClusterState) -> ClientsView:
 
 def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
     records = hook.peers.tls_records()
-    if state.credentials is None or not (state.config.tls or records):
+    if state.credentials is None:
         return state
+    clients = _mutual_tls_view(hook, state)
+    if not (state.config.tls or records):
+        return replace(state, tls=TlsView(clients=clients))
     view = TlsView(
         wanted=state.config.tls,
         active=True,
         records=records,
         turn=hook.peers.app_data(c.SENTINEL_RESTART_KEY) or None,
+        clients=clients,
     )
     state = replace(state, tls=view)
+    if tls_rollout.transport_mode(state) is not Mode.PLAIN:
+        # It brings packages for cryptography, which an application without TLS does not need.
+        from model.client_certificates import internal_certificate
+
+        assert state.credentials
+        internal = internal_certificate(state.credentials.seal)
+        view = replace(view, clients=replace(clients, internal=internal))
+        state = replace(state, tls=view)
     if tls_rollout.needs_certificate(state):
         found = hook.certificate.find(records.get(state.host, TlsRecord()))
         view = replace(view, material=found.material, kept=found.kept)
@@ -113,6 +126,27 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
             view = replace(view, problem=found.problem or None, awaits_issue=found.awaits_issue)
         state = replace(state, tls=view)
     return replace(state, transport=tls_rollout.transport(state))
+
+
+def _mutual_tls_view(hook: Hook, state: ClusterState) -> MutualTlsView:
+    """Return the leader's record; on the leader also the options, unless they are refused."""
+    recorded = ClientPolicy.decode(hook.peers.app_data(c.CLIENT_AUTH_KEY))
+    if not state.is_leader:
+        return MutualTlsView(recorded, recorded)
+    if not hook.config["tls-auth-clients"]:
+        return MutualTlsView(recorded, ClientPolicy())
+    if not state.config.tls:
+        return MutualTlsView(recorded, recorded, messages.CLIENT_AUTH_NEEDS_TLS)
+    secret_id = str(hook.config.get("tls-client-ca", ""))
+    if not secret_id:
+        return MutualTlsView(recorded, ClientPolicy(True))
+    from model.client_certificates import OPTION, client_authorities
+
+    try:
+        authorities = client_authorities(hook.peers.operators_secret(OPTION, secret_id))
+    except SecretError as e:
+        return MutualTlsView(recorded, recorded, str(e))
+    return MutualTlsView(recorded, ClientPolicy(True, authorities))
 
 
 def add_served_certificates(hook: Hook, state: ClusterState) -> ClusterState:

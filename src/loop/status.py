@@ -358,6 +358,7 @@ def _expires_soon(state: ClusterState) -> str | None:
 COMMON = (
     Rule(ops.BlockedStatus, _image_lacks),
     Rule(ops.BlockedStatus, lambda state: state.tls.problem),
+    Rule(ops.BlockedStatus, lambda state: state.tls.clients.problem),
     Rule(ops.BlockedStatus, lambda state: state.passwords.problem),
     Rule(ops.BlockedStatus, lambda state: state.config.problem),
     Rule(ops.BlockedStatus, lambda state: state.setup.problem),

@@ -247,6 +247,17 @@ def check(
     )
 
 
+def check_authorities(text: str, name: str) -> None:
+    """Check that CA certificates are valid, and that each chains to a root among them."""
+    authorities = _certificates(text, name)
+    for each in authorities:
+        _check_time(each, name)
+        issuers = [other for other in authorities if other.subject == each.issuer]
+        if not _is_root(each) and not any(_signed_by(each, other) for other in issuers):
+            missing = each.issuer.rfc4514_string()
+            raise MaterialError(messages.NO_ROOT.format(authority=name, missing=missing))
+
+
 def _certificates(text: str, name: str) -> list[x509.Certificate]:
     try:
         return x509.load_pem_x509_certificates(text.encode())

@@ -20,6 +20,9 @@ class TlsFiles:
     cert: str | None = None
     key: str | None = None
     authorities: str | None = None
+    client_cert: str | None = None
+    """What it presents as a client, with the key; None: ``cert``."""
+    requires_client_cert: bool | None = None
 
 
 @dataclass(frozen=True)
@@ -80,6 +83,8 @@ class ClusterJson:
     source: AgentSource | None = None
     failover_quorum: str | None = None
     """Differs each time that the option begins to apply; None: it does not."""
+    client_cert: str | None = None
+    """The path of what the pod agent presents, with the key; None: nothing."""
 
     def encode(self) -> str:
         return json.dumps(asdict(self, dict_factory=_json_object), indent=2)

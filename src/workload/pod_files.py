@@ -14,12 +14,19 @@ from ops.pebble import CheckDict, LayerDict, LogTargetDict, ServiceDict
 
 import constants as c
 from core import module_rights
-from core.access import PLAIN, Mode, ServedCertificate, digest, tls_settings
+from core.access import PLAIN, ClientAuth, Mode, ServedCertificate, digest, tls_settings
 from core.acl import Credentials
 from core.commands import Server
 from core.pod import Image
 from core.state import ClusterState
-from decisions import external_access, following, redis_config, server_setup, tls_rollout
+from decisions import (
+    external_access,
+    following,
+    mutual_tls,
+    redis_config,
+    server_setup,
+    tls_rollout,
+)
 from decisions.logs_and_dashboards import SendLogs
 from decisions.redis_config import max_lag_s, min_replicas, pause_ms, start_down_after_ms
 from workload.cluster_json import ClusterJson, ExporterSettings, TlsFiles
@@ -62,6 +69,8 @@ def fingerprint(state: ClusterState) -> str:
         state.tls.active,
         state.tls.material and state.tls.material.name,
     )
+    if _client_certificate(state):
+        transport = (*transport, tls_rollout.node_bundle(state))
     external = external_access.services(state)
     return _seal(state, repr((parts, passwords, transport, external)))
 
@@ -256,6 +265,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         term=state.following.term or None,
         source=following.agent_source(state),
         failover_quorum=_quorum_activation(state),
+        client_cert=c.CLIENT_CERT if _client_certificate(state) else None,
     )
     return cluster.encode()
 
@@ -274,6 +284,8 @@ def _files_of(served: ServedCertificate) -> TlsFiles:
         cert=f"{served.cert_dir}/cert.pem",
         key=f"{served.cert_dir}/key.pem",
         authorities=f"{c.TLS_DIR}/ca-{served.authorities}.pem",
+        client_cert=None if served.client_auth is ClientAuth.OFF else c.CLIENT_CERT,
+        requires_client_cert=served.client_auth is ClientAuth.REQUIRES or None,
     )
 
 
@@ -303,10 +315,18 @@ def _sentinel_addresses(state: ClusterState) -> tuple[str, ...]:
     return tuple(found)
 
 
+def _client_certificate(state: ClusterState) -> str:
+    """Return what this pod presents as a client, with the key; empty: nothing."""
+    internal = state.tls.clients.internal
+    return internal.pem if internal and mutual_tls.stage(state) is not ClientAuth.OFF else ""
+
+
 def _tls_files(state: ClusterState) -> tuple[File, ...]:
     """The certificate and the key to serve next, and the authorities to trust now."""
-    bundle = tls_rollout.bundle(state)
-    files = [File(f"{c.TLS_DIR}/ca-{digest(bundle)}.pem", bundle)] if bundle else []
+    bundles = dict.fromkeys((tls_rollout.node_bundle(state), tls_rollout.bundle(state)))
+    files = [File(f"{c.TLS_DIR}/ca-{digest(each)}.pem", each) for each in bundles if each]
+    if client := _client_certificate(state):
+        files.append(File(c.CLIENT_CERT, client))
     material = state.tls.material
     if material is not None:
         directory = f"{c.TLS_DIR}/{material.name}"

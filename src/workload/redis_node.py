@@ -8,7 +8,9 @@ with an error.
 """
 
 import contextlib
+import functools
 import logging
+import os
 import re
 import socket
 import ssl
@@ -51,14 +53,25 @@ def speaks_tls(host: str, port: int) -> bool:
             return True
 
 
+@functools.cache
+def _file_in_memory(text: str) -> str:
+    """Return a path for Python's ssl, which reads keys only from files. It ends with the hook."""
+    descriptor = os.memfd_create("client-certificate")
+    os.write(descriptor, text.encode())
+    return f"/proc/self/fd/{descriptor}"
+
+
 def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
     mode = transport.mode
     if mode is Mode.PLAIN or (mode is Mode.EITHER and not speaks_tls(host, port)):
         return {}
     if not transport.authorities:
         raise OSError("it uses TLS, and no CA is known yet")
+    presents = transport.presents_to_all or host == transport.own_host
+    certificate = transport.certificate if presents else None
     return {
         "ssl": True,
+        "ssl_certfile": certificate and _file_in_memory(certificate.pem),
         # redis-py adds those of the system, which `dispatch` hides.
         "ssl_ca_data": transport.authorities,
         # The charm has to replace a certificate of its own pod that has expired.
@@ -348,7 +361,7 @@ def formats(hosts: Iterable[str], state: ClusterState) -> dict[str, int]:
 
 def served_certificate(host: str, access: Access) -> ServedCertificate:
     with connect(host, c.REDIS_PORT, access) as client:
-        now = flat(ask(client, "CONFIG GET", "tls-port", "tls-cert-file", "tls-ca-cert-file"))
+        now = flat(ask(client, "CONFIG GET", "tls-*"))
     return served_by(now)
 
 
@@ -360,7 +373,12 @@ def serve_certificate(host: str, serves: ServedCertificate, access: Access) -> N
 
 
 def cut_connections(host: str, access: Access) -> None:
-    """Close the connections of clients and the one to the primary."""
+    """Close the connections of clients and standbys, and the one to the primary."""
     with connect(host, c.REDIS_PORT, access) as client:
         for kind in ("master", "pubsub", "normal"):
             ask(client, "CLIENT KILL", "TYPE", kind, "SKIPME", "yes")
+        # Each unit closes its own link, so the primary does not lose all replicas at once.
+        users = {each["user"] for each in client.client_list("replica")}
+        for user in sorted(users):
+            if user.partition("/")[0] not in c.OWN_USERS:
+                ask(client, "CLIENT KILL", "TYPE", "replica", "USER", user)

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import os
 import socket
+import ssl
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -16,12 +17,13 @@ from pathlib import Path
 import pytest
 
 import constants as c
-from core.access import Access, Mode, Transport
+from core.access import Access, ClientAuth, Mode, ServedCertificate, Transport
 from errors import UnreachableError
+from model.client_certificates import internal_certificate
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.real_cluster import ROOT, patiently
 from trials.authority import Authority, Issued
-from workload.redis_node import RedisNode, connect
+from workload.redis_node import RedisNode, connect, serve_certificate, served_certificate
 
 HOST = f"{BLOCK}.16"
 
@@ -118,3 +120,48 @@ def test_a_node_of_the_own_pod_answers_after_its_certificate_has_expired(
         patiently(lambda: answers(own), "it answers")
         with pytest.raises(UnreachableError, match="certificate has expired"):
             answers(HOST)
+
+
+def test_required_certificates_keep_out_resumed_sessions_but_never_the_charm(
+    authority: Authority, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    host, internal = f"{BLOCK}.17", internal_certificate("seal")
+    monkeypatch.setattr(c, "TLS_DIR", str(tmp_path))
+    monkeypatch.setattr(c, "CLIENT_CERT", str(tmp_path / "client.pem"))
+    expired = authority.issue(host, days=-0.5)
+    (tmp_path / "unit").mkdir()
+    (tmp_path / "unit/cert.pem").write_text(expired.cert)
+    (tmp_path / "unit/key.pem").write_text(expired.key)
+    (tmp_path / "ca-all.pem").write_text(authority.pem + internal.cert)
+    (tmp_path / "client.pem").write_text(internal.pem)
+    transport = Transport(Mode.TLS, Authority("next").pem, True, host, internal)
+    access = Access("redis-k8s", "pw", transport=transport)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+
+    def serve(stage: ClientAuth) -> None:
+        serves = ServedCertificate("unit", "all", stage)
+        serve_certificate(host, serves, access)
+        assert served_certificate(host, access) == serves
+
+    def ping(session: ssl.SSLSession | None) -> tuple[ssl.SSLSession | None, bool | None]:
+        plain = socket.create_connection((host, c.REDIS_PORT))
+        with context.wrap_socket(plain, session=session) as connection:
+            connection.sendall(b"PING\r\n")
+            if not connection.recv(1):
+                raise ConnectionError
+            return connection.session, connection.session_reused
+
+    with serving(expired, tmp_path, c.REDIS_PORT, host):
+        patiently(lambda: RedisNode(host, access).view().is_primary, "it answers")
+        serve(ClientAuth.PRESENTS)
+        session, _ = ping(None)
+        session, is_resumed = ping(session)
+        assert is_resumed
+
+        serve(ClientAuth.REQUIRES)
+        with pytest.raises((ssl.SSLError, ConnectionError)):
+            ping(session)
+
+        serve(ClientAuth.OFF)
+        ping(None)

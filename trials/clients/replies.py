@@ -69,6 +69,8 @@ class _Connection:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
             context.check_hostname = False
             context.load_verify_locations(cadata=access.ca)
+            if access.certificate:
+                context.load_cert_chain(access.certificate)
             self._socket = context.wrap_socket(self._socket)
         self._stream = self._socket.makefile("rb")
         self._errors: list[str] = []

@@ -45,6 +45,7 @@ class Access:
         redis_password: of the administrator on Redis; ``None`` logs in without one.
         sentinel_password: of the user ``default`` on Sentinel; ``None`` likewise.
         ca: certificates of the authorities to trust, in PEM format, for TLS; empty: plain text.
+        certificate: the path of a file with the client's certificate and key; empty: none.
         either: TLS where the node speaks it, else plain text; for the time of a change.
         redis_user: who logs in to Redis; its administrator by default.
         sentinel_user: who logs in to Sentinel.
@@ -55,6 +56,7 @@ class Access:
     redis_password: str | None = field(default=None, repr=False)
     sentinel_password: str | None = field(default=None, repr=False)
     ca: str = field(default="", repr=False)
+    certificate: str = ""
     either: bool = False
     redis_user: str = "default"
     sentinel_user: str = "default"
@@ -72,6 +74,7 @@ class Access:
             redis_password=settings.get("redis_password"),
             sentinel_password=settings.get("sentinel_password"),
             ca=settings.get("ca", ""),
+            certificate=settings.get("certificate", ""),
             either=settings.get("either", False),
             redis_user=settings.get("redis_user", "default"),
             sentinel_user=settings.get("sentinel_user", "default"),
@@ -115,6 +118,8 @@ class _TlsConnection(redis.SSLConnection):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname = False
         context.load_verify_locations(cadata=self.ca_data)
+        if self.certfile:
+            context.load_cert_chain(self.certfile)
         return context.wrap_socket(sock)
 
 
@@ -138,6 +143,7 @@ def connect(
         options["username"] = access.redis_user if port == REDIS_PORT else access.sentinel_user
     if access and access.ca and not (access.either and not speaks_tls(host, port)):
         options |= {"connection_class": _TlsConnection, "ssl_ca_data": access.ca}
+        options["ssl_certfile"] = access.certificate or None
     # Its pool would replace a broken connection by a new one to the same address, unseen.
     return redis.Redis(
         connection_pool=redis.ConnectionPool(**options), single_connection_client=True

@@ -24,6 +24,7 @@ type Cluster struct {
 	Password     string
 	TLS          TLSMode
 	Authorities  string // path of the CA bundle
+	ClientCert   string // path of the client certificate and its key; empty: none is presented
 	ReplTimeout  int    // in seconds
 	SentinelUser string // with which Sentinel logs in to Redis
 	PeersUser    string // with which Sentinel logs in to other Sentinels
@@ -49,6 +50,8 @@ type Cluster struct {
 type ServedCertificate struct {
 	Cert, Key, Authorities string
 	Text                   string // the charm's description of the certificate, stored unchanged
+	ClientCert             string // path of the certificate and key that the server presents as a client; empty: Cert and Key
+	RequiresClientCert     bool
 }
 
 // TLSMode is how the servers are reached.

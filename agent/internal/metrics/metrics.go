@@ -40,6 +40,8 @@ func Serve(cluster *config.Cluster) error {
 		// The exporter must not read the configuration, which contains passwords.
 		ConfigCommandName:            "-",
 		CaCertFile:                   m.Serves.Authorities,
+		ClientCertFile:               m.Serves.ClientCert,
+		ClientKeyFile:                m.Serves.ClientCert,
 		SkipTLSVerification:          m.SkipNames,
 		ConnectionTimeouts:           15 * time.Second,
 		MetricsPath:                  "/metrics",

@@ -52,12 +52,19 @@ func (s Server) Dial(ctx context.Context) (net.Conn, error) {
 	}
 	mode := s.cluster.TLS
 	isPlain := mode == config.TLSOff || mode == config.TLSNever || mode == config.TLSEither && !s.speaksTLS(ctx)
+	if isPlain {
+		return s.dialTCP(ctx)
+	}
+	certificates, err := clientCertificates(s.cluster)
+	if err != nil {
+		return nil, err
+	}
 	connection, err := s.dialTCP(ctx)
-	if err != nil || isPlain {
-		return connection, err
+	if err != nil {
+		return nil, err
 	}
 	// Certificates from files may name no hosts, so verify checks only the chain. The local certificate may have expired.
-	secure := tls.Client(connection, &tls.Config{InsecureSkipVerify: true, VerifyConnection: s.verify})
+	secure := tls.Client(connection, &tls.Config{InsecureSkipVerify: true, VerifyConnection: s.verify, Certificates: certificates})
 	if err := secure.HandshakeContext(ctx); err != nil {
 		files.Release(connection)
 		return nil, err

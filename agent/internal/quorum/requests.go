@@ -151,11 +151,11 @@ func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn
 		return err
 	}
 	if served := c.Metrics.Serves; served.Cert != "" {
-		certificate, err := tls.LoadX509KeyPair(served.Cert, served.Key)
+		settings, err := node.ServerTLS(c, served.Cert, served.Key)
 		if err != nil {
-			return fmt.Errorf("load the certificate of Redis: %w", err)
+			return err
 		}
-		connection = tls.Server(connection, &tls.Config{Certificates: []tls.Certificate{certificate}})
+		connection = tls.Server(connection, settings)
 	}
 	commands, isAuthenticated := bufio.NewReader(connection), false
 	for {

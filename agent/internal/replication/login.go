@@ -20,9 +20,6 @@ func PrimaryLogin(ctx context.Context, c *config.Cluster, replica node.Redis) (p
 	if err != nil {
 		return "", nil, fmt.Errorf("find the certificate of Redis: %w", err)
 	}
-	certificate, err := tls.LoadX509KeyPair(own["tls-cert-file"], own["tls-key-file"])
-	if err != nil {
-		return "", nil, fmt.Errorf("load the certificate of Redis: %w", err)
-	}
-	return settings["masterauth"], &tls.Config{Certificates: []tls.Certificate{certificate}}, nil
+	tlsConfig, err := node.ServerTLS(c.Reload(), own["tls-cert-file"], own["tls-key-file"])
+	return settings["masterauth"], tlsConfig, err
 }

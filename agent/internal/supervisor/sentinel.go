@@ -87,11 +87,19 @@ func hasNames(c *config.Cluster) bool {
 
 func sentinelOptions(c *config.Cluster) []string {
 	port := strconv.Itoa(c.SentinelPort)
-	if c.Sentinel.Cert != "" {
-		return []string{
-			"--port", "0", "--tls-port", port, "--tls-replication", "yes", "--tls-auth-clients", "no",
-			"--tls-cert-file", c.Sentinel.Cert, "--tls-key-file", c.Sentinel.Key, "--tls-ca-cert-file", c.Sentinel.Authorities,
+	if served := c.Sentinel; served.Cert != "" {
+		authClients := "no"
+		if served.RequiresClientCert {
+			authClients = "yes"
 		}
+		options := []string{
+			"--port", "0", "--tls-port", port, "--tls-replication", "yes", "--tls-auth-clients", authClients,
+			"--tls-cert-file", served.Cert, "--tls-key-file", served.Key, "--tls-ca-cert-file", served.Authorities,
+		}
+		if served.ClientCert != "" {
+			options = append(options, "--tls-client-cert-file", served.ClientCert, "--tls-client-key-file", served.ClientCert)
+		}
+		return options
 	}
 	if c.TLS == config.TLSNever {
 		return nil

@@ -15,7 +15,7 @@ import pytest
 import constants as c
 import messages
 from core import acl
-from core.access import PLAIN, Mode, ServedCertificate, TlsRecord, TlsView
+from core.access import PLAIN, Mode, MutualTlsView, ServedCertificate, TlsRecord, TlsView
 from core.acl import User, digest
 from core.backups import ArchiverReport, ArchiverView, BackupsView, JobState, Report, Work
 from core.failover_quorum import Activation, QuorumReport, QuorumView
@@ -270,6 +270,13 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         ),
         at_rest().with_volume(
             unsupported_data=UnsupportedData(H1, "Valkey 8.1.1", "Redis 7.0.15")
+        ),
+    ),
+    (
+        "blocked",
+        messages.CLIENT_AUTH_NEEDS_TLS,
+        replace(
+            REPLICA, tls=TlsView(clients=MutualTlsView(problem=messages.CLIENT_AUTH_NEEDS_TLS))
         ),
     ),
     (
@@ -621,7 +628,11 @@ LET_IN = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"f
 BROKEN = replace(with_redis(at_rest(), h2=None), start_failures={H2: "why"})
 APP_CASES: list[tuple[str, str, ClusterState]] = [
     AWAITS_EVIDENCE,
-    ("waiting", messages.YIELDING.format(unit=f"{APP}/2"), waits_for_evidence(successor=H2)),
+    (
+        "waiting",
+        messages.YIELDING.format(unit=f"{APP}/2", primary=f"{APP}/0"),
+        waits_for_evidence(successor=H2),
+    ),
     ("blocked", messages.NO_EVIDENCE.format(leader=f"{APP}/leader"), waits_for_evidence()),
     (
         "active",

@@ -12,7 +12,7 @@ from typing import Any
 import redis
 
 import constants as c
-from core.access import PLAIN, Material, Mode, ServedCertificate, Transport, digest
+from core.access import PLAIN, ClientAuth, Material, Mode, ServedCertificate, Transport, digest
 from core.state import ClusterState
 from decisions import tls_rollout
 from tests.fakes import Cluster, FakeClient, FakeRedis, FakeSentinel
@@ -76,7 +76,7 @@ class SpeakingCluster(Cluster):
         """Write what ``pod.render`` does of TLS in a container."""
         files = self.files.setdefault((name, cluster_state.host), Files())
         authorities = tls_rollout.authorities(cluster_state)
-        bundle = digest(tls_rollout.bundle(cluster_state))
+        bundle = digest(tls_rollout.node_bundle(cluster_state))
         self._bundles[bundle] = authorities
         files.names |= {bundle}
         if cluster_state.tls.material:
@@ -196,10 +196,14 @@ class SpeakingCluster(Cluster):
         served = self.serves.get(target, PLAIN)
         if kind == "script":
             speaks = self.files[c.REDIS, host].transport
-            return self._understands(source, speaks.mode, speaks.authorities.split("\n"), served)
+            return self._understands(
+                source, speaks.mode, speaks.authorities.split("\n"), served
+            ) and self._accepts(source, speaks.presents_to_all, served)
         own = self.serves.get(source, PLAIN)
         trusted = self._bundles[own.authorities] if own.mode is Mode.TLS else ()
         if not self._understands(source, own.mode, trusted, served):
+            return False
+        if not self._accepts(source, own.client_auth is not ClientAuth.OFF, served):
             return False
         if kind == c.REDIS:
             # It has one primary.
@@ -215,6 +219,9 @@ class SpeakingCluster(Cluster):
             ("charm", str(self.asker)), speaks.mode, speaks.authorities.split("\n"), served
         ):
             raise redis.ConnectionError("Connection closed by server.")
+        presents = speaks.presents_to_all or client.host == speaks.own_host
+        if not self._accepts(("charm", str(self.asker)), presents, served):
+            raise redis.ConnectionError("certificate required")
         answer = super().answer(client, command)
         if " ".join(map(str, command)).startswith("SENTINEL RESET"):
             self._connect_anew(client.host, c.REDIS, c.SENTINEL)
@@ -225,6 +232,12 @@ class SpeakingCluster(Cluster):
         if not self.connects((c.SENTINEL, node.host), (c.REDIS, str(node.primary))):
             state[state.index("flags") + 1] += ",disconnected"
         return state
+
+    def _accepts(self, who: Process, presents: bool, served: ServedCertificate) -> bool:
+        if presents or served.client_auth is not ClientAuth.REQUIRES:
+            return True
+        self.distrusted.append(f"{who} has no client certificate for {served.cert}")
+        return False
 
     def _understands(
         self, who: Process, mode: Mode, trusted: Collection[str], served: ServedCertificate

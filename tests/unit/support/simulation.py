@@ -93,6 +93,7 @@ class Kept:
     """By host: how far it says that it is."""
     turn: str = ""
     """The host whose Sentinel may restart."""
+    client_policy: str = ""
     certificates: dict[str, Material] = field(default_factory=dict)
     """By host: the certificate in its own secret."""
 
@@ -136,6 +137,7 @@ class Application:
         self.cluster.install(monkeypatch)
         self.cluster.tends = True
         self.wants_tls = False
+        self.wants_client_auth = False
         self.kept = Kept()
         self.planned: list[str] = []
         self.leaving: list[str] = []
@@ -256,7 +258,7 @@ class Application:
                 wrong.append(f"{host} has not reached {state.credentials}")
             if watcher is None or not sentinel_is_right(state, watcher, host):
                 wrong.append(f"{host} has a Sentinel that is not right: {watcher}")
-            if tls_rollout.is_changing(state):
+            if tls_rollout.is_changing(state) or tls_rollout.changes(state):
                 wrong.append(f"{host} sees TLS change")
         return wrong
 
@@ -380,10 +382,13 @@ class Application:
         kept = self.kept.certificates.get(state.host) == material
         peers = SimpleNamespace(
             tls_records=lambda: self.kept.tls,
-            app_data={c.SENTINEL_RESTART_KEY: self.kept.turn}.get,
+            app_data={
+                c.SENTINEL_RESTART_KEY: self.kept.turn,
+                c.CLIENT_AUTH_KEY: self.kept.client_policy,
+            }.get,
         )
         hook = SimpleNamespace(
-            config={"enable-tls": self.wants_tls},
+            config={"enable-tls": self.wants_tls, "tls-auth-clients": self.wants_client_auth},
             peers=peers,
             certificate=SimpleNamespace(find=lambda _: Found(material, kept=kept)),
         )
@@ -524,6 +529,8 @@ class Application:
                 self.kept.initialised = text == "true"
             case c.SETUP_KEY:
                 self.kept.is_marked_new = text == NEW
+            case c.CLIENT_AUTH_KEY:
+                self.kept.client_policy = text
             case c.SENTINEL_RESTART_KEY:
                 self.kept.turn = text
             case _:

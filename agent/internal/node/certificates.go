@@ -1,0 +1,40 @@
+package node
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+
+	"pod-agent/internal/config"
+)
+
+// clientCertificates returns what the agent presents to Redis, Sentinel and other agents; nothing while none of them needs it.
+func clientCertificates(c *config.Cluster) ([]tls.Certificate, error) {
+	if c.ClientCert == "" {
+		return nil, nil
+	}
+	certificate, err := tls.LoadX509KeyPair(c.ClientCert, c.ClientCert)
+	if err != nil {
+		return nil, fmt.Errorf("load the client certificate: %w", err)
+	}
+	return []tls.Certificate{certificate}, nil
+}
+
+// ServerTLS returns the settings for a port of the agent. Its only clients are units, so while Redis requires a client certificate,
+// it accepts only theirs.
+func ServerTLS(c *config.Cluster, certFile, keyFile string) (*tls.Config, error) {
+	certificate, err := tls.LoadX509KeyPair(certFile, keyFile)
+	if err != nil {
+		return nil, fmt.Errorf("load the certificate of Redis: %w", err)
+	}
+	settings := &tls.Config{Certificates: []tls.Certificate{certificate}}
+	if !c.Metrics.Serves.RequiresClientCert {
+		return settings, nil
+	}
+	accepted, err := clientCertificates(c)
+	settings.ClientAuth, settings.ClientCAs = tls.RequireAndVerifyClientCert, x509.NewCertPool()
+	for _, each := range accepted {
+		settings.ClientCAs.AddCert(each.Leaf)
+	}
+	return settings, err
+}

@@ -1,0 +1,71 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Decisions on the option ``tls-auth-clients``: when a node requires client certificates.
+
+Two rules keep the units connected while the option changes:
+
+- A node requires a certificate only when every node presents one.
+- A node presents one as long as any node requires it.
+
+``tls_rollout`` applies the result like a renewed certificate.
+"""
+
+from collections.abc import Iterator
+
+import constants as c
+import messages
+from core.access import ClientAuth, Mode, ServedCertificate, TlsRecord
+from core.state import ClusterState
+from core.steps import SetAppData, Step
+
+
+def leader_steps(state: ClusterState) -> Iterator[Step]:
+    view = state.tls.clients
+    if state.is_leader and view.wanted != view.recorded:
+        yield SetAppData(c.CLIENT_AUTH_KEY, view.wanted.encode())
+
+
+def stage(state: ClusterState) -> ClientAuth:
+    """Return what the nodes of this unit are to do now."""
+    nodes = [node for host in (*state.planned, *state.leaving) for node in _nodes(state, host)]
+    if state.tls.clients.wanted.is_on:
+        all_present = all(node.client_auth is not ClientAuth.OFF for node in nodes)
+        return ClientAuth.REQUIRES if all_present else ClientAuth.PRESENTS
+    any_requires = any(node.client_auth is ClientAuth.REQUIRES for node in nodes)
+    return ClientAuth.PRESENTS if any_requires else ClientAuth.OFF
+
+
+def _nodes(state: ClusterState, host: str) -> list[ServedCertificate]:
+    """Return what the Redis and the Sentinel of a host serve, if they have ever run."""
+    record = state.tls.records.get(host, TlsRecord())
+    redis, sentinel = record.redis, record.sentinel
+    if host == state.host:
+        redis, sentinel = state.tls.redis or redis, state.tls.sentinel or sentinel
+    return [node for node in (redis, sentinel) if node]
+
+
+def authorities(state: ClusterState) -> str:
+    """Return what nodes trust for their clients, in addition to the CAs of the units."""
+    view = state.tls.clients
+    if not view.wanted.is_on or view.internal is None:
+        return ""
+    return view.internal.cert + view.wanted.authorities
+
+
+def pending(state: ClusterState) -> list[str]:
+    """Return the hosts with a node that has yet to follow the option."""
+    final = ClientAuth.REQUIRES if state.tls.clients.wanted.is_on else ClientAuth.OFF
+    return [
+        host
+        for host in state.planned
+        if any(n.mode is Mode.TLS and n.client_auth is not final for n in _nodes(state, host))
+    ]
+
+
+def status(state: ClusterState) -> str | None:
+    late = pending(state)
+    if not late:
+        return None
+    on_or_off = "on" if state.tls.clients.wanted.is_on else "off"
+    return messages.CLIENT_AUTH_CHANGES.format(on_or_off=on_or_off, units=state.units(late))

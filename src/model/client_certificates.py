@@ -1,0 +1,74 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The certificates of mutual TLS: the application's own client certificate, and clients' CAs."""
+
+import datetime
+import functools
+import hmac
+from collections.abc import Mapping
+
+from cryptography import x509
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ed25519
+
+import messages
+from core import pem
+from core.access import InternalCertificate
+from errors import SecretError
+from model.certificates import MaterialError, check_authorities
+
+OPTION = "tls-client-ca"
+KEY = "tls-ca"
+LARGEST_KIB = 64
+"""The CAs go into the peer relation, which every hook reads."""
+
+
+@functools.cache
+def internal_certificate(seal: str) -> InternalCertificate:
+    """Return the certificate that the units present to each other, and the charm to them.
+
+    It is self-signed, never expires, and follows from the seal, so no expiry and no change of the
+    CA can lock the charm out of Redis. Nodes trust these very bytes, so every revision must derive
+    the same ones; Ed25519 signatures are deterministic.
+    """
+    seed = hmac.digest(seal.encode(), b"internal client certificate", "sha256")
+    key = ed25519.Ed25519PrivateKey.from_private_bytes(seed)
+    # OpenSSL looks a certificate up by its name, so that of each application is unique.
+    common_name = f"redis-k8s {key.public_key().public_bytes_raw().hex()[:16]}"
+    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
+    certificate = (
+        x509.CertificateBuilder()
+        .subject_name(name)
+        .issuer_name(name)
+        .public_key(key.public_key())
+        .serial_number(1)
+        .not_valid_before(datetime.datetime(2020, 1, 1))
+        .not_valid_after(datetime.datetime(9999, 12, 31, 23, 59, 59))
+        .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
+        .add_extension(x509.ExtendedKeyUsage([x509.ExtendedKeyUsageOID.CLIENT_AUTH]), False)
+        .sign(key, None)
+    )
+    encoding = serialization.Encoding.PEM
+    private = key.private_bytes(
+        encoding, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    )
+    return InternalCertificate(certificate.public_bytes(encoding).decode(), private.decode())
+
+
+def client_authorities(content: Mapping[str, str]) -> str:
+    """Return the CA certificates in the secret of the option, in PEM format.
+
+    Raises:
+        SecretError: with the status to show.
+    """
+    if KEY not in content:
+        raise SecretError(messages.CLIENT_CA_NO_KEY)
+    if len(content[KEY]) > LARGEST_KIB * 1024:
+        raise SecretError(messages.CLIENT_CA_TOO_LARGE.format(most=LARGEST_KIB))
+    text = pem.blocks_of_secret(content[KEY], b"CERTIFICATE")
+    try:
+        check_authorities(text, f"{OPTION}: {KEY}")
+    except MaterialError as e:
+        raise SecretError(str(e)) from e
+    return text + "\n"
