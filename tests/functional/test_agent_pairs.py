@@ -24,16 +24,19 @@ from trials.clients.operations import UNSAFE_ON_REDIS_8
 SEED = int(os.environ.get("PAIRS_SEED") or 1)
 FAULTS_PER_PAIR = int(os.environ.get("PAIRS_FAULTS") or 4)
 
-COPIES = ("redis-7.0", "redis-7.2", "redis-8.0", "valkey-8.1", "valkey-9")
+COPIES = ("redis-7.0", "redis-7.2", "redis-8.0", "redis-8.8", "valkey-8.1", "valkey-9")
 UPGRADES = {
     "redis-6.2": COPIES,
     "redis-7.0": COPIES,
     "redis-7.2": COPIES[1:],
-    "redis-8.0": ("redis-8.0",),
+    "redis-8.0": ("redis-8.0", "redis-8.8"),
+    "redis-8.8": ("redis-8.8",),
     "valkey-8.1": ("valkey-8.1", "valkey-9"),
     "valkey-9": ("valkey-9",),
 }
 """The copies that must end equal to each source. The others may refuse it."""
+DEFECTS = {"redis-8.0": UNSAFE_ON_REDIS_8, "redis-8.8": ("vector_updates",)}
+"""By server: the operations that it does not replicate correctly."""
 CAUSES = r"image|module|^\w+: ERR "
 """A refusal names what the standby lacks, or the replicated command that has failed."""
 
@@ -83,7 +86,7 @@ def test_a_pair_ends_equal_or_refused(make_cluster: Apart, tmp_path: Path, sourc
     faults = dice.sample(FAULTS, min(FAULTS_PER_PAIR, len(FAULTS)))
     print(f"\nPAIRS_SEED={SEED}: {source} to {copy}")
     pair = Pair(make_cluster(1), tmp_path, source, copy)
-    with pair.started(dice.getrandbits(32), UNSAFE_ON_REDIS_8 if source == "redis-8.0" else ()):
+    with pair.started(dice.getrandbits(32), DEFECTS.get(source, ())):
         try:
             migrate(pair, source, faults)
             print("equal")
@@ -96,11 +99,13 @@ def test_a_pair_ends_equal_or_refused(make_cluster: Apart, tmp_path: Path, sourc
 
 
 @pytest.mark.long
-@pytest.mark.xfail(raises=UnequalError, strict=True, reason="a defect of Redis 8.0.2")
-@pytest.mark.parametrize("defect", UNSAFE_ON_REDIS_8)
-def test_redis_8_ends_equal_with_all_operations(make_cluster: Apart, tmp_path: Path, defect: str):
-    pair = Pair(make_cluster(1), tmp_path, "redis-8.0", "redis-8.0")
-    with pair.started(SEED, set(UNSAFE_ON_REDIS_8) - {defect}):
+@pytest.mark.xfail(raises=UnequalError, strict=True, reason="a defect of Redis 8")
+@pytest.mark.parametrize(("name", "defect"), [(n, each) for n in DEFECTS for each in DEFECTS[n]])
+def test_redis_8_ends_equal_with_all_operations(
+    make_cluster: Apart, tmp_path: Path, name: str, defect: str
+):
+    pair = Pair(make_cluster(1), tmp_path, name, name)
+    with pair.started(SEED, set(DEFECTS[name]) - {defect}):
         pair.follow()
         for _ in range(3):
             assert pair.suffer(Pair.copy_lags)

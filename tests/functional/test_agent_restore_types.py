@@ -19,10 +19,11 @@ IMAGES = [
     "charmed-redis",
     pytest.param("redis-7.2", marks=pytest.mark.long),
     "redis-8.0",
+    pytest.param("redis-8.8", marks=pytest.mark.long),
     "valkey-8.1",
     "valkey-9",
 ]
-WITH_EXPIRING_FIELDS = {"redis-8.0", "valkey-9"}
+WITH_EXPIRING_FIELDS = {"redis-8.0", "redis-8.8", "valkey-9"}
 
 
 @pytest.mark.parametrize("name", IMAGES)

@@ -27,15 +27,23 @@ from workload.redis_node import RedisNode, connect
 HOST = f"{BLOCK}.15"
 ACCESS = Access("redis-k8s", "pw")
 NODE = RedisNode(HOST, ACCESS)
+ENV = {**os.environ, "LD_LIBRARY_PATH": "/usr/local/lib"}
+"""Without /proc, a program from conda-forge cannot find the libraries beside it."""
 VERSIONS = {
     "charmed-redis": ("redis-server", "7.0."),
     "redis-8.0": ("redis-server", "8.0."),
+    "redis-8.8": ("redis-server", "8.8."),
     "valkey-8.1": ("valkey-server", "valkey 8.1."),
     "valkey-9": ("valkey-server", "valkey 9."),
 }
 
 
-@pytest.fixture(scope="module", params=VERSIONS)
+@pytest.fixture(
+    scope="module",
+    params=[
+        pytest.param(name, marks=[pytest.mark.long] * (name == "redis-8.8")) for name in VERSIONS
+    ],
+)
 def name(request: pytest.FixtureRequest) -> Iterator[str]:
     """An image whose server answers at ``HOST``, and writes nothing."""
     program, _ = VERSIONS[request.param]
@@ -43,7 +51,7 @@ def name(request: pytest.FixtureRequest) -> Iterator[str]:
     command = [] if os.geteuid() == 0 else ["unshare", "--map-root-user"]
     command += ["chroot", str(root), program, "--bind", HOST, "--save", ""]
     command += ["--user", c.OPERATOR_USER, "on", ">pw", "~*", "&*", "+@all"]
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, env=ENV) as process:
         try:
             patiently(lambda: NODE.view().is_primary, "it answers")
             yield request.param
@@ -93,7 +101,7 @@ def test_a_client_may_do_the_same_on_the_sentinel_of_each_image(name: str):
     namespaces = ["--mount"] if os.geteuid() == 0 else ["--mount", "--map-root-user"]
     command = ["unshare", *namespaces, "sh", "-c", script]
     with subprocess.Popen(
-        command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True
+        command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True, env=ENV
     ) as process:
         assert process.stdin is not None
         process.stdin.write(conf)

@@ -45,7 +45,14 @@ IMAGES = [
     "redis-7.0",
     *(
         pytest.param(name, marks=pytest.mark.long)
-        for name in ("charmed-redis", "redis-7.2", "redis-8.0", "valkey-8.1", "valkey-9")
+        for name in (
+            "charmed-redis",
+            "redis-7.2",
+            "redis-8.0",
+            "redis-8.8",
+            "valkey-8.1",
+            "valkey-9",
+        )
     ),
 ]
 
@@ -140,8 +147,8 @@ def test_a_real_workload_is_restored_after_its_expiries_have_passed(
     tools = str(image(name, cache()).root)
     start_alone(cluster, tools)
     server, dice = Server(node.host, CREDENTIALS["default"]), random.Random(f"{SEED} {name}")
-    # Redis 8.0.2 does not replicate the update of a vector.
-    without = ("vector_updates",) if name == "redis-8.0" else ()
+    # Redis 8 does not replicate the update of a vector.
+    without = ("vector_updates",) if name.startswith("redis-8") else ()
     moments = {}
     with contextlib.closing(Workload(server, dice.getrandbits(32), without)) as workload:
         for _ in range(300):

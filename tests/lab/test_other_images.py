@@ -27,6 +27,7 @@ IMAGES = {
     "redis:7.2.16": "7.0.",
     "redis:7.2": "7.2.",
     "redis:8": "8.0.",
+    "redis:8.8": "8.8.",
     "valkey/valkey:8.1": "valkey 8.1.",
     "valkey/valkey:9": "valkey 9.",
     # The lab's stand-in has an older Redis.
