@@ -282,7 +282,7 @@ RESTORE_RUNS = "Restoring a backup: {percent}%, {rate} MB/s"
 RESTORE_REPLAYS = "Restoring a backup: {percent}% of later writes replayed"
 DRY_RUN_RUNS = "Dry run, no data changes. {progress}"
 RESTORE_LOADS = "Restoring a backup: Redis is verifying and loading it"
-CLIENT_AUTH_CHANGES = "Turning tls-auth-clients {on_or_off}: waiting for {units}"
+CLIENT_AUTH_CHANGES = "Applying tls-auth-clients and the trusted CAs: waiting for {units}"
 TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 
 # Active, with something to know.
@@ -380,7 +380,7 @@ NO_FAILOVER_WAITS = "No failover is waiting: to change the primary, run switchov
 NOT_FORCED = "No unit was promoted: {reason}"
 CONFIRM_FAILOVER = "Promoting {unit} may lose {risk}. Run again with confirm=true to accept that"
 FORCED_NOT_SEEN = (
-    "{unit} is chosen, but not yet the primary. The failover continues, and may lose {risk}"
+    "{unit} has not become the primary within a minute. If it still does, that may lose {risk}"
 )
 NO_SOURCE = "Set the replicate-from option first"
 NOT_CHECKED = "The source is still being checked: run the action again"

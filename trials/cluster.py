@@ -274,7 +274,7 @@ class Cluster:
         program = f"exec {wire.CLI} -p {PORTS[kind]}"
         if self.access.ca:
             program += " --tls --cacert $(ls -t /etc/redis-k8s/tls/ca-*.pem | head -n 1)"
-            program += " $(find /etc/redis-k8s/tls -name client.pem -exec echo --cert {} +)"
+            program += " $(find /etc/redis-k8s/tls -name client.pem -printf '--cert %p --key %p')"
         # By standard input, so that the password is no argument of a process.
         user = user or (self.access.redis_user if kind == "redis" else "default")
         text = "\n".join([f"AUTH {user} {password or self.password(kind)}", *commands]) + "\n"

@@ -168,6 +168,12 @@ class ClientPolicy:
     authorities: str = field(default="", repr=False)
     """In PEM format."""
 
+    def admits_more_than(self, other: "ClientPolicy") -> bool:
+        """Return whether some client passes this policy, but not the other."""
+        certificates = self.authorities.split("-----BEGIN ")
+        has_new_ca = any(each not in other.authorities for each in certificates)
+        return other.is_on and (has_new_ca or not self.is_on)
+
     def encode(self) -> str:
         return json.dumps({"authorities": self.authorities}) if self.is_on else ""
 
@@ -179,12 +185,17 @@ class ClientPolicy:
 @dataclass(frozen=True)
 class MutualTlsView:
     recorded: ClientPolicy = ClientPolicy()
-    wanted: ClientPolicy = ClientPolicy()
-    """Differs from ``recorded`` only on the leader, until it has recorded a change."""
+    chosen: ClientPolicy = ClientPolicy()
+    """By the options. Only the leader reads them; on other units it is ``recorded``."""
     problem: str | None = None
     """Why the leader refuses the options."""
     internal: InternalCertificate | None = None
     """None: no node uses TLS."""
+
+    @property
+    def wanted(self) -> ClientPolicy:
+        """What the nodes are to apply. The leader's first start does not wait for its record."""
+        return self.recorded if self.recorded.is_on else self.chosen
 
 
 @dataclass(frozen=True)

@@ -138,6 +138,13 @@ def _needs_tls(state: ClusterState) -> bool:
     return state.exposure.record.needs_tls or has_tls
 
 
+def is_as_chosen(state: ClusterState) -> bool:
+    """Whether there are no Services, or the pod agent has confirmed those of the options."""
+    record, report = state.exposure.record, _report(state)
+    is_confirmed = report is not None and not report.error and _as_chosen(state) == record
+    return is_confirmed or not record.may_be_open
+
+
 def _is_stuck(state: ClusterState) -> bool:
     """Whether valid options turn TLS off, and the pod agent cannot start to report before that."""
     is_asked = state.config.is_tls_kept and not widening.has_invalid_option(state)

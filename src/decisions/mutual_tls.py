@@ -11,19 +11,8 @@ Two rules keep the units connected while the option changes:
 ``tls_rollout`` applies the result like a renewed certificate.
 """
 
-from collections.abc import Iterator
-
-import constants as c
-import messages
 from core.access import ClientAuth, Mode, ServedCertificate, TlsRecord
 from core.state import ClusterState
-from core.steps import SetAppData, Step
-
-
-def leader_steps(state: ClusterState) -> Iterator[Step]:
-    view = state.tls.clients
-    if state.is_leader and view.wanted != view.recorded:
-        yield SetAppData(c.CLIENT_AUTH_KEY, view.wanted.encode())
 
 
 def stage(state: ClusterState) -> ClientAuth:
@@ -53,19 +42,15 @@ def authorities(state: ClusterState) -> str:
     return view.internal.cert + view.wanted.authorities
 
 
-def pending(state: ClusterState) -> list[str]:
-    """Return the hosts with a node that has yet to follow the option."""
-    final = ClientAuth.REQUIRES if state.tls.clients.wanted.is_on else ClientAuth.OFF
-    return [
-        host
-        for host in state.planned
-        if any(n.mode is Mode.TLS and n.client_auth is not final for n in _nodes(state, host))
-    ]
+def pending(state: ClusterState, trusted: str) -> list[str]:
+    """Return the hosts with a node that has yet to apply the options.
 
+    ``trusted`` is the digest of the CAs that a node has when it requires certificates.
+    """
 
-def status(state: ClusterState) -> str | None:
-    late = pending(state)
-    if not late:
-        return None
-    on_or_off = "on" if state.tls.clients.wanted.is_on else "off"
-    return messages.CLIENT_AUTH_CHANGES.format(on_or_off=on_or_off, units=state.units(late))
+    def is_done(node: ServedCertificate) -> bool:
+        if node.mode is Mode.TLS and state.tls.clients.wanted.is_on:
+            return node.client_auth is ClientAuth.REQUIRES and node.authorities == trusted
+        return node.client_auth is ClientAuth.OFF
+
+    return [host for host in state.planned if not all(map(is_done, _nodes(state, host)))]

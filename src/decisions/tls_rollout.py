@@ -146,6 +146,11 @@ def changing(state: ClusterState) -> frozenset[str]:
     return frozenset(h for h, record in records.items() if record is None or not is_done(record))
 
 
+def changing_client_auth(state: ClusterState) -> list[str]:
+    """Return the hosts that have yet to apply ``tls-auth-clients`` and ``tls-client-ca``."""
+    return mutual_tls.pending(state, digest(node_bundle(state)))
+
+
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     if not state.tls.active or state.stopping or state.credentials is None:
         return
@@ -370,6 +375,7 @@ def changes(state: ClusterState) -> str | None:
     """Show the units that have yet to switch TLS or mutual TLS; not those that leave."""
     late = changing(state).intersection(state.planned)
     if not state.tls.active or not late:
-        return mutual_tls.status(state)
+        units = state.units(changing_client_auth(state))
+        return messages.CLIENT_AUTH_CHANGES.format(units=units) if units else None
     on_or_off, units = "on" if state.tls.wanted else "off", state.units(late)
     return messages.TLS_CHANGES.format(on_or_off=on_or_off, units=units)

@@ -10,7 +10,7 @@ stays on behind them, and Redis is not opened to clients without a password.
 """
 
 from core.state import ClusterState
-from decisions import mutual_tls, password_rotation, tls_rollout
+from decisions import password_rotation, tls_rollout
 
 
 def has_invalid_option(state: ClusterState) -> bool:
@@ -33,7 +33,7 @@ def pending_option(state: ClusterState) -> str | None:
         return "system-users"
     if state.config.tls and not state.config.is_tls_kept and tls_rollout.changing(state):
         return "enable-tls"
-    if state.tls.clients.wanted.is_on and mutual_tls.pending(state):
+    if state.tls.clients.wanted.is_on and tls_rollout.changing_client_auth(state):
         return "tls-auth-clients"
     is_due = any(credentials[user] != password for user, password in passwords.wanted.items())
     if is_due or password_rotation.changes_system_users(credentials):

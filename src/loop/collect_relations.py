@@ -135,7 +135,7 @@ def _mutual_tls_view(hook: Hook, state: ClusterState) -> MutualTlsView:
         return MutualTlsView(recorded, recorded)
     if not hook.config["tls-auth-clients"]:
         return MutualTlsView(recorded, ClientPolicy())
-    if not state.config.tls:
+    if not state.config.tls or state.config.is_tls_kept:
         return MutualTlsView(recorded, recorded, messages.CLIENT_AUTH_NEEDS_TLS)
     secret_id = str(hook.config.get("tls-client-ca", ""))
     if not secret_id:

@@ -247,8 +247,11 @@ def check(
     )
 
 
-def check_authorities(text: str, name: str) -> None:
-    """Check that CA certificates are valid, and that each chains to a root among them."""
+def checked_authorities(text: str, name: str) -> str:
+    """Return the CA certificates of a text, if all are valid and chain to a root among them.
+
+    They are encoded again: Redis would not start with a block that the check has skipped.
+    """
     authorities = _certificates(text, name)
     for each in authorities:
         _check_time(each, name)
@@ -256,6 +259,7 @@ def check_authorities(text: str, name: str) -> None:
         if not _is_root(each) and not any(_signed_by(each, other) for other in issuers):
             missing = each.issuer.rfc4514_string()
             raise MaterialError(messages.NO_ROOT.format(authority=name, missing=missing))
+    return "".join(each.public_bytes(serialization.Encoding.PEM).decode() for each in authorities)
 
 
 def _certificates(text: str, name: str) -> list[x509.Certificate]:

@@ -16,7 +16,7 @@ import messages
 from core import pem
 from core.access import InternalCertificate
 from errors import SecretError
-from model.certificates import MaterialError, check_authorities
+from model.certificates import MaterialError, checked_authorities
 
 OPTION = "tls-client-ca"
 KEY = "tls-ca"
@@ -68,7 +68,6 @@ def client_authorities(content: Mapping[str, str]) -> str:
         raise SecretError(messages.CLIENT_CA_TOO_LARGE.format(most=LARGEST_KIB))
     text = pem.blocks_of_secret(content[KEY], b"CERTIFICATE")
     try:
-        check_authorities(text, f"{OPTION}: {KEY}")
+        return checked_authorities(text, f"{OPTION}: {KEY}")
     except MaterialError as e:
         raise SecretError(str(e)) from e
-    return text + "\n"

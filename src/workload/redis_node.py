@@ -360,8 +360,9 @@ def formats(hosts: Iterable[str], state: ClusterState) -> dict[str, int]:
 
 
 def served_certificate(host: str, access: Access) -> ServedCertificate:
+    names = tls_settings(ServedCertificate("any"))
     with connect(host, c.REDIS_PORT, access) as client:
-        now = flat(ask(client, "CONFIG GET", "tls-*"))
+        now = flat(ask(client, "CONFIG GET", *names))
     return served_by(now)
 
 

@@ -42,7 +42,7 @@ IMPURE_CALLS = {"open", "now", "utcnow", "today"}
 OWNERS = {
     "redis": {"workload.redis_node", "workload.node_users", "sentinel"},
     "jinja2": {"workload.pod_files"},
-    "cryptography": {"model.certificates"},
+    "cryptography": {"model.certificates", "model.client_certificates"},
     "charmlibs": {"model.certificates"},
     "yaml": {"relations.observability"},
     "obstore": {"backups.store.azure_gcs"},

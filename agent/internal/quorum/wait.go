@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
 	"pod-agent/internal/node"
@@ -53,13 +55,13 @@ const backlogTTLSetting = "repl-backlog-ttl"
 // keepBacklog disables repl-backlog-ttl. After that long without replicas, Redis would change its replication ID, and its position
 // would no longer be known.
 func (k *keeper) keepBacklog(ctx context.Context) error {
-	redis := node.LocalRedis(k.cluster)
-	ttl, err := redis.Setting(ctx, backlogTTLSetting)
+	local := node.LocalRedis(k.cluster)
+	ttl, err := local.Setting(ctx, backlogTTLSetting)
 	if err != nil || ttl == 0 {
 		return err
 	}
 	k.backlogTTL = ttl
-	return redis.Set(ctx, backlogTTLSetting, 0)
+	return local.Set(ctx, backlogTTLSetting, 0)
 }
 
 // restoreBacklogTTL undoes keepBacklog once this unit no longer waits.
@@ -170,9 +172,11 @@ func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfi
 		return forced, nil
 	}
 	g := Generation{Number: all.votes().latest() + forcedLead, Primary: primary}
-	if _, err := ask(ctx, c, host, verbForce, request{Generation: g}); err != nil {
+	_, err := ask(ctx, c, host, verbForce, request{Generation: g})
+	if _, isRefusal := errors.AsType[redis.Error](err); isRefusal {
 		return Forced{}, err
 	}
+	failure.Warn(err, "quorum: the chosen unit has not replied, and may be promoted all the same")
 	forced.IsPromoted = poll.Until(forceLimit, poll.Short, func() bool {
 		answer, _ := ask(ctx, c, host, verbVote, request{}) // Without a reply it is not promoted.
 		return answer.IsOpen

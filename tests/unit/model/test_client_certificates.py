@@ -31,8 +31,9 @@ def test_every_revision_derives_the_same_certificate():
         ROOT.pem.replace("\n", " "),
         base64.b64encode(ROOT.pem.encode()).decode(),
         ROOT.issue("client").key + ROOT.pem,
+        ROOT.pem + "-----BEGIN TRUSTED CERTIFICATE-----\nAAAA\n-----END TRUSTED CERTIFICATE-----",
     ],
-    ids=["plain", "edited", "one line", "base64", "with a key"],
+    ids=["plain", "edited", "one line", "base64", "with a key", "with a damaged block"],
 )
 def test_the_ca_is_read_as_people_save_it(typed: str):
     assert client_authorities({"tls-ca": typed}) == ROOT.pem

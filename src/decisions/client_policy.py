@@ -1,0 +1,20 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""When the leader records the options of mutual TLS: a change that widens access comes last."""
+
+from collections.abc import Iterator
+
+import constants as c
+from core.state import ClusterState
+from core.steps import SetAppData, Step
+from decisions import external_access, widening
+
+
+def leader_steps(state: ClusterState) -> Iterator[Step]:
+    view = state.tls.clients
+    if not state.is_leader or view.chosen == view.recorded:
+        return
+    may_widen = not widening.has_invalid_option(state) and external_access.is_as_chosen(state)
+    if may_widen or not view.chosen.admits_more_than(view.recorded):
+        yield SetAppData(c.CLIENT_AUTH_KEY, view.chosen.encode())

@@ -1,0 +1,58 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""When a change of tls-auth-clients or tls-client-ca is recorded, and when it has been applied."""
+
+from dataclasses import replace
+
+import pytest
+
+from core.access import (
+    ClientAuth,
+    ClientPolicy,
+    InternalCertificate,
+    Mode,
+    MutualTlsView,
+    ServedCertificate,
+    TlsRecord,
+    TlsView,
+    digest,
+)
+from core.state import ClusterState
+from decisions import client_policy, tls_rollout, widening
+from tests.unit.support.exposure import CLOSING, exposed, reported
+from tests.unit.support.states import H0, H1, H2, at_rest
+from trials.authority import Authority
+
+FIRST, SECOND = Authority("first").pem, Authority("second").pem
+OFF, ONE, BOTH = ClientPolicy(), ClientPolicy(True, FIRST), ClientPolicy(True, SECOND + FIRST)
+CHANGES = [(ONE, OFF, True), (ONE, BOTH, True), (OFF, ONE, False), (BOTH, ONE, False)]
+
+
+def is_recorded(state: ClusterState, before: ClientPolicy, chosen: ClientPolicy) -> bool:
+    state = replace(state, tls=TlsView(clients=MutualTlsView(before, chosen)))
+    return any(client_policy.leader_steps(state))
+
+
+@pytest.mark.parametrize(("before", "chosen", "widens"), CHANGES)
+def test_only_a_change_that_admits_more_clients_waits(before, chosen, widens: bool):
+    invalid = replace(at_rest(), config=replace(at_rest().config, problem="wrong"))
+    for state in (invalid, exposed(), reported(exposed("false")), exposed("false", CLOSING)):
+        assert is_recorded(state, before, chosen) is not widens
+    for state in (at_rest(), reported(exposed())):
+        assert is_recorded(state, before, chosen)
+
+
+def test_a_removed_ca_is_shown_until_the_last_sentinel_has_dropped_it():
+    clients = MutualTlsView(ONE, ONE, internal=InternalCertificate("cert", "key"))
+    now = ServedCertificate("a", digest(f"ca\ncert{FIRST}"), ClientAuth.REQUIRES)
+    done = TlsRecord(Mode.TLS, ("ca",), redis=now, sentinel=now)
+
+    def with_last(record: TlsRecord) -> ClusterState:
+        view = TlsView(True, True, records={H0: done, H1: done, H2: record}, clients=clients)
+        return replace(exposed(), tls=view)
+
+    late = with_last(replace(done, sentinel=replace(now, authorities="before")))
+    assert str(tls_rollout.changes(late)).endswith("trusted CAs: waiting for redis-k8s/2")
+    assert widening.pending_option(late) == "tls-auth-clients"
+    assert tls_rollout.changes(with_last(done)) is None
