@@ -146,6 +146,7 @@ def default_settings() -> dict[str, str]:
         "repl-ping-replica-period": "1",
         "databases": "16",
         "tls-port": "0",
+        "tls-client-cert-file": "",
         "propagation-error-behavior": "ignore",
         "tcp-keepalive": "300",
         "slowlog-log-slower-than": "10000",
