@@ -17,7 +17,7 @@ import (
 
 // The commands that move data share one protocol. src/workload/backup_agent.py is its other end.
 const exchangeManual = `
-Data goes through PORT of this pod, or else through stdin and stdout. An order is a line of JSON before the data.
+Data goes through PORT of this pod, or else through stdin and stdout. A request is a line of JSON before the data.
 On success, stderr has the result as JSON.`
 
 // exchange runs a command on the local port in its arguments, because Pebble's streams are ten times slower.
@@ -48,7 +48,7 @@ func withOrder[Order, Result any](port []string, run func(order Order, from *buf
 			err = json.Unmarshal(line, &order)
 		}
 		if err != nil {
-			return result, fmt.Errorf("read the order: %w", err)
+			return result, fmt.Errorf("read the request: %w", err)
 		}
 		return run(order, from, to)
 	})

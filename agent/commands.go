@@ -43,7 +43,7 @@ primary over to one of them.`, asService(supervisor.RunRedis)},
 	{"run-sentinel", "", `Starts Sentinel with the charm's settings and Sentinel's saved state. On SIGTERM it keeps
 Sentinel running until the Redis of this pod has exited.`, asService(supervisor.RunSentinel)},
 	{"hand-over", "SOURCE [TARGET]", `Replaces the primary on host SOURCE with a replica (TARGET, if given),
-without losing a write. Prints its steps to stdout. If it fails, or its outcome is still open,
+without losing a write. Prints its steps to stdout. If it fails, or its outcome is not known yet,
 it says why on stderr.`, withCluster(handOver)},
 	{"allow-promotion", "HOST", `Makes the Redis on HOST eligible for promotion although it has not been in sync.
 This is a last resort.`, withCluster(allowPromotion)},
@@ -52,26 +52,27 @@ Needs the option failover-quorum.`, withCluster(showQuorum)},
 	{"force-failover", "PRIMARY HOST [confirm]", `Prints as JSON which units may have confirmed writes that HOST lacks. With
 "confirm", it promotes HOST anyway, and waits up to a minute for that. PRIMARY is the host of the waiting primary; the two
 may be the same.`, withCluster(forceFailover)},
-	{"promote", "[force]", `Makes an application that follows a source accept writes: fences the source, waits for its last
-write, verifies the fence, and begins a new term. With "force" it continues whatever fails before the new term. Logs each
+	{"promote", "[force]", `Makes a standby application accept writes: fences the source, waits for its last
+write, verifies the fence, and starts a new term. With "force" it continues past any failure before the new term. Logs each
 stage, and prints the result as JSON in the last line.`, withCluster(promote)},
 	{"dump", "[PORT]", `Sends all data as an RDB file, and checks the file. The source is a replica if there is one. The
 first key in BACKUP_KEYS, if any, encrypts the file. ` + exchangeManual, withCluster(dump)},
-	{"record", "[PORT]", `Reads an order that says where continuous backup stands, and sends the segments of the replication
-stream from there on. The first key in BACKUP_KEYS, if any, encrypts them. ` + exchangeManual, withCluster(record)},
-	{"measure", "", `Prints as JSON the bytes of memory that the data use, and the percent done of a "dump".`, withCluster(measure)},
-	{"restore", "[PORT]", `Reads an order, a backup and, for a point in time, segments, and replaces all data of the primary
+	{"record", "[PORT]", `Reads a request with the position of continuous backup, and sends the segments of the
+replication stream from there on. The first key in BACKUP_KEYS, if any, encrypts them. ` + exchangeManual, withCluster(record)},
+	{"measure", "", `Prints as JSON the memory that the data uses, in bytes, and the progress of a "dump", in
+percent.`, withCluster(measure)},
+	{"restore", "[PORT]", `Reads a request, a backup and, for a point in time, segments, and replaces all data of the primary
 with the result. The backup may be encrypted with any key in BACKUP_KEYS, and compressed with gzip.
 ` + exchangeManual, withCluster(restore)},
-	{"can-restore", "[PORT]", `Reads an order and the start of a backup, and fails if these show that "restore" would.
+	{"can-restore", "[PORT]", `Reads a request and the start of a backup, and fails if these show that "restore" would.
 ` + exchangeManual, withCluster(canRestore)},
 	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
 	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, asService(names.Keep)},
 	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
 it. Creates APP-primary and APP-replicas if permitted. Also reports shared nodes, and with trust keeps the
 disruption budget and the partition of the StatefulSet.`, asService(keepKubernetes)},
-	{"show-refresh", "", `Prints as JSON where a refresh stands. Needs trust.`, withCluster(showRefresh)},
-	{"release-pod", "[resume]", `Lets Kubernetes replace the next pod of a refresh, whatever holds it, and prints its name.
+	{"show-refresh", "", `Prints as JSON the state of a refresh. Needs trust.`, withCluster(showRefresh)},
+	{"release-pod", "[resume]", `Lets Kubernetes replace the next pod of a refresh, whatever blocks it, and prints its name.
 "resume" also ends the pause after the first unit. Needs trust.`, withCluster(releasePod)},
 	{"serve-metrics", "", `Serves the metrics of Redis at /metrics and those of Sentinel at /scrape.`, withCluster(serveMetrics)},
 	{"wake-charm", "", `Sends the charm a Pebble notice when another command requests one. Runs as root, because
@@ -83,11 +84,11 @@ agent has exited.`, linger},
 counts UNITS units).`, wakeLater},
 	{"inspect", "", `Prints as JSON the server, user, modules and memory limit of this container, and what its image lacks.`, inspect},
 	{"check-settings", "", `Reads module files and settings as JSON from stdin, tries them on a helper Redis, and prints
-as JSON what it takes and what it refuses.`, checkSettings},
+as JSON what it accepts and what it rejects.`, checkSettings},
 	{"list-commands", "", `Reads module files and settings as JSON from stdin, and prints as JSON the commands and
 ACL categories of a helper Redis with them.`, listCommands},
-	{"check-modules-off", "", `Reads as JSON from stdin which module files are to go, and prints why the data of the
-primary need them, if they do.`, withCluster(checkModulesOff)},
+	{"check-modules-off", "", `Reads as JSON from stdin which module files are to be unloaded, and prints why the data of the
+primary needs them, if it does.`, withCluster(checkModulesOff)},
 	{"check-volume", "", `Prints the first Redis or Sentinel file on the volume that this user cannot read and write.`, checkVolume},
 	{"own-volume", "USER", `Makes USER the owner of the Redis and Sentinel files on the volume.`, ownVolume},
 	{"read", "FILE", `Prints FILE. The charm runs "read" and "write" as the Redis user, because following that
@@ -172,7 +173,7 @@ func inspect(context.Context, []string) error {
 func checkSettings(ctx context.Context, _ []string) error {
 	var question preflight.SettingsQuestion
 	if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
-		return fmt.Errorf("read the question: %w", err)
+		return fmt.Errorf("read the request: %w", err)
 	}
 	verdict, err := preflight.CheckSettings(ctx, question)
 	if err != nil {
@@ -184,7 +185,7 @@ func checkSettings(ctx context.Context, _ []string) error {
 func listCommands(ctx context.Context, _ []string) error {
 	var question preflight.CommandsQuestion
 	if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
-		return fmt.Errorf("read the question: %w", err)
+		return fmt.Errorf("read the request: %w", err)
 	}
 	commands, err := preflight.ListCommands(ctx, question)
 	if err != nil {
@@ -196,7 +197,7 @@ func listCommands(ctx context.Context, _ []string) error {
 func checkModulesOff(ctx context.Context, c *config.Cluster, _ []string) error {
 	var question preflight.ModulesQuestion
 	if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
-		return fmt.Errorf("read the question: %w", err)
+		return fmt.Errorf("read the request: %w", err)
 	}
 	reason, err := preflight.CheckModulesOff(ctx, c, question)
 	if err != nil {

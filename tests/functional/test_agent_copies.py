@@ -43,7 +43,7 @@ def test_replica_with_a_large_dataset_syncs_without_loading_its_own_file(
 ):
     real_cluster.write(real_cluster.primary, "later")
     node.start_redis()
-    says(node, f"replica, by its copy alone primary={real_cluster.primary}")
+    says(node, f"replica, by full sync without loading local data primary={real_cluster.primary}")
     patiently(lambda: node.redis.view().priority == c.ELIGIBLE, "it may take over")
     assert LOADED not in node.log("redis")
     assert real_cluster.keys(node.host) == real_cluster.keys(real_cluster.primary)
@@ -95,7 +95,7 @@ def test_completed_sync_counts_although_the_primary_is_gone(real_cluster: RealCl
     soon_loaded(node)
     patiently(lambda: node.redis.view().is_logged, "what it has copied is on its volume")
     assert "later" in real_cluster.keys(node.host)
-    assert "starting anew" not in node.log("redis")
+    assert "; restarting" not in node.log("redis")
 
 
 def without_copy(node: Node) -> None:
@@ -103,7 +103,7 @@ def without_copy(node: Node) -> None:
     conf = node.inside(c.REDIS_CONF)
     conf.write_text(conf.read_text().replace(CREDENTIALS["replication"], "wrong"))
     node.start_redis()
-    says(node, "by its copy alone")
+    says(node, "by full sync without loading local data")
     patiently(lambda: answers(node), "it runs")
 
 
@@ -132,7 +132,7 @@ def test_replica_loads_its_own_file_if_no_primary_is_left(real_cluster: RealClus
         if host not in (real_cluster.primary, node.host):
             real_cluster.redis(host).set({"replica-priority": str(c.NOT_ELIGIBLE)})
     real_cluster.nodes[real_cluster.primary].kill("redis")
-    says(node, "finds no primary to copy")
+    says(node, "finds no primary to sync from")
     has_loaded(real_cluster, node)
 
 

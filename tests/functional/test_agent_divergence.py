@@ -74,7 +74,7 @@ def test_an_old_dump_with_as_many_keys_is_copied_only_when_confirmed(
     bare.client.mset({f"new-{number}": "x" * 1000 for number in range(100)})
     node.kill("redis")
     node.start_redis()
-    patiently(lambda: node.log("redis").count("cannot be followed") >= 2, "it looks again")
+    patiently(lambda: node.log("redis").count("source: cannot replicate") >= 2, "it looks again")
     is_refused(node)
     assert node.client().get("first") == "newer"
     assert bare.client.info()["sync_full"] == 0
@@ -106,7 +106,7 @@ def test_a_confirmation_does_not_cover_what_the_same_process_loses_later(
     source.replicate(empty)
     is_refused(node)
     source.client.replicaof("NO", "ONE")
-    assert "no current copy" in promote(node, "force").skipped
+    assert "not in sync with the source" in promote(node, "force").skipped
     assert cluster.keys(node.host) == {"precious"}
 
 
@@ -280,7 +280,7 @@ def test_a_command_that_the_image_lacks_is_reported_by_each_unit_and_after_a_res
     for node in (first, second):
         failure = until_report(node, lambda found: "unknown command" in found.failure).failure
         assert "hsetex" in failure.lower() and "private" not in failure
-    says(first, "no longer follows it: a replicated command has failed")
+    says(first, "no longer replicates from it: a replicated command has failed")
     assert "a replicated command has failed" in promote(second)
 
     source.close()

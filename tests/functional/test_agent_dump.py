@@ -125,7 +125,7 @@ def test_dump_aborted_by_redis_is_not_blamed_on_the_store(make_cluster: Apart):
     (child,) = Path(f"/proc/{server}/task/{server}/children").read_text().split()
     os.kill(int(child), signal.SIGKILL)
     assert process.wait(timeout=PATIENCE_S) == 1
-    assert "did not send a whole copy; see its log" in node.log("dump")
+    assert "did not send a complete RDB file; see its log" in node.log("dump")
 
 
 def test_stalled_store_is_named_in_the_error(make_cluster: Apart):
@@ -135,7 +135,7 @@ def test_stalled_store_is_named_in_the_error(make_cluster: Apart):
         node.client().set(f"large:{number}", os.urandom(PART_BYTES // 2))
     node.client().config_set("repl-timeout", 2)
     node.run("sh", "-c", f"{c.AGENT} dump | (head -c 1000; sleep 7; cat) >/dev/null")
-    assert node.log("run").startswith("the store is too slow: it took nothing for ")
+    assert node.log("run").startswith("the store is too slow: it accepted nothing for ")
 
 
 def test_only_one_dump_runs_at_a_time(real_cluster: RealCluster):
@@ -167,9 +167,9 @@ def test_only_one_dump_runs_at_a_time(real_cluster: RealCluster):
 def test_dump_fails_if_the_rdb_checker_of_the_image_rejects_it(real_cluster: RealCluster):
     node = real_cluster.primary_node
     node.script("charm/shims/redis-check-rdb", "#!/bin/sh\necho Bad bytes\nexit 1\n")
-    ended = "(the checker ended with exit status 1)"
+    ended = "(the checker exited with exit status 1)"
     try:
-        assert copy(node) == (1, f"the copy is damaged: Bad bytes {ended}\n")
+        assert copy(node) == (1, f"the RDB file is corrupt: Bad bytes {ended}\n")
     finally:
         node.inside("/charm/shims/redis-check-rdb").unlink()
 

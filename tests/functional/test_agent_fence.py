@@ -183,7 +183,7 @@ def test_a_source_that_cannot_be_fenced_must_be_quiet_and_is_watched_for_writes(
     follow(cluster, bare)
     # Each save resets the number of changes.
     with repeating(lambda: bare.client.pipeline(False).incr("count").save().execute()):
-        assert "still gets writes" in promote(node)
+        assert "still receives writes" in promote(node)
     # Neither reads, messages nor expiry are writes.
     for number in range(20):
         bare.client.set(f"expires-{number}", 1, px=100 * number + 1)
@@ -207,7 +207,7 @@ def test_a_write_while_the_last_byte_is_awaited_fails_the_promotion(
     patiently(lambda: "fenced the source" in node.log("promote"), "the source was quiet")
     bare.client.set("late", 1)
     node.client().client_unpause()
-    assert process.wait(PATIENCE_S) and "still gets writes" in node.log("promote")
+    assert process.wait(PATIENCE_S) and "still receives writes" in node.log("promote")
 
 
 def test_a_guard_that_somebody_lifts_fails_the_promotion(
@@ -254,7 +254,7 @@ def test_a_forced_promotion_keeps_a_fence_that_leaks(
     source = make_bare(image="redis-6.2")
     follow(cluster, source, "+config")
     with repeating(lambda: source.client.eval("return redis.call('INCR', 'count')", 0)):
-        assert "still gets writes" in promote(node, "force").skipped
+        assert "still receives writes" in promote(node, "force").skipped
     assert source.guard == FENCED
 
 

@@ -43,20 +43,20 @@ def test_a_check_names_each_cause_and_copies_nothing(make_cluster: Apart, bare: 
 
     silent = replace(SOURCE, address=f"{UNUSED_HOST}:{c.REDIS_PORT}")
     assert refuses("does not answer", silent).may_pass
-    assert not refuses("refuses the user or the password", replace(SOURCE, password="x")).may_pass
-    refuses("TLS fails", replace(SOURCE, tls=True))
+    assert not refuses("authentication failed", replace(SOURCE, password="x")).may_pass
+    refuses("the TLS handshake failed", replace(SOURCE, tls=True))
     own = Source(f"{node.host}:{c.REDIS_PORT}", password=node.state.credentials["default"])
     refuses("this application itself", own)
     bare.allow("+ping")
-    refuses("needs the rights +psync +replconf +ping +info")
+    refuses("needs the ACL rules +psync +replconf +ping +info")
     bare.allow("+ping", "+info", "+replconf")
-    refuses("move an RDB file by the action restore")
+    refuses("migrate an RDB file with the restore action")
     bare.allow(*TO_REPLICATE)
     with redis.Redis(OUTSIDER, c.REDIS_PORT, db=20) as high:
         high.setrange("large", 20 << 20, "x")
         refuses("raise the option databases to 21")
         node.client().config_set("maxmemory", 10 << 20)
-        refuses("Redis may take 10")
+        refuses("Redis is limited to 10")
         high.flushall()
     until_report(node, lambda found: not found.problem)
     assert bare.client.info()["sync_full"] == 0
@@ -95,7 +95,7 @@ def test_three_units_follow_through_a_handover_and_are_promoted_without_a_loss(
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
 
     with counting(bare.client) as last:
-        assert "still gets writes" in promote(third)
+        assert "still receives writes" in promote(third)
         bare.allow(*TO_REPLICATE, "+config")
         assert promote(third) == Promotion(2, Hold.GUARDED, skipped="", serves=True)
     assert int(second.client().get("count")) == last[0] > 0
@@ -123,7 +123,7 @@ def test_without_its_source_a_follower_is_promoted_only_by_force(make_cluster: A
     assert not node.redis.view().follows_source
     assert not accepts_writes(node.client())
     until_report(node, lambda found: found.link is Link.DOWN and found.may_pass)
-    assert "the source cannot be asked" in promote(node)
+    assert "the source cannot be queried" in promote(node)
     forced = promote(node, "force")
     assert (forced.term, forced.hold, forced.serves) == (2, Hold.NONE, True)
     assert "does not answer" in forced.skipped

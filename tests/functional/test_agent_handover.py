@@ -770,9 +770,9 @@ def test_a_handover_whose_outcome_is_open_fails_and_tries_nothing_else(real_clus
     with proxy_for(node, real_cluster.hosts, hangs_up) as proxy:
         assert hand_over(node) == 1
     log = node.log("hand-over")
-    assert log.splitlines()[-1].startswith("the outcome of the handover is still open")
-    assert log.count("handover: begins") == 1
-    assert 1 <= log.count("does not tell the outcome") <= 3
+    assert log.splitlines()[-1].startswith("the outcome of the handover is not known yet")
+    assert log.count("handover: started") == 1
+    assert 1 <= log.count("does not report the outcome") <= 3
     words = [command.words for command in proxy.commands]
     assert f"CONFIG SET replica-priority {c.ELIGIBLE}" not in words
     assert "CLIENT UNPAUSE" not in words

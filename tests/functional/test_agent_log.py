@@ -22,7 +22,7 @@ from tests.functional.helpers.pod_agent import Apart, asks_for, claim, start_alo
 from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
 from workload import agent_reports
 
-NOT_KEPT = "could not be kept"
+NOT_KEPT = "cannot be fsynced"
 
 
 @contextlib.contextmanager

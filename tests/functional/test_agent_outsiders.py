@@ -69,7 +69,7 @@ def test_units_take_over_although_an_outside_replica_has_all_data(
 ):
     first = real_cluster.nodes[real_cluster.primary]
     attach(outside, real_cluster)
-    says(first, f"these replicas are no units addresses={OUTSIDER}:{c.REDIS_PORT}")
+    says(first, f"these replicas are not units addresses={OUTSIDER}:{c.REDIS_PORT}")
     assert first.redis.view().replicas == {OUTSIDER, *real_cluster.replicas}
     with real_cluster.writer() as writer:
         target = real_cluster.replicas[0]
@@ -97,7 +97,7 @@ def test_an_outside_replica_does_not_satisfy_the_write_guard(
     for host in real_cluster.replicas:
         real_cluster.nodes[host].freeze("redis")
     patiently(lambda: not takes_writes(primary), "it refuses writes")
-    says(primary, "outside replicas do not count")
+    says(primary, "external replicas do not count")
     says(primary, "units=0 required=1")
     patiently(lambda: outside.info()["master_link_status"] == "up", "the outsider is in sync")
     assert not takes_writes(primary)
@@ -145,7 +145,7 @@ def test_replica_pointed_at_an_outside_server_returns_to_the_primary(
     node = real_cluster.nodes[real_cluster.replicas[0]]
     node.client().replicaof(OUTSIDER, c.REDIS_PORT)
     primary = real_cluster.primary
-    says(node, f"follows the primary again followed={OUTSIDER}:{c.REDIS_PORT} primary={primary}")
+    says(node, f"from the primary again followed={OUTSIDER}:{c.REDIS_PORT} primary={primary}")
     patiently(lambda: node.redis.view().link_up, "it is in sync")
 
 

@@ -120,7 +120,7 @@ def test_stopping_pod_waits_no_longer_than_its_limit(real_cluster: RealCluster):
     stopped.set(stay=0.5)
     away.kill("redis")
     assert end(stopped) == 0
-    assert "not all others have the data" in stopped.log("redis")
+    assert "not all other units have the data" in stopped.log("redis")
 
 
 def test_departing_unit_does_not_wait_for_other_pods(real_cluster: RealCluster):

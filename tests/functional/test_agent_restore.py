@@ -254,18 +254,18 @@ def test_invalid_backup_is_refused_and_the_data_are_untouched(alone: Node):
 
     assert "has changed since it was made" in reason(whole, digest="0" * 64)
     assert "has changed since it was made" in reason(whole, size=len(whole) + 1)
-    assert "it is no RDB file" in reason(b"nothing of the kind")
+    assert "it is not an RDB file" in reason(b"nothing of the kind")
     assert "it is damaged: Unexpected EOF reading RDB file, at byte " in reason(whole[:-100])
     assert "it is damaged: RDB CRC error, at byte " in reason(whole[:-1] + bytes([whole[-1] ^ 1]))
     assert "it is damaged" in reason(whole[:5000] + b"?" + whole[5001:])
-    assert "does not read the data of format REDIS0099\n" in reason(b"REDIS0099\xff" + bytes(8))
-    assert "does not read the data of" in reason(whole.replace(b"REDIS00", b"REDIS09", 1))
+    assert "cannot read the data of format REDIS0099\n" in reason(b"REDIS0099\xff" + bytes(8))
+    assert "cannot read the data of" in reason(whole.replace(b"REDIS00", b"REDIS09", 1))
     assert "are needed" in reason(whole, size=10**15)
     head, key, end = b"REDIS0009\xfe", b"\x00\x01k\x01v", b"\xff" + bytes(8)
     assert "raise the option databases to 32" in reason(head + b"\x1f" + key + end)
     assert "cannot load it: RDB has duplicated key" in reason(head + b"\x00" + 2 * key + end)
     alone.client().config_set("maxmemory", "1mb")
-    assert "of memory, and Redis may take 1" in reason(whole)
+    assert "of memory, and Redis is limited to 1" in reason(whole)
     assert left(alone) == set()
     assert alone.client().info("server")["run_id"] == run
     assert alone.client().keys() == ["later"]
@@ -315,11 +315,11 @@ def test_unrestorable_backup_is_detected_from_its_header(alone: Node):
     assert can_restore(alone) == (0, "")
     assert "are needed" in can_restore(alone, size=10**15)[1]
     alone.client().config_set("maxmemory", "1mb")
-    assert "of memory, and Redis may take 1" in can_restore(alone)[1]
+    assert "of memory, and Redis is limited to 1" in can_restore(alone)[1]
     backup.write_bytes(b"nothing of the kind")
-    assert can_restore(alone) == (1, "it is no RDB file\n")
+    assert can_restore(alone) == (1, "it is not an RDB file\n")
     backup.write_bytes(whole.replace(b"REDIS00", b"REDIS09", 1))
-    assert "does not read the data of" in can_restore(alone)[1]
+    assert "cannot read the data of" in can_restore(alone)[1]
 
 
 def test_encrypted_backup_is_restored_only_with_its_key(alone: Node):
@@ -332,8 +332,8 @@ def test_encrypted_backup_is_restored_only_with_its_key(alone: Node):
     alone.client().flushall()
     for keys, reason in (
         ("", "it is encrypted: set the option backup-key\n"),
-        (OTHER_KEY, "the secret of backup-key does not decrypt it: "),
-        (KEY[:-1], "the secret of backup-key has a damaged key\n"),
+        (OTHER_KEY, "the backup-key secret does not decrypt it: "),
+        (KEY[:-1], "the backup-key secret has an invalid key\n"),
     ):
         code, said = can_restore(alone, keys)
         assert (code, said[: len(reason)]) == (1, reason)

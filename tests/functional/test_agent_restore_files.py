@@ -144,5 +144,5 @@ def test_free_space_is_checked_against_the_uncompressed_size(node: Node, dump: b
     # The mounts of a process are its own.
     small_volume = f"mount -t tmpfs -o size=80m tmpfs {c.STORAGE_DIR}"
     assert restoring(node, before=small_volume).wait(timeout=PATIENCE_S) == 1
-    cause = "79 MiB free, which is enough for 7 MiB of data; unpacked it has more"
+    cause = "79 MiB free, which is enough for 7 MiB of data; unpacked, it is larger"
     assert cause in node.log("restore")

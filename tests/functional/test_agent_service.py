@@ -216,7 +216,7 @@ def test_a_slow_webhook_is_waited_for_and_then_skipped(server: Server):
     server.until_it_leads_to(0)
     labels = server.objects.get("pods", f"{APP}-0")["metadata"]["labels"]
     assert labels["model.juju.is/disable-webhook"] == "true"
-    assert "cannot be led" not in server.node.log("service")
+    assert "cannot be routed" not in server.node.log("service")
 
 
 def test_services_are_made_with_trust(server: Server):
@@ -260,7 +260,7 @@ def test_a_refusal_is_logged_once_and_tried_until_it_ends(server: Server):
     assert found["forbidden"] and "403" in found["error"] and found["leadsTo"] == HOSTS[0]
     before = len(server.api.requests)
     patiently(lambda: len(server.api.requests) > before + 1, "it tries again")
-    assert server.node.log("service").count("cannot be led") == 1
+    assert server.node.log("service").count("cannot be routed") == 1
     server.trusted = False
     server.until_it_leads_to(1)
     patiently(lambda: server.node.notices == [NOTICE, NOTICE], "the charm hears of both")

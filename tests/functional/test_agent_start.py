@@ -30,7 +30,7 @@ def test_the_first_primary_starts_empty_by_permit_and_the_permit_is_used_up(make
     cluster.form()
     first = cluster.nodes[cluster.hosts[0]]
     assert cluster.primary == first.host
-    assert "primary, the first of this application" in first.log("redis")
+    assert "primary, the first in this application" in first.log("redis")
     assert not first.inside(c.EMPTY_PRIMARY_PERMIT).exists()
 
 
@@ -278,8 +278,8 @@ def test_a_named_but_empty_node_has_a_peer_promoted_and_follows_it(real_cluster:
     ("setting", "reason"),
     [
         # It would take no write before it has loaded all, and a replica has copied them.
-        ({"largeBytes": 1}, "with much to load and to copy"),
-        ({"continuousBackup": True}, "a hole in continuous backup"),
+        ({"largeBytes": 1}, "which has a large dataset to load and sync"),
+        ({"continuousBackup": True}, "a gap in continuous backup"),
     ],
 )
 def test_killed_primary_with_much_data_or_continuous_backup_is_replaced_by_a_synced_replica(
@@ -319,7 +319,7 @@ def test_primary_that_crashes_at_start_is_replaced_before_down_after_expires(
     node.set(server="/bin/false")
     try:
         node.start_redis()
-        says(node, "whose Redis ended before it served")
+        says(node, "whose Redis exited before it was ready")
         patiently(lambda: node.host not in real_cluster.named, "another is primary")
     finally:
         # What it runs now may still have that for its server.

@@ -92,7 +92,7 @@ def test_a_replica_takes_over_from_a_primary_that_takes_long_to_load(real_cluste
     with new.client() as client:
         assert client.get("last") == "acknowledged"
         assert client.dbsize() > KEYS
-    says(old, f"replica, by its copy alone primary={new.host}")
+    says(old, f"replica, by full sync without loading local data primary={new.host}")
     patiently(lambda: soon_loaded(old) is None, "it copies")
     patiently(lambda: old.redis.view().link_up, "it is in sync")
 
@@ -207,7 +207,7 @@ def test_second_primary_follows_the_one_that_the_sentinels_name(real_cluster: Re
     node = real_cluster.nodes[real_cluster.replicas[0]]
     forget_log(node)
     node.client().replicaof("NO", "ONE")
-    says(node, f"this Redis follows it primary={real_cluster.primary}")
+    says(node, f"this Redis replicates from it primary={real_cluster.primary}")
     patiently(lambda: node.redis.view().primary_host == real_cluster.primary, "it follows")
 
 
@@ -222,7 +222,7 @@ def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(
         both.config_set("min-replicas-to-write", c.FAILOVER_GUARD)
         both.replicaof("NO", "ONE")
         both.execute()
-    says(second, f"this Redis follows it primary={node.host}")
+    says(second, f"this Redis replicates from it primary={node.host}")
     patiently(lambda: asks_for(second) == 1, "it would take writes if it were promoted")
 
 
@@ -277,7 +277,7 @@ def test_a_replaced_primary_that_loads_its_copy_slowly_is_not_restarted(real_clu
         at_once.execute()
     says(second, "MASTER <-> REPLICA sync: Finished with success")
     soon_loaded(second)
-    assert "would load for long" not in second.log("redis")
+    assert "would take long to load" not in second.log("redis")
     assert second.pid("redis") == before
 
 

@@ -134,8 +134,8 @@ def test_backup_is_listed_with_all_its_details(store: Store):
 
 
 def test_backup_that_fails_at_its_end_leaves_no_object(store: Store):
-    agent = Agent(DATA, "the copy is damaged")
-    with pytest.raises(JobError, match="^the copy is damaged$"):
+    agent = Agent(DATA, "the RDB file is corrupt")
+    with pytest.raises(JobError, match="^the RDB file is corrupt$"):
         create(store, agent, NAME, ABOUT)
     assert store.names() == []
 

@@ -203,10 +203,10 @@ def test_a_missing_damaged_or_foreign_segment_is_named(recording: Recording):
         (second, lambda stored: stored[:-1], "it is damaged"),
         (third, lambda stored: stored[:-8] + bytes(8), "it is damaged"),
         (second, lambda _: b"", "it is damaged"),
-        (second, lambda _: store.read(first.path), "it has other offsets than its name"),
+        (second, lambda _: store.read(first.path), "its offsets do not match its name"),
         (second, changed(b'"one"', b'"two"'), "it belongs to another timeline, two"),
         (second, other_history, "it does not continue the segment before it"),
-        (first, other_history, "it does not continue the full backup"),
+        (first, other_history, "it does not continue the base backup"),
     ):
         whole = store.read(segment.path)
         store.write(segment.path, change(whole))
@@ -220,7 +220,7 @@ def test_a_missing_damaged_or_foreign_segment_is_named(recording: Recording):
     assert "continuous/one.json is corrupt" in refusal(recording)
     store.write(recording.timeline.path, recording.timeline.encode().encode())
     store.write(recording.base.name, store.read(recording.base.name)[:-1])
-    assert refusal(recording, text_of(first.until_ms)).startswith("its full backup: ")
+    assert refusal(recording, text_of(first.until_ms)).startswith("its base backup: ")
 
 
 def test_a_command_that_fails_in_the_playback_fails_the_restore_unless_allowed(recording):

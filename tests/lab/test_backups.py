@@ -208,7 +208,7 @@ def test_restore_brings_back_deleted_data(cluster: Cluster):
     # With another key nothing moves.
     encrypt(cluster, "second", OTHER_KEY)
     refused = cluster.model.run(cluster.leader(), "restore", {"backup-id": backup})
-    assert "the secret of backup-key does not decrypt it" in refused.message
+    assert "the backup-key secret does not decrypt it" in refused.message
     assert cluster.primary() == primary
     cluster.model.update_secret("second", {"key": f"{OTHER_KEY}\n{KEY}"})
 

@@ -70,17 +70,17 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	checkErr := checker.Wait()
 	switch {
 	case store.err != nil:
-		return Summary{}, fmt.Errorf("the upload of the copy has ended early: %w", store.err)
+		return Summary{}, fmt.Errorf("the upload of the backup stopped early: %w", store.err)
 	case checkErr != nil && (err == nil || errors.Is(err, syscall.EPIPE)):
-		return Summary{}, fmt.Errorf("the copy is damaged: %s", rdb.CheckerCause(output.String(), checkErr))
+		return Summary{}, fmt.Errorf("the RDB file is corrupt: %s", rdb.CheckerCause(output.String(), checkErr))
 	case err != nil && store.longestWait >= storeStall:
-		return Summary{}, fmt.Errorf("the store is too slow: it took nothing for %.0f s, and the copy of %s was cut off: %w",
+		return Summary{}, fmt.Errorf("the store is too slow: it accepted nothing for %.0f s, and the sync from %s was aborted: %w",
 			store.longestWait.Seconds(), config.PodOf(source.Host), err)
 	case err != nil:
-		return Summary{}, fmt.Errorf("Redis of %s did not send a whole copy; see its log: %w", config.PodOf(source.Host), err)
+		return Summary{}, fmt.Errorf("Redis on %s did not send a complete RDB file; see its log: %w", config.PodOf(source.Host), err)
 	}
 	if err := stored.Close(); err != nil {
-		return Summary{}, fmt.Errorf("the upload of the copy has ended early: %w", err)
+		return Summary{}, fmt.Errorf("the upload of the backup stopped early: %w", err)
 	}
 	found := Summary{Host: source.Host, Encrypted: stored != to, Keys: maxMatch(keysRead, output.Bytes())}
 	origin := rdb.OriginIn(begin)
@@ -89,7 +89,7 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	return found, nil
 }
 
-// A store that takes nothing for this long may be why Redis ends a copy. Redis waits for repl-timeout, which is longer.
+// A store that takes nothing for this long may be why Redis aborts a sync. Redis waits for repl-timeout, which is longer.
 const storeStall = 5 * time.Second
 
 // storeWriter records how the store takes a copy, so that a failure is blamed on the right side.
@@ -114,7 +114,7 @@ func Keys() ([]age.Identity, error) {
 	}
 	keys, err := age.ParseIdentities(strings.NewReader(text))
 	if err != nil {
-		return nil, errors.New("the secret of backup-key has a damaged key")
+		return nil, errors.New("the backup-key secret has an invalid key")
 	}
 	return keys, nil
 }

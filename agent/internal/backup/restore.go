@@ -99,7 +99,7 @@ func openBackupPort(c *config.Cluster) (*net.TCPListener, error) {
 func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) error {
 	primary, err := findServingPrimary(ctx, c)
 	if err != nil {
-		return fmt.Errorf("no primary takes writes now: %w", err)
+		return fmt.Errorf("no primary accepts writes now: %w", err)
 	}
 	source, err := newSource(ctx, c, primary, port)
 	if err != nil {
@@ -128,10 +128,10 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) 
 		return err
 	}
 	if err := source.Serve(func() error { return recordMark(mark) }); err != nil {
-		return fmt.Errorf("the primary did not copy it from port %d: %w", config.BackupPort, err)
+		return fmt.Errorf("the primary did not sync it from port %d: %w", config.BackupPort, err)
 	}
 	if poll.Until(c.Pause(), poll.Fast, func() bool { return primary.IsUnguarded(ctx) }) {
-		failure.Warn(primary.Do(ctx, node.Unpause()), "restore: the pause cannot be ended; it expires")
+		failure.Warn(primary.Do(ctx, node.Unpause()), "restore: writes cannot be unpaused; the pause will expire")
 	}
 	return nil
 }

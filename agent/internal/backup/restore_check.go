@@ -62,13 +62,13 @@ func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis 
 	if isForRedis {
 		memory, err := node.LocalRedis(c).Info(ctx, node.Memory)
 		if err != nil {
-			return fmt.Errorf("Redis gives no answer: %w", err)
+			return fmt.Errorf("Redis does not respond: %w", err)
 		}
 		most = cmp.Or(int64(memory.MaxMemory), image.MemoryLimit())
 	}
 	// That number includes buffers, which do not count.
 	if most > 0 && used*9/10 > most {
-		return fmt.Errorf("its data take %d MiB of memory, and Redis may take %d", used>>20, most>>20)
+		return fmt.Errorf("its data needs %d MiB of memory, and Redis is limited to %d", used>>20, most>>20)
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func verify(ctx context.Context, c *config.Cluster, order RestoreOrder) (keys in
 	}
 	databases, err := node.LocalRedis(c).Setting(ctx, "databases")
 	if err != nil {
-		return 0, fmt.Errorf("Redis gives no answer: %w", err)
+		return 0, fmt.Errorf("Redis does not respond: %w", err)
 	}
 	if last := maxMatch(database, output); last >= databases {
 		return 0, fmt.Errorf("it has keys in database %d: raise the option databases to %d", last, last+1)
@@ -119,7 +119,7 @@ func runChecker(server rdb.Server, path string) ([]byte, error) {
 // checkEnd returns an error if a file goes on after its RDB data. The checker and Redis would ignore the rest.
 func checkEnd(path string, end int64) error {
 	if end == 0 {
-		return errors.New("it cannot be checked: the checker of this image does not say where the data end")
+		return errors.New("it cannot be checked: the checker of this image does not say where the data ends")
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -151,7 +151,7 @@ func maxMatch(pattern *regexp.Regexp, text []byte) (most int) {
 func loadInHelper(ctx context.Context, c *config.Cluster, path string, databases int) error {
 	modules, err := node.LocalRedis(c).Modules(ctx)
 	if err != nil {
-		return fmt.Errorf("Redis gives no answer: %w", err)
+		return fmt.Errorf("Redis does not respond: %w", err)
 	}
 	helper, err := tempredis.Start(tempredis.Options{
 		Program: c.Server, Socket: config.LiveDir + "helper", Dir: filepath.Dir(path), Modules: modules,

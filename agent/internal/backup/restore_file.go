@@ -86,11 +86,11 @@ func receive(from io.Reader, path string, order RestoreOrder) error {
 	case err != nil:
 		return err
 	case written > room:
-		return fmt.Errorf("the volume has %d MiB free, which is enough for %d MiB of data; unpacked it has more", free>>20, room>>20)
+		return fmt.Errorf("the volume has %d MiB free, which is enough for %d MiB of data; unpacked, it is larger", free>>20, room>>20)
 	case int64(received) != order.Bytes:
 		return fmt.Errorf("the backup has changed since it was made: it has %d bytes, not %d", received, order.Bytes)
 	case order.Digest != "" && order.Digest != hex.EncodeToString(sum.Sum(nil)):
-		return errors.New("the backup has changed since it was made: it has another SHA-256 than its manifest")
+		return errors.New("the backup has changed since it was made: its SHA-256 does not match the manifest")
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func receive(from io.Reader, path string, order RestoreOrder) error {
 func save(content io.Reader, path string) (int64, error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
 	if err != nil {
-		return 0, fmt.Errorf("the volume does not take it: %w", err)
+		return 0, fmt.Errorf("it cannot be written to the volume: %w", err)
 	}
 	defer files.Release(file)
 	written, err := io.Copy(file, content)
@@ -107,7 +107,7 @@ func save(content io.Reader, path string) (int64, error) {
 		err = file.Sync()
 	}
 	if errors.As(err, new(*fs.PathError)) {
-		return 0, fmt.Errorf("the volume does not take it: %w", err)
+		return 0, fmt.Errorf("it cannot be written to the volume: %w", err)
 	} else if err != nil {
 		return 0, unreadable(err)
 	}
@@ -159,7 +159,7 @@ func decrypted(from io.Reader) (io.Reader, error) {
 	}
 	opened, err := age.Decrypt(from, keys...)
 	if errors.As(err, new(*age.NoIdentityMatchError)) {
-		return nil, fmt.Errorf("the secret of backup-key does not decrypt it: %w", err)
+		return nil, fmt.Errorf("the backup-key secret does not decrypt it: %w", err)
 	} else if err != nil {
 		return nil, unreadable(err)
 	}
@@ -181,7 +181,7 @@ func refusalOf(begin []byte) error {
 	case aofManifest.Match(begin):
 		return errors.New("it is the manifest of an append-only file: load its directory in a Redis, run SAVE, and restore the dump.rdb")
 	case begin[0] == '{':
-		return errors.New("it is JSON, such as the manifest of a backup, and no RDB file")
+		return errors.New("it is JSON, such as the manifest of a backup, not an RDB file")
 	}
-	return errors.New("it is no RDB file")
+	return errors.New("it is not an RDB file")
 }

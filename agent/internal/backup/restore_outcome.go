@@ -126,7 +126,7 @@ func removeMark(ctx context.Context, c *config.Cluster) error {
 
 // outcome returns whether it is certain which data serve, and then why they are not those of the backup; nil if they are.
 func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain bool, result error) {
-	cause = cmp.Or(cause, errors.New("it was cut off; see the log of the primary"))
+	cause = cmp.Or(cause, errors.New("it was interrupted; see the log of the primary"))
 	name, err := files.ReadIfExists(markFile)
 	if name == "" {
 		return true, failure.Join(cause, err)
@@ -144,7 +144,7 @@ func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain boo
 	case mark == name:
 		return true, cause
 	case !c.Persists() && info.Offset < offsetLead:
-		return true, errors.New("Redis was restarted, and keeps no data")
+		return true, errors.New("Redis was restarted, and has no persistence")
 	}
 	// Until a replica has the backup, the loss of one volume would bring the old data back.
 	return guard.Eligibilities(ctx, c, info.OnlineReplicas(), primary.Host).Count(topology.Promotable) > 0 || c.IsAlone(), nil
@@ -166,7 +166,7 @@ func ConcludeKilledRestores(ctx context.Context, c *config.Cluster) {
 			if err := conclude(ctx, c.Reload(), nil); err != nil {
 				slog.Warn("restore: its command was killed, and it has failed", "error", err)
 			} else {
-				slog.Info("restore: its command was killed, but the backup serves")
+				slog.Info("restore: its command was killed, but the backup was restored")
 			}
 		}
 		files.Release(port)

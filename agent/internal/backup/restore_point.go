@@ -41,12 +41,12 @@ type announcement struct {
 func replay(ctx context.Context, c *config.Cluster, from *bufio.Reader, order RestoreOrder) (failures playback.Failures, err error) {
 	// While it exists, the charm knows of this work, and the agent cleans up if this process is killed.
 	if err := errors.Join(os.WriteFile(config.RestoreIncoming, nil, 0o600), os.MkdirAll(playbackDir, 0o700)); err != nil {
-		return failures, fmt.Errorf("the volume does not take it: %w", err)
+		return failures, fmt.Errorf("it cannot be written to the volume: %w", err)
 	}
 	defer files.Discard(playbackDir)
 	path := filepath.Join(playbackDir, playback.File)
 	if err := receiveBase(c, from, path, order); err != nil {
-		return failures, fmt.Errorf("its full backup: %w", err)
+		return failures, fmt.Errorf("its base backup: %w", err)
 	}
 	player, err := playback.Start(ctx, c, playbackDir, order.Point.Settings, spareBytes)
 	if err != nil {
@@ -119,9 +119,9 @@ func checkPlace(next segment.Header, announced announcement, before *segment.Hea
 	case next.Timeline != timeline:
 		return fmt.Errorf("it belongs to another timeline, %s", next.Timeline)
 	case next.From.Offset != announced.First || next.To.Offset != announced.Last:
-		return fmt.Errorf("it has other offsets than its name, %d to %d", next.From.Offset, next.To.Offset)
+		return fmt.Errorf("its offsets do not match its name, %d to %d", next.From.Offset, next.To.Offset)
 	case before == nil && !hasBase:
-		return errors.New("it does not continue the full backup")
+		return errors.New("it does not continue the base backup")
 	case before != nil && !next.Follows(*before):
 		return errors.New("it does not continue the segment before it")
 	}

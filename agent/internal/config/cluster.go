@@ -96,7 +96,7 @@ type Metrics struct {
 type Limits struct {
 	Answer  time.Duration // for a node's reply
 	Patient time.Duration // for the reply of a Redis that may be stalled
-	Sync    time.Duration // for replicas to follow a new primary
+	Sync    time.Duration // for replicas to sync with a new primary
 	Offsets time.Duration // for the target of a handover to catch up
 	Claim   time.Duration // maximum age of a handover lock
 
@@ -110,7 +110,7 @@ type Limits struct {
 	Ready   time.Duration // from the start of Redis until Kubernetes marks its pod ready
 	Source  time.Duration // how long a replica waits for a primary before it loads its own data
 
-	// How long the primary of a follower waits for its source before it takes the role master.
+	// How long the primary of a standby waits for its source before it takes the role master.
 	LinkDown time.Duration
 	// How long a source that cannot be fenced must get no write before a promotion.
 	Quiet time.Duration

@@ -65,7 +65,7 @@ const (
 	SourceReport = DataDir + "source.json"
 )
 
-// Values of replica-priority. Sentinel prefers the lowest number but 0, so it prefers a unit to an outside replica, which has 100.
+// Values of replica-priority. Sentinel prefers the lowest number but 0, so it prefers a unit to an external replica (100).
 const (
 	Eligible    = 1
 	NotEligible = 0
@@ -86,17 +86,17 @@ const (
 	PingSeconds = 1
 )
 
-// Of an application that follows another Redis, or is followed.
+// Of an application that is a standby or a source.
 const (
 	// TermSetting has the Term in each Redis. It has no effect without Redis Cluster.
 	TermSetting = "cluster-link-sendbuf-limit"
-	// HeldQuorum is added to the quorum of the Sentinels in a term that holds writes, so that they do not fail over by themselves.
+	// HeldQuorum is added to the quorum of the Sentinels in a read-only term, so that they do not fail over by themselves.
 	HeldQuorum = 1000
 	// RelayPort is where the primary replicates from its own agent.
 	RelayPort = 6381
 	// FollowerPort is the port that the relay announces. It is invalid, so no Sentinel of the source monitors it.
 	FollowerPort = 70044
-	// FollowerUser is the user that this charm hands out to followers. It subscribes to YieldChannel to have writes held.
+	// FollowerUser is the user that this charm hands out to standbys. It subscribes to YieldChannel to fence the source.
 	FollowerUser = "charmed-follower"
 	YieldChannel = "redis-k8s:yield"
 	// ProbeKey does not exist. The reply to its deletion shows whether a source accepts writes.

@@ -1,9 +1,9 @@
 package config
 
-// Source is another Redis, which this application follows or is asked to follow.
+// Source is another Redis, from which this application replicates or is asked to replicate.
 type Source struct {
 	ID        string // changes with the fields from IsFormer on
-	Term      Term   // in which the application follows; 0: the source is only checked
+	Term      Term   // in which the application is a standby; 0: the source is only checked
 	Confirmed string // run ID of the source whose data may replace what the application had before Term
 	IsFormer  bool   // the application was promoted, so the source is only watched for writes
 
@@ -28,7 +28,7 @@ type Term int
 // HoldsWrites returns whether every Redis refuses writes in this term.
 func (t Term) HoldsWrites() bool { return t%2 == 1 }
 
-// FollowsIn returns whether the application follows its source in a term.
+// FollowsIn returns whether the application replicates from its source in a term.
 func (c *Cluster) FollowsIn(term Term) bool {
 	return term.HoldsWrites() && c.Source != nil && c.Source.Term == term
 }
@@ -36,7 +36,7 @@ func (c *Cluster) FollowsIn(term Term) bool {
 // ReplTimeoutIn returns the repl-timeout of a term, in seconds.
 func (c *Cluster) ReplTimeoutIn(term Term) int {
 	if term.HoldsWrites() {
-		// A follower gets only the PINGs of its source, which by default sends one in ten seconds and has this timeout.
+		// A standby gets only the PINGs of its source, which by default sends one in ten seconds and has this timeout.
 		return 60
 	}
 	return c.ReplTimeout

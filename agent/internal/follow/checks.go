@@ -20,7 +20,7 @@ import (
 	"pod-agent/internal/volume"
 )
 
-// checkFit returns an error unless the local Redis can hold a full copy of a source.
+// checkFit returns an error unless the local Redis can hold the data of a source.
 func checkFit(ctx context.Context, c *config.Cluster, source topology.Info) error {
 	own := node.LocalRedis(c)
 	info, err := own.Info(ctx, node.DefaultSections)
@@ -56,7 +56,7 @@ func checkIsOther(ctx context.Context, c *config.Cluster, source topology.Info) 
 	return nil
 }
 
-// refusedCopy says why the local Redis must not get a full copy. Another attempt would probably end the same way.
+// refusedCopy says why the local Redis must not get a full sync. Another attempt would probably end the same way.
 type refusedCopy struct{ error }
 
 // checkReplication returns an error unless a Redis lets this application replicate, in a format that it reads. Only a copy shows
@@ -82,7 +82,7 @@ func covers(c *config.Cluster, source topology.Info) bool {
 func checkCopy(c *config.Cluster, source topology.Info, head []byte, err error) error {
 	if errors.Is(err, io.EOF) && !covers(c, source) {
 		// Valkey writes the format of an older replica, and gives up at a value that this format lacks.
-		return fmt.Errorf("it has ended its full copy, perhaps since its data need a newer format: %s", useImageOf(source))
+		return fmt.Errorf("it aborted the full sync, perhaps because its data needs a newer RDB format: %s", useImageOf(source))
 	} else if err != nil {
 		return err
 	}
@@ -96,7 +96,7 @@ func useImageOf(source topology.Info) string {
 	return fmt.Sprintf("use the image %s or a later one", topology.ReleaseOf(source.Server).Image(false))
 }
 
-// checkStreamDatabase returns an error if the commands after a full copy are for a database that the local Redis lacks. It would
+// checkStreamDatabase returns an error if the commands after a full sync are for a database that the local Redis lacks. It would
 // apply them to database 0 without an error. Only a primary begins its stream with SELECT.
 func checkStreamDatabase(sender topology.Info, head []byte, databases int) error {
 	if database := rdb.StreamDatabaseIn(head); !sender.IsPrimary() && database >= databases {
@@ -145,7 +145,7 @@ func explainSync(err error) error {
 		return passingError{err}
 	} else if replication.IsRefusal(err) {
 		return fmt.Errorf("it does not let this application replicate (%w): "+
-			"give its user +psync +replconf, or move an RDB file by the action restore", err)
+			"give its user +psync +replconf, or migrate an RDB file with the restore action", err)
 	}
 	return err
 }

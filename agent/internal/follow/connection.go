@@ -52,7 +52,7 @@ func connect(source *config.Source, address, user, password string) *redis.Clien
 type handshakeError struct{ cause error }
 
 func (e handshakeError) Error() string {
-	return fmt.Sprintf("TLS fails; see the keys tls and tls-ca: %v", failure.RootCause(e.cause))
+	return fmt.Sprintf("the TLS handshake failed; see the keys tls and tls-ca: %v", failure.RootCause(e.cause))
 }
 
 func dial(ctx context.Context, source *config.Source, address string) (net.Conn, error) {
@@ -73,7 +73,7 @@ func dial(ctx context.Context, source *config.Source, address string) (net.Conn,
 	return nil, handshakeError{err}
 }
 
-// tlsSettings trusts the authorities of the secret for any host, as Redis does. Those of the system must name the host.
+// tlsSettings trusts the CAs of the secret for any host, as Redis does. Those of the system must name the host.
 func tlsSettings(source *config.Source, address string) (*tls.Config, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

@@ -161,7 +161,7 @@ func pause(ctx context.Context, c *config.Cluster, source remote) (raised fence,
 		return raised, err
 	}
 	// Redis does not tell whether it is paused.
-	raised.verify, err = noWritesFromNow(ctx, c, source, "find what ends its CLIENT PAUSE")
+	raised.verify, err = noWritesFromNow(ctx, c, source, "find out what cancels its CLIENT PAUSE")
 	raised.prolong = func() error {
 		if err := cmp.Or(pauseFor(pauseTime), raised.verify()); err != nil {
 			return fmt.Errorf("the source cannot be fenced: %w", err)
@@ -217,7 +217,7 @@ func noWritesFromNow(ctx context.Context, c *config.Cluster, source remote, reme
 		if err != nil {
 			return err
 		} else if now.HasWritesSince(last) {
-			return errors.New("it still gets writes: " + remedy)
+			return errors.New("it still receives writes: " + remedy)
 		}
 		last = now
 		return nil

@@ -26,7 +26,7 @@ const (
 	sampleLimit = 2 * time.Minute
 )
 
-// Follower looks at the source, reports how it is, and relays its data when the local Redis asks for them. The zero value is ready.
+// Follower looks at the source, reports how it is, and relays its data when the local Redis asks for it. The zero value is ready.
 type Follower struct {
 	failures  failure.Log
 	lag       lagMeter
@@ -43,14 +43,14 @@ type Follower struct {
 	listens       bool
 	current       *link
 	linkErr       error     // why the last link has ended before Redis had the data
-	wasted        int       // full copies in a row that Redis has not loaded
+	wasted        int       // full syncs in a row that Redis has not loaded
 	notBefore     time.Time // the next link
 }
 
 // Run never returns.
 func (f *Follower) Run(ctx context.Context, c *config.Cluster) {
 	report, err := ReadReport()
-	failure.Warn(err, "source: what was known of it is lost")
+	failure.Warn(err, "source: its saved state cannot be read")
 	f.setReport(report)
 	f.withLineage(report.Term, func(lineage *topology.Lineage) {
 		lineage.History, lineage.Seen = report.Known.History, report.Known.Seen
@@ -77,7 +77,7 @@ func (f *Follower) Run(ctx context.Context, c *config.Cluster) {
 
 func isSameOrder(a, b *config.Source) bool { return b != nil && a.ID == b.ID && a.Term == b.Term }
 
-// Admits returns whether the local Redis may begin to follow the source.
+// Admits returns whether the local Redis may start to replicate from the source.
 func (f *Follower) Admits(source *config.Source) bool {
 	f.lock.Lock()
 	defer f.lock.Unlock()

@@ -44,7 +44,7 @@ func (f *Follower) look(ctx context.Context, c *config.Cluster) Report {
 	if c.Source.IsFormer {
 		f.failures.Note(err, "source: it cannot be checked for writes")
 	} else {
-		f.failures.Note(err, "source: it cannot be followed")
+		f.failures.Note(err, "source: cannot replicate from it")
 	}
 	return report
 }
@@ -59,7 +59,7 @@ func (r *Report) describe(source remote, own topology.Info) {
 	r.RunID, r.IsAlone, r.Warning = source.info.RunID, isAlone(source.info, r.IsAlone), warningAbout(source, own)
 }
 
-// check is look for a source that is not followed yet.
+// check is look for a source before replication starts.
 func (f *Follower) check(ctx context.Context, c *config.Cluster, report *Report) error {
 	f.dropLinkIf(func(*link) bool { return true })
 	source, err := findSource(ctx, c.Source)
@@ -89,7 +89,7 @@ func (f *Follower) check(ctx context.Context, c *config.Cluster, report *Report)
 	return f.sampleErr
 }
 
-// measure is look for a source that is followed.
+// measure is look for a source during replication.
 func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Report) error {
 	asked := time.Now()
 	source, err := findSource(ctx, c.Source)

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// For the follower to be ready while the source still takes writes, and for the last byte while it does not.
+	// For the standby to be ready while the source still takes writes, and for the last byte while it does not.
 	readyLimit, lastByteLimit = 20 * time.Second, 5 * time.Second
 	// For the primary to accept writes in the new term.
 	serveLimit = 15 * time.Second
@@ -32,8 +32,8 @@ type Promotion struct {
 	Serves  bool        `json:"serves"`  // false: the primary does not accept writes yet
 }
 
-// Promote ends a term in which the application holds its writes. Unless it is forced, the application must follow a source, whose
-// writes are held first. An error means that the application still holds its writes, unless it says otherwise.
+// Promote ends a term in which the application is read-only. Unless it is forced, the application must be a standby, whose source
+// is fenced first. An error means that the application is still read-only, unless it says otherwise.
 func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, error) {
 	host, err := node.FindPrimary(ctx, c)
 	if err != nil {
@@ -47,7 +47,7 @@ func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, 
 	result := Promotion{Term: term, Hold: NotHeld}
 	slog.Info("promotion: started", "primary", host, "term", term, "forced", isForced)
 	if term.HoldsWrites() {
-		err = errors.New("the application follows no source")
+		err = errors.New("the application does not replicate from a source")
 		if c.FollowsIn(term) {
 			err = takeOver(ctx, c, primary, isForced, &result)
 		}
@@ -55,11 +55,11 @@ func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, 
 			return Promotion{}, err
 		} else if err != nil {
 			result.Skipped = withoutArguments(err)
-			slog.Warn("promotion: it is forced, and may lose writes", "cause", result.Skipped)
+			slog.Warn("promotion: forced; writes may be lost", "cause", result.Skipped)
 		}
 		result.Term++
 		if err := primary.RaiseTerm(ctx, result.Term); err != nil {
-			return Promotion{}, fmt.Errorf("the outcome is open, and the status will show it: %w", err)
+			return Promotion{}, fmt.Errorf("the outcome is unknown, and the status will show it: %w", err)
 		}
 		slog.Info("promotion: the primary has the new term", "term", result.Term)
 	}
@@ -140,7 +140,7 @@ func findPrimary(ctx context.Context, source *config.Source) (remote, error) {
 	for range mostTries / triesOfOneServer {
 		found, err := findSource(ctx, source)
 		if err != nil {
-			return remote{}, fmt.Errorf("the source cannot be asked: %w", err)
+			return remote{}, fmt.Errorf("the source cannot be queried: %w", err)
 		} else if found.info.IsPrimary() {
 			return found, nil
 		}
@@ -166,7 +166,7 @@ func checkReady(ctx context.Context, c *config.Cluster, primary node.Redis, sour
 	// Each request also keeps the connection from being closed as idle.
 	now, err := source.askAgain(ctx)
 	if err != nil {
-		return fmt.Errorf("the source cannot be asked: %s", err)
+		return fmt.Errorf("the source cannot be queried: %s", err)
 	}
 	switch {
 	case info.FailedCommands > 0:
@@ -191,7 +191,7 @@ var errFailedCommand = errors.New("a replicated command has failed, so the data 
 func waitForLastByte(ctx context.Context, c *config.Cluster, primary node.Redis, fenced remote) error {
 	info, err := fenced.askAgain(ctx)
 	if err != nil {
-		return fmt.Errorf("the source cannot be asked: %w", err)
+		return fmt.Errorf("the source cannot be queried: %w", err)
 	}
 	last := topology.Position{History: info.Stream.History, Offset: info.Stream.Offset}
 	err = retryWhilePassing(lastByteLimit, poll.Fast, func() error {
@@ -222,7 +222,7 @@ func waitForLastByte(ctx context.Context, c *config.Cluster, primary node.Redis,
 // checkHas returns an error unless a Redis has the stream of a source up to a position.
 func checkHas(own topology.Info, source topology.Position) error {
 	if own.Stream.History != source.History {
-		return passing("the application has no current copy of the source")
+		return passing("the application is not in sync with the source")
 	} else if own.Stream.Offset < source.Offset {
 		return passing("the application is %d bytes behind the source", source.Offset-own.Stream.Offset)
 	}
@@ -236,7 +236,7 @@ func verify(ctx context.Context, fenced remote, raised fence) error {
 	}
 	if len(fenced.source.Sentinels) > 0 {
 		if _, isFailingOver, err := askSentinels(ctx, fenced.source); err != nil {
-			return fmt.Errorf("the source cannot be asked: %w", err)
+			return fmt.Errorf("the source cannot be queried: %w", err)
 		} else if isFailingOver {
 			return errors.New("the Sentinels of the source are failing over")
 		}
@@ -247,7 +247,7 @@ func verify(ctx context.Context, fenced remote, raised fence) error {
 	}
 	defer files.Release(now)
 	if now.info.RunID != fenced.info.RunID {
-		return errors.New("the source has another primary by now")
+		return errors.New("the primary of the source has changed")
 	}
 	return nil
 }

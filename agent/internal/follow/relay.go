@@ -20,7 +20,7 @@ import (
 	"pod-agent/internal/topology"
 )
 
-// Each full copy costs the source a fork. After one that Redis has not loaded, the pause doubles from the first to the last.
+// Each full sync costs the source a fork. After one that Redis has not loaded, the pause doubles from the first to the last.
 const firstPause, lastPause = 2 * time.Second, 5 * time.Minute
 
 // link is the connection by which the relay reads from the source.
@@ -75,7 +75,7 @@ func (f *Follower) listen(ctx context.Context, c *config.Cluster) error {
 		// One connection at a time: Redis has one primary.
 		for {
 			connection, err := port.Accept()
-			f.failures.Note(err, "source: the relay accepts no connection")
+			f.failures.Note(err, "source: the relay cannot accept a connection")
 			if err != nil {
 				time.Sleep(poll.Long)
 				continue
@@ -128,7 +128,7 @@ func welcome(ctx context.Context, c *config.Cluster, connection net.Conn) (*repl
 // open connects to the source, if that is admitted now: it may have changed since the last look.
 func (f *Follower) open(ctx context.Context, c *config.Cluster, end context.CancelFunc) (*replication.Relay, error) {
 	if c.Source == nil {
-		return nil, passing("the application no longer follows")
+		return nil, passing("the application no longer replicates from the source")
 	}
 	source, err := findSource(ctx, c.Source)
 	if err != nil {
@@ -197,10 +197,10 @@ func (f *Follower) noteEnd(relay *replication.Relay, err error) {
 		f.wasted++
 		f.linkErr = err
 		if !errors.As(err, new(refusedCopy)) {
-			f.linkErr = passing("its full copy was not loaded; see the logs of both sides: %w", failure.RootCause(err))
+			f.linkErr = passing("the full sync was not loaded; see the logs of both sides: %w", failure.RootCause(err))
 		}
 	default:
 		f.wasted = 0
-		slog.Info("source: a link has ended", "cause", failure.RootCause(err))
+		slog.Info("source: a replication link was closed", "cause", failure.RootCause(err))
 	}
 }

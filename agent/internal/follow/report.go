@@ -15,7 +15,7 @@ type Link string
 
 const (
 	LinkDown    Link = "down"
-	LinkCopying Link = "copying" // a full copy is in progress
+	LinkCopying Link = "copying" // a full sync is in progress
 	LinkUp      Link = "up"
 )
 
@@ -24,7 +24,7 @@ type Report struct {
 	ID         string      `json:"id"`   // of the config.Source
 	Term       config.Term `json:"term"` // of the config.Source
 	Link       Link        `json:"link"`
-	Problem    string      `json:"problem"`   // why the source cannot be followed; empty: it can
+	Problem    string      `json:"problem"`   // why replication from the source is impossible; empty: it is possible
 	MayPass    bool        `json:"mayPass"`   // that problem may end without the operator
 	IsDiverged bool        `json:"isEmptied"` // it is topology.ErrDiverged
 	Warning    string      `json:"warning"`   // what may go wrong later
@@ -81,13 +81,13 @@ type sample struct {
 	time   time.Time
 }
 
-// lagMeter finds the last time until which a follower has all writes.
+// lagMeter finds the last time until which a standby has all writes.
 type lagMeter struct{ pending []sample }
 
-// Beyond this many samples, a follower that catches up is shown as further behind than it is.
+// Beyond this many samples, a standby that catches up is shown as further behind than it is.
 const mostSamples = 3600
 
-// note takes a sample of the source and the follower's offset after it. isReached is false if the follower has reached no sample.
+// note takes a sample of the source and the standby's offset after it. isReached is false if the standby has reached no sample.
 func (m *lagMeter) note(source sample, follower int) (inSync time.Time, isReached bool) {
 	if len(m.pending) < mostSamples {
 		m.pending = append(m.pending, source)

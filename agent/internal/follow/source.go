@@ -141,7 +141,7 @@ func (r remote) undo(ctx context.Context, commands ...node.Command) error {
 	return nil
 }
 
-var errIsStandby = errors.New("it follows another Redis itself")
+var errIsStandby = errors.New("it is itself a standby of another Redis")
 
 // checkServes returns an error unless a server can send the data of the source.
 func checkServes(source *config.Source, info topology.Info) error {
@@ -151,10 +151,10 @@ func checkServes(source *config.Source, info topology.Info) error {
 	case info.IsCluster:
 		return errors.New("it is a node of Redis Cluster, which has only a part of the keys")
 	case info.Loading:
-		return passing("it loads its data")
+		return passing("it is loading its data")
 	case info.ShutsDown && source.IsThisCharm():
 		// It would wait for a relay that acknowledges nothing, and a silent source ends the link.
-		return passing("%w: it shuts down", errSilent)
+		return passing("%w: it is shutting down", errSilent)
 	case info.FollowsSource:
 		return errIsStandby
 	case info.Progress() != topology.HasData:
@@ -167,16 +167,16 @@ func checkServes(source *config.Source, info topology.Info) error {
 func explain(err error) error {
 	switch {
 	case node.IsReplyOf(err, "NOPERM"):
-		return fmt.Errorf("its user needs the rights +psync +replconf +ping +info: %w", err)
+		return fmt.Errorf("its user needs the ACL rules +psync +replconf +ping +info: %w", err)
 	case redis.IsAuthError(err) || node.IsReplyOf(err, "AUTH") || node.IsReplyOf(err, "invalid password"):
-		return fmt.Errorf("it refuses the user or the password: %w", err)
+		return fmt.Errorf("authentication failed; check the user and the password: %w", err)
 	case node.IsReply(err):
-		return fmt.Errorf("it refuses: %w", err)
+		return fmt.Errorf("it returned an error: %w", err)
 	case errors.As(err, new(handshakeError)):
 		return err
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
-		return passing("%w, and closes the connection: it may need TLS or a client's certificate", errSilent)
+		return passing("%w, and closes the connection: it may need TLS or a client certificate", errSilent)
 	}
 	return passing("%w: %w", errSilent, failure.RootCause(err))
 }
@@ -236,7 +236,7 @@ func chooseSender(ctx context.Context, primary remote, wasAlone bool) (string, e
 			return address, nil
 		}
 	}
-	return "", passing("no replica of it is reached and in sync; from another cluster the secret needs the key replicas")
+	return "", passing("none of its replicas is reachable and in sync; from another cluster the secret needs the key replicas")
 }
 
 // checkSends returns an error unless a server may send the data of the source that was found.

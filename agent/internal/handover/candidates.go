@@ -37,10 +37,10 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 		return h, nil
 	}
 	for _, host := range config.Without(wanted, others...) {
-		refusal = failure.Join(refusal, fmt.Errorf("%s is not among the other units that stay", config.ShortName(host)))
+		refusal = failure.Join(refusal, fmt.Errorf("%s is not one of the other remaining units", config.ShortName(host)))
 	}
 	if refusal == nil {
-		refusal = fmt.Errorf("no unit but %s stays", config.ShortName(source))
+		refusal = fmt.Errorf("%s is the only remaining unit", config.ShortName(source))
 	}
 	return nil, fmt.Errorf("no replica can take over now: %w", refusal)
 }

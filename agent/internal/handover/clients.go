@@ -31,7 +31,7 @@ func (h *Handover) redirectClients(ctx context.Context, primary string) {
 }
 
 // followSentinel waits until a Sentinel records the new primary, which some clients read instead of the advertised one. The
-// executor does that only when the other replicas follow the new primary, which can be a second after the promotion.
+// executor does that only when the other replicas sync with the new primary, which can be a second after the promotion.
 func (h *Handover) followSentinel(ctx context.Context, sentinel node.Sentinel) {
 	isAdvertised := false
 	if !poll.Until(redirectLimit, poll.Fast, func() bool {

@@ -34,13 +34,13 @@ type Handover struct {
 }
 
 // ErrOutcomeOpen means that Sentinel was asked to fail over, and has neither promoted a replica nor given up in time.
-var ErrOutcomeOpen = errors.New("the outcome of the handover is still open")
+var ErrOutcomeOpen = errors.New("the outcome of the handover is not known yet")
 
 const (
 	// A Sentinel counts as gone after this many consecutive unanswered requests.
 	maxNoReplies = 3
 
-	guardNotRestored = "handover: the write guard of the target is not restored yet; its own agent sees to that"
+	guardNotRestored = "handover: the write guard of the target is not restored yet; its own agent will do that"
 
 	// A PING advances the replication offset, and a replica that is ahead of the target at its promotion needs a full sync.
 	noPing = 1_000_000_000
@@ -87,7 +87,7 @@ func (h *Handover) Run(ctx context.Context) error {
 		} else if !info.IsPrimary() {
 			return fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
 		} else if info.FollowsSource {
-			// No pause stops the writes of a source. The next primary follows it again.
+			// No pause stops the writes of a source. The next primary replicates from it again.
 			if err := h.redis.TakeMasterRole(ctx); err != nil {
 				return err
 			}
@@ -123,7 +123,7 @@ func (h *Handover) isNew(ctx context.Context, host string) bool {
 func (h *Handover) tryTarget(ctx context.Context, target, executor string) error {
 	c := h.cluster
 	sentinel := node.SentinelAt(c, executor)
-	slog.Info("handover: begins", "source", h.source, "target", target)
+	slog.Info("handover: started", "source", h.source, "target", target)
 	h.tried = append(h.tried, target)
 	savedGuard, guardErr := h.redis.Guard(ctx)
 	if guardErr != nil {
@@ -141,7 +141,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	failure.Warn(h.redis.Set(ctx, config.PingSetting, noPing), "handover: the PINGs to the replicas cannot be stopped")
 	isDue := func(s topology.Sentinel) error { return h.checkDue(s, target) }
 	if err := h.waitForSentinel(ctx, sentinel, isDue); err != nil {
-		slog.Info("handover: no good moment for the failover; going on", "reason", err)
+		slog.Info("handover: no good moment for the failover; continuing", "reason", err)
 		if err := h.askIfReady(ctx, sentinel, target); err != nil {
 			return h.abort(ctx, fmt.Errorf("the %s is not ready: %w", sentinel, err))
 		}
@@ -181,7 +181,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 			ErrOutcomeOpen, sentinel, config.ShortName(target), answer, config.SentinelWait)
 	}
 	if chosen == h.source {
-		return h.abort(ctx, fmt.Errorf("the %s gave up the failover", sentinel))
+		return h.abort(ctx, fmt.Errorf("the %s aborted the failover", sentinel))
 	}
 	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", time.Since(h.pausedAt).Round(time.Millisecond))
 	h.finish(ctx, chosen)
@@ -215,7 +215,7 @@ func (h *Handover) finish(ctx context.Context, primary string) {
 	}
 }
 
-// admit makes a replica eligible as soon as it follows the new primary, to which Sentinel points it up to a second after the
+// admit makes a replica eligible once it replicates from the new primary, to which Sentinel points it up to a second after the
 // promotion. The write guard comes first: a primary without one must have no eligible replica.
 func (h *Handover) admit(ctx context.Context, host, primary string) {
 	poll.Until(redirectLimit, poll.Fast, func() bool {
@@ -229,7 +229,7 @@ func (h *Handover) admit(ctx context.Context, host, primary string) {
 // withdraw makes a replica ineligible, and returns whether it has confirmed that.
 func (h *Handover) withdraw(ctx context.Context, host string) bool {
 	err := node.RedisAt(h.cluster, host).SetPriority(ctx, config.NotEligible)
-	h.failures.Note(err, "handover: a replica cannot be made ineligible; going on", "replica", host)
+	h.failures.Note(err, "handover: a replica cannot be made ineligible; continuing", "replica", host)
 	return err == nil
 }
 
@@ -328,8 +328,8 @@ func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 // resumeWrites reverts the settings of the source. What fails here, the agent beside the source reverts later.
 func (h *Handover) resumeWrites(ctx context.Context) {
 	if !h.pausedAt.IsZero() {
-		failure.Warn(h.redis.SetGuard(ctx, h.savedGuard), "handover: the write guard cannot be set back")
-		failure.Warn(h.redis.Resume(ctx), "handover: the pause cannot be ended")
+		failure.Warn(h.redis.SetGuard(ctx, h.savedGuard), "handover: the write guard cannot be restored")
+		failure.Warn(h.redis.Resume(ctx), "handover: writes cannot be unpaused")
 	}
 	failure.Warn(h.redis.Set(ctx, config.PingSetting, config.PingSeconds), "handover: the PINGs to the replicas cannot be resumed")
 }
@@ -383,7 +383,7 @@ func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []str
 func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (primary string, isSettled bool) {
 	isSettled = poll.Until(config.SentinelWait, poll.Fast, func() bool {
 		state, err := sentinel.State(ctx)
-		h.failures.Note(err, "handover: the Sentinel does not tell the outcome")
+		h.failures.Note(err, "handover: the Sentinel does not report the outcome")
 		chosen, hasChosen := state.Chosen()
 		if hasChosen && (chosen == h.source || node.RedisAt(h.cluster, chosen).IsPrimary(ctx)) {
 			primary = chosen
@@ -397,12 +397,12 @@ func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (
 	return primary, isSettled
 }
 
-// restorePriorities makes replicas eligible again once they follow the primary, which may be the next node to fail. It retries,
+// restorePriorities makes replicas eligible again once they sync with the primary, which may be the next to fail. It retries,
 // because Sentinel closes connections when it reconfigures a replica, and the reply may be lost.
 func (h *Handover) restorePriorities(ctx context.Context, hosts []string, primary string) {
 	poll.Each(hosts, func(host string) {
 		err := poll.Retry(h.cluster.Limits.Sync, poll.Fast, func() error { return h.restorePriority(ctx, host, primary) })
-		failure.Warn(err, "handover: a replica is not eligible again yet; its own agent sees to that", "replica", host)
+		failure.Warn(err, "handover: a replica is not eligible again yet; its own agent will do that", "replica", host)
 	})
 }
 

@@ -85,7 +85,7 @@ func (k *keeper) connect() (err error) {
 		k.api.CloseIdleConnections()
 	}
 	k.api, err = kube.Open(k.cluster.App)
-	k.failures.Note(err, "maintenance: Kubernetes cannot be asked")
+	k.failures.Note(err, "maintenance: the Kubernetes API cannot be queried")
 	return err
 }
 
@@ -103,7 +103,7 @@ func (k *keeper) followRefresh(ctx context.Context, report *Report) {
 		report.Forbidden, report.Refresh = true, nil
 		return
 	}
-	k.failures.Note(err, "refresh: the partition cannot be kept; trying again")
+	k.failures.Note(err, "refresh: the StatefulSet partition cannot be reconciled; trying again")
 }
 
 // followBudget keeps the budget in the lowest unit. Every agent stops and resumes evictions, because that unit may be the one
@@ -118,7 +118,7 @@ func (k *keeper) followBudget(ctx context.Context, isDue bool) {
 		limit = 0
 	}
 	err := k.budget.try(func() error { return keepBudget(ctx, k.api, k.cluster, limit) })
-	k.failures.Note(err, "nodes: the disruption budget cannot be kept")
+	k.failures.Note(err, "nodes: the disruption budget cannot be reconciled")
 	if err == nil {
 		k.hasStopped = k.stopsEvictions
 	}
@@ -144,7 +144,7 @@ func (k *keeper) followNodes(ctx context.Context, report *Report) {
 func (k *keeper) followOwners(ctx context.Context, report Report) {
 	if !report.Forbidden {
 		err := k.owners.try(func() error { return restoreOwners(ctx, k.api, k.cluster) })
-		k.failures.Note(err, "owner: it cannot be restored on the Services and the disruption budget")
+		k.failures.Note(err, "owner: the owner reference cannot be restored on the Services and the disruption budget")
 	}
 }
 

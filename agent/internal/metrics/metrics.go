@@ -26,7 +26,7 @@ func Serve(cluster *config.Cluster) error {
 		for reflect.DeepEqual(cluster.Reload().Metrics, m) {
 			time.Sleep(500 * time.Millisecond)
 		}
-		slog.Info("metrics: the settings have changed; starting anew")
+		slog.Info("metrics: the settings have changed; restarting")
 		os.Exit(0)
 	}()
 	registry := prometheus.NewRegistry()

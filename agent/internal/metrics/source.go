@@ -12,15 +12,15 @@ import (
 )
 
 var (
-	writesHeld = prometheus.NewDesc("redis_writes_held", "1 if the application follows a source or holds its writes.", nil, nil)
+	writesHeld = prometheus.NewDesc("redis_writes_held", "1 if the application replicates from a source or is read-only.", nil, nil)
 	linkUp     = prometheus.NewDesc("redis_source_link_up", "1 if the primary is in sync with the source.", nil, nil)
 	lagBytes   = prometheus.NewDesc("redis_source_lag_bytes", "Bytes that the source has sent and the primary lacks.", nil, nil)
 	diverged   = prometheus.NewDesc("redis_source_diverged", "1 if a replicated command has failed, or the source may lack writes.", nil, nil)
 	splitBrain = prometheus.NewDesc("redis_source_accepts_writes", "1 if the source accepts writes after a promotion.", nil, nil)
-	lagSeconds = prometheus.NewDesc("redis_source_lag_seconds", "Since the primary last had all writes of the source.", nil, nil)
+	lagSeconds = prometheus.NewDesc("redis_source_lag_seconds", "Time since the primary last had all source writes.", nil, nil)
 )
 
-// sourceCollector has the metrics of an application that follows another Redis.
+// sourceCollector has the metrics of an application that replicates from another Redis.
 type sourceCollector struct {
 	cluster  *config.Cluster
 	failures failure.Log

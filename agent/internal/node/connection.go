@@ -42,13 +42,13 @@ func (s Server) Connect(limit time.Duration, name string) *redis.Client {
 	})
 }
 
-// Dial opens a connection, with TLS if the server uses it. Whoever dials goes on to log in, so it refuses a host that is no unit.
+// Dial opens a connection, with TLS if the server uses it. Every caller then logs in, so it refuses a host that is not a unit.
 func (s Server) Dial(ctx context.Context) (net.Conn, error) {
 	s.cluster = s.cluster.Reload()
 	service, hasService := s.cluster.ServiceHost()
 	isService := hasService && s.Host == service
 	if !s.cluster.IsUnit(s.Host) && s.Host != s.cluster.Local && !isService {
-		return nil, fmt.Errorf("%s is no unit, and gets no password", s.Host)
+		return nil, fmt.Errorf("%s is not a unit, so no password is sent to it", s.Host)
 	}
 	mode := s.cluster.TLS
 	isPlain := mode == config.TLSOff || mode == config.TLSNever || mode == config.TLSEither && !s.speaksTLS(ctx)

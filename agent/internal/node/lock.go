@@ -106,7 +106,7 @@ func (r Redis) IsLocked(ctx context.Context) bool {
 
 // LockHandover takes the handover lock on this Redis, unless it is held. Two concurrent attempts may both fail.
 func (r Redis) LockHandover(ctx context.Context, except string) (release func(), err error) {
-	errHeld := fmt.Errorf("another handover from %s runs", r.Host)
+	errHeld := fmt.Errorf("another handover from %s is in progress", r.Host)
 	holders, err := r.LockHolders(ctx, except)
 	if err != nil {
 		return nil, fmt.Errorf("check the handover lock: %w", err)
@@ -142,7 +142,7 @@ func (r Redis) DropSilentHolders(ctx context.Context) error {
 			err = failure.Join(err, killErr)
 			continue
 		}
-		slog.Warn("handover: the holder of the lock is silent; the lock is released", "holder", each.Address)
+		slog.Warn("handover: the holder of the lock is unresponsive; the lock is released", "holder", each.Address)
 	}
 	return err
 }

@@ -21,7 +21,7 @@ func (r Redis) RaiseTerm(ctx context.Context, term config.Term) error {
 	return r.confirm(ctx, append(Command{"CONFIG", "SET"}, r.cluster.TermSettings(term)...))
 }
 
-// IsAskedToYield returns whether a follower waits for this Redis to hold its writes.
+// IsAskedToYield returns whether a standby waits for this Redis to be fenced.
 func (r Redis) IsAskedToYield(ctx context.Context) (bool, error) {
 	if subscribed, err := r.subscribers(ctx, config.YieldChannel); err != nil || subscribed == 0 {
 		return false, err

@@ -88,7 +88,7 @@ func Start(ctx context.Context, c *config.Cluster, dir, settings string, spareBy
 		err = os.Remove(filepath.Join(dir, File))
 	}
 	if err != nil {
-		return nil, helper.Failure("load the full backup", err)
+		return nil, helper.Failure("load the base backup", err)
 	}
 	return p, nil
 }

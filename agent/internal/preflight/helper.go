@@ -37,7 +37,7 @@ func startHelper(ctx context.Context, dir string, modules, lines []string) (*tem
 	if errors.Is(err, tempredis.ErrExited) {
 		return nil, refusal(cmp.Or(cause, err.Error()))
 	}
-	return nil, fmt.Errorf("a helper Redis gives no answer: %w", err)
+	return nil, fmt.Errorf("a helper Redis does not respond: %w", err)
 }
 
 // newDir returns a directory for helpers, which the caller discards.

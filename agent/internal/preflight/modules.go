@@ -57,7 +57,7 @@ func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesQuestion) 
 func saveEmpty(ctx context.Context, dir string, modules []string) error {
 	before, err := startHelper(ctx, dir, modules, nil)
 	if err != nil {
-		return fmt.Errorf("try the present modules: %w", err)
+		return fmt.Errorf("try the current modules: %w", err)
 	}
 	defer before.Stop()
 	if err := before.Save(ctx).Err(); err != nil {

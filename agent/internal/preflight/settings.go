@@ -104,7 +104,7 @@ func tryEach(ctx context.Context, dir string, q SettingsQuestion) (Verdict, erro
 		case node.IsReply(err):
 			verdict.Faults = append(verdict.Faults, each.Name+": "+setPrefix.ReplaceAllString(err.Error(), ""))
 		default:
-			return Verdict{Faults: []string{fmt.Sprintf("%s: with it the server gives no answer (%v)", each.Name, err)}}, nil
+			return Verdict{Faults: []string{fmt.Sprintf("%s: with it the server does not respond (%v)", each.Name, err)}}, nil
 		}
 	}
 	return verdict, nil

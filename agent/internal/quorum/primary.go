@@ -153,7 +153,7 @@ func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 		if _, err := k.unit.open(ctx, c, g, own); err != nil {
 			return err
 		}
-		slog.Info("quorum: the first generation has begun", "members", len(g.Members))
+		slog.Info("quorum: the first generation has started", "members", len(g.Members))
 		k.admitBlank(ctx, all, g)
 		return nil
 	})
@@ -193,7 +193,7 @@ func (k *keeper) renew(ctx context.Context, g Generation) error {
 	}
 	k.report(&Finding{})
 	k.attach(ctx, own, func(all answers) bool { return all.votes().isMajority(g.Members, k.existing()) })
-	slog.Info("quorum: a generation has begun, with this unit as its primary",
+	slog.Info("quorum: a generation has started, with this unit as its primary",
 		"generation", g.Number, "members", len(g.Members), "took", time.Since(began).Round(time.Millisecond))
 	return nil
 }

@@ -97,7 +97,7 @@ func gather(known answers, hosts []string, failures *failure.Log, ask func(host 
 	for _, host := range hosts {
 		go func() {
 			answer, err := ask(host)
-			failures.Note(err, "quorum: a unit gives no vote", "unit", config.ShortName(host))
+			failures.Note(err, "quorum: a unit did not vote", "unit", config.ShortName(host))
 			if err == nil {
 				incoming <- &answer
 			} else {

@@ -60,7 +60,7 @@ type Answer struct {
 }
 
 var (
-	errNotReady  = errors.New("its Redis does not run, or loads its data")
+	errNotReady  = errors.New("its Redis is not running, or is loading its data")
 	errRestarted = errors.New("its Redis has restarted")
 )
 

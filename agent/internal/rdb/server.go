@@ -78,7 +78,7 @@ func (s Server) CheckReads(origin Origin) error {
 		return nil
 	}
 	version, _ := s.Version() // The name of the executable stands in.
-	return fmt.Errorf("%s does not read the data of %s", cmp.Or(version, string(s)), origin)
+	return fmt.Errorf("%s cannot read the data of %s", cmp.Or(version, string(s)), origin)
 }
 
 // CheckerCause returns why the RDB checker has failed. Its last lines are statistics; the cause follows a heading.
@@ -87,7 +87,7 @@ func CheckerCause(output string, exit error) string {
 		return fmt.Sprintf("%s, at byte %s", strings.TrimSpace(found[2]), found[1])
 	}
 	lines := strings.Split(strings.TrimSpace(output), "\n")
-	return strings.TrimSpace(fmt.Sprintf("%s (the checker ended with %v)", lines[len(lines)-1], exit))
+	return strings.TrimSpace(fmt.Sprintf("%s (the checker exited with %v)", lines[len(lines)-1], exit))
 }
 
 // LogText returns a line of the server's log without the PID and timestamp.

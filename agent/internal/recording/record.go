@@ -158,13 +158,13 @@ func (r *recorder) beginTimeline(ctx context.Context, s survey) error {
 		if err := replication.StartBacklog(ctx, r.cluster, redis); err != nil {
 			return fmt.Errorf("%s: %w", redis, err)
 		}
-		return fmt.Errorf("%s begins its backlog", redis)
+		return fmt.Errorf("%s is creating its replication backlog", redis)
 	}
 	now := time.Now()
 	name := now.UTC().Format("2006-01-02T15:04:05Z-") + strings.ToLower(rand.Text()[:8])
 	begin := segment.Position{History: stream.History, Offset: stream.Offset, TimeMS: now.UnixMilli()}
 	r.cutter, r.positions, r.lastCut = newCutter(name, begin), []segment.Position{begin}, time.Time{}
-	r.send(Frame{Note: "Timeline " + name + " begins"}, nil)
+	r.send(Frame{Note: "Timeline " + name + " starts"}, nil)
 	return nil
 }
 

@@ -130,7 +130,7 @@ func (s survey) choose(positions []segment.Position, proves prover) (link, error
 			return s.catchUp(found)
 		}
 		if !s.serves() {
-			return link{}, errors.New("no primary takes writes")
+			return link{}, errors.New("no primary accepts writes")
 		}
 	}
 	return link{}, errBroken

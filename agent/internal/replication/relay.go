@@ -73,10 +73,10 @@ func (u *Upstream) CheckRight() error {
 	return nil
 }
 
-// CopyCheck judges a full copy by its first bytes, or by the error that came in their place. It returns an error in that case too.
+// CopyCheck judges a full sync by its first bytes, or by the error that came instead. It returns an error in that case too.
 type CopyCheck func(head []byte, err error) error
 
-// Sample begins a full copy, only to check it.
+// Sample starts a full sync, only to check it.
 func (u *Upstream) Sample(check CopyCheck) error {
 	if _, err := u.link.ask("PSYNC", "?", "-1"); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (u *Upstream) nextLine(replica io.Writer) (string, error) {
 	}
 }
 
-// beginCopy reads the line with the size of a full copy, and checks the head of the file.
+// beginCopy reads the line with the size of a full sync, and checks the head of the file.
 func (u *Upstream) beginCopy(replica io.Writer, check CopyCheck) (size string, err error) {
 	var head []byte
 	if size, err = u.nextLine(replica); err == nil {
@@ -150,7 +150,7 @@ func Welcome(connection net.Conn, password string) (*Downstream, error) {
 type Relay struct {
 	From *Upstream
 	To   *Downstream
-	// CheckCopy may refuse a full copy before Redis gets any of it.
+	// CheckCopy may refuse a full sync before Redis gets any of it.
 	CheckCopy CopyCheck
 	// HidesOffset returns whether to acknowledge only offset 0 of a stream with this replication ID, so that WAIT never counts it.
 	HidesOffset func(history string) bool
@@ -183,7 +183,7 @@ func (r *Relay) Run() error {
 	}
 	if r.isFullCopy = strings.HasPrefix(answer, "+FULLRESYNC"); r.isFullCopy {
 		if err := r.passCopy(replica); err != nil {
-			return fmt.Errorf("the full copy has failed: %w", err)
+			return fmt.Errorf("the full sync failed: %w", err)
 		}
 	}
 	r.Tail.begin(start)
@@ -203,7 +203,7 @@ func startOf(psync []string, answer string) topology.Position {
 	return start
 }
 
-// HasWastedCopy returns whether the other Redis has made a full copy that the local one has not loaded.
+// HasWastedCopy returns whether the other Redis has sent a full sync that the local one has not loaded.
 func (r *Relay) HasWastedCopy() bool { return r.isFullCopy && !r.hasAcknowledged.Load() }
 
 func (r *Relay) passCopy(replica io.Writer) error {

@@ -99,7 +99,7 @@ func (l primaryLink) copyFile(to io.Writer, size string) error {
 	}
 	length, err := strconv.ParseInt(strings.TrimPrefix(size, "$"), 10, 64)
 	if err != nil {
-		return fmt.Errorf("read the size of the copy: %w", err)
+		return fmt.Errorf("read the size of the RDB file: %w", err)
 	}
 	_, err = io.CopyN(to, l.replies, length)
 	return err

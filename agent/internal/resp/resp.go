@@ -12,7 +12,7 @@ import (
 )
 
 // ErrProtocol means that the bytes are not a command.
-var ErrProtocol = errors.New("this is not the protocol of Redis")
+var ErrProtocol = errors.New("this is not the Redis protocol")
 
 // A line such as "*3" is never longer.
 const mostHeaderBytes = 24

@@ -126,7 +126,7 @@ func Read(from io.Reader, keys []age.Identity) (Segment, error) {
 	return s, err
 }
 
-var errOtherFormat = errors.New("it has a format that this revision does not read")
+var errOtherFormat = errors.New("it has a format that this revision cannot read")
 
 func decrypted(from *bufio.Reader, keys []age.Identity) (io.Reader, error) {
 	// What is too short fails as damaged when it is read.
@@ -137,7 +137,7 @@ func decrypted(from *bufio.Reader, keys []age.Identity) (io.Reader, error) {
 	}
 	plain, err := age.Decrypt(from, keys...)
 	if errors.As(err, new(*age.NoIdentityMatchError)) {
-		return nil, errors.New("it is encrypted with a key that the secret of backup-key lacks")
+		return nil, errors.New("it is encrypted with a key that is not in the backup-key secret")
 	} else if err != nil {
 		return nil, fmt.Errorf("it is damaged: %w", err)
 	}

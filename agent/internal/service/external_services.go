@@ -95,7 +95,7 @@ func (e *external) remove(ctx context.Context, role string) error {
 	err := e.api.DeleteService(ctx, name)
 	switch {
 	case err == nil:
-		slog.Info("external Services: one is deleted", "name", name)
+		slog.Info("external Services: deleted a Service", "name", name)
 	case kube.LacksRight(err) && e.isOpen(role):
 		// The trust is gone, and a patch needs none.
 		inner := kube.Fields{"type": clusterIP, "loadBalancerSourceRanges": nil}
@@ -157,7 +157,7 @@ func (e *external) keep(ctx context.Context, role string) error {
 		}
 		err := e.api.Patch(ctx, "services/"+name, externalFields(c, role, own))
 		if err == nil {
-			slog.Info("external Services: one is changed", "name", name, "type", c.External.Type)
+			slog.Info("external Services: updated a Service", "name", name, "type", c.External.Type)
 		}
 		return err
 	}
@@ -178,7 +178,7 @@ func (e *external) keep(ctx context.Context, role string) error {
 	}
 	err := e.api.Create(ctx, "services", service)
 	if err == nil {
-		slog.Info("external Services: one is created", "name", name, "type", c.External.Type)
+		slog.Info("external Services: created a Service", "name", name, "type", c.External.Type)
 	}
 	return err
 }

@@ -101,7 +101,7 @@ func (k *keeper) step(ctx context.Context) time.Duration {
 		return poll.Long
 	}
 	err = k.reconcile(ctx, primary)
-	k.failures.Note(err, "primary Service: it cannot be led to the primary; trying again")
+	k.failures.Note(err, "primary Service: it cannot be routed to the primary; trying again")
 	if err != nil {
 		k.recordFailure(primary, err)
 		return checkInterval
@@ -114,7 +114,7 @@ func (k *keeper) step(ctx context.Context) time.Duration {
 func (k *keeper) recordSuccess(ctx context.Context, primary string) {
 	c, before := k.cluster, k.report.LeadsTo
 	if primary != before || !k.failingSince.IsZero() {
-		slog.Info("primary Service: it leads to the primary", "pod", config.PodOf(primary))
+		slog.Info("primary Service: it routes to the primary", "pod", config.PodOf(primary))
 	}
 	if before == c.Host && primary != c.Host {
 		go closeClientsAfterSwitch(ctx, c)

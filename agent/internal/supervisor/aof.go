@@ -38,7 +38,7 @@ func maintainAOF(ctx context.Context, server *process) {
 		}
 		if !hasFailed {
 			err := volume.FlushAOF()
-			failures.Note(err, "sync: the append-only file could not be kept; Redis is to try by itself")
+			failures.Note(err, "sync: the append-only file cannot be fsynced; leaving that to Redis")
 			hasFailed = err != nil
 		}
 		if hasFailed {

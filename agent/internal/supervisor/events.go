@@ -44,7 +44,7 @@ func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
 		if reason, isAbort := strings.CutPrefix(kind, "-failover-abort-"); isAbort {
 			files.Discard(failoverSinceFile)
 			wake.Charm(wake.Now)
-			slog.Warn("failover: this Sentinel has given up", "reason", reason)
+			slog.Warn("failover: aborted by this Sentinel", "reason", reason)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func guardDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 	primary := node.RedisAt(c, host)
 	before, err := primary.SwapGuard(ctx, config.FailoverGuard)
 	if err != nil {
-		slog.Info("failover: the old primary is not reached, and gets no write guard", "error", err)
+		slog.Info("failover: the old primary is unreachable, and gets no write guard", "error", err)
 		return
 	}
 	after := before
@@ -75,10 +75,10 @@ func guardDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 	if err == nil && now == config.FailoverGuard {
 		err = primary.SetGuard(ctx, after)
 	}
-	failure.Warn(err, "failover: the write guard of the old primary cannot be set back; its own agent sees to that")
+	failure.Warn(err, "failover: the write guard of the old primary cannot be restored; its own agent will do that")
 	// The guard may have been below MinReplicas before the failover.
 	if primary.IsPrimary(ctx) && !primary.IsLocked(ctx) {
-		failure.Warn(guard.Relax(ctx, c, host), "write guard: that of the primary cannot be lowered")
+		failure.Warn(guard.Relax(ctx, c, host), "write guard: it cannot be lowered on the primary")
 	}
 }
 
@@ -124,7 +124,7 @@ func OnSwitch(ctx context.Context, c *config.Cluster, oldPrimary, primary string
 	slog.Info("failover: the primary has changed", "from", oldPrimary, "to", primary)
 }
 
-// demoteOwn makes the local Redis follow its successor. With two primaries, the acknowledged writes of one are lost, and a hook
+// demoteOwn makes the local Redis a replica of its successor. With two primaries, one loses acknowledged writes, and a hook
 // would demote the old primary much later.
 func demoteOwn(ctx context.Context, c *config.Cluster, primary string) error {
 	patient := *c
@@ -142,6 +142,6 @@ func demoteOwn(ctx context.Context, c *config.Cluster, primary string) error {
 	case c.IsUnit(primary):
 		return own.StepDown(ctx, primary)
 	}
-	// It stays eligible: the outside Redis is about to be replaced, and this one has the most data.
+	// It stays eligible: the external Redis is about to be replaced, and this one has the most data.
 	return own.Demote(ctx, primary)
 }

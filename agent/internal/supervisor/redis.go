@@ -70,7 +70,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 			return nil
 		case <-redis.exited:
 		}
-		slog.Warn("watch: Redis has ended, and is started again", "status", redis.exitStatus())
+		slog.Warn("watch: Redis exited; restarting it", "status", redis.exitStatus())
 		voter.NoteExit()
 		s = &start{cluster: s.cluster.Reload(), voter: voter, isSlow: w.isSlow.Load()}
 		if w.hasLoaded.Load() && time.Since(redis.started) > time.Second {
@@ -81,7 +81,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 			s.crashed = redis
 			if pause > 0 {
 				// Redis has failed more than once in a row.
-				failure.Warn(files.WriteAtomic(config.EndedReport, redis.lastLogLine()), "watch: the charm cannot be told why")
+				failure.Warn(files.WriteAtomic(config.EndedReport, redis.lastLogLine()), "watch: the charm cannot be told why Redis exits")
 			}
 		}
 		pause = min(2*pause+100*time.Millisecond, 5*time.Second)
@@ -101,7 +101,7 @@ const syncedFile = config.LiveDir + "synced"
 func CheckReady(ctx context.Context, c *config.Cluster) error {
 	info, err := node.LocalRedis(c).Info(ctx, node.DefaultSections)
 	if err != nil {
-		return fmt.Errorf("Redis gives no answer: %w", err)
+		return fmt.Errorf("Redis does not respond: %w", err)
 	}
 	synced, err := files.ReadIfExists(syncedFile)
 	wasInSync := err == nil && synced != "" && synced == info.RunID
@@ -111,11 +111,11 @@ func CheckReady(ctx context.Context, c *config.Cluster) error {
 	case progress == topology.HasData:
 		return files.WriteAtomic(syncedFile, info.RunID)
 	case progress == topology.Loads:
-		return errors.New("Redis loads its data")
+		return errors.New("Redis is loading its data")
 	case progress == topology.Copies:
-		return errors.New("Redis copies its data")
+		return errors.New("Redis is doing a full sync")
 	}
-	return errors.New("Redis waits for its data")
+	return errors.New("Redis is waiting for its data")
 }
 
 // requestFailover asks the Sentinel of a host to fail over. It logs a request that is accepted, and a lasting refusal once.

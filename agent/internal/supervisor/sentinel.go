@@ -55,7 +55,7 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 			failure.Warn(reportFailedStart(cause), "sentinel: the charm cannot be told why it exits")
 		}
 		// Pebble restarts the service.
-		return failure.Join(fmt.Errorf("Sentinel has ended: %s", sentinel.exitStatus()), dropRefusedLine(sentinel.lines()))
+		return failure.Join(fmt.Errorf("Sentinel exited: %s", sentinel.exitStatus()), dropRefusedLine(sentinel.lines()))
 	case <-stopped:
 	}
 	// While the local Redis delays its exit, clients still need Sentinel, and Sentinel records which replicas have withdrawn.

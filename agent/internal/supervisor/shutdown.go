@@ -78,7 +78,7 @@ func (s *shutdown) waitForPeers(ctx context.Context) {
 			return
 		}
 	}
-	slog.Warn("handover: going, though not all others have the data", "reason", obstacle)
+	slog.Warn("handover: proceeding, although not all other units have the data", "reason", obstacle)
 }
 
 // mayWait returns whether peers may need this pod and there is time left before Kubernetes kills it.
@@ -123,7 +123,7 @@ func (s *shutdown) checkMayExit(ctx context.Context) error {
 	others := c.Others(c.Host)
 	lacking := poll.Filter(others, func(host string) bool { return !node.RedisAt(c, host).HasData(ctx) })
 	if c.IsPlanned() && len(lacking) > 0 {
-		return fmt.Errorf("not in sync, or silent: %s", strings.Join(lacking, ", "))
+		return fmt.Errorf("not in sync, or unresponsive: %s", strings.Join(lacking, ", "))
 	}
 	if len(others) == 0 || !s.own().IsPrimary(ctx) {
 		return nil
@@ -180,7 +180,7 @@ func (s *shutdown) withdraw(ctx context.Context) (release func()) {
 	}
 	primary := node.RedisAt(c, info.PrimaryHost)
 	if holders, err := primary.LockHolders(ctx, config.WithdrawalName); err != nil || holders > 0 {
-		slog.Info("shutdown: this replica keeps its priority", "reason", cmp.Or(err, errors.New("a handover runs")))
+		slog.Info("shutdown: this replica keeps its priority", "reason", cmp.Or(err, errors.New("a handover is in progress")))
 		return release
 	}
 	failure.Warn(s.own().SetPriority(ctx, config.NotEligible), "shutdown: this replica cannot be made ineligible")
@@ -189,13 +189,13 @@ func (s *shutdown) withdraw(ctx context.Context) (release func()) {
 		seen, isKnown := state.Replica(c.Host)
 		return !isKnown || !seen.IsEligible()
 	}) {
-		slog.Warn("shutdown: the Sentinel of the primary still takes this replica for eligible")
+		slog.Warn("shutdown: the Sentinel of the primary still considers this replica eligible")
 	}
 	if staying := guard.StayingReplicas(ctx, c, primary.Host, c.Host); len(staying) < c.MinReplicas {
 		release, err = primary.Subscribe(ctx, config.HandoverChannel, config.WithdrawalName)
 		failure.Warn(err, "shutdown: the handover lock cannot be taken")
 		gone := append(config.Without(s.absent, staying...), c.Host)
-		failure.Warn(guard.Relax(ctx, c, primary.Host, gone...), "write guard: that of the primary cannot be lowered")
+		failure.Warn(guard.Relax(ctx, c, primary.Host, gone...), "write guard: it cannot be lowered on the primary")
 	}
 	return release
 }

@@ -23,7 +23,7 @@ func (p *process) killStalled(limit time.Duration) []any {
 	pid := p.command.Process.Pid
 	switch stateOf(pid) {
 	case "D":
-		return []any{"cause", "it waits for the disk"}
+		return []any{"cause", "it is waiting for disk I/O"}
 	case "T", "t":
 		return []any{"cause", "its process is stopped"}
 	}

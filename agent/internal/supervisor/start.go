@@ -119,13 +119,13 @@ func (s *start) examineVolume() {
 	s.volume.Server = rdb.Server(s.cluster.Server)
 	s.volume.DetectForeign()
 	if s.isLarge() {
-		s.yieldReason = "with much to load and to copy"
+		s.yieldReason = "which has a large dataset to load and sync"
 	} else if s.cluster.ContinuousBackup {
 		// An append-only file has no place in the stream, so a Redis that has loaded one begins another.
-		s.yieldReason = "whose restart would leave a hole in continuous backup"
+		s.yieldReason = "whose restart would leave a gap in continuous backup"
 	}
 	if s.crashed != nil && !s.volume.IsForeign() {
-		s.yieldReason = "whose Redis ended before it served"
+		s.yieldReason = "whose Redis exited before it was ready"
 		if s.volume.RecordDamage(s.crashed.lines()) {
 			wake.Charm(wake.Now)
 		}
@@ -160,7 +160,7 @@ func (s *start) asReplica(ctx context.Context, host string) (r role, isReady boo
 			if data == topology.Foreign {
 				s.reportUnreadable(ownVolume, s.volume.Foreign)
 			}
-			s.logWait("Redis cannot load the data of this node, and the primary does not answer as such")
+			s.logWait("Redis cannot load the data of this node, and the primary does not answer as a primary")
 			return role{}, false
 		}
 		err := s.volume.SetAside(host)
@@ -175,7 +175,7 @@ func (s *start) asReplica(ctx context.Context, host string) (r role, isReady boo
 	}
 	message := "guarded start: replica"
 	if (s.isLarge() || s.crashed != nil) && givesData(ctx, s.cluster, primary) && primary.HasData(ctx) {
-		message += ", by its copy alone"
+		message += ", by full sync without loading local data"
 		files.Discard(config.Snapshot)
 		r.skipsLoad = true
 		r.settings = append(r.settings, "appendonly no", "replica-serve-stale-data no")
@@ -299,6 +299,6 @@ func (s *start) reportUnreadable(source string, theirs rdb.Origin) {
 	}
 	s.unreadable = report
 	files.WriteReport(config.UnreadableReport, report)
-	slog.Error("guarded start: this server does not read the data", "server", own, "source", source, "origin", theirs)
+	slog.Error("guarded start: this server cannot read the data", "server", own, "source", source, "origin", theirs)
 	wake.Charm(wake.Now)
 }

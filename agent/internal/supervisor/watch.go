@@ -23,7 +23,7 @@ import (
 // the append-only file if Redis started without it. After that, watch reverts the settings of an interrupted handover, guards a
 // primary that is cut off or cannot write to its volume, kills one that is stalled and replaced, and adjusts the write guard to
 // the number of units. The checks for each role are in watch_primary.go and watch_replica.go, and those for a
-// follower in watch_term.go.
+// standby in watch_term.go.
 type watch struct {
 	cluster    *config.Cluster
 	redis      *process
@@ -42,7 +42,7 @@ type watch struct {
 	hasClosedLinks      bool      // the replicas are silent, and their links were closed once
 	reachedSince        time.Time // since when most Sentinels get replies from Redis
 	lastFailoverRequest time.Time
-	outsiders           []string // the outside replicas that were last reported
+	outsiders           []string // the external replicas that were last reported
 	relaxed             bool
 	backlogFits         int // the maxmemory for which the backlog has its size
 	noPrimarySince      time.Time
@@ -131,7 +131,7 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 	if !w.succeeded(w.allowReadsAfterSync(ctx, info), "watch: this replica has the data, but still refuses reads") {
 		return poll.Short, false
 	}
-	if !w.succeeded(w.syncTerm(ctx, info), "term: Redis does not take it") {
+	if !w.succeeded(w.syncTerm(ctx, info), "term: it cannot be set in Redis") {
 		return poll.Long, false
 	}
 	if info.Progress() == topology.HasData {
@@ -169,14 +169,14 @@ func (w *watch) endAbandonedPause(ctx context.Context, info topology.Info) {
 	if info.IsPrimary() {
 		w.followSuccessor(ctx)
 	}
-	if w.succeeded(w.own().Resume(ctx), "watch: the pause of an interrupted handover cannot be ended") {
-		slog.Info("watch: no handover runs; its pause is ended")
+	if w.succeeded(w.own().Resume(ctx), "watch: the write pause of an interrupted handover cannot be lifted") {
+		slog.Info("watch: no handover is in progress; writes are unpaused")
 	}
 }
 
 // restart stops Redis; RunRedis then decides its role again.
 func (w *watch) restart(why string) {
-	slog.Warn("guarded start: " + why + "; starting anew")
+	slog.Warn("guarded start: " + why + "; restarting")
 	w.hasLoaded.Store(true)
 	w.redis.stop()
 }
@@ -207,7 +207,7 @@ func (w *watch) yieldToReplica(ctx context.Context) {
 	sentinels := node.AskSentinels(ctx, c, c.Peers)
 	if named, isNamed := topology.MajorityPrimary(c.Peers, sentinels); isNamed && named != c.Host {
 		w.isSlow.Store(true)
-		w.restart("another node is primary, and this one would load for long")
+		w.restart("another node is primary, and this one would take long to load")
 		return
 	}
 	isOpen := slices.ContainsFunc(sentinels, func(s topology.Sentinel) bool {

@@ -17,19 +17,19 @@ import (
 	"pod-agent/internal/wake"
 )
 
-// An outsider is a Redis that is no unit of this application. It may replicate from the primary, and Sentinel then monitors it
+// An outsider is an external Redis, not one of the units. It may replicate from the primary, and Sentinel then monitors it
 // like any replica. These rules keep it from mattering:
 //
 //   - Eligible units have the lowest priority number, so Sentinel promotes an outsider only if no unit is eligible.
 //   - If Sentinel does promote one, the first eligible unit asks for another failover.
 //   - An outsider does not count for the write guard.
-//   - No unit follows an outsider by an operator's REPLICAOF.
+//   - No unit keeps replicating from an outsider after an operator's REPLICAOF.
 //   - The agent never logs in to one.
 
 // UndoneReplicaOf tells the charm that the agent has undone an operator's REPLICAOF on the primary.
 type UndoneReplicaOf struct {
 	Time    int64  `json:"time"`    // in seconds since 1970
-	Address string `json:"address"` // of the Redis that the primary followed
+	Address string `json:"address"` // of the Redis that the primary replicated from
 	Copied  bool   `json:"copied"`  // the data of that Redis have replaced those of the application
 }
 
@@ -41,9 +41,9 @@ func (w *watch) reportOutsiders(info topology.Info) {
 	}
 	w.outsiders = now
 	if len(now) == 0 {
-		slog.Info("outside Redis: only units replicate from this primary")
+		slog.Info("external Redis: only units replicate from this primary")
 	} else {
-		slog.Warn("outside Redis: these replicas are no units", "addresses", strings.Join(now, ","))
+		slog.Warn("external Redis: these replicas are not units", "addresses", strings.Join(now, ","))
 	}
 	wake.Charm(wake.Soon)
 }
@@ -65,7 +65,7 @@ func (w *watch) guardIfOutsidersCount(ctx context.Context, info topology.Info) e
 	if unitsInSync >= needs || info.GoodReplicas < needs {
 		return nil
 	}
-	w.guardAsRestarted(ctx, "outside replicas do not count for this primary", "units", unitsInSync, "required", needs)
+	w.guardAsRestarted(ctx, "external replicas do not count for this primary", "units", unitsInSync, "required", needs)
 	// The guard is lifted when enough units are online, and a unit with a stalled link still counts as online.
 	return w.own().Disconnect(ctx, node.ReplicaLinks)
 }
@@ -83,8 +83,8 @@ func (w *watch) leaveOutsider(ctx context.Context, info topology.Info) {
 	case !c.IsUnit(named):
 		w.replaceOutsider(ctx, named, sentinels)
 	case hasOtherPrimary:
-		if w.succeeded(w.own().StepDown(ctx, named), "outside Redis: this replica cannot leave it") {
-			slog.Warn("outside Redis: this replica follows the primary again", "followed", address, "primary", named)
+		if w.succeeded(w.own().StepDown(ctx, named), "external Redis: this replica cannot stop replicating from it") {
+			slog.Warn("external Redis: this replica replicates from the primary again", "followed", address, "primary", named)
 		}
 	case named == c.Host:
 		w.undoReplicaOf(ctx, address)
@@ -103,7 +103,7 @@ func (w *watch) replaceOutsider(ctx context.Context, outsider string, sentinels 
 		return
 	}
 	executor := topology.WithLatestEpoch(sentinels).Host
-	if requestFailover(ctx, c, executor, "outside Redis: the Sentinels have promoted "+outsider, &w.failures) {
+	if requestFailover(ctx, c, executor, "external Redis: the Sentinels have promoted "+outsider, &w.failures) {
 		w.lastFailoverRequest = time.Now()
 	}
 }
@@ -115,12 +115,12 @@ func (w *watch) undoReplicaOf(ctx context.Context, address string) {
 	w.guardAsRestarted(ctx, "this primary was made a replica")
 	before, err := w.own().Promote(ctx)
 	// Redis refuses while it loads the data of the outsider.
-	if !w.succeeded(err, "outside Redis: REPLICAOF cannot be undone yet") {
+	if !w.succeeded(err, "external Redis: REPLICAOF cannot be undone yet") {
 		return
 	}
 	undone := UndoneReplicaOf{Time: time.Now().Unix(), Address: address, Copied: !before.LinkNeverUp}
 	w.aofComplete = false
-	slog.Warn("outside Redis: REPLICAOF was run on the primary, and is undone", "address", address, "copied", undone.Copied)
+	slog.Warn("external Redis: REPLICAOF was run on the primary, and is undone", "address", address, "copied", undone.Copied)
 	files.WriteReport(config.ReplicaOfReport, undone)
 	wake.Charm(wake.Now)
 }

@@ -43,7 +43,7 @@ func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time
 	}
 	w.guardIfVolumeFails(ctx)
 	mayBeCutOff := w.guardIfCutOff(ctx)
-	w.failures.Note(w.guardIfOutsidersCount(ctx, info), "write guard: outside replicas may count for it")
+	w.failures.Note(w.guardIfOutsidersCount(ctx, info), "write guard: external replicas may count for it")
 	w.failures.Note(w.own().DropSilentHolders(ctx), "watch: the holders of the handover lock cannot be checked")
 	if w.role.guarded {
 		// Leave the guard raised while a handover holds the lock, because it relies on the guard. A restore holds the lock
@@ -68,7 +68,7 @@ func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time
 		return poll.Short, true
 	}
 	w.tendPrimary(ctx, info)
-	w.failures.Note(w.yieldIfAsked(ctx), "term: a follower cannot be told that writes are held")
+	w.failures.Note(w.yieldIfAsked(ctx), "term: a standby cannot be told that this application is fenced")
 	return w.cluster.Limits.Tend, true
 }
 
@@ -106,20 +106,20 @@ func (w *watch) guardIfCutOff(ctx context.Context) bool {
 	// A Sentinel that does not reply reports nothing as lost. The write guard then acts alone, a few seconds later.
 	own, stateErr := sentinel.State(ctx)
 	others, othersErr := sentinel.OtherSentinels(ctx)
-	w.failures.Note(cmp.Or(stateErr, othersErr), "watch: the local Sentinel does not tell whether this primary is cut off")
+	w.failures.Note(cmp.Or(stateErr, othersErr), "watch: the local Sentinel does not report whether this primary is partitioned")
 	if topology.HasLostReplicas(c, own, 1) {
 		if needs, err := w.own().Guard(ctx); w.succeeded(err, "write guard: it cannot be read") && needs == 0 {
 			own.Replicas = topology.SeenEligible(own.Replicas)
 		}
 	}
 	if topology.IsCutOff(c, own, others, own.DownAfterMS/2) {
-		w.guardAsRestarted(ctx, "this primary is cut off")
+		w.guardAsRestarted(ctx, "this primary is isolated by a network partition")
 	}
 	hasLost := topology.HasLostReplicas(c, own, own.DownAfterMS/2)
 	if hasLost && !w.hasClosedLinks {
 		// After the partition, a replica would count as in sync while its old link still waits for a retransmission.
-		if w.succeeded(w.own().Disconnect(ctx, node.ReplicaLinks), "write guard: the links of silent replicas cannot be closed") {
-			slog.Warn("write guard: too many replicas are silent; their links are closed")
+		if w.succeeded(w.own().Disconnect(ctx, node.ReplicaLinks), "write guard: the links of unresponsive replicas cannot be closed") {
+			slog.Warn("write guard: too many replicas are unresponsive; their links are closed")
 		}
 	}
 	w.hasClosedLinks = hasLost
@@ -152,7 +152,7 @@ func (w *watch) allowWrites(ctx context.Context) {
 	if len(online) >= c.MinReplicas {
 		poll.Each(lacking, func(host string) { w.withdrawReplica(ctx, host) })
 		if w.liftGuard(ctx) {
-			slog.Info("write guard: lifted; this primary takes writes", "online", len(online))
+			slog.Info("write guard: lifted; this primary accepts writes", "online", len(online))
 		}
 		return
 	}
@@ -164,7 +164,7 @@ func (w *watch) allowWrites(ctx context.Context) {
 	}
 	if w.succeeded(guard.Lower(ctx, c, c.Local, len(online), c.MinReplicas, lacking), "write guard: it cannot be lowered") {
 		w.role.guarded = false
-		slog.Info("write guard: this primary takes writes, since no more replicas could replace it", "online", len(online))
+		slog.Info("write guard: this primary accepts writes, since no more replicas could replace it", "online", len(online))
 	}
 }
 
@@ -189,7 +189,7 @@ func (w *watch) withdrawReplica(ctx context.Context, host string) {
 func (w *watch) tendPrimary(ctx context.Context, info topology.Info) {
 	c, own := w.cluster, w.own()
 	w.failures.Note(w.makePrimaryEligible(ctx), "watch: the priority cannot be set")
-	w.failures.Note(own.Set(ctx, config.PingSetting, config.PingSeconds), "watch: the period of PINGs cannot be set")
+	w.failures.Note(own.Set(ctx, config.PingSetting, config.PingSeconds), "watch: the PING interval cannot be set")
 	needs, err := own.Guard(ctx)
 	if !w.succeeded(err, "write guard: it cannot be read") {
 		return
@@ -197,7 +197,7 @@ func (w *watch) tendPrimary(ctx context.Context, info topology.Info) {
 	switch online := len(info.OnlineUnits(c)); {
 	case needs >= config.StartGuard:
 		// The agent that raised the guard may have died.
-		slog.Info("write guard: it is raised, and no handover runs; it is lifted as after a start", "guard", needs)
+		slog.Info("write guard: it is raised, and no handover is in progress; it is lifted as after a start", "guard", needs)
 		w.role.guarded = true
 		return
 	case needs > c.MinReplicas || needs < c.MinReplicas && online >= c.MinReplicas && w.enoughStay(ctx):
@@ -220,7 +220,7 @@ func (w *watch) makePrimaryEligible(ctx context.Context) error {
 	return w.own().SetPriority(ctx, config.Eligible)
 }
 
-// enoughStay counts the replicas anew, without those that stop: the last of them lowers the guard while it is still online.
+// enoughStay counts the replicas again, without those that stop: the last of them lowers the guard while it is still online.
 func (w *watch) enoughStay(ctx context.Context) bool {
 	return len(guard.StayingReplicas(ctx, w.cluster, w.cluster.Host)) >= w.cluster.MinReplicas
 }
@@ -230,7 +230,7 @@ func (w *watch) followSuccessor(ctx context.Context) {
 	// Normally OnSwitch has done this already.
 	successor, isReplaced := w.servingSuccessor(ctx)
 	if isReplaced && w.succeeded(w.own().StepDown(ctx, successor), "watch: this replaced primary cannot step down") {
-		slog.Warn("watch: another node is the primary; this Redis follows it", "primary", successor)
+		slog.Warn("watch: another node is the primary; this Redis replicates from it", "primary", successor)
 	}
 }
 

@@ -20,7 +20,7 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 	w.liftGuard(ctx)
 	primary := node.RedisAt(w.cluster, info.PrimaryHost)
 	if info.Link != topology.LinkUp {
-		// The data of a full sync are not in the append-only file until that is rewritten.
+		// The data of a full sync is not in the append-only file until that is rewritten.
 		w.aofComplete = false
 	}
 	if w.role.skipsLoad {
@@ -39,7 +39,7 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 	w.behindSince = time.Time{}
 	// During a refresh, the agent beside the primary may be of a revision that does not end such a pause. The guard stays raised.
 	if primary.IsSuspended(ctx) && !primary.IsLocked(ctx) {
-		w.failures.Note(primary.Resume(ctx), "watch: the pause of an interrupted handover cannot be ended on the primary")
+		w.failures.Note(primary.Resume(ctx), "watch: the write pause of an interrupted handover cannot be lifted on the primary")
 	}
 	if !w.cluster.IsPlanned() {
 		return !info.IsEligible() || w.withdraw(ctx, info, "its unit is being removed")
@@ -110,7 +110,7 @@ func (w *watch) withdrawIfBehind(ctx context.Context, info topology.Info, primar
 	}
 	if info.IsEligible() && time.Since(w.behindSince) >= 2*time.Second || !w.serves && !w.relaxed {
 		w.relaxed = w.withdraw(ctx, info, "it is not in sync")
-		w.failures.Note(guard.Relax(ctx, w.cluster, primary.Host), "write guard: that of the primary cannot be lowered")
+		w.failures.Note(guard.Relax(ctx, w.cluster, primary.Host), "write guard: it cannot be lowered on the primary")
 	}
 }
 
@@ -118,7 +118,7 @@ func (w *watch) withdrawIfBehind(ctx context.Context, info topology.Info, primar
 // It returns whether that is confirmed and this replica is among them.
 func (w *watch) raisePrimaryGuard(ctx context.Context, primary node.Redis) bool {
 	info, err := primary.Info(ctx, node.Replication)
-	if !w.succeeded(err, "watch: the primary does not tell whether this replica is online") {
+	if !w.succeeded(err, "watch: the primary does not report whether this replica is online") {
 		return false
 	}
 	online := info.OnlineUnits(w.cluster)
@@ -126,7 +126,7 @@ func (w *watch) raisePrimaryGuard(ctx context.Context, primary node.Redis) bool 
 		return false
 	}
 	err = primary.RaiseGuard(ctx, min(len(online), w.cluster.MinReplicas))
-	return w.succeeded(err, "write guard: that of the primary cannot be raised")
+	return w.succeeded(err, "write guard: it cannot be raised on the primary")
 }
 
 // allowReadsAfterSync lets a replica that skipped loading serve reads once it has synced. From then on it is an ordinary replica,
@@ -150,6 +150,6 @@ func (w *watch) restartIfNoPrimary(ctx context.Context, info topology.Info, prim
 	} else if w.noPrimarySince.IsZero() {
 		w.noPrimarySince = time.Now()
 	} else if time.Since(w.noPrimarySince) >= w.cluster.Limits.Source {
-		w.restart("this node has no data in memory, and finds no primary to copy")
+		w.restart("this node has no data in memory, and finds no primary to sync from")
 	}
 }

@@ -25,7 +25,7 @@ type transfer struct {
 func (w *watch) endTransfer(ctx context.Context, info topology.Info) {
 	w.role.guarded, w.restoring, w.aofComplete, w.reachedSince = true, true, false, time.Time{}
 	if w.transfer.since.IsZero() {
-		slog.Info("restore: this Redis loads a backup", "from", info.PrimaryHost)
+		slog.Info("restore: this Redis is loading a backup", "from", info.PrimaryHost)
 	}
 	if info.SyncedBytes > w.transfer.bytes || w.transfer.since.IsZero() {
 		w.transfer = transfer{info.SyncedBytes, time.Now()}
@@ -35,7 +35,7 @@ func (w *watch) endTransfer(ctx context.Context, info topology.Info) {
 		return
 	}
 	hasOldData, err := backup.HasOldData(ctx, w.cluster)
-	if !w.succeeded(err, "restore: Redis does not tell which data it has") {
+	if !w.succeeded(err, "restore: Redis does not report which data it has") {
 		return
 	}
 	if !hasBackup && !hasOldData {

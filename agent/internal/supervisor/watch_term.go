@@ -16,12 +16,12 @@ import (
 	"pod-agent/internal/wake"
 )
 
-// The part of watch for an application that follows a source or holds its writes; docs/explanation/following.md has the rules.
+// The part of watch for an application that is a standby or read-only; docs/explanation/following.md has the rules.
 
 // startTerm returns the latest term that is known before Redis runs.
 func startTerm(c *config.Cluster) config.Term {
 	stored, err := volume.Term()
-	failure.Warn(err, "term: that of the volume cannot be read")
+	failure.Warn(err, "term: it cannot be read from the volume")
 	return max(stored, c.Term)
 }
 
@@ -40,7 +40,7 @@ func (w *watch) syncTerm(ctx context.Context, info topology.Info) error {
 	if term != told && term.HoldsWrites() {
 		// The link and the failed commands of an earlier term must not pass for those of this one.
 		if info.FollowsSource {
-			w.leaveSource(ctx, info, "a new term has begun")
+			w.leaveSource(ctx, info, "a new term has started")
 			return nil // The next step finds the role master, and enters the new term.
 		}
 		if err := w.forgetFailedCommands(ctx, info); err != nil {
@@ -56,7 +56,7 @@ func (w *watch) enterTerm(ctx context.Context, term, told config.Term) error {
 		w.storedTerm = term
 	}
 	if term > w.term {
-		slog.Info("term: a new one has begun", "term", term, "holds_writes", term.HoldsWrites())
+		slog.Info("term: a new term has started", "term", term, "holds_writes", term.HoldsWrites())
 		// The charm itself knows the terms that it has recorded.
 		if term > w.cluster.Term {
 			wake.Charm(wake.Soon)
@@ -69,18 +69,18 @@ func (w *watch) enterTerm(ctx context.Context, term, told config.Term) error {
 	return w.own().RaiseTerm(ctx, term)
 }
 
-// stepHeld is step for a primary in a term that holds writes.
+// stepHeld is step for a primary in a read-only term.
 func (w *watch) stepHeld(ctx context.Context, info topology.Info) (pause time.Duration, serves bool) {
 	c, own := w.cluster, w.own()
 	// When the term ends, the guard is lifted as after a start.
 	w.role.guarded = true
 	w.failures.Note(own.RaiseGuard(ctx, config.StartGuard), "write guard: it cannot be raised")
 	if info.FollowsSource && info.Link != topology.LinkUp {
-		// The data of a full sync are not in the append-only file until that is rewritten.
+		// The data of a full sync is not in the append-only file until that is rewritten.
 		w.aofComplete = false
 	}
 	if info.FollowsSource && !c.FollowsIn(w.term) {
-		w.leaveSource(ctx, info, "the application only holds its writes")
+		w.leaveSource(ctx, info, "the application is read-only, and not a standby")
 	} else if info.FollowsSource && info.FailedCommands > 0 {
 		// That also changes its replication ID, so only a full sync can follow.
 		w.leaveSource(ctx, info, "a replicated command has failed")
@@ -102,7 +102,7 @@ func (w *watch) stepHeld(ctx context.Context, info topology.Info) (pause time.Du
 			w.joinSource(ctx, info)
 		}
 	}
-	w.failures.Note(w.yieldIfAsked(ctx), "term: a follower cannot be told that writes are held")
+	w.failures.Note(w.yieldIfAsked(ctx), "term: a standby cannot be told that this application is fenced")
 	w.waitForTerm(ctx)
 	return 0, true
 }
@@ -125,9 +125,9 @@ func (w *watch) joinSource(ctx context.Context, info topology.Info) {
 	if err == nil {
 		err = w.own().Do(ctx, node.Command{"REPLICAOF", w.cluster.Local, config.RelayPort})
 	}
-	if w.succeeded(err, "source: this primary cannot follow it") {
+	if w.succeeded(err, "source: this primary cannot replicate from it") {
 		w.joinedTerm = w.term
-		slog.Info("source: this primary follows it", "term", w.term)
+		slog.Info("source: this primary replicates from it", "term", w.term)
 	}
 }
 
@@ -143,27 +143,27 @@ func (w *watch) forgetFailedCommands(ctx context.Context, info topology.Info) er
 func (w *watch) leaveSource(ctx context.Context, info topology.Info, why string) {
 	if info.Link != topology.LinkUp && !info.HasKeys && w.hadKeys {
 		// As a master it would empty its replicas. Its volume or a replica still has the data.
-		w.restart("Redis has dropped its data, and has not loaded those of the source")
+		w.restart("Redis has dropped its data, and has not loaded that of the source")
 		return
 	}
-	if w.succeeded(w.own().TakeMasterRole(ctx), "source: this primary cannot stop following it") {
-		slog.Info("source: this primary no longer follows it: " + why)
+	if w.succeeded(w.own().TakeMasterRole(ctx), "source: this primary cannot stop replicating from it") {
+		slog.Info("source: this primary no longer replicates from it: " + why)
 	}
 }
 
-// stepPromoted is step for a primary that still follows its source, in a term that accepts writes.
+// stepPromoted is step for a primary that still replicates from its source, in a term that accepts writes.
 func (w *watch) stepPromoted(ctx context.Context, info topology.Info) (pause time.Duration, serves bool) {
 	c := w.cluster
-	// A replica that is promoted later must not follow the source again. One that does not reply asks for the term when it is back.
+	// A replica that is promoted later must not sync with the source again. An unresponsive one asks for the term on its return.
 	poll.Each(info.OnlineUnits(c), func(host string) {
-		failure.Warn(node.RedisAt(c, host).RaiseTerm(ctx, w.term), "term: a replica is not told", "replica", host)
+		failure.Warn(node.RedisAt(c, host).RaiseTerm(ctx, w.term), "term: it cannot be sent to a replica", "replica", host)
 	})
 	w.role.guarded, w.reachedSince = true, time.Time{}
 	w.leaveSource(ctx, info, "it is promoted")
 	return poll.Fast, false
 }
 
-// yieldIfAsked holds the writes of this application for a follower that is being promoted, and tells the follower once no failover
+// yieldIfAsked fences this application for a standby that is being promoted, and tells the standby once no failover
 // can undo that.
 func (w *watch) yieldIfAsked(ctx context.Context) error {
 	c := w.cluster
@@ -171,7 +171,7 @@ func (w *watch) yieldIfAsked(ctx context.Context) error {
 		return err
 	}
 	if !w.term.HoldsWrites() {
-		slog.Warn("term: a follower is being promoted; this application holds its writes")
+		slog.Warn("term: a standby is being promoted; this application is fenced")
 		if err := w.enterTerm(ctx, w.term+1, w.term); err != nil {
 			return err
 		}
@@ -197,7 +197,7 @@ func (w *watch) turnToPrimary(ctx context.Context, info topology.Info) {
 		return
 	}
 	primary, isServing := w.servingSuccessor(ctx)
-	if isServing && primary != info.PrimaryHost && w.succeeded(w.own().Demote(ctx, primary), "watch: this replica cannot turn") {
-		slog.Info("watch: this replica has missed a failover, and follows the primary again", "primary", primary)
+	if isServing && primary != info.PrimaryHost && w.succeeded(w.own().Demote(ctx, primary), "watch: REPLICAOF failed") {
+		slog.Info("watch: this replica has missed a failover, and replicates from the primary again", "primary", primary)
 	}
 }

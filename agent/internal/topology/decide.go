@@ -74,7 +74,7 @@ func Decide(f Facts) Decision {
 	case isNamed && primary != c.Host:
 		return Decision{ToFollow, []string{primary}, ""}
 	case !isNamed && f.MayStartEmpty && f.Data == NoData:
-		return Decision{ToBePrimary, nil, "the first of this application"}
+		return Decision{ToBePrimary, nil, "the first in this application"}
 	case !isNamed:
 		return Decision{ToWait, nil, "no majority of the Sentinels names a primary"}
 	case slices.ContainsFunc(f.Sentinels, func(s Sentinel) bool { return s.Recorded == c.Host && s.IsFailingOver() }):
@@ -87,7 +87,7 @@ func Decide(f Facts) Decision {
 		// A loading Redis replies to the Sentinels, so they would detect late, or never, that it does not serve.
 		return Decision{ToAskFailover, askable, ""}
 	case f.Data == AOF && f.ShouldYield && f.SinceRequest > 0 && f.SinceRequest < FailoverRetry:
-		return Decision{ToWait, nil, "a replica is about to take the place of this node"}
+		return Decision{ToWait, nil, "a replica is about to replace this node"}
 	case f.Data == AOF && c.IsAlone():
 		return Decision{ToBePrimary, nil, "named by a majority, with its data"}
 	case hasData:
@@ -95,7 +95,7 @@ func Decide(f Facts) Decision {
 		// starts from a snapshot also has no append-only file for new writes yet.
 		return Decision{ToBeGuardedPrimary, nil, "named by a majority, with its data"}
 	case f.Data == NoData && f.MayStartEmpty:
-		return Decision{ToBePrimary, nil, "the first of this application"}
+		return Decision{ToBePrimary, nil, "the first in this application"}
 	case f.Data == NoData && !c.Persists() && c.IsAlone() && len(f.Sentinels) == 1:
 		// No other node can have the data.
 		return Decision{ToBePrimary, nil, "alone, and without persistence"}

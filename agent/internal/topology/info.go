@@ -13,7 +13,7 @@ import (
 )
 
 // Role is the place of a Redis in its application. The primary is the one from which the others replicate. Redis itself calls it
-// master, unless it follows a source.
+// master, unless it replicates from a source.
 type Role string
 
 const (
@@ -21,7 +21,7 @@ const (
 	RoleReplica Role = "slave"
 )
 
-// Link is the state of the link from a replica to its primary. A primary has a value only if it follows a source.
+// Link is the state of the link from a replica to its primary. A primary has a value only if it replicates from a source.
 type Link string
 
 const (
@@ -238,7 +238,7 @@ func (i Info) Follows(primary string) bool {
 // IsStale returns whether this replica has missed several PINGs of its primary.
 func (i Info) IsStale() bool { return i.SilentSeconds >= 3*config.PingSeconds }
 
-// FollowsBackup returns whether this Redis replicates from a restore, and not from an outside Redis on the same port.
+// FollowsBackup returns whether this Redis replicates from a restore, and not from an external Redis on the same port.
 func (i Info) FollowsBackup(c *config.Cluster) bool {
 	return i.PrimaryPort == config.BackupPort && c.IsUnit(i.PrimaryHost)
 }
@@ -275,7 +275,7 @@ func (i Info) OnlineUnits(c *config.Cluster) []string {
 	return slices.DeleteFunc(i.OnlineReplicas(), func(host string) bool { return !c.IsUnit(host) })
 }
 
-// Outsiders returns the sorted addresses of the online replicas that are no units.
+// Outsiders returns the sorted addresses of the online replicas that are not units.
 func (i Info) Outsiders(c *config.Cluster) (addresses []string) {
 	for _, replica := range i.Replicas {
 		if replica.Online && replica.HasValidPort() && !c.IsUnit(replica.Host) {

@@ -69,7 +69,7 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 	}
 	if s.Quorum > config.HeldQuorum {
 		s.Quorum -= config.HeldQuorum
-		// Sentinel reports a primary that follows a source as down, although it replies.
+		// Sentinel reports a primary that replicates from a source as down, although it replies.
 		if s.PongAgeMS < s.DownAfterMS {
 			s.Flags = slices.DeleteFunc(s.Flags, func(flag Flag) bool { return flag == flagDown })
 		}

@@ -17,14 +17,14 @@ type Capacity struct {
 	Modules     []string
 }
 
-// CheckFit returns an error unless a full copy of a source fits.
+// CheckFit returns an error unless the data of a source fits.
 func CheckFit(source Info, own Capacity) error {
 	if err := CheckMemory(source, own.MemoryBytes); err != nil {
 		return err
 	}
 	// Redis stores the copy, and then writes its append-only file.
 	if needed := 2 * source.DatasetMemory; needed > own.VolumeBytes {
-		return fmt.Errorf("its data need up to %d MiB of the volume, which has room for %d", needed>>20, own.VolumeBytes>>20)
+		return fmt.Errorf("its data needs up to %d MiB of the volume, which has room for %d", needed>>20, own.VolumeBytes>>20)
 	}
 	if source.LastDatabase >= own.Databases {
 		return fmt.Errorf("it has keys in database %d: raise the option databases to %d", source.LastDatabase, source.LastDatabase+1)
@@ -44,7 +44,7 @@ func CheckFit(source Info, own Capacity) error {
 func CheckMemory(data Info, limitBytes int) error {
 	// The used memory includes buffers, which are not copied.
 	if limitBytes > 0 && data.UsedMemory*9/10 > limitBytes {
-		return fmt.Errorf("its data takes %d MiB of memory, and Redis may take %d: raise maxmemory or the memory limit",
+		return fmt.Errorf("its data needs %d MiB of memory, and Redis is limited to %d: raise maxmemory or the memory limit",
 			data.UsedMemory>>20, limitBytes>>20)
 	}
 	return nil

@@ -148,7 +148,7 @@ func (v *Volume) ModulesChanged() bool {
 	return err == nil && now != v.damage.modules
 }
 
-// DatabasesChanged returns whether Redis exited because the data need more databases, and that setting has changed since.
+// DatabasesChanged returns whether Redis exited because the data needs more databases, and that setting has changed since.
 func (v *Volume) DatabasesChanged() bool {
 	if v.damage == nil {
 		return false
@@ -194,7 +194,7 @@ func (v *Volume) Repair() error {
 	if err := os.Truncate(last, before-bytes); err != nil {
 		return err
 	}
-	slog.Warn("guarded start: the damaged end of a file is cut off",
+	slog.Warn("guarded start: the damaged end of a file is truncated",
 		"file", filepath.Base(last), "before", before, "after", before-bytes, "kept", kept)
 	v.ClearDamage()
 	return nil

@@ -165,7 +165,7 @@ func (v *Volume) SetAside(primary string) error {
 			}
 		}
 	}
-	slog.Warn("guarded start: what Redis cannot load is set aside; all data are copied", "folder", folder, "primary", primary)
+	slog.Warn("guarded start: what Redis cannot load is set aside; a full sync replaces it", "folder", folder, "primary", primary)
 	v.ClearDamage()
 	v.Foreign = rdb.Origin{}
 	return nil

@@ -51,5 +51,5 @@ func sendNotice() {
 	}
 	command := exec.Command("/charm/bin/pebble", "notify", config.NoticeKey)
 	command.Env = append(os.Environ(), "HOME=/tmp")
-	failures.Note(command.Run(), "wake-charm: Pebble takes no notice")
+	failures.Note(command.Run(), "wake-charm: Pebble does not accept the notice")
 }

@@ -470,7 +470,7 @@ def test_without_kubernetes_everything_else_serves_as_before(tmp_path: Path, mod
         cluster.form(1)
         cluster.settle(1)
         logs = ["/charm/bin/pebble", "logs", "-n", "all", "primary-service"]
-        assert cluster.model.exec(f"{APP}/0", "sentinel", logs).stdout.count("cannot be led") == 1
+        assert cluster.model.exec(f"{APP}/0", "sentinel", logs).stdout.count("be routed") == 1
         assert "role" not in cluster.model.objects("services")[APP]["spec"]["selector"]
         assert {hook.rc for hook in cluster.model.hooks()} == {0}
     finally:
