@@ -111,6 +111,8 @@ def _stop_archiver(*_: object) -> None:
     """The next archiver reads again what this one has not stored."""
     ARCHIVER.signal(signal.SIGKILL)
     ARCHIVER.wait(_EXIT_LIMIT_S)
+    if ARCHIVER.runs():
+        raise JobError(f"the archiver has not exited {_EXIT_LIMIT_S:g} s after SIGKILL")
     logger.info("Continuous backup stopped on this unit")
 
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The machine of the only unit stops: what was acknowledged and is not on its disk."""
+"""Machines lose power: what was acknowledged and is not on their disks."""
 
 from __future__ import annotations
 
@@ -11,8 +11,11 @@ from collections.abc import Callable
 
 import pytest
 
+from tests.lab.helpers import quorum
 from tests.lab.helpers.lab_cluster import APP, Cluster
+from trials import cluster as trials_cluster
 from trials.clients import checker
+from trials.scene import wait
 
 ROUNDS = 3
 WRITES_S = 2.5
@@ -50,6 +53,33 @@ def test_power_loss_loses_only_writes_that_were_not_synced_to_disk(
         gone |= lost
     # Else no disk lost its power, and nothing was tried.
     assert bool(gone) == (persistence == "fast")
+
+
+@pytest.mark.long
+def test_a_write_confirmed_by_waitaof_survives_a_power_loss_of_all_units():
+    config = {"persistence": "durable", "failover-quorum": True, "down-after": 5000}
+    cluster = trials_cluster.Cluster("waitaof", settings={"disks": True}, config=config)
+    model = cluster.model
+    try:
+        cluster.form(3, {"redis-image": "redis-7.2"})
+        primary, (confirming, stale) = str(cluster.primary()), cluster.replicas()
+        wait(lambda: "in effect" in str(model.run(cluster.leader(), "status").results), "quorum")
+        cluster.restore(3)
+        model.freeze(stale, "redis")
+        model.cut(stale, [primary])
+        writes = [f"SET {key} 1" for key in quorum.KEYS]
+        assert cluster.ask(primary, "redis", *writes, "WAITAOF 1 1 0")[-2:] == ["1", "1"]
+        model.cut_power([primary, confirming], hold_s=20)
+        # The unit that lacks the writes returns first.
+        model.cut_power([stale])
+        model.heal(stale)
+        cluster.restore(3)
+        exists = f"EXISTS {' '.join(quorum.KEYS)}"
+        assert [cluster.ask(u, "redis", exists) for u in cluster.alive()] == [
+            [str(len(writes))]
+        ] * 3
+    finally:
+        cluster.destroy()
 
 
 def cut_power(cluster: Cluster, gone: set[int]) -> tuple[set[int], float]:

@@ -153,7 +153,7 @@ def test_failover_scaling_backups_and_a_standby_work_with_it(cluster: TlsCluster
     issued = UNITS_CA.issue()
     turn_on(cluster, UNITS_CA.pem)
     cluster.learn(certificate=saved(issued, tmp_path / "client.pem"))
-    login = done(cluster, cluster.leader(), "get-follower-credentials")
+    login = sides.Application(cluster.model, APP).run("get-follower-credentials")
     standby = sides.Application(cluster.model, "standby").deploy(1)
     source = standby.name_source(login)
     standby.until_following()
