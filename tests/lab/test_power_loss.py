@@ -62,7 +62,8 @@ def test_a_write_confirmed_by_waitaof_survives_a_power_loss_of_all_units():
     model = cluster.model
     try:
         cluster.form(3, {"redis-image": "redis-7.2"})
-        primary, (confirming, stale) = str(cluster.primary()), cluster.replicas()
+        primary = str(cluster.primary())
+        confirming, stale = (unit for unit in cluster.alive() if unit != primary)
         wait(lambda: "in effect" in str(model.run(cluster.leader(), "status").results), "quorum")
         cluster.restore(3)
         model.freeze(stale, "redis")

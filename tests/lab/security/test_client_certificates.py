@@ -174,6 +174,7 @@ def test_failover_scaling_backups_and_a_standby_work_with_it(cluster: TlsCluster
     standby.until_following()
 
     with object_store.related(cluster.model, APP, tmp_path, Authority("of the store")):
+        cluster.model.wait_idle(SWITCH_LIMIT_S, hold_s=1.0)
         # A restore is served by the leader, so it crosses the network.
         leader = cluster.replicas()[0]
         cluster.model.elect(leader)
