@@ -305,8 +305,7 @@ def test_the_exporter_serves_its_metrics_with_the_rights_that_it_has():
         there.path("/ask").write_text(f"AUTH {CREDENTIALS['default']}\nACL LOG\n")
         log = there.as_root("redis-cli </ask").splitlines()
         denied = {log[n + 1] for n, word in enumerate(log) if word == "object"}
-        # It asks for the slowest command, with its values, and goes on without.
-        assert denied <= {"slowlog|get"}
+        assert denied == set()
 
         # It takes a new password without a hook.
         passwords = {**CREDENTIALS.passwords, c.EXPORTER_USER: "another-password"}

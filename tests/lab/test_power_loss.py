@@ -71,9 +71,9 @@ def test_a_write_confirmed_by_waitaof_survives_a_power_loss_of_all_units():
         writes = [f"SET {key} 1" for key in quorum.KEYS]
         assert cluster.ask(primary, "redis", *writes, "WAITAOF 1 1 0")[-2:] == ["1", "1"]
         model.cut_power([primary, confirming], hold_s=20)
+        model.heal(stale)
         # The unit that lacks the writes returns first.
         model.cut_power([stale])
-        model.heal(stale)
         cluster.restore(3)
         exists = f"EXISTS {' '.join(quorum.KEYS)}"
         assert [cluster.ask(u, "redis", exists) for u in cluster.alive()] == [

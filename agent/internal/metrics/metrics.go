@@ -30,7 +30,7 @@ func Serve(cluster *config.Cluster) error {
 		os.Exit(0)
 	}()
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(&sourceCollector{cluster: cluster}, continuousBackup{}, &volumeSpace{}, failoverQuorum{})
+	registry.MustRegister(&sourceCollector{cluster: cluster}, continuousBackup{}, &volumeSpace{}, failoverQuorum{}, slowlog{cluster})
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
 		Registry: registry,
 		User:     m.User,
@@ -46,6 +46,7 @@ func Serve(cluster *config.Cluster) error {
 		ConnectionTimeouts:           15 * time.Second,
 		MetricsPath:                  "/metrics",
 		SetClientName:                true,
+		ExcludeSlowlogMetrics:        true,
 		ExcludeCommandlogMetrics:     true,
 		InclMetricsForEmptyDatabases: true,
 	})

@@ -26,7 +26,7 @@ ENDPOINT = "metrics-endpoint"
 PORT = 9090
 SCRAPE_S = 1
 FOLLOW_EVERY_S = 0.5
-SHORT = {"1m": "2s", "2m": "4s", "5m": "10s", "10m": "4s", "30m": "30s", "1h": "15s"}
+SHORT = {"1m": "2s", "2m": "4s", "5m": "10s", "10m": "4s", "15m": "6s", "30m": "30s", "1h": "15s"}
 """In the place of the periods of the rules, so that a fault need not last for so long."""
 
 

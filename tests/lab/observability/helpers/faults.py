@@ -9,7 +9,7 @@ import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -25,8 +25,8 @@ from trials.clients import wire
 AGENT = "/opt/redis-k8s/pod-agent"
 CONF = "/etc/redis-k8s/redis.conf"
 LOADS = "key-load-delay 2000\\nloading-process-events-interval-bytes 1024"
-"""Microseconds for each command in the append-only file. It answers after every few of them."""
-COMMANDS = 6000
+"""Microseconds for each key in the RDB base of the append-only file. It answers meanwhile."""
+KEYS = 6000
 COPIES = 8
 ROOM_BYTES = 4 << 20
 """What ``maxmemory`` leaves for the keys that are to be evicted, which take twice as much."""
@@ -102,6 +102,10 @@ def _switch(cluster: Cluster) -> None:
     cluster.switch_to(cluster.replicas()[0])
 
 
+def _freeze_a_replica(cluster: Cluster) -> None:
+    cluster.model.freeze(cluster.replicas()[0], "redis", wire.SERVER)
+
+
 def _freeze_replicas(cluster: Cluster) -> None:
     for unit in cluster.replicas():
         cluster.model.freeze(unit, "redis", wire.SERVER)
@@ -166,7 +170,11 @@ def _die_again_and_again(cluster: Cluster) -> None:
 
 def _load_for_long(cluster: Cluster) -> None:
     unit = cluster.replicas()[0]
-    cluster.ask(cluster.primary(), "redis", *(f"SET key:{n} x EX 60" for n in range(COMMANDS)))
+    writes = (f"SET key:{n} x EX 60" for n in range(KEYS))
+    cluster.ask(cluster.primary(), "redis", *writes, "WAIT 2 0")
+    # While it loads commands, Redis answers only after every 1024, which a scrape may miss.
+    cluster.ask(unit, "redis", "BGREWRITEAOF")
+    cluster.until(lambda: [unit] * (_info(cluster, unit, "aof_rewrite_in_progress") != "0"))
     _shell(cluster, unit, f"printf '{LOADS}\\n' >>{CONF}")
     cluster.model.kill_process(unit, "redis", wire.SERVER)
 
@@ -256,7 +264,9 @@ def _wait_for_evidence(cluster: Cluster) -> None:
 
 def _give_evidence(cluster: Cluster) -> None:
     for unit in cluster.alive():
-        cluster.model.return_pod(unit)
+        # All but the former primary are up.
+        with suppress(LabError):
+            cluster.model.return_pod(unit)
     cluster.until(cluster.not_served)
     quorum.turn(cluster, False)
 
@@ -379,12 +389,8 @@ FAULTS = (
         is_short=True,
     ),
     Fault("switchover", ("RedisPrimaryMoved",), _switch),
-    Fault(
-        "both replicas freeze under writes",
-        ("RedisRefusesWrites", "RedisReplicaLag"),
-        _freeze_replicas,
-        _thaw,
-    ),
+    Fault("a replica freezes", ("RedisReplicaLag",), _freeze_a_replica, _thaw),
+    Fault("both replicas freeze under writes", ("RedisRefusesWrites",), _freeze_replicas, _thaw),
     Fault(
         "the Redis of the primary is gone, and two of three Sentinels freeze",
         ("RedisNoPrimary", "RedisReplicaLinkDown", "SentinelNoQuorum"),

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import itertools
 import json
 import subprocess
 import sys
@@ -25,24 +24,13 @@ def longest_gap_s(cluster: TlsCluster, since_s: float) -> float:
     )
 
 
-DENIED = {("exporter", "slowlog|get")}
-"""What is to be refused: by user, the command. Values of slow commands are no metrics, and the
-exporter asks for them all the same."""
-
-
 def refused(cluster: TlsCluster) -> list[str]:
-    """Return what the nodes have refused, and should not have, by their own logs."""
+    """Return what the nodes have refused, by their own logs."""
     found = []
     for unit in cluster.units():
         for kind in PORTS:
             lines = [line for line in cluster.ask(unit, kind, "ACL LOG") if line]
-            # Names and values in turn; each entry begins with its count.
-            starts = [n for n, line in enumerate(lines) if line == "count"]
-            for begin, end in itertools.pairwise([*starts, len(lines)]):
-                entry = dict(zip(lines[begin:end:2], lines[begin + 1 : end : 2], strict=False))
-                if (entry.get("username"), entry.get("object")) not in DENIED:
-                    found.append(f"{unit} {kind}: {entry}")
-            if lines and not starts:
+            if lines:
                 found.append(f"{unit} {kind}: {lines}")
     return found
 
