@@ -190,18 +190,20 @@ def follow(
     since_s = time.monotonic()
     # What is done may take its time, and what it raises may fire meanwhile.
     pool = ThreadPoolExecutor(1)
-    doing = pool.submit(do)
+    doing, done_s = pool.submit(do), 0.0
     try:
         while any(each.firing_s is None for each in courses.values()):
+            states, now_s = found.alerts(), time.monotonic() - since_s
             if doing.done():
                 doing.result()
-            states, now_s = found.alerts(), time.monotonic() - since_s
+            else:
+                done_s = now_s
             for alert, each in courses.items():
                 if states.get(alert) and each.pending_s is None:
                     each.pending_s = now_s
                 if "firing" in states.get(alert, ()) and each.firing_s is None:
                     each.firing_s = now_s
-            assert now_s < limit_s, f"{fault}: {courses.values()} among {states}"
+            assert now_s - done_s < limit_s, f"{fault}: {courses.values()} among {states}"
             time.sleep(0.2)
     finally:
         pool.shutdown()

@@ -272,7 +272,7 @@ def _give_evidence(cluster: Cluster) -> None:
 
 
 def _freeze_an_exporter(cluster: Cluster) -> None:
-    cluster.model.freeze(cluster.replicas()[0], "redis", "exporter")
+    cluster.model.freeze(cluster.replicas()[0], "redis", "serve-metrics")
 
 
 def _serve_what_expires_soon(cluster: TlsCluster) -> None:
