@@ -54,7 +54,7 @@ switchover:
 
 force-failover:
   description: |
-    With the failover-quorum option, promote a unit although there is no evidence that it has every
+    With the failover-quorum option, promote a unit although it is not verified to have every
     write confirmed by WAIT. Use it when the status says that the failover waits for a unit that will
     not return. Without confirm=true it changes nothing, and says what may be lost.
   params:
@@ -200,10 +200,9 @@ list-backups:
 restore:
   description: |
     Replace all data with a backup, or recover to a point in time. Run it on the leader. The current
-    data is backed up first, and the action returns that backup's name. It waits ten seconds for the
-    restore, and before that up to 20 for a base backup in progress. The restore then continues, and
-    the leader's status shows its progress. Clients stay connected, but cannot write while the primary
-    loads the data.
+    data is backed up first, and the action returns that backup's name. It returns within about 30
+    seconds. A longer restore continues in the background, and the leader's status shows its progress.
+    Clients stay connected, but cannot write while the primary loads the data.
   params:
     backup-id:
       type: string

@@ -11,8 +11,8 @@ options:
     default: false
     description: |
       Keep the writes that WAIT has confirmed on a majority of the units (WAIT 1 with three units,
-      WAIT 2 with five) through a failover. A new primary gets replicas only with evidence that it has
-      all of them; otherwise the application waits. Needs three units or more, and persistence.
+      WAIT 2 with five) through a failover. A new primary accepts writes only once it is verified to
+      have all of them; until then the application waits. Needs three units or more, and persistence.
   maxmemory:
     type: string
     default: 60%
@@ -175,8 +175,8 @@ options:
       Access from outside the Kubernetes cluster: false, nodeport or loadbalancer. One Service of that
       type routes to port 6379 of the primary, and another to the replicas; the status action shows
       their addresses. Needs juju trust, or Services that you create. Rejected while Redis accepts
-      clients without a password. It applies once all options are valid, and TLS and users are in
-      effect.
+      clients without a password. The Services are created only when all options are valid, and after
+      TLS and users are applied.
   expose-replicas:
     type: boolean
     default: true

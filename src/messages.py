@@ -199,8 +199,8 @@ AWAITS_EVIDENCE = (
 )
 YIELDING = "Failing over to {unit}: {primary} may lack writes confirmed by WAIT"
 UNADMITTED = (
-    "Too few replicas for writes: with failover-quorum, the new volume of {new} cannot sync "
-    "without an answer from {units}"
+    "Too few replicas for writes: with failover-quorum, {new} has an empty volume, and cannot "
+    "sync without an answer from {units}"
 )
 SOURCE_NO_LINK = "Read-only: waiting for the replication link to {source}"
 NO_UNITS = (
@@ -239,6 +239,10 @@ PRIMARY_DOWN = "The primary {unit} is down: waiting for the failover"
 PRIMARY_ALONE = (
     "The primary {unit} is down, and no replica can take over: waiting for it to come back"
 )
+PRIMARY_CANNOT_PERSIST = (
+    "The primary {unit} cannot write to its volume, and no replica can take over: check the "
+    "free space on all units"
+)
 PRIMARY_LOADING = "The primary {unit} is loading its data: waiting for it to answer"
 UNITS_REFUSE = (
     "Cannot authenticate to {units}: see the unit status; another application may have taken over "
@@ -251,8 +255,8 @@ OUTSIDE_PRIMARY = (
 )
 NO_LINK = "Waiting for the replica to sync with {unit}"
 TOO_FEW_IN_SYNC = "Primary rejects writes: {synced} of {needed} required replicas in sync"
-UNHEARD = "Primary rejects writes until a majority of Sentinels has reached it"
-NAMES_ANOTHER = "Sentinel of {unit} reports {named} as primary, but the leader recorded {recorded}"
+UNHEARD = "Primary rejects writes until a majority of Sentinels can connect to it"
+NAMES_ANOTHER = "Sentinel of {unit} reports {named} as primary, but the leader expects {recorded}"
 STILL_COUNTS = "Sentinel of {unit} still lists removed units: {others}"
 NOT_MET = "Sentinel of {unit} has not discovered {others}"
 OTHER_QUORUM = "Sentinel of {unit} has quorum {quorum}, expected {needed}"
@@ -288,7 +292,7 @@ TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 # Active, with something to know.
 
 QUORUM_NOT_IN_EFFECT = "failover-quorum is not in effect: {reason}"
-QUORUM_UNCONFIRMED = "failover-quorum: the primary has not reported three members yet"
+QUORUM_UNCONFIRMED = "failover-quorum: the primary does not see three units yet"
 UNITS_MISSING = "Degraded: no answer from {units}"
 NO_REDUNDANCY = "Degraded, cannot survive another failure: no answer from {units}"
 FOLLOWS = "follows {source} as a read-only standby"
@@ -312,7 +316,7 @@ OUTSIDE_REPLICA = (
 REPLICAOF_UNDONE = "REPLICAOF {address} on the primary was reverted at {time} UTC; no data changed"
 REPLICAOF_COPIED = (
     "REPLICAOF {address} on the primary replaced all data, and was reverted at {time} UTC: later "
-    "writes there are not replicated"
+    "writes on that server are not replicated"
 )
 WAY_BACK = "Refresh to {new}: rollback to {old} is safe while {unit} is the primary"
 NO_WAY_BACK = (
@@ -323,7 +327,7 @@ REFRESH_WAITS = "Refresh, {done} of {all} pods: {reason}. {remarks}"
 REFRESH_PAUSED = (
     "Refresh paused, {done} of {all} pods. To continue: juju run {unit} resume-refresh. {remarks}"
 )
-REFRESHED_AHEAD = "Refreshed early: {units}"
+REFRESHED_AHEAD = "Refreshed out of order: {units}"
 HELD_WITHOUT_HOOKS = "Juju runs no hooks or actions on {units} until the refresh reaches them"
 ROLLBACK_ELSEWHERE = "For rollback instructions, see the status of {unit}"
 NO_ROLLBACK = "A rollback is no longer possible: the primary has the new data format"
@@ -362,7 +366,7 @@ FOREIGN_BACKUP = "the backup is from another application: {app} in model {model}
 NOT_DELETED = "Old backups were not deleted: {reason}"
 VOLUME_LOW = (
     "Low disk space: rewriting the append-only file may need {needed} MiB, and the volume has "
-    "{room} MiB for it; expand the volume"
+    "{room} MiB, free or in that file; expand it"
 )
 VOLUME_BELOW_MAXMEMORY = (
     "The volume has {size} MiB, and data up to maxmemory may need {needed} MiB: expand the "
@@ -436,7 +440,7 @@ WHY_FIRST_RECORD = "the leader is recording the first primary"
 WHY_ROTATING = "password rotation is in progress"
 WHY_NO_ANSWER = "Redis or Sentinel does not answer"
 WHY_NOT_SERVING = "Redis is not ready yet"
-WHY_FEW_REPLICAS = "the primary accepts writes with fewer replicas than usual"
+WHY_FEW_REPLICAS = "min-replicas-to-write is temporarily lowered on the primary"
 WHY_NOT_COMPLETE = "Sentinel has not discovered all units yet"
 WHY_SILENT_PRIMARY = "the Redis of this unit is the primary and does not answer"
 WHY_NO_SUCCESSOR = "no remaining unit is the primary yet"
@@ -445,7 +449,7 @@ WHY_NO_MAJORITY = "the Sentinels have no majority"
 WHY_FAILING_OVER = "a failover is in progress"
 WHY_BY_ITSELF = "{unit} is being removed and runs its own switchover"
 WHY_NOT_HELD = "the primary is not read-only yet, or Sentinel failover is not suspended yet"
-WHY_NOT_NAMED = "the Sentinels have not recorded the new primary yet"
+WHY_NOT_NAMED = "the Sentinels do not report the new primary yet"
 WHY_NO_OTHER = "waiting for the primary to come back, since no replica was in sync"
 WHY_DATA_UNKNOWN = "waiting for all units to report their data: no answer from {units}"
 WHY_ANSWERS = "data exists, or is about to be synced, on {units}"
@@ -528,7 +532,7 @@ WHY_NO_PASSWORD = "it has no password: add one after >"
 WHY_BAD_PASSWORD = (
     "a password needs {least} to {most} ASCII characters without spaces, quotes or backslashes"
 )
-WHY_CHANGED = "a request has changed its resource; its user keeps {resource}"
+WHY_CHANGED = "a request has changed its key prefix (resource); its user keeps {resource}"
 
 # Of the option failover-quorum.
 
@@ -540,7 +544,7 @@ WHY_SILENT = "the Redis of {unit} does not answer"
 WHY_EMPTY = "{unit} has no data, and another unit has"
 QUORUM_IN_EFFECT = "in effect: WAIT {replicas} confirms a write on a majority of {units} units"
 AT_RISK = "writes that it lacks and {units} may have confirmed"
-NO_RISK = "no confirmed write that any unit still has"
+NO_RISK = "only confirmed writes that no unit has any more"
 
 # Results of promote-to-primary. Scripts may compare these values, so they stay.
 
@@ -570,7 +574,7 @@ UNFIT_NOT_ELIGIBLE = "{unit} has replica-priority 0"
 UNFIT_STOPPING = "the pod of {unit} is stopping"
 UNFIT_SENTINEL_DISAGREES = "Sentinel of {unit} does not report the primary as up"
 UNFIT_NO_SENTINEL = "Sentinel of {unit} does not answer"
-UNFIT_SENTINEL = "Sentinel of {unit} has not recorded the last failover yet"
+UNFIT_SENTINEL = "Sentinel of {unit} has not seen the last failover yet"
 UNFIT_NOBODY = "no other unit remains"
 
 # What a node answered; also in the log.

@@ -33,7 +33,8 @@ def too_small_for_maxmemory(state: ClusterState) -> str | None:
     redis, size = state.own_redis, state.volume.size_bytes
     if redis is None or size is None or not state.config.persists:
         return None
-    needed = _COPIES * int(redis.settings.get("maxmemory", 0))
+    # dump.rdb stays after a full sync.
+    needed = (_COPIES + 1) * int(redis.settings.get("maxmemory", 0))
     if size >= needed:
         return None
     return messages.VOLUME_BELOW_MAXMEMORY.format(size=size >> 20, needed=needed >> 20)

@@ -177,4 +177,6 @@ def why_primary_is_down(
     if reply := error_reply(state, c.REDIS, primary):
         return messages.PRIMARY_REFUSES.format(unit=unit, reply=reply)
     fit = any(each.priority and not each.down for each in replicas)
+    if not fit and primary in state.redis and not state.redis[primary].persists:
+        return messages.PRIMARY_CANNOT_PERSIST.format(unit=unit)
     return (messages.PRIMARY_DOWN if fit else messages.PRIMARY_ALONE).format(unit=unit)

@@ -5,6 +5,11 @@
 
 from __future__ import annotations
 
+import os
+import signal
+import time
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 import redis
 
@@ -239,6 +244,29 @@ def test_a_primary_that_is_replaced_during_a_script_is_killed(real_cluster: Real
     assert "while true" not in old.log("redis")
     patiently(lambda: old.redis.view().link_up, "it follows the new primary")
     assert "in the script" not in real_cluster.keys(old.host)
+
+
+@pytest.mark.long
+@pytest.mark.real_timing
+def test_a_script_that_ends_just_before_the_kill_is_logged(real_cluster: RealCluster):
+    """The agent stops while it waits for a reply, and continues when the script has ended."""
+    old = real_cluster.nodes[real_cluster.primary]
+    script = "local t = redis.call('time')[1] repeat until redis.call('time')[1] - t > 7"
+    forget_log(old)
+    agent = old.agent_pid
+    with old.client(timeout_s=PATIENCE_S) as client, ThreadPoolExecutor(1) as pool:
+        client.config_set("busy-reply-threshold", 60_000)
+        running = pool.submit(client.eval, script, 0)
+        time.sleep(1.5)
+        os.kill(agent, signal.SIGSTOP)
+        try:
+            running.result()
+        finally:
+            client.connection_pool.disconnect()
+            os.kill(agent, signal.SIGCONT)
+    says(old, "command=eval")
+    patiently(lambda: old.redis.view().link_up, "it replicates from the new primary")
+    print(*(line for line in old.log("redis").splitlines() if "command=eval" in line))
 
 
 @pytest.mark.real_timing

@@ -219,7 +219,7 @@ def test_a_pod_that_is_deleted_during_a_pause_returns_refreshed(cluster: Cluster
     cluster.until(
         lambda: (
             cluster.shows(APP, "blocked", "paused, 2 of 3 pods")
-            + cluster.shows(APP, "blocked", f"Refreshed early: {UNITS[0]}")
+            + cluster.shows(APP, "blocked", f"Refreshed out of order: {UNITS[0]}")
             + cluster.shows(UNITS[1], "active", WAY_BACK)
             + cluster.not_served()
         )

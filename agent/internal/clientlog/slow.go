@@ -49,11 +49,26 @@ func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) erro
 		users[client.Address] = client.User
 	}
 	for _, each := range entries {
-		address := at[string](each, 4)
-		client := topology.Client{Address: address, Name: at[string](each, 5), User: users[address]}
-		slog.Warn(slowTopic, append([]any{"duration", durationOf(each), "command", shortened(commandOf(each))}, Fields(client)...)...)
+		slog.Warn(slowTopic, describe(each, users[at[string](each, 4)])...)
 	}
 	return err
+}
+
+// LastStall describes for slog a command that has stalled Redis, and has ended in the last minute. No reply counts as none.
+func LastStall(ctx context.Context, server node.Server) (fields []any, exists bool) {
+	reply, _ := ask(ctx, server, node.Command{"SLOWLOG", "GET", mostEntries})
+	entries, _ := reply.([]any)
+	for _, each := range entries {
+		if durationOf(each) >= stall && time.Since(time.Unix(at[int64](each, 1), 0)) < time.Minute {
+			return describe(each, ""), true
+		}
+	}
+	return nil, false
+}
+
+func describe(entry any, user string) []any {
+	client := topology.Client{Address: at[string](entry, 4), Name: at[string](entry, 5), User: user}
+	return append([]any{"duration", durationOf(entry), "command", shortened(commandOf(entry))}, Fields(client)...)
 }
 
 // newEntries returns those that were not read yet, the oldest first. An entry is ID, time, microseconds, words, address and name.

@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"regexp"
@@ -12,13 +13,17 @@ import (
 	"golang.org/x/sys/unix"
 
 	"pod-agent/internal/clientlog"
+	"pod-agent/internal/node"
 	"pod-agent/internal/topology"
 )
 
 // A command that never ends does not reach SLOWLOG, and a stalled Redis answers nobody. But its crash report names the client.
 
+// The kill waits for this long at most, since a Redis that continues acknowledges writes.
+const slowlogLimit = 100 * time.Millisecond
+
 // killStalled kills a stalled Redis within a limit, and returns for slog what had stalled it.
-func (p *process) killStalled(limit time.Duration) []any {
+func (p *process) killStalled(ctx context.Context, redis node.Redis, limit time.Duration) []any {
 	defer p.kill()
 	pid := p.command.Process.Pid
 	switch stateOf(pid) {
@@ -26,6 +31,12 @@ func (p *process) killStalled(limit time.Duration) []any {
 		return []any{"cause", "it is waiting for disk I/O"}
 	case "T", "t":
 		return []any{"cause", "its process is stopped"}
+	}
+	// The command may just have ended, and is then only in SLOWLOG, which the kill erases.
+	ctx, cancel := context.WithTimeout(ctx, slowlogLimit)
+	defer cancel()
+	if command, exists := clientlog.LastStall(ctx, redis.Server); exists {
+		return append([]any{"cause", "a command"}, command...)
 	}
 	// A core dump would leave the data and the passwords on the volume.
 	if err := unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil); err != nil {

@@ -240,7 +240,7 @@ func (w *watch) killIfReplaced(ctx context.Context) {
 	// It may have been promoted since its last reply.
 	w.wasPrimary = w.wasPrimary || node.LocalSentinel(w.cluster).Advertises(ctx, w.cluster.Host)
 	if successor, isReplaced := w.servingSuccessor(ctx); isReplaced && w.wasPrimary {
-		cause := w.redis.killStalled(w.cluster.Limits.Answer)
+		cause := w.redis.killStalled(ctx, w.own(), w.cluster.Limits.Answer)
 		slog.With("primary", successor).Warn("watch: another node is the primary; this Redis is stalled, and is killed", cause...)
 	}
 }

@@ -87,7 +87,7 @@ def test_a_recreated_lowest_unit_leaves_the_rollback_to_the_next(juju: Juju):
     report(juju, refresh=refresh("paused", (0, 2)) | early)
     stands = (
         f"Refresh paused, 2 of 3 pods. To continue: juju run {APP}/2 resume-refresh. "
-        f"Refreshed early: {APP}/0. "
+        f"Refreshed out of order: {APP}/0. "
     )
     after = juju.update_status(0)
     assert after.app_status == testing.BlockedStatus(f"{stands}{ELSEWHERE} {APP}/1")

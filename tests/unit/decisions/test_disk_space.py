@@ -9,7 +9,8 @@ import pytest
 
 from core.options import Config
 from core.state import ClusterState
-from decisions import disk_space
+from decisions import disk_space, health
+from tests.unit.support import reference
 from tests.unit.support.states import H0, at_rest, with_redis
 
 MIB = 1 << 20
@@ -43,7 +44,13 @@ def test_the_new_file_of_a_rewrite_causes_no_warning():
 
 def test_the_default_volume_is_too_small_for_a_container_of_4_gib():
     seen = state(1024, settings={"maxmemory": str(4096 * MIB * 60 // 100)})
-    assert "1024 MiB" in (text := str(disk_space.too_small_for_maxmemory(seen))) and "7372" in text
+    assert "1024 MiB" in (text := str(disk_space.too_small_for_maxmemory(seen))) and "9830" in text
     cache = replace(seen, config=Config(persistence="none"))
     for other in (cache, state(1024, settings={"maxmemory": "0"})):
         assert disk_space.too_small_for_maxmemory(other) is None
+
+
+def test_a_primary_with_a_full_volume_is_not_called_down():
+    said = health.why_primary_is_down(state(0, persists=False), H0, replicas=())
+    assert said.startswith("The primary redis-k8s/0 cannot write to its volume")
+    assert reference.has("waiting", said)

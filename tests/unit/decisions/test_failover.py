@@ -252,7 +252,7 @@ def test_an_old_primary_that_follows_already_needs_no_handover():
     state = leaving(at_rest(4, host=H1), H0)
     state = with_redis(state, h0=replica(H1), h1=primary())
     assert not any(isinstance(s, ForceFailover | Handover) for s in acting_steps(state))
-    assert any("have not recorded the new primary" in reason for reason in reasons(state))
+    assert any("do not report the new primary" in reason for reason in reasons(state))
 
 
 # Switchover
@@ -308,7 +308,7 @@ def test_why_a_unit_that_starts_cannot_take_over_is_told():
         (None, "Sentinel of redis-k8s/2 does not answer"),
         (
             replace(at_rest().sentinels[H2], config_epoch=0),
-            "Sentinel of redis-k8s/2 has not recorded the last failover yet",
+            "Sentinel of redis-k8s/2 has not seen the last failover yet",
         ),
     ],
 )

@@ -66,9 +66,9 @@ def test_the_status_says_when_it_cannot_apply(seen: ClusterState, reason: str):
     ("report", "words"),
     [
         (QuorumReport(H0, has_record=False), "not in effect"),
-        (None, "has not reported"),
-        (QuorumReport(H0), "has not reported"),
-        (QuorumReport(H0, members=(H0,)), "has not reported"),
+        (None, "does not see three"),
+        (QuorumReport(H0), "does not see three"),
+        (QuorumReport(H0, members=(H0,)), "does not see three"),
     ],
 )
 def test_it_is_in_effect_only_when_the_primary_says_so(report: QuorumReport | None, words: str):

@@ -530,20 +530,20 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "waiting",
-        "Primary rejects writes until a majority of Sentinels has reached it",
+        "Primary rejects writes until a majority of Sentinels can connect to it",
         with_redis(at_rest(), h0=primary(settings={"min-replicas-to-write": c.START_GUARD})),
     ),
     (
         "waiting",
         (
-            "Sentinel of redis-k8s/1 reports redis-k8s/2 as primary, but the leader recorded "
+            "Sentinel of redis-k8s/1 reports redis-k8s/2 as primary, but the leader expects "
             "redis-k8s/0"
         ),
         own_sentinel(primary_host=H2),
     ),
     (
         "waiting",
-        "Sentinel of redis-k8s/1 reports none as primary, but the leader recorded redis-k8s/0",
+        "Sentinel of redis-k8s/1 reports none as primary, but the leader expects redis-k8s/0",
         own_sentinel(primary_host=None),
     ),
     (
@@ -605,7 +605,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         "active",
         (
             "Low disk space: rewriting the append-only file may need 1200 MiB, and the volume "
-            "has 1000 MiB for it; expand the volume"
+            "has 1000 MiB, free or in that file; expand it"
         ),
         with_redis(
             REPLICA, h1=replica(H0, dataset_bytes=400 << 20, aof_bytes=400 << 20)
