@@ -133,20 +133,24 @@ def _mutual_tls_view(hook: Hook, state: ClusterState) -> MutualTlsView:
     recorded = ClientPolicy.decode(hook.peers.app_data(c.CLIENT_AUTH_KEY))
     if not state.is_leader:
         return MutualTlsView(recorded, recorded)
+    try:
+        authorities = _client_authorities(hook)
+    except SecretError as e:
+        return MutualTlsView(recorded, recorded, str(e))
     if not hook.config["tls-auth-clients"]:
         return MutualTlsView(recorded, ClientPolicy())
     if not state.config.tls or state.config.is_tls_kept:
         return MutualTlsView(recorded, recorded, messages.CLIENT_AUTH_NEEDS_TLS)
+    return MutualTlsView(recorded, ClientPolicy(True, authorities))
+
+
+def _client_authorities(hook: Hook) -> str:
     secret_id = str(hook.config.get("tls-client-ca", ""))
     if not secret_id:
-        return MutualTlsView(recorded, ClientPolicy(True))
+        return ""
     from model.client_certificates import OPTION, client_authorities
 
-    try:
-        authorities = client_authorities(hook.peers.operators_secret(OPTION, secret_id))
-    except SecretError as e:
-        return MutualTlsView(recorded, recorded, str(e))
-    return MutualTlsView(recorded, ClientPolicy(True, authorities))
+    return client_authorities(hook.peers.operators_secret(OPTION, secret_id))
 
 
 def add_served_certificates(hook: Hook, state: ClusterState) -> ClusterState:
