@@ -77,8 +77,9 @@ parts:
       # What nothing imports; of cffi, cryptography needs the compiled part alone.
       rm -rf cffi pycparser websocket/tests _yaml markupsafe/_speedups.c
       rm -rf ops/lib ops/testing.py ops/_private/harness.py cryptography/fernet.py cryptography/hazmat/primitives/twofactor
-      # Its Python goes into the archive below, and looks for its machine code in the folder of the same name beside it.
+      # Their Python goes into the archive below, and looks for its machine code in the folder of the same name beside it.
       sed -i '$a __path__.append(__path__[0].replace("packages.zip/", ""))' cryptography/hazmat/bindings/__init__.py
+      sed -i '1i __path__.append(__path__[0].replace("packages.zip/", ""))' yaml/__init__.py
       cd ..
       # The charm's own source stays, for tracebacks and for who edits it in a pod. That of packages goes.
       python3 -m compileall -q --invalidation-mode checked-hash src
@@ -91,8 +92,9 @@ parts:
       mv opentelemetry/_logs opentelemetry/metrics opentelemetry/sdk opentelemetry/semconv tracing/opentelemetry
       # Not ops, by whose folder charmcraft knows the framework.
       mv ./*.dist-info annotated_types charmlibs cronsim cryptography jinja2 object_storage opentelemetry pydantic redis \
-        tenacity typing_extensions.pyc typing_inspection websocket packages
-      mkdir -p cryptography/hazmat/bindings
+        tenacity typing_extensions.pyc typing_inspection websocket yaml packages
+      mkdir -p cryptography/hazmat/bindings yaml
+      mv packages/yaml/*.so yaml
       mv packages/cryptography/hazmat/bindings/*.so cryptography/hazmat/bindings
       python3 - <<'END'
       import pathlib, shutil, zipfile

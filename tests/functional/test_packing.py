@@ -202,6 +202,12 @@ def test_the_charm_carries_what_a_hook_needs(packed: Packed):
     assert {"pip", "setuptools", "ops_tracing"}.isdisjoint(os.listdir(packed.charm / "venv"))
 
 
+def test_yaml_finds_its_compiled_part(packed: Packed):
+    # Without it, PyYAML silently takes its slow parser.
+    done = packed.run("python3", "-c", "from yaml import CSafeLoader", PYTHONPATH=PATH)
+    assert done.returncode == 0, done.stderr
+
+
 def test_a_new_pod_compiles_nothing_of_the_charm(packed: Packed):
     # Juju gives each file the time of its unpacking.
     for path in packed.charm.rglob("*.py"):
