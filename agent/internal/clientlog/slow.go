@@ -54,12 +54,12 @@ func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) erro
 	return err
 }
 
-// LastStall describes for slog a command that has stalled Redis, and has ended in the last minute. No reply counts as none.
-func LastStall(ctx context.Context, server node.Server) (fields []any, exists bool) {
+// StallSince describes for slog a command that has stalled Redis, and has ended after a time. No reply counts as none.
+func StallSince(ctx context.Context, server node.Server, since time.Time) (fields []any, exists bool) {
 	reply, _ := ask(ctx, server, node.Command{"SLOWLOG", "GET", mostEntries})
 	entries, _ := reply.([]any)
 	for _, each := range entries {
-		if durationOf(each) >= stall && time.Since(time.Unix(at[int64](each, 1), 0)) < time.Minute {
+		if durationOf(each) >= stall && at[int64](each, 1) >= since.Unix() {
 			return describe(each, ""), true
 		}
 	}

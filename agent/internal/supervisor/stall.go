@@ -22,8 +22,8 @@ import (
 // The kill waits for this long at most, since a Redis that continues acknowledges writes.
 const slowlogLimit = 100 * time.Millisecond
 
-// killStalled kills a stalled Redis within a limit, and returns for slog what had stalled it.
-func (p *process) killStalled(ctx context.Context, redis node.Redis, limit time.Duration) []any {
+// killStalled kills a stalled Redis within a limit, and returns for slog what had stalled it at the time askedAt.
+func (p *process) killStalled(ctx context.Context, redis node.Redis, askedAt time.Time, limit time.Duration) []any {
 	defer p.kill()
 	pid := p.command.Process.Pid
 	switch stateOf(pid) {
@@ -35,7 +35,7 @@ func (p *process) killStalled(ctx context.Context, redis node.Redis, limit time.
 	// The command may just have ended, and is then only in SLOWLOG, which the kill erases.
 	ctx, cancel := context.WithTimeout(ctx, slowlogLimit)
 	defer cancel()
-	if command, exists := clientlog.LastStall(ctx, redis.Server); exists {
+	if command, exists := clientlog.StallSince(ctx, redis.Server, askedAt); exists {
 		return append([]any{"cause", "a command"}, command...)
 	}
 	// A core dump would leave the data and the passwords on the volume.

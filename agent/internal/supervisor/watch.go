@@ -104,6 +104,7 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 	if w.serves && w.cluster.Limits.Tend == 0 {
 		return poll.Long, true
 	}
+	askedAt := time.Now()
 	info, err := w.own().Info(ctx, node.DefaultSections)
 	// Redis refuses connections just after its start, and RunRedis logs its exit.
 	if !node.IsRefused(err) {
@@ -111,7 +112,7 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 	}
 	if err != nil {
 		if node.IsTimeout(err) || node.IsReplyOf(err, "BUSY") {
-			w.killIfReplaced(ctx)
+			w.killIfReplaced(ctx, askedAt)
 		}
 		w.transfer = transfer{}
 		return poll.Long, false

@@ -236,11 +236,11 @@ func (w *watch) followSuccessor(ctx context.Context) {
 
 // killIfReplaced kills a stalled Redis that was the primary and has been replaced; RunRedis starts it again as a replica. It
 // cannot be demoted, and would acknowledge writes as soon as it continues.
-func (w *watch) killIfReplaced(ctx context.Context) {
+func (w *watch) killIfReplaced(ctx context.Context, askedAt time.Time) {
 	// It may have been promoted since its last reply.
 	w.wasPrimary = w.wasPrimary || node.LocalSentinel(w.cluster).Advertises(ctx, w.cluster.Host)
 	if successor, isReplaced := w.servingSuccessor(ctx); isReplaced && w.wasPrimary {
-		cause := w.redis.killStalled(ctx, w.own(), w.cluster.Limits.Answer)
+		cause := w.redis.killStalled(ctx, w.own(), askedAt, w.cluster.Limits.Answer)
 		slog.With("primary", successor).Warn("watch: another node is the primary; this Redis is stalled, and is killed", cause...)
 	}
 }
