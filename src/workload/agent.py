@@ -153,12 +153,7 @@ class PodAgent:
             RefusedError: the primary does not wait, or ``host`` cannot replace it.
         """
         words = ("force-failover", primary, host, *["confirm"] * is_confirmed)
-        output = _LoggedOutput(words[0])
-        try:
-            self._commands.run(words, output, None, None, _PROMOTION_LIMIT_S)
-        except CommandError as e:
-            raise RefusedError(e.cause) from e
-        return agent_reports.forced_failover(output.getvalue())
+        return agent_reports.forced_failover(self._run_promotion(words))
 
     def promote(self, is_forced: bool) -> Promotion:
         """End a term in which the application holds its writes.
@@ -167,12 +162,17 @@ class PodAgent:
             RefusedError: it still holds them, or the outcome is open.
         """
         words = ("promote", "force") if is_forced else ("promote",)
-        output = _LoggedOutput("promote")
+        return agent_reports.promotion(self._run_promotion(words))
+
+    def _run_promotion(self, words: tuple[str, ...]) -> str:
+        output = _LoggedOutput(words[0])
         try:
             self._commands.run(words, output, None, None, _PROMOTION_LIMIT_S)
         except CommandError as e:
+            if e.has_crashed:
+                raise
             raise RefusedError(e.cause) from e
-        return agent_reports.promotion(output.getvalue())
+        return output.getvalue()
 
     # Nodes and refreshes
 

@@ -31,9 +31,11 @@ User = tuple[str, str]
 class CommandError(WorkloadError):
     """A command of the pod agent has failed."""
 
-    def __init__(self, container: str, command: str, cause: str):
+    def __init__(self, container: str, command: str, cause: str, exit_code: int):
         super().__init__(f"pod-agent {command} in container {container}: {cause}")
         self.cause = cause
+        self.has_crashed = exit_code != 1
+        """The agent was killed or has panicked, so nothing is known of what it has done."""
 
 
 class AgentCommands:
@@ -99,7 +101,7 @@ class AgentCommands:
                 process.wait()
             except pebble.ExecError as e:
                 cause = stderr.getvalue().strip() or f"it exited with {e.exit_code}"
-                raise CommandError(self._name, words[0], cause) from None
+                raise CommandError(self._name, words[0], cause, e.exit_code) from None
         log_output(words[0], stderr.getvalue())
 
     @contextlib.contextmanager

@@ -77,7 +77,7 @@ func (k *keeper) nextStep(ctx context.Context) func() error {
 	own, local, err := k.unit.inspect(ctx, k.cluster)
 	switch isBlank := own.Vote.Record.isBlank(); {
 	case err != nil || !own.IsReady:
-		// watch logs a Redis that does not answer, and look one that keeps its replicas.
+		// The cause is logged by supervisor.watch or by Unit.look.
 	case !local.info.IsMaster():
 		k.report(nil)
 		if isBlank && local.info.Link != topology.LinkUp && k.isDue(poll.Long) {

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
 	"pod-agent/internal/node"
@@ -173,7 +171,7 @@ func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfi
 	}
 	g := Generation{Number: all.votes().latest() + forcedLead, Primary: primary}
 	_, err := ask(ctx, c, host, verbForce, request{Generation: g})
-	if _, isRefusal := errors.AsType[redis.Error](err); isRefusal {
+	if node.IsReply(err) || node.IsRefused(err) {
 		return Forced{}, err
 	}
 	failure.Warn(err, "quorum: the chosen unit has not replied, and may be promoted all the same")

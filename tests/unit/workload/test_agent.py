@@ -108,6 +108,14 @@ def test_a_handover_that_times_out_logs_how_far_it_came(caplog: pytest.LogCaptur
     assert caplog.messages == [f"pod-agent hand-over: {LINES}"]
 
 
+@pytest.mark.parametrize("name", ["force_failover", "promote"])
+def test_a_promotion_whose_agent_is_killed_is_not_called_refused(name: str):
+    with pytest.raises(RefusedError, match="^no$"):
+        CALLS[name](printing("", "no", EXIT_1))
+    with pytest.raises(WorkloadError, match="it exited with 137"):
+        CALLS[name](printing("", error=pebble.ExecError([c.AGENT], 137, None, None)))
+
+
 def test_a_command_that_fails_without_a_word_is_named_with_its_exit_code():
     with pytest.raises(
         WorkloadError, match="allow-promotion in container redis: it exited with 1"
