@@ -30,7 +30,7 @@ func Serve(cluster *config.Cluster) error {
 		os.Exit(0)
 	}()
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(&sourceCollector{cluster: cluster}, continuousBackup{}, &volumeSpace{}, failoverQuorum{}, slowlog{cluster})
+	registry.MustRegister(&sourceCollector{cluster: cluster}, continuousBackup{}, &volumeSpace{}, failoverQuorum{}, &slowlog{cluster: cluster})
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
 		Registry: registry,
 		User:     m.User,

@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
 	"pod-agent/internal/node"
 )
 
@@ -13,15 +14,22 @@ var slowlogLength = prometheus.NewDesc("redis_slowlog_length", "Number of entrie
 
 // slowlog replaces the library's collector, which also sends SLOWLOG GET. The exporter's user may not read arguments, and
 // a denial in every scrape would hide those of clients in the log, and raise RedisAccessDenied.
-type slowlog struct{ cluster *config.Cluster }
+type slowlog struct {
+	cluster  *config.Cluster
+	failures failure.Log
+}
 
 // Describe sends nothing, because the library has registered the name.
-func (slowlog) Describe(chan<- *prometheus.Desc) {}
+func (*slowlog) Describe(chan<- *prometheus.Desc) {}
 
-func (s slowlog) Collect(metrics chan<- prometheus.Metric) {
+func (s *slowlog) Collect(metrics chan<- prometheus.Metric) {
 	replies, err := node.LocalRedis(s.cluster).Ask(context.Background(), node.Command{"SLOWLOG", "LEN"})
+	// The library logs a Redis that does not answer, and sets redis_up.
+	if err == nil || node.IsReply(err) {
+		s.failures.Note(err, "metrics: redis_slowlog_length is missing")
+	}
 	if err != nil {
-		return // The library logs a Redis that does not answer, and sets redis_up.
+		return
 	}
 	if length, isNumber := replies[0].(int64); isNumber {
 		metrics <- prometheus.MustNewConstMetric(slowlogLength, prometheus.GaugeValue, float64(length))
