@@ -255,9 +255,8 @@ def checked_authorities(text: str, name: str) -> str:
     authorities = _certificates(text, name)
     for each in authorities:
         _check_time(each, name)
-        issuers = [other for other in authorities if other.subject == each.issuer]
-        if not _is_root(each) and not any(_signed_by(each, other) for other in issuers):
-            missing = each.issuer.rfc4514_string()
+        if not _is_root(last := _path([each], authorities)[-1]):
+            missing = last.issuer.rfc4514_string()
             raise MaterialError(messages.NO_ROOT.format(authority=name, missing=missing))
     return "".join(each.public_bytes(serialization.Encoding.PEM).decode() for each in authorities)
 

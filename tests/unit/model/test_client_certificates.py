@@ -43,6 +43,14 @@ def test_an_intermediate_ca_is_accepted_with_its_root():
     assert client_authorities({"tls-ca": BELOW.pem + ROOT.pem}) == BELOW.pem + ROOT.pem
 
 
+def test_cas_that_only_sign_each_other_are_refused():
+    """OpenSSL would trust neither."""
+    cross_signed = BELOW.sign_authority(ROOT)
+
+    with pytest.raises(SecretError, match="add the certificate of"):
+        client_authorities({"tls-ca": BELOW.pem + cross_signed})
+
+
 @pytest.mark.parametrize(
     ("content", "cause"),
     [
