@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 
 import constants as c
+from core import pem
 
 
 class Mode(enum.Enum):
@@ -77,6 +78,10 @@ class ServedCertificate:
     @property
     def mode(self) -> Mode:
         return Mode.TLS if self.cert else Mode.PLAIN
+
+    @property
+    def requires_client_cert(self) -> bool:
+        return self.client_auth is ClientAuth.REQUIRES
 
     @property
     def cert_dir(self) -> str:
@@ -170,8 +175,7 @@ class ClientPolicy:
 
     def admits_more_than(self, other: "ClientPolicy") -> bool:
         """Return whether some client passes this policy, but not the other."""
-        certificates = self.authorities.split("-----BEGIN ")
-        has_new_ca = any(each not in other.authorities for each in certificates)
+        has_new_ca = not pem.contents(self.authorities) <= pem.contents(other.authorities)
         return other.is_on and (has_new_ca or not self.is_on)
 
     def encode(self) -> str:
@@ -239,7 +243,7 @@ def tls_settings(serves: ServedCertificate) -> dict[str, str]:
         "tls-ca-cert-file": f"{c.TLS_DIR}/ca-{serves.authorities}.pem",
         "tls-client-cert-file": client_cert,
         "tls-client-key-file": client_cert,
-        "tls-auth-clients": "yes" if serves.client_auth is ClientAuth.REQUIRES else "no",
+        "tls-auth-clients": "yes" if serves.requires_client_cert else "no",
         "tls-replication": "yes",
         "port": "0",
         "tls-port": str(c.REDIS_PORT),

@@ -29,6 +29,11 @@ def blocks(data: bytes, label: bytes) -> str | None:
     return b"\n".join(line for block in wanted for line in block).decode(errors="replace")
 
 
+def contents(text: str) -> set[bytes]:
+    """Return what the blocks of a text contain, without white space."""
+    return {b"".join(content.split()) for _, content in _BLOCK.findall(text.encode())}
+
+
 def blocks_of_secret(text: str, label: bytes) -> str:
     """Return the blocks in a secret's value, which may be in base64, as Kubernetes shows it."""
     data = text.encode(errors="replace")

@@ -21,7 +21,7 @@ def stage(state: ClusterState) -> ClientAuth:
     if state.tls.clients.wanted.is_on:
         all_present = all(node.client_auth is not ClientAuth.OFF for node in nodes)
         return ClientAuth.REQUIRES if all_present else ClientAuth.PRESENTS
-    any_requires = any(node.client_auth is ClientAuth.REQUIRES for node in nodes)
+    any_requires = any(node.requires_client_cert for node in nodes)
     return ClientAuth.PRESENTS if any_requires else ClientAuth.OFF
 
 
@@ -50,7 +50,7 @@ def pending(state: ClusterState, trusted: str) -> list[str]:
 
     def is_done(node: ServedCertificate) -> bool:
         if node.mode is Mode.TLS and state.tls.clients.wanted.is_on:
-            return node.client_auth is ClientAuth.REQUIRES and node.authorities == trusted
+            return node.requires_client_cert and node.authorities == trusted
         return node.client_auth is ClientAuth.OFF
 
     return [host for host in state.planned if not all(map(is_done, _nodes(state, host)))]

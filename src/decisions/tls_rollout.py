@@ -84,7 +84,7 @@ def bundle(state: ClusterState) -> str:
 def node_bundle(state: ClusterState) -> str:
     """Return what Redis and Sentinel trust: they have one file for servers and clients."""
     of_units = bundle(state)
-    return of_units and of_units + mutual_tls.authorities(state)
+    return of_units + mutual_tls.authorities(state) if of_units else ""
 
 
 def authorities_of(state: ClusterState, host: str | None) -> str:
@@ -213,7 +213,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _requires_certificates(serves: ServedCertificate | None) -> bool:
-    return serves is not None and serves.client_auth is ClientAuth.REQUIRES
+    return serves is not None and serves.requires_client_cert
 
 
 def _misleads(state: ClusterState) -> bool:

@@ -285,7 +285,7 @@ def _files_of(served: ServedCertificate) -> TlsFiles:
         key=f"{served.cert_dir}/key.pem",
         authorities=f"{c.TLS_DIR}/ca-{served.authorities}.pem",
         client_cert=None if served.client_auth is ClientAuth.OFF else c.CLIENT_CERT,
-        requires_client_cert=served.client_auth is ClientAuth.REQUIRES or None,
+        requires_client_cert=served.requires_client_cert or None,
     )
 
 
