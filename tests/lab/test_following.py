@@ -552,10 +552,16 @@ def test_a_standby_goes_on_through_tls_on_each_side_and_the_removal_of_its_prima
         until(lambda: [u for u in app.units() if app.redis(u).ask("PING") != ["PONG"]])
         app.until_active()
 
+    def links() -> list[str]:
+        return [line for line in main.service.ask("CLIENT LIST TYPE replica") if "addr=" in line]
+
     gets("plain")
     turn_on_tls(standby)
     gets("standby-has-tls")
+    assert links()
     turn_on_tls(main)
+    # The standby has no CA for it yet, so only a link in plain text could remain.
+    until(links)
     model.update_secret(secret, main.run("get-follower-credentials"))
     gets("both-have-tls")
 
