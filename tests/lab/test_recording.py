@@ -239,8 +239,9 @@ def test_beyond_the_buffer_a_hole_is_listed_and_refused(cluster: Cluster, folder
 
 
 def stands_still(cluster: Cluster, unit: str) -> bool:
+    # Redis counts whole seconds, so a busy client shows idle=1 just after each of them.
     return not any(
-        "name=redis-k8s:time" in line and " idle=0 " in line
+        "name=redis-k8s:time" in line and (" idle=0 " in line or " idle=1 " in line)
         for line in cluster.ask(unit, "redis", "CLIENT LIST")
     )
 
