@@ -40,7 +40,10 @@ CANNOT_START = (
     "{unit} cannot start: {reason}. If a refresh caused it, roll back: juju refresh {app} "
     "--path OLD_FILE --resource redis-image=OLD_IMAGE"
 )
-ALL_LOST = "No unit has any data: attach the old volumes, or run start-empty on {leader}"
+ALL_LOST = (
+    "No unit has any data: attach the old volumes, copy saved files to {primary}, or run "
+    "start-empty on {leader}"
+)
 DAMAGED = (
     "{bytes} of {total} bytes are corrupt in {file}: run repair-data on {unit}, or restore a "
     "backup"

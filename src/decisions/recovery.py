@@ -33,7 +33,10 @@ def has_lost_all(state: ClusterState) -> bool:
 
 
 def all_lost(state: ClusterState) -> str | None:
-    return messages.ALL_LOST.format(leader=f"{state.app}/leader") if has_lost_all(state) else None
+    if not has_lost_all(state):
+        return None
+    primary = state.unit(state.agreed_primary or state.recorded_primary)
+    return messages.ALL_LOST.format(primary=primary, leader=f"{state.app}/leader")
 
 
 def what_is_left(state: ClusterState) -> str:

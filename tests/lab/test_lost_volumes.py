@@ -85,13 +85,8 @@ def test_cluster_resumes_with_data_that_are_put_back(cluster: Cluster):
     says_so(cluster)
     (waits,) = [name for name, view in cluster.views().items() if view.redis is None]
 
-    def other_words() -> list[str]:
-        shown = [each["workload"]["message"] for n, each in cluster.units().items() if n != waits]
-        return [text for text in shown if not text.startswith(f"The primary {waits} is down")]
-
-    # Each unit shows it in a hook of its own, once its Sentinel has noticed.
-    found = until(other_words, LIMIT_S, hold_s=0.0)
-    assert found.since_s is not None, found.missing
+    message = cluster.model.status()["applications"][APP]["status"]["message"]
+    assert f"copy saved files to {waits}," in message
     done = cluster.model.exec(waits, "redis", ["sh", "-c", PUT_BACK], stdin=kept)
     assert done.returncode == 0, done
     is_right(cluster)

@@ -233,7 +233,8 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ),
     (
         "blocked",
-        "No unit has any data: attach the old volumes, or run start-empty on redis-k8s/leader",
+        "No unit has any data: attach the old volumes, copy saved files to redis-k8s/0, or run "
+        "start-empty on redis-k8s/leader",
         lost_all(REPLICA),
     ),
     (
