@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import json
+import sys
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -83,6 +84,9 @@ class Cluster(cluster.Cluster):
     def destroy(self) -> None:
         """End everything; nothing may be left."""
         Cluster.living.remove(self)
+        if sys.exc_info()[0]:
+            # In the "finally" of a failed test: the model will be gone when pytest reports it.
+            print(self.evidence())
         wrong = [] if self._writers is None else self._writers.stop()
         super().destroy()
         assert wrong == []
