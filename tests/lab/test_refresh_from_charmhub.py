@@ -131,13 +131,12 @@ class Refreshed(Cluster):
     def _encrypt(self, config: Mapping[str, Any]) -> None:
         """Turn TLS on, which starts each Redis anew, and wait until all follow again."""
         self.model.config(APP, config)
+        self.until(lambda: self._not_in_sync(tls=True))
 
-        def not_in_sync() -> list[str]:
-            found = {u: ask(self.model, u, "redis", "ROLE", tls=True) for u in self.units()}
-            up = [role for role in found.values() if role[:1] == ["master"] or "connected" in role]
-            return [] if len(up) == len(found) else [f"not all speak TLS and follow: {found}"]
-
-        self.until(not_in_sync)
+    def _not_in_sync(self, tls: bool = False) -> list[str]:
+        found = {unit: ask(self.model, unit, "redis", "ROLE", tls=tls) for unit in self.units()}
+        up = [role for role in found.values() if "master" in role or "connected" in role]
+        return [] if len(up) == len(found) else [f"not all are in sync: {found}"]
 
     def _write_to(self, unit: str, access: wire.Access, log: Path) -> None:
         """Write to one unit for as long as it is the primary."""
@@ -161,6 +160,10 @@ class Refreshed(Cluster):
             each.integrate()
         for each in (self.forum, self.shop):
             self.until(each.not_served)
+        # Each Redis restarts without its password. The old Sentinels would promote a replica that
+        # has not synced since, and lose what the primary has accepted meanwhile.
+        self.model.wait_idle(LIMIT_S)
+        self.until(self._not_in_sync)
 
     def _not_recorded(self) -> list[str]:
         recorded = self.recorded_primary()
