@@ -173,7 +173,7 @@ def test_a_primary_with_a_full_volume_does_not_overwrite_what_it_has_confirmed()
     model, value = cluster.model, "x" * 20_000
     try:
         cluster.form(3)
-        primary, record = str(cluster.primary()), ["test", "-e", "/var/lib/redis/quorum.json"]
+        primary, record = str(cluster.primary()), ["test", "-e", quorum.RECORD]
         wait(lambda: model.exec(primary, "redis", record).returncode == 0, "the first generation")
         cluster.restore(3)
         model.fill_disk(primary, "database")
@@ -188,6 +188,59 @@ def test_a_primary_with_a_full_volume_does_not_overwrite_what_it_has_confirmed()
         assert [cluster.ask(unit, "redis", "GET job") for unit in cluster.alive()] == [[value]] * 3
     finally:
         cluster.destroy()
+
+
+@pytest.mark.long
+def test_after_a_failed_fsync_the_primary_restarts_as_a_lost_volume(own: Cluster):
+    primary, replicas = own.primary(), own.replicas()
+    # The agent fsyncs every file with such a name, and the kernel refuses that for this one.
+    link = "/var/lib/redis/appendonlydir/null.incr.aof"
+    own.model.exec(primary, "redis", ["ln", "-s", "/dev/null", link])
+    record = ["test", "-e", quorum.RECORD]
+    wait(lambda: own.model.exec(primary, "redis", record).returncode, "the record is removed")
+    own.model.exec(primary, "redis", ["rm", link])
+    assert own.ask(primary, "redis", "SET job 1", "WAIT 2 0") == ["OK", "2"]
+
+    # While no other agent answers, it must not take the missing record for a first start.
+    for unit in replicas:
+        own.model.freeze(unit, "redis", "run-redis")
+    with own.restarting("redis", primary):
+        assert own.model.kill_process(primary, "redis", wire.SERVER)
+
+    def not_fenced() -> list[str]:
+        said = own.ask(primary, "redis", "CONFIG GET masteruser")
+        return [] if said[:1] == ["masteruser"] and said[1] != "replication" else [str(said)]
+
+    own.until(not_fenced, hold_s=5.0, limit_s=60)
+    for unit in replicas:
+        own.model.thaw(unit, "redis", "run-redis")
+    own.settle()
+    assert own.primary() != primary
+    assert [own.ask(unit, "redis", "GET job") for unit in own.alive()] == [["1"]] * 3
+
+
+@pytest.mark.long
+def test_wait_does_not_count_the_dead_link_of_a_unit_that_has_returned(own: Cluster):
+    own.model.add_unit(APP, 1)
+    own.settle(4)
+    quorum.wait_until_in_effect(own, 4)
+    primary, lost = own.primary(), own.replicas()[0]
+
+    def links() -> list[str]:
+        lines = own.ask(primary, "redis", "INFO replication")
+        return [line for line in lines if f"ip={own.host(lost)}," in line]
+
+    # The dead link has to outlast the start of a pod on a busy machine.
+    assert own.ask(primary, "redis", "CONFIG SET repl-timeout 300") == ["OK"]
+    own.model.cut(lost, [primary])
+    own.model.kill_pod(lost, hold_s=600)
+    own.model.heal(lost)
+    assert len(links()) == 1
+    own.model.return_pod(lost)
+    own.until(lambda: own.not_active(4))
+    wait(lambda: "master_link_status:up" in own.ask(lost, "redis", "INFO"), "the new link")
+    assert len(links()) == 1
+    own.settle(4)
 
 
 @pytest.mark.long

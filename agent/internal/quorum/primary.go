@@ -142,7 +142,10 @@ func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 	// A unit that cannot join at once would have no vote.
 	ready := all.ready().votes()
 	k.report(&Finding{Silent: ready.silent(k.existing())})
-	if err := k.unit.replicateUnchecked(ctx, c); err != nil {
+	// Fewer answers are no evidence that there is no generation: this unit may have lost its record.
+	if !all.votes().isMajority(k.existing(), k.existing()) {
+		return nil
+	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
 		return err
 	}
 	if !ready.AllowFirstGeneration(k.existing()) || !isLogged || !c.IsPlanned() || !k.isNamed(ctx) {
@@ -261,7 +264,29 @@ func (k *keeper) admit(ctx context.Context, c *config.Cluster, other Answer, g G
 	} else if !own.IsOpen || own.Vote.Record.Joined.Number != g.Number {
 		return Answer{}, fmt.Errorf("generation %d has ended", g.Number)
 	}
+	// Where one replica completes a majority, counting it twice does no harm.
+	if len(g.Members)/2 > 1 {
+		if err := closeDeadLink(ctx, c, other.Vote.Host); err != nil {
+			return Answer{}, err
+		}
+	}
 	return ask(ctx, c, other.Vote.Host, verbJoin, request{Generation: g, Process: other.Process, Floor: own.Vote.Confirmed.Offset})
+}
+
+// closeDeadLink closes the link that this primary still has from an earlier Redis of a host. WAIT counts links, so it would count
+// that host twice. Redis cannot close a link by the name of its replica, so all of them reconnect.
+func closeDeadLink(ctx context.Context, c *config.Cluster, host string) error {
+	local := node.LocalRedis(c)
+	own, err := local.Info(ctx, node.Replication)
+	if err != nil || !slices.Contains(own.OnlineReplicas(), host) {
+		return err
+	}
+	other, err := node.RedisAt(c, host).Info(ctx, node.Replication)
+	if err != nil || other.Link == topology.LinkUp {
+		return err
+	}
+	slog.Info("quorum: a unit returns while its former link is open; the replicas reconnect", "unit", config.ShortName(host))
+	return local.Disconnect(ctx, node.ReplicaLinks)
 }
 
 // whilePaused runs a change for which the replicas of a serving primary reconnect. Clients wait, and get no NOREPLICAS.

@@ -45,6 +45,7 @@ type process struct {
 
 	isLoaded bool // it has not skipped the data on the volume
 	isLogged bool // its append-only file has all its data
+	mayLag   bool // an fsync has failed, so that file may lack writes at any time
 	isOpen   bool // it has the user of its own generation
 	isChosen bool // Sentinel or the guarded start has just made it the primary
 }
@@ -91,6 +92,13 @@ func (u *Unit) NoteExit() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
 	u.reset(process{})
+}
+
+// NoteFailedFsync is called before Redis is told to fsync by itself, and so to acknowledge writes that are not in its file.
+func (u *Unit) NoteFailedFsync() {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	u.redis.mayLag = true
 }
 
 // Forget makes this unit count as one that has lost its volume. Redis must not run.
@@ -211,10 +219,10 @@ func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
 	return err
 }
 
-// followVolume removes the stored record of a primary while its append-only file lacks writes, as on a full volume: Redis has
-// replicated those all the same. After a restart the unit then counts as one that has lost its volume.
+// followVolume removes the stored record of a primary while its append-only file may lack writes, as on a full volume: Redis
+// has replicated those all the same. After a restart the unit then counts as one that has lost its volume.
 func (u *Unit) followVolume(c *config.Cluster, info topology.Info) error {
-	if info.LastAOFWrite == topology.WriteFailed && u.record.Joined.Primary == c.Host {
+	if (info.LastAOFWrite == topology.WriteFailed || u.redis.mayLag) && u.record.Joined.Primary == c.Host {
 		u.isUnstored = true
 		return files.RemoveDurably(config.QuorumRecord)
 	} else if u.isUnstored {

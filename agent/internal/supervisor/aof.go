@@ -8,6 +8,7 @@ import (
 	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
 	"pod-agent/internal/node"
+	"pod-agent/internal/quorum"
 	"pod-agent/internal/topology"
 	"pod-agent/internal/volume"
 )
@@ -17,7 +18,7 @@ import (
 // Redis can fsync by itself (appendfsync everysec). But while the disk is busy, Redis then acknowledges writes before they are in
 // the file, and loses them if it is killed. With "no", each write is in the kernel's page cache before it is acknowledged, and
 // this loop flushes the cache.
-func maintainAOF(ctx context.Context, server *process) {
+func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	var failures failure.Log
 	hasFailed := false // an fsync has failed, and Redis has not taken over yet
 	for server.isRunning() {
@@ -42,6 +43,7 @@ func maintainAOF(ctx context.Context, server *process) {
 			hasFailed = err != nil
 		}
 		if hasFailed {
+			voter.NoteFailedFsync()
 			// The data of a failed fsync are lost. Redis then has to refuse writes, but detects only failures of its own fsync.
 			err := own.Set(ctx, "appendfsync", "everysec")
 			failures.Note(err, "sync: Redis cannot be told to fsync")

@@ -62,7 +62,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 		go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
 		go closeRefusedWriters(ctx, redis, s.cluster)
 		go clientlog.Copy(ctx, node.LocalRedis(s.cluster).Server, redis.exited, &clientlog.Slow{}, &clientlog.Denied{})
-		go maintainAOF(ctx, redis)
+		go maintainAOF(ctx, redis, voter)
 		go recording.PublishTime(ctx, s.cluster, redis.exited)
 		select {
 		case <-stopped:

@@ -1,0 +1,31 @@
+package quorum
+
+import (
+	"strings"
+	"testing"
+)
+
+// The model has no units that Juju removes.
+func TestARemovedUnitLowersTheMajorityOnlyIfTooFewAreLeft(t *testing.T) {
+	for _, each := range []struct {
+		members, existing, answering string
+		isMajority                   bool
+	}{
+		{"a b c d e", "a b c d", "a b c", true},
+		{"a b c d e", "a b c d", "a b", false},
+		{"a b c d e", "a b c", "a b", false},
+		{"a b c d e", "a b", "a b", true},
+		{"a b c d e", "a b", "a", false},
+		{"a b c d e", "a b f", "a f", false},
+		{"a b c d", "a b c", "a b", false},
+		{"a b c", "a b c d e", "a d e", false},
+	} {
+		var votes Votes
+		for host := range strings.FieldsSeq(each.answering) {
+			votes = append(votes, Vote{Host: host})
+		}
+		if votes.isMajority(strings.Fields(each.members), strings.Fields(each.existing)) != each.isMajority {
+			t.Errorf("%+v", each)
+		}
+	}
+}
