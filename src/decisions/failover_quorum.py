@@ -109,7 +109,8 @@ def action_results(state: ClusterState) -> dict[str, str]:
     view = state.failover_quorum
     if not view.is_wanted:
         return {}
-    members = view.report.members if view.report else ()
-    in_effect = messages.QUORUM_IN_EFFECT.format(replicas=len(members) // 2, units=len(members))
+    # Units that are away become members when they return, without a word to the clients.
+    units = len({*state.planned, *(view.report.members if view.report else ())})
+    in_effect = messages.QUORUM_IN_EFFECT.format(replicas=units // 2, units=units)
     text = blocked_status(state) or waiting_status(state) or note(state) or in_effect
     return {"failover-quorum": text}

@@ -99,3 +99,8 @@ def test_only_a_unit_with_data_can_be_forced_on_a_waiting_primary():
     assert "does not answer" in str(failover_quorum.why_not_force(seen, H0))
     assert failover_quorum.why_not_force(seen, H1) is None
     assert "has no data" in str(failover_quorum.why_not_force(seen, H2))
+
+
+def test_the_number_for_wait_counts_units_that_have_yet_to_join():
+    said = failover_quorum.action_results(state(size=5))["failover-quorum"]
+    assert said == "in effect: WAIT 2 confirms a write on a majority of 5 units"
