@@ -399,6 +399,7 @@ NEEDS_FORCE = (
     "none does, then add force=true"
 )
 NOT_PROMOTED = "Not promoted: {reason}"
+PROMOTION_UNKNOWN = "The promotion may have happened: run status. The pod agent crashed: {cause}"
 NOT_WHILE_HELD = "the application is read-only: run promote-to-primary first"
 NOT_NOW = "Do not refresh now: {reason}"
 NOTHING_HELD = "No refresh is paused"

@@ -14,6 +14,7 @@ from collections.abc import Sequence
 import ops
 
 import constants as c
+import messages
 from core import access
 from core.access import ServedCertificate
 from core.backups import RestoreStatus
@@ -23,7 +24,7 @@ from core.following import Promotion, SourceReport
 from core.maintenance import MaintenanceView
 from core.pod import AofDamage, Image, ServiceView, UndoneReplicaOf, UnsupportedData
 from core.server_setup import Setting
-from errors import RefusedError
+from errors import RefusedError, WorkloadError
 from workload import agent_reports, backup_agent, preflight
 from workload.agent_commands import AgentCommands, CommandError, log_output
 from workload.container import File, Workload, pebble_errors
@@ -170,7 +171,7 @@ class PodAgent:
             self._commands.run(words, output, None, None, _PROMOTION_LIMIT_S)
         except CommandError as e:
             if e.has_crashed:
-                raise
+                raise WorkloadError(messages.PROMOTION_UNKNOWN.format(cause=e)) from e
             raise RefusedError(e.cause) from e
         return output.getvalue()
 

@@ -112,7 +112,7 @@ def test_a_handover_that_times_out_logs_how_far_it_came(caplog: pytest.LogCaptur
 def test_a_promotion_whose_agent_is_killed_is_not_called_refused(name: str):
     with pytest.raises(RefusedError, match="^no$"):
         CALLS[name](printing("", "no", EXIT_1))
-    with pytest.raises(WorkloadError, match="it exited with 137"):
+    with pytest.raises(WorkloadError, match="may have happened.* it exited with 137"):
         CALLS[name](printing("", error=pebble.ExecError([c.AGENT], 137, None, None)))
 
 
