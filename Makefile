@@ -71,9 +71,9 @@ move: $(setup_done)
 pairs: $(setup_done)
 	PAIRS_SEED=$(SEED) PAIRS_FAULTS=$(FAULTS) $(PYTEST) tests/functional/test_agent_pairs.py -s $(ARGS)
 
-# ARGS takes options, see docs/contribute/run-the-faults.md.
+# ARGS takes options, see docs/contribute/run-the-faults.md. With SEED: an hour of random faults.
 faults: $(setup_done)
-	@$(BIN)/python -m trials.faults $(if $(IMAGE),--image $(IMAGE)) $(ARGS)
+	@$(BIN)/python -m trials.faults $(if $(IMAGE),--image $(IMAGE)) $(if $(SEED),--nemesis 3600 --seed $(SEED)) $(ARGS)
 
 # An hour of overlapping faults under writers that use WAIT; see the same page.
 confirmed: $(setup_done)
@@ -164,9 +164,15 @@ functional: $(setup_done)
 lab: $(setup_done)
 	$(PYTEST) $(LAB)
 
-# What `make test` leaves out; it takes hours.
+# What `make test` leaves out; it takes hours. The three PARTs together are all of it.
+PART := all
+LONG_all := $(LAB) $(FUNCTIONAL) $(UNIT)
+LONG_core := $(wildcard tests/lab/test_*.py)
+LONG_features := $(LAB) $(addprefix --ignore=,$(LONG_core))
+LONG_components := $(FUNCTIONAL) $(UNIT)
 long: $(setup_done)
-	LAB_COMPILED=1 $(PYTEST) -m long -n 2 --dist loadgroup --no-loadscope-reorder $(LAB) $(FUNCTIONAL) $(UNIT) $(ARGS)
+	LAB_COMPILED=1 $(PYTEST) -m long -n 2 --dist loadgroup --no-loadscope-reorder \
+		$(or $(LONG_$(PART)),$(error PART is core, features or components)) $(ARGS)
 
 # For CI: installs MicroK8s and Juju on this machine, and bootstraps a controller. Needs snapd.
 controller:

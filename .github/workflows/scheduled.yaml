@@ -18,11 +18,25 @@ jobs:
     name: Long tests
     runs-on: ubuntu-24.04
     timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [core, features, components]
     steps:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make long
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make long PART=${{ matrix.part }}
+
+  faults:
+    name: Random faults
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make faults SEED=${{ github.run_number }}
 
   rewinds:
     name: Random faults with continuous backup
