@@ -18,6 +18,7 @@ from collections.abc import Iterator
 
 import pytest
 
+import constants as c
 from core import acl
 from lab import LabError
 from tests.lab.helpers import listener
@@ -53,7 +54,7 @@ def is_unfit(trio: Cluster, unit: str) -> list[str]:
         said = trio.ask(unit, "redis", "CONFIG GET replica-priority", "INFO replication")
     except (ClusterError, LabError) as e:
         return [f"{unit} does not answer: {e}"]
-    is_fit = said[1] == "100" and "master_link_status:up" in said
+    is_fit = said[1] == str(c.ELIGIBLE) and "master_link_status:up" in said
     return [] if is_fit else [f"{unit} is not in sync"]
 
 
