@@ -232,9 +232,7 @@ def test_wait_does_not_count_the_dead_link_of_a_unit_that_has_returned(own: Clus
 
     # The dead link has to outlast the start of a pod on a busy machine.
     assert own.ask(primary, "redis", "CONFIG SET repl-timeout 300") == ["OK"]
-    own.model.cut(lost, [primary])
     own.model.kill_pod(lost, hold_s=600)
-    own.model.heal(lost)
     assert len(links()) == 1
     own.model.return_pod(lost)
     own.until(lambda: own.not_active(4))
