@@ -235,8 +235,13 @@ def test_wait_does_not_count_the_dead_link_of_a_unit_that_has_returned(own: Clus
     own.model.kill_pod(lost, hold_s=600)
     assert len(links()) == 1
     own.model.return_pod(lost)
-    own.until(lambda: own.not_active(4))
-    wait(lambda: "master_link_status:up" in own.ask(lost, "redis", "INFO"), "the new link")
+
+    def not_linked() -> list[str]:
+        address = own.units()[lost]["address"]
+        clients = " ".join(own.ask(primary, "redis", "CLIENT LIST TYPE replica"))
+        return [] if address and f" addr={address}:" in clients else ["the new pod has no link"]
+
+    own.until(not_linked, hold_s=1.0)
     assert len(links()) == 1
     own.settle(4)
 
