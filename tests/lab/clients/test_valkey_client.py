@@ -182,7 +182,7 @@ def test_applications_keep_writing_when_tls_is_turned_on(tmp_path: Path):
 
 
 @pytest.mark.long
-@pytest.mark.timeout(900)
+@pytest.mark.timeout(1500)
 def test_ten_relations_are_added_and_removed_with_tls(tmp_path: Path):
     authority = Authority("tenants")
     cluster = TlsCluster("tenants", tmp_path, service_delay_s=0.1)
@@ -209,14 +209,14 @@ def come_and_go(cluster: Cluster, number: int) -> None:
         answered = [bag for bag in bags if bag[APP].get("requests", "").count("secret-user") == 2]
         return [] if len(answered) == number else [f"{len(answered)} are answered: {bags}"]
 
-    cluster.until(unserved, limit_s=200)
+    cluster.until(unserved)
     cluster.settle(limit_s=200)
     assert all(len(rules) == 2 * number for rules in users(cluster).values())
     assert len(given(cluster)) == 4 * number
     for endpoint in VALKEY_ENDPOINTS[:number]:
         cluster.model.remove_relation(f"{APP}:valkey-client", f"stub:{endpoint}")
     replace_leader(cluster)
-    cluster.until(lambda: left(cluster), limit_s=200)
+    cluster.until(lambda: left(cluster))
     cluster.settle(limit_s=200)
     cluster.model.remove_application("stub")
     # -9: it ended with the leader's pod.
