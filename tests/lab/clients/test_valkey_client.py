@@ -146,7 +146,7 @@ def test_invalid_request_fails_no_hook_and_removes_no_user(trio: Cluster):
         (json.dumps(other), messages.WHY_CHANGED.format(resource="valkey-1:*")),
     ):
         trio.model.config("stub", {"requests": text})
-        trio.until(lambda words=words: trio.shows(APP, "blocked", words))
+        trio.until(lambda words=words: trio.shows(APP, "active", words))
         assert users(trio) == served
     trio.model.remove_application("stub")
     trio.until(lambda: left(trio))
