@@ -24,6 +24,6 @@ while True:
     try:
         redis.rpush(os.environ["KEY"], number)
     except RedisError as e:
-        error = f"{type(e).__name__}: {e}"
+        error = " ".join(f"{type(e).__name__}: {e}".split())
     print(number, start_s, time.time(), error, sep="\t", flush=True)
     time.sleep(0.01)
