@@ -21,6 +21,7 @@ import (
 	"pod-agent/internal/files"
 	"pod-agent/internal/poll"
 	"pod-agent/internal/replication"
+	"pod-agent/internal/resp"
 	"pod-agent/internal/tempredis"
 )
 
@@ -53,6 +54,8 @@ type Player struct {
 	helper  *tempredis.Server
 	link    net.Conn
 	written int64
+
+	inTransaction bool // what was written ends after a MULTI
 }
 
 // Failures are the replayed commands that have returned an error.
@@ -122,6 +125,7 @@ func (p *Player) Apply(commands []byte) error {
 	if err != nil {
 		return err
 	}
+	p.inTransaction = endsInTransaction(commands, p.inTransaction)
 	written, err := parts.WriteTo(p.link)
 	p.written += written
 	if err != nil {
@@ -130,9 +134,27 @@ func (p *Player) Apply(commands []byte) error {
 	return nil
 }
 
+// endsInTransaction takes whole commands, and whether a transaction was open before them.
+func endsInTransaction(commands []byte, isOpen bool) bool {
+	for {
+		command, err := resp.First(commands)
+		if err != nil || command.Size == 0 {
+			return isOpen
+		}
+		isOpen = command.Is("MULTI") || isOpen && !command.Is("EXEC") && !command.Is("DISCARD")
+		commands = commands[command.Size:]
+	}
+}
+
 // Save writes File, with every transaction that has arrived whole, and stops the helper. A replica only logs a command that
 // fails, and may then have other data than its primary had. So that is an error, unless it is allowed.
 func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error) {
+	if p.inTransaction {
+		// The applied offset stands still during a transaction.
+		if err := p.Apply([]byte(resp.Encode("DISCARD"))); err != nil {
+			return Failures{}, err
+		}
+	}
 	info, err := p.awaitApplied(ctx)
 	if err != nil {
 		return Failures{}, p.helper.Failure("apply the writes", err)
@@ -156,7 +178,7 @@ func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error
 	return Failures{}, nil
 }
 
-// awaitApplied returns the last INFO. It relies on the one thread of the helper, which runs what it has read before it answers.
+// awaitApplied returns the last INFO. It waits for the offset of what the helper has run: it may have read more than that.
 func (p *Player) awaitApplied(ctx context.Context) (map[string]string, error) {
 	end := strconv.FormatInt(p.Offset+p.written, 10)
 	for {
@@ -164,7 +186,7 @@ func (p *Player) awaitApplied(ctx context.Context) (map[string]string, error) {
 		switch {
 		case err != nil:
 			return nil, err
-		case info["master_link_status"] == "up" && info["slave_read_repl_offset"] == end:
+		case info["master_link_status"] == "up" && info["slave_repl_offset"] == end:
 			return info, nil
 		case info["master_link_status"] != "up" && info["master_link_down_since_seconds"] != "-1":
 			return nil, errors.New("it has closed the connection")
