@@ -21,6 +21,7 @@ from trials import cluster as trials_cluster
 from trials import object_store, servers
 from trials.authority import Authority
 from trials.clients import wire
+from trials.logs import LogMarks
 from trials.scene import wait
 
 CONFIG = {"failover-quorum": True, "down-after": 5000}
@@ -199,6 +200,8 @@ def test_after_a_failed_fsync_the_primary_restarts_as_a_lost_volume(own: Cluster
     record = ["test", "-e", quorum.RECORD]
     wait(lambda: own.model.exec(primary, "redis", record).returncode, "the record is removed")
     own.model.exec(primary, "redis", ["rm", link])
+    logs = LogMarks(own.model)
+    wait(lambda: any(b"counts as a lost volume" in text for _, text in logs.printed()), "the log")
     assert own.ask(primary, "redis", "SET job 1", "WAIT 2 0") == ["OK", "2"]
 
     # While no other agent answers, it must not take the missing record for a first start.

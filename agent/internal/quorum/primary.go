@@ -143,7 +143,7 @@ func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 	ready := all.ready().votes()
 	k.report(&Finding{Silent: ready.silent(k.existing())})
 	// Fewer answers are no evidence that there is no generation: this unit may have lost its record.
-	if !all.votes().isMajority(k.existing(), k.existing()) {
+	if silent := all.votes().silent(k.existing()); 2*len(silent) >= len(k.existing()) {
 		return nil
 	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
 		return err
@@ -265,7 +265,7 @@ func (k *keeper) admit(ctx context.Context, c *config.Cluster, other Answer, g G
 		return Answer{}, fmt.Errorf("generation %d has ended", g.Number)
 	}
 	// Where one replica completes a majority, counting it twice does no harm.
-	if len(g.Members)/2 > 1 {
+	if replicasOfMajority := len(g.Members) / 2; replicasOfMajority > 1 {
 		if err := closeDeadLink(ctx, c, other.Vote.Host); err != nil {
 			return Answer{}, err
 		}

@@ -26,9 +26,10 @@ import (
 // that is, while it has the ACL user of its own generation, and closed otherwise.
 type Unit struct {
 	lock       sync.Mutex
+	host       string
 	activation string // empty: the rule does not apply
 	record     Record
-	isUnstored bool // the record was removed from a volume that lacks some writes
+	isUnstored bool // the record is only in memory, see mayLackWrites
 	redis      process
 
 	isClosed atomic.Bool
@@ -45,9 +46,10 @@ type process struct {
 
 	isLoaded bool // it has not skipped the data on the volume
 	isLogged bool // its append-only file has all its data
-	mayLag   bool // an fsync has failed, so that file may lack writes at any time
 	isOpen   bool // it has the user of its own generation
 	isChosen bool // Sentinel or the guarded start has just made it the primary
+
+	hasFailedFsync bool // since then it may acknowledge writes before they are in its append-only file
 }
 
 // Answer is the reply to every request of another agent.
@@ -75,7 +77,7 @@ func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
 		err = u.forget()
 	}
 	if err == nil {
-		err = u.activate(c.FailoverQuorum)
+		err = u.activate(c)
 	}
 	if err != nil {
 		return nil, err
@@ -91,6 +93,10 @@ func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
 func (u *Unit) NoteExit() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
+	if u.isUnstored {
+		// The writes that were only in memory are gone, so a promise must not bring the record back.
+		u.record, u.isUnstored = Record{}, false
+	}
 	u.reset(process{})
 }
 
@@ -98,7 +104,8 @@ func (u *Unit) NoteExit() {
 func (u *Unit) NoteFailedFsync() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
-	u.redis.mayLag = true
+	u.redis.hasFailedFsync = true
+	u.followVolume()
 }
 
 // Forget makes this unit count as one that has lost its volume. Redis must not run.
@@ -128,28 +135,50 @@ func (u *Unit) reset(next process) {
 func (u *Unit) publish() { u.isClosed.Store(!u.record.isBlank() && !u.redis.isOpen) }
 
 func (u *Unit) forget() error {
-	u.record = Record{}
+	u.record, u.isUnstored = Record{}, false
 	return files.RemoveDurably(config.QuorumRecord)
 }
 
-func (u *Unit) activate(activation string) error {
-	record, err := loadRecord(activation)
+func (u *Unit) activate(c *config.Cluster) error {
+	record, err := loadRecord(c.FailoverQuorum)
 	if err == nil {
-		u.activation, u.record, u.isUnstored = activation, record, false
+		u.host, u.activation, u.record, u.isUnstored = c.Host, c.FailoverQuorum, record, false
 		u.publish()
 	}
 	return err
 }
 
+// mayLackWrites returns whether a record names this unit as the primary while its append-only file is not reliable, as on a full
+// volume: Redis has replicated the missing writes all the same. Such a record is not stored, so after a restart the unit counts as
+// one that has lost its volume.
+func (u *Unit) mayLackWrites(record Record) bool {
+	return record.Joined.Primary == u.host && (u.redis.info.LastAOFWrite == topology.WriteFailed || u.redis.hasFailedFsync)
+}
+
 func (u *Unit) store(record Record, err error) error {
-	if err == nil {
+	if err != nil {
+		return err
+	}
+	isUnstored := u.mayLackWrites(record)
+	if !isUnstored {
 		err = storeRecord(u.activation, record)
+	} else if err = files.RemoveDurably(config.QuorumRecord); err == nil && !u.isUnstored {
+		slog.Warn("quorum: the append-only file may lack writes; after a restart this unit counts as a lost volume")
 	}
 	if err == nil {
-		u.record, u.isUnstored = record, false
+		u.record, u.isUnstored = record, isUnstored
 		u.publish()
 	}
 	return err
+}
+
+// followVolume removes or restores the stored record when the append-only file has failed or recovered.
+func (u *Unit) followVolume() {
+	var err error
+	if !u.record.isBlank() && u.mayLackWrites(u.record) != u.isUnstored {
+		err = u.store(u.record, nil)
+	}
+	u.failures.Note(err, "quorum: the record cannot be kept in line with the append-only file")
 }
 
 // followOption applies a change of the option, and returns the present settings.
@@ -165,7 +194,7 @@ func (u *Unit) followOption(ctx context.Context) (*config.Cluster, error) {
 			return nil, err
 		}
 	}
-	return c, u.activate(c.FailoverQuorum)
+	return c, u.activate(c)
 }
 
 // release lets Redis replicate as without the option. The links that exist stay up.
@@ -211,24 +240,12 @@ func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
 	p.isChosen = info.IsMaster() && (p.isChosen || !p.info.IsMaster())
 	p.info = info
 	p.progress.Observe(info)
-	u.failures.Note(u.followVolume(c, info), "quorum: the record cannot be kept in line with the append-only file")
+	u.followVolume()
 	if !info.IsMaster() {
 		err = u.close(ctx, c)
 		u.failures.Note(err, "quorum: this former primary cannot disconnect its replicas")
 	}
 	return err
-}
-
-// followVolume removes the stored record of a primary while its append-only file may lack writes, as on a full volume: Redis
-// has replicated those all the same. After a restart the unit then counts as one that has lost its volume.
-func (u *Unit) followVolume(c *config.Cluster, info topology.Info) error {
-	if (info.LastAOFWrite == topology.WriteFailed || u.redis.mayLag) && u.record.Joined.Primary == c.Host {
-		u.isUnstored = true
-		return files.RemoveDurably(config.QuorumRecord)
-	} else if u.isUnstored {
-		return u.store(u.record, nil)
-	}
-	return nil
 }
 
 // close takes the replicas from an open primary, so that it collects no more confirmations.
