@@ -99,6 +99,10 @@ def note(state: ClusterState) -> str | None:
         return None
     if reason := _obstacle(state):
         return messages.QUORUM_NOT_IN_EFFECT.format(reason=reason)
+    if view.report and not view.report.has_record and view.report.silent:
+        units = state.units(view.report.silent)
+        reason = messages.WHY_QUORUM_SILENT.format(units=units, port=c.QUORUM_PORT)
+        return messages.QUORUM_NOT_IN_EFFECT.format(reason=reason)
     if not view.activation or (view.report and not view.report.has_record):
         return messages.QUORUM_NOT_IN_EFFECT.format(reason=messages.WHY_QUORUM_STARTS)
     return None if _is_in_effect(state) else messages.QUORUM_UNCONFIRMED
@@ -110,7 +114,10 @@ def action_results(state: ClusterState) -> dict[str, str]:
     if not view.is_wanted:
         return {}
     # Units that are away become members when they return, without a word to the clients.
-    units = len({*state.planned, *(view.report.members if view.report else ())})
+    members = view.report.members if view.report else ()
+    units = len({*state.planned, *members})
     in_effect = messages.QUORUM_IN_EFFECT.format(replicas=units // 2, units=units)
+    if joining := state.units([host for host in state.planned if host not in members]):
+        in_effect = messages.QUORUM_AWAITS_MEMBERS.format(in_effect=in_effect, units=joining)
     text = blocked_status(state) or waiting_status(state) or note(state) or in_effect
     return {"failover-quorum": text}

@@ -66,6 +66,7 @@ def test_the_status_says_when_it_cannot_apply(seen: ClusterState, reason: str):
     ("report", "words"),
     [
         (QuorumReport(H0, has_record=False), "not in effect"),
+        (QuorumReport(H0, has_record=False, silent=(H1,)), "redis-k8s/1 on port 6382"),
         (None, "does not see three"),
         (QuorumReport(H0), "does not see three"),
         (QuorumReport(H0, members=(H0,)), "does not see three"),
@@ -103,4 +104,7 @@ def test_only_a_unit_with_data_can_be_forced_on_a_waiting_primary():
 
 def test_the_number_for_wait_counts_units_that_have_yet_to_join():
     said = failover_quorum.action_results(state(size=5))["failover-quorum"]
-    assert said == "in effect: WAIT 2 confirms a write on a majority of 5 units"
+    assert said == (
+        "in effect: WAIT 2 confirms a write on a majority of 5 units; "
+        "redis-k8s/3, redis-k8s/4 cannot confirm writes yet"
+    )
