@@ -52,7 +52,7 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
     "led_failover": lambda agent: agent.led_failover(),
     "hand_over": lambda agent: agent.hand_over("a", "b"),
     "show_quorum": lambda agent: agent.show_quorum("a"),
-    "force_failover": lambda agent: agent.force_failover("a", "b", is_confirmed=False),
+    "force_failover": lambda agent: agent.force_failover("a", "b", is_confirmed=True),
     "promote": lambda agent: agent.promote(is_forced=False),
     "source_report": lambda agent: agent.source_report(),
 }
@@ -114,6 +114,12 @@ def test_a_promotion_whose_agent_is_killed_is_not_called_refused(name: str):
         CALLS[name](printing("", "no", EXIT_1))
     with pytest.raises(WorkloadError, match="may have happened.* it exited with 137"):
         CALLS[name](printing("", error=pebble.ExecError([c.AGENT], 137, None, None)))
+
+
+def test_a_dry_run_whose_agent_is_killed_has_promoted_nothing():
+    agent = printing("", error=pebble.ExecError([c.AGENT], 137, None, None))
+    with pytest.raises(RefusedError, match="it exited with 137"):
+        agent.force_failover("a", "b", is_confirmed=False)
 
 
 def test_a_command_that_fails_without_a_word_is_named_with_its_exit_code():
