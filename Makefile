@@ -38,7 +38,7 @@ CHARMLINT := .cache/charmlint/bin/python
 INTEGRATION := $(PYTEST) -p pytest_asyncio.plugin --asyncio-mode=auto -p pytest_operator.plugin \
 	--timeout=1800 -x tests/integration
 
-.PHONY: all setup tools pack release controller demo bench throughput move pairs faults confirmed quorum rewinds recording stalls security clients versions backups alerts life test lint format static agent unit functional lab long integration collect lock
+.PHONY: all setup tools pack release controller demo bench throughput move pairs faults nemesis confirmed quorum rewinds recording stalls security clients versions backups alerts life test lint format static agent unit functional lab long integration collect lock
 
 all: setup
 
@@ -71,9 +71,13 @@ move: $(setup_done)
 pairs: $(setup_done)
 	PAIRS_SEED=$(SEED) PAIRS_FAULTS=$(FAULTS) $(PYTEST) tests/functional/test_agent_pairs.py -s $(ARGS)
 
-# ARGS takes options, see docs/contribute/run-the-faults.md. With SEED: an hour of random faults.
+# ARGS takes options, see docs/contribute/run-the-faults.md.
 faults: $(setup_done)
-	@$(BIN)/python -m trials.faults $(if $(IMAGE),--image $(IMAGE)) $(if $(SEED),--nemesis 3600 --seed $(SEED)) $(ARGS)
+	@$(BIN)/python -m trials.faults $(if $(IMAGE),--image $(IMAGE)) $(ARGS)
+
+# An hour of random faults; see the same page.
+nemesis: $(setup_done)
+	@$(BIN)/python -m trials.faults --nemesis 3600 $(if $(IMAGE),--image $(IMAGE)) $(if $(SEED),--seed $(SEED)) $(ARGS)
 
 # An hour of overlapping faults under writers that use WAIT; see the same page.
 confirmed: $(setup_done)

@@ -4,9 +4,9 @@
 """What faults cost and what they lose: a matrix of faults and sizes, and random trouble.
 
 ``make faults`` runs every cell ten times; ``make faults ARGS="--fault cut --units 3 --runs 2"``
-one cell twice; ``make faults ARGS="--nemesis 3600 --seed 7"`` an hour of random trouble. While
-something happens, clients write and read, and afterwards their histories are judged. Ends with 1
-when anything was wrong.
+one cell twice; ``make nemesis SEED=7`` an hour of random trouble. While something happens,
+clients write and read, and afterwards their histories are judged. Ends with 1 when anything was
+wrong.
 """
 
 import argparse

@@ -36,7 +36,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make faults SEED=${{ github.run_number }}
+      - run: sudo --preserve-env=LAB_DEBIAN_MIRROR make nemesis SEED=${{ github.run_number }}
 
   rewinds:
     name: Random faults with continuous backup
