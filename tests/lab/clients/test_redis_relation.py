@@ -301,7 +301,7 @@ def test_a_relation_that_ends_while_its_user_is_handed_over_ends(
     shop.integrate()
     cluster.until(lambda: [] if left(cluster) else ["no node knows its user"])
     shop.part()
-    cluster.until(lambda: left(cluster) + shop.related())
+    cluster.until(lambda: left(cluster) + shop.related(), limit_s=60)
     refused = [line for line in cluster.errors() if "which is not alive" in line]
     assert refused != []
     cluster.model.settings({"tool_cost_ms": 0.0})

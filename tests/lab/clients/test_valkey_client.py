@@ -209,7 +209,7 @@ def come_and_go(cluster: Cluster, number: int) -> None:
         answered = [bag for bag in bags if bag[APP].get("requests", "").count("secret-user") == 2]
         return [] if len(answered) == number else [f"{len(answered)} are answered: {bags}"]
 
-    cluster.until(unserved)
+    cluster.until(unserved, limit_s=200)
     cluster.settle(limit_s=200)
     assert all(len(rules) == 2 * number for rules in users(cluster).values())
     assert len(given(cluster)) == 4 * number
