@@ -261,6 +261,8 @@ def test_a_script_that_ends_just_before_the_kill_is_logged(real_cluster: RealClu
         os.kill(agent, signal.SIGSTOP)
         try:
             running.result()
+            # A Redis that is just writing to its disk is killed at once, with that as the cause.
+            client.ping()
         finally:
             client.connection_pool.disconnect()
             os.kill(agent, signal.SIGCONT)

@@ -26,7 +26,10 @@ const slowlogLimit = 100 * time.Millisecond
 func (p *process) killStalled(ctx context.Context, redis node.Redis, askedAt time.Time, limit time.Duration) []any {
 	defer p.kill()
 	pid := p.command.Process.Pid
-	if strings.EqualFold(stateOf(pid), "T") {
+	switch stateOf(pid) {
+	case "D":
+		return []any{"cause", "it is waiting for disk I/O"}
+	case "T", "t":
 		return []any{"cause", "its process is stopped"}
 	}
 	// The command may just have ended, and is then only in SLOWLOG, which the kill erases.
@@ -34,10 +37,6 @@ func (p *process) killStalled(ctx context.Context, redis node.Redis, askedAt tim
 	defer cancel()
 	if command, exists := clientlog.StallSince(ctx, redis.Server, askedAt); exists {
 		return append([]any{"cause", "a command"}, command...)
-	}
-	// This comes after SLOWLOG, because a Redis that has just continued also waits for the disk now and then.
-	if stateOf(pid) == "D" {
-		return []any{"cause", "it is waiting for disk I/O"}
 	}
 	// A core dump would leave the data and the passwords on the volume.
 	if err := unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil); err != nil {
