@@ -139,16 +139,16 @@ func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 	if all.votes().latest() > 0 {
 		return k.wait(ctx, all)
 	}
-	// A unit that cannot join at once would have no vote.
-	ready := all.ready().votes()
-	k.report(&Finding{Silent: ready.silent(k.existing())})
+	silent := all.votes().silent(k.existing())
+	k.report(&Finding{Silent: silent})
 	// Fewer answers are no evidence that there is no generation: this unit may have lost its record.
-	if silent := all.votes().silent(k.existing()); 2*len(silent) >= len(k.existing()) {
+	if 2*len(silent) >= len(k.existing()) {
 		return nil
 	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
 		return err
 	}
-	if !ready.AllowFirstGeneration(k.existing()) || !isLogged || !c.IsPlanned() || !k.isNamed(ctx) {
+	// A unit that cannot join at once would have no vote.
+	if !all.ready().votes().AllowFirstGeneration(k.existing()) || !isLogged || !c.IsPlanned() || !k.isNamed(ctx) {
 		return nil
 	}
 	return k.whilePaused(ctx, func() error {

@@ -93,7 +93,7 @@ func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
 func (u *Unit) NoteExit() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
-	if u.isUnstored {
+	if u.isUnstored || u.mayLackWrites(u.record) {
 		// The writes that were only in memory are gone, so a promise must not bring the record back.
 		u.record, u.isUnstored = Record{}, false
 	}
@@ -152,7 +152,8 @@ func (u *Unit) activate(c *config.Cluster) error {
 // volume: Redis has replicated the missing writes all the same. Such a record is not stored, so after a restart the unit counts as
 // one that has lost its volume.
 func (u *Unit) mayLackWrites(record Record) bool {
-	return record.Joined.Primary == u.host && (u.redis.info.LastAOFWrite == topology.WriteFailed || u.redis.hasFailedFsync)
+	isUnreliable := u.redis.info.LastAOFWrite == topology.WriteFailed || u.redis.hasFailedFsync
+	return isUnreliable && !record.isBlank() && record.Joined.Primary == u.host
 }
 
 func (u *Unit) store(record Record, err error) error {
@@ -175,7 +176,8 @@ func (u *Unit) store(record Record, err error) error {
 // followVolume removes or restores the stored record when the append-only file has failed or recovered.
 func (u *Unit) followVolume() {
 	var err error
-	if !u.record.isBlank() && u.mayLackWrites(u.record) != u.isUnstored {
+	// The removal is repeated, because an attempt to restore the record may have failed after its rename.
+	if u.isUnstored || u.mayLackWrites(u.record) {
 		err = u.store(u.record, nil)
 	}
 	u.failures.Note(err, "quorum: the record cannot be kept in line with the append-only file")
