@@ -189,6 +189,22 @@ def test_a_key_that_has_expired_in_the_full_backup_lives_on_if_it_was_extended(
     assert client.get("session") == "2"
 
 
+def test_the_writes_after_a_slow_flush_are_restored(make_cluster: Apart, store: Store):
+    """Redis 8 frees flushed keys in a thread. Meanwhile it reads the stream, but runs nothing."""
+    tools = str(image("redis-8.0", cache()).root)
+    node = start_alone(make_cluster(1), tools)
+    client = node.client()
+    for batch in range(10):
+        client.eval("for i = 1, 50000 do redis.call('SET', ARGV[1] .. ':' .. i, i) end", 0, batch)
+    recording = Recording(node, store, tools)
+    client.execute_command("FLUSHALL", "SYNC")
+    client.set("after", 1)
+    recording.cut()
+
+    recording.restore("latest")
+    assert client.keys() == ["after"]
+
+
 def changed(old: bytes, new: bytes) -> Callable[[bytes], bytes]:
     return lambda stored: gzip.compress(gzip.decompress(stored).replace(old, new, 1))
 

@@ -178,7 +178,8 @@ func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error
 	return Failures{}, nil
 }
 
-// awaitApplied returns the last INFO. It waits for the offset of what the helper has run: it may have read more than that.
+// awaitApplied returns the last INFO. It waits for the offset of what the helper has run, not of what it has read: while a
+// thread frees the keys of a FLUSHALL or FLUSHDB, Redis 7.4 and later read on and answer INFO, but run no more of the stream.
 func (p *Player) awaitApplied(ctx context.Context) (map[string]string, error) {
 	end := strconv.FormatInt(p.Offset+p.written, 10)
 	for {
