@@ -35,7 +35,7 @@ UPGRADES = {
     "valkey-9": ("valkey-9",),
 }
 """The copies that must end equal to each source. The others may refuse it."""
-DEFECTS = {"redis-8.0": UNSAFE_ON_REDIS_8, "redis-8.8": ("vector_updates",)}
+DEFECTS = dict.fromkeys(("redis-8.0", "redis-8.8"), UNSAFE_ON_REDIS_8)
 """By server: the operations that it does not replicate correctly."""
 CAUSES = r"image|module|^\w+: ERR "
 """A refusal names what the standby lacks, or the replicated command that has failed."""

@@ -28,7 +28,7 @@ MANY = 600
 """More elements than any compact encoding holds by default."""
 TYPES = ("string", "counter", "list", "set", "zset", "hash")
 UNSAFE_ON_REDIS_8 = ("vector_updates", "fields_kept_in_time")
-"""Operations after which a replica of Redis 8.0.2 differs from its primary, without any error.
+"""Operations after which a replica of Redis 8.0.2 or 8.8.0 differs, without any error.
 
 It does not replicate a ``VADD`` that updates an element. And its replica drops a hash field whose
 first TTL has passed by the time that it applies the command that removes or extends that TTL.
