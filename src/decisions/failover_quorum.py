@@ -92,6 +92,12 @@ def unit_status(state: ClusterState) -> str | None:
     return blocked_status(state) or waiting_status(state) if is_own else None
 
 
+def _why_not_started(state: ClusterState, report: QuorumReport) -> str:
+    if not report.silent:
+        return messages.WHY_QUORUM_STARTS
+    return messages.WHY_QUORUM_SILENT.format(units=state.units(report.silent), port=c.QUORUM_PORT)
+
+
 def note(state: ClusterState) -> str | None:
     """Return that the option is set, and is not seen to protect writes."""
     view = state.failover_quorum
@@ -99,11 +105,9 @@ def note(state: ClusterState) -> str | None:
         return None
     if reason := _obstacle(state):
         return messages.QUORUM_NOT_IN_EFFECT.format(reason=reason)
-    if view.report and not view.report.has_record and view.report.silent:
-        units = state.units(view.report.silent)
-        reason = messages.WHY_QUORUM_SILENT.format(units=units, port=c.QUORUM_PORT)
-        return messages.QUORUM_NOT_IN_EFFECT.format(reason=reason)
-    if not view.activation or (view.report and not view.report.has_record):
+    if view.report and not view.report.has_record:
+        return messages.QUORUM_NOT_IN_EFFECT.format(reason=_why_not_started(state, view.report))
+    if not view.activation:
         return messages.QUORUM_NOT_IN_EFFECT.format(reason=messages.WHY_QUORUM_STARTS)
     return None if _is_in_effect(state) else messages.QUORUM_UNCONFIRMED
 

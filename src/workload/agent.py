@@ -154,7 +154,8 @@ class PodAgent:
             RefusedError: the primary does not wait, or ``host`` cannot replace it.
         """
         words = ("force-failover", primary, host, *["confirm"] * is_confirmed)
-        return agent_reports.forced_failover(self._run_promotion(words, is_dry=not is_confirmed))
+        output = self._run_promotion(words, is_dry_run=not is_confirmed)
+        return agent_reports.forced_failover(output)
 
     def promote(self, is_forced: bool) -> Promotion:
         """End a term in which the application holds its writes.
@@ -165,12 +166,12 @@ class PodAgent:
         words = ("promote", "force") if is_forced else ("promote",)
         return agent_reports.promotion(self._run_promotion(words))
 
-    def _run_promotion(self, words: tuple[str, ...], is_dry: bool = False) -> str:
+    def _run_promotion(self, words: tuple[str, ...], is_dry_run: bool = False) -> str:
         output = _LoggedOutput(words[0])
         try:
             self._commands.run(words, output, None, None, _PROMOTION_LIMIT_S)
         except CommandError as e:
-            if e.has_crashed and not is_dry:
+            if e.has_crashed and not is_dry_run:
                 raise WorkloadError(messages.PROMOTION_UNKNOWN.format(cause=e)) from e
             raise RefusedError(e.cause) from e
         return output.getvalue()

@@ -139,10 +139,11 @@ func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 	if all.votes().latest() > 0 {
 		return k.wait(ctx, all)
 	}
-	silent := all.votes().silent(k.existing())
-	k.report(&Finding{Silent: silent})
+	// Without a generation, every unit counts as a member.
+	members := k.existing()
+	k.report(&Finding{Silent: all.votes().silent(members)})
 	// Fewer answers are no evidence that there is no generation: this unit may have lost its record.
-	if 2*len(silent) >= len(k.existing()) {
+	if !all.votes().isMajority(members, k.existing()) {
 		return nil
 	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
 		return err

@@ -161,16 +161,20 @@ func (u *Unit) store(record Record, err error) error {
 		return err
 	}
 	isUnstored := u.mayLackWrites(record)
-	if !isUnstored {
+	if isUnstored {
+		err = files.RemoveDurably(config.QuorumRecord)
+	} else {
 		err = storeRecord(u.activation, record)
-	} else if err = files.RemoveDurably(config.QuorumRecord); err == nil && !u.isUnstored {
+	}
+	if err != nil {
+		return err
+	}
+	if isUnstored && !u.isUnstored {
 		slog.Warn("quorum: the append-only file may lack writes; after a restart this unit counts as a lost volume")
 	}
-	if err == nil {
-		u.record, u.isUnstored = record, isUnstored
-		u.publish()
-	}
-	return err
+	u.record, u.isUnstored = record, isUnstored
+	u.publish()
+	return nil
 }
 
 // followVolume removes or restores the stored record when the append-only file has failed or recovered.
