@@ -200,6 +200,7 @@ def test_the_writes_after_a_slow_flush_are_restored(make_cluster: Apart, store: 
     client.execute_command("FLUSHALL", "SYNC")
     client.set("after", 1)
     recording.cut()
+    client.set("not recorded", 1)
 
     recording.restore("latest")
     assert client.keys() == ["after"]
