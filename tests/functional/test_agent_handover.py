@@ -26,6 +26,7 @@ from tests.functional.helpers.pod_agent import (
     claim,
     end,
     hand_over,
+    until_alone,
 )
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import (
@@ -38,12 +39,6 @@ from tests.functional.helpers.real_cluster import (
 )
 
 ASKED = "was asked to fail over"
-
-
-def until_alone(primary: Node) -> None:
-    """Return when a primary and its pod agent have seen that no replica is left."""
-    patiently(lambda: primary.redis.view().connected_replicas == 0, "no replica is left")
-    primary.until_checked()
 
 
 def max_lag(node: Node) -> list[str]:

@@ -10,7 +10,14 @@ import subprocess
 import pytest
 
 import constants as c
-from tests.functional.helpers.pod_agent import claim, end, forget_log
+from tests.functional.helpers.pod_agent import (
+    asks_for,
+    claim,
+    end,
+    forget_log,
+    serves,
+    until_alone,
+)
 from tests.functional.helpers.real_cluster import (
     CREDENTIALS,
     PATIENCE_S,
@@ -29,6 +36,7 @@ def is_ready(node: Node) -> bool:
 def stop_and_stay(node: Node) -> subprocess.Popen[bytes]:
     """Tell the service to end; return its process once it says that it stays."""
     forget_log(node)
+    node.set(stay=PATIENCE_S, stayAsPrimary=PATIENCE_S)
     process = node.stop()
     patiently(lambda: STAYS in node.log("redis"), "it stays")
     assert process.poll() is None
@@ -98,13 +106,26 @@ def test_stopping_pod_waits_until_the_others_have_the_data(real_cluster: RealClu
     assert is_ready(coming)
 
 
+@pytest.mark.parametrize("reason", ["accepts writes", "has no persistence"])
 def test_stopping_primary_hands_over_to_the_replica_that_it_waited_for(
-    real_cluster: RealCluster,
+    real_cluster: RealCluster, reason: str
 ):
-    node = real_cluster.nodes[real_cluster.primary]
-    for host in real_cluster.replicas:
-        real_cluster.kill(host, "redis")
+    """Any other primary gives up after a second, which a replica may need to start."""
+    node = real_cluster.primary_node
+    first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    first.kill("redis")
+    if reason == "accepts writes":
+        last.set(stay=0)
+        assert end(last) == 0
+        until_alone(node)
+        assert asks_for(node) == 0
+    else:
+        last.kill("redis")
+        node.set(persistence="none")
+        patiently(lambda: not serves(node), "it refuses writes")
     process = stop_and_stay(node)
+    with pytest.raises(subprocess.TimeoutExpired):
+        process.wait(timeout=3)
     for host in real_cluster.replicas:
         real_cluster.start(host)
     assert process.wait(timeout=PATIENCE_S) == 0

@@ -87,6 +87,12 @@ def until_heard(cluster: RealCluster, hosts: Iterable[str]) -> None:
         patiently(lambda h=host: has_heard(h), f"the Sentinel of {host} hears the primary")
 
 
+def until_alone(primary: Node) -> None:
+    """Return when a primary and its pod agent have seen that no replica is left."""
+    patiently(lambda: primary.redis.view().connected_replicas == 0, "no replica is left")
+    primary.until_checked()
+
+
 def hand_over(node: Node, *target: str) -> int:
     """Order a handover from a node, as the charm does; return the exit code."""
     (node.directory / "hand-over.log").unlink(missing_ok=True)
