@@ -27,6 +27,7 @@ CLUSTERS = pytest.StashKey[list[RealCluster]]()
 """Those that a test uses."""
 FAILED = pytest.StashKey[bool]()
 LOG_TAIL_BYTES = 4000
+PRODUCTION_REPLY_S = c.SOCKET_TIMEOUT_S
 
 
 @pytest.hookimpl(wrapper=True)
@@ -56,12 +57,20 @@ def _pod_agent() -> Iterator[None]:
         yield
 
 
+@pytest.fixture(scope="module", autouse=True)
+def _patient_adapters() -> Iterator[None]:
+    """Have the charm's adapters outwait a stall, also those that a shared fixture connects."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(c, "SOCKET_TIMEOUT_S", REPLY_S)
+        yield
+
+
 @pytest.fixture
 def timeouts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Timeouts:
     """Return the timeouts of this test's clusters; the charm's adapters get matching ones."""
     if has_production_timeouts(request.node):
+        monkeypatch.setattr(c, "SOCKET_TIMEOUT_S", PRODUCTION_REPLY_S)
         return PRODUCTION
-    monkeypatch.setattr(c, "SOCKET_TIMEOUT_S", REPLY_S)
     return RELAXED
 
 

@@ -40,10 +40,14 @@ def test_a_slow_command_is_logged_without_its_arguments(node: Node):
 
 def test_many_slow_commands_are_limited_but_hide_no_stall(node: Node):
     client = node.client(timeout_s=PATIENCE_S)
-    client.config_set("slowlog-log-slower-than", 0)
-    for _ in range(100):
-        client.get("key")
+    # In one transaction, or the agent's own requests could use up its lines first.
+    with client.pipeline() as batch:
+        batch.config_set("slowlog-log-slower-than", 0)
+        for _ in range(100):
+            batch.get("key")
+        batch.config_set("slowlog-log-slower-than", 10_000).execute()
     says(node, "command=get")
+    client.config_set("slowlog-log-slower-than", 0)
     client.eval_ro(SPIN, 0, 1000)
     client.config_set("slowlog-log-slower-than", 10_000)
 

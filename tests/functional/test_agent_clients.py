@@ -84,15 +84,16 @@ def connections(node: Node) -> int:
 
 def test_restarted_primary_takes_writes_although_clients_fill_its_connections(few: RealCluster):
     node = few.nodes[few.primary]
-    with node.client() as first, crowd(node.host):
+    with node.client() as first:
         number = first.client_id()
-        patiently(lambda: connections(node) > 2 * MOST, "the crowd is there")
-        patiently(lambda: connections(node) < 2 * MOST, "the newest are closed")
-        assert first.client_id() == number
-        node.kill("redis")
-        node.start_redis()
-        with few.writer() as writer:
-            writer.go_on()
+        with crowd(node.host):
+            patiently(lambda: connections(node) > 2 * MOST, "the crowd is there")
+            patiently(lambda: connections(node) < 2 * MOST, "the newest are closed")
+            assert first.client_id() == number
+            node.kill("redis")
+            node.start_redis()
+            with few.writer() as writer:
+                writer.go_on()
 
 
 def test_clients_cannot_take_all_connections_of_a_sentinel(make_cluster):

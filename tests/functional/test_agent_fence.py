@@ -171,7 +171,7 @@ def test_a_source_with_a_sentinel_is_never_paused(
 ):
     with sentinel_of(bare, tmp_path), counting(bare.client):
         follow(cluster, bare, "+client|pause")
-        assert promote(node).endswith(
+        assert promote(node, quiet_s=PATIENCE_S).endswith(
             "stop its writers, or give its user +config|get +config|set\n"
         )
     assert "cmdstat_client|pause" not in bare.client.info("commandstats")
@@ -183,7 +183,7 @@ def test_a_source_that_cannot_be_fenced_must_be_quiet_and_is_watched_for_writes(
     follow(cluster, bare)
     # Each save resets the number of changes.
     with repeating(lambda: bare.client.pipeline(False).incr("count").save().execute()):
-        assert "still receives writes" in promote(node)
+        assert "still receives writes" in promote(node, quiet_s=PATIENCE_S)
     # Neither reads, messages nor expiry are writes.
     for number in range(20):
         bare.client.set(f"expires-{number}", 1, px=100 * number + 1)
@@ -254,7 +254,7 @@ def test_a_forced_promotion_keeps_a_fence_that_leaks(
     source = make_bare(image="redis-6.2")
     follow(cluster, source, "+config")
     with repeating(lambda: source.client.eval("return redis.call('INCR', 'count')", 0)):
-        assert "still receives writes" in promote(node, "force").skipped
+        assert "still receives writes" in promote(node, "force", quiet_s=PATIENCE_S).skipped
     assert source.guard == FENCED
 
 
@@ -325,7 +325,7 @@ def test_a_source_of_this_charm_is_not_fenced_by_its_password(
     found = until_report(node, lambda found: found.in_sync_s)
     assert "get-follower-credentials" in found.warning
     with counting(main.client()):
-        assert "get-follower-credentials" in promote(node)
+        assert "get-follower-credentials" in promote(node, quiet_s=PATIENCE_S)
     assert accepts_writes(main.client())
 
 

@@ -95,7 +95,7 @@ def test_three_units_follow_through_a_handover_and_are_promoted_without_a_loss(
     assert not any(accepts_writes(node.client()) for node in cluster.nodes.values())
 
     with counting(bare.client) as last:
-        assert "still receives writes" in promote(third)
+        assert "still receives writes" in promote(third, quiet_s=PATIENCE_S)
         bare.allow(*TO_REPLICATE, "+config")
         assert promote(third) == Promotion(2, Hold.GUARDED, skipped="", serves=True)
     assert int(second.client().get("count")) == last[0] > 0

@@ -12,6 +12,7 @@ import socket
 import subprocess
 import threading
 import time
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 import pytest
@@ -54,6 +55,17 @@ def settled_on(real_cluster: RealCluster, *left: str) -> str:
     return real_cluster.primary
 
 
+@contextlib.contextmanager
+def seen_as_stopping(nodes: Iterable[Node]) -> Iterator[None]:
+    """Show that pods are stopping, as their agents do a moment after the signal."""
+    with contextlib.ExitStack() as stack:
+        for node in nodes:
+            listener = stack.enter_context(node.client().pubsub())
+            listener.subscribe(c.STAY_CHANNEL)
+            assert listener.get_message(timeout=PATIENCE_S)
+        yield
+
+
 def test_a_primary_whose_pod_is_stopped_hands_over_and_loses_nothing(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.primary]
     with real_cluster.writer() as writer:
@@ -73,8 +85,8 @@ def test_a_slow_handover_loses_nothing(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.primary]
     node.config = replace(node.config, down_after_ms=DOWN_AFTER_MS)
     node.write_files()
-    # The lock outlasts the stall, however busy the machine is.
-    node.set(claim=PATIENCE_S)
+    # Neither the lock nor the interrupted request is too old after the stall.
+    node.set(claim=PATIENCE_S, answer=PATIENCE_S)
     guard = asks_for(node)
     is_asked, refused = threading.Event(), []
     processes: list[subprocess.Popen[bytes]] = []
@@ -251,11 +263,7 @@ def test_a_replica_whose_pod_is_stopped_has_nothing_to_hand_over(real_cluster: R
 def test_primary_does_not_raise_its_guard_for_replicas_that_stop(real_cluster: RealCluster):
     """The last one lowers the guard as it goes, and is online for a moment longer."""
     primary = real_cluster.nodes[real_cluster.primary]
-    with contextlib.ExitStack() as stopping:
-        for host in real_cluster.replicas:
-            listener = stopping.enter_context(real_cluster.nodes[host].client().pubsub())
-            listener.subscribe(c.STAY_CHANNEL)
-            assert listener.get_message(timeout=PATIENCE_S)
+    with seen_as_stopping(real_cluster.nodes[host] for host in real_cluster.replicas):
         primary.client().config_set("min-replicas-to-write", 0)
         primary.until_checked()
         assert asks_for(primary) == 0
@@ -303,10 +311,11 @@ def test_stopping_primary_serves_until_a_stopped_replica_is_back(real_cluster: R
     primary.set(stay=PATIENCE_S, stayAsPrimary=PATIENCE_S)
     replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
     with real_cluster.writer() as writer:
-        processes = [replica.stop() for replica in replicas]
-        process = primary.stop()
-        for each in processes:
-            assert each.wait(timeout=PATIENCE_S) == 0
+        with seen_as_stopping(replicas):
+            processes = [replica.stop() for replica in replicas]
+            process = primary.stop()
+            for each in processes:
+                assert each.wait(timeout=PATIENCE_S) == 0
         until_alone(primary)
         writer.go_on()
         assert primary.redis.view().is_primary

@@ -10,14 +10,7 @@ import subprocess
 import pytest
 
 import constants as c
-from tests.functional.helpers.pod_agent import (
-    asks_for,
-    claim,
-    end,
-    forget_log,
-    serves,
-    until_alone,
-)
+from tests.functional.helpers.pod_agent import claim, end, forget_log, serves, until_alone
 from tests.functional.helpers.real_cluster import (
     CREDENTIALS,
     PATIENCE_S,
@@ -118,14 +111,15 @@ def test_stopping_primary_hands_over_to_the_replica_that_it_waited_for(
         last.set(stay=0)
         assert end(last) == 0
         until_alone(node)
-        assert asks_for(node) == 0
     else:
+        # Its agent would lower the write guard for two dead replicas.
+        node.apply(persistence="none", tend=0)
         last.kill("redis")
-        node.set(persistence="none")
         patiently(lambda: not serves(node), "it refuses writes")
     process = stop_and_stay(node)
     with pytest.raises(subprocess.TimeoutExpired):
         process.wait(timeout=3)
+    assert serves(node) == (reason == "accepts writes")
     for host in real_cluster.replicas:
         real_cluster.start(host)
     assert process.wait(timeout=PATIENCE_S) == 0

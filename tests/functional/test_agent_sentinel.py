@@ -25,6 +25,7 @@ from tests.functional.helpers.proxy import proxy_for
 from tests.functional.helpers.real_cluster import (
     CREDENTIALS,
     DOWN_AFTER_MS,
+    PATIENCE_S,
     Node,
     RealCluster,
     patiently,
@@ -131,6 +132,8 @@ def test_stalled_primary_takes_no_write_while_it_is_replaced(
 ):
     """Its replicas are turned after the new one is promoted, and would have it go on."""
     old = real_cluster.nodes[real_cluster.primary]
+    # Otherwise its agent kills it a second after the election.
+    old.apply(answer=PATIENCE_S)
     with real_cluster.writer() as writer:
         old.freeze("redis")
         # An election may end without a winner, and then nothing is replaced.
@@ -151,6 +154,8 @@ def test_stalled_primary_takes_no_write_while_it_is_replaced(
 def test_new_primary_does_not_wait_for_replicas_in_a_full_sync(real_cluster: RealCluster):
     """They have more than it has, and what they have may be much."""
     primary = real_cluster.primary_node
+    # The regular checks would lower the guard too, 2 s after the links end.
+    real_cluster.leave_settings()
     for host in real_cluster.replicas:
         with real_cluster.nodes[host].client() as replica:
             replica.config_set("masterauth", "wrong")

@@ -22,7 +22,13 @@ from tests.functional.helpers.pod_agent import (
     until_heard,
 )
 from tests.functional.helpers.proxy import Command, proxy_for
-from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import (
+    CREDENTIALS,
+    PATIENCE_S,
+    Node,
+    RealCluster,
+    patiently,
+)
 
 
 def test_the_first_primary_starts_empty_by_permit_and_the_permit_is_used_up(make_cluster: Apart):
@@ -392,6 +398,9 @@ def test_replica_is_not_eligible_until_it_has_synced_with_the_restarted_primary(
     """Its offset counts on from the process before, so Sentinel would prefer it."""
     node = real_cluster.primary_node
     prompt, late = real_cluster.replicas
+    # Their own agents would make both ineligible after 2 s without a link.
+    for host in (prompt, late):
+        real_cluster.nodes[host].apply(tend=0)
     real_cluster.redis(late).set({"masterauth": "wrong"})
     try:
         node.kill("redis")
@@ -401,6 +410,7 @@ def test_replica_is_not_eligible_until_it_has_synced_with_the_restarted_primary(
         assert real_cluster.redis(prompt).view().priority == c.ELIGIBLE
     finally:
         real_cluster.redis(late).set({"masterauth": CREDENTIALS["replication"]})
+    real_cluster.nodes[late].write_files()
     patiently(
         lambda: real_cluster.redis(late).view().priority == c.ELIGIBLE, "it is eligible again"
     )
@@ -456,7 +466,8 @@ def test_start_waits_for_a_running_failover_to_end(real_cluster: RealCluster):
         return known == {target: c.ELIGIBLE, other: c.NOT_ELIGIBLE}
 
     patiently(only_the_target_is_eligible, "its Sentinel knows who is eligible")
-    # The failover cannot end while its target is frozen.
+    # The failover cannot end while its target is frozen, and is not given up.
+    watcher.set_option("failover-timeout", str(round(PATIENCE_S * 1000)))
     real_cluster.nodes[target].freeze("redis")
     watcher.force_failover()
     node.kill("redis")

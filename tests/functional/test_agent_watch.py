@@ -27,7 +27,7 @@ from tests.functional.helpers.pod_agent import (
     soon_loaded,
     start_alone,
 )
-from tests.functional.helpers.real_cluster import PATIENCE_S, RealCluster, patiently
+from tests.functional.helpers.real_cluster import PATIENCE_S, REPLY_S, RealCluster, patiently
 
 
 def test_a_replica_is_eligible_only_after_it_was_in_sync(real_cluster: RealCluster):
@@ -235,6 +235,8 @@ def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(
 def test_a_primary_that_is_replaced_during_a_script_is_killed(real_cluster: RealCluster):
     """It cannot be demoted, and would acknowledge the script and further writes at its end."""
     old = real_cluster.nodes[real_cluster.primary]
+    # So long the agent waits for the crash report, which names the command.
+    old.apply(answer=REPLY_S)
     client = old.client(timeout_s=PATIENCE_S)
     client.config_set("busy-reply-threshold", 500)
     with pytest.raises(redis.ConnectionError):

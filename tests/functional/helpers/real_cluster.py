@@ -44,7 +44,7 @@ from lab.timeouts import scaled
 from sentinel import Sentinel
 from tests.unit.support.states import CREDENTIALS
 from workload import pod_files
-from workload.redis_node import RedisNode
+from workload.redis_node import RedisNode, connect
 
 APP = "redis-k8s"
 ACCESS = Access(APP, CREDENTIALS["operator"])
@@ -425,11 +425,15 @@ class RealCluster:
             self.quicken(node)
 
     def quicken(self, node: Node) -> None:
-        """Give a Sentinel the periods that the charm gives it."""
+        """Give a Sentinel the periods that the charm gives it; a relaxed one never tilts."""
 
         def is_set() -> bool:
             for name, value in SENTINEL_PERIODS_MS.items():
                 node.sentinel.set_option(name, value)
+            if self.timeouts is RELAXED:
+                # Otherwise a stall of 2 s keeps it from executing a handover.
+                with connect(node.host, c.SENTINEL_PORT, ACCESS) as client:
+                    client.execute_command("SENTINEL", "DEBUG", "tilt-trigger", self.down_after_ms)
             return True
 
         patiently(is_set, f"Sentinel of {node.host} answers")

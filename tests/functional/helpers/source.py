@@ -131,10 +131,14 @@ def until_report(node: Node, holds: Callable[[SourceReport], object]) -> SourceR
     return report(node)
 
 
-def promote(node: Node, *force: str) -> Promotion | str:
-    """Return the result, or the log with the cause of a refusal."""
+def promote(node: Node, *force: str, quiet_s: float = 1) -> Promotion | str:
+    """Return the result, or the log with the cause of a refusal.
+
+    A test that expects writes to be noticed passes a long ``quiet_s``, since its writer may stall.
+    The first write ends that time.
+    """
     (node.directory / "promote.log").unlink(missing_ok=True)
-    node.set(quiet=1)
+    node.set(quiet=quiet_s)
     code = node.spawn(c.AGENT, "promote", *force, log="promote").wait(timeout=PATIENCE_S)
     return node.log("promote") if code else agent_reports.promotion(node.log("promote"))
 

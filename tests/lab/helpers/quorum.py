@@ -45,8 +45,9 @@ def lose_primary_with_a_stale_replica(cluster: Cluster) -> Roles:
     cluster.model.cut(roles.stale, [roles.primary])
     writes = [f"SET {key} 1" for key in KEYS]
     assert cluster.ask(roles.primary, "redis", *writes, "WAIT 1 0")[-1] == "1"
-    cluster.model.kill_pod(roles.primary, hold_s=LIMIT_S)
     with cluster.restarting("redis", roles.confirming):
+        # Both within down-after, or Sentinel promotes the replica that has the keys.
+        cluster.model.kill_pod(roles.primary, hold_s=LIMIT_S)
         assert cluster.model.kill_process(roles.confirming, "redis", wire.SERVER)
     cluster.model.heal(roles.stale)
     cluster.model.thaw(roles.stale, "redis")
