@@ -31,6 +31,7 @@ from tests.functional.helpers.pod_agent import (
 )
 from tests.functional.helpers.proxy import Command, proxy_for
 from tests.functional.helpers.real_cluster import (
+    ACCESS,
     CREDENTIALS,
     DOWN_AFTER_MS,
     PATIENCE_S,
@@ -38,6 +39,7 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     patiently,
 )
+from workload.redis_node import connect
 
 ASKED = "was asked to fail over"
 
@@ -780,3 +782,32 @@ def test_a_handover_whose_outcome_is_open_fails_and_tries_nothing_else(real_clus
     words = [command.words for command in proxy.commands]
     assert f"CONFIG SET replica-priority {c.ELIGIBLE}" not in words
     assert "CLIENT UNPAUSE" not in words
+
+
+@contextlib.contextmanager
+def tilted(real_cluster: RealCluster, node: Node) -> Iterator[None]:
+    """Keep a Sentinel in TILT mode, as repeated stalls would."""
+    with connect(node.host, c.SENTINEL_PORT, ACCESS) as client:
+        client.execute_command("SENTINEL", "DEBUG", "tilt-trigger", 1, "tilt-period", 1000)
+    patiently(lambda: node.sentinel.view().in_tilt, "it is in TILT mode")
+    yield
+    real_cluster.quicken(node)
+    patiently(lambda: not node.sentinel.view().in_tilt, "it has left TILT mode")
+
+
+def test_writes_are_not_paused_for_a_sentinel_in_tilt_mode(real_cluster: RealCluster):
+    """It would accept the request to fail over, and act on it seconds later."""
+    node = real_cluster.primary_node
+    other, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    with tilted(real_cluster, last), real_cluster.writer() as writer:
+        with proxy_for(node, real_cluster.hosts) as proxy:
+            assert hand_over(node, last.host) == 1
+        assert node.log("hand-over").endswith("is not ready: it is in TILT mode\n")
+        assert not any("CLIENT PAUSE" in words for words in proxy.words(node.host))
+        assert other.redis.view().priority == c.ELIGIBLE
+
+        assert hand_over(node) == 0, node.log("hand-over")
+        assert f"{ASKED} sentinel={other.host} " in node.log("hand-over")
+        writer.go_on()
+    assert settled_on(real_cluster, node.host) == other.host
+    assert writer.lost() == set()

@@ -2,6 +2,7 @@
 package handover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,10 +105,13 @@ func (h *Handover) Run(ctx context.Context) error {
 			return err
 		}
 		slog.Warn("handover: this attempt has failed; trying again", "target", target, "error", err)
-		if h.noReplies > 0 {
+		switch {
+		case h.noReplies > 0:
 			h.tried = append(h.tried, executor)
 			remaining = remaining[:len(remaining)-1]
-		} else {
+		case errors.Is(err, node.ErrTilt):
+			remaining = remaining[:len(remaining)-1]
+		default:
 			remaining = remaining[1:]
 		}
 	}
@@ -134,8 +138,10 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.withdraw(ctx, host) })
 	// Clients may reach the target before a replica does, and would get NOREPLICAS. No other replica is eligible until then.
 	failure.Warn(node.RedisAt(c, target).SetGuard(ctx, 0), "handover: the write guard of the target cannot be lowered")
-	promotesOnly := func(s topology.Sentinel) error { return h.checkPromotesOnly(s, target) }
-	if err := h.waitForSentinel(ctx, sentinel, promotesOnly); err != nil {
+	wouldPromote := func(s topology.Sentinel) error {
+		return cmp.Or(sentinel.CheckActive(ctx), h.checkPromotesOnly(s, target))
+	}
+	if err := h.waitForSentinel(ctx, sentinel, wouldPromote); err != nil {
 		return fmt.Errorf("the %s is not ready: %w", sentinel, err)
 	}
 	failure.Warn(h.redis.Set(ctx, config.PingSetting, noPing), "handover: the PINGs to the replicas cannot be stopped")
@@ -283,7 +289,7 @@ func (h *Handover) askIfReady(ctx context.Context, sentinel node.Sentinel, targe
 	if err != nil {
 		return err
 	}
-	return h.checkReady(state, target)
+	return cmp.Or(sentinel.CheckActive(ctx), h.checkReady(state, target))
 }
 
 // waitForSentinel waits until a Sentinel passes a check, or returns the last reason why not. It gives up early if the Sentinel

@@ -85,6 +85,18 @@ func (s Sentinel) HasQuorum(ctx context.Context) bool {
 	return err == nil && state.LacksOnlyHeldQuorum(failure.RootCause(refusal).Error())
 }
 
+// ErrTilt means that a Sentinel has stalled, or that its clock has jumped. It accepts FAILOVER, but acts only seconds later.
+var ErrTilt = errors.New("it is in TILT mode")
+
+// CheckActive returns ErrTilt while this Sentinel is in TILT mode.
+func (s Sentinel) CheckActive(ctx context.Context) error {
+	info, err := s.text(ctx, Command{"INFO", "sentinel"})
+	if err == nil && topology.IsInTilt(info) {
+		return ErrTilt
+	}
+	return err
+}
+
 // FailOver sends SENTINEL FAILOVER. Unless the error is a reply, Sentinel may fail over all the same.
 func (s Sentinel) FailOver(ctx context.Context) error { return s.confirm(ctx, s.command("FAILOVER")) }
 

@@ -77,6 +77,11 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 	return s, nil
 }
 
+// IsInTilt reads the reply of a Sentinel to INFO.
+func IsInTilt(info string) bool {
+	return splitFields(strings.Split(info, "\n"), ":").flag("sentinel_tilt")
+}
+
 // ParseKnownNodes parses the reply to SENTINEL MASTERS, REPLICAS or SENTINELS.
 func ParseKnownNodes(reply any) (nodes []KnownNode) {
 	entries, _ := reply.([]any)
