@@ -39,7 +39,7 @@ from tests.functional.helpers.real_cluster import (
     RealCluster,
     patiently,
 )
-from workload.redis_node import connect
+from workload.redis_node import ask, connect
 
 ASKED = "was asked to fail over"
 
@@ -785,29 +785,48 @@ def test_a_handover_whose_outcome_is_open_fails_and_tries_nothing_else(real_clus
 
 
 @contextlib.contextmanager
-def tilted(real_cluster: RealCluster, node: Node) -> Iterator[None]:
-    """Keep a Sentinel in TILT mode, as repeated stalls would."""
-    with connect(node.host, c.SENTINEL_PORT, ACCESS) as client:
-        client.execute_command("SENTINEL", "DEBUG", "tilt-trigger", 1, "tilt-period", 1000)
-    patiently(lambda: node.sentinel.view().in_tilt, "it is in TILT mode")
+def tilted(real_cluster: RealCluster, *nodes: Node) -> Iterator[None]:
+    """Keep Sentinels in TILT mode, as repeated stalls would. They leave it a second later."""
+
+    def set_trigger(milliseconds: int) -> None:
+        for node in nodes:
+            with connect(node.host, c.SENTINEL_PORT, ACCESS) as client:
+                ask(client, "SENTINEL", "DEBUG", "tilt-trigger", str(milliseconds))
+
+    for node in nodes:
+        node.sentinel.set_option("tilt-period", "1000")
+    set_trigger(1)
+    patiently(lambda: all(node.sentinel.view().in_tilt for node in nodes), "TILT begins")
     yield
-    real_cluster.quicken(node)
-    patiently(lambda: not node.sentinel.view().in_tilt, "it has left TILT mode")
+    set_trigger(real_cluster.down_after_ms)
+    patiently(lambda: not any(node.sentinel.view().in_tilt for node in nodes), "TILT ends")
+    for node in nodes:
+        real_cluster.quicken(node)
 
 
-def test_writes_are_not_paused_for_a_sentinel_in_tilt_mode(real_cluster: RealCluster):
-    """It would accept the request to fail over, and act on it seconds later."""
+def test_another_sentinel_executes_for_one_in_tilt_mode(real_cluster: RealCluster):
+    """That one would accept the request to fail over, and act on it only afterwards."""
     node = real_cluster.primary_node
-    other, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
-    with tilted(real_cluster, last), real_cluster.writer() as writer:
-        with proxy_for(node, real_cluster.hosts) as proxy:
-            assert hand_over(node, last.host) == 1
-        assert node.log("hand-over").endswith("is not ready: it is in TILT mode\n")
-        assert not any("CLIENT PAUSE" in words for words in proxy.words(node.host))
-        assert other.redis.view().priority == c.ELIGIBLE
-
-        assert hand_over(node) == 0, node.log("hand-over")
-        assert f"{ASKED} sentinel={other.host} " in node.log("hand-over")
+    target, other = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    with tilted(real_cluster, target), real_cluster.writer() as writer:
+        assert hand_over(node, target.host) == 0, node.log("hand-over")
         writer.go_on()
-    assert settled_on(real_cluster, node.host) == other.host
+    assert f"{ASKED} sentinel={other.host} " in node.log("hand-over")
+    assert settled_on(real_cluster, node.host) == target.host
     assert writer.lost() == set()
+
+
+def test_handover_changes_nothing_while_all_its_sentinels_are_in_tilt_mode(
+    real_cluster: RealCluster,
+):
+    node = real_cluster.primary_node
+    first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    real_cluster.leave_settings()
+    with tilted(real_cluster, first, last), proxy_for(node, real_cluster.hosts) as proxy:
+        begun = time.monotonic()
+        assert hand_over(node) == 1
+        # The TILT mode of a single stall would have ended.
+        assert time.monotonic() - begun > int(c.TILT_PERIOD_MS) / 1000
+    assert node.log("hand-over") == f"the Sentinel of {last.host} is in TILT mode\n"
+    changes = ("CONFIG SET", "CLIENT PAUSE", "SENTINEL FAILOVER")
+    assert [each for each in proxy.commands if each.words.startswith(changes)] == []

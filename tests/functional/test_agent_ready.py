@@ -29,7 +29,7 @@ def is_ready(node: Node) -> bool:
 def stop_and_stay(node: Node) -> subprocess.Popen[bytes]:
     """Tell the service to end; return its process once it says that it stays."""
     forget_log(node)
-    node.set(stay=PATIENCE_S, stayAsPrimary=PATIENCE_S)
+    node.set(stay=2 * PATIENCE_S, stayAsPrimary=2 * PATIENCE_S)
     process = node.stop()
     patiently(lambda: STAYS in node.log("redis"), "it stays")
     assert process.poll() is None

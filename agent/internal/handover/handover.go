@@ -2,7 +2,6 @@
 package handover
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -83,6 +82,11 @@ func (h *Handover) Run(ctx context.Context) error {
 		remaining = h.targets
 	}
 	for {
+		target, last := remaining[0], remaining[len(remaining)-1]
+		executor, err := h.findExecutor(ctx, last)
+		if err != nil {
+			return err
+		}
 		if info, err := h.redis.Info(ctx, node.Replication); err != nil {
 			return fmt.Errorf("%s does not answer as the primary: %w", config.ShortName(h.source), err)
 		} else if !info.IsPrimary() {
@@ -93,25 +97,21 @@ func (h *Handover) Run(ctx context.Context) error {
 				return err
 			}
 		}
-		target, executor := remaining[0], remaining[len(remaining)-1]
-		err := h.tryTarget(ctx, target, executor)
+		err = h.tryTarget(ctx, target, executor)
 		if err == nil || errors.Is(err, ErrOutcomeOpen) {
 			return err
 		}
 		// The source is still the primary but may stop, so every candidate in sync must be eligible again.
 		h.restorePriorities(ctx, config.Without(h.candidates, target), h.source)
 		h.failures.Note(node.RedisAt(h.cluster, target).SetGuard(ctx, h.cluster.MinReplicas), guardNotRestored)
-		if target == executor {
+		if target == last {
 			return err
 		}
 		slog.Warn("handover: this attempt has failed; trying again", "target", target, "error", err)
-		switch {
-		case h.noReplies > 0:
+		if h.noReplies > 0 {
 			h.tried = append(h.tried, executor)
 			remaining = remaining[:len(remaining)-1]
-		case errors.Is(err, node.ErrTilt):
-			remaining = remaining[:len(remaining)-1]
-		default:
+		} else {
 			remaining = remaining[1:]
 		}
 	}
@@ -138,10 +138,8 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.withdraw(ctx, host) })
 	// Clients may reach the target before a replica does, and would get NOREPLICAS. No other replica is eligible until then.
 	failure.Warn(node.RedisAt(c, target).SetGuard(ctx, 0), "handover: the write guard of the target cannot be lowered")
-	wouldPromote := func(s topology.Sentinel) error {
-		return cmp.Or(sentinel.CheckActive(ctx), h.checkPromotesOnly(s, target))
-	}
-	if err := h.waitForSentinel(ctx, sentinel, wouldPromote); err != nil {
+	promotesOnly := func(s topology.Sentinel) error { return h.checkPromotesOnly(s, target) }
+	if err := h.waitForSentinel(ctx, sentinel, promotesOnly); err != nil {
 		return fmt.Errorf("the %s is not ready: %w", sentinel, err)
 	}
 	failure.Warn(h.redis.Set(ctx, config.PingSetting, noPing), "handover: the PINGs to the replicas cannot be stopped")
@@ -289,7 +287,7 @@ func (h *Handover) askIfReady(ctx context.Context, sentinel node.Sentinel, targe
 	if err != nil {
 		return err
 	}
-	return cmp.Or(sentinel.CheckActive(ctx), h.checkReady(state, target))
+	return h.checkReady(state, target)
 }
 
 // waitForSentinel waits until a Sentinel passes a check, or returns the last reason why not. It gives up early if the Sentinel

@@ -85,16 +85,10 @@ func (s Sentinel) HasQuorum(ctx context.Context) bool {
 	return err == nil && state.LacksOnlyHeldQuorum(failure.RootCause(refusal).Error())
 }
 
-// ErrTilt means that a Sentinel has stalled, or that its clock has jumped. It accepts FAILOVER, but acts only seconds later.
-var ErrTilt = errors.New("it is in TILT mode")
-
-// CheckActive returns ErrTilt while this Sentinel is in TILT mode.
-func (s Sentinel) CheckActive(ctx context.Context) error {
+// IsInTilt returns whether this Sentinel is passive, because it has stalled or its clock has jumped. No reply counts as no.
+func (s Sentinel) IsInTilt(ctx context.Context) bool {
 	info, err := s.text(ctx, Command{"INFO", "sentinel"})
-	if err == nil && topology.IsInTilt(info) {
-		return ErrTilt
-	}
-	return err
+	return err == nil && topology.IsInTilt(info)
 }
 
 // FailOver sends SENTINEL FAILOVER. Unless the error is a reply, Sentinel may fail over all the same.
