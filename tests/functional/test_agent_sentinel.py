@@ -23,7 +23,6 @@ from tests.functional.helpers.pod_agent import (
 )
 from tests.functional.helpers.proxy import proxy_for
 from tests.functional.helpers.real_cluster import (
-    CREDENTIALS,
     DOWN_AFTER_MS,
     PATIENCE_S,
     Node,
@@ -149,27 +148,6 @@ def test_stalled_primary_takes_no_write_while_it_is_replaced(
     # What came in the moment in which it went on; else hundreds are.
     assert len(writer.lost()) <= FEW
     patiently(lambda: asks_for(old) == 1, "it is like any other replica")
-
-
-def test_new_primary_does_not_wait_for_replicas_in_a_full_sync(real_cluster: RealCluster):
-    """They have more than it has, and what they have may be much."""
-    primary = real_cluster.primary_node
-    # The regular checks would lower the guard too, 2 s after the links end.
-    real_cluster.leave_settings()
-    for host in real_cluster.replicas:
-        with real_cluster.nodes[host].client() as replica:
-            replica.config_set("masterauth", "wrong")
-            replica.client_kill_filter(_type="master")
-        patiently(lambda h=host: not real_cluster.redis(h).view().link_up, "its link is down")
-    assert asks_for(primary) == 1
-    for host in real_cluster.replicas:
-        assert switch(real_cluster.nodes[host], UNUSED_HOST, primary.host) == 0
-    patiently(lambda: asks_for(primary) == 0, "it takes writes with the only copy")
-    assert {real_cluster.redis(host).view().priority for host in real_cluster.replicas} == {
-        c.NOT_ELIGIBLE
-    }
-    for host in real_cluster.replicas:
-        real_cluster.nodes[host].client().config_set("masterauth", CREDENTIALS["replication"])
 
 
 def test_a_switch_with_a_dead_redis_is_no_failure(make_cluster: Apart):

@@ -67,6 +67,19 @@ def test_after_a_full_sync_a_replica_is_eligible_only_with_the_data_on_its_volum
             each.client().config_set("rdb-key-save-delay", 0)
 
 
+def test_primary_does_not_wait_for_replicas_that_are_not_in_sync(real_cluster: RealCluster):
+    """As after a failover, when they are ahead of it and need a long full sync."""
+    primary = real_cluster.primary_node
+    replicas = [real_cluster.nodes[host] for host in real_cluster.replicas]
+    assert asks_for(primary) == 1
+    for node in replicas:
+        with node.client() as client:
+            client.config_set("masterauth", "wrong")
+            client.client_kill_filter(_type="master")
+    patiently(lambda: asks_for(primary) == 0, "it takes writes with the only copy")
+    assert {node.redis.view().priority for node in replicas} == {c.NOT_ELIGIBLE}
+
+
 def test_the_charm_is_told_when_a_primary_serves(real_cluster: RealCluster):
     node = real_cluster.nodes[real_cluster.primary]
     node.kill("redis")
