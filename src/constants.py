@@ -111,13 +111,12 @@ MAX_LAG_SETTING = "min-replicas-max-lag"
 PING_SETTING = "repl-ping-replica-period"
 PING_S = "1"
 
-TILT_PERIOD_MS = "5000"
 SENTINEL_PERIODS_MS = {
     "info-period": "1000",
     "ping-period": "400",
     "min-link-reconnect-period": "1000",
     "slave-reconf-timeout": "100",
-    "tilt-period": TILT_PERIOD_MS,
+    "tilt-period": "5000",
 }
 """Settings of ``SENTINEL DEBUG``, which a restart resets to 10 s, 1 s, 15 s, 10 s and 30 s. With
 these Sentinel sees a change within a second and names the new primary a second earlier.

@@ -786,47 +786,54 @@ def test_a_handover_whose_outcome_is_open_fails_and_tries_nothing_else(real_clus
 
 @contextlib.contextmanager
 def tilted(real_cluster: RealCluster, *nodes: Node) -> Iterator[None]:
-    """Keep Sentinels in TILT mode, as repeated stalls would. They leave it a second later."""
+    """Keep Sentinels in TILT mode, as repeated stalls would."""
 
-    def set_trigger(milliseconds: int) -> None:
+    def debug(trigger_ms: int, period_ms: int) -> None:
+        settings = ("tilt-trigger", str(trigger_ms), "tilt-period", str(period_ms))
         for node in nodes:
             with connect(node.host, c.SENTINEL_PORT, ACCESS) as client:
-                ask(client, "SENTINEL", "DEBUG", "tilt-trigger", str(milliseconds))
+                ask(client, "SENTINEL", "DEBUG", *settings)
 
-    for node in nodes:
-        node.sentinel.set_option("tilt-period", "1000")
-    set_trigger(1)
+    debug(trigger_ms=1, period_ms=real_cluster.down_after_ms)
     patiently(lambda: all(node.sentinel.view().in_tilt for node in nodes), "TILT begins")
     yield
-    set_trigger(real_cluster.down_after_ms)
+    debug(trigger_ms=real_cluster.down_after_ms, period_ms=1)
     patiently(lambda: not any(node.sentinel.view().in_tilt for node in nodes), "TILT ends")
     for node in nodes:
         real_cluster.quicken(node)
 
 
-def test_another_sentinel_executes_for_one_in_tilt_mode(real_cluster: RealCluster):
+@pytest.mark.parametrize("change", ["switchover", "stop"])
+def test_another_sentinel_executes_for_one_in_tilt_mode(real_cluster: RealCluster, change: str):
     """That one would accept the request to fail over, and act on it only afterwards."""
     node = real_cluster.primary_node
-    target, other = (real_cluster.nodes[host] for host in real_cluster.replicas)
-    with tilted(real_cluster, target), real_cluster.writer() as writer:
-        assert hand_over(node, target.host) == 0, node.log("hand-over")
+    first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
+    target, log = (last, "hand-over") if change == "switchover" else (first, "redis")
+    with tilted(real_cluster, last), real_cluster.writer() as writer:
+        assert (hand_over(node, last.host) if change == "switchover" else end(node)) == 0
         writer.go_on()
-    assert f"{ASKED} sentinel={other.host} " in node.log("hand-over")
+    assert f"{ASKED} sentinel={first.host} target={target.host} " in node.log(log)
     assert settled_on(real_cluster, node.host) == target.host
     assert writer.lost() == set()
 
 
-def test_handover_changes_nothing_while_all_its_sentinels_are_in_tilt_mode(
+def test_only_a_stopping_pod_hands_over_while_all_sentinels_are_in_tilt_mode(
     real_cluster: RealCluster,
 ):
     node = real_cluster.primary_node
     first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
     real_cluster.leave_settings()
-    with tilted(real_cluster, first, last), proxy_for(node, real_cluster.hosts) as proxy:
-        begun = time.monotonic()
-        assert hand_over(node) == 1
-        # The TILT mode of a single stall would have ended.
-        assert time.monotonic() - begun > int(c.TILT_PERIOD_MS) / 1000
-    assert node.log("hand-over") == f"the Sentinel of {last.host} is in TILT mode\n"
-    changes = ("CONFIG SET", "CLIENT PAUSE", "SENTINEL FAILOVER")
-    assert [each for each in proxy.commands if each.words.startswith(changes)] == []
+    with real_cluster.writer() as writer:
+        with tilted(real_cluster, first, last):
+            with proxy_for(node, real_cluster.hosts) as proxy:
+                assert hand_over(node) == 1
+            assert node.log("hand-over").endswith("is in TILT mode\n")
+            changes = ("CONFIG SET", "CLIENT PAUSE", "SENTINEL FAILOVER")
+            assert [each for each in proxy.commands if each.words.startswith(changes)] == []
+
+            process = node.stop()
+            patiently(lambda: ASKED in node.log("redis"), "it asks a Sentinel in TILT mode")
+        assert process.wait(timeout=PATIENCE_S) == 0
+        assert settled_on(real_cluster, node.host) == first.host
+        writer.go_on()
+    assert writer.lost() == set()

@@ -142,6 +142,4 @@ const (
 
 	// SentinelWait is how long to wait for a Sentinel to report a change.
 	SentinelWait = 3 * time.Second
-	// TiltPeriod is how long a Sentinel stays in TILT mode after a stall, as the charm sets it.
-	TiltPeriod = 5 * time.Second
 )

@@ -42,7 +42,6 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"MAX_LAG_SETTING":      MaxLagSetting,
 		"PING_SETTING":         PingSetting,
 		"PING_S":               PingSeconds,
-		"TILT_PERIOD_MS":       TiltPeriod.Milliseconds(),
 		"HANDOVER_CHANNEL":     HandoverChannel,
 		"STAY_CHANNEL":         StoppingChannel,
 		"CLAIM_LIMIT_S":        DefaultLimits.Claim.Seconds(),

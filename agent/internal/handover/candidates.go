@@ -34,6 +34,7 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 	}
 	if len(h.targets) > 0 {
 		h.preferSameVersion(ctx)
+		h.tilted = poll.Filter(h.candidates, func(host string) bool { return node.SentinelAt(c, host).IsInTilt(ctx) })
 		return h, nil
 	}
 	for _, host := range config.Without(wanted, others...) {
@@ -57,20 +58,6 @@ func (h *Handover) preferSameVersion(ctx context.Context) {
 		return info.Server == own.Server
 	})
 	h.targets = append(same, config.Without(h.targets, same...)...)
-}
-
-// findExecutor returns the host whose Sentinel is to execute the failover: the preferred one, or another candidate. A Sentinel in
-// TILT mode would accept the request but act only afterwards, and writes would stop for that long.
-func (h *Handover) findExecutor(ctx context.Context, preferred string) (string, error) {
-	hosts := append([]string{preferred}, config.Without(config.Without(h.candidates, h.tried...), preferred)...)
-	at := -1
-	if !poll.Until(config.TiltPeriod+poll.Long, poll.Short, func() bool {
-		at = slices.IndexFunc(hosts, func(host string) bool { return !node.SentinelAt(h.cluster, host).IsInTilt(ctx) })
-		return at >= 0
-	}) {
-		return "", fmt.Errorf("the Sentinel of %s is in TILT mode", config.ShortName(preferred))
-	}
-	return hosts[at], nil
 }
 
 func sourceRedis(c *config.Cluster, source string) node.Redis {

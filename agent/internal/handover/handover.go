@@ -25,6 +25,7 @@ type Handover struct {
 	redis      node.Redis // of the source
 	candidates []string   // replicas that could take over
 	targets    []string   // the candidates to try
+	tilted     []string   // the candidates whose Sentinels are in TILT mode
 	epoch      int        // of the latest failover
 	tried      []string
 	noReplies  int       // consecutive requests that the executing Sentinel did not answer
@@ -61,6 +62,10 @@ func Order(ctx context.Context, c *config.Cluster, source string, wanted ...stri
 	if err != nil {
 		return err
 	}
+	// Unlike the handover of a stopping pod, this one can be ordered again.
+	if len(h.tilted) == len(h.candidates) {
+		return errors.New("the Sentinel of each replica that could take over is in TILT mode")
+	}
 	return h.Run(ctx)
 }
 
@@ -69,9 +74,8 @@ func AllowPromotion(ctx context.Context, c *config.Cluster, host string) error {
 	return node.RedisAt(c, host).SetPriority(ctx, config.Eligible)
 }
 
-// Run tries the targets in order, because a rollout replaces the first unit last. The Sentinel of the last target executes the
-// failover: the executor records the new primary later than the other Sentinels, and clients tend to query the first. A rollout
-// or a drain may also stop the pod of the target or of the executor.
+// Run tries the targets in order, because a rollout replaces the first unit last. A rollout or a drain may also stop the pod of
+// the target or of the executor.
 //
 // The caller holds the handover lock, and logs the error. Nothing cancels a handover: it would leave writes paused and guarded.
 func (h *Handover) Run(ctx context.Context) error {
@@ -82,11 +86,6 @@ func (h *Handover) Run(ctx context.Context) error {
 		remaining = h.targets
 	}
 	for {
-		target, last := remaining[0], remaining[len(remaining)-1]
-		executor, err := h.findExecutor(ctx, last)
-		if err != nil {
-			return err
-		}
 		if info, err := h.redis.Info(ctx, node.Replication); err != nil {
 			return fmt.Errorf("%s does not answer as the primary: %w", config.ShortName(h.source), err)
 		} else if !info.IsPrimary() {
@@ -97,24 +96,36 @@ func (h *Handover) Run(ctx context.Context) error {
 				return err
 			}
 		}
-		err = h.tryTarget(ctx, target, executor)
+		target, executor := remaining[0], h.chooseExecutor(remaining)
+		err := h.tryTarget(ctx, target, executor)
 		if err == nil || errors.Is(err, ErrOutcomeOpen) {
 			return err
 		}
 		// The source is still the primary but may stop, so every candidate in sync must be eligible again.
 		h.restorePriorities(ctx, config.Without(h.candidates, target), h.source)
 		h.failures.Note(node.RedisAt(h.cluster, target).SetGuard(ctx, h.cluster.MinReplicas), guardNotRestored)
-		if target == last {
+		failed := target
+		if h.noReplies > 0 {
+			failed = executor
+			h.tried = append(h.tried, executor)
+		}
+		if remaining = config.Without(remaining, failed); len(remaining) == 0 {
 			return err
 		}
 		slog.Warn("handover: this attempt has failed; trying again", "target", target, "error", err)
-		if h.noReplies > 0 {
-			h.tried = append(h.tried, executor)
-			remaining = remaining[:len(remaining)-1]
-		} else {
-			remaining = remaining[1:]
-		}
 	}
+}
+
+// chooseExecutor returns the host whose Sentinel executes the failover. That is the last target: the executor records the new
+// primary later than the other Sentinels, and clients tend to query the first. A Sentinel in TILT mode accepts the request but acts
+// only afterwards, and writes stop for that long, so it is the last resort.
+func (h *Handover) chooseExecutor(targets []string) string {
+	last := targets[len(targets)-1]
+	active := config.Without(h.candidates, slices.Concat(h.tilted, h.tried)...)
+	if slices.Contains(h.tilted, last) && len(active) > 0 {
+		return active[len(active)-1]
+	}
+	return last
 }
 
 // isNew returns whether the Redis of a host has just started. No reply counts as yes.
@@ -128,7 +139,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	c := h.cluster
 	sentinel := node.SentinelAt(c, executor)
 	slog.Info("handover: started", "source", h.source, "target", target)
-	h.tried = append(h.tried, target)
+	h.tried, h.noReplies = append(h.tried, target), 0
 	savedGuard, guardErr := h.redis.Guard(ctx)
 	if guardErr != nil {
 		return fmt.Errorf("the write guard cannot be read: %w", guardErr)
