@@ -17,7 +17,8 @@ import (
 	"pod-agent/internal/hosts"
 )
 
-// Connect returns a client with a single connection, which it opens on the first command.
+// Connect returns a client with a single connection, which it opens on the first command. After a failure to connect, it
+// repeats that error for up to a second, so a caller that waits for a server to start takes a new client for each attempt.
 func (s Server) Connect(limit time.Duration, name string) *redis.Client {
 	return redis.NewClient(&redis.Options{
 		ClientName: name,

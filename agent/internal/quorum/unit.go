@@ -236,6 +236,10 @@ func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
 		// Sentinel closes all connections when it reconfigures a Redis, which is just when votes are needed.
 		text, err = p.client.Info(ctx, sections...).Result()
 	}
+	if node.IsRefused(err) {
+		files.Release(p.client)
+		p.client = nil
+	}
 	if err != nil {
 		return fmt.Errorf("INFO to the local Redis: %w", err)
 	}

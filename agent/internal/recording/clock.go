@@ -27,7 +27,7 @@ return redis.call('PUBLISH', ARGV[1], string.format('%.0f', now[1] * 1000 + math
 func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{}) {
 	var failures failure.Log
 	clock := node.LocalRedis(c).Connect(c.Limits.Patient, timeChannel)
-	defer files.Release(clock)
+	defer func() { files.Release(clock) }()
 	for loaded := time.Now(); ; {
 		pause := time.Second
 		if c.ContinuousBackup {
@@ -36,6 +36,9 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 			// Others report a Redis that does not reply, or loads.
 			if err == nil || node.IsReply(err) && !node.IsReplyOf(err, "LOADING") {
 				failures.Note(err, "continuous backup: the time is not published")
+			} else if node.IsRefused(err) {
+				files.Release(clock)
+				clock = node.LocalRedis(c).Connect(c.Limits.Patient, timeChannel)
 			}
 		}
 		select {
