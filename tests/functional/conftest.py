@@ -58,8 +58,8 @@ def _pod_agent() -> Iterator[None]:
 
 
 @pytest.fixture(scope="module", autouse=True)
-def _patient_adapters() -> Iterator[None]:
-    """Have the charm's adapters outwait a stall, also those that a shared fixture connects."""
+def _relaxed_socket_timeout() -> Iterator[None]:
+    """Relax the socket timeout of the charm's clients, also in module-scoped fixtures."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(c, "SOCKET_TIMEOUT_S", REPLY_S)
         yield

@@ -804,8 +804,8 @@ def tilted(real_cluster: RealCluster, *nodes: Node) -> Iterator[None]:
 
 
 @pytest.mark.parametrize("change", ["switchover", "stop"])
-def test_another_sentinel_executes_for_one_in_tilt_mode(real_cluster: RealCluster, change: str):
-    """That one would accept the request to fail over, and act on it only afterwards."""
+def test_handover_avoids_a_sentinel_in_tilt_mode(real_cluster: RealCluster, change: str):
+    """In TILT mode, Sentinel accepts SENTINEL FAILOVER but delays the failover."""
     node = real_cluster.primary_node
     first, last = (real_cluster.nodes[host] for host in real_cluster.replicas)
     target, log = (last, "hand-over") if change == "switchover" else (first, "redis")
@@ -833,6 +833,7 @@ def test_only_a_stopping_pod_hands_over_while_all_sentinels_are_in_tilt_mode(
 
             process = node.stop()
             patiently(lambda: ASKED in node.log("redis"), "it asks a Sentinel in TILT mode")
+            assert "the only usable Sentinel is in TILT mode" in node.log("redis")
         assert process.wait(timeout=PATIENCE_S) == 0
         assert settled_on(real_cluster, node.host) == first.host
         writer.go_on()

@@ -248,7 +248,7 @@ def test_a_primary_that_was_replaced_while_it_refused_writes_follows_too(
 def test_a_primary_that_is_replaced_during_a_script_is_killed(real_cluster: RealCluster):
     """It cannot be demoted, and would acknowledge the script and further writes at its end."""
     old = real_cluster.nodes[real_cluster.primary]
-    # So long the agent waits for the crash report, which names the command.
+    # The agent waits this long for the crash report, which names the command.
     old.apply(answer=REPLY_S)
     client = old.client(timeout_s=PATIENCE_S)
     client.config_set("busy-reply-threshold", 500)

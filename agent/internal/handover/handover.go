@@ -62,7 +62,7 @@ func Order(ctx context.Context, c *config.Cluster, source string, wanted ...stri
 	if err != nil {
 		return err
 	}
-	// Unlike the handover of a stopping pod, this one can be ordered again.
+	// A switchover can be retried, so it is refused. A stopping pod calls Run directly, and accepts a delayed failover.
 	if len(h.tilted) == len(h.candidates) {
 		return errors.New("the Sentinel of each replica that could take over is in TILT mode")
 	}
@@ -97,6 +97,9 @@ func (h *Handover) Run(ctx context.Context) error {
 			}
 		}
 		target, executor := remaining[0], h.chooseExecutor(remaining)
+		if slices.Contains(h.tilted, executor) {
+			slog.Warn("handover: the only usable Sentinel is in TILT mode; the failover may be delayed", "sentinel", executor)
+		}
 		err := h.tryTarget(ctx, target, executor)
 		if err == nil || errors.Is(err, ErrOutcomeOpen) {
 			return err
@@ -104,6 +107,7 @@ func (h *Handover) Run(ctx context.Context) error {
 		// The source is still the primary but may stop, so every candidate in sync must be eligible again.
 		h.restorePriorities(ctx, config.Without(h.candidates, target), h.source)
 		h.failures.Note(node.RedisAt(h.cluster, target).SetGuard(ctx, h.cluster.MinReplicas), guardNotRestored)
+		// The next attempt leaves out the executor if its Sentinel was unresponsive, and otherwise the target.
 		failed := target
 		if h.noReplies > 0 {
 			failed = executor
@@ -116,16 +120,18 @@ func (h *Handover) Run(ctx context.Context) error {
 	}
 }
 
-// chooseExecutor returns the host whose Sentinel executes the failover. That is the last target: the executor records the new
-// primary later than the other Sentinels, and clients tend to query the first. A Sentinel in TILT mode accepts the request but acts
-// only afterwards, and writes stop for that long, so it is the last resort.
+// chooseExecutor returns the host whose Sentinel executes the failover. It prefers the last target, because the executor records
+// the new primary later than the other Sentinels, and clients tend to query the first.
+//
+// A Sentinel in TILT mode accepts SENTINEL FAILOVER but delays the failover, and writes are blocked meanwhile. So any other
+// candidate that has not been tried replaces it.
 func (h *Handover) chooseExecutor(targets []string) string {
-	last := targets[len(targets)-1]
-	active := config.Without(h.candidates, slices.Concat(h.tilted, h.tried)...)
-	if slices.Contains(h.tilted, last) && len(active) > 0 {
-		return active[len(active)-1]
+	preferred := targets[len(targets)-1]
+	substitutes := config.Without(h.candidates, slices.Concat(h.tilted, h.tried)...)
+	if slices.Contains(h.tilted, preferred) && len(substitutes) > 0 {
+		return substitutes[len(substitutes)-1]
 	}
-	return last
+	return preferred
 }
 
 // isNew returns whether the Redis of a host has just started. No reply counts as yes.
@@ -139,7 +145,8 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	c := h.cluster
 	sentinel := node.SentinelAt(c, executor)
 	slog.Info("handover: started", "source", h.source, "target", target)
-	h.tried, h.noReplies = append(h.tried, target), 0
+	h.tried = append(h.tried, target)
+	h.noReplies = 0
 	savedGuard, guardErr := h.redis.Guard(ctx)
 	if guardErr != nil {
 		return fmt.Errorf("the write guard cannot be read: %w", guardErr)

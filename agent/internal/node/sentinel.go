@@ -85,7 +85,7 @@ func (s Sentinel) HasQuorum(ctx context.Context) bool {
 	return err == nil && state.LacksOnlyHeldQuorum(failure.RootCause(refusal).Error())
 }
 
-// IsInTilt returns whether this Sentinel is passive, because it has stalled or its clock has jumped. No reply counts as no.
+// IsInTilt returns whether this Sentinel is in TILT mode, as after a stall or a clock jump. No reply counts as no.
 func (s Sentinel) IsInTilt(ctx context.Context) bool {
 	info, err := s.text(ctx, Command{"INFO", "sentinel"})
 	return err == nil && topology.IsInTilt(info)

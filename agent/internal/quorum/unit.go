@@ -237,6 +237,7 @@ func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
 		text, err = p.client.Info(ctx, sections...).Result()
 	}
 	if node.IsRefused(err) {
+		// This client would not reconnect for a second, see Connect.
 		files.Release(p.client)
 		p.client = nil
 	}

@@ -37,6 +37,7 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 			if err == nil || node.IsReply(err) && !node.IsReplyOf(err, "LOADING") {
 				failures.Note(err, "continuous backup: the time is not published")
 			} else if node.IsRefused(err) {
+				// This client would not reconnect for a second, see Connect.
 				files.Release(clock)
 				clock = node.LocalRedis(c).Connect(c.Limits.Patient, timeChannel)
 			}

@@ -77,7 +77,7 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 	return s, nil
 }
 
-// IsInTilt reads the reply of a Sentinel to INFO.
+// IsInTilt returns whether the INFO reply of a Sentinel reports TILT mode.
 func IsInTilt(info string) bool {
 	return splitFields(strings.Split(info, "\n"), ":").flag("sentinel_tilt")
 }

@@ -44,7 +44,7 @@ from lab.timeouts import scaled
 from sentinel import Sentinel
 from tests.unit.support.states import CREDENTIALS
 from workload import pod_files
-from workload.redis_node import RedisNode, connect
+from workload.redis_node import RedisNode, ask, connect
 
 APP = "redis-k8s"
 ACCESS = Access(APP, CREDENTIALS["operator"])
@@ -425,7 +425,7 @@ class RealCluster:
             self.quicken(node)
 
     def quicken(self, node: Node) -> None:
-        """Give a Sentinel the periods that the charm gives it; a relaxed one never tilts."""
+        """Give a Sentinel the charm's periods. With relaxed timeouts, also disable TILT mode."""
 
         def is_set() -> bool:
             for name, value in SENTINEL_PERIODS_MS.items():
@@ -433,7 +433,7 @@ class RealCluster:
             if self.timeouts is RELAXED:
                 # Otherwise a stall of 2 s keeps it from executing a handover.
                 with connect(node.host, c.SENTINEL_PORT, ACCESS) as client:
-                    client.execute_command("SENTINEL", "DEBUG", "tilt-trigger", self.down_after_ms)
+                    ask(client, "SENTINEL", "DEBUG", "tilt-trigger", str(self.down_after_ms))
             return True
 
         patiently(is_set, f"Sentinel of {node.host} answers")
