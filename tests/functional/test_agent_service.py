@@ -190,6 +190,16 @@ def test_label_and_service_follow_the_primary_without_a_hook(server: Server):
     assert server.end_loop() == 0
 
 
+def test_old_primary_keeps_its_label_until_the_new_one_has_it(server: Server):
+    server.start()
+    server.until_it_leads_to(0)
+    # The webhook delays only the first label of a pod, here that of the new primary.
+    server.model_operator = "slow"
+    server.name_primary(1)
+    patiently(lambda: server.roles[0] == "replica", "the old primary is relabelled")
+    assert server.roles[1] == "primary"
+
+
 def test_primary_pod_is_labelled_once_it_exists(server: Server):
     server.start()
     server.until_it_leads_to(0)

@@ -245,13 +245,15 @@ func selectsPrimary(service kube.Object) bool {
 	return service.Spec.Selector[roleLabel] == primaryRole && service.Spec.PublishNotReadyAddresses
 }
 
-// label sets the roles of pods. Kubernetes applies the first label change to the Service at once and the next a second later,
-// so the requests are concurrent.
-func label(ctx context.Context, api *kube.Client, roles map[string]string) error {
-	return cmp.Or(poll.All(slices.Collect(maps.Keys(roles)), func(name string) error {
-		labels := kube.Fields{roleLabel: roles[name], noWebhookLabel: "true"}
-		return api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": kube.Fields{"labels": labels}})
-	})...)
+// label sets the roles of pods, the primary's first. Kubernetes may apply the second change a second after the first, and a
+// Service without an endpoint would refuse connections meanwhile.
+func label(ctx context.Context, api *kube.Client, roles map[string]string) (err error) {
+	for _, role := range []string{primaryRole, replicaRole} {
+		patch := kube.Fields{"metadata": kube.Fields{"labels": kube.Fields{roleLabel: role, noWebhookLabel: "true"}}}
+		pods := slices.DeleteFunc(slices.Collect(maps.Keys(roles)), func(name string) bool { return roles[name] != role })
+		err = cmp.Or(err, cmp.Or(poll.All(pods, func(name string) error { return api.Patch(ctx, "pods/"+name, patch) })...))
+	}
+	return err
 }
 
 // newRoles returns the role of each pod whose labels have to change. Other replicas label their own pods, once they run.
