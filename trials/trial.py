@@ -48,6 +48,8 @@ class Trial:
         gap_name_s: the same, of the client of the Service that reconnects; ``None`` without it.
         gap_keep_s: the same, of the client of the Service that keeps its connection.
         error_replies: how many the clients of `replies` got, by kind and then by client.
+        failed_retries: their requests that got no reply at both attempts, by client and cause.
+        retry_s: their longest request that succeeded at the second attempt.
         moves: how often the client that follows Sentinel went on with another host.
         lost: acknowledged writes that are gone, of that client.
         lost_hold: the same, of the client that holds on.
@@ -74,6 +76,8 @@ class Trial:
     gap_name_s: float | None = None
     gap_keep_s: float | None = None
     error_replies: dict[str, dict[str, int]] = field(default_factory=dict)
+    failed_retries: dict[str, int] = field(default_factory=dict)
+    retry_s: float = 0.0
     moves: int = 0
     lost: int = 0
     lost_hold: int = 0
@@ -103,6 +107,7 @@ class Trial:
         inside = "" if self.inside_s is None else f", cut off {self.inside_s:.1f} s"
         return (
             f"{self.name}, {self.units} units, {self.number}: gap {self.gap_s:.2f} s{name}, "
+            f"retry {self.retry_s:.2f} s, "
             f"lost {lost}, two primaries {self.two_primaries_s:.1f} s"
             f"{inside}, settled {settled}, error replies: {error_replies([self])}"
             + ("" if not self.wrong else "  WRONG")
@@ -185,7 +190,7 @@ def run(
         may_lose: lost writes are counted but are not wrong.
         silent: the network of a primary stops without a word, so that the last write that it
             acknowledged to each client may be lost, see `checker.unreplicated`.
-        planned: an error reply is wrong, unless there is only one unit, which has to restart.
+        planned: an error reply or a failed retry is wrong, unless the only unit has to restart.
         keep: keep the folder also when all was right.
         one_name: the two clients that know only the name of the Service write too.
     """
@@ -203,11 +208,7 @@ def run(
                 inside.process.stop()
             trial.wrong += clients.stop()
         _judge(cluster, clients, scene, trial, may_lose=may_lose, silent=silent)
-        trial.error_replies = replies.count(clients.replies.seen())
-        if planned and trial.units > 1:
-            for kind, by_client in trial.error_replies.items():
-                clients_text = ", ".join(f"{n} to {client}" for client, n in by_client.items())
-                trial.wrong.append(f"{kind} in a planned change: {clients_text}")
+        _judge_replies(trial, clients.replies.seen(), planned=planned)
     except TROUBLE as e:
         trial.wrong.append(str(e))
     trial.story = scene.story
@@ -269,6 +270,18 @@ def _disturb(
         ended.set()
         watcher.join()
         trial.wrong += [*scene.wrong, *sorted(broken)]
+
+
+def _judge_replies(trial: Trial, seen: Sequence[replies.Seen], *, planned: bool) -> None:
+    trial.error_replies = replies.count(seen)
+    trial.failed_retries = replies.failed_retries(seen)
+    trial.retry_s = replies.longest_retry_s(seen)
+    if not planned or trial.units == 1:
+        return
+    for kind, by_client in (trial.error_replies | {"Failed retry": trial.failed_retries}).items():
+        if by_client:
+            clients_text = ", ".join(f"{n} to {client}" for client, n in by_client.items())
+            trial.wrong.append(f"{kind} in a planned change: {clients_text}")
 
 
 def _judge(

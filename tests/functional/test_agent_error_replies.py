@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""During a planned change, clients see a delay or a closed connection, and no error reply."""
+"""During a planned change, clients see a delay and one closed connection, and no error reply."""
 
 from __future__ import annotations
 
@@ -25,15 +25,16 @@ def no_error_replies(cluster: RealCluster) -> Iterator[None]:
     )
     seen: list[replies.Seen] = []
     with cluster.writer() as writer, replies.running(access, "", seen.append):
-        patiently(lambda: len(seen) >= len(replies.STYLES), "all clients are served")
+        patiently(lambda: len(replies.served(seen)) == len(replies.STYLES), "all are served")
         yield
         writer.go_on()
     assert replies.count(seen) == {}
+    assert replies.failed_retries(seen) == {}
     assert writer.acknowledged <= cluster.keys(cluster.primary)
 
 
 @pytest.mark.parametrize("change", ["switchover", "stop"])
-def test_handover_sends_no_error_reply(real_cluster: RealCluster, change: str):
+def test_handover_fails_no_client_that_retries_once(real_cluster: RealCluster, change: str):
     old = real_cluster.primary_node
     with no_error_replies(real_cluster):
         assert (hand_over(old) if change == "switchover" else end(old)) == 0

@@ -87,6 +87,19 @@ def test_fault_loses_no_write_and_the_cluster_recovers(
 
 
 @pytest.mark.long
+def test_one_retry_is_enough_while_the_service_has_both_primaries(tmp_path: Path):
+    """Without a delay, the lab applies the first label at once and the second 1.2 s later."""
+    cluster = Cluster("test-labels", settings={"service_delay_s": 0, "service_pause_s": 1.2})
+    try:
+        cluster.form(3)
+        found = run(cluster, "switchover", 3, tmp_path)
+    finally:
+        cluster.destroy()
+    assert found.wrong == [], f"{found.line()}; its logs: {found.kept}"
+    assert found.retry_s > 1.2
+
+
+@pytest.mark.long
 def test_only_one_side_of_five_partitioned_units_takes_writes(cluster: Cluster, tmp_path: Path):
     """The primary is on the smaller side, with a replica; that it has to stop is judged there."""
     found = run(cluster, "cut-pair", 5, tmp_path)

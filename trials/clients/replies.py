@@ -1,24 +1,25 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Clients that use Redis in five styles, and record every error reply.
+"""Clients that use Redis in five styles, and record every error reply and every failed retry.
 
-They reconnect after a closed connection, a timeout or an error reply. They read the protocol
-themselves, because redis-py drops some error codes and reports others as connection errors.
+After a closed connection or a timeout they retry once, at once, as Ruby's client does. They read
+the protocol themselves, because redis-py drops some error codes and reports others as connection
+errors.
 """
 
 from __future__ import annotations
 
-import itertools
 import json
 import queue
 import socket
 import ssl
 import subprocess
 import threading
-from collections import Counter
+import time
+from collections import Counter, deque
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -43,15 +44,19 @@ Reply = str | list["Reply"] | None
 
 @dataclass(frozen=True)
 class Seen(Record):
-    """An error reply, or the first success of a client.
+    """An error reply, a retry, or the first success of a client.
 
     Attributes:
         client: its route and style, such as ``Service blocked``.
-        kind: the error code, such as ``READONLY``; empty for the success.
+        kind: the error code, such as ``READONLY``; empty without an error reply.
+        retry_s: the duration of a request that succeeded at its second attempt.
+        retry_error: why the second attempt of a request got no reply either.
     """
 
     client: str
-    kind: str
+    kind: str = ""
+    retry_s: float = 0.0
+    retry_error: str = ""
 
 
 class _RefusedError(Exception):
@@ -121,42 +126,71 @@ def _logged_in(host: str, port: int, access: wire.Access) -> Iterator[_Connectio
 
 
 def _by_sentinel(access: wire.Access) -> Callable[[], str]:
-    """Return a function that asks the next Sentinel for the primary, as redis-py asks."""
-    hosts = itertools.cycle(access.hosts)
+    """Return a function that asks for the primary as redis-py does, each time another Sentinel."""
+    hosts = deque(access.hosts)
 
     def find() -> str:
-        with _logged_in(next(hosts), wire.SENTINEL_PORT, access) as sentinel:
-            (reply,) = sentinel.ask(("SENTINEL", "MASTER", access.name))
-        return wire.pairs(reply)["ip"]
+        for _ in access.hosts:
+            hosts.rotate()
+            with suppress(OSError), _logged_in(hosts[0], wire.SENTINEL_PORT, access) as sentinel:
+                (reply,) = sentinel.ask(("SENTINEL", "MASTER", access.name))
+                return wire.pairs(reply)["ip"]
+        raise ConnectionError("no Sentinel answers")
 
     return find
 
 
-def _use(
-    access: wire.Access,
-    route: str,
-    style: str,
-    find: Callable[[], str],
-    record: Callable[[Seen], None],
-    ended: threading.Event,
-) -> None:
-    client, is_served = f"{route} {style}", False
-    commands = [command.split() for command in STYLES[style]]
-    while not ended.wait(PERIOD_S):
+class _Client:
+    """Sends the commands of one style again and again, to the host that ``find`` returns."""
+
+    def __init__(self, access: wire.Access, name: str, style: str, find: Callable[[], str]):
+        self._access = access
+        self._name = name
+        self._style = style
+        self._find = find
+        self._connection: _Connection | None = None
+        self._cleanup = ExitStack()
+
+    def run(self, record: Callable[[Seen], None], ended: threading.Event) -> None:
+        is_served = False
+        while not ended.wait(PERIOD_S):
+            try:
+                retry_s = self._request()
+            except _RefusedError as e:
+                for kind in e.args:
+                    record(Seen(self._name, kind))
+            except OSError as e:
+                record(Seen(self._name, retry_error=type(e).__name__))
+            else:
+                if retry_s or not is_served:
+                    record(Seen(self._name, retry_s=retry_s))
+                is_served = True
+        self._disconnect()
+
+    def _request(self) -> float:
+        """Return the duration of both attempts; 0 if the first succeeds."""
+        start_s = time.monotonic()
+        with suppress(OSError):
+            self._attempt()
+            return 0.0
+        self._attempt()
+        return time.monotonic() - start_s
+
+    def _attempt(self) -> None:
         try:
-            with _logged_in(find(), wire.REDIS_PORT, access) as connection:
-                while True:
-                    connection.ask(*commands)
-                    if not is_served:
-                        is_served = True
-                        record(Seen(client, ""))
-                    if style == "plain" or ended.wait(PERIOD_S):
-                        break
-        except _RefusedError as e:
-            for kind in e.args:
-                record(Seen(client, kind))
-        except OSError:
-            continue  # A delay or a closed connection is no error reply.
+            if self._connection is None:
+                login = _logged_in(self._find(), wire.REDIS_PORT, self._access)
+                self._connection = self._cleanup.enter_context(login)
+            self._connection.ask(*(command.split() for command in STYLES[self._style]))
+        except (OSError, _RefusedError):
+            self._disconnect()
+            raise
+        if self._style == "plain":
+            self._disconnect()
+
+    def _disconnect(self) -> None:
+        self._cleanup.close()
+        self._connection = None
 
 
 @contextmanager
@@ -169,8 +203,8 @@ def running(access: wire.Access, service: str, record: Callable[[Seen], None]) -
             if service:
                 routes["Service"] = lambda: service
             for route, find in routes.items():
-                arguments = (access, route, style, find, record, ended)
-                thread = threading.Thread(target=_use, args=arguments)
+                client = _Client(access, f"{route} {style}", style, find)
+                thread = threading.Thread(target=client.run, args=(record, ended))
                 thread.start()
                 threads.callback(thread.join)
         threads.callback(ended.set)
@@ -181,6 +215,21 @@ def count(seen: Sequence[Seen]) -> dict[str, dict[str, int]]:
     """Return the number of error replies by kind, then by client."""
     kinds = sorted({each.kind for each in seen if each.kind})
     return {k: dict(Counter(each.client for each in seen if each.kind == k)) for k in kinds}
+
+
+def served(seen: Sequence[Seen]) -> set[str]:
+    """Return the clients that have had a success."""
+    return {each.client for each in seen if not each.kind and not each.retry_error}
+
+
+def failed_retries(seen: Sequence[Seen]) -> dict[str, int]:
+    """Return how many requests failed at both attempts, by client and cause."""
+    return dict(Counter(f"{s.client} ({s.retry_error})" for s in seen if s.retry_error))
+
+
+def longest_retry_s(seen: Sequence[Seen]) -> float:
+    """Return the longest request that needed its retry, apart from blocking commands."""
+    return max((each.retry_s for each in seen if not each.client.endswith("blocked")), default=0.0)
 
 
 class RepliesProcess(ClientProcess):
@@ -199,7 +248,7 @@ class RepliesProcess(ClientProcess):
 
     def are_served(self) -> bool:
         """Return whether every client has had a success."""
-        return sum(not each.kind for each in self.seen()) == self._clients
+        return len(served(self.seen())) == self._clients
 
 
 def main() -> None:

@@ -223,7 +223,7 @@ func (h *Handover) finish(ctx context.Context, primary string) {
 	for _, host := range others {
 		group.Go(func() { h.admit(ctx, host, primary) })
 	}
-	h.redirectClients(ctx, primary)
+	h.redirectClients(ctx, primary, append(others, primary, h.source))
 	failure.Warn(h.redis.Demote(ctx, primary), "handover: the old primary cannot be demoted")
 	if h.redis.IsReplica(ctx) {
 		h.resumeWrites(ctx)

@@ -5,9 +5,12 @@ import (
 	"time"
 )
 
-// serviceSettleTime is how long every probe must reach the new primary before the primary Service counts as moved. Kubernetes
-// applies a second change within a second only after 1.2 s, and until then may route to both pods.
-const serviceSettleTime = 1300 * time.Millisecond
+const (
+	// A Service with two endpoints picks one at random, so it passes this many probes in a row once in a million times.
+	serviceSamples = 20
+	// Each node applies a second change within a second only after 1.2 s, so another node may be that far behind this one.
+	serviceSettleTime = 1300 * time.Millisecond
+)
 
 // ServiceProbe observes how the primary Service moves away from a Redis.
 type ServiceProbe struct {
@@ -29,8 +32,8 @@ func (r Redis) ProbeService(ctx context.Context) (*ServiceProbe, error) {
 	return &ServiceProbe{service: RedisAt(r.cluster, host), former: info.RunID}, nil
 }
 
-// ReachesSuccessor opens one connection to the Service, and returns whether it reaches another primary. No reply counts as no.
-func (p *ServiceProbe) ReachesSuccessor(ctx context.Context) bool {
+// reachesSuccessor opens one connection to the Service, and returns whether it reaches another primary. No reply counts as no.
+func (p *ServiceProbe) reachesSuccessor(ctx context.Context) bool {
 	info, err := p.service.Info(ctx, DefaultSections)
 	if err != nil || !info.IsPrimary() || info.RunID == p.former {
 		p.since = time.Time{}
@@ -42,7 +45,17 @@ func (p *ServiceProbe) ReachesSuccessor(ctx context.Context) bool {
 	return true
 }
 
-// HasMoved returns whether the probes so far show that the Service routes only to another primary.
-func (p *ServiceProbe) HasMoved() bool {
-	return !p.since.IsZero() && time.Since(p.since) >= serviceSettleTime
+// RoutesOnlyToSuccessor returns whether the Service, as seen from this node, has another primary as its only endpoint.
+func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
+	for range serviceSamples {
+		if !p.reachesSuccessor(ctx) {
+			return false
+		}
+	}
+	return true
+}
+
+// HasSettled probes once, and returns whether the probes have reached another primary long enough for all nodes to follow.
+func (p *ServiceProbe) HasSettled(ctx context.Context) bool {
+	return p.reachesSuccessor(ctx) && time.Since(p.since) >= serviceSettleTime
 }

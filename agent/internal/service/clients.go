@@ -22,7 +22,7 @@ func closeClientsAfterSwitch(ctx context.Context, c *config.Cluster) {
 		failure.Warn(err, "primary Service: the former primary does not answer; its clients are not disconnected")
 		return
 	}
-	for !probe.ReachesSuccessor(ctx) || !probe.HasMoved() {
+	for !probe.HasSettled(ctx) {
 		time.Sleep(probeInterval)
 		if node.LocalSentinel(c).Advertises(ctx, c.Host) {
 			return // It is the primary again.
