@@ -111,7 +111,7 @@ options:
     default: ""
     description: |
       The backup schedule: a five-field cron expression in UTC, such as "0 2 * * *" for 02:00 every
-      day; or @hourly, @daily, @weekly, @monthly or @yearly. A backup starts within a minute of its
+      day; or hourly, daily, weekly, monthly or yearly. A backup starts within a minute of its
       time, and a missed one runs late. Needs a related object store. Empty disables scheduled
       backups.
   continuous-backup:

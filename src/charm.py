@@ -24,7 +24,6 @@ from core.state import ClusterState
 from core.triggers import Departure, Routine, Stop, Trigger
 from errors import WorkloadError
 from loop import backup_steps, reconciler, status
-from loop.collect import options_of
 from model.hook import Hook, Memory
 from relations import object_stores, valkey_client
 
@@ -42,7 +41,7 @@ class RedisK8sCharm(ops.CharmBase):
         self._memory.set_default(removed="", given={}, granted={})
         self._hook = Hook(self, cast(Memory, self._memory))
         if self._needs_certificate_library():
-            extra = options_of(self._hook)[0]["certificate-extra-sans"]
+            extra = self._hook.options["certificate-extra-sans"]
             was_exposed = self._hook.peers.app_data(c.EXPOSURE_KEY)
             external = self._hook.peers.exposure().record.names if was_exposed else None
             self._hook.certificate.request(self, self._hook.host, extra, external)

@@ -53,8 +53,13 @@ class QuorumView:
     """The option is true."""
     recorded: Activation = Activation()
     report: QuorumReport | None = None
+    is_refreshing: bool = False
+    """This unit runs a revision that not all units run yet."""
 
     @property
     def activation(self) -> int:
         """The number for the pod agent; 0: the option does not apply."""
-        return self.recorded.number if self.recorded.is_on else 0
+        # A rollback to a revision without the option leaves the record on, and a leader of that
+        # revision never turns it off.
+        is_left_over = self.is_refreshing and not self.is_wanted
+        return self.recorded.number if self.recorded.is_on and not is_left_over else 0

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Checks the options of the charm; for a wrong one the last recorded value stays in use."""
+"""The table of options, and how they are read. An invalid one keeps its recorded value."""
 
 import ipaddress
 import json
@@ -42,9 +42,12 @@ class Config:
     continuous_backup: bool = False
     pause_after: str = NO_PAUSE
     """The option ``pause-after-unit-refresh``."""
-    accepted: Mapping[str, str] = field(default_factory=dict)
+    accepted: Mapping[str, str] = field(default_factory=dict, repr=False)
+    """``Options.accepted``."""
     recorded: Mapping[str, str] = field(default_factory=dict)
     """The accepted options as the leader last recorded them."""
+    record_changes: Mapping[str, str] = field(default_factory=dict, repr=False)
+    """``Options.record_changes``."""
     problem: str | None = None
     """The refused value, and why. The last good one stays in use."""
 
@@ -158,76 +161,166 @@ def _primary_name(text: str) -> str | None:
     return text if not text or _PRIMARY_NAME.fullmatch(text) else None
 
 
-_Check = Callable[[str], "str | None"]
-_SETTINGS: Mapping[str, tuple[_Check, str]] = {
-    "maxmemory": (
+@dataclass(frozen=True)
+class Option:
+    check: Callable[[str], str | None] | None = None
+    """Returns the value in its normal form, or None if it is invalid. Without a check, the value
+    is passed on unchanged: Juju or the server validates it."""
+    may_be: str = ""
+    """The valid values, for the status."""
+    setting: str = ""
+    """The Redis setting that gets the value."""
+    controls: str = ""
+    """A pattern of other Redis settings that follow from the option."""
+    is_recorded: bool = True
+
+    def read(self, value: object) -> str | None:
+        """Return a value as text; None: it is invalid."""
+        if self.check:
+            return self.check(plain(value))
+        return json.dumps(value) if isinstance(value, bool) else str(value or "")
+
+
+_LEAST_MS, _MOST_MS = c.DOWN_AFTER_LIMITS_MS
+_ANNOTATIONS = Option(
+    exposure.parse_annotations,
+    f"nothing, or up to {exposure.MOST_ANNOTATION_CHARACTERS} characters of Kubernetes "
+    "annotations: key=value,key=value or, for values with commas or spaces, a JSON object "
+    'such as {"example.com/internal": "true"}',
+)
+_SCHEDULE = Option(
+    lambda text: schedule.parse(text) if text else "",
+    "nothing, the five fields of cron, such as 0 2 * * *, or hourly, daily, weekly, monthly or "
+    "yearly",
+)
+OPTIONS: Mapping[str, Option] = {
+    "maxmemory": Option(
         _memory,
         f"a percentage from 1% to {MOST_PERCENT}%, 0, or a size of 4M or more, such as 512M or 2G",
+        setting="maxmemory",
     ),
-    "maxmemory-policy": (_one_of(*POLICIES.split(", ")), f"one of {POLICIES}"),
+    "maxmemory-policy": Option(
+        _one_of(*POLICIES.split(", ")), f"one of {POLICIES}", setting="maxmemory-policy"
+    ),
     # Redis tries one limit of open files after another, downwards, and answers nobody meanwhile.
-    "maxclients": (_number_from(100, 10**6), "a number from 100 to 1000000"),
-    "notify-keyspace-events": (
+    "maxclients": Option(
+        _number_from(100, 10**6), "a number from 100 to 1000000", setting="maxclients"
+    ),
+    "notify-keyspace-events": Option(
         _events,
         f"nothing, or K, E or both with one or more of {EVENT_CLASSES}, such as KEA",
+        setting="notify-keyspace-events",
     ),
-    "client-output-buffer-limit-pubsub": (
+    "client-output-buffer-limit-pubsub": Option(
         _buffer,
         "0 for no limit, or two sizes of 1K or more, larger first, and seconds, such as 32M 8M 60",
+        setting="client-output-buffer-limit pubsub",
     ),
-    "timeout": (_number_from(0), "0 or a number of seconds"),
-    "tcp-keepalive": (_number_from(0), "0 or a number of seconds"),
-    "slowlog-log-slower-than": (_number_from(-1), "-1, 0 or a number of microseconds"),
-}
-"""By option that is a setting of Redis: its check, and the text that lists valid values."""
-_NAMES = {"client-output-buffer-limit-pubsub": "client-output-buffer-limit pubsub"}
-_LEAST_MS, _MOST_MS = c.DOWN_AFTER_LIMITS_MS
-_CHECKS: Mapping[str, tuple[_Check, str]] = {
-    **_SETTINGS,
-    "persistence": (_one_of(*PERSISTENCE), f"one of {', '.join(PERSISTENCE)}"),
-    "databases": (_number_from(1, 10000), "a number from 1 to 10000"),
-    "down-after": (_number_from(_LEAST_MS, _MOST_MS), f"a number from {_LEAST_MS} to {_MOST_MS}"),
-    "primary-name": (_primary_name, "letters, digits, _, . and -, with a letter or digit first"),
-    "expose-external": (exposure.parse_type, "false, nodeport or loadbalancer"),
-    **dict.fromkeys(
-        (exposure.SHARED_ANNOTATIONS, *exposure.ANNOTATIONS_OF.values()),
-        (
-            exposure.parse_annotations,
-            f"nothing, or up to {exposure.MOST_ANNOTATION_CHARACTERS} characters of Kubernetes "
-            "annotations: key=value,key=value or, for values with commas or spaces, a JSON object "
-            'such as {"example.com/internal": "true"}',
-        ),
+    "timeout": Option(_number_from(0), "0 or a number of seconds", setting="timeout"),
+    "tcp-keepalive": Option(_number_from(0), "0 or a number of seconds", setting="tcp-keepalive"),
+    "slowlog-log-slower-than": Option(
+        _number_from(-1), "-1, 0 or a number of microseconds", setting="slowlog-log-slower-than"
     ),
-    "applications-without-password": (
+    "persistence": Option(
+        _one_of(*PERSISTENCE),
+        f"one of {', '.join(PERSISTENCE)}",
+        controls="appendonly|appendfsync|save",
+    ),
+    "databases": Option(_number_from(1, 10000), "a number from 1 to 10000", controls="databases"),
+    # These two are recorded once the server has accepted them (``core.server_setup``). A refused
+    # line may contain a password.
+    "modules": Option(controls="loadmodule", is_recorded=False),
+    "redis-conf": Option(is_recorded=False),
+    "down-after": Option(
+        _number_from(_LEAST_MS, _MOST_MS),
+        f"a number from {_LEAST_MS} to {_MOST_MS}",
+        controls="min-replicas-max-lag",
+    ),
+    "failover-quorum": Option(),
+    "start-empty": Option(),
+    "replicate-from": Option(),
+    "primary-name": Option(
+        _primary_name, "letters, digits, _, . and -, with a letter or digit first"
+    ),
+    "expose-external": Option(exposure.parse_type, "false, nodeport or loadbalancer"),
+    "expose-replicas": Option(),
+    "loadbalancer-extra-annotations": _ANNOTATIONS,
+    "loadbalancer-primary-annotations": _ANNOTATIONS,
+    "loadbalancer-replicas-annotations": _ANNOTATIONS,
+    "system-users": Option(controls="requirepass|masterauth"),
+    "users": Option(),
+    "applications-without-password": Option(
         _each(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),
         "names of applications, separated by commas, or none",
     ),
-    "pause-after-unit-refresh": (_one_of(*PAUSES), f"one of {', '.join(PAUSES)}"),
-    "backup-retention": (
+    "pause-after-unit-refresh": Option(_one_of(*PAUSES), f"one of {', '.join(PAUSES)}"),
+    "backup-key": Option(),
+    "backup-retention": Option(
         lambda text: None if schedule.parse_retention(text) is None else text,
         "nothing, or a number of backups, an age in days or weeks, or both, such as 7, 30d",
     ),
-    "backup-schedule": (
-        lambda text: schedule.parse(text) if text else "",
-        "nothing, the five fields of cron, such as 0 2 * * *, or @hourly, @daily, @weekly, "
-        "@monthly or @yearly",
-    ),
-    "certificate-extra-sans": (
-        _each(_host),
-        "ASCII hostnames and IP addresses, separated by commas",
+    "backup-schedule": _SCHEDULE,
+    "continuous-backup": Option(),
+    "tls-auth-clients": Option(controls="tls-auth-clients"),
+    "tls-client-ca": Option(),
+    "enable-tls": Option(controls="tls-.*"),
+    "certificate-extra-sans": Option(
+        _each(_host), "ASCII hostnames and IP addresses, separated by commas"
     ),
 }
-"""The same for each option that Juju does not check itself."""
+"""Every option of ``config.yaml``."""
+
+
+def option_for(setting: str) -> str | None:
+    """Return the first option that determines a Redis setting."""
+    for name, option in OPTIONS.items():
+        if setting == option.setting or re.fullmatch(option.controls, setting):
+            return name
+    return None
+
+
+class Options:
+    """The value in use of every option, as text. An unset secret is empty.
+
+    During a rollback, Juju 4 shows the options of the older revision to the units that still run
+    this one. An option that Juju has dropped keeps its recorded value, as an invalid one does. The
+    default applies only if no value was ever recorded.
+    """
+
+    def __init__(self, given: OptionValues, recorded: OptionValues, defaults: OptionValues):
+        # Juju also omits a secret that is unset, so only a missing default shows a rollback.
+        is_rollback = any(name not in given and defaults[name] is not None for name in OPTIONS)
+        self.requested: OptionValues = {**defaults, **(recorded if is_rollback else {}), **given}
+        """The values before they are checked."""
+        self.accepted, self.problem = accept(self.requested, recorded, defaults)
+
+    def __getitem__(self, name: str) -> str:
+        return self.accepted[name]
+
+    def is_on(self, name: str) -> bool:
+        return self[name] == "true"
+
+    def record_changes(self, app_data: Callable[[str], str]) -> dict[str, str]:
+        """Return the keys of the peer relation that the leader has to update, with their texts."""
+        values = {name: self[name] for name, option in OPTIONS.items() if option.is_recorded}
+        records = {
+            c.OPTIONS_KEY: {name: text for name, text in values.items() if OPTIONS[name].check},
+            # The options of a later revision stay, for its units during a rollback to this one.
+            c.ALL_OPTIONS_KEY: json.loads(app_data(c.ALL_OPTIONS_KEY) or "{}") | values,
+        }
+        texts = {key: json.dumps(record, sort_keys=True) for key, record in records.items()}
+        return {key: text for key, text in texts.items() if text != app_data(key)}
 
 
 def accept(*sources: OptionValues) -> tuple[dict[str, str], str | None]:
     """Return the first valid value of each option, and what is wrong with the first source."""
     found, problem = {}, None
-    for name, (check, may_be) in _CHECKS.items():
-        checked = [check(plain(source[name])) for source in sources if name in source]
+    for name, option in OPTIONS.items():
+        values = [source[name] for source in sources if name in source]
+        checked = [option.read(value) for value in values]
         found[name] = next(value for value in checked if value is not None)
         if checked[0] is None:
-            problem = problem or _refused(name, sources[0][name], may_be)
+            problem = problem or _refused(name, values[0], option.may_be)
     return found, problem
 
 
@@ -258,7 +351,7 @@ def primary_name(
 
 def config(accepted: Mapping[str, str], databases: int | None) -> Config:
     """Return the settings; ``databases`` is how many the application has, None: not chosen yet."""
-    settings = {_NAMES.get(name, name): accepted[name] for name in _SETTINGS}
+    settings = {each.setting: accepted[name] for name, each in OPTIONS.items() if each.setting}
     settings["appendfsync"] = PERSISTENCE[accepted["persistence"]]
     # Others than clients connect too.
     settings["maxclients"] = str(int(accepted["maxclients"]) + c.CLIENTS_ROOM)

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 
 import messages
-from core.options import plain
+from core.options import option_for, plain
 from core.server_setup import ALL, NONE, Request, Setting, Setup, module_name
 
 MOST_BYTES = 256 * 1024
@@ -19,24 +19,6 @@ MOST_MODULES_LENGTH = 1000
 BUFFER_LIMIT = "client-output-buffer-limit"
 """The one setting that has a value for each class of clients."""
 
-_BY_OPTION = {
-    "maxmemory": "maxmemory",
-    "maxmemory-policy": "maxmemory-policy",
-    "maxclients": "maxclients",
-    "notify-keyspace-events": "notify-keyspace-events",
-    "timeout": "timeout",
-    "tcp-keepalive": "tcp-keepalive",
-    "slowlog-log-slower-than": "slowlog-log-slower-than",
-    "databases": "databases",
-    f"{BUFFER_LIMIT} pubsub": f"{BUFFER_LIMIT}-pubsub",
-    "appendonly|appendfsync|save": "persistence",
-    "min-replicas-max-lag": "down-after",
-    "loadmodule": "modules",
-    "requirepass|masterauth": "system-users",
-    "tls-auth-clients": "tls-auth-clients",
-    "tls-.*": "enable-tls",
-}
-"""By pattern of names: the option that sets them."""
 _OWNED = (
     # Addresses and the process.
     "bind|bind-source-addr|port|protected-mode|unixsocket.*|rdma-.*|cluster-.*|sentinel",
@@ -205,8 +187,7 @@ def _refusals(names: Iterable[str]) -> list[str]:
     owned, secret = [], []
     for name in names:
         usual = _usual(name)
-        option = next((o for each, o in _BY_OPTION.items() if re.fullmatch(each, usual)), None)
-        if option:
+        if option := option_for(usual):
             by_option.setdefault(option, []).append(name)
         elif any(re.fullmatch(each, usual) for each in _OWNED):
             owned.append(name)

@@ -8,13 +8,13 @@ from dataclasses import dataclass
 from datetime import datetime, timezone
 
 _NICKNAMES = {
-    "@hourly": "0 * * * *",
-    "@daily": "0 0 * * *",
-    "@midnight": "0 0 * * *",
-    "@weekly": "0 0 * * 0",
-    "@monthly": "0 0 1 * *",
-    "@yearly": "0 0 1 1 *",
-    "@annually": "0 0 1 1 *",
+    "hourly": "0 * * * *",
+    "daily": "0 0 * * *",
+    "midnight": "0 0 * * *",
+    "weekly": "0 0 * * 0",
+    "monthly": "0 0 1 * *",
+    "yearly": "0 0 1 1 *",
+    "annually": "0 0 1 1 *",
 }
 _LIMIT = re.compile(r"(?P<count>[1-9]\d{0,4}) ?(?P<unit>d|days?|w|weeks?)?", re.ASCII)
 _BETWEEN_LIMITS = re.compile(r" ?[,;] ?| (?=\d)")
@@ -22,7 +22,8 @@ _BETWEEN_LIMITS = re.compile(r" ?[,;] ?| (?=\d)")
 
 def parse(text: str) -> str | None:
     """Return a schedule in the five fields of cron; None: it is invalid, or never due."""
-    fields = _NICKNAMES.get(text.lower(), text)
+    # cron writes @daily, which Juju's client takes for the name of a file.
+    fields = _NICKNAMES.get(text.lower().removeprefix("@"), text)
     # cronsim takes a sixth field for seconds.
     if len(fields.split()) != 5:
         return None

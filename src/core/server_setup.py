@@ -41,6 +41,11 @@ class Request:
     lines: tuple[tuple[str, str], ...] = ()
     """Names and values of settings."""
 
+    @property
+    def conf(self) -> str:
+        """A value of ``redis-conf`` that asks for ``lines``."""
+        return "\n".join(f"{name} {json.dumps(value)}" for name, value in self.lines)
+
 
 @dataclass(frozen=True)
 class Setting:

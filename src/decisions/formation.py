@@ -3,7 +3,6 @@
 
 """How units become one application: passwords, first primary, services and settings."""
 
-import json
 from collections.abc import Iterator
 
 import constants as c
@@ -25,8 +24,8 @@ def record_steps(state: ClusterState) -> Iterator[s.Step]:
         return
     if state.credentials is None:
         yield CreateCredentials()
-    if state.config.recorded != state.config.accepted:
-        yield s.SetAppData(c.OPTIONS_KEY, json.dumps(dict(state.config.accepted), sort_keys=True))
+    for key, text in state.config.record_changes.items():
+        yield s.SetAppData(key, text)
     if state.recorded_primary is None and state.config.primary_name is not None:
         if state.config.primary_name:
             yield s.SetAppData(c.PRIMARY_NAME_KEY, state.config.primary_name)

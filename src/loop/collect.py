@@ -83,8 +83,9 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         rollout=collect_relations.rollout_view(hook),
         following=following_view(hook),
         failover_quorum=QuorumView(
-            bool(hook.config["failover-quorum"]),
+            hook.options.is_on("failover-quorum"),
             Activation.decode(hook.peers.app_data(c.QUORUM_KEY)),
+            is_refreshing=hook.version != hook.peers.app_data(c.CHARM_KEY),
         ),
     )
     first = hook.first_state = hook.first_state or state
@@ -154,31 +155,27 @@ def _units(hook: Hook, trigger: Trigger) -> UnitPlan:
     return UnitPlan([unit for unit in recorded if unit not in leaving], leaving, known=False)
 
 
-def options_of(hook: Hook) -> tuple[dict[str, str], str | None]:
-    """Return the values in use, and what is wrong with a value of the operator."""
-    defaults = {name: option.default for name, option in hook.charm.meta.config.items()}
-    return options.accept(hook.config, hook.peers.options, defaults)
-
-
 def _config(hook: Hook) -> Config:
     peers = hook.peers
     databases = hook.first_state.config.databases if hook.first_state else peers.databases
-    accepted, problem = options_of(hook)
-    config = options.config(accepted, databases)
-    name, renamed = options.primary_name(hook.config, hook.model.app.name, peers.primary_name)
-    is_tls_enabled = bool(hook.config["enable-tls"])
+    config = options.config(hook.options.accepted, databases)
+    name, renamed = options.primary_name(
+        hook.options.requested, hook.model.app.name, peers.primary_name
+    )
+    is_tls_enabled = hook.options.is_on("enable-tls")
     is_tls_kept = not is_tls_enabled and peers.exposure().record.needs_tls
     return replace(
         config,
         primary_name=name,
-        problem=problem or config.problem or renamed,
+        problem=hook.options.problem or config.problem or renamed,
         recorded=peers.options,
+        record_changes=hook.options.record_changes(peers.app_data),
         is_recorded=databases != peers.databases,
         tls=is_tls_enabled or is_tls_kept,
         is_tls_kept=is_tls_kept,
-        expose_replicas=bool(hook.config["expose-replicas"]),
-        continuous_backup=bool(hook.config["continuous-backup"]),
-        start_empty=bool(hook.config["start-empty"]) or not config.persists,
+        expose_replicas=hook.options.is_on("expose-replicas"),
+        continuous_backup=hook.options.is_on("continuous-backup"),
+        start_empty=hook.options.is_on("start-empty") or not config.persists,
     )
 
 

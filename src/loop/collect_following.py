@@ -20,7 +20,7 @@ def following_view(hook: Hook) -> FollowingView:
     view = FollowingView(
         term=int(hook.peers.app_data(c.TERM_KEY) or 0),
         order=Order.decode(hook.peers.app_data(c.ORDER_KEY)),
-        secret=str(hook.config.get(OPTION, "")),
+        secret=hook.options[OPTION],
     )
     if not view.secret:
         return view

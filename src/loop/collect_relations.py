@@ -38,7 +38,7 @@ def add_passwords(hook: Hook, state: ClusterState) -> ClusterState:
         serials={host: int(text) for host, text in hook.peers.unit_data(c.SERIAL_KEY).items()},
         are_in_databag=bool(hook.peers.plain_passwords),
     )
-    secret_id = str(hook.config.get("system-users", ""))
+    secret_id = hook.options["system-users"]
     if state.credentials is None or not state.is_leader or not secret_id:
         return state
     try:
@@ -137,7 +137,7 @@ def _mutual_tls_view(hook: Hook, state: ClusterState) -> MutualTlsView:
         authorities = _client_authorities(hook)
     except SecretError as e:
         return MutualTlsView(recorded, recorded, str(e))
-    if not hook.config["tls-auth-clients"]:
+    if not hook.options.is_on("tls-auth-clients"):
         return MutualTlsView(recorded, ClientPolicy())
     if not state.config.tls or state.config.is_tls_kept:
         return MutualTlsView(recorded, recorded, messages.CLIENT_AUTH_NEEDS_TLS)
@@ -145,7 +145,7 @@ def _mutual_tls_view(hook: Hook, state: ClusterState) -> MutualTlsView:
 
 
 def _client_authorities(hook: Hook) -> str:
-    secret_id = str(hook.config.get("tls-client-ca", ""))
+    secret_id = hook.options["tls-client-ca"]
     if not secret_id:
         return ""
     from model.client_certificates import OPTION, client_authorities

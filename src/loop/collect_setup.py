@@ -23,7 +23,7 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
     text = hook.peers.app_data(c.SETUP_KEY)
     recorded = None if text in ("", NEW) else Setup.decode(text)
     view = SetupView(recorded=recorded, is_marked_new=text == NEW)
-    modules, conf = str(hook.config["modules"]), str(hook.config["redis-conf"])
+    modules, conf = hook.options["modules"], hook.options["redis-conf"]
     if not (modules or conf or view.in_use.settings):
         return view
     # Most applications set neither.

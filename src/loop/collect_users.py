@@ -21,7 +21,7 @@ logger = logging.getLogger(__name__)
 def add_chosen_users(hook: Hook, state: ClusterState) -> ClusterState:
     if not state.is_leader:
         return state
-    secret_id = str(hook.config.get("users", ""))
+    secret_id = hook.options["users"]
     if not (secret_id or any(r.rules for each in state.clients.valkey for r in each.requests)):
         return state.with_passwords(operator_users=())
     known = _known_commands(state)

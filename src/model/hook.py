@@ -15,6 +15,7 @@ from ops import hookcmds
 
 import constants as c
 from core.acl import Credentials
+from core.options import Options
 from core.pod import Image
 from core.state import ClusterState
 from core.steps import RelationView
@@ -66,7 +67,7 @@ class Hook:
     refused: str | None = None
 
     def __init__(self, charm: ops.CharmBase, memory: Memory):
-        self.charm, self.model, self.config = charm, charm.model, charm.config
+        self.charm, self.model = charm, charm.model
         self.memory = memory
         self.context = ops.JujuContext.from_environ()
         self.hosts = Hosts(charm.app.name, charm.model.name)
@@ -119,6 +120,11 @@ class Hook:
     @cached_property
     def peers(self) -> Peers:
         return Peers(self.model, self.hosts)
+
+    @cached_property
+    def options(self) -> Options:
+        defaults = {name: option.default for name, option in self.charm.meta.config.items()}
+        return Options(self.charm.config, self.peers.options, defaults)
 
     def relations(self, endpoint: str) -> Sequence[ops.Relation]:
         """Return the relations of an endpoint. goal-state says whether there are any."""

@@ -20,7 +20,9 @@ import constants as c
 import messages
 from core.access import TlsRecord
 from core.exposure import ExposureRecord, ExposureView
+from core.failover_quorum import Activation
 from core.pod import LegacyData
+from core.server_setup import NEW, Request, Setup
 from errors import CredentialsRefusedError, SecretError, SecretRefusedError
 
 logger = logging.getLogger(__name__)
@@ -157,8 +159,21 @@ class Peers:
 
     @property
     def options(self) -> dict[str, str]:
-        """The last accepted value of each option; empty: none is recorded yet."""
-        return json.loads(self.app_data(c.OPTIONS_KEY) or "{}")
+        """The last accepted value of each option that a leader has recorded."""
+        setup = self.app_data(c.SETUP_KEY)
+        request = Request() if setup in ("", NEW) else Setup.decode(setup).request
+        return {
+            "modules": request.modules,
+            "redis-conf": request.conf,
+            # Earlier revisions record only the effect of these three.
+            "failover-quorum": json.dumps(Activation.decode(self.app_data(c.QUORUM_KEY)).is_on),
+            "tls-auth-clients": json.dumps(bool(self.app_data(c.CLIENT_AUTH_KEY))),
+            "expose-replicas": json.dumps(
+                not ExposureRecord.decode(self.app_data(c.EXPOSURE_KEY)).is_primary_only
+            ),
+            **json.loads(self.app_data(c.ALL_OPTIONS_KEY) or "{}"),
+            **json.loads(self.app_data(c.OPTIONS_KEY) or "{}"),
+        }
 
     @property
     def units(self) -> tuple[str, ...]:

@@ -93,7 +93,7 @@ def _store(hook: Hook) -> StoreSettings:
 
 def _keys(hook: Hook) -> str:
     """Return the keys of the operator, the one for new backups first; empty: there are none."""
-    secret_id = str(hook.config.get("backup-key", ""))
+    secret_id = hook.options["backup-key"]
     if not secret_id:
         return ""
     content = hook.peers.operators_secret("backup-key", secret_id)

@@ -59,7 +59,9 @@ def test_without_options_the_charm_goes_by_the_same_down_after():
 def test_every_option_is_checked_by_juju_or_here():
     by_juju = {name for name, option in OPTIONS.items() if option["type"] in ("boolean", "secret")}
     by_server = {"modules", "redis-conf"}
-    assert options.accept(DEFAULTS)[0].keys() == OPTIONS.keys() - by_juju - by_server
+    assert options.OPTIONS.keys() == OPTIONS.keys()
+    unchecked = {name for name, option in options.OPTIONS.items() if option.check is None}
+    assert unchecked == by_juju | by_server
 
 
 @pytest.mark.parametrize(
@@ -148,7 +150,7 @@ WRONG = [
     ("backup-retention", "30d 4w"),
     ("backup-retention", "7 months"),
     ("backup-retention", "seven"),
-    ("backup-schedule", "daily"),
+    ("backup-schedule", "nightly"),
     ("backup-schedule", "@reboot"),
     ("backup-schedule", "0 2 * *"),
     ("backup-schedule", "0 0 2 * * *"),

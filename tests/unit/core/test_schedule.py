@@ -36,6 +36,14 @@ def test_a_schedule_has_a_last_and_a_next_time(text: str, last: str, coming: str
     assert name_at(schedule.next_due_s(fields, now_s)) == f"{coming}:00Z"
 
 
+@pytest.mark.parametrize("word", "hourly Daily midnight WEEKLY monthly yearly annually".split())
+def test_a_nickname_needs_no_at_sign_and_becomes_cron(word: str):
+    """Earlier revisions read the recorded value after a rollback."""
+    fields = schedule.parse(word)
+    assert fields == schedule.parse(f"@{word}")
+    assert fields and len(fields.split()) == 5
+
+
 @pytest.mark.parametrize(
     ("text", "retention"),
     [

@@ -1,0 +1,195 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The whole charm during a rollback on Juju 4, which shows it the options of an older revision."""
+
+from __future__ import annotations
+
+import json
+import tarfile
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import ops
+import pytest
+import yaml
+from ops import testing
+
+import constants as c
+from core.access import ClientPolicy
+from core.exposure import ExposureRecord
+from core.failover_quorum import Activation
+from core.options import Options
+from core.redis_conf import request
+from core.server_setup import Setup
+from model import certificates
+from tests.unit.support.juju import APP, DECLARED, Juju
+
+ROOT = Path(__file__).parents[3]
+OPTIONS = DECLARED["config"]["options"]
+DEFAULTS = {name: option.get("default") for name, option in OPTIONS.items()}
+SECRETS = {name for name, option in OPTIONS.items() if option["type"] == "secret"}
+CHOSEN = {
+    **{name: not value for name, value in DEFAULTS.items() if type(value) is bool},
+    **{name: value + 1 for name, value in DEFAULTS.items() if type(value) is int},
+    **dict.fromkeys(SECRETS, "secret:d0gq3nvmp25c77uv4k7g"),
+    **{name: "a.io/internal=true" for name in OPTIONS if name.endswith("-annotations")},
+    **{name: "daily" for name in OPTIONS if name.endswith("-schedule")},
+    "maxmemory": "1G",
+    "maxmemory-policy": "allkeys-lru",
+    "persistence": "durable",
+    "notify-keyspace-events": "Ex",
+    "client-output-buffer-limit-pubsub": "0",
+    "modules": "none",
+    "redis-conf": 'hz "20"',
+    "backup-retention": "7",
+    "pause-after-unit-refresh": "all",
+    "primary-name": APP,
+    "expose-external": "loadbalancer",
+    "applications-without-password": "none",
+    "certificate-extra-sans": "redis.example.com",
+}
+"""A value for every option that is not its default."""
+PARAMS = {"start-empty": {"application": APP}, "repair-data": {"bytes": 1}}
+
+
+@dataclass
+class Rollback:
+    juju: Juju
+    dropped: set[str] = field(default_factory=set)
+    read: list[Options] = field(default_factory=list)
+
+    def options_in_use(self) -> Mapping[str, str]:
+        """Run a hook on the leader, and return the values that it has used."""
+        self.juju.update_status(0)
+        return self.read[-1].accepted
+
+
+@pytest.fixture
+def rollback(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Rollback:
+    made = Rollback(juju)
+
+    def config(charm: ops.CharmBase) -> Mapping[str, object]:
+        # ops.testing would fill in the defaults.
+        return {k: v for k, v in charm.model.config.items() if k not in made.dropped}
+
+    def read(*sources: Mapping[str, str]) -> Options:
+        made.read.append(Options(*sources))
+        return made.read[-1]
+
+    monkeypatch.setattr(ops.CharmBase, "config", property(config))
+    monkeypatch.setattr("model.hook.Options", read)
+    monkeypatch.setattr(certificates, "_attached", lambda *_: b"")
+    return made
+
+
+@pytest.fixture
+def chosen(juju: Juju, rollback: Rollback) -> Mapping[str, str]:
+    """Set every option, and return the values in use."""
+    defaults = rollback.options_in_use()
+    juju.config = dict(CHOSEN)
+    juju.app_data[c.SETUP_KEY] = Setup(request(CHOSEN["modules"], CHOSEN["redis-conf"])).encode()
+    found = rollback.options_in_use()
+    assert [name for name in OPTIONS if found[name] == defaults[name]] == []
+    return found
+
+
+def test_every_dropped_option_keeps_its_value(rollback: Rollback, chosen: Mapping[str, str]):
+    for dropped in (*({name} for name in OPTIONS.keys() - SECRETS), set(OPTIONS)):
+        rollback.dropped = dropped
+        assert rollback.options_in_use() == chosen, dropped
+
+
+def test_options_survive_a_leader_of_each_release(rollback: Rollback, chosen: Mapping[str, str]):
+    """Fails also if a release lacks only secrets, which would count as reset in a rollback."""
+    releases, data = sorted(ROOT.glob("tests/golden/*/charm.tar.xz")), rollback.juju.app_data
+    assert releases
+    for release in releases:
+        with tarfile.open(release) as archive:
+            known = yaml.safe_load(archive.extractfile("config.yaml"))["options"]
+        record = {k: v for k, v in json.loads(data[c.OPTIONS_KEY]).items() if k in known}
+        rollback.juju.app_data = data | {c.OPTIONS_KEY: json.dumps(record)}
+        rollback.dropped = OPTIONS.keys() - known.keys()
+        assert rollback.options_in_use() == chosen, release
+
+
+def test_a_secret_that_is_reset_is_not_kept(rollback: Rollback, chosen: Mapping[str, str]):
+    rollback.dropped = SECRETS
+    assert rollback.options_in_use() == {**chosen, **dict.fromkeys(SECRETS, "")}
+
+
+def test_protections_stay_if_only_an_older_leader_has_recorded(juju: Juju, rollback: Rollback):
+    del juju.app_data[c.ALL_OPTIONS_KEY]
+    juju.app_data |= {
+        c.QUORUM_KEY: Activation(1, True).encode(),
+        c.CLIENT_AUTH_KEY: ClientPolicy(True).encode(),
+        c.EXPOSURE_KEY: ExposureRecord("NodePort", is_primary_only=True).encode(),
+    }
+    kept = {"failover-quorum": "true", "tls-auth-clients": "true", "expose-replicas": "false"}
+    rollback.dropped = set(kept)
+    assert kept.items() <= rollback.options_in_use().items()
+
+
+def test_the_options_of_a_later_revision_stay_recorded(juju: Juju):
+    juju.app_data[c.ALL_OPTIONS_KEY] = '{"later": "true"}'
+    juju.update_status(0)
+    assert json.loads(juju.app_data[c.ALL_OPTIONS_KEY]).keys() > {"later", "enable-tls"}
+
+
+def test_a_refused_redis_conf_is_not_recorded(juju: Juju):
+    juju.config = {"redis-conf": "requirepass my-password"}
+    assert juju.update_status(0).app_status.name == "blocked"
+    assert "my-password" not in repr(juju.app_data)
+
+
+def test_the_recorded_redis_conf_is_read_as_the_same_lines():
+    lines = ["proc-title-template 'a \"b\" #c'", r"syslog-ident a\b", 'locale-collate ""']
+    asked = request("", "\n".join([*lines, "client-output-buffer-limit normal 1mb 1mb 9"]))
+    assert request("", asked.conf) == asked
+
+
+@pytest.mark.parametrize("number", [0, 1])
+def test_hooks_without_any_option_change_nothing(juju: Juju, rollback: Rollback, number: int):
+    before = dict(juju.app_data)
+    rollback.dropped = set(OPTIONS)
+    for name in ("config_changed", "upgrade_charm", "update_status"):
+        state = juju.run(number, lambda on, _, name=name: getattr(on, name)())
+        assert state.unit_status.name == "active"
+    juju.changed(number, by=2)
+    assert juju.app_data == before
+    assert juju.stop(number).unit_status == testing.MaintenanceStatus("The pod is stopping")
+
+
+@pytest.mark.parametrize("action", DECLARED["actions"])
+def test_an_action_without_any_option_ends_as_usual(juju: Juju, rollback: Rollback, action: str):
+    declared = DECLARED["actions"][action].get("params", {})
+    params = {name: each["default"] for name, each in declared.items() if "default" in each}
+    before = dict(juju.app_data), juju.secret
+
+    def failure() -> str | None:
+        juju.app_data, juju.secret = dict(before[0]), before[1]
+        try:
+            juju.action(0, action, **params | PARAMS.get(action, {}))
+        except testing.ActionFailed as e:
+            return e.message
+        juju.cluster.settle()
+        return None
+
+    usual = failure()
+    rollback.dropped = set(OPTIONS)
+    assert failure() == usual
+
+
+def test_a_refresh_ignores_the_quorum_record_that_a_rollback_left(juju: Juju):
+    juju.app_data[c.QUORUM_KEY] = Activation(1, True).encode()
+
+    def is_enforced() -> bool:
+        juju.update_status(2)
+        return bool(juju.known(2, c.REDIS).get("failoverQuorum"))
+
+    assert is_enforced(), "outside a refresh only the leader ends it"
+    juju.charms[2] = "a-later-one"
+    assert not is_enforced()
+    juju.config = {"failover-quorum": True}
+    assert is_enforced()
