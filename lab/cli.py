@@ -19,6 +19,7 @@ from lab.images import ImageError
 from lab.packing import PackingError
 from lab.programs import MissingProgram
 from lab.sandbox import SandboxError
+from lab.values import action_params, config_arguments, config_flags, pairs
 
 LOG_POLL_S = 5.0
 _REFUSALS = (
@@ -102,7 +103,7 @@ def _parser(program: str) -> argparse.ArgumentParser:
     deploy.add_argument("app", nargs="?", help="the application's name; the charm's without it")
     deploy.add_argument("-n", "--num-units", type=int, default=1)
     for option, text in (
-        ("config", "an option, k=v"),
+        ("config", "an option, k=v or k=@file"),
         ("resource", "name=file, name=image or name=directory, see lab/README.md"),
         ("set", "a setting of the lab, k=v, such as departed=late"),
     ):
@@ -145,6 +146,7 @@ def _parser(program: str) -> argparse.ArgumentParser:
     refresh.add_argument("charm_dir", nargs="?", help="the charm, or --path")
     refresh.add_argument("--path", help="the same, as in Juju")
     refresh.add_argument("--base", help="a new base; without it the old one stays")
+    refresh.add_argument("--config", action="append", default=[], metavar="K=V", help="an option")
     add("attach-resource", _attach, "give a resource, name=file or name=image", "app", "resource")
     trust = add("trust", _trust, "let an application do what it likes with the cluster", "app")
     trust.add_argument("--remove", action="store_true", help="no longer")
@@ -205,16 +207,6 @@ def _parser(program: str) -> argparse.ArgumentParser:
     return parser
 
 
-def _pairs(words: Sequence[str]) -> dict[str, str]:
-    pairs: dict[str, str] = {}
-    for word in words:
-        key, equals, value = word.partition("=")
-        if not equals or not key:
-            raise LabError(f"expected k=v, got {word!r}")
-        pairs[key] = value
-    return pairs
-
-
 def _seconds(text: str) -> float:
     number, unit = text[:-1], text[-1:]
     if unit not in ("s", "m") or not number.replace(".", "", 1).isdigit():
@@ -227,9 +219,9 @@ def _deploy(model: Model, given: argparse.Namespace) -> None:
         given.charm_dir,
         app=given.app,
         units=given.num_units,
-        config=_pairs(given.config),
-        resources=_pairs(given.resource),
-        settings=_pairs(given.set),
+        config=config_flags(given.config),
+        resources=pairs(given.resource),
+        settings=pairs(given.set),
         base=given.base,
         trust=given.trust,
     )
@@ -353,7 +345,7 @@ _Dumper.add_representer(str, _text)
 
 
 def _run(model: Model, given: argparse.Namespace) -> int:
-    params = {key: yaml.safe_load(value) for key, value in _pairs(given.params).items()}
+    params = action_params(given.params)
     result = model.run(given.unit, given.action, params, timeout_s=given.wait)
     for line in result.log:
         print(line, file=sys.stderr)
@@ -374,18 +366,18 @@ def _config(model: Model, given: argparse.Namespace) -> None:
         value = settings[name]
         print(json.dumps(value) if isinstance(value, bool) else "" if value is None else value)
         return
-    values: dict[str, Any] = {**_pairs(given.values), **dict.fromkeys(reset)}
+    values: dict[str, Any] = {**config_arguments(given.values), **dict.fromkeys(reset)}
     settings = model.config(given.app, values)
     if not values:
         print(yaml.safe_dump(settings, default_flow_style=False), end="")
 
 
 def _add_secret(model: Model, given: argparse.Namespace) -> None:
-    print(model.add_secret(_pairs(given.values), given.name))
+    print(model.add_secret(pairs(given.values), given.name))
 
 
 def _update_secret(model: Model, given: argparse.Namespace) -> None:
-    model.update_secret(given.secret, _pairs(given.values))
+    model.update_secret(given.secret, pairs(given.values))
 
 
 def _grant_secret(model: Model, given: argparse.Namespace) -> None:
@@ -396,11 +388,11 @@ def _refresh(model: Model, given: argparse.Namespace) -> None:
     charm = given.path or given.charm_dir
     if charm is None:
         raise LabError("refresh needs the path of a charm")
-    model.refresh(given.app, charm, given.base)
+    model.refresh(given.app, charm, given.base, config_flags(given.config))
 
 
 def _attach(model: Model, given: argparse.Namespace) -> None:
-    for name, path in _pairs([given.resource]).items():
+    for name, path in pairs([given.resource]).items():
         model.attach_resource(given.app, name, path)
 
 
@@ -515,7 +507,7 @@ def _uncordon(model: Model, given: argparse.Namespace) -> None:
 
 
 def _settings(model: Model, given: argparse.Namespace) -> None:
-    model.settings(_pairs(given.values))
+    model.settings(pairs(given.values))
 
 
 def _models(model: Model, given: argparse.Namespace) -> None:

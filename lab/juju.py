@@ -19,6 +19,7 @@ import yaml
 from lab import images
 from lab.client import LabError, Model
 from lab.packing import PackingError
+from lab.values import config_arguments, config_flags, pairs
 
 DEAD_AFTER_S = 60.0
 
@@ -52,6 +53,7 @@ def _parser() -> argparse.ArgumentParser:
     refresh.add_argument("--path", required=True)
     for sub in (deploy, refresh):
         sub.add_argument("--resource", action="append", default=[])
+        sub.add_argument("--config", action="append", default=[])
         sub.add_argument("--base")
     add("attach-resource", _attach, "app", "resource")
     add("scale-application", _scale, "app").add_argument("scale", type=int)
@@ -64,22 +66,25 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _pairs(words: Sequence[str]) -> dict[str, str]:
-    return {name: value for name, _, value in (word.partition("=") for word in words)}
-
-
 def _deploy(model: Model, given: argparse.Namespace) -> None:
-    resources = _pairs(given.resource)
-    model.deploy(given.charm, given.app, given.num_units, resources=resources, base=given.base)
+    resources = pairs(given.resource)
+    model.deploy(
+        given.charm,
+        given.app,
+        given.num_units,
+        config=config_flags(given.config),
+        resources=resources,
+        base=given.base,
+    )
 
 
 def _refresh(model: Model, given: argparse.Namespace) -> None:
     # A name of an image that stays as it is changes nothing; nothing else is refreshed here.
-    model.refresh(given.app, given.path, given.base)
+    model.refresh(given.app, given.path, given.base, config_flags(given.config))
 
 
 def _attach(model: Model, given: argparse.Namespace) -> None:
-    for name, path in _pairs([given.resource]).items():
+    for name, path in pairs([given.resource]).items():
         model.attach_resource(given.app, name, path)
 
 
@@ -88,7 +93,7 @@ def _scale(model: Model, given: argparse.Namespace) -> None:
 
 
 def _config(model: Model, given: argparse.Namespace) -> None:
-    model.config(given.app, _pairs(given.values))
+    model.config(given.app, config_arguments(given.values))
 
 
 def _run(model: Model, given: argparse.Namespace) -> int:

@@ -207,7 +207,13 @@ class Model(Kubectl, Looking, Trouble):
         """Set options, where ``None`` resets one, and return all of them."""
         return self._ask("config", app=app, values=dict(values) if values else None)
 
-    def refresh(self, app: str, charm_dir: Path | str, base: str | None = None) -> None:
+    def refresh(
+        self,
+        app: str,
+        charm_dir: Path | str,
+        base: str | None = None,
+        config: Mapping[str, Any] | None = None,
+    ) -> None:
         """Roll the pods of an application onto another revision of its charm.
 
         Args:
@@ -216,6 +222,7 @@ class Model(Kubectl, Looking, Trouble):
                 application has then.
             base: the new base. Without one the application keeps its own, whatever the charm
                 was packed for.
+            config: options that are set together with the charm.
         """
         found = self.status()["applications"].get(app, {})
         kept_base = found.get("base", "") if base is None else base
@@ -229,6 +236,7 @@ class Model(Kubectl, Looking, Trouble):
             images=made,
             base=kept_base,
             python=_python(kept_base),
+            config=dict(config or {}),
         )
 
     def attach_resource(self, app: str, name: str, value: str) -> None:

@@ -112,6 +112,7 @@ class Applications(Requests):
         images: dict[str, dict[str, Any]],
         base: str,
         python: str,
+        config: dict,
     ) -> None:
         """Roll all pods of an application onto another charm.
 
@@ -120,7 +121,7 @@ class Applications(Requests):
         """
         meta = read_meta(Path(charm_dir))
         with self.model.lock:
-            self.model.refresh(app, charm_dir, meta)
+            self.model.refresh(app, charm_dir, meta, config)
             found = self.model.app(app)
             found.base, found.python = base, python
             for name in resources.keys() - found.resources.keys():

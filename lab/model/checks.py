@@ -16,6 +16,11 @@ _PARAM_TYPES: Mapping[str, tuple[type, ...]] = {
     "array": (list,),
     "object": (dict,),
 }
+_BOOLEANS = {
+    **dict.fromkeys(("1", "t", "T", "true", "True", "TRUE"), True),
+    **dict.fromkeys(("0", "f", "F", "false", "False", "FALSE"), False),
+}
+"""The values of a boolean option: Juju parses them with Go's strconv.ParseBool."""
 
 
 def boolean(value: Any) -> bool:
@@ -40,9 +45,7 @@ def minimum(spec: Mapping[str, Any]) -> int:
 def _converted(name: str, kind: str, value: Any) -> Any:
     try:
         if kind == "boolean":
-            if isinstance(value, bool):
-                return value
-            return {"true": True, "false": False}[str(value).lower()]
+            return _BOOLEANS[str(value)]
         if kind == "int":
             return int(str(value))
         if kind == "float":

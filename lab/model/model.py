@@ -311,8 +311,14 @@ class Model:
                 app.config_version += 1
                 self.touch()
 
-    def refresh(self, app_name: str, charm_dir: str, meta: CharmMeta) -> None:
-        """Give an application another charm; its next pods start with it.
+    def refresh(
+        self,
+        app_name: str,
+        charm_dir: str,
+        meta: CharmMeta,
+        config: Mapping[str, Any] | None = None,
+    ) -> None:
+        """Give an application another charm, and options for it; its next pods start with it.
 
         Raises:
             ModelError: if it is a charm of another name, or Juju would refuse it: a relation
@@ -332,6 +338,7 @@ class Model:
                     )
             if meta.storage != app.meta.storage:
                 raise ModelError(STORAGE_CHANGED)
+            given = checked_config(meta, config or {})
             known = app.meta.endpoints
             if self.settings.juju_version.startswith("3."):
                 app.former_configs[app.charm_dir] = CharmConfig(app.settings(), app.config_version)
@@ -339,6 +346,7 @@ class Model:
             app.charm_dir, app.meta = charm_dir, meta
             app.charm_version += 1
             app.config = {name: v for name, v in app.config.items() if name in meta.config}
+            self.set_config(app_name, given)
             for name, endpoint in meta.endpoints.items():
                 if endpoint.role == "peer" and name not in known:
                     self.relations.add({app_name: endpoint})

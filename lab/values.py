@@ -1,0 +1,78 @@
+"""Parses ``key=value`` arguments as Juju's client does."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from pathlib import Path
+
+import yaml
+
+from lab.client import LabError
+
+_MOST_FILE_BYTES = 5 * 2**20
+
+
+def pairs(words: Sequence[str]) -> dict[str, str]:
+    """Return the values by key; the last value of a key counts."""
+    found: dict[str, str] = {}
+    for word in words:
+        key, equals, value = word.partition("=")
+        if not equals or not key:
+            raise LabError(f"expected k=v, got {word!r}")
+        found[key] = value
+    return found
+
+
+def config_flags(words: Sequence[str]) -> dict[str, str]:
+    """Return the options of ``--config``. A value ``@FILE`` stands for the text of that file."""
+    return {
+        key: _read(value[1:]) if value.startswith("@") else value
+        for key, value in pairs(words).items()
+    }
+
+
+def config_arguments(words: Sequence[str]) -> dict[str, str]:
+    """Return the options of ``juju config``, which also refuses a repeated key."""
+    keys = [word.partition("=")[0] for word in words]
+    for key in keys:
+        if keys.count(key) > 1:
+            raise LabError(f'key "{key}" specified more than once')
+    return config_flags(words)
+
+
+def _read(name: str) -> str:
+    try:
+        path = Path(name).expanduser()
+        if path.stat().st_size > _MOST_FILE_BYTES:
+            raise LabError("size of option file is larger than 5M")
+        return path.read_bytes().decode()
+    except (OSError, UnicodeDecodeError) as e:
+        raise LabError(f'cannot read option from file "{name}": {e}') from e
+
+
+class _Loader(yaml.SafeLoader):
+    """Types plain scalars as github.com/juju/yaml does: dates and times stay strings."""
+
+    yaml_implicit_resolvers = {}  # noqa: RUF012  PyYAML's way to replace them
+    bool_values = {**yaml.SafeLoader.bool_values, "y": True, "n": False}  # noqa: RUF012
+
+
+for _kind, _pattern in {
+    "null": "~|null|Null|NULL|",
+    "bool": "[yYnN]|[Yy]es|YES|[Nn]o|NO|[Tt]rue|TRUE|[Ff]alse|FALSE|[Oo]n|ON|[Oo]ff|OFF",
+    "int": "[-+]?(0b[01]+|0o[0-7]+|0x[0-9a-fA-F]+|0[0-7]*|[1-9][0-9_]*)",
+    "float": r"[-+]?(?=\.?[0-9])(0|[1-9][0-9]*)?(\.[0-9]+)?([eE][-+][0-9]+)?",
+}.items():
+    _Loader.add_implicit_resolver(f"tag:yaml.org,2002:{_kind}", re.compile(f"({_pattern})$"), None)
+
+
+def action_params(words: Sequence[str]) -> dict[str, object]:
+    """Return the parameters of ``juju run``. Each value is YAML; an empty one stays a string."""
+    try:
+        return {
+            key: yaml.load(text, _Loader) if yaml.compose(text, _Loader) else text
+            for key, text in pairs(words).items()
+        }
+    except yaml.YAMLError as e:
+        raise LabError(f"yaml: {' '.join(str(e).split())}") from e
