@@ -9,6 +9,7 @@ from dataclasses import asdict, dataclass, replace
 from datetime import datetime, timezone
 
 import messages
+from core import moments
 
 RETRY_S = 3600.0
 """After a failed backup the schedule tries again this much later, or at its next time."""
@@ -26,6 +27,15 @@ def time_of(name: str) -> int | None:
         return int(datetime.strptime(name, _NAME).replace(tzinfo=timezone.utc).timestamp())
     except ValueError:
         return None
+
+
+def target_text(name: str) -> str:
+    """Describe the target of a restore. A point in time has milliseconds; a backup ID has none."""
+    if name == moments.LATEST:
+        return "the latest point in time"
+    time_ms = moments.parse_ms(name)
+    is_point = time_ms is not None and moments.text_of(time_ms) == name
+    return f"point in time {name}" if is_point else f"backup {name}"
 
 
 def size_text(size_bytes: int) -> str:
@@ -97,26 +107,28 @@ class Report:
 
     def done(self, now_s: float) -> "Report":
         """Return the report after a success."""
-        text = messages.RESTORED.format(name=self.name) if self.work is Work.RESTORE else ""
+        text = self._sentence(messages.RESTORED) if self.work is Work.RESTORE else ""
         if self.is_dry_run:
             size, seconds = size_text(self.data_bytes), now_s - self.began_s
-            text = messages.DRY_RUN_PASSED.format(
-                name=self.name, keys=self.keys, size=size, seconds=seconds
+            text = self._sentence(
+                messages.DRY_RUN_PASSED, keys=self.keys, size=size, seconds=seconds
             )
         text = "; ".join(filter(None, (text, self.warning)))
         return replace(self, state=JobState.DONE, text=text, ended_s=now_s)
 
     def failed(self, reason: object, now_s: float, retry_after_s: float = RETRY_S) -> "Report":
         form = messages.RESTORE_FAILED if self.work is Work.RESTORE else messages.BACKUP_FAILED
-        text = (messages.DRY_RUN_FAILED if self.is_dry_run else form).format(
-            name=self.name, reason=reason
-        )
+        text = self._sentence(messages.DRY_RUN_FAILED if self.is_dry_run else form, reason=reason)
         return replace(
             self, state=JobState.FAILED, text=text, ended_s=now_s, retry_s=now_s + retry_after_s
         )
 
     def cancelled(self, now_s: float) -> "Report":
         return replace(self.failed(messages.JOB_CANCELLED, now_s), state=JobState.CANCELLED)
+
+    def _sentence(self, form: str, **values: object) -> str:
+        text = form.format(name=self.name, target=target_text(self.name), **values)
+        return text[0].upper() + text[1:]
 
 
 class RestorePhase(str, enum.Enum):

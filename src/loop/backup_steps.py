@@ -12,7 +12,7 @@ from typing import Any
 import messages
 from backups.request import Request
 from core import schedule
-from core.backups import ArchiverReport, JobState, Report, Work
+from core.backups import ArchiverReport, JobState, Report, Work, target_text
 from core.state import ClusterState
 from core.steps import Step
 from decisions import backups
@@ -39,7 +39,7 @@ def start_job(request: Request) -> None:
         logger.info("Backup %s started by %s", request.name, request.work.value)
     else:
         kind = "Dry run" if request.is_dry_run else "Restore"
-        logger.info("%s of backup %s started", kind, request.name)
+        logger.info("%s of %s started", kind, target_text(request.name))
 
 
 def end_job(report: Report) -> None:

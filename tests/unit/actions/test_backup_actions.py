@@ -500,7 +500,8 @@ def test_a_restore_takes_a_time(stored: Juju, jobs: Jobs, typed: str, meant: str
     (request,) = jobs.started
     assert (request.to_time, request.timeline, request.restores) == (meant, "one", "")
     assert results == {"restore": f"initiated for {meant}", "saved-as": NAME}
-    assert stored.update_status(0).unit_status.message == f"Backup {meant} was restored"
+    target = "The latest point in time" if meant == "latest" else f"Point in time {meant}"
+    assert stored.update_status(0).unit_status.message == f"{target} was restored"
 
 
 @pytest.mark.parametrize(
