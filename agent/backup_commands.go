@@ -71,8 +71,8 @@ func record(ctx context.Context, c *config.Cluster, port []string) error {
 }
 
 func restore(ctx context.Context, c *config.Cluster, port []string) error {
-	return withOrder(port, func(order backup.RestoreOrder, from *bufio.Reader, _ io.Writer) (backup.RestoreResult, error) {
-		return backup.Restore(ctx, c, order, from)
+	return withOrder(port, func(order backup.RestoreOrder, from *bufio.Reader, to io.Writer) (backup.RestoreResult, error) {
+		return backup.Restore(ctx, c, order, from, to)
 	})
 }
 

@@ -14,13 +14,13 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
 )
 
 func main() {
 	setUpLogging()
 	if err := run(context.Background(), os.Args[1:]); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
+		failure.Exit(err)
 	}
 }
 

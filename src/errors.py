@@ -45,6 +45,10 @@ class JobError(AdapterError):
     """A backup or a restore has failed, or another one runs; the text says why."""
 
 
+class NoRoomError(JobError):
+    """The pod has too little memory or disk space for a restore; the backup may be intact."""
+
+
 class ActionError(AdapterError):
     """An action cannot be done."""
 

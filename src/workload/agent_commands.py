@@ -14,7 +14,7 @@ import ops
 from ops import pebble
 
 import constants as c
-from errors import JobError, WorkloadError
+from errors import JobError, NoRoomError, WorkloadError
 from workload.container import errors_of_pebble
 
 logger = logging.getLogger(__name__)
@@ -23,6 +23,7 @@ LIMIT_S = 5.0
 """For each command that has no limit of its own."""
 _CONNECT_LIMIT_S = 30.0
 _BLOCK_BYTES = 1 << 20
+NO_ROOM_EXIT_CODE = 75
 
 User = tuple[str, str]
 """A user and a group."""
@@ -126,8 +127,7 @@ class AgentCommands:
                     output, result = process.wait_output()
                 except pebble.ExecError as e:
                     log_output(command, str(e.stdout or ""))
-                    cause = str(e.stderr or "").strip()
-                    raise JobError(cause or f"the pod agent exited with {e.exit_code}") from None
+                    raise exchange_error(e.exit_code, str(e.stderr or "")) from None
             log_output(command, output)
             return result or ""
 
@@ -174,6 +174,12 @@ class Exchange:
         for _ in self.receive():
             pass
         return self._wait()
+
+
+def exchange_error(exit_code: int, stderr: str) -> JobError:
+    """Return the error for a failed command that moves data."""
+    kind = NoRoomError if exit_code == NO_ROOM_EXIT_CODE else JobError
+    return kind(stderr.strip() or f"the pod agent exited with {exit_code}")
 
 
 def log_output(command: str, text: str) -> None:

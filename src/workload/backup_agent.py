@@ -49,6 +49,8 @@ class RestoreOrder:
     """The SHA-256 of the backup; empty: not known."""
     point: Replay | None = None
     is_dry_run: bool = False
+    reserved_bytes: int = 0
+    """The disk space that a dry run leaves to Redis."""
 
 
 @dataclass(frozen=True)

@@ -33,6 +33,7 @@ from tests.functional.helpers.restore import (
     restoring,
     slow,
 )
+from workload.agent_commands import NO_ROOM_EXIT_CODE
 from workload.backup_agent import RestoreResult
 from workload.redis_node import BACKUP_PORT
 
@@ -246,10 +247,10 @@ def test_invalid_backup_is_refused_and_the_data_are_untouched(alone: Node):
     whole = backup.read_bytes()
     run = alone.client().info("server")["run_id"]
 
-    def reason(content: bytes, **known: int | str) -> str:
+    def reason(content: bytes, code: int = 1, **known: int | str) -> str:
         backup.write_bytes(content)
         process = restoring(alone, **known)  # type: ignore[arg-type]
-        assert process.wait(timeout=PATIENCE_S) == 1
+        assert process.wait(timeout=PATIENCE_S) == code
         return alone.log("restore")
 
     assert "has changed since it was made" in reason(whole, digest="0" * 64)
@@ -260,12 +261,12 @@ def test_invalid_backup_is_refused_and_the_data_are_untouched(alone: Node):
     assert "it is damaged" in reason(whole[:5000] + b"?" + whole[5001:])
     assert "cannot read the data of format REDIS0099\n" in reason(b"REDIS0099\xff" + bytes(8))
     assert "cannot read the data of" in reason(whole.replace(b"REDIS00", b"REDIS09", 1))
-    assert "are needed" in reason(whole, size=10**15)
+    assert "are needed" in reason(whole, NO_ROOM_EXIT_CODE, size=10**15)
     head, key, end = b"REDIS0009\xfe", b"\x00\x01k\x01v", b"\xff" + bytes(8)
     assert "raise the option databases to 32" in reason(head + b"\x1f" + key + end)
     assert "cannot load it: RDB has duplicated key" in reason(head + b"\x00" + 2 * key + end)
     alone.client().config_set("maxmemory", "1mb")
-    assert "of memory, and Redis is limited to 1" in reason(whole)
+    assert "of memory, and Redis is limited to 1" in reason(whole, NO_ROOM_EXIT_CODE)
     assert left(alone) == set()
     assert alone.client().info("server")["run_id"] == run
     assert alone.client().keys() == ["later"]
@@ -279,7 +280,7 @@ def test_a_trial_load_stays_within_the_memory_of_its_container(alone: Node):
     )
     # The root of a node is its own.
     limit = "mkdir -p /sys/fs/cgroup && echo 1000000 >/sys/fs/cgroup/memory.max"
-    assert restoring(alone, before=limit).wait(timeout=PATIENCE_S) == 1
+    assert restoring(alone, before=limit).wait(timeout=PATIENCE_S) == NO_ROOM_EXIT_CODE
     assert "85% of the container's limit" in alone.log("restore")
     assert alone.client().keys() == ["later"]
 

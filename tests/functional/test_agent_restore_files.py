@@ -24,6 +24,7 @@ from tests.functional.helpers.pod_agent import KEYS, fill, start_alone
 from tests.functional.helpers.real_cluster import PATIENCE_S, Node, RealCluster
 from tests.functional.helpers.restore import BACKUP, can_restore, keep, left, restored, restoring
 from tests.unit.support.states import CREDENTIALS
+from workload.agent_commands import NO_ROOM_EXIT_CODE
 
 COMMANDS = b"*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n"
 APPEND_ONLY = "it is an append-only file"
@@ -143,6 +144,6 @@ def test_free_space_is_checked_against_the_uncompressed_size(node: Node, dump: b
     backup(node).write_bytes(packed)
     # The mounts of a process are its own.
     small_volume = f"mount -t tmpfs -o size=80m tmpfs {c.STORAGE_DIR}"
-    assert restoring(node, before=small_volume).wait(timeout=PATIENCE_S) == 1
+    assert restoring(node, before=small_volume).wait(timeout=PATIENCE_S) == NO_ROOM_EXIT_CODE
     cause = "79 MiB free, which is enough for 7 MiB of data; unpacked, it is larger"
     assert cause in node.log("restore")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"syscall"
@@ -36,6 +37,8 @@ type RestoreOrder struct {
 	Digest   string `json:"digest"`  // its SHA-256; empty: not known
 	Point    *Point `json:"point"`   // nil: no segments follow the backup
 	IsDryRun bool   `json:"is-dry-run"`
+
+	ReservedBytes int64 `json:"reserved-bytes"` // the disk space that a dry run leaves to Redis
 }
 
 // RestoreResult describes the data that a restore has loaded, or a dry run would have.
@@ -46,7 +49,7 @@ type RestoreResult struct {
 }
 
 // Restore fetches a backup, replays segments if there are any, verifies the result, and replaces all data with it.
-func Restore(ctx context.Context, c *config.Cluster, order RestoreOrder, from *bufio.Reader) (result RestoreResult, err error) {
+func Restore(ctx context.Context, c *config.Cluster, order RestoreOrder, from *bufio.Reader, caller io.Writer) (result RestoreResult, err error) {
 	port, err := openBackupPort(c)
 	if err != nil {
 		return result, err
@@ -54,7 +57,9 @@ func Restore(ctx context.Context, c *config.Cluster, order RestoreOrder, from *b
 	defer files.Release(port)
 	syscall.Umask(0o077)
 	defer files.Discard(config.RestoreIncoming)
-	if !order.IsDryRun {
+	if order.IsDryRun {
+		defer watchDryRun(order, caller)()
+	} else {
 		Status{Name: order.Name, BeganS: order.BeganS, Phase: Fetching}.save()
 	}
 	if order.Point == nil {

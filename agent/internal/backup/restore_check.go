@@ -10,9 +10,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strconv"
+	"syscall"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
 	"pod-agent/internal/image"
 	"pod-agent/internal/node"
@@ -35,12 +38,9 @@ func CanRestore(ctx context.Context, c *config.Cluster, order RestoreOrder, from
 	if files.Exists(markFile) {
 		return errors.New("another restore is in progress")
 	}
-	// A dry run that was cancelled late may still verify its data.
-	port, err := openBackupPort(c)
-	if err != nil {
+	if err := awaitEndOfDryRun(c); err != nil {
 		return err
 	}
-	files.Release(port)
 	content, origin, err := unwrap(from)
 	if err != nil {
 		return err
@@ -52,6 +52,11 @@ func CanRestore(ctx context.Context, c *config.Cluster, order RestoreOrder, from
 		return err
 	}
 	head, _ := io.ReadAll(io.LimitReader(content, rdb.PlaceBytes)) // unwrap has read as much already.
+	if order.IsDryRun {
+		if err := checkHeadroom(order, rdb.UsedMemoryIn(head), order.Bytes); err != nil {
+			return err
+		}
+	}
 	// The writes after a base backup may delete data, so maxmemory is no limit for it.
 	return checkMemory(ctx, c, rdb.UsedMemoryIn(head), order.Point == nil)
 }
@@ -68,7 +73,7 @@ func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis 
 	}
 	// That number includes buffers, which do not count.
 	if most > 0 && used*9/10 > most {
-		return fmt.Errorf("its data needs %d MiB of memory, and Redis is limited to %d", used>>20, most>>20)
+		return failure.NoRoom("its data needs %d MiB of memory, and Redis is limited to %d", used>>20, most>>20)
 	}
 	return nil
 }
@@ -107,7 +112,11 @@ func runChecker(server rdb.Server, path string) ([]byte, error) {
 	if err := server.CheckReads(origin); err != nil {
 		return nil, err
 	}
-	output, err := exec.Command(server.RDBChecker(), path).CombinedOutput()
+	checker := exec.Command(server.RDBChecker(), path)
+	// The kernel kills the checker when the thread that started it exits.
+	runtime.LockOSThread()
+	checker.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	output, err := checker.CombinedOutput()
 	if errors.As(err, new(*exec.ExitError)) {
 		return nil, fmt.Errorf("it is damaged: %s", rdb.CheckerCause(string(output), err))
 	} else if err != nil {

@@ -16,6 +16,7 @@ import (
 	"filippo.io/age"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
 	"pod-agent/internal/rdb"
 )
@@ -64,7 +65,7 @@ func roomOnVolume(size int64) (room, free int64, err error) {
 	}
 	// A backup counts twice: each Redis stores the RDB file that it receives, then writes its append-only file.
 	if room = (free - spareBytes) / 2; size > room {
-		return 0, 0, fmt.Errorf("the volume has %d MiB free, %d are needed", free>>20, (2*size+spareBytes)>>20)
+		return 0, 0, failure.NoRoom("the volume has %d MiB free, %d are needed", free>>20, (2*size+spareBytes)>>20)
 	}
 	return room, free, nil
 }
@@ -86,7 +87,7 @@ func receive(from io.Reader, path string, order RestoreOrder) error {
 	case err != nil:
 		return err
 	case written > room:
-		return fmt.Errorf("the volume has %d MiB free, which is enough for %d MiB of data; unpacked, it is larger", free>>20, room>>20)
+		return failure.NoRoom("the volume has %d MiB free, which is enough for %d MiB of data; unpacked, it is larger", free>>20, room>>20)
 	case int64(received) != order.Bytes:
 		return fmt.Errorf("the backup has changed since it was made: it has %d bytes, not %d", received, order.Bytes)
 	case order.Digest != "" && order.Digest != hex.EncodeToString(sum.Sum(nil)):

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
 	"pod-agent/internal/playback"
 	"pod-agent/internal/rdb"
@@ -63,7 +64,7 @@ func replay(ctx context.Context, c *config.Cluster, from *bufio.Reader, order Re
 	if _, free, err := files.Space(config.DataDir); err != nil {
 		return failures, err
 	} else if size := files.Size(path); size+spareBytes > free {
-		return failures, fmt.Errorf("the volume has %d MiB free, %d are needed", (free+size)>>20, (2*size+spareBytes)>>20)
+		return failures, failure.NoRoom("the volume has %d MiB free, %d are needed", (free+size)>>20, (2*size+spareBytes)>>20)
 	}
 	return failures, os.Rename(path, config.RestoreIncoming)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"pod-agent/internal/config"
+	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
 	"pod-agent/internal/image"
 	"pod-agent/internal/poll"
@@ -22,10 +23,10 @@ func MemoryRoom() int64 { return image.MemoryLimit() * memoryPercent / 100 }
 func (s *Server) WatchRoom(spareBytes int64) {
 	for room := MemoryRoom(); !s.HasExited(); time.Sleep(poll.Fast) {
 		if room > 0 && residentBytes(s.process.Pid) > room {
-			s.refuse(fmt.Errorf("the data needs more than %d MiB of memory, %d%% of the container's limit", room>>20, memoryPercent))
+			s.refuse(failure.NoRoom("the data needs more than %d MiB of memory, %d%% of the container's limit", room>>20, memoryPercent))
 		}
 		if _, free, err := files.Space(config.DataDir); err == nil && free < spareBytes {
-			s.refuse(fmt.Errorf("the volume has less than %d MiB free while a helper Redis works on the data", spareBytes>>20))
+			s.refuse(failure.NoRoom("the volume has less than %d MiB free while a helper Redis works on the data", spareBytes>>20))
 		}
 	}
 }

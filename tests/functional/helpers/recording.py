@@ -24,9 +24,8 @@ from backups.store import Store
 from core.backups import Report, Work
 from core.moments import text_of
 from core.timelines import Segment, Timeline
-from errors import JobError
 from tests.functional.helpers.real_cluster import CREDENTIALS, PATIENCE_S, Node
-from workload.agent_commands import Exchange
+from workload.agent_commands import Exchange, exchange_error
 from workload.backup_agent import ArchiveProgress, BackupAgent, Measurement
 
 ORIGIN = Origin("redis-k8s", "prod", "redis-k8s/0", deployment="prod/1")
@@ -57,7 +56,7 @@ class NodeAgent(BackupAgent):
 
         def wait() -> str:
             if process.wait(timeout=PATIENCE_S):
-                raise JobError(node.log(log).strip())
+                raise exchange_error(process.returncode, node.log(log))
             return node.log(log)
 
         with connection:
