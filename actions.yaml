@@ -187,7 +187,8 @@ list-backups:
   description: |
     List the backups in the related object store, newest first, each with its application, size and
     number of keys. With continuous backup, also list the recovery windows (the result "periods"), the
-    gaps between them, and when FLUSHALL and FLUSHDB ran. Runs on any unit.
+    gaps between them, and when FLUSHALL and FLUSHDB ran. "restore-tests" has the latest restore test of
+    each application. Runs on any unit.
   params:
     output:
       type: string

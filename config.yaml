@@ -114,6 +114,13 @@ options:
       day; or hourly, daily, weekly, monthly or yearly. A backup starts within a minute of its
       time, and a missed one runs late. Needs a related object store. Empty disables scheduled
       backups.
+  backup-verify-schedule:
+    type: string
+    default: ""
+    description: |
+      The schedule of restore tests, in the syntax of backup-schedule. A test is a dry run of a restore:
+      of the latest point in time with continuous-backup, otherwise of the newest backup. It changes no
+      data. The actions status and list-backups show the result. Empty disables the tests.
   continuous-backup:
     type: boolean
     default: false

@@ -20,6 +20,7 @@ from core import moments, timelines
 from core.backups import JobState, Report, Work, name_at, size_text
 from core.manifests import Manifest
 from core.options import plain
+from core.restore_tests import RestoreTest
 from decisions import backup_progress, following, upgrade
 from errors import ActionError, AdapterError, JobError
 from loop import backup_steps, collect_backups
@@ -96,7 +97,7 @@ class BackupActions(ops.Object):
             text = messages.NOT_LISTED.format(reason=e)
             logger.warning("%s", text)
             raise ActionError(text) from e
-        manifests, history_line = printed.splitlines()
+        manifests, history_line, *test_lines = printed.splitlines()
         history, model = History.decode(history_line), self.model.name
         as_json = event.params.get("output") == "json"
         rows = [_row(Manifest.decode(each), model) for each in json.loads(manifests)]
@@ -114,6 +115,8 @@ class BackupActions(ops.Object):
             if len(listed) < len(rows):
                 cut = messages.HISTORY_CUT.format(all=len(rows), what=name, listed=len(listed))
                 warnings.append(cut)
+        if tests := [each for each in map(RestoreTest.decode, test_lines) if each]:
+            results["restore-tests"] = (_test_json if as_json else _test_table)(tests, model)
         if warning := "; ".join(part for part in warnings if part):
             logger.warning("%s", warning)
             results["warning"] = warning
@@ -231,7 +234,7 @@ def _row(manifest: Manifest, own_model: str) -> Row:
     return {**_bare_row(manifest.backup_id), **known}
 
 
-def _owner(entry: Span | Deletion, own_model: str) -> Row:
+def _owner(entry: Span | Deletion | RestoreTest, own_model: str) -> Row:
     model: Row = {} if entry.model == own_model else {"model": entry.model}
     return {"application": entry.application, **model}
 
@@ -289,6 +292,24 @@ def _flush_table(rows: Sequence[Row]) -> str:
         for row in rows
     ]
     return _columns([*head, "application", *last], cells)
+
+
+def _test_json(tests: Sequence[RestoreTest], own_model: str) -> str:
+    rows = []
+    for test in tests:
+        row = {"time": name_at(test.began_s), "result": test.outcome.value, "target": test.target}
+        figures = {"keys": test.keys, "size": test.data_bytes, "duration": test.duration_s}
+        details = figures if test.has_passed else {"reason": test.reason}
+        rows.append({**row, **_owner(test, own_model), **details})
+    return _json(rows)
+
+
+def _test_table(tests: Sequence[RestoreTest], own_model: str) -> str:
+    cells = [
+        [name_at(t.began_s), t.outcome.value, _application(_owner(t, own_model)), t.details]
+        for t in tests
+    ]
+    return _columns(["time", "result", "application", "details"], cells)
 
 
 def _columns(head: list[str], body: Sequence[list[str]]) -> str:

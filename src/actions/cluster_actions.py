@@ -25,6 +25,7 @@ from decisions import (
     password_rotation,
     placement,
     plan,
+    restore_tests,
     upgrade,
     versions,
 )
@@ -68,6 +69,7 @@ class Actions(ops.Object):
             results["nodes"] = note
         if note := disk_space.too_small_for_maxmemory(state):
             results["volume"] = note
+        results |= restore_tests.action_results(state)
         results |= failover_quorum.action_results(state)
         results |= following.action_results(state, time.time())
         return results | external_access.action_results(state)

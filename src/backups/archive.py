@@ -13,12 +13,15 @@ from backups.store import MissingError, Store, StoreError
 from core import timelines
 from core.backups import name_at, time_of
 from core.manifests import MANIFEST, Manifest, Origin
+from core.restore_tests import RestoreTest
 from core.timelines import Base, Gap, Period, Segment, Timeline
 
 logger = logging.getLogger(__name__)
 
 REQUESTS_AT_ONCE = 16
 _READS_AT_ONCE = 32
+RESTORE_TESTS = "restore-tests"
+"""The folder with the latest result of each application. Older revisions never list it."""
 
 
 # Backups
@@ -79,6 +82,21 @@ def own_backups(store: Store, origin: Origin, since_s: float = 0) -> list[Manife
     names = [name for name in listed(store) if time_of(name) is not None and name >= since]
     with futures.ThreadPoolExecutor(_READS_AT_ONCE) as pool:
         return [each for each in pool.map(read, names) if each.deployment == origin.deployment]
+
+
+# Restore tests
+
+
+def read_restore_tests(store: Store) -> list[RestoreTest]:
+    """Return the latest result of each application, the newest first."""
+    results = []
+    for name in store.names(RESTORE_TESTS):
+        path = f"{RESTORE_TESTS}/{name}"
+        if result := RestoreTest.decode(store.read(path).decode(errors="replace")):
+            results.append(result)
+        else:
+            logger.warning("%s is corrupt, or from a later revision", path)
+    return sorted(results, key=lambda each: each.began_s, reverse=True)
 
 
 # Timelines

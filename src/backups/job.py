@@ -22,14 +22,15 @@ class CancelledError(Exception):
 
 
 class Reporter:
-    """Keeps the report of this process, which hooks read."""
+    """Keeps the report of this process, and saves it for hooks if ``is_shown``."""
 
-    def __init__(self, request: Request):
-        self.report = request.first_report
+    def __init__(self, request: Request, is_shown: bool = True):
+        self.report, self._is_shown = request.first_report, is_shown
 
     def update(self, **changes: Any) -> None:
         self.report = replace(self.report, **changes)
-        backup_process.save_report(self.report)
+        if self._is_shown:
+            backup_process.save_report(self.report)
 
 
 class Job(NamedTuple):

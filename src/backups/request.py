@@ -46,6 +46,8 @@ class Request:
     """A restore first stores the current data."""
     is_dry_run: bool = False
     """A restore verifies the data, and replaces nothing."""
+    reserved_bytes: int = 0
+    """The disk space that a dry run leaves to Redis."""
     allows_failed_commands: bool = False
     due_s: float = 0.0
     """The schedule makes no backup if the store has one since then."""

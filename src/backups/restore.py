@@ -33,8 +33,11 @@ _START_BYTES = 1 << 20
 
 def restore(job: Job) -> None:
     """Have the primary serve the data that a request names; in a dry run, only verify it."""
+    run_plan(job, restore_plan.make(job.store, job.request))
+
+
+def run_plan(job: Job, plan: RestorePlan) -> None:
     request, store, agent, reporter = job
-    plan = restore_plan.make(store, request)
     has_keys = bool(plan.manifest.keys) and not plan.point and not request.is_dry_run
     reporter.update(name=plan.name, warning=plan.warning, restores_keys=has_keys)
     order = _order(job, plan)
@@ -69,7 +72,15 @@ def _order(job: Job, plan: RestorePlan) -> RestoreOrder:
         settings = job.agent.redis_conf()
         replay = Replay(timeline, plan.point.time_ms, settings, request.allows_failed_commands)
     size, digest = plan.manifest.bytes or 0, plan.manifest.sha256
-    return RestoreOrder(plan.name, int(request.began_s), size, digest, replay, request.is_dry_run)
+    return RestoreOrder(
+        plan.name,
+        int(request.began_s),
+        size,
+        digest,
+        replay,
+        request.is_dry_run,
+        request.reserved_bytes,
+    )
 
 
 def _backup_blocks(job: Job, plan: RestorePlan) -> Transfer:

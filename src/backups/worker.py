@@ -21,6 +21,7 @@ from backups.request import Request
 from backups.store import Store, StoreError
 from core.backups import Work
 from core.manifests import Manifest
+from core.restore_tests import RestoreTest
 from errors import AdapterError
 from workload.backup_agent import BackupAgent
 
@@ -88,7 +89,7 @@ def _note_backup(agent: BackupAgent, name: str) -> None:
 def print_list(request: Request) -> int:
     """Print a line with all manifests as a JSON list of texts, and one with the ``History``.
 
-    Returns the exit code.
+    A line for each ``RestoreTest`` follows. Returns the exit code.
     """
     deadline_s = time.monotonic() + _LIST_LIMIT_S
     try:
@@ -96,6 +97,7 @@ def print_list(request: Request) -> int:
         names = listed(store)
         manifests = read_manifests(store, names, max(0.0, deadline_s - time.monotonic()))
         history = _history(store, manifests)
+        tests = _restore_tests(store)
     except AdapterError as e:
         logger.error("%s", e)
         return 1
@@ -103,7 +105,7 @@ def print_list(request: Request) -> int:
         logger.error("%s", process.log_crash(e, request))
         return 1
     print(json.dumps([each.encode() for each in manifests]))
-    print(history.encode(), flush=True)
+    print(history.encode(), *(each.encode() for each in tests), sep="\n", flush=True)
     return 0
 
 
@@ -113,6 +115,14 @@ def _history(store: Store, manifests: Sequence[Manifest]) -> History:
     except StoreError as e:
         logger.warning("%s", messages.PERIODS_NOT_LISTED.format(reason=e))
         return History()
+
+
+def _restore_tests(store: Store) -> list[RestoreTest]:
+    try:
+        return archive.read_restore_tests(store)
+    except StoreError as e:
+        logger.warning("the restore tests could not be listed: %s", e)
+        return []
 
 
 def main() -> None:

@@ -260,6 +260,7 @@ OPTIONS: Mapping[str, Option] = {
         "nothing, or a number of backups, an age in days or weeks, or both, such as 7, 30d",
     ),
     "backup-schedule": _SCHEDULE,
+    "backup-verify-schedule": _SCHEDULE,
     "continuous-backup": Option(),
     "tls-auth-clients": Option(controls="tls-auth-clients"),
     "tls-client-ca": Option(),

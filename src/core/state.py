@@ -23,6 +23,7 @@ from core.observability import DashboardsView, LogsView, MetricsView
 from core.options import Config
 from core.pod import ContainerView, LegacyData, PodView, ServiceView, VolumeView
 from core.redis_interface import Client
+from core.restore_tests import RestoreTestsView
 from core.server_setup import SetupView
 from core.triggers import Routine, Stop, Switchover, Trigger
 from core.valkey_interface import ValkeyClient
@@ -170,6 +171,7 @@ class ClusterState:
     logs: LogsView = LogsView()
     dashboards: DashboardsView = DashboardsView()
     backups: BackupsView = BackupsView()
+    restore_tests: RestoreTestsView = RestoreTestsView()
     rollout: RolloutView = RolloutView()
     maintenance: MaintenanceView = MaintenanceView()
     following: FollowingView = FollowingView()

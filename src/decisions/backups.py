@@ -16,7 +16,7 @@ from core import schedule
 from core.backups import BackupsView, JobState, Report, RestorePhase, Work, name_at, time_of
 from core.state import ClusterState
 from core.steps import Step
-from decisions import backup_progress
+from decisions import backup_progress, restore_tests
 
 BASE_RETRY_S = 60.0
 _STATUS_LIMIT_S = 24 * 3600
@@ -93,11 +93,12 @@ class SetAlarm(Step):
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     yield from end_steps(state.backups)
+    yield from restore_tests.record_steps(state)
     if state.stopping:
         return
     yield from _archiver_steps(state)
     if can_start(state) and not backup_progress.loading(state):
-        if step := _scheduled_backup(state) or _base_backup(state):
+        if step := _scheduled_backup(state) or _base_backup(state) or _restore_test(state):
             yield step
     files = state.backups.files
     if files and files.alarm_s != (alarm_s := _next_hook_s(state)):
@@ -230,6 +231,10 @@ def _base_backup(state: ClusterState) -> Step | None:
     return StartBackup(Work.BASE)
 
 
+def _restore_test(state: ClusterState) -> Step | None:
+    return restore_tests.due_test(state) if _has_source(state) else None
+
+
 # Continuous backup
 
 
@@ -276,10 +281,12 @@ def _next_hook_s(state: ClusterState) -> int | None:
             age_s = view.now_s - report.began_s
             pause_s = _YOUNG_PAUSE_S if age_s < _PAUSE_S else _PAUSE_S
             times.append(report.began_s + _next_multiple(age_s, pause_s))
-    if _schedule(state) and all(each.is_logged for each in view.reports):
-        start_s = _next_start_s(state)
-        is_waiting = start_s <= view.now_s
-        times.append(_next_multiple(view.now_s, _SOURCE_PAUSE_S) if is_waiting else start_s)
+    if all(each.is_logged for each in view.reports):
+        backup_s = _next_start_s(state) if _schedule(state) else math.inf
+        # A running restore test is still due, so a hook notices if its process dies.
+        for start_s in (backup_s, restore_tests.next_start_s(state)):
+            is_waiting = start_s <= view.now_s
+            times.append(_next_multiple(view.now_s, _SOURCE_PAUSE_S) if is_waiting else start_s)
     return min((math.ceil(each) for each in times if view.now_s < each < math.inf), default=None)
 
 

@@ -5,6 +5,7 @@
 
 import constants as c
 import messages
+from core.nodes import RedisView
 from core.state import ClusterState
 
 _COPIES = 3
@@ -16,13 +17,17 @@ def full(state: ClusterState) -> str | None:
     return messages.VOLUME_FULL if free is not None and free < c.MIN_FREE_BYTES else None
 
 
+def rewrite_bytes(redis: RedisView) -> int:
+    """Estimate the size of a rewritten AOF. Either number alone can be far above it."""
+    return min(redis.dataset_bytes, redis.aof_bytes)
+
+
 def too_small_for_data(state: ClusterState) -> str | None:
     redis, free = state.own_redis, state.volume.free_bytes
     # A rewrite in progress takes space that it will give back.
     if redis is None or free is None or not redis.is_logged:
         return None
-    # Either can be far above the size of a rewritten file.
-    needed = _COPIES * min(redis.dataset_bytes, redis.aof_bytes)
+    needed = _COPIES * rewrite_bytes(redis)
     room = free + redis.aof_bytes
     if room >= needed:
         return None

@@ -33,7 +33,7 @@ from core.steps import (
     publish_app_data,
     publish_unit_data,
 )
-from decisions import tls_rollout
+from decisions import restore_tests, tls_rollout
 
 MANY_CLIENTS = "> 9000"
 """In the rules: nine tenths of the default of ``maxclients``, which no sample has."""
@@ -110,6 +110,7 @@ def recorded_facts(state: ClusterState) -> RecordingGroup:
             name = "redis_certificate_expiry_timestamp_seconds"
             found.append((name, state.unit(host), int(record.redis_expires)))
     found += [(name, None, value) for name, value in _backup_facts(state)]
+    found += [(name, None, value) for name, value in restore_tests.facts(state)]
     common = {**_labels(state), KIND_LABEL: c.REDIS}
     return {
         "name": _group_name(state, "Facts"),

@@ -11,17 +11,18 @@ from typing import Any
 
 import messages
 from backups.request import Request
-from core import schedule
+from core import moments, schedule
 from core.backups import ArchiverReport, JobState, Report, Work, target_text
+from core.restore_tests import Outcome, RestoreTest
 from core.state import ClusterState
 from core.steps import Step
-from decisions import backups
+from decisions import backups, restore_tests
 from errors import JobError, WorkloadError
 from loop import collect_backups
 from model.hook import Hook
 from relations import object_stores
 from workload import backup_process
-from workload.backup_process import ARCHIVER, JOB
+from workload.backup_process import ARCHIVER, JOB, TESTER
 
 logger = logging.getLogger(__name__)
 
@@ -33,6 +34,7 @@ def start_job(request: Request) -> None:
     """Start the process of a backup or a restore. Raises JobError if another one runs."""
     if JOB.runs():
         raise JobError(messages.JOB_RUNS)
+    _stop_restore_test()
     backup_process.save_report(request.first_report)
     JOB.start(request.encode())
     if request.work is not Work.RESTORE:
@@ -93,6 +95,47 @@ def _start_backup(step: backups.StartBackup, hook: Hook, state: ClusterState) ->
     start_job(replace(request, began_s=state.backups.now_s, due_s=step.due_s))
 
 
+def _start_restore_test(
+    step: restore_tests.StartRestoreTest, hook: Hook, state: ClusterState
+) -> None:
+    if JOB.runs():
+        # An earlier step of this plan has started a backup.
+        return
+    request = replace(
+        object_stores.request(hook, Work.RESTORE),
+        began_s=state.backups.now_s,
+        to_time=moments.LATEST if state.config.continuous_backup else "",
+        is_dry_run=True,
+        reserved_bytes=step.reserved_bytes,
+    )
+    # This result stands unless the process lives to replace it.
+    names = request.origin.application, request.origin.model
+    died = RestoreTest(*names, request.began_s, Outcome.FAILED, reason=messages.JOB_DIED)
+    backup_process.save_restore_test(died)
+    TESTER.start(request.encode())
+    logger.info("Restore test started")
+
+
+def _stop_restore_test(*_: object) -> None:
+    """Kill a running restore test. It leaves no result, so it stays due."""
+    if TESTER.runs():
+        backup_process.remove_restore_test()
+        TESTER.signal(signal.SIGKILL)
+        TESTER.wait(_EXIT_LIMIT_S)
+        _log_tester(logging.INFO, "Restore test stopped without a result")
+
+
+def _log_restore_test(step: restore_tests.LogRestoreTest, *_: object) -> None:
+    _log_tester(logging.INFO if step.result.has_passed else logging.WARNING, step.result.text)
+    backup_process.remove_restore_test()
+
+
+def _log_tester(level: int, summary: str) -> None:
+    entries = TESTER.take_log()
+    level = max([level, *(each.level for each in entries)])
+    logger.log(level, "%s", "\n".join([summary, *(each.text for each in entries)]))
+
+
 def _start_archiver(_: backups.StartArchiver, hook: Hook, __: ClusterState) -> None:
     request = object_stores.request(hook, Work.BASE)
     backup_process.save_archiver_report(ArchiverReport())
@@ -126,6 +169,9 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, Any], object]] = {
     backups.EndJob: lambda step, _, __: end_job(step.report),
     backups.AwaitRestore: lambda step, _, __: backup_process.save_report(step.report),
     backups.RemoveFile: lambda step, hook, _: hook.redis.remove(step.path),
+    restore_tests.StartRestoreTest: _start_restore_test,
+    restore_tests.StopRestoreTest: _stop_restore_test,
+    restore_tests.LogRestoreTest: _log_restore_test,
     backups.StartArchiver: _start_archiver,
     backups.UpdateArchiver: _update_archiver,
     backups.StopArchiver: _stop_archiver,

@@ -80,6 +80,7 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         logs=observability.logs_view(hook),
         dashboards=observability.dashboards_view(hook),
         backups=collect_backups.backups_view(hook, state),
+        restore_tests=collect_backups.restore_tests_view(hook),
         rollout=collect_relations.rollout_view(hook),
         following=following_view(hook),
         failover_quorum=QuorumView(

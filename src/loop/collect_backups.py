@@ -9,13 +9,15 @@ from dataclasses import replace
 
 import constants as c
 from core.backups import ArchiverView, BackupFiles, BackupsView, VolumeNotes, Work
+from core.restore_tests import RestoreTest, RestoreTestsView
 from core.state import ClusterState
+from decisions import restore_tests
 from errors import AdapterError, WorkloadError
 from model.hook import Hook
 from relations import object_stores
 from relations.object_stores import StoreAwaitedError
 from workload import backup_process
-from workload.backup_process import ARCHIVER, JOB
+from workload.backup_process import ARCHIVER, JOB, TESTER
 
 logger = logging.getLogger(__name__)
 
@@ -43,6 +45,7 @@ def jobs_view(hook: Hook) -> BackupsView:
 def backups_view(hook: Hook, state: ClusterState) -> BackupsView:
     is_continuous = state.config.continuous_backup
     is_wanted = bool(hook.stores or state.config.accepted["backup-schedule"] or is_continuous)
+    is_wanted = is_wanted or bool(restore_tests.schedule_of(state))
     view = replace(
         jobs_view(hook),
         is_wanted=is_wanted,
@@ -63,6 +66,16 @@ def backups_view(hook: Hook, state: ClusterState) -> BackupsView:
         report = backup_process.archiver_report()
         archiver = replace(archiver, runs=True, is_current=is_current, report=report)
     return replace(view, archiver=archiver)
+
+
+def restore_tests_view(hook: Hook) -> RestoreTestsView:
+    runs = TESTER.runs()
+    return RestoreTestsView(
+        enabled_s=int(hook.peers.app_data(c.RESTORE_TESTS_SINCE_KEY) or 0),
+        latest=RestoreTest.decode(hook.peers.app_data(c.RESTORE_TEST_KEY)),
+        runs=runs,
+        ended=None if runs else backup_process.restore_test(),
+    )
 
 
 def add_files(hook: Hook, state: ClusterState) -> ClusterState:

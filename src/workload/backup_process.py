@@ -24,6 +24,7 @@ from typing import NamedTuple
 
 import messages
 from core.backups import ArchiverReport, Report, Work
+from core.restore_tests import RestoreTest
 from errors import JobError
 
 logger = logging.getLogger(__name__)
@@ -32,6 +33,7 @@ FOLDER = pathlib.Path(__file__).parents[2] / "job"
 """In the charm's directory, which is deleted with the pod."""
 _ARCHIVER_REPORT = "archiver.json"
 _ARCHIVER_DIGEST = "archiver.digest"
+_TEST_RESULT = "tester.json"
 _PAUSE_S = 0.1
 _LOG_LIMIT = 20_000
 """How many characters at the end of a log are passed on."""
@@ -168,6 +170,8 @@ class Process:
 
 JOB = Process("job", "backups.worker")
 """Makes a backup, or restores one."""
+TESTER = Process("tester", "backups.tester")
+"""Runs a scheduled restore test."""
 ARCHIVER = Process("archiver", "backups.archiver")
 """Uploads the segments of continuous backup."""
 
@@ -214,6 +218,18 @@ def reports() -> tuple[Report, ...]:
     """Return the reports of this pod, the oldest first."""
     found = (latest_report(Work.BACKUP), latest_report(Work.RESTORE))
     return tuple(sorted((each for each in found if each), key=lambda each: each.began_s))
+
+
+def save_restore_test(result: RestoreTest) -> None:
+    _save(_TEST_RESULT, result.encode())
+
+
+def remove_restore_test() -> None:
+    (FOLDER / _TEST_RESULT).unlink(missing_ok=True)
+
+
+def restore_test() -> RestoreTest | None:
+    return RestoreTest.decode(_load(_TEST_RESULT) or "")
 
 
 def save_archiver_report(report: ArchiverReport) -> None:

@@ -58,6 +58,8 @@ def normal(units: Sequence[str] = UNITS) -> dict[str, str]:
     # A backup every 20 minutes, which takes a quarter of an hour.
     due = (str((minute + 5) // 20 * 1200) for minute in range(MINUTES + 1))
     found[series("redis_next_backup_timestamp_seconds", "")] = " ".join(due)
+    found[series("redis_last_restore_test_passed", "")] = steady(1)
+    found[series("redis_next_restore_test_timestamp_seconds", "")] = steady()
     for unit in units:
         leads = unit == "0"
         found |= {
@@ -185,6 +187,7 @@ FAULTS: dict[str, Mapping[str, str]] = {
         series("redis_continuous_backup_gaps_total", "1"): after("_", "3"),
     },
     "RedisBackupOverdue": {series("redis_next_backup_timestamp_seconds", ""): steady(-60)},
+    "RedisRestoreTestFailed": {series("redis_last_restore_test_passed", ""): after("1", "0")},
     "RedisSourceLinkDown": {
         **FOLLOWS,
         **on_all("redis_source_link_up", after("_", "0")),
@@ -216,6 +219,10 @@ OTHER_FAULTS: dict[str, tuple[str, Mapping[str, str]]] = {
     "a replica of a follower without its link": (
         "RedisReplicaLinkDown",
         {**FOLLOWS, series("redis_master_link_up", "1"): after("1", "0")},
+    ),
+    "an overdue restore test": (
+        "RedisRestoreTestFailed",
+        {series("redis_next_restore_test_timestamp_seconds", ""): steady(-3660)},
     ),
     "no first backup": (
         "RedisBackupOverdue",

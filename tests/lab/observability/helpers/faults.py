@@ -322,6 +322,18 @@ def _end_continuous_backup(cluster: Cluster) -> None:
     _store.close()
 
 
+def _test_restores_without_a_backup(cluster: Cluster) -> None:
+    folder = Path(_store.enter_context(TemporaryDirectory()))
+    _store.enter_context(object_store.related(cluster.model, APP, folder))
+    cluster.model.config(APP, {"backup-verify-schedule": "0 1 * * *"})
+
+
+def _end_restore_tests(cluster: Cluster) -> None:
+    cluster.model.config(APP, {"backup-verify-schedule": ""})
+    cluster.model.remove_application(object_store.APP)
+    _store.close()
+
+
 def _leave(cluster: Cluster) -> None:
     cluster.model.remove_unit(APP, len(cluster.units()))
 
@@ -440,6 +452,12 @@ FAULTS = (
         ("RedisBackupFailed", "RedisBackupOverdue"),
         _schedule_backups_without_a_store,
         _schedule_no_backups,
+    ),
+    Fault(
+        "a restore test finds no backup",
+        ("RedisRestoreTestFailed",),
+        _test_restores_without_a_backup,
+        _end_restore_tests,
     ),
     Fault(
         "continuous backup without a store",

@@ -1,0 +1,140 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The process of a scheduled restore test: a dry run of this application's newest data.
+
+A hook may kill it at any time. The pod agent then ends its part, and removes its files.
+"""
+
+import hashlib
+import logging
+import os
+import time
+from dataclasses import replace
+
+import messages
+from backups import archive, process, restore, restore_plan
+from backups.job import Job, Reporter
+from backups.request import Request
+from backups.restore_plan import RestorePlan
+from backups.store import Store, StoreError
+from core.backups import time_of
+from core.manifests import MANIFEST
+from core.restore_tests import Outcome, RestoreTest
+from errors import AdapterError, JobError, NoRoomError
+from workload import backup_process
+from workload.backup_agent import BackupAgent
+
+logger = logging.getLogger(__name__)
+
+ARCHIVE_WAIT_S = 60.0
+"""How long a test waits for continuous backup to store the time at which the test began."""
+_ARCHIVE_PAUSE_S = 5.0
+
+
+class NothingToTestError(JobError):
+    """The store has no current data of this application."""
+
+
+def run(request: Request, agent: BackupAgent) -> RestoreTest:
+    """Run a test, and write its result to the store."""
+    result = _test(request, agent)
+    path = f"{archive.RESTORE_TESTS}/{result.model}.{result.application}.json"
+    try:
+        process.open_store(request).write(path, result.encode().encode())
+    except StoreError as e:
+        logger.warning("The result could not be written to the store: %s", e)
+    return result
+
+
+def _test(request: Request, agent: BackupAgent) -> RestoreTest:
+    reporter, started_s = Reporter(request, is_shown=False), time.monotonic()
+    try:
+        store = process.open_store(request)
+        if request.to_time:
+            request = replace(request, timeline=_current_timeline(store, request))
+        else:
+            request = replace(request, restores=_newest_backup(store, request))
+        reporter.update(name=request.name)
+        # A real restore does not wait for the archive.
+        started_s = time.monotonic()
+        _dry_run(Job(request, store, agent, reporter))
+        outcome, reason = Outcome.PASSED, ""
+    except (NoRoomError, NothingToTestError) as e:
+        outcome, reason = Outcome.SKIPPED, str(e)
+    except StoreError as e:
+        outcome, reason = Outcome.FAILED, messages.STORE_UNREADABLE.format(reason=e)
+    except AdapterError as e:
+        outcome, reason = Outcome.FAILED, str(e)
+    except BaseException as e:  # A panic of a compiled library is no Exception.
+        outcome, reason = Outcome.FAILED, process.log_crash(e, request)
+    return RestoreTest(
+        request.origin.application,
+        request.origin.model,
+        request.began_s,
+        outcome,
+        target=reporter.report.name,
+        duration_s=round(time.monotonic() - started_s, 1),
+        keys=reporter.report.keys,
+        data_bytes=reporter.report.data_bytes,
+        reason=reason,
+    )
+
+
+def _newest_backup(store: Store, request: Request) -> str:
+    """A backup with a missing file or a corrupt manifest counts, so no older one passes for it."""
+    for file in sorted(store.names(), reverse=True):
+        name = file.removesuffix(MANIFEST)
+        if name == file or time_of(name) is None:
+            continue
+        if archive.read_manifest(store, file).deployment in ("", request.origin.deployment):
+            return name
+    raise NothingToTestError(messages.NO_BACKUP_TO_TEST)
+
+
+def _current_timeline(store: Store, request: Request) -> str:
+    """Wait for a recovery window that reaches the present, so that no ended one passes for it."""
+    deadline_s = time.monotonic() + ARCHIVE_WAIT_S
+    backups = archive.own_backups(store, request.origin)
+    while True:
+        for period in reversed(archive.periods(store, backups)):
+            if period.until_ms >= request.began_s * 1000:
+                return period.timeline.name
+        if time.monotonic() >= deadline_s:
+            raise NothingToTestError(messages.NO_POINT_TO_TEST)
+        time.sleep(_ARCHIVE_PAUSE_S)
+
+
+def _dry_run(job: Job) -> None:
+    plan = restore_plan.make(job.store, job.request)
+    try:
+        restore.run_plan(job, plan)
+    except NoRoomError:
+        raise
+    except JobError:
+        # The pod agent stops at the first symptom, and a corrupt header looks like a wrong key.
+        _check_against_manifest(job.store, plan)
+        raise
+
+
+def _check_against_manifest(store: Store, plan: RestorePlan) -> None:
+    name, size, expected = plan.backup, store.size(plan.backup), plan.manifest.bytes or 0
+    if size < expected:
+        raise JobError(messages.BACKUP_TRUNCATED.format(name=name, size=size, expected=expected))
+    digest = hashlib.sha256()
+    for block in store.stream(name):
+        digest.update(block)
+    if digest.hexdigest() != plan.manifest.sha256:
+        raise JobError(messages.BACKUP_CORRUPT.format(name=name))
+
+
+def main() -> None:
+    request, agent = process.start("%(message)s"), BackupAgent()
+    backup_process.save_restore_test(run(request, agent))
+    agent.notify()
+    # An ordinary exit would wait for threads that still wait for the store.
+    os._exit(0)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,117 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""When a restore test is due, and how its result is recorded and shown.
+
+``decisions.backups`` starts a due test when it has no backup to start.
+"""
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+
+import constants as c
+from core import schedule
+from core.backups import RETRY_S
+from core.restore_tests import RestoreTest
+from core.state import ClusterState
+from core.steps import SetAppData, Step
+from decisions import disk_space, upgrade
+
+
+@dataclass(frozen=True)
+class StartRestoreTest(Step):
+    leader_only = True
+    reserved_bytes: int
+    """The disk space that the test leaves to Redis."""
+
+
+@dataclass(frozen=True)
+class StopRestoreTest(Step):
+    """Kill the running test, which then has no result."""
+
+
+@dataclass(frozen=True)
+class LogRestoreTest(Step):
+    """Log a result with the log of its process, and remove both from the pod."""
+
+    result: RestoreTest = field(repr=False)
+
+
+def schedule_of(state: ClusterState) -> str:
+    return state.config.accepted.get("backup-verify-schedule", "")
+
+
+def _leads(state: ClusterState) -> bool:
+    return state.is_leader and not (state.is_leaving or state.stopping)
+
+
+def record_steps(state: ClusterState) -> Iterator[Step]:
+    """Record a result. Without a schedule, stop the test and clear the peer relation."""
+    view, is_on = state.restore_tests, bool(schedule_of(state))
+    if view.runs and not (is_on and _leads(state)):
+        yield StopRestoreTest()
+    if _leads(state):
+        if is_on != bool(view.enabled_s):
+            since = str(int(state.backups.now_s)) if is_on else ""
+            yield SetAppData(c.RESTORE_TESTS_SINCE_KEY, since)
+        latest = (view.ended or view.latest) if is_on else None
+        if latest != view.latest:
+            yield SetAppData(c.RESTORE_TEST_KEY, latest.encode() if latest else "")
+    if view.ended:
+        yield LogRestoreTest(view.ended)
+
+
+def _due_s(state: ClusterState) -> int:
+    view = state.restore_tests
+    if view.latest is None:
+        return view.enabled_s
+    return schedule.next_due_s(schedule_of(state), view.latest.began_s)
+
+
+def next_start_s(state: ClusterState) -> float:
+    """Return from when on this unit starts a test; infinity: it starts none."""
+    view, latest = state.backups, state.restore_tests.latest
+    if not (_leads(state) and schedule_of(state)) or view.problem or view.is_store_awaited:
+        return math.inf
+    if latest is None or latest.has_passed:
+        return _due_s(state)
+    backup = view.latest_backup
+    if backup and backup.stored == backup.name and backup.began_s > latest.began_s:
+        return backup.began_s
+    return min(_due_s(state), latest.began_s + latest.duration_s + RETRY_S)
+
+
+def due_test(state: ClusterState) -> Step | None:
+    view = state.restore_tests
+    if view.runs or view.ended or state.backups.now_s < next_start_s(state):
+        return None
+    # A dry run needs the local Redis, which during a refresh may be too old for the backup.
+    if state.own_redis is None or upgrade.hosts_not_refreshed(state):
+        return None
+    return StartRestoreTest(disk_space.rewrite_bytes(state.own_redis))
+
+
+def note(state: ClusterState) -> str | None:
+    latest = state.restore_tests.latest
+    return latest.text if latest and not latest.has_passed else None
+
+
+def action_results(state: ClusterState) -> dict[str, str]:
+    if not schedule_of(state):
+        return {}
+    latest = state.restore_tests.latest
+    return {"restore-test": latest.text if latest else "no result yet"}
+
+
+def facts(state: ClusterState) -> Iterator[tuple[str, float]]:
+    """Yield the metrics. The due time passes by itself, so the alert needs no hook."""
+    view = state.restore_tests
+    if not (schedule_of(state) and view.enabled_s):
+        return
+    yield "redis_next_restore_test_timestamp_seconds", _due_s(state)
+    if view.latest:
+        yield "redis_last_restore_test_passed", int(view.latest.has_passed)
+        yield "redis_last_restore_test_timestamp_seconds", int(view.latest.began_s)
+        if view.latest.has_passed:
+            yield "redis_last_restore_test_duration_seconds", view.latest.duration_s

@@ -1,0 +1,170 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Scheduled restore tests with the real pod agent and a real Redis."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+import constants as c
+from backups import archive, process, snapshot, tester
+from backups.job import Job, Reporter
+from backups.request import Request, StoreSettings
+from core.backups import Work
+from core.restore_tests import Outcome, RestoreTest
+from errors import NoRoomError
+from tests.functional.helpers.fake_store import BUCKET, FakeStore, refusal
+from tests.functional.helpers.pod_agent import Apart, start_alone
+from tests.functional.helpers.real_cluster import Node, patiently
+from tests.functional.helpers.recording import ORIGIN, Recording
+from tests.functional.helpers.restore import KEY, OTHER_KEY, left
+from workload import backup_process
+from workload.backup_agent import Replay, RestoreOrder
+
+
+class Application:
+    """A Redis whose store has a base backup with one key, and three segments with one each."""
+
+    def __init__(self, node: Node, server: FakeStore):
+        self.node, self.server = node, server
+        keys = {"access-key": "who", "secret-key": "the-key"}
+        settings = StoreSettings("s3", {"endpoint": server.endpoint, "bucket": BUCKET, **keys}, {})
+        self.request = Request(
+            Work.RESTORE, settings, ORIGIN, began_s=time.time(), is_dry_run=True
+        )
+        self.store = process.open_store(self.request)
+        node.client().set("base", 1)
+        self.recording = Recording(node, self.store)
+        self.agent, self.base = self.recording.agent, self.recording.base.name
+        for number in range(3):
+            node.client().set(f"key:{number}", 1)
+            self.end = self.recording.cut()
+        node.client().set("not archived", 1)
+
+    def back_up(self, **changes) -> str:
+        request = replace(self.request, work=Work.BACKUP, began_s=time.time() + 1, **changes)
+        snapshot.create(Job(request, self.store, self.agent, Reporter(request)))
+        return request.name
+
+    def test(self, **changes) -> RestoreTest:
+        result = tester.run(replace(self.request, **changes), self.agent)
+        assert (self.node.client().dbsize(), left(self.node)) == (5, set())
+        return result
+
+    def reason(self, outcome: Outcome = Outcome.FAILED, **changes) -> str:
+        result = self.test(**changes)
+        assert result.outcome is outcome, result
+        return result.reason
+
+    def slow_dry_run(self) -> RestoreOrder:
+        """Return an order whose helper Redis needs half an hour to load the base backup."""
+        replay = Replay("one", 1, f"{self.agent.redis_conf()}\nkey-load-delay 2000000000")
+        return RestoreOrder("slow", 1, self.store.size(self.base), "", replay, is_dry_run=True)
+
+    def await_helper(self) -> None:
+        patiently(self.node.inside(f"{c.LIVE_DIR}/playback").exists, "the helper runs")
+
+
+@pytest.fixture
+def app(make_cluster: Apart, tmp_path: Path, monkeypatch) -> Iterator[Application]:
+    monkeypatch.setattr(backup_process, "FOLDER", tmp_path / "job")
+    monkeypatch.setattr(tester, "ARCHIVE_WAIT_S", 0)
+    with FakeStore() as server, server.listening():
+        made = Application(start_alone(make_cluster(1)), server)
+        yield made
+        made.agent.kill()
+
+
+def flipped(content: bytes, at: int) -> bytes:
+    changed = bytearray(content)
+    changed[at] ^= 1
+    return bytes(changed)
+
+
+def test_newest_own_data_passes_and_the_result_is_stored(app: Application):
+    app.back_up(origin=replace(ORIGIN, application="other", deployment="prod/2"))
+    for to_time, target, keys in (("", app.base, 1), ("latest", app.end, 4)):
+        result = app.test(to_time=to_time)
+        assert (result.outcome, result.target, result.keys) == (Outcome.PASSED, target, keys)
+        assert archive.read_restore_tests(app.store) == [result]
+    assert backup_process.latest_report(Work.RESTORE) is None
+
+
+@pytest.mark.parametrize("keys", ["", KEY], ids=["plain", "encrypted"])
+def test_damage_to_the_newest_backup_is_named(app: Application, keys: str):
+    name = app.back_up(keys=keys)
+    whole = app.store.read(name)
+    for content, damage in (
+        (whole[:-1], "truncated"),
+        (b"", "truncated"),
+        *((flipped(whole, at), "corrupt") for at in (0, 40, -20)),
+    ):
+        app.store.write(name, content)
+        assert app.reason(keys=keys).startswith(f"object {name} is {damage}: ")
+    app.store.write(f"{name}.json", b"{")
+    assert app.reason(keys=keys).startswith(f"{name}.json is corrupt")
+    app.store.delete(name)
+    assert f"backup {name}: the store has no such backup" in app.test(keys=keys).text
+
+
+def test_damage_to_a_segment_is_named(app: Application):
+    path = app.recording.segments[1].path
+    whole = app.store.read(path)
+    for content, cause in ((whole[:-9], "unexpected EOF"), (flipped(whole, -6), "checksum")):
+        app.store.write(path, content)
+        reason = app.reason(to_time="latest")
+        assert reason.startswith(f"segment {path}: it is damaged")
+        assert cause in reason
+    app.store.delete(path)
+    assert app.reason(to_time="latest").endswith("-* is missing")
+
+
+def test_wrong_key_and_write_only_credentials_are_named(app: Application):
+    app.back_up(keys=KEY)
+    assert "the backup-key secret does not decrypt it" in app.reason(keys=OTHER_KEY)
+    denied = refusal(403, "AccessDenied")
+    app.server.intercept = lambda r: denied if r.method == "GET" and not r.query else None
+    for to_time in ("", "latest"):
+        reason = app.reason(keys=KEY, to_time=to_time)
+        assert reason.startswith("the store cannot be read: ")
+        assert "AccessDenied" in reason
+    app.server.intercept = lambda _: None
+    assert archive.read_restore_tests(app.store)[0].reason == reason
+
+
+def test_lack_of_current_data_or_of_room_skips_the_test(app: Application):
+    skipped = Outcome.SKIPPED
+    assert "has no backup" in app.reason(skipped, origin=replace(ORIGIN, deployment="prod/2"))
+    assert "reaches the present" in app.reason(skipped, to_time="latest", began_s=time.time() + 60)
+    assert "the volume has" in app.reason(skipped, reserved_bytes=1 << 60)
+    for limit in (100_000, 3_000_000):
+        app.agent.before = f"mkdir -p /sys/fs/cgroup && echo {limit} >/sys/fs/cgroup/memory.max"
+        assert "MiB of memory" in app.reason(skipped, to_time="latest")
+
+
+def test_dry_run_stops_when_the_node_runs_short_of_memory(app: Application):
+    meminfo, text = f"{c.CONFIG_DIR}/meminfo", "MemTotal: 1024000 kB\nMemAvailable: {} kB\n"
+    app.node.inside(meminfo).write_text(text.format(512000))
+    app.agent.before = f"mount --bind {meminfo} /proc/meminfo"
+    with app.agent.restore("", app.slow_dry_run()) as exchange:
+        exchange.send([app.store.read(app.base)])
+        app.await_helper()
+        app.node.inside(meminfo).write_text(text.format(51200))
+        with pytest.raises(NoRoomError, match="the node has 50 MiB of memory available"):
+            exchange.result()
+    assert left(app.node) == set()
+
+
+def test_abandoned_dry_run_gives_way_to_a_real_restore(app: Application):
+    with app.agent.restore("", app.slow_dry_run()) as exchange:
+        exchange.send([app.store.read(app.base)])
+        exchange.reader().close()
+        app.await_helper()
+    app.recording.restore("latest")
+    assert app.node.client().dbsize() == 4
