@@ -51,8 +51,8 @@ func watchDryRun(order RestoreOrder, caller io.Writer) (stop func()) {
 
 // checkCaller sends a byte that the charm discards: after the end of the input, only a write detects a closed connection.
 func checkCaller(caller io.Writer) error {
-	connection, isConnection := caller.(net.Conn)
-	if !isConnection {
+	connection, isSocket := caller.(net.Conn)
+	if !isSocket {
 		return nil
 	}
 	err := connection.SetWriteDeadline(time.Now().Add(dryRunCheckInterval))
