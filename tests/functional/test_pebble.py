@@ -279,10 +279,10 @@ def test_the_exporter_serves_its_metrics_with_the_rights_that_it_has():
         workload.start(c.EXPORTER_SERVICE)
         patiently(lambda: "AUTH" in there.as_user("redis-cli ping || :"), "Redis answers")
 
-        def scrape() -> list[str]:
+        def scrape(path: str = "/metrics") -> list[str]:
             script = (
                 f"exec 3<>/dev/tcp/127.0.0.1/{c.EXPORTER_PORT} || exit;"
-                " printf 'GET /metrics HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3"
+                f" printf 'GET {path} HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3"
             )
             return there.as_user(f'bash -c "{script}" 2>/dev/null || :').splitlines()
 
@@ -306,6 +306,11 @@ def test_the_exporter_serves_its_metrics_with_the_rights_that_it_has():
         log = there.as_root("redis-cli </ask").splitlines()
         denied = {log[n + 1] for n, word in enumerate(log) if word == "object"}
         assert denied == set()
+
+        own = f"/scrape?target=redis://127.0.0.1:{c.REDIS_PORT}"
+        assert "redis_up 1" in scrape(own)
+        for path in (f"{own}&check-single-keys=a", f"/scrape?target=127.0.0.2:{c.REDIS_PORT}"):
+            assert scrape(path)[0] == "HTTP/1.0 400 Bad Request"
 
         # It takes a new password without a hook.
         passwords = {**CREDENTIALS.passwords, c.EXPORTER_USER: "another-password"}

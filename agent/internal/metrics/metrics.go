@@ -32,9 +32,8 @@ func Serve(cluster *config.Cluster) error {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(&sourceCollector{cluster: cluster}, continuousBackup{}, &volumeSpace{}, failoverQuorum{}, &slowlog{cluster: cluster})
 	handler, err := exporter.NewRedisExporter(m.Address, exporter.Options{
-		Registry: registry,
-		User:     m.User,
-		// Passwords are per address, so a scrape of any other target sends none.
+		Registry:    registry,
+		User:        m.User,
 		PasswordMap: passwords,
 		Namespace:   "redis",
 		// The exporter must not read the configuration, which contains passwords.
@@ -53,7 +52,7 @@ func Serve(cluster *config.Cluster) error {
 	if err != nil {
 		return fmt.Errorf("set up the exporter: %w", err)
 	}
-	server := http.Server{Addr: m.Listen, Handler: handler, ReadHeaderTimeout: 10 * time.Second}
+	server := http.Server{Addr: m.Listen, Handler: restrict(handler, ownTargets(cluster)), ReadHeaderTimeout: 10 * time.Second}
 	if m.Serves.Cert == "" {
 		return server.ListenAndServe()
 	}

@@ -17,7 +17,7 @@ from cryptography import x509
 
 from tests.lab.helpers.lab_cluster import APP, PORTS
 from tests.lab.security.helpers.authority import authorities, follow_renewal, go_to_tls, served
-from tests.lab.security.helpers.checks import longest_gap_s, metrics, refused, secret, speaks
+from tests.lab.security.helpers.checks import longest_gap_s, metrics, refused, speaks
 from tests.lab.security.helpers.leaks import (
     answers,
     inside,
@@ -96,37 +96,18 @@ def test_a_user_without_password_is_found(steady: TlsCluster):
         assert found == [(repr(question), "+OK\r\n+PONG\r\n")]
 
 
-def test_the_exporter_gives_its_password_to_nobody(steady: TlsCluster):
-    """Whoever asks it to scrape another address must not get its login there."""
+def test_the_exporter_connects_to_no_other_address(steady: TlsCluster):
     program = r"""
-import json, socket, sys, threading, urllib.request
-address = json.load(sys.stdin)
-trap = socket.create_server(("0.0.0.0", 0))
-got = []
-def take():
-    client, _ = trap.accept()
-    client.settimeout(2)
-    try:
-        got.append(client.recv(4096).decode(errors="replace"))
-    except OSError:
-        pass
-    client.close()
-thread = threading.Thread(target=take)
-thread.start()
-with socket.create_connection((address, 9121)) as s:
-    own = s.getsockname()[0]
-url = f"http://{address}:9121/scrape?target=redis://exporter@{own}:{trap.getsockname()[1]}"
-try:
-    urllib.request.urlopen(url, timeout=5).read()
-except OSError:
-    pass
-thread.join(10)
-print(json.dumps(got))
+import http.client, json, select, socket, sys
+exporter = http.client.HTTPConnection(json.load(sys.stdin), 9121, timeout=30)
+exporter.connect()
+listener = socket.create_server((exporter.sock.getsockname()[0], 0))
+exporter.request("GET", "/scrape?target=redis://exporter@%s:%d" % listener.getsockname())
+status = exporter.getresponse().status
+print(json.dumps([status, len(select.select([listener], [], [], 0)[0])]))
 """
     name, unit = next(iter(steady.units().items()))
-    got = strangers_python(steady, program, unit["address"])
-    assert isinstance(got, list)
-    assert not [text for text in got if secret(steady)["exporter-password"] in text], got
+    assert strangers_python(steady, program, unit["address"]) == [400, 0]
     assert metrics(steady, name, "plain") == []
 
 
