@@ -62,7 +62,7 @@ class Source:
     sentinel_password: str = field(default="", repr=False)
     tls: bool = False
     authorities: str = field(default="", repr=False)
-    """In PEM, as are the next two; empty: those of the image."""
+    """In PEM, as are the next two; empty: the public CAs and those of the image."""
     cert: str = field(default="", repr=False)
     key: str = field(default="", repr=False)
 

@@ -8,6 +8,7 @@ root would follow it. So the pod agent reads and writes there for the charm, as 
 """
 
 import io
+import logging
 import pathlib
 from collections.abc import Sequence
 
@@ -29,9 +30,13 @@ from workload import agent_reports, backup_agent, preflight
 from workload.agent_commands import AgentCommands, CommandError, log_output
 from workload.container import File, Workload, pebble_errors
 
+logger = logging.getLogger(__name__)
+
 _OWNER_MARK = f"{c.SENTINEL_DIR}/owner"
 _AGENT = pathlib.Path(__file__).parents[2] / "bin/pod-agent"
 """The pod agent for the machine that the charm is packed for; charmcraft.yaml builds it."""
+_CA_BUNDLE = pathlib.Path("/etc/ssl/certs/ca-certificates.crt")
+"""The public CAs of the charm container. The official Redis images have none."""
 _HELPER_LIMIT_S = 30.0
 """For the helper Redis of a check."""
 _PROMOTION_LIMIT_S = 120.0
@@ -59,6 +64,15 @@ class PodAgent:
         return self._files.exists(c.AGENT)
 
     def install(self) -> None:
+        """Copy the public CAs, then the pod agent: a Go program loads its CAs only once."""
+        try:
+            with pebble_errors(self._container) as container, _CA_BUNDLE.open("rb") as bundle:
+                container.push(c.PUBLIC_CAS, bundle, make_dirs=True, permissions=0o644)
+        except WorkloadError as e:
+            # Some clusters mount a read-only trust store into every container.
+            if not isinstance(e.__cause__, ops.pebble.PathError | FileNotFoundError):
+                raise
+            logger.warning("Cannot add the public CAs to the trust store: %s", e)
         with pebble_errors(self._container) as container, _AGENT.open("rb") as program:
             container.push(c.AGENT, program, make_dirs=True, permissions=0o755)
 

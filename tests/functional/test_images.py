@@ -63,6 +63,11 @@ def test_juju_is_told_which_server_it_is(name: str):
     assert NODE.view().version.startswith(VERSIONS[name][1])
 
 
+def test_image_has_no_ca_bundle_like_the_official_ones(name: str):
+    root = Path(image(name, cache()).root)
+    assert [*root.glob("etc/ssl/**/*.pem"), *root.glob("etc/ssl/certs/*")] == []
+
+
 def test_sentinels_login_may_do_what_the_sentinel_of_each_image_does(name: str):
     """Where it may not, each failover of Valkey 9 ends in ``-failover-abort-slave-timeout``."""
     state = ClusterState(app="redis-k8s", host=HOST, planned=(HOST,), credentials=CREDENTIALS)

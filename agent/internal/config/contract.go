@@ -17,6 +17,9 @@ const (
 	ServiceReport   = Dir + "service.json"
 )
 
+// PublicCAs is the CA bundle of the charm container, which the charm adds to the trust store of this one.
+const PublicCAs = "/etc/ssl/certs/redis-k8s-public-cas.pem"
+
 // Of the package maintenance.
 const (
 	MaintenanceReport = Dir + "maintenance.json"

@@ -18,6 +18,7 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"REDIS_CONF":           RedisBase,
 		"SENTINEL_BASE":        SentinelBase,
 		"SENTINEL_CONF":        SentinelConf,
+		"PUBLIC_CAS":           PublicCAs,
 		"ALARM":                Alarm,
 		"ARCHIVE_PROGRESS":     ArchiveProgress,
 		"MAINTENANCE_REPORT":   MaintenanceReport,

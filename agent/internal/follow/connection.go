@@ -3,7 +3,6 @@ package follow
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -16,7 +15,6 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
-	"pod-agent/internal/node"
 )
 
 // answerLimit is for each request to the source, which may be far away.
@@ -73,7 +71,7 @@ func dial(ctx context.Context, source *config.Source, address string) (net.Conn,
 	return nil, handshakeError{err}
 }
 
-// tlsSettings trusts the CAs of the secret for any host, as Redis does. Those of the system must name the host.
+// tlsSettings trusts the CAs of the secret, or else those of the container, which include the public ones.
 func tlsSettings(source *config.Source, address string) (*tls.Config, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -88,10 +86,10 @@ func tlsSettings(source *config.Source, address string) (*tls.Config, error) {
 		settings.Certificates = []tls.Certificate{certificate}
 	}
 	if source.Authorities != "" {
-		roots := x509.NewCertPool()
-		roots.AppendCertsFromPEM([]byte(source.Authorities))
 		settings.InsecureSkipVerify = true
-		settings.VerifyConnection = func(state tls.ConnectionState) error { return node.VerifyChain(state, roots) }
+		settings.VerifyConnection = func(state tls.ConnectionState) error {
+			return verifySource(state.PeerCertificates, parseCertificates(source.Authorities), settings.ServerName)
+		}
 	}
 	return settings, nil
 }

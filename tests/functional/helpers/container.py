@@ -69,6 +69,12 @@ class Container:
     def as_root(self, script: str) -> str:
         return self.ops.exec(["sh", "-c", script], working_dir="/", timeout=30).wait_output()[0]
 
+    def spawn(self, argv: list[str], **options: Any) -> subprocess.Popen[Any]:
+        """Start a program of this machine in the container's network namespace."""
+        user = ["--user", "--preserve-credentials"] if os.geteuid() else []
+        enter = ["nsenter", f"--target={self._process.pid}", *user, "--net"]
+        return subprocess.Popen([*enter, *argv], **options)
+
     def path(self, inside: str) -> Path:
         return self.root / inside.lstrip("/")
 

@@ -50,6 +50,12 @@ def wanted(state: ClusterState) -> dict[str, dict[str, str]]:
     return {step.container: dict(step.targets) for step in steps if isinstance(step, SendLogs)}
 
 
+def test_logs_are_not_forwarded_before_the_public_cas_are_installed():
+    state = seen({"loki/0": URL})
+    pod = replace(state.pod, redis=replace(state.pod.redis, lacks_agent=True))
+    assert set(wanted(replace(state, pod=pod))) == {c.SENTINEL}
+
+
 def test_both_containers_send_to_every_unit_that_keeps_logs():
     cluster_state = seen({"loki/0": URL, "loki/1": OTHER})
     steps = list(logs_and_dashboards.unit_steps(cluster_state))

@@ -1,0 +1,114 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Sources and log endpoints with a public certificate, in containers without a CA bundle."""
+
+import contextlib
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+import constants as c
+from decisions.logs_and_dashboards import SendLogs
+from tests.functional.helpers.addresses import OUTSIDER
+from tests.functional.helpers.container import container
+from tests.functional.helpers.pod_agent import Apart, start_alone
+from tests.functional.helpers.real_cluster import patiently
+from tests.functional.helpers.source import SOURCE, Bare, has_all, tell, until_report
+from tests.lab.observability.helpers import receiver
+from tests.unit.support.states import at_rest
+from trials.authority import Authority, Issued
+from workload import agent, pod_files
+from workload.container import Workload
+
+ROOT = Authority("public root")
+INTERMEDIATE = Authority("public intermediate", ROOT)
+PRIVATE = Authority("private")
+OTHER_HOST = INTERMEDIATE.issue("other.test")
+
+
+def with_chain(issued: Issued) -> Issued:
+    return replace(issued, cert=issued.cert + issued.ca)
+
+
+def serve(bare: Bare, issued: Issued, folder: Path) -> None:
+    files = [word for key, path in issued.write(folder).items() for word in (f"tls-{key}", path)]
+    bare.client.config_set(*files, "tls-auth-clients", "no", "tls-port", 6390)
+
+
+def test_source_with_a_public_certificate_must_name_its_host(make_cluster: Apart, tmp_path: Path):
+    cluster = make_cluster(1)
+    (node,) = cluster.nodes.values()
+    public = node.directory / Path(c.PUBLIC_CAS).relative_to("/etc")
+    public.parent.mkdir(parents=True)
+    public.write_text(ROOT.pem)
+    # A CA in the trust store of a custom image is still private.
+    public.with_name("company.pem").write_text(PRIVATE.pem)
+    start_alone(cluster)
+    source = replace(SOURCE, address=f"{OUTSIDER}:6390", tls=True)
+
+    def problem(tls_ca: str) -> str:
+        wanted = tell(cluster, 0, replace(source, authorities=tls_ca))
+        return until_report(node, lambda report: report.id == wanted).problem
+
+    mismatch = f"cannot validate certificate for {OUTSIDER}"
+    with contextlib.closing(Bare(tmp_path)) as bare:
+        serve(bare, with_chain(OTHER_HOST), tmp_path / "other")
+        bare.client.config_resetstat()
+        cross_signed = Authority("retired root").sign_authority(ROOT)
+        for tls_ca in ("", ROOT.pem, PRIVATE.pem + ROOT.pem, cross_signed):
+            assert mismatch in problem(tls_ca)
+        serve(bare, OTHER_HOST, tmp_path / "without-chain")
+        assert mismatch in problem(INTERMEDIATE.pem)
+        assert not {"cmdstat_auth", "cmdstat_hello"} & set(bare.client.info("commandstats"))
+        assert problem(OTHER_HOST.cert) == ""
+
+        serve(bare, PRIVATE.issue("other.test"), tmp_path / "private")
+        assert problem(ROOT.pem + PRIVATE.pem) == ""
+
+        serve(bare, with_chain(INTERMEDIATE.issue(OUTSIDER)), tmp_path / "named")
+        assert "unknown authority" in problem(PRIVATE.pem)
+        assert problem(ROOT.pem) == ""
+        tell(cluster, 1, source)
+        has_all(cluster, bare, "copied")
+
+
+def test_pebble_forwards_logs_only_to_the_host_that_a_public_certificate_names(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+):
+    files = ROOT.issue("127.0.0.1").write(tmp_path)
+    monkeypatch.setattr(agent, "_CA_BUNDLE", Path(files["ca-cert-file"]))
+    targets = (
+        ("named", "https://127.0.0.1:3100/named"),
+        ("other", "https://127.0.0.2:3100/other"),
+    )
+    argv = [sys.executable, receiver.__file__, "", "3100", files["cert-file"], files["key-file"]]
+    talker = {"override": "replace", "command": "sh -c 'while echo hello; do sleep 0.02; done'"}
+    received = tmp_path / "received"
+    with container(layer={"services": {"talker": talker}}) as there, received.open("w") as output:
+        agent.PodAgent(there.ops).install()
+        assert there.as_user(f"cat {c.PUBLIC_CAS}") == ROOT.pem
+        workload = Workload(there.ops)
+        workload.add_layer(pod_files.log_layer(at_rest(), SendLogs(c.REDIS, targets)))
+        with there.spawn(argv, stdout=output) as server:
+            try:
+                workload.start("talker")
+                patiently(lambda: "/named" in received.read_text(), "logs arrive")
+                log = there.path("log")
+                patiently(lambda: "not 127.0.0.2" in log.read_text(), "Pebble refuses the name")
+            finally:
+                server.terminate()
+    assert "/other" not in received.read_text()
+
+
+def test_agent_is_installed_although_the_trust_store_is_not_writable(
+    caplog: pytest.LogCaptureFixture,
+):
+    with container() as there:
+        there.path("/etc/ssl").touch()
+        pod_agent = agent.PodAgent(there.ops)
+        pod_agent.install()
+        assert pod_agent.is_installed()
+    assert "Cannot add the public CAs" in caplog.text
