@@ -27,13 +27,13 @@ from trials.servers import Spawn
 RULES = Path(__file__).parents[1] / "src/prometheus_alert_rules"
 
 
-def program(name: str) -> str:
+def program(name: str, recipe: str = "prometheus") -> str:
     """Return the path of ``prometheus`` or ``promtool``.
 
     Raises:
         lab.images.ImageError: they could not be fetched.
     """
-    return f"{image('prometheus', cache()).root}/usr/bin/{name}"
+    return f"{image(recipe, cache()).root}/usr/bin/{name}"
 
 
 def promtool(*words: str | Path) -> str:
@@ -130,6 +130,7 @@ def running(
     port: int,
     config: Mapping[str, Any],
     groups: Sequence[Mapping[str, Any]],
+    recipe: str = "prometheus",
 ) -> Iterator[Running]:
     """Run one with rules, until the block ends.
 
@@ -139,10 +140,11 @@ def running(
         port: of 127.0.0.1 on which it answers there.
         config: what it scrapes.
         groups: of rules.
+        recipe: the lab's image that has the program.
     """
     _configure(folder, config, groups)
     command = [
-        program("prometheus"),
+        program("prometheus", recipe),
         f"--config.file={folder}/prometheus.yml",
         f"--storage.tsdb.path={folder}/data",
         f"--web.listen-address=127.0.0.1:{port}",

@@ -118,6 +118,8 @@ class Material:
     """In seconds since 1970."""
     names_hosts: bool
     """It was issued for this unit, so clients can compare its names."""
+    server_name: str = ""
+    """A host name or address for which the certificate is valid; empty: it has none."""
 
 
 @dataclass(frozen=True)

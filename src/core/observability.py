@@ -49,8 +49,10 @@ class Relabeling(TypedDict):
 
 
 class ScrapeTrust(TypedDict, total=False):
+    ca: str
     ca_file: str
-    """In this relation the authorities themselves, not a path."""
+    """In this relation the CA certificates themselves, not a path."""
+    server_name: str
     insecure_skip_verify: bool
 
 
@@ -110,6 +112,8 @@ class MetricsView:
     """What the units have published."""
     last_backup: BackupRecord = BackupRecord()
     """What the leader has recorded. It outlives pods and units."""
+    rejected_by: frozenset[int] = frozenset()
+    """IDs of the relations whose collector has reported invalid scrape jobs. Leader only."""
 
 
 @dataclass(frozen=True)

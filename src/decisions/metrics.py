@@ -27,6 +27,7 @@ from core.observability import (
 )
 from core.state import ClusterState
 from core.steps import (
+    RelationView,
     SetAppData,
     SetUnitData,
     Step,
@@ -83,16 +84,15 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         yield SetAppData(c.FAILOVER_KEY, latest)
     if (backup := _latest_backup(state)) != view.last_backup:
         yield SetAppData(c.BACKUP_KEY, backup.encode())
-    wanted = application_data(state)
     for each in view.collectors:
-        yield from publish_app_data(c.METRICS_RELATION, each, wanted)
+        yield from publish_app_data(c.METRICS_RELATION, each, application_data(state, each))
 
 
-def application_data(state: ClusterState) -> dict[str, str]:
+def application_data(state: ClusterState, collector: RelationView) -> dict[str, str]:
     topology = {**state.topology, "charm_name": c.CHARM, "unit": state.unit(state.host)}
     return {
         "scrape_metadata": json.dumps(topology),
-        "scrape_jobs": json.dumps(jobs(state)),
+        "scrape_jobs": json.dumps(jobs(state, collector)),
         "alert_rules": json.dumps({"groups": [*alert_groups(state), recorded_facts(state)]}),
     }
 
@@ -148,7 +148,7 @@ def _group_name(state: ClusterState, name: str) -> str:
     return re.sub("[^A-Za-z0-9_:]", "_", f"{state.instance}_{name}_rules")
 
 
-def jobs(state: ClusterState) -> list[ScrapeJob]:
+def jobs(state: ClusterState, collector: RelationView) -> list[ScrapeJob]:
     """Return what Prometheus scrapes of each unit: its Redis and its Sentinel."""
     redis, sentinel = _job(c.REDIS, "/metrics"), _job(c.SENTINEL, "/scrape")
     redis_has_tls = _has_tls(tls_rollout.redis_serves(state))
@@ -160,7 +160,8 @@ def jobs(state: ClusterState) -> list[ScrapeJob]:
         to_own_name = Relabeling(
             source_labels=["__address__"],
             regex=f"(.+):{c.EXPORTER_PORT}",
-            replacement=f"rediss://${{1}}:{c.SENTINEL_PORT}",
+            # The OpenTelemetry Collector would read ${1} as an environment variable.
+            replacement=f"rediss://$1:{c.SENTINEL_PORT}",
             target_label="__param_target",
         )
         sentinel["relabel_configs"] = [to_own_name]
@@ -168,11 +169,37 @@ def jobs(state: ClusterState) -> list[ScrapeJob]:
         protocol = "rediss" if sentinel_has_tls else "redis"
         sentinel["params"] = {"target": [f"{protocol}://127.0.0.1:{c.SENTINEL_PORT}"]}
     if redis_has_tls:
-        verified = ScrapeTrust(ca_file=tls_rollout.bundle(state))
         for job in (redis, sentinel):
             job["scheme"] = "https"
-            job["tls_config"] = verified if is_named else ScrapeTrust(insecure_skip_verify=True)
+            job["tls_config"] = _tls_config(state, collector)
     return [redis, sentinel]
+
+
+def _tls_config(state: ClusterState, collector: RelationView) -> ScrapeTrust:
+    material, ca = state.tls.material, tls_rollout.bundle(state)
+    takes_ca = _takes_ca_key(state, collector)
+    if material and material.names_hosts:
+        return ScrapeTrust(ca=ca) if takes_ca else ScrapeTrust(ca_file=ca)
+    config = ScrapeTrust(insecure_skip_verify=True)
+    if takes_ca:
+        # opentelemetry-collector-k8s overwrites insecure_skip_verify with its own option.
+        config["ca"] = ca
+        if material and material.server_name:
+            config["server_name"] = material.server_name
+    return config
+
+
+def _takes_ca_key(state: ClusterState, collector: RelationView) -> bool:
+    """Return whether a collector gets the CA under the key ``ca``, and not ``ca_file``.
+
+    opentelemetry-collector-k8s reads only ``ca``. A prometheus-k8s built before December 2025
+    rejects that key and reports it, and all reject a job with both. A relation that has TLS jobs
+    without ``ca`` keeps them, so a refresh changes nothing for a Prometheus that scrapes them.
+    """
+    published: list[ScrapeJob] = json.loads(collector.app_data.get("scrape_jobs", "[]"))
+    return collector.id not in state.metrics.rejected_by and all(
+        "ca" in job["tls_config"] for job in published if "tls_config" in job
+    )
 
 
 def _job(kind: str, path: str) -> ScrapeJob:

@@ -244,7 +244,19 @@ def check(
         name=digest(cert.strip(), key.strip()),
         expires=chain[0].not_valid_after_utc.timestamp(),
         names_hosts=names_hosts,
+        server_name=_server_name(chain[0]),
     )
+
+
+def _server_name(certificate: x509.Certificate) -> str:
+    try:
+        names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    except (x509.ExtensionNotFound, ValueError):
+        return ""
+    hosts = [*names.get_values_for_type(x509.DNSName), *names.get_values_for_type(x509.IPAddress)]
+    usable = (str(host).replace("*", "redis") for host in hosts)
+    # An unexpanded ${HOST} from a template would invalidate a collector's configuration.
+    return next((host for host in usable if "$" not in host), "")
 
 
 def checked_authorities(text: str, name: str) -> str:

@@ -37,7 +37,24 @@ def metrics_view(hook: Hook) -> MetricsView:
         last_failover=peers.app_data(c.FAILOVER_KEY),
         backups=tuple(map(BackupRecord.decode, peers.unit_data(c.BACKUP_KEY).values())),
         last_backup=BackupRecord.decode(peers.app_data(c.BACKUP_KEY)),
+        rejected_by=_relations_with_errors(hook) if hook.model.unit.is_leader() else frozenset(),
     )
+
+
+def _relations_with_errors(hook: Hook) -> frozenset[int]:
+    return frozenset(
+        relation.id
+        for relation in hook.relations(c.METRICS_RELATION)
+        if relation.app and _reports_invalid_jobs(relation.data[relation.app].get("event", "{}"))
+    )
+
+
+def _reports_invalid_jobs(event: str) -> bool:
+    try:
+        return bool(json.loads(event).get("scrape_job_errors"))
+    except (ValueError, AttributeError):
+        logger.warning("Invalid event from a metrics collector: %s", event)
+        return False
 
 
 @functools.cache

@@ -11,6 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest import mock
 
 import pytest
 import yaml
@@ -25,17 +26,20 @@ from core.state import ClusterState
 from core.steps import PublishAppData, PublishUnitData, RelationView, SetAppData, SetUnitData
 from decisions import metrics, tls_rollout
 from loop import collect
+from model import certificates
 from relations import observability
 from tests import prometheus
 from tests.unit.support.juju import APP, MODEL, Juju, host
 from tests.unit.support.plans import written
 from tests.unit.support.states import H0, IMAGE, at_rest
+from trials.authority import Authority
 from workload import pod_files
 
 UUID = "6f0e5c1a-8a2f-4d1f-9a4b-0f6f0b1f4c55"
 ROOT = Path(__file__).parents[3]
 COLLECTOR = 21
-VIEW = MetricsView((RelationView(COLLECTOR),), observability.read_rules())
+NEW = RelationView(COLLECTOR)
+VIEW = MetricsView((NEW,), observability.read_rules())
 WORLD = replace(at_rest(host=H0, is_leader=True), model="de-mo", model_uuid=UUID, metrics=VIEW)
 ADDRESS = {
     "prometheus_scrape_unit_address": H0,
@@ -65,7 +69,7 @@ def published(state: ClusterState = WORLD) -> ClusterState:
     """Return the same state after what it plans has been published."""
     (step,) = metrics.unit_steps(state)
     assert isinstance(step, PublishUnitData)
-    app_data = metrics.application_data(state)
+    app_data = metrics.application_data(state, NEW)
     each = RelationView(COLLECTOR, unit_data=dict(step.values), app_data=app_data)
     return replace(state, metrics=replace(state.metrics, collectors=(each,)))
 
@@ -74,7 +78,7 @@ def test_every_unit_says_where_it_is_and_the_leader_what_there_is():
     assert list(metrics.unit_steps(WORLD)) == [
         PublishUnitData(c.METRICS_RELATION, COLLECTOR, tuple(sorted(ADDRESS.items())))
     ]
-    values = tuple(sorted(metrics.application_data(WORLD).items()))
+    values = tuple(sorted(metrics.application_data(WORLD, NEW).items()))
     assert list(metrics.leader_steps(WORLD)) == [
         PublishAppData(c.METRICS_RELATION, COLLECTOR, values)
     ]
@@ -100,7 +104,7 @@ def test_a_unit_that_leaves_says_nothing_more():
 def test_the_topology_is_that_of_cosl():
     assert yaml.safe_load((ROOT / "metadata.yaml").read_text())["name"] == c.CHARM
     topology = JujuTopology("de-mo", UUID, APP, f"{APP}/0", c.CHARM)
-    assert json.loads(metrics.application_data(WORLD)["scrape_metadata"]) == dict(
+    assert json.loads(metrics.application_data(WORLD, NEW)["scrape_metadata"]) == dict(
         topology.as_dict()
     )
 
@@ -132,7 +136,7 @@ def test_what_no_exporter_can_tell_is_recorded(tmp_path: Path):
     assert constants(cluster_state)[name, "redis-k8s/0"] == "vector(1797786020)"
     # Whoever evaluates the rules reads all of them.
     path = tmp_path / "all.rules"
-    path.write_text(metrics.application_data(cluster_state)["alert_rules"])
+    path.write_text(metrics.application_data(cluster_state, NEW)["alert_rules"])
     assert prometheus.promtool("check", "rules", path) == ""
 
 
@@ -203,7 +207,7 @@ def test_the_rules_on_hosts_are_those_that_every_charm_has():
 
 
 def test_one_exporter_serves_two_jobs():
-    redis, sentinel = metrics.jobs(WORLD)
+    redis, sentinel = metrics.jobs(WORLD, NEW)
     assert redis["static_configs"] == [{"targets": ["*:9121"], "labels": {"kind": "redis"}}]
     assert redis["metrics_path"] == "/metrics"
     assert sentinel["metrics_path"] == "/scrape"
@@ -214,7 +218,7 @@ def test_one_exporter_serves_two_jobs():
 
 def with_tls(names_hosts: bool) -> ClusterState:
     """Return a world whose nodes all serve TLS."""
-    material = Material("cert", "key", "ca", "m1", 0.0, names_hosts)
+    material = Material("cert", "key", "ca", "m1", 0.0, names_hosts, "redis.test")
     serves = ServedCertificate("m1", "a1")
     view = replace(WORLD.tls, wanted=True, active=True, material=material)
     return replace(WORLD, tls=replace(view, redis=serves, sentinel=serves))
@@ -222,18 +226,60 @@ def with_tls(names_hosts: bool) -> ClusterState:
 
 def test_with_certificates_of_the_units_their_names_are_compared():
     cluster_state = with_tls(names_hosts=True)
-    redis, sentinel = metrics.jobs(cluster_state)
+    redis, sentinel = metrics.jobs(cluster_state, NEW)
     assert redis["scheme"] == sentinel["scheme"] == "https"
-    assert redis["tls_config"] == {"ca_file": tls_rollout.bundle(cluster_state)}
+    assert redis["tls_config"] == {"ca": tls_rollout.bundle(cluster_state)}
     assert "params" not in sentinel
-    assert sentinel["relabel_configs"][0]["replacement"] == "rediss://${1}:26379"
+    assert sentinel["relabel_configs"][0]["replacement"] == "rediss://$1:26379"
     assert {*redis, *sentinel} <= ALLOWED
 
 
-def test_with_certificates_from_files_they_are_not():
-    redis, sentinel = metrics.jobs(with_tls(names_hosts=False))
-    assert redis["tls_config"] == {"insecure_skip_verify": True}
+def test_certificate_from_files_can_be_verified_by_a_collector_that_insists():
+    state = with_tls(names_hosts=False)
+    redis, sentinel = metrics.jobs(state, NEW)
+    assert redis["tls_config"] == {
+        "insecure_skip_verify": True,
+        "ca": tls_rollout.bundle(state),
+        "server_name": "redis.test",
+    }
     assert sentinel["params"] == {"target": ["rediss://127.0.0.1:26379"]}
+
+
+@pytest.mark.parametrize(
+    ("names", "expected"),
+    [
+        (("10.0.0.1", "db.test"), "db.test"),
+        (("*.db.test",), "redis.db.test"),
+        (("${HOST}", "10.0.0.1"), "10.0.0.1"),
+        ((), ""),
+    ],
+)
+def test_server_name_is_one_that_the_certificate_is_valid_for(names: tuple[str], expected: str):
+    issued = Authority("ca").issue(*names)
+    material = certificates.check(issued.cert, issued.key, issued.ca, ("a", "b", "c"), False)
+    assert material.server_name == expected
+
+
+@pytest.mark.parametrize("names_hosts", [True, False])
+def test_collector_that_rejects_the_ca_key_gets_and_keeps_jobs_without_it(names_hosts: bool):
+    state = with_tls(names_hosts)
+    rejected = replace(state, metrics=replace(VIEW, rejected_by=frozenset({COLLECTOR})))
+    jobs = metrics.jobs(rejected, NEW)
+    old = {"ca_file": tls_rollout.bundle(state)} if names_hosts else {"insecure_skip_verify": True}
+    assert [job["tls_config"] for job in jobs] == [old, old]
+    assert metrics.jobs(state, replace(NEW, app_data={"scrape_jobs": json.dumps(jobs)})) == jobs
+    assert "ca" in metrics.jobs(rejected, RelationView(COLLECTOR + 1))[0]["tls_config"]
+
+
+@pytest.mark.parametrize("before", [WORLD, with_tls(True), with_tls(False)])
+def test_collector_that_accepts_the_jobs_gets_the_ca_key(before: ClusterState):
+    collector = replace(NEW, app_data=metrics.application_data(before, NEW))
+    assert "ca" in metrics.jobs(with_tls(True), collector)[0]["tls_config"]
+
+
+@pytest.mark.parametrize("state", [WORLD, with_tls(True), with_tls(False)])
+def test_databag_has_nothing_that_the_opentelemetry_collector_expands(state: ClusterState):
+    assert not re.search(r"\$[{$]", "".join(metrics.application_data(state, NEW).values()))
 
 
 def test_the_exporter_has_the_password_for_what_the_jobs_name():
@@ -294,3 +340,21 @@ def test_the_databags_have_what_the_interface_asks_for(collected: Juju):
             metadata = json.loads(found.local_app_data["scrape_metadata"])
             assert (metadata["model"], metadata["application"]) == (MODEL, APP)
             assert json.loads(found.local_app_data["alert_rules"])["groups"]
+
+
+@pytest.mark.parametrize(
+    ("event", "is_rejected"),
+    [
+        ('{"scrape_job_errors": "exit status 1"}', True),
+        ('{"errors": "an invalid rule"}', False),
+        ("[]", False),
+        ("no JSON", False),
+    ],
+)
+def test_leader_reads_whether_a_collector_rejected_the_jobs(
+    collected: Juju, event: str, is_rejected: bool
+):
+    with mock.patch.object(metrics, "jobs", wraps=metrics.jobs) as jobs:
+        hook(collected, 0, replace(RELATION, remote_app_data={"event": event}), created)
+    state, _ = jobs.call_args.args
+    assert (COLLECTOR in state.metrics.rejected_by) is is_rejected

@@ -124,7 +124,10 @@ def watching(
         groups = json.loads(bags[APP]["alert_rules"])["groups"]
         if short:
             groups = [{**each, "rules": [shortened(r) for r in each["rules"]]} for each in groups]
-        return config(bags, folder, interval_s), groups
+        made = config(bags, folder, interval_s)
+        # The watcher charm rejects the other jobs.
+        jobs = [job for job in made["scrape_configs"] if "ca" not in job.get("tls_config", {})]
+        return {**made, "scrape_configs": jobs}, groups
 
     with prometheus.running(folder, cluster.model.spawn, PORT, *wanted(told(cluster))) as found:
         with _following(cluster, found, wanted):

@@ -20,6 +20,14 @@ class Watcher(ops.CharmBase):
         created = (on[name].relation_created for name in ENDPOINTS)
         for event in (on.start, on.config_changed, *created):
             framework.observe(event, self._tell)
+        framework.observe(on["metrics-endpoint"].relation_changed, self._validate_jobs)
+
+    def _validate_jobs(self, event: ops.RelationChangedEvent) -> None:
+        """Reject the key ``ca`` as prometheus-k8s 1/stable does. Prometheus 2.42 lacks it too."""
+        jobs = json.loads(event.relation.data[event.app].get("scrape_jobs", "[]"))
+        if any("ca" in job.get("tls_config", {}) for job in jobs):
+            errors = {"scrape_job_errors": "field ca not found"}
+            event.relation.data[self.app]["event"] = json.dumps(errors)
 
     def _tell(self, _: ops.EventBase) -> None:
         relations = self.model.relations

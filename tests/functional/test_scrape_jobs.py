@@ -1,0 +1,80 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Prometheus scrapes a pod over TLS with the jobs that the charm publishes."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+import constants as c
+from core.access import ServedCertificate, TlsView, digest
+from core.observability import MetricsView
+from core.state import ClusterState
+from core.steps import RelationView
+from decisions import metrics, tls_rollout
+from model import certificates
+from tests import prometheus
+from tests.functional.helpers.container import Container, container
+from tests.functional.helpers.real_cluster import patiently
+from tests.lab.observability.helpers import collector
+from tests.unit.support.states import at_rest
+from trials.authority import Authority
+from workload import pod_files
+from workload.agent import PodAgent
+from workload.container import Workload
+
+HOST = "127.0.0.2"
+RELATION = RelationView(1)
+Pod = tuple[Container, ClusterState]
+
+
+@pytest.fixture(scope="module", params=[HOST, "*.db.test"], ids=["issued", "from-files"])
+def pod(request: pytest.FixtureRequest) -> Iterator[Pod]:
+    """Redis, Sentinel and the exporter with TLS."""
+    issued = Authority("ca").issue(request.param)
+    names = ("cert", "key", "ca")
+    material = certificates.check(issued.cert, issued.key, issued.ca, names, request.param == HOST)
+    tls = TlsView(wanted=True, active=True, material=material)
+    state = replace(at_rest(1), host=HOST, planned=(HOST,), tls=tls)
+    served = ServedCertificate(material.name, digest(tls_rollout.bundle(state)))
+    state = replace(state, tls=replace(tls, redis=served, sentinel=served))
+    with container() as there:
+        workload, agent = Workload(there.ops), PodAgent(there.ops)
+        agent.install()
+        image = agent.image()
+        agent.own_storage(image.user, image.group)
+        files = (*pod_files.sentinel_files(state, image), *pod_files.redis_files(state, image))
+        workload.write(files, image.user, image.group)
+        workload.add_layer(pod_files.redis_layer(state, image))
+        workload.add_layer(pod_files.sentinel_layer(state, image))
+        conf = pod_files.sentinel_conf(state, HOST)
+        agent.write_sentinel_conf(conf, pod_files.owner_mark(state))
+        there.as_user(f"redis-server {c.REDIS_CONF} --daemonize yes >/dev/null")
+        workload.start(c.SENTINEL)
+        workload.start(c.EXPORTER_SERVICE)
+        yield there, state
+
+
+@pytest.mark.parametrize(
+    "recipe", ["prometheus", pytest.param("prometheus-2.53", marks=pytest.mark.long)]
+)
+def test_redis_and_sentinel_are_scraped_over_tls(pod: Pod, recipe: str, tmp_path: Path):
+    there, state = pod
+    takes_ca = recipe == "prometheus-2.53"
+    if not takes_ca:
+        state = replace(state, metrics=MetricsView(rejected_by=frozenset({RELATION.id})))
+    bags = {
+        state.app: metrics.application_data(state, RELATION),
+        f"{state.app}/0": {"prometheus_scrape_unit_address": HOST},
+    }
+    config = collector.config(bags, tmp_path, interval_s=3)
+    if takes_ca:
+        for job in config["scrape_configs"]:
+            # As opentelemetry-collector-k8s does by default.
+            job["tls_config"]["insecure_skip_verify"] = False
+    with prometheus.running(tmp_path, there.spawn, collector.PORT, config, [], recipe) as server:
+        patiently(lambda: not collector.not_up(server, 1), "both jobs are up")
+        assert server.query('redis_sentinel_masters{kind="sentinel"} == 1')
