@@ -110,7 +110,7 @@ def _is_same(name: str, value: str, found: str | None) -> bool:
     if found is not None and name == "notify-keyspace-events":
         return set(value.replace("A", _ALL_EVENTS)) == set(found.replace("A", _ALL_EVENTS))
     if (name, value, found) == ("appendfsync", "no", "everysec"):
-        # The pod agent has set it, since the disk refused to keep the file.
+        # The pod agent sets it for a moment every second, and for good after a failed fsync.
         return True
     return value == found
 

@@ -7,19 +7,30 @@ from __future__ import annotations
 
 import contextlib
 import os
+import signal
 import subprocess
 import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager
 from dataclasses import astuple
+from itertools import chain
 from pathlib import Path
 
 import pytest
 import redis
 
 import constants as c
+from lab.client import cache
+from lab.images import image
 from tests.functional.helpers.pod_agent import Apart, asks_for, claim, start_alone, until_heard
-from tests.functional.helpers.real_cluster import Node, RealCluster, patiently
+from tests.functional.helpers.real_cluster import (
+    CREDENTIALS,
+    PATIENCE_S,
+    Node,
+    RealCluster,
+    patiently,
+)
+from trials.authority import Authority
 from workload import agent_reports
 
 NOT_KEPT = "cannot be fsynced"
@@ -87,6 +98,46 @@ def full_and_guarded(primary: Node) -> Iterator[None]:
         yield
 
 
+def fsync_policy(client: redis.Redis) -> str:
+    return client.config_get("appendfsync")["appendfsync"]
+
+
+def switch_to_tls(node: Node) -> redis.Redis:
+    """Turn TLS on for a running Redis and its agent, and return a client."""
+    folder = f"{c.CONFIG_DIR}/served"
+    paths = Authority("ca").issue(node.host).write(node.inside(folder))
+    settings = {f"tls-{name}": f"{folder}/{Path(path).name}" for name, path in paths.items()}
+    # Sentinel would stay with plain text, and start a failover.
+    node.kill("sentinel")
+    with node.client() as plain:
+        plain.config_set("port", 0, "tls-auth-clients", "no", *chain(*settings.items()))
+        plain.config_set("tls-port", c.REDIS_PORT)
+    node.set(tls="tls")
+    return redis.Redis(
+        node.host,
+        password=CREDENTIALS["default"],
+        ssl=True,
+        ssl_cert_reqs="none",
+        socket_timeout=PATIENCE_S,
+    )
+
+
+def unwritten_bytes_during_slow_fsyncs(node: Node, client: redis.Redis) -> int:
+    """Write through two fsyncs of Redis; return the most acknowledged bytes not in its file."""
+    most, pending = 0, ""
+    deadline = time.monotonic() + PATIENCE_S
+    # Each iteration of the event loop waits, so that it has a write.
+    slow_loop = ("-e", "inject=/^epoll_p?wait:delay_enter=10000")
+    options = ("-e", "trace=fdatasync,/^epoll_p?wait", *slow_loop)
+    with injected(node.pid("redis"), "fdatasync", "delay_enter=500000", *options):
+        while pending.count("10") < 2:
+            assert time.monotonic() < deadline, "Redis does not fsync"
+            info, _ = client.pipeline(False).info("persistence").incr("count").execute()
+            most = max(most, info["aof_buffer_length"])
+            pending += str(info["aof_pending_bio_fsync"])
+    return most
+
+
 def damage_of(node: Node):
     return agent_reports.damage(node.inside(c.DAMAGED).read_text())
 
@@ -106,12 +157,62 @@ def test_writes_acknowledged_while_the_disk_is_busy_survive_a_crash(make_cluster
     assert client.get("count") == str(acknowledged)
 
 
+@pytest.mark.parametrize("tls", [False, True], ids=["plain", "tls"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "redis-8.0",
+        *(
+            pytest.param(name, marks=pytest.mark.long)
+            for name in ("redis-7.0", "redis-7.2", "redis-8.8", "valkey-8.1", "valkey-9")
+        ),
+    ],
+)
+def test_waitaof_confirms_and_no_write_is_postponed(make_cluster: Apart, name: str, tls: bool):
+    cluster = make_cluster(1)
+    (node,) = cluster.nodes.values()
+    node.set(server="valkey-server" if name.startswith("valkey") else "redis-server")
+    start_alone(cluster, image(name, cache()).root)
+    client = switch_to_tls(node) if tls else node.client(timeout_s=PATIENCE_S)
+    assert unwritten_bytes_during_slow_fsyncs(node, client) == 0
+    if name != "redis-7.0":
+        assert client.waitaof(1, 0, 0) == [1, 0]
+
+
+def test_everysec_postpones_acknowledged_writes(make_cluster: Apart):
+    """This is why the agent does not simply leave the fsync to Redis."""
+    node = start_alone(make_cluster(1))
+    client = node.client()
+    os.kill(node.agent_pid, signal.SIGSTOP)
+    client.config_set("appendfsync", "everysec")
+    assert unwritten_bytes_during_slow_fsyncs(node, client) > 0
+
+
+def test_a_failed_fsync_request_does_not_leave_everysec(make_cluster: Apart):
+    node = start_alone(make_cluster(1))
+    client = node.client()
+    # As if Redis had run the agent's first command, and refused the second.
+    client.execute_command("ACL SETUSER", c.OPERATOR_USER, "-config|set")
+    patiently(lambda: "appendfsync cannot be reset" in node.log("redis"), "the request fails")
+    client.config_set("appendfsync", "everysec")
+    client.execute_command("ACL SETUSER", c.OPERATOR_USER, "+config|set")
+    patiently(lambda: fsync_policy(client) == "no", "Redis writes before it replies")
+
+
+def test_a_failed_fsync_that_only_redis_sees_is_reported(make_cluster: Apart):
+    node = start_alone(make_cluster(1))
+    client = node.client()
+    with disk(node, "error=EIO"):
+        patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
+        patiently(lambda: NOT_KEPT in node.log("redis"), "the agent reports the failure")
+
+
 def test_writes_are_refused_if_the_aof_cannot_be_written(make_cluster: Apart):
     node = start_alone(make_cluster(1))
     client = node.client()
     with disk(node, "error=EIO"), disk(node, "error=EIO", agent=True):
         patiently(lambda: refusal(client) == "MISCONF", "Redis takes no more writes")
-    assert NOT_KEPT in node.log("redis")
+        patiently(lambda: NOT_KEPT in node.log("redis"), "the agent reports the failure")
 
 
 def test_a_primary_whose_volume_was_full_waits_for_the_sentinels(real_cluster: RealCluster):
@@ -176,7 +277,7 @@ def test_aof_stays_complete_through_a_rewrite(make_cluster: Apart):
         client.bgrewriteaof()
         patiently(lambda: not client.info()["aof_rewrite_in_progress"], "it is rewritten")
         until_flushed(node)
-    assert client.config_get("appendfsync") == {"appendfsync": "no"}
+    patiently(lambda: fsync_policy(client) == "no", "Redis writes before it replies")
     assert NOT_KEPT not in node.log("redis")
 
 

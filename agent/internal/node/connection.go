@@ -44,7 +44,9 @@ func (s Server) Connect(limit time.Duration, name string) *redis.Client {
 }
 
 // Dial opens a connection, with TLS if the server uses it. Every caller then logs in, so it refuses a host that is not a unit.
-func (s Server) Dial(ctx context.Context) (net.Conn, error) {
+func (s Server) Dial(ctx context.Context) (net.Conn, error) { return s.dialOver(ctx, s.dialTCP) }
+
+func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	s.cluster = s.cluster.Reload()
 	service, hasService := s.cluster.ServiceHost()
 	isService := hasService && s.Host == service
@@ -54,13 +56,13 @@ func (s Server) Dial(ctx context.Context) (net.Conn, error) {
 	mode := s.cluster.TLS
 	isPlain := mode == config.TLSOff || mode == config.TLSNever || mode == config.TLSEither && !s.speaksTLS(ctx)
 	if isPlain {
-		return s.dialTCP(ctx)
+		return dialTCP(ctx)
 	}
 	certificates, err := clientCertificates(s.cluster)
 	if err != nil {
 		return nil, err
 	}
-	connection, err := s.dialTCP(ctx)
+	connection, err := dialTCP(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -71,6 +71,8 @@ type Info struct {
 	AOFRewriteDue    bool
 	LastAOFRewrite   WriteStatus
 	LastAOFWrite     WriteStatus
+	AOFBufferBytes   int
+	PendingFsyncs    int
 
 	// Section stats.
 	FailedCommands int // of the replication stream or the append-only file; Redis only logs these, and continues
@@ -159,6 +161,8 @@ func ParseInfo(text string) Info {
 		AOFRewriting:     f.flag("aof_rewrite_in_progress"),
 		AOFRewriteDue:    f.flag("aof_rewrite_scheduled"),
 		LastAOFRewrite:   WriteStatus(f["aof_last_bgrewrite_status"]),
+		AOFBufferBytes:   f.number("aof_buffer_length"),
+		PendingFsyncs:    f.number("aof_pending_bio_fsync"),
 		LastAOFWrite:     WriteStatus(f["aof_last_write_status"]),
 
 		Role:         Role(f["role"]),
@@ -246,6 +250,11 @@ func (i Info) FollowsBackup(c *config.Cluster) bool {
 // IsBeingDumped returns whether a backup copies this Redis.
 func (i Info) IsBeingDumped() bool {
 	return slices.ContainsFunc(i.Replicas, func(r Replica) bool { return r.Port == config.DumpPort })
+}
+
+// HasFailedFsync returns whether Redis's last background fsync failed. A failed write has the same status, but stays in the buffer.
+func (i Info) HasFailedFsync() bool {
+	return i.AOFEnabled && i.LastAOFWrite == WriteFailed && i.AOFBufferBytes == 0
 }
 
 // HasCompleteAOF returns whether the append-only file has all data.
