@@ -87,10 +87,12 @@ options:
     type: string
     default: ""
     description: |
-      Additional settings in redis.conf format, such as "io-threads 4"; at most 256 KiB and 300
+      Additional settings in redis.conf format, such as "slowlog-max-len 1000"; at most 256 KiB and 300
       settings. The server validates them first. They apply at runtime where Redis allows it, and
       otherwise with a rolling restart. Removing a line restores the default. Settings that have their
       own option, that the charm manages, or that would lose acknowledged writes are rejected.
+      io-threads is rejected only with persistence=durable or failover-quorum; otherwise, on Redis 8
+      and Valkey, it lets a crash lose the last acknowledged writes.
   backup-key:
     type: secret
     description: |

@@ -48,9 +48,26 @@ class _Guarded:
     harm: str
     persistence: tuple[str, ...] = ("durable", "fast", "none")
     """The values of that option with which other values do harm."""
+    defeats_quorum: bool = False
+    """Other values also do harm with ``failover-quorum``."""
+
+
+@dataclass(frozen=True)
+class Guarantees:
+    """The options that say which writes must survive."""
+
+    persistence: str = "fast"
+    failover_quorum: bool = False
 
 
 _GUARDED = {
+    # Redis 7 is not affected, but the image can change after the setting was accepted.
+    "io-threads": _Guarded(
+        "1",
+        "it can lose writes despite persistence=durable or failover-quorum",
+        ("durable",),
+        defeats_quorum=True,
+    ),
     "no-appendfsync-on-rewrite": _Guarded(
         "no", "it suspends the fsync of persistence=durable", ("durable",)
     ),
@@ -79,30 +96,30 @@ class OptionError(ValueError):
         super().__init__(messages.NOT_APPLIED.format(option=option, reasons="; ".join(reasons)))
 
 
-def request(modules: str, conf: str, persistence: str = "fast") -> Request:
+def request(modules: str, conf: str, guarantees: Guarantees = Guarantees()) -> Request:
     """Return what the options ask for. Raises OptionError."""
-    return Request(_modules(modules), _lines(conf, persistence))
+    return Request(_modules(modules), _lines(conf, guarantees))
 
 
-def without_harm(setup: Setup, persistence: str) -> Setup:
+def without_harm(setup: Setup, guarantees: Guarantees) -> Setup:
     """Return a record with the default in the place of each value that is refused now.
 
-    An earlier revision may have accepted it, or this one with another ``persistence``.
+    An earlier revision may have accepted it, or this one with weaker guarantees.
     """
 
     def safe(setting: Setting) -> Setting:
-        guarded = _violated(setting.name, setting.value, persistence)
+        guarded = _violated(setting.name, setting.value, guarantees)
         return replace(setting, value=guarded.default) if guarded else setting
 
     return replace(setup, settings=tuple(map(safe, setup.settings)))
 
 
-def _violated(name: str, value: str, persistence: str) -> _Guarded | None:
+def _violated(name: str, value: str, guarantees: Guarantees) -> _Guarded | None:
     guarded = _GUARDED.get(_usual(name))
-    is_harmful = (
-        guarded and persistence in guarded.persistence and value.lower() != guarded.default
-    )
-    return guarded if is_harmful else None
+    if guarded is None or value.lower() == guarded.default:
+        return None
+    defeats_quorum = guarded.defeats_quorum and guarantees.failover_quorum
+    return guarded if defeats_quorum or guarantees.persistence in guarded.persistence else None
 
 
 def _usual(name: str) -> str:
@@ -120,7 +137,7 @@ def _modules(text: str) -> str:
     return ",".join(sorted({module_name(word) for word in words}))
 
 
-def _lines(text: str, persistence: str) -> tuple[tuple[str, str], ...]:
+def _lines(text: str, guarantees: Guarantees) -> tuple[tuple[str, str], ...]:
     if len(text.encode(errors="replace")) > MOST_BYTES:
         raise OptionError("redis-conf", f"it has more than {MOST_BYTES // 1024} KiB")
     if "\0" in text:
@@ -137,7 +154,7 @@ def _lines(text: str, persistence: str) -> tuple[tuple[str, str], ...]:
             faults.append(f"line {number} {e}")
     if len(settings) > MOST_SETTINGS:
         raise OptionError("redis-conf", f"it has more than {MOST_SETTINGS} settings")
-    if reasons := [*faults[:_MOST_FAULTS], *_refusals(settings), *_harms(settings, persistence)]:
+    if reasons := [*faults[:_MOST_FAULTS], *_refusals(settings), *_harms(settings, guarantees)]:
         raise OptionError("redis-conf", *reasons)
     return tuple(settings.items())
 
@@ -201,10 +218,10 @@ def _refusals(names: Iterable[str]) -> list[str]:
     return found
 
 
-def _harms(settings: Mapping[str, str], persistence: str) -> list[str]:
+def _harms(settings: Mapping[str, str], guarantees: Guarantees) -> list[str]:
     """Return which values would void a guarantee, and how."""
     return [
         f"remove {name}, since {guarded.harm}"
         for name, value in settings.items()
-        if (guarded := _violated(name, value, persistence))
+        if (guarded := _violated(name, value, guarantees))
     ]

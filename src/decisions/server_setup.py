@@ -89,7 +89,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         yield SetAppData(c.SETUP_KEY, NEW)
     elif view.is_pending and view.problem is None:
         yield Requeue(messages.WHY_SETUP)
-    elif _have_returned(state):
+    elif not view.is_pending and _have_returned(state):
+        # While a line is refused, ``in_use`` has a default in its place, which is not recorded.
         kept = tuple(each for each in view.in_use.settings if not each.is_removed)
         yield SetAppData(c.SETUP_KEY, replace(view.in_use, settings=kept).encode())
 

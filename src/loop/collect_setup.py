@@ -29,9 +29,10 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
     # Most applications set neither.
     from core import redis_conf
 
-    view = replace(view, recorded=recorded and redis_conf.without_harm(recorded, persistence))
+    guarantees = redis_conf.Guarantees(persistence, hook.options.is_on("failover-quorum"))
+    view = replace(view, recorded=recorded and redis_conf.without_harm(recorded, guarantees))
     try:
-        return replace(view, request=redis_conf.request(modules, conf, persistence))
+        return replace(view, request=redis_conf.request(modules, conf, guarantees))
     except redis_conf.OptionError as e:
         return replace(view, request=None, problem=str(e))
 

@@ -13,7 +13,7 @@ import pytest
 import constants as c
 from core import redis_conf
 from tests.functional.helpers.addresses import BLOCK
-from tests.functional.helpers.image_server import HOST, IMAGES, running
+from tests.functional.helpers.image_server import ALL_IMAGES, HOST, running
 from tests.functional.helpers.real_cluster import patiently
 from workload.redis_node import ask, flat
 
@@ -28,12 +28,12 @@ REVIEWED = re.compile(
 
 def is_accepted(line: str) -> bool:
     try:
-        return bool(redis_conf.request("", line, "durable").lines)
+        return bool(redis_conf.request("", line, redis_conf.Guarantees("durable", True)).lines)
     except redis_conf.OptionError:
         return False
 
 
-@pytest.mark.parametrize("image", IMAGES)
+@pytest.mark.parametrize("image", ALL_IMAGES)
 def test_every_setting_is_refused_or_reviewed(image: str):
     with running(image) as server:
         defaults = flat(ask(server, "CONFIG GET", "*"))
@@ -42,6 +42,8 @@ def test_every_setting_is_refused_or_reviewed(image: str):
     # What the charm puts in the place of a refused value is the server's own default.
     guarded = [n for n in defaults.keys() - free if is_accepted(f'{n} "{defaults[n]}"')]
     assert sorted(guarded) == [
+        *["aof-load-corrupt-tail-max-size"] * (image == "redis-8.8"),
+        "io-threads",
         "no-appendfsync-on-rewrite",
         "repl-disable-tcp-nodelay",
         "replica-ignore-disk-write-errors",

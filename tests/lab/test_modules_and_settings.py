@@ -35,8 +35,8 @@ def form(tmp_path: Path) -> Iterator[Form]:
         cluster.destroy()
 
 
-def all_answer(cluster: Cluster, command: str, words: str) -> None:
-    """Wait until the reply of each Redis has some words, and the application is active."""
+def all_answer(cluster: Cluster, command: str, words: str, status: str = "active") -> None:
+    """Wait until the reply of each Redis has some words, and the application has a status."""
 
     def others() -> list[str]:
         try:
@@ -45,7 +45,7 @@ def all_answer(cluster: Cluster, command: str, words: str) -> None:
             return [str(e)]
         return [f"{unit}: {reply}" for unit, reply in found.items() if words not in reply]
 
-    cluster.until(lambda: others() + cluster.shows(APP, "active", ""))
+    cluster.until(lambda: others() + cluster.shows(APP, status, ""))
 
 
 def processes(cluster: Cluster) -> set[str]:
@@ -121,8 +121,11 @@ def test_a_single_unit_takes_settings_and_gives_up_a_module(form: Form):
     cluster.model.config(APP, {"redis-conf": f"io-threads 2\n{skips_fsync} yes"})
     all_answer(cluster, f"CONFIG GET {skips_fsync}", f"{skips_fsync} yes")
     refused(cluster, {"persistence": "durable"}, f"remove {skips_fsync}, since")
+    all_answer(cluster, "CONFIG GET io-threads", "io-threads 1", "blocked")
     cluster.model.wait_idle(120, hold_s=1.0)
     assert cluster.ask(unit, "redis", f"CONFIG GET {skips_fsync}") == [skips_fsync, "no"]
+    cluster.model.config(APP, {"persistence": "fast"})
+    all_answer(cluster, "CONFIG GET io-threads", "io-threads 2")
 
     # The append-only file now has a command of the module.
     assert cluster.ask(unit, "redis", ADD, "DEL words") == ["1", "1"]

@@ -13,6 +13,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
+import pytest
 import redis
 
 import constants as c
@@ -26,6 +27,10 @@ from workload.redis_node import RedisNode, connect
 HOST = f"{BLOCK}.61"
 ACCESS = Access("redis-k8s", "pw")
 IMAGES = ("redis-7.0", "redis-8.0", "valkey-8.1", "valkey-9")
+ALL_IMAGES = (
+    *IMAGES,
+    *(pytest.param(name, marks=pytest.mark.long) for name in ("redis-7.2", "redis-8.8")),
+)
 
 
 @contextmanager
@@ -42,6 +47,8 @@ def running(
         # Other tests use the image at the same time, so only this server sees the mount.
         command = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
         command += ["sh", "-c", 'mount --bind "$0" "$1/tmp" && exec chroot "$@"', folder, root]
+        # Without /proc, a server from conda-forge does not find its libraries.
+        command += ["env", "LD_LIBRARY_PATH=/usr/local/lib"]
         command += [program, "--bind", host, "--save", "", "--dir", "/tmp"]
         command += ["--aclfile", "/tmp/users.acl", *arguments]
         with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:

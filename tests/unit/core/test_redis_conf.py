@@ -80,6 +80,7 @@ def test_a_refusal_names_the_cause(text: str, words: str):
 @pytest.mark.parametrize(
     ("line", "default", "refused_with"),
     [
+        ("io-threads 4", "1", "durable quorum"),
         ("no-appendfsync-on-rewrite yes", "no", "durable"),
         ("aof-load-corrupt-tail-max-size 4096", "0", "durable fast"),
         ("replica-ignore-disk-write-errors yes", "no", "durable fast"),
@@ -89,19 +90,21 @@ def test_a_refusal_names_the_cause(text: str, words: str):
     ],
 )
 @pytest.mark.parametrize("persistence", ["durable", "fast", "none"])
+@pytest.mark.parametrize("quorum", [False, True])
 def test_a_value_that_voids_a_guarantee_is_refused_and_not_used(
-    line: str, default: str, refused_with: str, persistence: str
+    line: str, default: str, refused_with: str, persistence: str, quorum: bool
 ):
+    guarantees = redis_conf.Guarantees(persistence, quorum)
     name, value = line.split()
-    assert redis_conf.request("", f"{line}\n{name} {default.upper()}", persistence).lines
+    assert redis_conf.request("", f"{line}\n{name} {default.upper()}", guarantees).lines
     recorded = Setup(settings=(Setting("hz", "20"), Setting(name, value)))
-    used = [each.value for each in redis_conf.without_harm(recorded, persistence).settings]
-    if persistence in refused_with:
+    used = [each.value for each in redis_conf.without_harm(recorded, guarantees).settings]
+    if persistence in refused_with or (quorum and "quorum" in refused_with):
         with pytest.raises(redis_conf.OptionError, match=f"remove {name}, since"):
-            redis_conf.request("", line.upper(), persistence)
+            redis_conf.request("", line.upper(), guarantees)
         assert used == ["20", default]
     else:
-        assert redis_conf.request("", line, persistence).lines == ((name, value),)
+        assert redis_conf.request("", line, guarantees).lines == ((name, value),)
         assert used == ["20", value]
 
 

@@ -102,6 +102,12 @@ def test_a_removed_line_returns_to_the_default_and_then_leaves_the_record():
     assert [*server_setup.leader_steps(with_redis(after, h2=None))] == []
 
 
+def test_the_record_stays_while_a_line_is_refused():
+    setup = Setup(settings=(Setting("hz", "10", is_removed=True),))
+    refused = state(setup, settings={"hz": "10"}, request=None, problem="remove io-threads")
+    assert [*server_setup.leader_steps(refused)] == []
+
+
 def test_the_data_are_checked_again_before_each_restart_without_a_module():
     going = state(OFF, has=("json",))
     assert server_setup.needs_check(going)
