@@ -1,0 +1,108 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""WAIT and WAITAOF miss the write of a command that was blocked, unless a SET follows it."""
+
+from __future__ import annotations
+
+import os
+import re
+import signal
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import pytest
+import redis
+
+import constants as c
+from tests.functional.helpers.addresses import BLOCK
+from tests.functional.helpers.image_server import ACCESS, ALL_IMAGES, HOST, running
+from tests.functional.helpers.real_cluster import patiently
+from workload.redis_node import ask, connect
+
+GUIDE = Path(__file__).parents[2] / "docs/how-to/confirm-writes.md"
+PUSHES = {
+    "BLMOVE jobs running LEFT RIGHT 0": "RPUSH jobs job",
+    "BRPOP jobs 0": "RPUSH jobs job",
+    "XREADGROUP GROUP workers one BLOCK 0 STREAMS stream >": "XADD stream * job 1",
+}
+"""For each blocking command, the command that unblocks it."""
+
+
+@dataclass(frozen=True)
+class Servers:
+    primary: redis.Redis
+    replica_pid: int
+    has_waitaof: bool
+
+    @contextmanager
+    def frozen_replica(self) -> Iterator[None]:
+        os.kill(self.replica_pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(self.replica_pid, signal.SIGCONT)
+
+    def is_acknowledged(self) -> bool:
+        info = ask(self.primary, "INFO")
+        return info["slave0"]["offset"] == info["master_repl_offset"]
+
+    def unblock(self, work: Callable[[], Any], push: str) -> Any:
+        """Run ``work``, push once it is blocked, and return its result."""
+        with ThreadPoolExecutor() as pool:
+            result = pool.submit(work)
+            patiently(lambda: ask(self.primary, "INFO")["blocked_clients"] == 1, "it is blocked")
+            ask(self.primary, *push.split())
+            return result.result()
+
+
+@pytest.fixture(scope="module", params=ALL_IMAGES)
+def servers(request: pytest.FixtureRequest) -> Iterator[Servers]:
+    options = ("--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0")
+    options += ("--repl-ping-replica-period", "3600", "--repl-timeout", "7200")
+    with (
+        running(request.param, *options) as primary,
+        running(request.param, *options, host=f"{BLOCK}.62") as replica,
+    ):
+        ask(replica, "REPLICAOF", HOST, c.REDIS_PORT)
+        patiently(lambda: ask(replica, "INFO")["master_link_status"] == "up", "it is in sync")
+        primary.xgroup_create("stream", "workers", mkstream=True)
+        primary.xgroup_createconsumer("stream", "workers", "one")
+        yield Servers(primary, ask(replica, "INFO")["process_id"], request.param != "redis-7.0")
+
+
+@pytest.mark.parametrize("pop", PUSHES)
+def test_a_blocked_pop_is_confirmed_falsely_unless_a_set_follows(servers: Servers, pop: str):
+    def confirmations(timeout_ms: int) -> set[int]:
+        counts = {ask(worker, "WAIT", 1, timeout_ms)}
+        if servers.has_waitaof:
+            counts.add(ask(worker, "WAITAOF", 1, 1, timeout_ms)[1])
+        return counts
+
+    with connect(HOST, c.REDIS_PORT, ACCESS) as worker:
+        worker.set("earlier", "")
+        patiently(lambda: confirmations(100) == {1}, "the replica has all writes")
+        # Redis 7.0 would otherwise wait for the acknowledgement of its own last request.
+        patiently(servers.is_acknowledged, "the replica has acknowledged the whole stream")
+        with servers.frozen_replica():
+            assert servers.unblock(lambda: ask(worker, *pop.split()), PUSHES[pop])
+            assert confirmations(50) == {1}
+            worker.set("jobs:confirm", "")
+            assert confirmations(50) == {0}
+        patiently(lambda: confirmations(100) == {1}, "the replica has the pop")
+
+
+def test_the_example_of_the_guide_raises_without_a_replica(servers: Servers):
+    (code,) = re.findall(r"```python\n(def take.*?)```", GUIDE.read_text(), re.DOTALL)
+    names: dict[str, Any] = {"redis": redis}
+    exec(code, names)
+    with (
+        connect(HOST, c.REDIS_PORT, ACCESS) as worker,
+        servers.frozen_replica(),
+        pytest.raises(TimeoutError, match="may put it back"),
+    ):
+        servers.unblock(lambda: names["take"](worker), "RPUSH jobs job")
