@@ -6,7 +6,7 @@
 ``python -m tests.golden.record COMMIT [SCENARIO ...]`` writes ``charm.tar.xz``, the charm's source
 at that commit, and ``SCENARIO.yaml`` to the folder of that name beside this file. Passwords, ids
 and addresses become names that are the same in each recording. Certificates and their keys stay as
-they are, since they fit each other.
+they are, since they fit each other. So do the passwords and ids of the scenarios in ``VERBATIM``.
 
 Three scenarios write a folder instead:
 
@@ -71,6 +71,8 @@ IDS = (
 )
 """What is another each time, and what stands in its place: a form for its number."""
 STANDBY_FILES = ("term", "source.json")
+VERBATIM = ("failover-quorum", "client-certificates")
+"""Scenarios with values that are derived from the seal, which therefore cannot be renamed."""
 
 
 class Scenario:
@@ -228,6 +230,37 @@ def observed(it: Scenario) -> None:
     )
 
 
+def failover_quorum(it: Scenario) -> None:
+    it.deploy(3, failover_quorum=True)
+
+    def not_in_effect() -> list[str]:
+        text = it.act("status")["failover-quorum"]
+        return [] if text.startswith("in effect") else [text]
+
+    sides.until(not_in_effect)
+
+
+def client_certificates(it: Scenario) -> None:
+    tls_by_files(it)
+    it.grant("tls-client-ca", {"tls-ca": Authority("clients", days=YEARS).pem}, "client-ca")
+    it.model.config(APP, {"tls-auth-clients": True})
+    it.rest()
+
+
+def exposed(it: Scenario) -> None:
+    it.deploy(redis_conf="hz 20", backup_retention="7, 30d")
+    it.grant("users", {"users": "user reports on >chosen-for-reports ~shop:* +@read"}, "users")
+    it.model.trust(APP)
+    config = {
+        "expose-external": "loadbalancer",
+        "expose-replicas": False,
+        "loadbalancer-extra-annotations": "example.com/internal=true",
+        "loadbalancer-primary-annotations": "example.com/name=redis",
+    }
+    it.model.config(APP, config)
+    it.rest()
+
+
 SCENARIOS = {
     each.__name__.replace("_", "-"): each
     for each in (
@@ -244,6 +277,9 @@ SCENARIOS = {
         switched_over,
         scaled_down,
         observed,
+        failover_quorum,
+        client_certificates,
+        exposed,
     )
 }
 
@@ -484,7 +520,8 @@ def record(commit: str, name: str) -> None:
             record_standby(it, to)
         else:
             SCENARIOS[name](it)
-            _dump(stable(seen(it)), to.with_suffix(".yaml"))
+            found = seen(it)
+            _dump(found if name in VERBATIM else stable(found), to.with_suffix(".yaml"))
 
 
 def main(commit: str, *names: str) -> None:

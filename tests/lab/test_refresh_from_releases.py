@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-import tarfile
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -17,24 +16,16 @@ from lab import Model
 from tests.golden import backups
 from tests.lab.clients.helpers import shops
 from tests.lab.helpers.lab_cluster import APP, LIMIT_S, ROOT, Cluster
+from tests.lab.helpers.releases import CHARMS, PREVIOUS, unpack
 from trials import cluster as trials_cluster
 from trials import object_store, rewinding, sides
 from trials.clients import topology
 
-CHARMS = {path.parent.name: path for path in sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))}
-SUPERSEDED = {"07fed81", "328af6a"}
-"""Releases that have a successor. The refresh from them is among the long tests."""
 RELEASES = [
-    pytest.param(name, marks=pytest.mark.long) if name in SUPERSEDED else name for name in CHARMS
+    name if name == PREVIOUS else pytest.param(name, marks=pytest.mark.long) for name in CHARMS
 ]
 WITH_STANDBY = [name for name, path in CHARMS.items() if path.with_name("standby").exists()]
 UNIT = f"{APP}/0"
-
-
-def unpack(release: str, folder: Path) -> Path:
-    with tarfile.open(CHARMS[release]) as archive:
-        archive.extractall(folder / "charm")
-    return folder / "charm"
 
 
 @pytest.mark.parametrize("release", RELEASES)

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
@@ -127,8 +128,10 @@ class Refreshed:
             # A second digest marks the rights that the charm has given to a user.
             known = {user: set(passwords_in(" ".join(rest).split())) for user, *rest in acl}
             nodes.known[host(number), "redis"] = known
-            of_relations = {user: known[user] for user in known if user.startswith("relation-")}
-            nodes.known[host(number), "sentinel"] |= of_relations
+            conf = golden["volumes"][f"{APP}/{number}"]["sentinel/sentinel.conf"]
+            for user, rules in re.findall(r"^user (\S+) (.*)", conf, re.MULTILINE):
+                digests = set(passwords_in(rules.split()))
+                nodes.known[host(number), "sentinel"].setdefault(user, digests)
             # The lab gave them no memory limit.
             execs = image_of(memory_bytes=None)
             juju.set_container(number, "redis", execs=execs)
@@ -245,6 +248,14 @@ def test_this_charm_keeps_what_a_release_has_stored(name: str, refreshed: Refres
     for state in refreshed.states.values():
         assert state.unit_status == testing.ActiveStatus()
     assert refreshed.states[0].app_status.name == "active"
+
+
+@pytest.mark.parametrize("name", [each for each in RECORDS if each.endswith("/failover-quorum")])
+def test_the_quorum_records_on_the_volumes_stay_valid(refreshed: Refreshed):
+    """The pod agent deletes the record of another activation."""
+    for number, volume in enumerate(refreshed.golden["volumes"].values()):
+        stored = json.loads(volume["quorum.json"])["Activation"]
+        assert refreshed.juju.known(number, c.REDIS)["failoverQuorum"] == stored
 
 
 @pytest.mark.parametrize("release", STANDBYS)

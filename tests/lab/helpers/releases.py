@@ -1,0 +1,19 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""The released charms that ``tests/golden`` keeps."""
+
+import tarfile
+from pathlib import Path
+
+from tests.lab.helpers.lab_cluster import ROOT
+
+CHARMS = {path.parent.name: path for path in sorted(ROOT.glob("tests/golden/*/charm.tar.xz"))}
+PREVIOUS = "b74b3d3"
+"""The latest release. Refreshes from the others are among the long tests."""
+
+
+def unpack(release: str, folder: Path) -> Path:
+    with tarfile.open(CHARMS[release]) as archive:
+        archive.extractall(folder / "charm")
+    return folder / "charm"
