@@ -21,8 +21,8 @@ from backups.request import Request, StoreSettings
 from core.backups import Work
 from core.timelines import Segment
 from tests.functional.helpers.fake_store import BUCKET, FakeStore, refusal
-from tests.functional.helpers.pod_agent import Apart, start_alone
-from tests.functional.helpers.real_cluster import Node, patiently
+from tests.functional.helpers.pod_agent import Apart, asks_for, serves, start_alone
+from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
 from tests.functional.helpers.recording import ORIGIN, NodeAgent
 from tests.functional.helpers.restore import KEY
 from workload import backup_process
@@ -34,15 +34,21 @@ class Running:
     """An archiver in threads of the test, beside a Redis with a backlog of 1 MiB."""
 
     def __init__(self, node: Node, server: FakeStore):
-        self.server, self.client = server, node.client(timeout_s=60)
+        self.node, self.server, self.client = node, server, node.client(timeout_s=60)
         self.client.config_set("repl-backlog-size", MIB)
         self.agent = NodeAgent(node)
         info = {"endpoint": server.endpoint, "bucket": BUCKET, "access-key": "who"}
         settings = StoreSettings("s3", {**info, "secret-key": "the-key"}, {})
         self.archiver = archiver.Archiver(Request(Work.BASE, settings, ORIGIN), self.agent)
         self.thread = threading.Thread(target=self.archiver.run, daemon=True)
+
+    def __enter__(self) -> Running:
         self.thread.start()
-        self.catch_up()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.archiver.stop()
+        self.agent.kill()
 
     def change(self, **info: str) -> None:
         request = self.archiver.request
@@ -66,16 +72,78 @@ class Running:
 
 
 @pytest.fixture
-def running(make_cluster: Apart, tmp_path: Path, monkeypatch) -> Iterator[Running]:
+def server(tmp_path: Path, monkeypatch) -> Iterator[FakeStore]:
     monkeypatch.setattr(backup_process, "FOLDER", tmp_path)
+    with FakeStore() as made, made.listening():
+        yield made
+
+
+@pytest.fixture
+def running(make_cluster: Apart, server: FakeStore) -> Iterator[Running]:
     cluster = make_cluster(1)
     (node,) = cluster.nodes.values()
     node.set(continuousBackup=True)
-    with FakeStore() as server, server.listening():
-        made = Running(start_alone(cluster), server)
+    with Running(start_alone(cluster), server) as made:
+        made.catch_up()
         yield made
-        made.archiver.stop()
-        made.agent.kill()
+
+
+@pytest.fixture
+def trio(make_cluster: Apart) -> RealCluster:
+    cluster = make_cluster(3)
+    for node in cluster.nodes.values():
+        node.config = replace(node.config, continuous_backup=True)
+    cluster.form()
+    return cluster
+
+
+def test_failover_with_a_stale_replica_leaves_no_gap(trio: RealCluster, server: FakeStore):
+    old, new, stale = trio.nodes.values()
+    stale.client().config_set("masterauth", "wrong")
+    stale.client().client_kill_filter(_type="master")
+    with Running(old, server) as before:
+        before.catch_up()
+    trio.hand_over(old.host, new.host)
+    old.kill()
+    stale.client().config_set("masterauth", CREDENTIALS["replication"])
+    patiently(lambda: stale.redis.view().link_up, "the stale replica is in sync")
+    patiently(lambda: asks_for(new) == 1 and serves(new), "it meets the write guard")
+    ends = [each.client().info()["second_repl_offset"] for each in (stale, new)]
+    assert 0 < ends[0] < before.segments()[-1].last < ends[1]
+
+    with Running(new, server) as after:
+        after.catch_up()
+
+        assert len({each.history for each in after.segments()}) == 2
+        assert new.client().info()["connected_slaves"] == 1
+
+
+def test_primary_is_polled_while_no_replica_is_reachable(trio: RealCluster, server: FakeStore):
+    primary, *replicas = trio.nodes.values()
+    for node in replicas:
+        # Its link to the primary stays.
+        node.client().config_set("port", 0)
+
+    with Running(primary, server) as running:
+        running.catch_up()
+        running.catch_up()
+
+        assert len(running.segments()) > 1
+        assert asks_for(primary) == 1
+
+
+def test_stall_is_reported_with_its_cause_and_ends_by_itself(running: Running, monkeypatch):
+    monkeypatch.setattr(archiver, "_PATIENCE_S", 0.0)
+    report = backup_process.archiver_report
+
+    running.node.kill("redis")
+    killed_ms = time.time() * 1000
+    patiently(lambda: "is unreachable or restarting" in report().problem, "it names the cause")
+    assert running.agent.progress.until_ms <= killed_ms + 1, "the lag of the alert grows"
+
+    running.node.start_redis()
+    patiently(lambda: running.agent.progress.gaps == 1, "a new timeline starts")
+    patiently(lambda: report().lacks_base_s and not report().problem, "it asks for a base backup")
 
 
 def test_a_value_far_larger_than_the_backlog_leaves_no_gap(running: Running):

@@ -40,6 +40,8 @@ const (
 	silenceLimit = time.Second
 	// For this long a source is kept although it gives no reply. Redis waits as long for a replica.
 	doubtLimit = 10 * time.Second
+	// A link can be dead although its Redis replies on new connections. By default, even an idle stream has a PING every 10 s.
+	deadLinkLimit = 15 * time.Second
 	// If the option has just been turned off, the charm ends this process meanwhile.
 	offPause = 5 * time.Second
 )
@@ -109,7 +111,7 @@ func (r *recorder) connectAndRead(ctx context.Context) error {
 		return err
 	}
 	redis := node.RedisAt(r.cluster, found.host)
-	stream, err := replication.Continue(ctx, r.cluster, redis, found.history, found.position.Offset)
+	stream, err := replication.Continue(ctx, r.cluster, redis, found.info.Stream.History, found.position.Offset)
 	if err != nil {
 		return fmt.Errorf("%s: %w", redis, err)
 	}
@@ -129,6 +131,10 @@ func (r *recorder) connectAndRead(ctx context.Context) error {
 		time.Sleep(offPause)
 	} else if err != nil {
 		return fmt.Errorf("%s: %w", redis, err)
+	} else if found.until != 0 && found.until >= found.info.Stream.Offset {
+		// A primary with a write guard is polled until a replica has the next byte.
+		files.Release(stream)
+		time.Sleep(lookPeriod)
 	}
 	return nil
 }
@@ -148,13 +154,13 @@ func (r *recorder) candidates() []segment.Position {
 }
 
 func (r *recorder) beginTimeline(ctx context.Context, s survey) error {
-	sources := s.sources()
-	if !s.serves() || len(sources) == 0 {
-		return errNoSource
+	source, err := s.chooseStart()
+	if err != nil {
+		return err
 	}
-	stream := sources[0].info.Stream
+	stream := source.info.Stream
 	if !stream.HasBacklog {
-		redis := node.RedisAt(r.cluster, sources[0].host)
+		redis := node.RedisAt(r.cluster, source.host)
 		if err := replication.StartBacklog(ctx, r.cluster, redis); err != nil {
 			return fmt.Errorf("%s: %w", redis, err)
 		}
@@ -184,6 +190,9 @@ func (r *recorder) read(ctx context.Context, stream *replication.Stream, source 
 		isSilent := size == 0 && time.Since(heard) > silenceLimit
 		if isSilent {
 			r.cutter.settleByArrival()
+			if time.Since(heard) > deadLinkLimit {
+				return errors.New("its replication stream is silent")
+			}
 		}
 		// While this waits for the store, Redis buffers the stream, up to its output buffer limit and repl-timeout.
 		r.cutIfDue()

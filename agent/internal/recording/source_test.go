@@ -18,6 +18,8 @@ func backlog(host string, role topology.Role, from int64, goodReplicas int) memb
 func TestChoose(t *testing.T) {
 	primary, alone := backlog("primary", topology.RolePrimary, 1000, 1), backlog("primary", topology.RolePrimary, 1000, 0)
 	replica, fresh := backlog("replica", topology.RoleReplica, 1000, 0), backlog("fresh", topology.RoleReplica, 8000, 0)
+	stale := replica
+	stale.info.Stream.FormerUntil = 2000
 	follower := primary
 	follower.info.FollowsSource, follower.info.Link = true, topology.LinkUp
 	at := func(history string, offsets ...int64) (positions []segment.Position) {
@@ -40,6 +42,8 @@ func TestChoose(t *testing.T) {
 		{"never to meet the guard", survey{primary: alone, guard: 1, replicas: nil}, at("new", 7000), waits, 0, 0},
 		{"only what no replica has", survey{primary: primary, guard: 1, replicas: []member{fresh}}, at("new", 7000), "primary", 7000, 8000},
 		{"across a failover", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("old", 5000), "replica", 5000, 0},
+		{"a replica that was behind in the failover", survey{primary: primary, guard: 1, replicas: []member{stale}}, at("old", 4000), "replica", 4000, 0},
+		{"replicas that only the primary reaches", survey{primary: primary, guard: 1, replicas: nil}, at("new", 7000), "primary", 7000, 9000},
 		{"back over undone writes", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("old", 5100, 5001, 4000), "replica", 4000, 0},
 		{"across two failovers", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("older", 3000), "replica", 3000, 0},
 		{"other bytes at the offset", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("foreign", 3000), broken, 0, 0},

@@ -23,15 +23,11 @@ func parseStream(f fields) Stream {
 
 // Continues returns whether PSYNC would continue from a place, without a full sync.
 func (s Stream) Continues(history string, offset int64) bool {
-	return s.keeps(offset) && (history == s.History || history == s.Former && offset <= s.FormerUntil)
+	return s.Keeps(offset) && (history == s.History || history == s.Former && offset <= s.FormerUntil)
 }
 
-// HasForgotten returns whether the backlog has an offset from before the last failover, and does not know the ID given for it.
-func (s Stream) HasForgotten(history string, offset int64) bool {
-	return s.keeps(offset) && offset < s.FormerUntil && history != s.History && history != s.Former
-}
-
-func (s Stream) keeps(offset int64) bool {
+// Keeps returns whether PSYNC with the current replication ID would continue from an offset, without a full sync.
+func (s Stream) Keeps(offset int64) bool {
 	return s.HasBacklog && s.BacklogFrom <= offset && offset <= s.Offset
 }
 
