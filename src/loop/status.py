@@ -487,6 +487,7 @@ APP_RULES = Rules(
     notes=(
         following.note,
         missing_units.note,
+        backup_progress.archiver_stalled,
         following.warning_note,
         failover_quorum.note,
         way_back,

@@ -154,7 +154,7 @@ def test_a_store_that_is_away_within_the_buffer_leaves_no_hole(
     cluster: Cluster, period: Recorded, folder: Path
 ):
     with object_store.frozen(folder, cluster.model.spawn):
-        cluster.until(lambda: cluster.shows(cluster.leader(), "active", STALLED), LIMIT_S)
+        cluster.until(lambda: cluster.shows(APP, "active", STALLED), LIMIT_S)
 
     assert_has_every_write(cluster, period)
     cluster.settle()

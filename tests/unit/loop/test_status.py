@@ -637,6 +637,13 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     ("blocked", messages.NO_EVIDENCE.format(leader=f"{APP}/leader"), waits_for_evidence()),
     (
         "active",
+        "Continuous backup is stalled: why",
+        replace(
+            at_rest(), backups=BackupsView(archiver=ArchiverView(report=ArchiverReport("why")))
+        ),
+    ),
+    (
+        "active",
         "failover-quorum is not in effect: it starts when all units answer",
         replace(at_rest(), failover_quorum=QuorumView(True)),
     ),
