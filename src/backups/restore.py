@@ -22,7 +22,7 @@ from backups.store import MissingError, Store
 from core.backups import JobState
 from core.timelines import Segment
 from errors import JobError
-from workload.backup_agent import Replay, RestoreOrder, RestoreResult, framed
+from workload.backup_agent import LARGE_SEGMENT_BYTES, Replay, RestoreOrder, RestoreResult, framed
 
 logger = logging.getLogger(__name__)
 
@@ -93,8 +93,8 @@ def _backup_blocks(job: Job, plan: RestorePlan) -> Transfer:
 
 def _segment_blocks(job: Job, segments: Sequence[Segment]) -> Iterator[bytes]:
     shown_s = time.monotonic()
-    for segment, content in zip(segments, _fetched(job.store, segments), strict=True):
-        yield framed(segment, content)
+    for segment, blocks in zip(segments, _fetched(job.store, segments), strict=True):
+        yield from blocks
         if time.monotonic() - shown_s >= PROGRESS_PERIOD_S:
             first, last = segments[0].first, segments[-1].last
             percent = 100 * (segment.last - first) // (last - first)
@@ -102,7 +102,7 @@ def _segment_blocks(job: Job, segments: Sequence[Segment]) -> Iterator[bytes]:
             shown_s = time.monotonic()
 
 
-def _fetched(store: Store, segments: Sequence[Segment]) -> Iterator[bytes]:
+def _fetched(store: Store, segments: Sequence[Segment]) -> Iterator[Iterator[bytes]]:
     """Read a few ahead: most are small, so the time goes into waiting for the store."""
     pool = futures.ThreadPoolExecutor(_READS_AHEAD)
     try:
@@ -116,8 +116,11 @@ def _fetched(store: Store, segments: Sequence[Segment]) -> Iterator[bytes]:
         pool.shutdown(wait=False, cancel_futures=True)
 
 
-def _read(store: Store, segment: Segment) -> bytes:
+def _read(store: Store, segment: Segment) -> Iterator[bytes]:
     try:
-        return store.read(segment.path)
+        if segment.last - segment.first > LARGE_SEGMENT_BYTES:
+            return framed(segment, store.size(segment.path), store.stream(segment.path))
+        content = store.read(segment.path)
+        return framed(segment, len(content), [content])
     except MissingError as e:
         raise JobError(messages.SEGMENT_MISSING.format(name=segment.path)) from e

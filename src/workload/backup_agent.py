@@ -9,7 +9,7 @@ the image, the volume and the memory limit of the container ``redis``, and its m
 
 import contextlib
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import IO
 
@@ -19,6 +19,10 @@ import constants as c
 from core.timelines import Flush, Segment
 from workload.agent_commands import AgentCommands, Exchange
 from workload.container import errors_of_pebble
+from workload.spool import Spool
+
+LARGE_SEGMENT_BYTES = 32 << 20
+"""A larger segment has a large command or transaction, and is not held in memory."""
 
 
 @dataclass(frozen=True)
@@ -73,7 +77,7 @@ class CutSegment:
 
     segment: Segment
     flushes: tuple[Flush, ...]
-    content: bytes
+    content: bytes | Spool
 
 
 @dataclass(frozen=True)
@@ -101,10 +105,11 @@ def encode(value: RestoreOrder | ArchiveProgress) -> str:
     )
 
 
-def framed(segment: Segment, content: bytes) -> bytes:
-    """Return a stored segment as ``restore`` reads it: after a line that describes it."""
+def framed(segment: Segment, size: int, content: Iterable[bytes]) -> Iterator[bytes]:
+    """Yield a stored segment as ``restore`` reads it: after a line that describes it."""
     place = {"name": segment.path, "first": segment.first, "last": segment.last}
-    return f"{json.dumps({**place, 'bytes': len(content)})}\n".encode() + content
+    yield f"{json.dumps({**place, 'bytes': size})}\n".encode()
+    yield from content
 
 
 class BackupAgent:
@@ -194,7 +199,7 @@ def _read_frame(output: IO[bytes]) -> CutSegment | RecordingNews | None:
         return None
     found = json.loads(line)
     size = found.get("bytes", 0)
-    content = output.read(size)
+    content = Spool(output, size) if size > LARGE_SEGMENT_BYTES else output.read(size)
     if len(content) < size:
         return None
     header = found.get("segment")

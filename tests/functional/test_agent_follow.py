@@ -16,7 +16,7 @@ import constants as c
 from core.following import Hold, Link, Promotion, SourceReport
 from core.source import Source
 from tests.functional.helpers.addresses import HOSTS, OUTSIDER, UNUSED_HOST
-from tests.functional.helpers.pod_agent import Apart, says, start_alone
+from tests.functional.helpers.pod_agent import Apart, peak_memory_bytes, says, start_alone
 from tests.functional.helpers.real_cluster import PATIENCE_S, Node, patiently
 from tests.functional.helpers.source import (
     SOURCE,
@@ -172,3 +172,19 @@ def test_a_source_with_tls_and_an_authority_of_its_own(make_cluster: Apart, tmp_
         until_report(node, lambda found: "unknown authority" in found.problem)
         tell(cluster, 1, replace(source, authorities=authority.pem))
         has_all(cluster, bare, "secret")
+
+
+def test_large_value_is_relayed_in_fixed_memory(make_cluster: Apart, bare: Bare):
+    cluster, size = make_cluster(1), 100 << 20
+    node = start_alone(cluster)
+    bare.client.set("first", 1)
+    tell(cluster, 1)
+    patiently(lambda: node.client().exists("first"), "the full sync is done")
+    full_syncs = bare.client.info()["sync_full"]
+
+    bare.client.set("large", bytes(size))
+    patiently(lambda: node.client().strlen("large") == size, "the standby has the value")
+
+    print(f"peak memory: {peak_memory_bytes(node.agent_pid) >> 20} MiB")
+    assert bare.client.info()["sync_full"] == full_syncs
+    assert 0 < peak_memory_bytes(node.agent_pid) < size / 2

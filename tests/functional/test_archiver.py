@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import itertools
 import os
 import random
@@ -19,11 +20,12 @@ import pytest
 from backups import archive, archiver, process
 from backups.request import Request, StoreSettings
 from core.backups import Work
+from core.moments import text_of
 from core.timelines import Segment
 from tests.functional.helpers.fake_store import BUCKET, FakeStore, refusal
 from tests.functional.helpers.pod_agent import Apart, asks_for, serves, start_alone
 from tests.functional.helpers.real_cluster import CREDENTIALS, Node, RealCluster, patiently
-from tests.functional.helpers.recording import ORIGIN, NodeAgent
+from tests.functional.helpers.recording import ORIGIN, NodeAgent, Recording
 from tests.functional.helpers.restore import KEY
 from workload import backup_process
 
@@ -146,13 +148,28 @@ def test_stall_is_reported_with_its_cause_and_ends_by_itself(running: Running, m
     patiently(lambda: report().lacks_base_s and not report().problem, "it asks for a base backup")
 
 
-def test_a_value_far_larger_than_the_backlog_leaves_no_gap(running: Running):
-    running.client.set("large", os.urandom(100 * MIB))
-    running.client.set("next", os.urandom(8 * MIB))
+def test_value_far_larger_than_the_backlog_is_archived_and_replayed_in_less_memory(
+    running: Running,
+):
+    client, value = running.client, os.urandom(100 * MIB)
+    recording = Recording(running.node, process.open_store(running.archiver.request))
+    client.set("large", value)
+    client.set("next", os.urandom(8 * MIB))
     running.catch_up()
+    archiving_bytes = running.agent.peak_bytes
 
-    assert max(each.last - each.first for each in running.segments()) > 100 * MIB
+    assert max(each.last - each.first for each in running.segments()) > len(value)
     assert running.agent.progress.gaps == 0
+
+    moment = text_of(running.agent.progress.until_ms)
+    client.delete("large")
+    recording.restore(moment)
+    replay_bytes = recording.agent.peak_bytes
+
+    print(f"peak memory: archiving {archiving_bytes >> 20} MiB, replay {replay_bytes >> 20} MiB")
+    digest = client.eval("return redis.sha1hex(redis.call('GET', KEYS[1]))", 1, "large")
+    assert digest == hashlib.sha1(value).hexdigest()
+    assert 0 < archiving_bytes < len(value) and 0 < replay_bytes < len(value)
 
 
 @pytest.mark.long

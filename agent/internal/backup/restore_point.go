@@ -16,6 +16,7 @@ import (
 	"pod-agent/internal/playback"
 	"pod-agent/internal/rdb"
 	"pod-agent/internal/segment"
+	"pod-agent/internal/spool"
 )
 
 // A restore to a time makes an RDB file of a full backup and the segments after it. From there on it is any other restore.
@@ -86,6 +87,8 @@ func playSegments(from *bufio.Reader, player *playback.Player, point Point) erro
 	if err != nil {
 		return err
 	}
+	var commands spool.Buffer
+	defer commands.Reset()
 	var before *segment.Header
 	for {
 		line, err := from.ReadBytes('\n')
@@ -98,7 +101,8 @@ func playSegments(from *bufio.Reader, player *playback.Player, point Point) erro
 		if err := json.Unmarshal(line, &announced); err != nil {
 			return fmt.Errorf("read the name of a segment: %w", err)
 		}
-		next, err := segment.Read(io.LimitReader(from, announced.Bytes), keys)
+		next, err := segment.Read(io.LimitReader(from, announced.Bytes), keys, &commands)
+		failure.Warn(commands.FileError(), "restore: a large segment is kept in memory")
 		if err == nil {
 			err = checkPlace(next.Header, announced, before, player, point.Timeline)
 		}

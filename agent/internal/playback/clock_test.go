@@ -1,7 +1,8 @@
 package playback
 
 import (
-	"bytes"
+	"io"
+	"strings"
 	"testing"
 
 	"pod-agent/internal/resp"
@@ -12,9 +13,13 @@ func TestOnlyHPersistGetsAnExtensionBeforeIt(t *testing.T) {
 	extension := resp.Encode("HPEXPIREAT", "seats", farFutureMS, "XX", "FIELDS", "2", "a", "b")
 	set := resp.Encode("SET", "HPERSIST", persist)
 
-	parts, err := withoutClock([]byte(persist + set + persist))
+	stream := strings.NewReader(persist + set + persist)
+	changed, err := withoutClock(io.NewSectionReader(stream, 0, stream.Size()), func(resp.Command) {})
+	if err != nil {
+		t.Fatal(err)
+	}
 
-	if found := string(bytes.Join(parts, nil)); found != extension+persist+set+extension+persist || err != nil {
+	if found, err := io.ReadAll(changed); string(found) != extension+persist+set+extension+persist || err != nil {
 		t.Errorf("%q, %v", found, err)
 	}
 }

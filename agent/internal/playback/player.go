@@ -9,6 +9,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -120,13 +121,19 @@ func (p *Player) info(ctx context.Context) (map[string]string, error) {
 }
 
 // Apply takes the next commands of the stream.
-func (p *Player) Apply(commands []byte) error {
-	parts, err := withoutClock(commands)
+func (p *Player) Apply(commands *io.SectionReader) error {
+	stream, err := withoutClock(commands, func(command resp.Command) {
+		p.inTransaction = command.Is("MULTI") || p.inTransaction && !command.Is("EXEC") && !command.Is("DISCARD")
+	})
 	if err != nil {
 		return err
 	}
-	p.inTransaction = endsInTransaction(commands, p.inTransaction)
-	written, err := parts.WriteTo(p.link)
+	return p.send(stream)
+}
+
+func (p *Player) send(stream io.Reader) error {
+	// Without the wrapper, the connection would allocate a buffer for each part of the stream.
+	written, err := io.Copy(struct{ io.Writer }{p.link}, stream)
 	p.written += written
 	if err != nil {
 		return p.helper.Failure("apply the writes", err)
@@ -134,24 +141,12 @@ func (p *Player) Apply(commands []byte) error {
 	return nil
 }
 
-// endsInTransaction takes whole commands, and whether a transaction was open before them.
-func endsInTransaction(commands []byte, isOpen bool) bool {
-	for {
-		command, err := resp.First(commands)
-		if err != nil || command.Size == 0 {
-			return isOpen
-		}
-		isOpen = command.Is("MULTI") || isOpen && !command.Is("EXEC") && !command.Is("DISCARD")
-		commands = commands[command.Size:]
-	}
-}
-
 // Save writes File, with every transaction that has arrived whole, and stops the helper. A replica only logs a command that
 // fails, and may then have other data than its primary had. So that is an error, unless it is allowed.
 func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error) {
 	if p.inTransaction {
 		// The applied offset stands still during a transaction.
-		if err := p.Apply([]byte(resp.Encode("DISCARD"))); err != nil {
+		if err := p.send(strings.NewReader(resp.Encode("DISCARD"))); err != nil {
 			return Failures{}, err
 		}
 	}

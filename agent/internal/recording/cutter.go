@@ -7,6 +7,7 @@ import (
 
 	"pod-agent/internal/resp"
 	"pod-agent/internal/segment"
+	"pod-agent/internal/spool"
 )
 
 // All times here are milliseconds.
@@ -27,10 +28,11 @@ type cutter struct {
 	timeline string
 	history  string           // of the Redis that sends
 	from     segment.Position // where stream begins
-	stream   []byte
+	stream   spool.Buffer
+	scanner  resp.Scanner
 
-	parsed        int // bytes of whole commands
-	whole         int // the same, without an open transaction
+	parsed        int64 // bytes of whole commands
+	whole         int64 // the same, without an open transaction
 	inTransaction bool
 	flush         segment.Flush // of the open transaction, without its mark
 	database      *int          // the selected one; nil: the stream has not named it yet
@@ -52,12 +54,13 @@ func newCutter(timeline string, from segment.Position) *cutter {
 
 // end returns the position after the last whole command. Its time is not known yet.
 func (c *cutter) end() segment.Position {
-	return segment.Position{History: c.history, Offset: c.from.Offset + int64(c.whole)}
+	return segment.Position{History: c.history, Offset: c.from.Offset + c.whole}
 }
 
 // resume prepares for a new link, which begins at end.
 func (c *cutter) resume(history string) {
-	c.history, c.stream, c.parsed = history, c.stream[:c.whole], c.whole
+	c.stream.Truncate(c.whole)
+	c.history, c.scanner, c.parsed = history, resp.Scanner{}, c.whole
 	c.inTransaction, c.flush = false, segment.Flush{}
 }
 
@@ -65,19 +68,17 @@ var errOff = errors.New("continuous backup was turned off there")
 
 // feed takes the next bytes of the stream.
 func (c *cutter) feed(block []byte, nowMS int64) error {
-	c.stream = append(c.stream, block...)
+	c.stream.Append(block)
 	before := c.whole
-	for {
-		command, err := resp.First(c.stream[c.parsed:])
-		if err != nil {
-			return err
-		} else if command.Size == 0 {
-			break
-		} else if isOff(command) && !c.inTransaction {
+	if err := c.scanner.Scan(block, func(command resp.Command) error {
+		if isOff(command) && !c.inTransaction {
 			return errOff
 		}
 		c.parsed += command.Size
 		c.take(command, nowMS)
+		return nil
+	}); err != nil {
+		return err
 	}
 	if c.whole > before {
 		c.noteArrival(nowMS)
@@ -104,7 +105,7 @@ func (c *cutter) take(command resp.Command, nowMS int64) {
 		} else if command.Is("FLUSHDB") && c.flush.Command == "" {
 			c.flush = segment.Flush{Command: "FLUSHDB", Database: c.database}
 		}
-		c.lastWrite = c.from.Offset + int64(c.parsed)
+		c.lastWrite = c.from.Offset + c.parsed
 		if c.firstWrite == 0 {
 			c.firstWrite = c.lastWrite
 		}
@@ -198,7 +199,7 @@ func (c *cutter) settled() segment.Mark {
 }
 
 // settledBytes is the size of the segment that cut would return.
-func (c *cutter) settledBytes() int { return int(c.settled().Offset - c.from.Offset) }
+func (c *cutter) settledBytes() int64 { return c.settled().Offset - c.from.Offset }
 
 // hasWrites returns whether that segment would change data.
 func (c *cutter) hasWrites() bool { return c.firstWrite != 0 && c.firstWrite <= c.settled().Offset }
@@ -208,13 +209,8 @@ func (c *cutter) cut(use func(segment.Segment) error) error {
 	size, last := c.settledBytes(), c.settled()
 	to := segment.Position{History: c.history, Offset: last.Offset, TimeMS: last.TimeMS}
 	header := segment.Header{Timeline: c.timeline, From: c.from, To: to, Marks: c.marks, Flushes: c.flushes}
-	err := use(segment.Segment{Header: header, Commands: c.stream[:size]})
-	if cap(c.stream) > 4*segmentBytes {
-		// The memory of one huge command is given back.
-		c.stream = slices.Clone(c.stream[size:])
-	} else {
-		c.stream = append(c.stream[:0], c.stream[size:]...)
-	}
+	err := use(segment.Segment{Header: header, Commands: &c.stream})
+	c.stream.Discard(size)
 	c.from, c.marks, c.flushes = to, nil, nil
 	c.parsed, c.whole, c.firstWrite = c.parsed-size, c.whole-size, 0
 	if c.lastWrite > to.Offset {

@@ -3,6 +3,7 @@ package recording
 import (
 	"errors"
 	"fmt"
+	"io"
 	"reflect"
 	"strings"
 	"testing"
@@ -38,7 +39,7 @@ func fed(t *testing.T, arrivals ...arrival) *cutter {
 
 func cut(t *testing.T, c *cutter) (found segment.Segment) {
 	if err := c.cut(func(s segment.Segment) error {
-		found = segment.Segment{Header: s.Header, Commands: []byte(string(s.Commands))}
+		found = segment.Segment{Header: s.Header, Commands: strings.NewReader(textUpTo(t, s, s.To.Offset))}
 		return nil
 	}); err != nil {
 		t.Fatal(err)
@@ -46,9 +47,17 @@ func cut(t *testing.T, c *cutter) (found segment.Segment) {
 	return found
 }
 
+func textUpTo(t *testing.T, s segment.Segment, offset int64) string {
+	text, err := io.ReadAll(s.Between(0, offset))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
 func wantAt(t *testing.T, s segment.Segment, timeMS int64, want string) {
 	t.Helper()
-	if got := string(s.Between(0, s.OffsetAt(timeMS))); got != want {
+	if got := textUpTo(t, s, s.OffsetAt(timeMS)); got != want {
 		t.Errorf("at %d: %q, not %q", timeMS, got, want)
 	}
 }
@@ -99,7 +108,7 @@ func TestALinkMayEndAtAnyByte(t *testing.T) {
 			t.Fatal(err)
 		}
 		second := cut(t, c)
-		if string(first.Commands)+string(second.Commands) != stream || !second.Follows(first.Header) {
+		if textUpTo(t, first, first.To.Offset)+textUpTo(t, second, second.To.Offset) != stream || !second.Follows(first.Header) {
 			t.Fatalf("cut at %d: %v, %v", end, first, second)
 		}
 		if flushes := append(first.Flushes, second.Flushes...); len(flushes) != 1 {

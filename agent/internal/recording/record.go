@@ -3,7 +3,7 @@
 package recording
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -22,6 +22,7 @@ import (
 	"pod-agent/internal/node"
 	"pod-agent/internal/replication"
 	"pod-agent/internal/segment"
+	"pod-agent/internal/spool"
 )
 
 const (
@@ -55,7 +56,7 @@ type Order struct {
 // Frame is a line of the output. Bytes of a stored segment follow it.
 type Frame struct {
 	Segment *segment.Header `json:"segment,omitempty"` // without marks
-	Bytes   int             `json:"bytes,omitempty"`
+	Bytes   int64           `json:"bytes,omitempty"`
 	Waits   string          `json:"waits,omitempty"` // why nothing is read
 	Note    string          `json:"note,omitempty"`  // for the log
 }
@@ -69,7 +70,7 @@ type recorder struct {
 	positions []segment.Position
 	lastCut   time.Time
 	source    string
-	packed    bytes.Buffer
+	packed    spool.Buffer
 }
 
 // Record writes frames until that fails.
@@ -118,6 +119,7 @@ func (r *recorder) connectAndRead(ctx context.Context) error {
 	defer files.Release(stream)
 	if found.position.Offset != end.Offset {
 		r.positions = r.positions[slices.Index(r.positions, found.position):]
+		r.cutter.stream.Reset()
 		r.cutter = newCutter(r.cutter.timeline, found.position)
 	}
 	r.cutter.resume(stream.History)
@@ -142,6 +144,7 @@ func (r *recorder) connectAndRead(ctx context.Context) error {
 func (r *recorder) endTimeline(why error) {
 	r.cut()
 	r.send(Frame{Note: fmt.Sprintf("Timeline %s ends at offset %d: %v", r.cutter.timeline, r.cutter.from.Offset, why)}, nil)
+	r.cutter.stream.Reset()
 	r.cutter = nil
 }
 
@@ -225,7 +228,7 @@ func (r *recorder) acknowledge(stream *replication.Stream, source link) error {
 	if source.info.MayBePrimaryOf(stream.History) {
 		return stream.Acknowledge(0)
 	}
-	return stream.Acknowledge(r.cutter.from.Offset + int64(len(r.cutter.stream)))
+	return stream.Acknowledge(r.cutter.from.Offset + r.cutter.stream.Len())
 }
 
 // isStillBest returns whether to stay with a source. isCertain is false if it gives no reply, and no other has the next byte.
@@ -264,27 +267,27 @@ func (r *recorder) cut() {
 		return
 	}
 	err := r.cutter.cut(func(s segment.Segment) error {
-		r.packed.Reset()
+		defer r.packed.Reset()
 		if err := segment.Write(&r.packed, s, r.keys); err != nil {
 			return fmt.Errorf("pack a segment: %w", err)
 		}
 		s.Marks = nil
-		r.send(Frame{Segment: &s.Header, Bytes: r.packed.Len()}, r.packed.Bytes())
+		r.send(Frame{Segment: &s.Header, Bytes: r.packed.Len()}, io.NewSectionReader(&r.packed, 0, r.packed.Len()))
+		if err := cmp.Or(r.cutter.stream.FileError(), r.packed.FileError()); err != nil {
+			r.send(Frame{Note: "A large segment was kept in memory: " + err.Error()}, nil)
+		}
 		return nil
 	})
 	r.failed = errors.Join(r.failed, err)
-	if r.packed.Cap() > 4*segmentBytes {
-		r.packed = bytes.Buffer{}
-	}
 	r.positions = slices.Insert(r.positions[:min(len(r.positions), mostPositions)], 0, r.cutter.from)
 	r.lastCut = time.Now()
 }
 
-func (r *recorder) send(frame Frame, content []byte) {
+func (r *recorder) send(frame Frame, content io.Reader) {
 	if r.failed == nil {
 		r.failed = json.NewEncoder(r.to).Encode(frame)
 	}
 	if r.failed == nil && content != nil {
-		_, r.failed = r.to.Write(content)
+		_, r.failed = io.Copy(r.to, content)
 	}
 }

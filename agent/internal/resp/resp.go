@@ -14,9 +14,6 @@ import (
 // ErrProtocol means that the bytes are not a command.
 var ErrProtocol = errors.New("this is not the Redis protocol")
 
-// A line such as "*3" is never longer.
-const mostHeaderBytes = 24
-
 // Encode returns a command as it is sent.
 func Encode(words ...string) string {
 	var command strings.Builder
@@ -70,51 +67,4 @@ func ReadWords(input *bufio.Reader, mostWords, mostBytes int) ([]string, error) 
 		words[i] = string(word[:length])
 	}
 	return words, nil
-}
-
-// Command is a command in a buffer.
-type Command struct {
-	Size  int       // in bytes; 0: the buffer has only a part of it
-	Words [3][]byte // the first ones; they point into the buffer
-}
-
-// Is compares the name of the command, which has the case that the client gave it.
-func (c Command) Is(name string) bool {
-	return len(c.Words[0]) == len(name) && bytes.EqualFold(c.Words[0], []byte(name))
-}
-
-// First parses the command at the start of a buffer, and copies nothing.
-func First(buffer []byte) (Command, error) {
-	var command Command
-	count, at, err := headerAt(buffer, 0, '*')
-	if at == 0 {
-		return Command{}, err
-	}
-	for i := range count {
-		var size int
-		if size, at, err = headerAt(buffer, at, '$'); at == 0 || size > len(buffer)-at-len("\r\n") {
-			return Command{}, err
-		}
-		if i < len(command.Words) {
-			command.Words[i] = buffer[at : at+size]
-		}
-		at += size + len("\r\n")
-	}
-	command.Size = at
-	return command, nil
-}
-
-// headerAt also returns where the next line starts; 0: this one is incomplete, or wrong.
-func headerAt(buffer []byte, at int, kind byte) (number, next int, err error) {
-	start := buffer[at:min(at+mostHeaderBytes, len(buffer))]
-	length := bytes.IndexByte(start, '\n') + 1
-	if length == 0 && len(start) == mostHeaderBytes {
-		return 0, 0, ErrProtocol
-	} else if length == 0 {
-		return 0, 0, nil
-	}
-	if number, err = ParseHeader(start[:length], kind); err != nil {
-		return 0, 0, err
-	}
-	return number, at + length, nil
 }

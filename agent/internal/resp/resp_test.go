@@ -3,6 +3,7 @@ package resp
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -10,23 +11,33 @@ import (
 
 var words = []string{"set", "", "a\r\n$1\r\n", "PX", "1"}
 
-func TestACommandCountsOnlyWhenItIsWhole(t *testing.T) {
-	set := Encode(words...)
-	for i := range len(set) {
-		if command, err := First([]byte(set[:i])); command.Size != 0 || err != nil {
-			t.Errorf("%d bytes: %v, %v", i, command, err)
+func TestScannerFindsTheSameCommandsInBlocksOfAnySize(t *testing.T) {
+	long := strings.Repeat("x", 2*keptWordBytes)
+	set, get := Encode(words...), Encode("GET", long)
+	outline := func(size int, first ...string) string { return fmt.Sprintf("%d %q", size, first) }
+	want := []string{outline(len(set), words[:3]...), outline(1, "", "", ""), outline(len(get), "GET", long[:keptWordBytes], "")}
+	stream := []byte(set + "\n" + get + set[:len(set)-1])
+	for size := range len(stream) {
+		var scanner Scanner
+		var found []string
+		for block := range slices.Chunk(stream, size+1) {
+			if err := scanner.Scan(block, func(c Command) error {
+				found = append(found, fmt.Sprintf("%d %q", c.Size, c.Words))
+				return nil
+			}); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	command, err := First([]byte(set + "*"))
-	if command.Size != len(set) || !command.Is("SET") || string(command.Words[2]) != words[2] || err != nil {
-		t.Errorf("got %v, %v", command, err)
+		if !slices.Equal(found, want) {
+			t.Fatalf("blocks of %d: %v", size+1, found)
+		}
 	}
 }
 
 func TestWhatIsNotACommandIsRefused(t *testing.T) {
 	for _, text := range []string{"+OK\r\n", "*-1\r\n", "*1\r\n:1\r\n", strings.Repeat("x", 100) + "\n"} {
 		_, readErr := ReadWords(bufio.NewReader(strings.NewReader(text)), 9, 9)
-		if _, err := First([]byte(text)); !errors.Is(err, ErrProtocol) || !errors.Is(readErr, ErrProtocol) {
+		if err := new(Scanner).Scan([]byte(text), nil); !errors.Is(err, ErrProtocol) || !errors.Is(readErr, ErrProtocol) {
 			t.Errorf("%q: %v, %v", text, err, readErr)
 		}
 	}

@@ -11,6 +11,8 @@ import (
 
 	"filippo.io/age"
 	"github.com/klauspost/compress/gzip"
+
+	"pod-agent/internal/spool"
 )
 
 const (
@@ -50,7 +52,7 @@ type Header struct {
 // Segment is the stream from one position to another.
 type Segment struct {
 	Header
-	Commands []byte // as Redis sent them, with PING, PUBLISH and REPLCONF
+	Commands io.ReaderAt // as Redis sent them, with PING, PUBLISH and REPLCONF
 }
 
 type firstLine struct {
@@ -75,12 +77,9 @@ func (h Header) Follows(before Header) bool {
 }
 
 // Between returns the commands between two offsets, as far as this segment has them.
-func (s Segment) Between(first, last int64) []byte {
+func (s Segment) Between(first, last int64) *io.SectionReader {
 	first, last = max(first, s.From.Offset), min(last, s.To.Offset)
-	if first >= last {
-		return nil
-	}
-	return s.Commands[first-s.From.Offset : last-s.From.Offset]
+	return io.NewSectionReader(s.Commands, first-s.From.Offset, max(0, last-first))
 }
 
 // Write writes a segment as it is stored. The first key, if any, encrypts it.
@@ -107,19 +106,20 @@ func compress(to io.Writer, s Segment) error {
 	if err := json.NewEncoder(packed).Encode(firstLine{format, s.Header}); err != nil {
 		return err
 	}
-	if _, err := packed.Write(s.Commands); err != nil {
+	if _, err := io.Copy(packed, s.Between(s.From.Offset, s.To.Offset)); err != nil {
 		return err
 	}
 	return packed.Close()
 }
 
 // Read reads one stored segment, up to the end of from, and checks that it is whole. An error continues "segment NAME: ".
-func Read(from io.Reader, keys []age.Identity) (Segment, error) {
+// Its commands replace the content of a buffer.
+func Read(from io.Reader, keys []age.Identity, commands *spool.Buffer) (Segment, error) {
 	plain, err := decrypted(bufio.NewReader(from), keys)
 	if err != nil {
 		return Segment{}, err
 	}
-	s, err := decompress(plain)
+	s, err := decompress(plain, commands)
 	if err != nil && !errors.Is(err, errOtherFormat) {
 		return Segment{}, fmt.Errorf("it is damaged: %w", err)
 	}
@@ -144,7 +144,7 @@ func decrypted(from *bufio.Reader, keys []age.Identity) (io.Reader, error) {
 	return plain, nil
 }
 
-func decompress(from io.Reader) (Segment, error) {
+func decompress(from io.Reader, commands *spool.Buffer) (Segment, error) {
 	unpacked, err := gzip.NewReader(from)
 	if err != nil {
 		return Segment{}, err
@@ -158,15 +158,16 @@ func decompress(from io.Reader) (Segment, error) {
 	if err := json.Unmarshal(line, &first); err != nil {
 		return Segment{}, err
 	}
-	// At the end, gzip compares its checksum.
-	commands, err := io.ReadAll(content)
+	commands.Reset()
+	// At the end, gzip compares its checksum. The wrapper keeps io.Copy to Read, with which the first line was read too.
+	_, err = io.Copy(commands, struct{ io.Reader }{content})
 	switch size := first.To.Offset - first.From.Offset; {
 	case err != nil:
 		return Segment{}, err
 	case first.Format != format:
 		return Segment{}, errOtherFormat
-	case int64(len(commands)) != size:
-		return Segment{}, fmt.Errorf("it has %d bytes of commands, not %d", len(commands), size)
+	case commands.Len() != size:
+		return Segment{}, fmt.Errorf("it has %d bytes of commands, not %d", commands.Len(), size)
 	}
 	return Segment{first.Header, commands}, nil
 }

@@ -190,3 +190,9 @@ def persist(cluster: RealCluster, how: str) -> None:
     for node in cluster.nodes.values():
         node.config = replace(node.config, persistence=how)
         node.write_files()
+
+
+def peak_memory_bytes(pid: int) -> int:
+    """Return the most resident memory that a process has had; 0 once it has exited."""
+    lines = Path(f"/proc/{pid}/status").read_text().splitlines()
+    return sum(int(line.split()[1]) << 10 for line in lines if line.startswith("VmHWM:"))

@@ -12,6 +12,7 @@ import shlex
 import signal
 import socket
 import subprocess
+import threading
 import time
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -24,6 +25,7 @@ from backups.store import Store
 from core.backups import Report, Work
 from core.moments import text_of
 from core.timelines import Segment, Timeline
+from tests.functional.helpers.pod_agent import peak_memory_bytes
 from tests.functional.helpers.real_cluster import CREDENTIALS, PATIENCE_S, Node
 from workload.agent_commands import Exchange, exchange_error
 from workload.backup_agent import ArchiveProgress, BackupAgent, Measurement
@@ -41,6 +43,8 @@ class NodeAgent(BackupAgent):
         self.before = "true"
         """A shell command that runs first, with the root of the agent."""
         self.progress = ArchiveProgress(0)
+        self.peak_bytes = 0
+        """The most memory that a command was seen to have used."""
 
     @contextlib.contextmanager
     def exchange(self, command: str, environment: Mapping[str, str]) -> Iterator[Exchange]:
@@ -53,6 +57,7 @@ class NodeAgent(BackupAgent):
             process = node.spawn("sh", "-c", script, log=log, tools=self._tools)
             self._processes.append(process)
             connection = server.accept()[0]
+        threading.Thread(target=self._watch_memory, args=[process.pid], daemon=True).start()
 
         def wait() -> str:
             if process.wait(timeout=PATIENCE_S):
@@ -61,6 +66,12 @@ class NodeAgent(BackupAgent):
 
         with connection:
             yield Exchange(connection, wait)
+
+    def _watch_memory(self, pid: int) -> None:
+        with contextlib.suppress(OSError):
+            while peak_bytes := peak_memory_bytes(pid):
+                self.peak_bytes = max(self.peak_bytes, peak_bytes)
+                time.sleep(0.1)
 
     def kill(self) -> None:
         for each in self._processes:
