@@ -5,23 +5,25 @@
 
 ``make rewinds`` takes ten minutes of trouble; ``ARGS="--seconds 60 --seed 7"`` one. Each
 restore has to give the writes that were acknowledged until its time, and no later one, within
-``EXACT_S``. Ends with 1 when anything was wrong.
+``EXACT_S``. Archiving must not stall meanwhile. Ends with 1 when anything was wrong.
 """
 
 import argparse
+import functools
 import random
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from pathlib import Path
 
-from trials import nemesis, object_store, rewinding, trial
+from trials import archive_lag, nemesis, object_store, rewinding, trial
 from trials.clients import checker, table
 from trials.clients.writer import Write
 from trials.cluster import APP, ROOT, TROUBLE, Cluster, ClusterError
 from trials.logs import LogMarks
+from trials.scene import Scene
 from trials.waiting import until
 from trials.writers import Writers
 
@@ -88,33 +90,80 @@ class Span:
         return self.first < moment < self.last
 
 
+@dataclass(frozen=True)
+class Round:
+    """Faults that overlap. ``may_lose`` and ``silent`` are as for ``trial.run``."""
+
+    text: str
+    act: Callable[[Scene], None]
+    units: int
+    units_after: int
+    may_lose: bool = True
+    silent: bool = True
+    may_leave_gap: bool = False
+
+
+def _rounds(seed: int) -> Iterator[Round]:
+    """Yield the rounds of the nemesis; before every third, a failover with a stale replica."""
+    for plan in nemesis.rounds(seed):
+        units = plan.units, plan.units_after
+        if plan.number % 3 == 1 and plan.units >= nemesis.FIRST_UNITS:
+            chance = random.Random(f"{seed}/stale/{plan.number}")
+            act = functools.partial(_fail_over_with_a_stale_replica, chance)
+            yield Round("a failover with a stale replica", act, plan.units, plan.units)
+        # No Redis outlives these, and so no replication backlog.
+        ends_all = 1 in units or any(event.verb == "kill-all" for event in plan.events)
+        yield Round(plan.text(), nemesis.act(plan), *units, plan.may_lose, plan.silent, ends_all)
+
+
+def _fail_over_with_a_stale_replica(chance: random.Random, scene: Scene) -> None:
+    """Kill the primary while a replica is partitioned. Random faults rarely add up to that."""
+    model, primary = scene.model, scene.the_primary()
+    stale, *others = replicas = [unit for unit in scene.cluster.alive() if unit != primary]
+    model.elect(chance.choice([primary, primary, *others]))
+    scene.say(f"cut {stale}")
+    model.cut(stale)
+    time.sleep(chance.uniform(3.0, 15.0))
+    # Its return could end a stall, so it stays away for longer than one may last.
+    away_s = 2 * archive_lag.LIMIT_S
+    back_s = time.monotonic() + away_s
+    scene.say(f"kill the pod of {primary}, for {away_s:.0f} s")
+    model.kill_pod(primary, hold_s=away_s)
+    time.sleep(chance.uniform(0.0, 5.0))
+    model.heal(stale)
+    time.sleep(chance.uniform(0.0, 10.0))
+    model.elect(chance.choice(replicas))
+    time.sleep(max(0.0, back_s - time.monotonic()))
+    scene.say(f"the pod of {primary} returns")
+
+
 def _make_trouble(
     cluster: Cluster, seconds: float, seed: int, folder: Path
 ) -> tuple[list[str], list[Span]]:
-    """Make rounds of the nemesis; return what was wrong, and the rounds that may leave a hole."""
+    """Play rounds of faults; return what was wrong, and the rounds that may leave a hole."""
     wrong, breaks, deadline_s = [], [], time.monotonic() + seconds
-    for plan in nemesis.rounds(seed):
+    for number, plan in enumerate(_rounds(seed), start=1):
         if time.monotonic() > deadline_s:
             break
-        print(plan.text(), flush=True)
+        print(plan.text, flush=True)
         cluster.restore(plan.units)
         began = rewinding.moment_at(time.monotonic())
         found = trial.run(
             cluster,
-            nemesis.act(plan),
-            name="round",
-            number=plan.number,
+            plan.act,
+            name="trial",
+            number=number,
             units_after=plan.units_after,
-            folder=folder / f"round-{plan.number}",
+            folder=folder / f"trial-{number}",
             may_lose=plan.may_lose,
             silent=plan.silent,
             one_name=False,
         )
         print(found.line(), flush=True)
-        wrong += [f"round {plan.number}: {text}" for text in found.wrong]
-        # No Redis outlives these, and so no replication backlog.
-        kills_all = any(event.verb == "kill-all" for event in plan.events)
-        if kills_all or min(plan.units, plan.units_after) == 1:
+        wrong += [f"trial {number}: {text}" for text in found.wrong]
+        # The next round could end a stall, and so hide it.
+        _await_store(cluster, time.monotonic())
+        if plan.may_leave_gap:
             breaks.append(Span(began, rewinding.moment_at(time.monotonic())))
     return wrong, breaks
 
@@ -165,12 +214,18 @@ def run(cluster: Cluster, seconds: float, seed: int, folder: Path) -> list[str]:
     writers = Writers(cluster.model, cluster.access, folder, prefix="all-along-")
     try:
         began_s = time.monotonic()
-        wrong, breaks = _make_trouble(cluster, seconds, seed, folder)
+        with archive_lag.sampled(cluster) as samples:
+            wrong, breaks = _make_trouble(cluster, seconds, seed, folder)
         ended_s = time.monotonic()
     finally:
         stopped = writers.stop()
     wrong += stopped
     written, survivors = writers.written(), writers.stored(cluster.access)
+    stall = archive_lag.longest_stall(samples, written["follow"])
+    text = f"{stall.length_s:.0f} s, until {rewinding.moment_at(stall.until_s)}"
+    print(f"Longest lag of the archive while writes were accepted: {text}", flush=True)
+    if stall.length_s > archive_lag.LIMIT_S:
+        wrong.append(f"Archiving stalled for {text}")
     _await_store(cluster, ended_s)
     holes, rows = _holes(cluster), []
     for hole in holes:

@@ -5,6 +5,7 @@
 
 import pytest
 
+from trials.archive_lag import Sample, longest_stall
 from trials.clients.writer import Write
 from trials.points_in_time import Verdict, judge
 
@@ -25,3 +26,20 @@ ALL = list(range(1, 10))
 )
 def test_only_writes_within_a_second_may_be_on_the_wrong_side(survivors, restored, verdict):
     assert judge(WRITES, survivors, restored, 5.5) == verdict
+
+
+@pytest.mark.parametrize(
+    ("archived_s", "served_s", "length_s"),
+    [
+        pytest.param([0, 18, 38, 58], range(61), 2, id="no stall"),
+        pytest.param([0, 5, 5, 58], range(61), 35, id="a stall that ends"),
+        pytest.param([0, 18, 0, 58], range(61), 22, id="a new leader"),
+        pytest.param([0, None, 5, 58], range(61), 20, id="no leader"),
+        pytest.param([0, 5, 5, 58], [*range(5), *range(45, 61)], 2, id="no writes"),
+    ],
+)
+def test_lag_counts_only_with_writes_and_a_leader(archived_s, served_s, length_s):
+    samples = [Sample(20 * number, each) for number, each in enumerate(archived_s)]
+    writes = [Write(each, each, each, "host") for each in served_s]
+
+    assert longest_stall(samples, writes).length_s == length_s
