@@ -64,9 +64,9 @@ class Authority:
         self._certificate = signer._sign(self._name, self._key.public_key(), days, [], True)
         self.pem = self._certificate.public_bytes(serialization.Encoding.PEM).decode()
 
-    def sign_authority(self, other: Authority) -> str:
+    def sign_authority(self, other: Authority, days: float = 365) -> str:
         """Return a second certificate for the name and key of another authority."""
-        certificate = self._sign(other._name, other._key.public_key(), 365, [], True)
+        certificate = self._sign(other._name, other._key.public_key(), days, [], True)
         return certificate.public_bytes(serialization.Encoding.PEM).decode()
 
     def issue(self, *names: str, days: float = 90, starts: float = -1) -> Issued:

@@ -177,7 +177,7 @@ class ClientPolicy:
 
     def admits_more_than(self, other: "ClientPolicy") -> bool:
         """Return whether some client passes this policy, but not the other."""
-        has_new_ca = not pem.contents(self.authorities) <= pem.contents(other.authorities)
+        has_new_ca = not set(pem.decode(self.authorities)) <= set(pem.decode(other.authorities))
         return other.is_on and (has_new_ca or not self.is_on)
 
     def encode(self) -> str:

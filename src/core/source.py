@@ -18,7 +18,7 @@ from core.options import plain
 from core.source_url import AROUND, BOOLEANS, Tls
 from errors import SecretError
 
-LARGEST_KIB = 256
+LARGEST_KIB = 512
 LONGEST = 2048
 """Characters in each value but the PEM texts."""
 MOST_ADDRESSES = 16

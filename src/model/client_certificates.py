@@ -6,6 +6,7 @@
 import datetime
 import functools
 import hmac
+import ssl
 from collections.abc import Mapping
 
 from cryptography import x509
@@ -17,12 +18,10 @@ import messages
 from core import pem
 from core.access import InternalCertificate
 from errors import SecretError
-from model.certificates import MaterialError, checked_authorities
+from model.certificate_checks import LARGEST_CA_KIB, MaterialError, check_authorities, is_bundle
 
 OPTION = "tls-client-ca"
 KEY = "tls-ca"
-LARGEST_KIB = 64
-"""The CAs go into the peer relation, which every hook reads."""
 
 
 @functools.cache
@@ -65,10 +64,11 @@ def client_authorities(content: Mapping[str, str]) -> str:
     """
     if KEY not in content:
         raise SecretError(messages.CLIENT_CA_NO_KEY)
-    if len(content[KEY]) > LARGEST_KIB * 1024:
-        raise SecretError(messages.CLIENT_CA_TOO_LARGE.format(most=LARGEST_KIB))
-    text = pem.blocks_of_secret(content[KEY], b"CERTIFICATE")
+    text = pem.blocks_of_secret(content[KEY], b"CERTIFICATE", pem.CLIENT_AUTH)
+    if is_bundle(text):
+        raise SecretError(messages.CLIENT_CA_TOO_LARGE.format(most=LARGEST_CA_KIB))
     try:
-        return checked_authorities(text, f"{OPTION}: {KEY}")
+        check_authorities(text, f"{OPTION}: {KEY}")
     except MaterialError as e:
         raise SecretError(str(e)) from e
+    return "".join(map(ssl.DER_cert_to_PEM_cert, pem.decode(text)))

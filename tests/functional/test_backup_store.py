@@ -18,6 +18,7 @@ import pytest
 from obstore.store import S3Store
 
 from backups.store import PART_BYTES, MissingError, Store, StoreError, transport
+from tests.functional.helpers import ca_files
 from tests.functional.helpers.addresses import BLOCK
 from tests.functional.helpers.fake_store import BUCKET, HANG_UP, FakeStore, Reply, refusal
 from trials import object_store
@@ -86,6 +87,13 @@ def test_a_self_signed_certificate_in_the_chain_is_trusted(fake, tmp_path):
     store = store_at(fake, tls_ca_chain=json.dumps([certificate]))
     store.write(NAME, iter(BLOCKS))
     assert b"".join(store.stream(NAME)) == b"".join(BLOCKS)
+
+
+@pytest.mark.parametrize("kind", ["s3", "azure"])
+def test_ca_files_that_openssl_accepts_are_trusted(fake, tmp_path, kind):
+    use_issued(fake, tmp_path, ca_files.ROOT.issue("127.0.0.1"))
+    for name, make in ca_files.ALL.items():
+        assert store_at(fake, kind, tls_ca_chain=make()).names() == [], name
 
 
 @pytest.mark.parametrize("given", ["cert", "ca"])

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm takes no certificate that OpenSSL, and so Redis and its clients, would not trust."""
+"""The charm accepts and refuses the same chains and CA files as OpenSSL, which Redis uses."""
 
 from __future__ import annotations
 
@@ -10,22 +10,27 @@ from pathlib import Path
 
 import pytest
 
-from model.certificates import FILES, MaterialError, check
+from core import pem, source
+from errors import SecretError
+from model.certificate_checks import MaterialError, check
+from model.certificates import FILES
+from model.client_certificates import client_authorities
+from tests.functional.helpers import ca_files
+from tests.functional.helpers.ca_files import EXPIRED, OTHER, ROOT
 from trials.authority import Authority
 
-ROOT = Authority("root")
 BELOW = Authority("below", ROOT)
 LAST = Authority("last", BELOW)
 OUTSIDER = Authority("stranger")
 BY_ROOT, BY_LAST = ROOT.issue("redis"), LAST.issue("redis")
 
 
-def is_trusted(cert: str, ca: str, folder: Path) -> bool:
+def is_trusted(cert: str, ca: str, folder: Path, purpose: str = "sslserver") -> bool:
     """Ask OpenSSL, which is shown what comes with a certificate as a client is."""
     (folder / "cert.pem").write_text(cert)
     (folder / "ca.pem").write_text(ca)
     files = ["-CAfile", "ca.pem", "-untrusted", "cert.pem", "cert.pem"]
-    command = ["openssl", "verify", "-no-CApath", "-no-CAstore", *files]
+    command = ["openssl", "verify", "-no-CApath", "-no-CAstore", "-purpose", purpose, *files]
     return subprocess.run(command, cwd=folder, capture_output=True).returncode == 0
 
 
@@ -68,3 +73,53 @@ def test_chain_that_the_charm_accepts_is_trusted_by_openssl(
     else:
         with pytest.raises(MaterialError, match=problem):
             check(cert, key, ca, FILES, False)
+
+
+def from_file(ca: str) -> str:
+    """Return what the units trust with this ``ca-cert-file``."""
+    blocks = pem.blocks(ca.encode(), b"CERTIFICATE") or ""
+    return check(BY_ROOT.cert, BY_ROOT.key, blocks, FILES, False).ca
+
+
+@pytest.mark.parametrize("name", ca_files.ALL)
+def test_ca_file_that_openssl_accepts_is_accepted(name: str, tmp_path: Path):
+    ca = ca_files.ALL[name]()
+    assert is_trusted(BY_ROOT.cert, ca, tmp_path)
+    results = [from_file(ca), source.parse({"address": "db", "tls-ca": ca}).authorities]
+    if name in ca_files.SMALL:
+        results.append(client_authorities({"tls-ca": ca}))
+    for trusted in results:
+        assert ROOT.pem in trusted
+        assert is_trusted(BY_ROOT.cert, trusted, tmp_path)
+
+
+@pytest.mark.parametrize("name", ca_files.BUNDLES)
+def test_system_bundle_admits_no_clients_of_other_cas(name: str):
+    ca = ca_files.BUNDLES[name]()
+    assert from_file(ca) == ROOT.pem
+    with pytest.raises(SecretError, match="keep only your own CAs"):
+        client_authorities({"tls-ca": ca})
+
+
+@pytest.mark.parametrize("setting", ["-addreject clientAuth", "-addtrust serverAuth"])
+def test_ca_that_the_file_distrusts_admits_no_client(setting: str, tmp_path: Path):
+    ca = ca_files.converted(ROOT.pem, *setting.split()) + OTHER.pem
+    assert not is_trusted(BY_ROOT.cert, ca, tmp_path, "sslclient")
+    assert client_authorities({"tls-ca": ca}) == OTHER.pem
+
+
+@pytest.mark.parametrize(
+    ("issuer", "ca", "problem"),
+    [
+        (EXPIRED, ROOT.pem + EXPIRED.pem, "ca-cert-file expired on .*: CN=expired"),
+        (BELOW, ROOT.pem + ROOT.sign_authority(BELOW, -0.5), "expired on .*: CN=below"),
+        (ROOT, OTHER.pem, "add the certificate of CN=root"),
+        (ROOT, ROOT.pem + OTHER.pem[:93] + OTHER.pem[158:], "certificate number 2 is damaged"),
+    ],
+    ids=["expired root", "expired intermediate", "another root", "a line is missing"],
+)
+def test_refusal_names_the_certificate(issuer: Authority, ca: str, problem: str, tmp_path: Path):
+    issued = issuer.issue("redis")
+    assert not is_trusted(issued.cert, ca, tmp_path)
+    with pytest.raises(MaterialError, match=problem):
+        check(issued.cert, issued.key, ca, FILES, False)

@@ -15,7 +15,7 @@ from core.observability import MetricsView
 from core.state import ClusterState
 from core.steps import RelationView
 from decisions import metrics, tls_rollout
-from model import certificates
+from model import certificate_checks
 from tests import prometheus
 from tests.functional.helpers.container import Container, container
 from tests.functional.helpers.real_cluster import patiently
@@ -36,7 +36,9 @@ def pod(request: pytest.FixtureRequest) -> Iterator[Pod]:
     """Redis, Sentinel and the exporter with TLS."""
     issued = Authority("ca").issue(request.param)
     names = ("cert", "key", "ca")
-    material = certificates.check(issued.cert, issued.key, issued.ca, names, request.param == HOST)
+    material = certificate_checks.check(
+        issued.cert, issued.key, issued.ca, names, request.param == HOST
+    )
     tls = TlsView(wanted=True, active=True, material=material)
     state = replace(at_rest(1), host=HOST, planned=(HOST,), tls=tls)
     served = ServedCertificate(material.name, digest(tls_rollout.bundle(state)))

@@ -42,8 +42,8 @@ IMPURE_CALLS = {"open", "now", "utcnow", "today"}
 OWNERS = {
     "redis": {"workload.redis_node", "workload.node_users", "sentinel"},
     "jinja2": {"workload.pod_files"},
-    "cryptography": {"model.certificates", "model.client_certificates"},
-    "charmlibs": {"model.certificates"},
+    "cryptography": {"model.certificate_checks", "model.client_certificates"},
+    "charmlibs": {"model.certificate_request"},
     "yaml": {"relations.observability"},
     "obstore": {"backups.store.azure_gcs"},
     "object_storage": {"relations.object_stores"},

@@ -18,6 +18,7 @@ from dataclasses import dataclass, field
 from urllib.parse import quote, unquote, urlsplit
 
 from backups.store.failures import StoreError
+from core import pem
 
 DEFAULT_REGION = "us-east-1"
 _BLANKS = f"{string.whitespace}\u00a0\u200b\ufeff"
@@ -26,7 +27,6 @@ _DEFAULT_PORTS = {"http": 80, "https": 443}
 _AZURE_SCHEMES = {"abfs": "http", "wasb": "http", "abfss": "https", "wasbs": "https"}
 _HOST_STYLES = {"host", "virtual", "virtual-host", "virtual-hosted"}
 _AWS_REGION = r"[a-z]{2}(?:-[a-z]+)+-\d+"
-_CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----(.*?)-----END CERTIFICATE-----", re.DOTALL)
 
 Info = Mapping[str, object]
 
@@ -268,22 +268,24 @@ def _is_address(host: str) -> bool:
 def _certificates(info: Info) -> str:
     """Return ``tls-ca-chain`` as PEM; it is a text or a list of texts, in PEM or base64 of it."""
     chain = info.get("tls-ca-chain") or []
-    try:
-        if isinstance(chain, str) and chain.lstrip(_BLANKS).startswith(("[", '"')):
+    not_pem = StoreError("tls-ca-chain: expected certificates in PEM, optionally base64-encoded")
+    if isinstance(chain, str) and chain.lstrip(_BLANKS).startswith(("[", '"')):
+        try:
             chain = json.loads(chain.strip(_BLANKS), strict=False)
-        entries = chain if isinstance(chain, list) else [chain]
-        texts = [str(each).strip(_BLANKS) for each in entries]
-        text = "".join(_from_base64(each).decode() or each for each in texts)
-        # The line breaks of PEM may have become spaces, or a backslash and a letter.
-        bodies = [re.sub(r"\\[rn]", "", body) for body in _CERTIFICATE.findall(text)]
-        pem = "".join(ssl.DER_cert_to_PEM_cert(_from_base64(body)) for body in bodies)
-        if text:
-            ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=pem)
-    except (ValueError, ssl.SSLError):
-        raise StoreError(
-            "tls-ca-chain: expected certificates in PEM, optionally base64-encoded"
-        ) from None
-    return pem
+        except ValueError:
+            raise not_pem from None
+    texts = [str(each).strip(_BLANKS) for each in (chain if isinstance(chain, list) else [chain])]
+    data = b"".join(_from_base64(each) or each.encode(errors="replace") for each in texts)
+    certificates = pem.decode(pem.blocks(data, b"CERTIFICATE") or "")
+    if data and not certificates:
+        raise not_pem
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    for number, der in enumerate(certificates, 1):
+        try:
+            context.load_verify_locations(cadata=der)
+        except (ValueError, ssl.SSLError):
+            raise StoreError(f"tls-ca-chain: certificate number {number} is damaged") from None
+    return "".join(map(ssl.DER_cert_to_PEM_cert, certificates))
 
 
 def _proxy(url: Url, proxies: Mapping[str, str]) -> Proxy | None:

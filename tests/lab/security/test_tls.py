@@ -102,7 +102,7 @@ def test_files_are_renewed_one_by_one_while_the_service_goes_on(
 
 @pytest.mark.long
 def test_unusable_certificates_are_named(authority: Authority):
-    from model.certificates import MaterialError, check
+    from model.certificate_checks import MaterialError, check
 
     names = ("cert-file", "key-file", "ca-cert-file")
     good = authority.issue("x")

@@ -212,7 +212,7 @@ def test_neither_the_name_nor_the_value_shows_a_secret():
         ),
         ({"url": "o\0l\0d\0"}, "url must be UTF-8"),
         ({"url": "old", "password": "x" * 2049}, "at most 2048 characters"),
-        ({"url": "old", "tls-ca": CERTIFICATE * 5000}, "larger than 256 KiB"),
+        ({"url": "old", "tls-ca": CERTIFICATE * 10000}, "larger than 512 KiB"),
     ],
     ids=lambda each: each if isinstance(each, str) else "",
 )

@@ -26,7 +26,7 @@ from core.state import ClusterState
 from core.steps import PublishAppData, PublishUnitData, RelationView, SetAppData, SetUnitData
 from decisions import metrics, tls_rollout
 from loop import collect
-from model import certificates
+from model import certificate_checks
 from relations import observability
 from tests import prometheus
 from tests.unit.support.juju import APP, MODEL, Juju, host
@@ -256,7 +256,7 @@ def test_certificate_from_files_can_be_verified_by_a_collector_that_insists():
 )
 def test_server_name_is_one_that_the_certificate_is_valid_for(names: tuple[str], expected: str):
     issued = Authority("ca").issue(*names)
-    material = certificates.check(issued.cert, issued.key, issued.ca, ("a", "b", "c"), False)
+    material = certificate_checks.check(issued.cert, issued.key, issued.ca, ("a", "b", "c"), False)
     assert material.server_name == expected
 
 

@@ -11,8 +11,6 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from types import SimpleNamespace
-from typing import Any
 
 import ops
 import ops.testing
@@ -22,6 +20,7 @@ from ops import hookcmds
 import messages
 from core.access import Material, TlsRecord, digest, parse
 from model import certificates
+from model.certificate_request import Answer
 from trials.authority import Authority, Issued
 
 AUTHORITY = Authority("the authority")
@@ -39,8 +38,8 @@ class Holder(ops.CharmBase):
     known = TlsRecord()
     keeps = True
     forgets = False
-    library: Any = None
-    """Its side of the relation; None: there are files only."""
+    answer: Answer | None = None
+    """None: there are files only."""
     found = certificates.Found(None)
 
     def __init__(self, framework: ops.Framework):
@@ -48,27 +47,11 @@ class Holder(ops.CharmBase):
         framework.observe(self.on.update_status, self._on_update_status)
 
     def _on_update_status(self, _: ops.EventBase) -> None:
-        Holder.found = certificates.find(self.model, Holder.library, Holder.known)
+        Holder.found = certificates.find(self.model, Holder.answer, Holder.known)
         if Holder.keeps and Holder.found.material and not Holder.found.kept:
             certificates.UnitCertificate(self.model).keep(Holder.found.material)
         if Holder.forgets:
             certificates.UnitCertificate(self.model).forget()
-
-
-class Library:
-    """The library's side of the relation, as far as the charm asks it."""
-
-    def __init__(self, issued: Issued | None, *above: Authority):
-        self._issued = issued
-        self._above = [each.pem for each in above]
-
-    def get_assigned_certificates(self) -> tuple[list[Any], str | None]:
-        issued = self._issued
-        if issued is None:
-            return [], "key"
-        chain = [issued.cert, issued.ca, *self._above]
-        found = SimpleNamespace(certificate=issued.cert, ca=issued.ca, chain=chain)
-        return [found], issued.key
 
 
 class Unit:
@@ -82,15 +65,18 @@ class Unit:
 
     def looks(self, issued: Issued, served: str = "plain") -> tuple[Material | None, str]:
         """Let it look, with these files; it says to have served that."""
-        Holder.library = None
+        Holder.answer = None
         return self._looks(issued, served)
 
     def asks(
-        self, issued: Issued | None, *above: Authority, served: str = "plain"
+        self, issued: Issued | None, *above: Authority, served: str = "plain", ca_file: str = ""
     ) -> tuple[Material | None, str]:
         """Let it look, related to an authority that has issued this; None: nothing yet."""
-        Holder.library = Library(issued, *above)
-        return self._looks(Issued("", "", ""), served)
+        ca = "".join(each.pem for each in above)
+        Holder.answer = (
+            Answer(issued.cert, issued.key, issued.ca + ca, True) if issued else Answer()
+        )
+        return self._looks(Issued("", "", ca_file), served)
 
     def _looks(self, issued: Issued, served: str) -> tuple[Material | None, str]:
         paths = issued.write(self._folder)
@@ -249,11 +235,16 @@ def test_an_authority_below_another_one_is_trusted_together_with_that(unit: Unit
     assert found and not problem
     assert found.ca == below.pem + AUTHORITY.pem
     assert found.cert == issued.cert + below.pem
-    found, problem = unit.asks(issued)
-    assert found is None
-    assert problem == messages.NO_ROOT.format(
-        authority="the CA certificate", missing="CN=the authority"
-    )
+
+
+def test_root_that_the_provider_omits_comes_from_the_ca_file(unit: Unit):
+    below, other = Authority("below", AUTHORITY), Authority("other")
+    issued = below.issue("redis")
+    missing = "CN=the authority"
+    assert unit.asks(issued) == (None, messages.ATTACH_ROOT.format(missing=missing))
+    _, problem = unit.asks(issued, ca_file=other.pem)
+    assert problem == messages.NO_ROOT.format(authority="ca-cert-file", missing=missing)
+    assert unit.asks(issued, ca_file=other.pem + AUTHORITY.pem) == unit.asks(issued, AUTHORITY)
 
 
 @pytest.mark.parametrize(

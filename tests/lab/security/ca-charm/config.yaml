@@ -11,3 +11,11 @@ options:
     type: int
     default: 90
     description: For how many days a certificate is valid.
+  refusal:
+    type: string
+    default: ""
+    description: Refuse all new requests with this reason.
+  vault:
+    type: string
+    default: ""
+    description: Have Vault sign the requests, at this URL of a role and with the token "test".

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from tests.lab.helpers.lab_cluster import APP
 from tests.lab.security.helpers.checks import not_renewed, tls_not
+from tests.lab.security.helpers.leaks import strangers_python
 from tests.lab.security.helpers.tls_cluster import TlsCluster
 
 CHARM = Path(__file__).parents[1] / "ca-charm"
@@ -58,3 +59,26 @@ def follow_renewal(cluster: TlsCluster, before: dict[str, str], has_new_authorit
             cluster.use_tls(seen)
         assert time.monotonic() - started_s < LIMIT_S, missing
         time.sleep(0.3)
+
+
+def unverified_names(cluster: TlsCluster, ca: str) -> list[str]:
+    """Return the errors of redis-py, which checks the host name, for each documented name."""
+    program = """
+import json, sys, redis
+hosts, login = json.load(sys.stdin)
+errors = []
+for host in hosts:
+    try:
+        redis.Redis(host, ssl=True, ssl_check_hostname=True, retry=None, **login).ping()
+    except redis.ConnectionError as error:
+        errors.append(str(error))
+print(json.dumps(errors))
+"""
+    hosts = [cluster.host(unit) for unit in cluster.units()]
+    domain = hosts[0].split(".", 2)[2]
+    hosts += [f"{APP}{each}.{domain}" for each in ("", "-endpoints", "-primary", "-replicas")]
+    access = cluster.access
+    login = {"username": access.redis_user, "password": access.redis_password, "ssl_ca_data": ca}
+    errors = strangers_python(cluster, program, [hosts, login])
+    assert isinstance(errors, list)
+    return errors

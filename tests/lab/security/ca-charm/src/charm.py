@@ -4,16 +4,26 @@
 
 """A small authority: signs every request, and all of them anew when told to."""
 
+import json
+import urllib.error
+import urllib.request
 from datetime import timedelta
 
 import ops
 from charmlibs.interfaces.tls_certificates import (
     Certificate,
+    CertificateError,
     CertificateRequestAttributes,
+    CertificateSigningRequest,
     PrivateKey,
     ProviderCertificate,
+    ProviderCertificateError,
     TLSCertificatesProvidesV4,
 )
+
+
+class RefusedError(Exception):
+    pass
 
 
 class SmallCa(ops.CharmBase):
@@ -37,7 +47,6 @@ class SmallCa(ops.CharmBase):
         self.unit.status = ops.ActiveStatus()
         if not self.unit.is_leader():
             return
-        ca, key = self._authority()
         wanted = f"{self.config['authority']}/{self.config['issue']}"
         anew = wanted != self._stored.issue
         self._stored.issue = wanted
@@ -45,13 +54,36 @@ class SmallCa(ops.CharmBase):
             requests = self._provider.get_certificate_requests()
         else:
             requests = self._provider.get_outstanding_certificate_requests()
-        validity = timedelta(days=int(self.config["days"]))
         for request in requests:
             csr = request.certificate_signing_request
-            certificate = csr.sign(ca, key, validity)
-            self._provider.set_relation_certificate(
-                ProviderCertificate(request.relation_id, certificate, csr, ca, [certificate, ca])
-            )
+            try:
+                chain = self._sign(csr)
+            except RefusedError as e:
+                error = CertificateError(code=999, name="OTHER", message="Refused", reason=str(e))
+                self._provider.set_relation_error(
+                    ProviderCertificateError(request.relation_id, csr, error)
+                )
+            else:
+                self._provider.set_relation_certificate(
+                    ProviderCertificate(request.relation_id, chain[0], csr, chain[1], chain)
+                )
+
+    def _sign(self, csr: CertificateSigningRequest) -> list[Certificate]:
+        """Return the certificate, followed by its CAs."""
+        if self.config["refusal"]:
+            raise RefusedError(self.config["refusal"])
+        if not self.config["vault"]:
+            ca, key = self._authority()
+            return [csr.sign(ca, key, timedelta(days=int(self.config["days"]))), ca]
+        body = json.dumps({"csr": str(csr), "common_name": csr.common_name}).encode()
+        headers = {"X-Vault-Token": "test", "Content-Type": "application/json"}
+        request = urllib.request.Request(str(self.config["vault"]), body, headers)
+        try:
+            with urllib.request.urlopen(request) as response:
+                data = json.load(response)["data"]
+        except urllib.error.HTTPError as e:
+            raise RefusedError(*json.load(e)["errors"]) from e
+        return [Certificate(raw=each) for each in (data["certificate"], *data["ca_chain"])]
 
     def _authority(self) -> tuple[Certificate, PrivateKey]:
         label = f"authority-{self.config['authority']}"

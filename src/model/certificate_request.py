@@ -1,0 +1,142 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""This unit's request on the relation ``certificates``, and the provider's answer."""
+
+import ipaddress
+import textwrap
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass, field
+
+import ops
+from charmlibs.interfaces.tls_certificates import (
+    CertificateRequestAttributes,
+    CertificateSigningRequest,
+    KeyAlgorithm,
+    TLSCertificatesRequiresV4,
+)
+
+import messages
+from constants import CERTIFICATES_RELATION
+
+_LONGEST_COMMON_NAME = 64
+_LONGEST_REASON = 300
+_SERVICE_SUFFIXES = ("", "-endpoints", "-primary", "-replicas")
+
+
+@dataclass(frozen=True)
+class Answer:
+    """The best certificate that the provider has published for this unit, in PEM format."""
+
+    cert: str = ""
+    """Empty: there is none."""
+    key: str = field(default="", repr=False)
+    ca: str = ""
+    is_current: bool = False
+    """It was issued for the latest request, not for the previous one."""
+    refusal: str = ""
+    """The status to show if the provider has refused the latest request."""
+
+
+def attributes(app: str, host: str, extra: Iterable[str]) -> CertificateRequestAttributes:
+    """Return the request for a unit's host, the Services, and ``extra`` names and addresses.
+
+    The charm's own names are fully qualified: a CA such as Vault refuses the whole request for
+    one name outside its domains, be it the common name.
+    """
+    domain = host.split(".", 2)[2]
+    names = {host, *(f"{app}{each}.{domain}" for each in _SERVICE_SUFFIXES), *extra} - {""}
+    addresses = set(filter(_is_address, names))
+    common_name = host
+    while len(common_name) > _LONGEST_COMMON_NAME:
+        common_name = common_name.partition(".")[2]
+    return CertificateRequestAttributes(common_name, sans_dns=names - addresses, sans_ip=addresses)
+
+
+class CertificateRequest(ops.Object):
+    """Publishes the request, and renews it."""
+
+    def __init__(
+        self,
+        charm: ops.CharmBase,
+        wanted: CertificateRequestAttributes,
+        events: list[ops.BoundEvent],
+        kept_key: Callable[[], str],
+    ):
+        """``kept_key`` returns the private key of the unit's last usable certificate."""
+        super().__init__(charm, CERTIFICATES_RELATION)
+        self._wanted = wanted
+        self._kept_key = kept_key
+        self._library = TLSCertificatesRequiresV4(
+            charm,
+            CERTIFICATES_RELATION,
+            certificate_requests=lambda _: self._requests(),
+            refresh_events=events,
+            renewal_relative_time=0.8,
+            # The role that the Vault charm creates signs no other kind.
+            key_algorithm=KeyAlgorithm.RSA,
+        )
+        for event in events:
+            self.framework.observe(event, self._replace_unsigned_key)
+
+    def answer(self) -> Answer:
+        issued, key = self._library.get_assigned_certificates()
+        current = [e for e in issued if _asked(e.certificate_signing_request) == self._wanted]
+        refusal = "" if current else self._refusal()
+        if not issued:
+            return Answer(refusal=refusal)
+        best = (current or issued)[0]
+        cert = str(best.certificate)
+        chain = dict.fromkeys(map(str, (*best.chain, best.ca)))
+        ca = "\n".join(each for each in chain if each != cert)
+        return Answer(cert, str(key), ca, bool(current), refusal)
+
+    def _refusal(self) -> str:
+        for csr in self._published():
+            if _asked(csr) == self._wanted and (found := self._library.get_request_error(csr)):
+                reason = found.error.reason or found.error.message or found.error.name
+                return messages.REQUEST_REFUSED.format(
+                    reason=textwrap.shorten(reason, _LONGEST_REASON)
+                )
+        return ""
+
+    def _requests(self) -> list[CertificateRequestAttributes]:
+        """Return the wanted request and, until that is signed, the previous one.
+
+        So the certificate in use is still renewed by a provider that refuses a new name.
+        """
+        certificates, _ = self._library.get_assigned_certificates()
+        signed = [_asked(each.certificate_signing_request) for each in certificates]
+        # A request is unsigned while it is being renewed.
+        previous = [e for e in signed or map(_asked, self._published()) if e != self._wanted]
+        if previous and self._wanted not in signed and self._was_key_signed():
+            return [self._wanted, previous[-1]]
+        return [self._wanted]
+
+    def _replace_unsigned_key(self, _: ops.EventBase) -> None:
+        """Replace the ECDSA key of an earlier revision, unless the provider has accepted it.
+
+        This does not wait for an error, because not every provider publishes one.
+        """
+        key = self._library.private_key
+        if key and key.algorithm is not KeyAlgorithm.RSA and not self._was_key_signed():
+            self._library.regenerate_private_key()
+
+    def _was_key_signed(self) -> bool:
+        certificates, key = self._library.get_assigned_certificates()
+        return bool(certificates) or str(key) == self._kept_key().strip()
+
+    def _published(self) -> list[CertificateSigningRequest]:
+        requests = self._library.get_csrs_from_requirer_relation_data()
+        return [each.certificate_signing_request for each in requests]
+
+
+def _asked(csr: CertificateSigningRequest) -> CertificateRequestAttributes:
+    return CertificateRequestAttributes.from_csr(csr, is_ca=False)
+
+
+def _is_address(name: str) -> bool:
+    try:
+        return bool(ipaddress.ip_address(name))
+    except ValueError:
+        return False

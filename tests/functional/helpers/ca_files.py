@@ -1,0 +1,43 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""CA files as people have them. ``openssl verify`` accepts each for a certificate of ``ROOT``."""
+
+from __future__ import annotations
+
+import subprocess
+from collections.abc import Callable
+from pathlib import Path
+
+from trials.authority import Authority
+
+ROOT = Authority("root")
+OTHER = Authority("other")
+EXPIRED = Authority("expired", days=-0.5)
+SYSTEM = Path("/etc/ssl/certs/ca-certificates.crt")
+
+
+def converted(pem: str, *options: str) -> str:
+    return subprocess.check_output(["openssl", "x509", *options], input=pem, text=True)
+
+
+SMALL: dict[str, Callable[[], str]] = {
+    "several roots": lambda: OTHER.pem + ROOT.pem + ROOT.pem,
+    "an expired root": lambda: EXPIRED.pem + ROOT.pem,
+    "a renewed root": lambda: ROOT.sign_authority(ROOT, days=-0.5) + ROOT.pem,
+    "an old cross-signature": lambda: EXPIRED.sign_authority(ROOT, days=-0.5) + ROOT.pem,
+    "an unrelated intermediate": lambda: Authority("below", OTHER).pem + ROOT.pem,
+    "Windows": lambda: f"\ufeff{ROOT.pem}# Autorité\n{OTHER.pem}".replace("\n", "\r\n"),
+    "long comments": lambda: "# a comment\n" * 6000 + converted(ROOT.pem, "-text"),
+    "trust settings": lambda: converted(
+        ROOT.pem, "-addtrust", "serverAuth", "-addtrust", "clientAuth", "-setalias", "ours"
+    ),
+    "the old label": lambda: ROOT.pem.replace(" CERTIFICATE", " X509 CERTIFICATE"),
+}
+BUNDLES: dict[str, Callable[[], str]] = {
+    "system bundle": lambda: SYSTEM.read_text() + OTHER.pem + ROOT.pem,
+    "annotated bundle": lambda: (
+        SYSTEM.read_text().replace("-----BEGIN", "# Issuer\n" * 60 + "-----BEGIN") + ROOT.pem
+    ),
+}
+ALL = SMALL | BUNDLES
