@@ -32,8 +32,8 @@ class Answer:
     """Empty: there is none."""
     key: str = field(default="", repr=False)
     ca: str = ""
-    is_current: bool = False
-    """It was issued for the latest request, not for the previous one."""
+    lacks_extra_name: bool = False
+    """It is from before the operator added a name, or exposed the application."""
     refusal: str = ""
     """The status to show if the provider has refused the latest request."""
 
@@ -45,7 +45,7 @@ def attributes(app: str, host: str, extra: Iterable[str]) -> CertificateRequestA
     one name outside its domains, be it the common name.
     """
     domain = host.split(".", 2)[2]
-    names = {host, *(f"{app}{each}.{domain}" for each in _SERVICE_SUFFIXES), *extra} - {""}
+    names = {host, *(f"{app}{each}.{domain}" for each in _SERVICE_SUFFIXES), *extra}
     addresses = set(filter(_is_address, names))
     common_name = host
     while len(common_name) > _LONGEST_COMMON_NAME:
@@ -59,13 +59,15 @@ class CertificateRequest(ops.Object):
     def __init__(
         self,
         charm: ops.CharmBase,
-        wanted: CertificateRequestAttributes,
+        host: str,
+        extra: set[str],
         events: list[ops.BoundEvent],
         kept_key: Callable[[], str],
     ):
         """``kept_key`` returns the private key of the unit's last usable certificate."""
         super().__init__(charm, CERTIFICATES_RELATION)
-        self._wanted = wanted
+        self._wanted = attributes(charm.app.name, host, extra)
+        self._extra = extra
         self._kept_key = kept_key
         self._library = TLSCertificatesRequiresV4(
             charm,
@@ -89,7 +91,8 @@ class CertificateRequest(ops.Object):
         cert = str(best.certificate)
         chain = dict.fromkeys(map(str, (*best.chain, best.ca)))
         ca = "\n".join(each for each in chain if each != cert)
-        return Answer(cert, str(key), ca, bool(current), refusal)
+        csr = best.certificate_signing_request
+        return Answer(cert, str(key), ca, bool(self._extra - csr.sans_dns - csr.sans_ip), refusal)
 
     def _refusal(self) -> str:
         for csr in self._published():

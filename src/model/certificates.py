@@ -14,7 +14,7 @@ from core import pem
 from core.access import Material, TlsRecord
 from errors import SecretError
 from model.certificate_checks import MaterialError, NoRootError, check, intermediates, issuers
-from model.certificate_request import Answer, CertificateRequest, attributes
+from model.certificate_request import Answer, CertificateRequest
 from model.peers import translate_secret_errors
 
 logger = logging.getLogger(__name__)
@@ -54,12 +54,12 @@ class UnitCertificate:
         ``extra`` has the operator's names, with commas. ``external`` has those that the leader
         records in the peer relation; None: the application was never exposed.
         """
-        wanted = attributes(charm.app.name, host, (*extra.split(","), *(external or ())))
+        names = {*extra.split(","), *(external or ())} - {""}
         on = charm.on
         events = [on.config_changed, on.upgrade_charm, on.update_status]
         if external is not None:
             events.append(on[PEER_RELATION].relation_changed)
-        self._request = CertificateRequest(charm, wanted, events, self._kept_key)
+        self._request = CertificateRequest(charm, host, names, events, self._kept_key)
 
     def _kept_key(self) -> str:
         return (_secret_content(self._model) or {}).get("key-file", "")
@@ -103,7 +103,7 @@ def find(model: ops.Model, answer: Answer | None, known: TlsRecord) -> Found:
         problem = refusal or str(e)
         return Found(_last_usable(model) if served else None, problem, awaits_issue=not problem)
     kept = material.name == served or _secret_content(model) == _content(material)
-    awaits_issue = answer is not None and not (answer.is_current or refusal)
+    awaits_issue = answer is not None and answer.lacks_extra_name and not refusal
     return Found(material, refusal, kept, awaits_issue)
 
 

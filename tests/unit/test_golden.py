@@ -42,6 +42,7 @@ REASONS = {
     "210abee/*/rights/charmed-follower": "a promoted standby may probe its former source",
     "*/dashboards": "they are those of this charm",
     "*/alert_rules": "they are those of this charm",
+    "*/certificate_signing_requests": "a second request adds the primary and replica Services",
     "*/peers/one-name is gone": "there is no Kubernetes here to ask for Services",
     "07fed81/chosen-passwords/credentials/operator-password": SEALED,
     "07fed81/chosen-passwords/credentials/replication-password": SEALED,

@@ -45,11 +45,12 @@ class Released(ops.CharmBase):
 
 class Current(ops.CharmBase):
     found = Found(None)
+    extra = ""
 
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
         self.certificate = UnitCertificate(self.model)
-        self.certificate.request(self, HOST, "", None)
+        self.certificate.request(self, HOST, self.extra, None)
         framework.observe(self.on.upgrade_charm, self._find)
 
     def _find(self, _: ops.EventBase) -> None:
@@ -135,7 +136,7 @@ def test_refresh_keeps_the_key_and_serves_the_old_certificate_until_the_new_one_
     unit = Unit(Released)
     old = unit.sign(OLD_NAME)
     before = unit.run()
-    assert before.material.cert == old and before.awaits_issue
+    assert before.material.cert == old and not before.awaits_issue
     new = unit.sign(HOST)
     after = unit.run()
     assert after.material.cert == new and not after.awaits_issue
@@ -162,3 +163,13 @@ def test_rollback_before_the_new_certificate_needs_no_signature():
     unit.run()
     unit.run(Released)
     assert unit.requests() == before
+
+
+def test_unit_waits_for_a_name_that_the_operator_adds(monkeypatch: pytest.MonkeyPatch):
+    unit = Unit(Current)
+    old = unit.sign(HOST)
+    monkeypatch.setattr(Current, "extra", "10.0.0.1,db.example.com")
+    found = unit.run()
+    assert found.material.cert == old and found.awaits_issue
+    unit.sign(HOST)
+    assert not unit.run().awaits_issue

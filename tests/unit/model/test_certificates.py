@@ -73,9 +73,7 @@ class Unit:
     ) -> tuple[Material | None, str]:
         """Let it look, related to an authority that has issued this; None: nothing yet."""
         ca = "".join(each.pem for each in above)
-        Holder.answer = (
-            Answer(issued.cert, issued.key, issued.ca + ca, True) if issued else Answer()
-        )
+        Holder.answer = Answer(issued.cert, issued.key, issued.ca + ca) if issued else Answer()
         return self._looks(Issued("", "", ca_file), served)
 
     def _looks(self, issued: Issued, served: str) -> tuple[Material | None, str]:
