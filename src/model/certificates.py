@@ -117,10 +117,10 @@ def _from_relation(model: ops.Model, answer: Answer) -> Material:
         return check(chain, answer.key, answer.ca, names, True)
     except NoRootError as e:
         # As an intermediate CA, the Vault charm does not send its root.
-        data = _attached(model, _CA_FILE)
-        if not data.strip():
+        attached = pem.blocks(_attached(model, _CA_FILE), b"CERTIFICATE")
+        if not attached:
             raise MaterialError(messages.ATTACH_ROOT.format(missing=e.missing)) from e
-    ca = issuers(chain, _blocks(data, _CA_FILE, b"CERTIFICATE"), _CA_FILE)
+    ca = issuers(chain, attached, _CA_FILE)
     return check(chain, answer.key, ca, (*names[:2], _CA_FILE), True)
 
 

@@ -240,6 +240,7 @@ def test_root_that_the_provider_omits_comes_from_the_ca_file(unit: Unit):
     issued = below.issue("redis")
     missing = "CN=the authority"
     assert unit.asks(issued) == (None, messages.ATTACH_ROOT.format(missing=missing))
+    assert unit.asks(issued, ca_file="placeholder") == unit.asks(issued)
     _, problem = unit.asks(issued, ca_file=other.pem)
     assert problem == messages.NO_ROOT.format(authority="ca-cert-file", missing=missing)
     assert unit.asks(issued, ca_file=other.pem + AUTHORITY.pem) == unit.asks(issued, AUTHORITY)
