@@ -36,7 +36,7 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 	// The name is unique, because a backup may contain the mark of an earlier restore.
 	name := fmt.Sprintf("%s_%d", markLibrary, time.Now().UnixNano())
 	code := fmt.Sprintf("#!lua name=%s\nredis.register_function('%s', function() end)", markLibrary, name)
-	client := primary.Connect(c.Limits.Patient, "")
+	client := node.Connect(primary.Server, c.Limits.Patient, "")
 	defer files.Release(client)
 	err := client.FunctionLoadReplace(ctx, code).Err()
 	if most, mostErr := primary.Setting(ctx, "maxmemory"); redis.IsOOMError(err) && mostErr == nil && most > 0 {
@@ -73,7 +73,7 @@ func recordMark(name string) error {
 
 // readMark returns the function name of the mark; "" if there is none.
 func readMark(ctx context.Context, c *config.Cluster, server node.Redis) (string, error) {
-	client := server.Connect(c.Limits.Answer, "")
+	client := node.Connect(server.Server, c.Limits.Answer, "")
 	defer files.Release(client)
 	found, err := client.FunctionList(ctx, redis.FunctionListQuery{LibraryNamePattern: markLibrary}).Result()
 	if err != nil {

@@ -19,7 +19,9 @@ import (
 
 // Connect returns a client with a single connection, which it opens on the first command. After a failure to connect, it
 // repeats that error for up to a second, so a caller that waits for a server to start takes a new client for each attempt.
-func (s Server) Connect(limit time.Duration, name string) *redis.Client {
+//
+// It is no method of Server, because each package that sees the type of the client takes seconds longer to compile.
+func Connect(s Server, limit time.Duration, name string) *redis.Client {
 	return redis.NewClient(&redis.Options{
 		ClientName: name,
 		Addr:       net.JoinHostPort(s.Host, strconv.Itoa(s.port)),

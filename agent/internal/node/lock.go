@@ -58,7 +58,7 @@ func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
 // Subscribe subscribes to a channel, with the given client name, until release is called. An error means that Redis has not
 // confirmed it yet. The attempts go on, so release must be called in any case.
 func (r Redis) Subscribe(ctx context.Context, channel, name string) (release func(), err error) {
-	client := r.Connect(r.cluster.Limits.Answer, name)
+	client := Connect(r.Server, r.cluster.Limits.Answer, name)
 	held := client.Subscribe(ctx, channel)
 	ctx, cancel := context.WithTimeout(ctx, r.cluster.Limits.Answer)
 	defer cancel()

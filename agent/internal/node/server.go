@@ -80,7 +80,7 @@ func (s Server) Ask(ctx context.Context, commands ...Command) ([]any, error) {
 }
 
 func (s Server) askWithin(ctx context.Context, limit time.Duration, commands ...Command) ([]any, error) {
-	client := s.Connect(limit, "")
+	client := Connect(s, limit, "")
 	defer files.Release(client)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -22,7 +22,7 @@ func (r Redis) SetUser(ctx context.Context, name string, rules []string) error {
 
 // Accepts returns whether the charm's user can log in with a password. No reply counts as no.
 func (r Redis) Accepts(ctx context.Context, password string) bool {
-	client := r.Connect(r.cluster.Limits.Answer, "")
+	client := Connect(r.Server, r.cluster.Limits.Answer, "")
 	defer files.Release(client)
 	return client.Do(ctx, "AUTH", r.cluster.User, password).Err() == nil
 }

@@ -42,7 +42,7 @@ func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesQuestion) 
 		return "", err
 	}
 	defer after.Stop()
-	primary := node.RedisAt(c, q.Primary).Connect(helperLimit, "")
+	primary := node.Connect(node.RedisAt(c, q.Primary).Server, helperLimit, "")
 	defer files.Release(primary)
 	if reason, err := findIndexes(ctx, primary, after); reason != "" || err != nil {
 		return reason, err

@@ -228,7 +228,7 @@ func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
 	if p.id == "" {
 		return errNotReady
 	} else if p.client == nil {
-		p.client = node.LocalRedis(c).Connect(c.Limits.Answer, "")
+		p.client = node.Connect(node.LocalRedis(c).Server, c.Limits.Answer, "")
 	}
 	sections := []string{string(node.Replication), string(node.Persistence)}
 	text, err := p.client.Info(ctx, sections...).Result()

@@ -26,7 +26,7 @@ return redis.call('PUBLISH', ARGV[1], string.format('%.0f', now[1] * 1000 + math
 // no message of its own on, but is ready to from the moment of its promotion.
 func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{}) {
 	var failures failure.Log
-	clock := node.LocalRedis(c).Connect(c.Limits.Patient, timeChannel)
+	clock := node.Connect(node.LocalRedis(c).Server, c.Limits.Patient, timeChannel)
 	defer func() { files.Release(clock) }()
 	for loaded := time.Now(); ; {
 		pause := time.Second
@@ -39,7 +39,7 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 			} else if node.IsRefused(err) {
 				// This client would not reconnect for a second, see Connect.
 				files.Release(clock)
-				clock = node.LocalRedis(c).Connect(c.Limits.Patient, timeChannel)
+				clock = node.Connect(node.LocalRedis(c).Server, c.Limits.Patient, timeChannel)
 			}
 		}
 		select {

@@ -73,7 +73,7 @@ func Keep(ctx context.Context, cluster *config.Cluster) error {
 
 func (k *keeper) run(ctx context.Context) {
 	// The Sentinel that leads a failover publishes the first event, the others the second.
-	sentinel := node.LocalSentinel(k.cluster).Connect(k.cluster.Limits.Answer, "")
+	sentinel := node.Connect(node.LocalSentinel(k.cluster).Server, k.cluster.Limits.Answer, "")
 	switches := sentinel.Subscribe(ctx, "+failover-state-reconf-slaves", "+switch-master").Channel()
 	for {
 		k.cluster = k.cluster.Reload()

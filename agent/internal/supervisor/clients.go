@@ -26,7 +26,7 @@ func limitClients(ctx context.Context, server *process, locate func(*config.Clus
 	for server.isRunning() {
 		cluster, err := config.Load()
 		if client == nil && err == nil {
-			client = locate(cluster).Connect(cluster.Limits.Patient, "")
+			client = node.Connect(locate(cluster), cluster.Limits.Patient, "")
 		}
 		pause := poll.Short
 		if err == nil {
@@ -97,7 +97,7 @@ var indirectWrites = []string{"exec", "eval", "evalsha", "fcall"}
 // that only read stay connected. An open connection stays with its pod, whatever a Service selects later, and many clients keep
 // their connection after an error reply. So one that reaches a former primary would get READONLY for good.
 func closeRefusedWriters(ctx context.Context, server *process, cluster *config.Cluster) {
-	client := node.LocalRedis(cluster).Connect(cluster.Limits.Answer, "")
+	client := node.Connect(node.LocalRedis(cluster).Server, cluster.Limits.Answer, "")
 	defer files.Release(client)
 	var failures failure.Log
 	refused := 0 // the counter of READONLY errors at the last check
