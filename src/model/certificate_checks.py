@@ -41,11 +41,17 @@ class NoRootError(MaterialError):
 
 
 def check(
-    cert: str, key: str, ca: str, names: tuple[str, str, str], names_hosts: bool
+    cert: str,
+    key: str,
+    ca: str,
+    names: tuple[str, str, str],
+    names_hosts: bool,
+    client_ca: str | None = None,
 ) -> Material:
     """Check that a certificate, its key and its CAs are valid and fit each other.
 
     ``names``: what the operator calls the three. The first begins with the server's certificate.
+    ``client_ca``: the CAs that the file trusts for clients; None: the same as for servers.
     """
     cert_name, key_name, ca_name = names
     own, *sent = _certificates(cert, cert_name)
@@ -67,10 +73,16 @@ def check(
             messages.NOT_SIGNED.format(certificate=cert_name, authority=ca_name, missing=issuer)
         )
     _check_path(path, trusted, cert_name, ca_name)
+    client_ca = ca if client_ca is None else client_ca
+    if is_bundle(ca) or is_bundle(client_ca):
+        client_ca = ""
+    if client_ca != ca:
+        # Redis has one file for both purposes, and as servers the units need only their chain.
+        ca = _encode([each for each in path if each in trusted]) + client_ca
     return Material(
         cert=cert.strip() + "\n",
         key=key.strip() + "\n",
-        ca=_encode([e for e in path if e in trusted]) if is_bundle(ca) else ca.strip() + "\n",
+        ca=ca.strip() + "\n",
         name=digest(cert.strip(), key.strip()),
         expires=own.not_valid_after_utc.timestamp(),
         names_hosts=names_hosts,

@@ -130,7 +130,8 @@ def _from_files(model: ops.Model) -> Material:
     if missing:
         raise MaterialError(messages.NO_FILES.format(files=", ".join(missing)))
     cert, key, ca = map(_blocks, contents, FILES, _LABELS)
-    return check(cert, key, ca, FILES, False)
+    client_ca = pem.blocks(contents[2], b"CERTIFICATE", pem.CLIENT_AUTH)
+    return check(cert, key, ca, FILES, False, client_ca)
 
 
 def _attached(model: ops.Model, name: str) -> bytes:

@@ -7,11 +7,14 @@ from __future__ import annotations
 
 import subprocess
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
-from core import pem, source
+from core import source
+from core.access import TlsRecord
 from errors import SecretError
+from model import certificates
 from model.certificate_checks import MaterialError, check
 from model.certificates import FILES
 from model.client_certificates import client_authorities
@@ -77,8 +80,12 @@ def test_chain_that_the_charm_accepts_is_trusted_by_openssl(
 
 def from_file(ca: str) -> str:
     """Return what the units trust with this ``ca-cert-file``."""
-    blocks = pem.blocks(ca.encode(), b"CERTIFICATE") or ""
-    return check(BY_ROOT.cert, BY_ROOT.key, blocks, FILES, False).ca
+    files = dict(zip(FILES, (BY_ROOT.cert, BY_ROOT.key, ca), strict=True))
+    model = mock.Mock()
+    model.resources.fetch = lambda name: mock.Mock(read_bytes=files[name].encode)
+    found = certificates.find(model, None, TlsRecord())
+    assert found.material, found.problem
+    return found.material.ca
 
 
 @pytest.mark.parametrize("name", ca_files.ALL)
@@ -106,6 +113,27 @@ def test_ca_that_the_file_distrusts_admits_no_client(setting: str, tmp_path: Pat
     ca = ca_files.converted(ROOT.pem, *setting.split()) + OTHER.pem
     assert not is_trusted(BY_ROOT.cert, ca, tmp_path, "sslclient")
     assert client_authorities({"tls-ca": ca}) == OTHER.pem
+
+
+@pytest.mark.parametrize(
+    ("setting", "admits"),
+    [
+        ("-addreject clientAuth", False),
+        ("-addtrust serverAuth", False),
+        ("-addtrust clientAuth", True),
+    ],
+)
+def test_trust_settings_in_the_ca_file_apply_to_clients(
+    setting: str, admits: bool, tmp_path: Path
+):
+    ca = ROOT.pem + ca_files.converted(OTHER.pem, *setting.split())
+    client = OTHER.issue("client").cert
+    assert is_trusted(client, ca, tmp_path, "sslclient") is admits
+    assert is_trusted(client, from_file(ca), tmp_path, "sslclient") is admits
+
+
+def test_root_that_is_trusted_only_for_servers_still_verifies_the_units():
+    assert from_file(ca_files.converted(ROOT.pem, "-addtrust", "serverAuth")) == ROOT.pem
 
 
 @pytest.mark.parametrize(
