@@ -64,6 +64,7 @@ def test_source_with_a_public_certificate_must_name_its_host(make_cluster: Apart
         assert mismatch in problem(INTERMEDIATE.pem)
         assert not {"cmdstat_auth", "cmdstat_hello"} & set(bare.client.info("commandstats"))
         assert problem(OTHER_HOST.cert) == ""
+        assert problem(ROOT.pem + INTERMEDIATE.pem + OTHER_HOST.cert) == ""
 
         serve(bare, PRIVATE.issue("other.test"), tmp_path / "private")
         assert problem(ROOT.pem + PRIVATE.pem) == ""
