@@ -45,7 +45,9 @@ def test_printed_options_are_accepted(tmp_path: Path, monkeypatch: pytest.Monkey
     for given in ours:
         accepted, problem = options.accept(DEFAULTS | checked_config(META, given), DEFAULTS)
         assert problem is None
-        redis_conf.request(accepted["modules"], accepted["redis-conf"])
+        # An example must not suggest a setting that can lose writes.
+        strictest = redis_conf.Guarantees("durable", failover_quorum=True)
+        redis_conf.request(accepted["modules"], accepted["redis-conf"], strictest)
 
 
 def test_printed_action_parameters_have_the_declared_types():
