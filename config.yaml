@@ -35,7 +35,7 @@ options:
       How Redis persists data. fast: append-only file, written before a write is acknowledged and
       fsynced every second. durable: append-only file, fsynced before a write is acknowledged. none,
       for a cache: no persistence; a replica takes over when the primary fails, but all data is lost
-      when all units stop.
+      when all units stop. With fast, WAITAOF takes up to two seconds: give it a timeout of 3000 ms.
   databases:
     type: int
     default: 16
