@@ -66,7 +66,9 @@ func (r *redirect) waitForSentinels(ctx context.Context, hosts []string) {
 // waitForService waits until the primary Service passes a check. It gives up on the Service if the new primary fails: Sentinel
 // cannot see that the old one is ineligible until it is demoted, and must not promote it without the latest writes.
 func (r *redirect) waitForService(ctx context.Context, check func(context.Context) bool) {
-	for r.service != nil && !check(ctx) {
+	probing, cancel := context.WithDeadline(ctx, r.deadline)
+	defer cancel()
+	for r.service != nil && !check(probing) {
 		switch {
 		case !r.primary.IsPrimary(ctx):
 			slog.Warn("handover: the new primary does not answer as a primary; not waiting for the Service", "primary", r.primary.Host)
