@@ -60,7 +60,7 @@ class _Loader(yaml.SafeLoader):
 
 for _kind, _pattern in {
     "null": "~|null|Null|NULL|",
-    "bool": "[yYnN]|[Yy]es|YES|[Nn]o|NO|[Tt]rue|TRUE|[Ff]alse|FALSE|[Oo]n|ON|[Oo]ff|OFF",
+    "bool": "[yYnN]|[Yy]es|YES|[Nn]o|NO|true|True|TRUE|false|False|FALSE|[Oo]n|ON|[Oo]ff|OFF",
     "int": "[-+]?(0b[01]+|0o[0-7]+|0x[0-9a-fA-F]+|0[0-7]*|[1-9][0-9_]*)",
     "float": r"[-+]?(?=\.?[0-9])(0|[1-9][0-9]*)?(\.[0-9]+)?([eE][-+][0-9]+)?",
 }.items():
