@@ -1,0 +1,74 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A rollback on Juju 4 that ignores its preconditions, and the way out in the upgrade guide."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+import constants as c
+from tests.lab.helpers.lab_cluster import APP, LIMIT_S, RELAXED, ROOT, cli
+from tests.lab.helpers.releases import unpack
+from trials import sides
+from trials.authority import Authority
+from trials.cluster import Cluster
+
+pytestmark = pytest.mark.long
+
+JUJU_4 = {"juju_version": "4.0.15"}
+OLD = "210abee"
+"""It lacks the options failover-quorum and tls-auth-clients."""
+UNITS = [f"{APP}/{number}" for number in range(3)]
+
+
+def not_on_latest_revision(cluster: Cluster) -> list[str]:
+    status = cluster.model.objects("statefulsets")[APP]["status"]
+    is_held = status["currentRevision"] != status["updateRevision"]
+    return [str(status)] if is_held else cluster.rolling() + cluster.not_active(len(UNITS))
+
+
+def test_a_rollback_with_newer_options_completes_and_a_refresh_restores_them(tmp_path: Path):
+    kept = {"tls-auth-clients": True, "failover-quorum": True}
+    cluster = Cluster("back-mutual", settings=JUJU_4)
+    model = cluster.model
+    certificate = ("--cert", c.CLIENT_CERT, "--key", c.CLIENT_CERT)
+    try:
+        files = Authority("of the units").issue("redis").write(tmp_path)
+        cluster.deploy(len(UNITS), {**RELAXED, "enable-tls": True, **kept}, files)
+        model.trust(APP)
+        sides.until(lambda: cluster.not_active(len(UNITS)), limit_s=LIMIT_S)
+        model.wait_idle(LIMIT_S, hold_s=3.0)
+        password = model.run(UNITS[0], "get-initial-admin-password").results["redis-password"]
+
+        def replies(*words: str) -> list[str]:
+            command = cli("redis", "--tls", "--insecure", "-a", password, *words)
+            return [model.exec(unit, "redis", command).stdout.strip() for unit in UNITS]
+
+        def quorum_not_in_effect() -> list[str]:
+            text = model.run(UNITS[0], "status").results.get("failover-quorum", "off")
+            return [] if text.startswith("in effect") else [text]
+
+        def refresh(charm: Path, config: dict[str, bool]) -> None:
+            """The leader is replaced last, so the other revision's record stays until then."""
+            model.elect(UNITS[0])
+            model.refresh(APP, charm, config=config)
+            sides.until(lambda: not_on_latest_revision(cluster), hold_s=3.0, limit_s=LIMIT_S)
+
+        sides.until(quorum_not_in_effect)
+        assert "PONG" not in replies("PING")
+        assert "OK" in replies(*certificate, "SET", "order", "paid")
+
+        refresh(unpack(OLD, tmp_path), {})
+        assert replies("GET", "order") == ["paid"] * len(UNITS)
+
+        refresh(ROOT, {"tls-auth-clients": True})
+        sides.until(lambda: [each for each in replies("PING") if each == "PONG"])
+        model.config(APP, {"failover-quorum": True})
+        sides.until(quorum_not_in_effect)
+        assert replies(*certificate, "GET", "order") == ["paid"] * len(UNITS)
+        assert [hook for hook in model.hooks() if hook.rc > 0 and not hook.cut_off] == []
+    finally:
+        cluster.destroy()
