@@ -161,6 +161,32 @@ def test_dry_run_stops_when_the_node_runs_short_of_memory(app: Application):
     assert left(app.node) == set()
 
 
+@pytest.mark.parametrize(
+    ("limit_file", "stat_file", "text"),
+    [
+        ("memory.max", "memory.stat", "anon {}\nfile 1000000000\n"),
+        ("memory/memory.limit_in_bytes", "memory/memory.stat", "cache 1000000000\nrss {}\n"),
+    ],
+    ids=["cgroup-v2", "cgroup-v1"],
+)
+def test_dry_run_stops_when_other_processes_fill_the_container(
+    app: Application, limit_file: str, stat_file: str, text: str
+):
+    folder = f"{c.CONFIG_DIR}/cgroup"
+    cgroup = app.node.inside(folder)
+    (cgroup / "memory").mkdir(parents=True)
+    (cgroup / limit_file).write_text(str(1000 << 20))
+    (cgroup / stat_file).write_text(text.format(10 << 20))
+    app.agent.before = f"mkdir -p /sys/fs/cgroup && mount --bind {folder} /sys/fs/cgroup"
+    with app.agent.restore("", app.slow_dry_run()) as exchange:
+        exchange.send([app.store.read(app.base)])
+        app.await_helper()
+        (cgroup / stat_file).write_text(text.format(950 << 20))
+        patiently(lambda: not left(app.node), "the dry run has removed its files")
+        with pytest.raises(NoRoomError, match="uses 950 MiB of memory, and is limited to 1000"):
+            exchange.result()
+
+
 def test_abandoned_dry_run_gives_way_to_a_real_restore(app: Application):
     with app.agent.restore("", app.slow_dry_run()) as exchange:
         exchange.send([app.store.read(app.base)])

@@ -11,6 +11,7 @@ import (
 	"pod-agent/internal/config"
 	"pod-agent/internal/failure"
 	"pod-agent/internal/files"
+	"pod-agent/internal/image"
 	"pod-agent/internal/poll"
 )
 
@@ -22,11 +23,15 @@ const (
 	dryRunExitTimeout = 10 * time.Second
 	// A container may have no memory limit, and the kubelet evicts pods before a node is full.
 	spareNodeMemoryPercent = 10
+	// At its memory limit the kernel kills the whole container, with Sentinel.
+	mostContainerMemoryPercent = 90
 )
 
 var (
 	totalMemory     = regexp.MustCompile(`MemTotal: +(\d+) kB`)
 	availableMemory = regexp.MustCompile(`MemAvailable: +(\d+) kB`)
+	// In memory.stat of cgroup v2 or v1. It leaves out the page cache, which the kernel can reclaim.
+	anonymousMemory = regexp.MustCompile(`(?m)^(?:anon|rss) (\d+)$`)
 )
 
 // watchDryRun exits the process, and so kills its helper Redis, when room runs short or the caller is gone.
@@ -39,7 +44,7 @@ func watchDryRun(order RestoreOrder, caller io.Writer) (stop func()) {
 				return
 			case <-time.After(dryRunCheckInterval):
 			}
-			if err := failure.Join(checkHeadroom(order, 0, 0), checkCaller(caller)); err != nil {
+			if err := failure.Join(checkHeadroom(order, 0, 0), checkContainerMemory(), checkCaller(caller)); err != nil {
 				files.Discard(playbackDir, config.RestoreIncoming)
 				failure.Exit(err)
 			}
@@ -81,6 +86,18 @@ func checkHeadroom(order RestoreOrder, memoryBytes, diskBytes int64) error {
 	total, available := int64(maxMatch(totalMemory, info))<<10, int64(maxMatch(availableMemory, info))<<10
 	if needed := memoryBytes + total*spareNodeMemoryPercent/100; available < needed {
 		return failure.NoRoom("the node has %d MiB of memory available, %d are needed to leave room for Redis", available>>20, needed>>20)
+	}
+	return nil
+}
+
+// checkContainerMemory counts all processes: the helper's own limit leaves out the RDB checker and the buffers of the archiver.
+func checkContainerMemory() error {
+	limit := image.MemoryLimit()
+	for _, name := range []string{"memory.stat", "memory/memory.stat"} {
+		stat, _ := os.ReadFile("/sys/fs/cgroup/" + name) // Each cgroup version has only one of them.
+		if used := int64(maxMatch(anonymousMemory, stat)); limit > 0 && used > limit/100*mostContainerMemoryPercent {
+			return failure.NoRoom("the sentinel container uses %d MiB of memory, and is limited to %d", used>>20, limit>>20)
+		}
 	}
 	return nil
 }
