@@ -25,6 +25,7 @@ pytestmark = [pytest.mark.long, pytest.mark.timeout(900)]
 
 GAP_S = 20.0
 """For a busy machine; alone it is two or three seconds."""
+WITHOUT_RETRIES = {"python-sentinel", "java-name", "java-sentinel"}
 
 
 @pytest.fixture(scope="module")
@@ -57,6 +58,32 @@ def given(shop: Shop, authority: Authority, request: pytest.FixtureRequest) -> d
         turn_on(cluster, authority.pem)
         cluster.until(lambda: [] if shop.given()["ca"] else ["it has no authority"])
     return shop.given()
+
+
+def test_clients_keep_writing_during_switchovers(
+    shop: Shop, given: dict[str, Any], tmp_path: Path
+):
+    cluster = shop.cluster
+    clients = [
+        Program(cluster, language, way, given, tmp_path)
+        for language in LANGUAGES
+        if not programs.missing(language)
+        for way in ("name", "sentinel")
+    ]
+
+    def wait_until_served() -> None:
+        now_s = time.time()
+        cluster.until(lambda: [line for each in clients for line in each.not_served(now_s)])
+
+    wait_until_served()
+    for _ in range(3):
+        cluster.switch_to(cluster.replicas()[0])
+        cluster.settle()
+        wait_until_served()
+    assert [each.key for each in clients if each.stop()] == []
+    errors = {each.key: [w.error for w in each.writes() if w.error] for each in clients}
+    print(errors)
+    assert {key for key in errors if errors[key]} <= WITHOUT_RETRIES
 
 
 @pytest.mark.parametrize("language", LANGUAGES)

@@ -1,17 +1,15 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Programs in other languages that write to Redis, as docs/how-to/client-libraries.md has them.
+"""Builds and runs the examples in ``languages``, which docs/how-to/client-libraries.md links.
 
-Of each language that page has one program that connects; what writes with it, and the exact
-versions of its packages, are in ``languages``. They are fetched and built once, into the cache.
+Their packages are fetched and built once, into the cache.
 """
 
 from __future__ import annotations
 
 import hashlib
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -21,67 +19,41 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from lab.client import places
-from tests.lab.helpers.lab_cluster import ROOT, Cluster
+from tests.lab.helpers.lab_cluster import Cluster
 from trials.clients import checker
 from trials.clients.writer import Write
 
 HERE = Path(__file__).parents[1] / "languages"
-PAGE = ROOT / "docs/how-to/client-libraries.md"
-QUEUES_HEADING = "## Job queues"
 
 
 @dataclass(frozen=True)
 class Language:
     """How its program is built and run; all commands in the program's own directory."""
 
-    fence: str
-    """Of its program on the page."""
-    file: str
-    """In which that program goes."""
     needs: Sequence[str]
     """Programs of this machine."""
     build: Sequence[str]
     """For a shell."""
     run: Sequence[str]
 
-    @property
-    def text(self) -> str:
-        """The program that connects."""
-        return self._example(PAGE.read_text().partition(QUEUES_HEADING)[0])
-
-    @property
-    def queue_settings(self) -> str:
-        """The settings for a job queue."""
-        return self._example(PAGE.read_text().partition(QUEUES_HEADING)[2])
-
-    def _example(self, part: str) -> str:
-        (found,) = re.findall(rf"```{self.fence}\n(.*?)```", part, re.DOTALL)
-        return found
-
 
 LANGUAGES = {
     "python": Language(
-        "python",
-        "connect.py",
         (),
         (f"{sys.executable} -m pip install --quiet --target . -r requirements.txt",),
         (sys.executable, "main.py"),
     ),
     "node": Language(
-        "javascript",
-        "connect.js",
         ("node", "npm"),
         ("npm ci --silent --ignore-scripts",),
         ("node", "main.js"),
     ),
-    "go": Language("go", "connect.go", ("go",), ("go build -o client .",), ("./client",)),
+    "go": Language(("go",), ("go build -o client .",), ("./client",)),
     "java": Language(
-        "java",
-        "Connect.java",
         ("java", "javac", "mvn"),
         (
             "mvn --quiet --batch-mode dependency:copy-dependencies -DoutputDirectory=lib",
-            "javac -cp 'lib/*' Main.java Connect.java",
+            "javac -cp 'lib/*' *.java",
         ),
         ("java", "-cp", ".:lib/*", "Main"),
     ),
@@ -93,16 +65,9 @@ def missing(name: str) -> list[str]:
     return [each for each in LANGUAGES[name].needs if shutil.which(each) is None]
 
 
-def built(name: str) -> Path:
-    """Return the directory of the program of a language, ready to run."""
-    language = LANGUAGES[name]
-    return installed(HERE / name, language.build, {language.file: language.text})
-
-
-def installed(source: Path, build: Sequence[str], more: Mapping[str, str] | None = None) -> Path:
-    """Return a copy of a directory, with more files, in which the build commands have run."""
+def installed(source: Path, build: Sequence[str]) -> Path:
+    """Return a copy of a directory in which the build commands have run."""
     files = {each.name: each.read_text() for each in sorted(source.iterdir()) if each.is_file()}
-    files |= more or {}
     digest = hashlib.sha256(repr((files, build)).encode()).hexdigest()[:16]
     place = places.cache() / "languages" / f"{source.name}-{digest}"
     if not place.exists():
@@ -114,6 +79,17 @@ def installed(source: Path, build: Sequence[str], more: Mapping[str, str] | None
             subprocess.run(["sh", "-c", command], cwd=made, check=True)
         made.rename(place)
     return place
+
+
+def environment(given: Mapping[str, str]) -> dict[str, str]:
+    """Return the environment of a program, with the addresses and credentials of the relation."""
+    return {
+        **os.environ,
+        "REDIS_URL": given["url"],
+        "SENTINELS": ",".join(f"{host}:{port}" for host, port in given["sentinels"]),
+        "SENTINEL_NAME": given["name"],
+        **({"REDIS_CA": given["ca"]} if given["ca"] else {}),
+    }
 
 
 class Program:
@@ -133,17 +109,13 @@ class Program:
         self.key = f"{name}-{way}"
         self._cluster = cluster
         self._log = folder / self.key
-        settings = {
-            "REDIS_URL": given["url"],
-            "SENTINELS": ",".join(f"{host}:{port}" for host, port in given["sentinels"]),
-            "SENTINEL_NAME": given["name"],
-            "KEY": self.key,
-            "WAY": way,
-            **({"REDIS_CA": given["ca"]} if given["ca"] else {}),
-        }
+        # Numbers left by an earlier test would hide a lost write.
+        self._list = f"{folder.name}:{self.key}"
+        settings = {**environment(given), "KEY": self._list, "WAY": way}
+        place = installed(HERE / name, LANGUAGES[name].build)
         with self._log.open("w") as log:
             self._process = cluster.model.spawn(
-                LANGUAGES[name].run, cwd=built(name), env={**os.environ, **settings}, stdout=log
+                LANGUAGES[name].run, cwd=place, env=settings, stdout=log
             )
 
     def writes(self) -> list[Write]:
@@ -168,6 +140,6 @@ class Program:
         self._process.kill()
         self._process.wait()
         stored = checker.stored_numbers(
-            self._cluster.model.spawn, self._cluster.access, [self.key]
+            self._cluster.model.spawn, self._cluster.access, [self._list]
         )
-        return checker.lost(self.writes(), stored[self.key])
+        return checker.lost(self.writes(), stored[self._list])

@@ -1,0 +1,23 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""A Celery application. As a program it sends tasks."""
+
+import os
+
+from celery import Celery
+from report import send_each, work
+
+app = Celery("jobs", broker=os.environ["REDIS_URL"], backend=os.environ["REDIS_URL"])
+if "DEAD_NODE_SETTINGS" in os.environ:
+    # Without the retries the worker reconnects, but its pools still hold dead connections.
+    # It then loses the job that it has just taken, or cannot store the result.
+    app.conf.broker_transport_options = {"socket_timeout": 5, "retry_on_timeout": True}
+    # For the result backend:
+    app.conf.redis_socket_timeout = 5
+    app.conf.redis_retry_on_timeout = True
+
+task = app.task(work, name="work")
+
+if __name__ == "__main__":
+    send_each(task.delay)
