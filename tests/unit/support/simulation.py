@@ -20,7 +20,7 @@ import constants as c
 from core.access import Material, TlsRecord
 from core.acl import Credentials
 from core.nodes import RedisView, SentinelView
-from core.options import Config
+from core.options import Config, Options
 from core.pod import ContainerView, VolumeView
 from core.server_setup import NEW, SetupView
 from core.state import ClusterState, PasswordsView
@@ -52,6 +52,7 @@ from loop import reconciler
 from loop.collect_relations import add_certificates
 from model.certificates import Found
 from tests.fakes import FakeWriter, write_guard_of
+from tests.functional.helpers.charm_options import DEFAULTS
 from tests.unit.support import logins
 from tests.unit.support.fake_tls import SpeakingCluster
 from tests.unit.support.logins import Node
@@ -387,8 +388,9 @@ class Application:
                 c.CLIENT_AUTH_KEY: self.kept.client_policy,
             }.get,
         )
+        config = {"enable-tls": self.wants_tls, "tls-auth-clients": self.wants_client_auth}
         hook = SimpleNamespace(
-            config={"enable-tls": self.wants_tls, "tls-auth-clients": self.wants_client_auth},
+            options=Options(config, {}, DEFAULTS),
             peers=peers,
             certificate=SimpleNamespace(find=lambda _: Found(material, kept=kept)),
         )
