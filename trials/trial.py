@@ -107,9 +107,9 @@ class Trial:
         inside = "" if self.inside_s is None else f", cut off {self.inside_s:.1f} s"
         return (
             f"{self.name}, {self.units} units, {self.number}: gap {self.gap_s:.2f} s{name}, "
-            f"retry {self.retry_s:.2f} s, "
             f"lost {lost}, two primaries {self.two_primaries_s:.1f} s"
             f"{inside}, settled {settled}, error replies: {error_replies([self])}"
+            f", retry {self.retry_s:.2f} s"
             + ("" if not self.wrong else "  WRONG")
         )
 
