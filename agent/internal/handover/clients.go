@@ -37,8 +37,6 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 		h.disconnectClients(ctx)
 	})
 	r.waitForService(ctx, service.RoutesOnlyToSuccessor)
-	// The kube-proxy of a client's node may be a little behind that of this node.
-	time.Sleep(poll.Short)
 	r.waitForSentinels(ctx, responsive)
 	overdue.Stop()
 	h.disconnectClients(ctx)

@@ -2,12 +2,15 @@ package node
 
 import (
 	"context"
+	"slices"
 	"time"
+
+	"pod-agent/internal/poll"
 )
 
 const (
-	// A Service with two endpoints picks one at random, so it passes this many probes in a row once in a million times.
-	serviceSamples = 20
+	// The kube-proxy of a client's node may apply a change a little later than that of this node.
+	nodeSkew = 100 * time.Millisecond
 	// Each node applies a second change within a second only after 1.2 s, so another node may be that far behind this one.
 	serviceSettleTime = 1300 * time.Millisecond
 )
@@ -32,10 +35,14 @@ func (r Redis) ProbeService(ctx context.Context) (*ServiceProbe, error) {
 	return &ServiceProbe{service: RedisAt(r.cluster, host), former: info.RunID}, nil
 }
 
-// reachesSuccessor opens one connection to the Service, and returns whether it reaches another primary. No reply counts as no.
-func (p *ServiceProbe) reachesSuccessor(ctx context.Context) bool {
-	info, err := p.service.Info(ctx, DefaultSections)
-	if err != nil || !info.IsPrimary() || info.RunID == p.former {
+// reachesSuccessor opens connections to the Service concurrently, and returns whether all reach another primary. No reply counts
+// as no.
+func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bool {
+	misses := poll.Filter(slices.Repeat([]string{p.service.Host}, connections), func(string) bool {
+		info, err := p.service.Info(ctx, DefaultSections)
+		return err != nil || !info.IsPrimary() || info.RunID == p.former
+	})
+	if len(misses) > 0 {
 		p.since = time.Time{}
 		return false
 	}
@@ -45,17 +52,19 @@ func (p *ServiceProbe) reachesSuccessor(ctx context.Context) bool {
 	return true
 }
 
-// RoutesOnlyToSuccessor returns whether the Service, as seen from this node, has another primary as its only endpoint.
+// RoutesOnlyToSuccessor returns whether the Service has another primary as its only endpoint. A Service with two endpoints picks
+// one at random, so it passes these 20 probes once in a million times. Most checks fail, so the first batches are small.
 func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
-	for range serviceSamples {
-		if !p.reachesSuccessor(ctx) {
+	for _, connections := range []int{1, 3, 16} {
+		if !p.reachesSuccessor(ctx, connections) {
 			return false
 		}
 	}
+	time.Sleep(nodeSkew - time.Since(p.since))
 	return true
 }
 
 // HasSettled probes once, and returns whether the probes have reached another primary long enough for all nodes to follow.
 func (p *ServiceProbe) HasSettled(ctx context.Context) bool {
-	return p.reachesSuccessor(ctx) && time.Since(p.since) >= serviceSettleTime
+	return p.reachesSuccessor(ctx, 1) && time.Since(p.since) >= serviceSettleTime
 }
