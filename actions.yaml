@@ -43,7 +43,7 @@ revoke-follower-credentials:
 switchover:
   description: |
     Make another unit the primary without losing an acknowledged write. Run it on the leader.
-    Writes pause for about a second.
+    Writes pause for one or two seconds.
   params:
     unit:
       type: string
