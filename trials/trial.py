@@ -109,8 +109,7 @@ class Trial:
             f"{self.name}, {self.units} units, {self.number}: gap {self.gap_s:.2f} s{name}, "
             f"lost {lost}, two primaries {self.two_primaries_s:.1f} s"
             f"{inside}, settled {settled}, error replies: {error_replies([self])}"
-            f", retry {self.retry_s:.2f} s"
-            + ("" if not self.wrong else "  WRONG")
+            f", retry {self.retry_s:.2f} s" + ("" if not self.wrong else "  WRONG")
         )
 
 
