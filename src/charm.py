@@ -2,11 +2,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Redis with Sentinel on Kubernetes: the charm.
+"""A Kubernetes charm for Redis with Sentinel.
 
-An event wakes the charm. It collects what it can see (``ClusterState``), decides on steps,
-executes them, and looks again until nothing is left to do or the time of the hook is over. The
-functions that decide are listed in ``decisions.plan``; the loop is in ``loop.reconciler``.
+On each event the charm collects a ``ClusterState``, plans steps and executes them. It repeats this
+until the plan is empty or the hook's time budget is spent. ``decisions.plan`` lists the decision
+functions; ``loop.reconciler`` has the loop.
 """
 
 import logging
@@ -31,10 +31,10 @@ logger = logging.getLogger(__name__)
 
 
 class RedisK8sCharm(ops.CharmBase):
-    """Observes Juju's events."""
+    """Routes Juju events to the reconcile loop and to the action handlers."""
 
     _memory = ops.StoredState()
-    """See ``model.hook.Memory``."""
+    """Unit-local state that survives between hooks, typed as ``Memory``."""
 
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
@@ -51,8 +51,8 @@ class RedisK8sCharm(ops.CharmBase):
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
             )
         self._actions = Actions(self, self._hook)
-        self._follower_credentials_actions = FollowerCredentialsActions(self, self._hook)
-        self._following_actions = FollowingActions(self, self._hook)
+        self._standby_credentials_actions = FollowerCredentialsActions(self, self._hook)
+        self._standby_actions = FollowingActions(self, self._hook)
         self._refresh_actions = RefreshActions(self, self._hook)
         self._backup_actions = BackupActions(self, self._hook, self._reconcile)
 
@@ -94,14 +94,14 @@ class RedisK8sCharm(ops.CharmBase):
         framework.observe(on.collect_app_status, self._on_collect_app_status)
 
     def _on_peers_changed(self, event: ops.RelationChangedEvent) -> None:
-        """The leader records the primary that most Sentinels name, and sets their quorum."""
+        """Reconcile: the leader records the primary that Sentinel elected and sets the quorum."""
         self._on_event(event)
 
     def _on_peers_departed(self, event: ops.RelationDepartedEvent) -> None:
-        """The leader adjusts the quorum; a primary that departs hands over, or is replaced.
+        """Reconcile: the leader adjusts the quorum, and a departing primary is replaced.
 
-        Once the unit is gone, maybe in a later hook, the leader resets the Sentinels. All of it is
-        decided in ``decisions.failover``.
+        Once the unit is gone, possibly in a later hook, the leader resets the Sentinels. See
+        ``decisions.failover``.
         """
         unit = event.departing_unit
         host = self._hook.hosts.of(unit.name) if unit else None
@@ -116,14 +116,15 @@ class RedisK8sCharm(ops.CharmBase):
     def _needs_certificate_library(self) -> bool:
         name = self._hook.context.dispatch_path.removeprefix("hooks/")
         if name == "secret-remove":
-            # The library would remove a revision that is gone, and the hook would fail for ever.
+            # The library would remove an already removed revision, failing the hook on every
+            # retry.
             return False
-        # It removes its keys when the relation ends; in that hook ops leaves the relation out.
+        # The library deletes its keys in relation-broken, where ops no longer lists the relation.
         is_last = name == f"{c.CERTIFICATES_RELATION}-relation-broken"
         return is_last or bool(self._hook.relations(c.CERTIFICATES_RELATION))
 
     def _on_event(self, _: ops.EventBase) -> None:
-        """Do whatever the state calls for; the event adds nothing to it."""
+        """Reconcile, and report the workload version."""
         state = self._reconcile()
         if state.own_redis:
             self.unit.set_workload_version(state.own_redis.version)
@@ -136,7 +137,7 @@ class RedisK8sCharm(ops.CharmBase):
         self.unit.set_ports(c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT)
 
     def _signal_trust(self, _: ops.EventBase) -> None:
-        """``juju trust`` causes this event, and the pod agent does not poll for it."""
+        """Notify the pod agent, because ``juju trust`` shows up only as config-changed."""
         state = self._hook.state
         if state and c.SERVICE_KEEPER in state.pod.sentinel.running:
             try:
@@ -145,19 +146,19 @@ class RedisK8sCharm(ops.CharmBase):
                 logger.warning("Cannot notify the pod agent that trust may have changed: %s", e)
 
     def _on_secret_remove(self, event: ops.SecretRemoveEvent) -> None:
-        # Nobody reads this revision any more, so its passwords and keys leave Juju too.
-        which = f"{event.secret.id} {event.revision}"
+        # No unit tracks this revision any more, so delete its passwords and keys from Juju.
+        revision = f"{event.secret.id} {event.revision}"
         if valkey_client.confirm_password(self.model, event):
-            # Another hook drops the old password: this one lacks the library of certificates.
+            # Drop the old password in another hook: this one runs without the TLS library.
             reconciler.wake_now(self._hook, c.REDIS)
-        if self._memory.removed == which:
-            # Juju repeats the hook where the revision is gone at its end.
+        if self._memory.removed == revision:
+            # Removing a revision twice would make Juju retry the hook.
             return
-        self._memory.removed = which
+        self._memory.removed = revision
         try:
             event.remove_revision()
         except ops.ModelError as e:
-            # It is gone, or this unit is no longer the leader.
+            # The revision is already removed, or this unit is no longer the leader.
             logger.warning("Cannot remove secret revision %s: %s", event.revision, e)
 
     def _on_stop(self, _: ops.StopEvent) -> None:
@@ -171,10 +172,10 @@ class RedisK8sCharm(ops.CharmBase):
         return units is not None and self.unit.name not in units.staying
 
     def _has_left_peers(self) -> bool:
-        """Whether the peer relation is missing because it has ended, and not because it is due."""
+        """Whether the peer relation has ended, as opposed to not being created yet."""
         return self._hook.peers.relation_id is None and self._is_being_removed()
 
-    # Actions that run no loop leave the statuses as they are.
+    # Actions that do not reconcile leave the statuses unchanged.
 
     def _on_collect_unit_status(self, event: ops.CollectStatusEvent) -> None:
         if self._hook.state and self._has_left_peers():
@@ -185,7 +186,7 @@ class RedisK8sCharm(ops.CharmBase):
 
     def _on_collect_app_status(self, event: ops.CollectStatusEvent) -> None:
         state = self._hook.state
-        # In a stopping pod the agent reports nothing, so the status would lose a held refresh.
+        # The agent of a stopping pod reports nothing, so the status would omit a paused refresh.
         if (
             state
             and not self._has_left_peers()

@@ -1,13 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What adapters raise when something outside fails; any other exception is a bug."""
+"""Errors for failures of external systems. Any other exception is a bug."""
 
 import enum
 
 
 class ErrorKind(enum.Enum):
-    """Why a node that is there refuses to answer."""
+    """The kind of error reply from a reachable Redis or Sentinel."""
 
     LOGIN = "the user, the password or a right"
     LOADING = "it loads its data"
@@ -16,33 +16,33 @@ class ErrorKind(enum.Enum):
 
 
 class AdapterError(Exception):
-    """Something outside did not do what it was asked; the next pass decides what follows."""
+    """A call to an external system failed. The next reconcile pass decides how to recover."""
 
 
 class WorkloadError(AdapterError):
-    """Pebble did not answer, or refused."""
+    """A Pebble request or a pod agent command failed."""
 
 
 class RedisClientError(AdapterError):
-    """A Redis or a Sentinel did not do what it was asked."""
+    """A Redis or Sentinel command failed."""
 
 
 class UnreachableError(RedisClientError):
-    """No answer: no such name, no route, refused connection, time-out, broken reply."""
+    """No reply: DNS failure, no route, connection refused, timeout or protocol error."""
 
 
 class RefusedError(RedisClientError):
-    """The node answered with an error: a wrong password, a missing right, a wrong moment."""
+    """The node replied with an error, such as WRONGPASS, NOPERM or LOADING."""
 
     def __init__(self, text: str, refusal: ErrorKind = ErrorKind.OTHER, reply: str = ""):
-        """Take the text for the log, with the host, and the error as the node gave it."""
+        """``text`` is the log message, including the host; ``reply`` is the raw error reply."""
         super().__init__(text)
         self.refusal = refusal
         self.reply = reply
 
 
 class JobError(AdapterError):
-    """A backup or a restore has failed, or another one runs; the text says why."""
+    """A backup or restore failed, or another one is already running."""
 
 
 class NoRoomError(JobError):
@@ -50,7 +50,7 @@ class NoRoomError(JobError):
 
 
 class ActionError(AdapterError):
-    """An action cannot be done."""
+    """An action failed; the message is shown to the operator."""
 
 
 class SecretError(AdapterError):
@@ -58,8 +58,8 @@ class SecretError(AdapterError):
 
 
 class SecretRefusedError(AdapterError):
-    """Juju does not keep a secret of the charm."""
+    """Juju rejected a write to one of the charm's secrets."""
 
 
 class CredentialsRefusedError(AdapterError):
-    """Juju does not give this unit the passwords of the application."""
+    """Juju did not return the application's credentials secret."""

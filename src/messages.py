@@ -1,14 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The texts of statuses and of failed actions. Some quote a cause that the pod agent reports.
+"""Status and action messages. Some include a cause reported by the pod agent.
 
-What is in braces is filled in by whoever shows it. docs/reference/statuses.md has each of them
-with its meaning and what to do, ``...`` in place of braces; a test compares the two. Texts that
-users of the charm rely on are marked: their beginning stays.
+Callers fill in the placeholders. docs/reference/statuses.md has further explanations. Messages
+that users' scripts match on are marked as stable.
 """
 
-# Blocked: the operator acts.
+# Blocked statuses: the operator must act.
 
 IMAGE_LACKS = "The image of container {container} has no {names}: attach a different redis-image"
 PORT_TAKEN = (
@@ -145,7 +144,7 @@ MANY_CLIENTS = (
 REFUSED_SETTING = "Redis rejected an option: {reason}"
 REFUSED_SECRET = "Juju rejected a secret: {reason}"
 NO_FILES = "Not enough certificates found: attach {files} or relate certificates"
-"""Users rely on its beginning."""
+"""Stable prefix: scripts match on it."""
 NOT_PEM = "{name} is not in PEM format: convert it with openssl"
 NOT_A_CERTIFICATE = "{name} is not a certificate in PEM format"
 NOT_A_KEY = "{name} is not an unencrypted private key in PEM format"
@@ -183,13 +182,13 @@ BAD_REQUEST = "{app} sent an invalid valkey-client request: {why}"
 BAD_STORE = "Missing or invalid backup storage credentials"
 MANY_STORES = "More than one backup storage integrator related; relate exactly one"
 OTHER_PYTHON = "Packed for Python {packed}, this pod has {running}: {do}"
-"""The script ``wrong-python`` shows it, and has the words too."""
+"""Duplicated in the ``wrong-python`` script, which sets this status."""
 NO_EVIDENCE = (
     "Writes are refused: no unit is known to have every write confirmed by WAIT. Choose one with "
     "`juju run {leader} force-failover`"
 )
 
-# Active: what to know.
+# Notes on settings, shown in an active status.
 
 NO_LIMIT = (
     "maxmemory is a percentage, but the container has no memory limit: set maxmemory to a size "
@@ -197,7 +196,7 @@ NO_LIMIT = (
 )
 BY_HAND = "Changed at runtime, lost on restart: {settings}; changing the option overrides this"
 
-# Waiting: another unit, Juju or time acts.
+# Waiting statuses: these resolve without the operator.
 
 AWAITS_EVIDENCE = (
     "Failover waits for {units}: {primary} may lack writes confirmed by WAIT. To promote anyway, "
@@ -225,12 +224,12 @@ EXPOSE_FAILED = "Waiting for the Kubernetes API to update the expose-external Se
 NO_SENTINEL = "Waiting for Sentinel to answer on port {port}"
 SENTINEL_STOPPED = "Waiting for Sentinel to answer: its service is not running"
 NO_REDIS = "Waiting for Redis..."
-"""Users rely on it."""
+"""Stable text: scripts match on it."""
 FEW_SENTINELS = (
     "Waiting for majority: {answer} of {all} Sentinels answer, {needed} are needed; "
     "no answer from {units}"
 )
-"""Users rely on its beginning, and on that of the next three."""
+"""Stable prefix, shared with the next three messages: scripts match on it."""
 FEW_MET = (
     "Waiting for majority: Sentinel of {unit} has discovered {met} of {all}, {needed} are needed"
 )
@@ -295,7 +294,7 @@ RESTORE_LOADS = "Restoring a backup: Redis is verifying and loading it"
 CLIENT_AUTH_CHANGES = "Applying tls-auth-clients and the trusted CAs: waiting for {units}"
 TLS_CHANGES = "Turning TLS {on_or_off}: waiting for {units}"
 
-# Active, with something to know.
+# Other notes shown in an active status.
 
 QUORUM_NOT_IN_EFFECT = "failover-quorum is not in effect: {reason}"
 QUORUM_UNCONFIRMED = "failover-quorum: the primary does not see three units yet"
@@ -358,18 +357,18 @@ STREAM_UNLIMITED = (
     "Continuous backup has stored {days} days of writes, and none expire: set {options}"
 )
 BACKUP_FAILED = "Backup {name} failed: {reason}"
-"""Also of an action."""
+"""Also used as an action failure."""
 RESTORE_FAILED = "{target} was not restored: {reason}"
-"""Also of an action."""
+"""Also used as an action failure."""
 RESTORED = "{target} was restored"
 DRY_RUN_PASSED = "Dry run of {target} passed: {keys} keys, {size}, in {seconds:.0f} s"
 DRY_RUN_FAILED = "Dry run of {target} failed: {reason}"
-"""Also of an action."""
+"""Also used as an action failure."""
 RESTORE_TEST = "Restore test {outcome} at {time}: {details}"
 COMMANDS_FAILED = "{count} replayed commands returned an error, the first: {first}"
-"""Follows RESTORED or DRY_RUN_PASSED; also a result of the action."""
+"""Appended to RESTORED or DRY_RUN_PASSED, and returned by the ``restore`` action."""
 FOREIGN_BACKUP = "the backup is from another application: {app} in model {model}"
-"""Follows RESTORED; also a result of the action."""
+"""Appended to RESTORED, and returned by the ``restore`` action."""
 NOT_DELETED = "Old backups were not deleted: {reason}"
 VOLUME_LOW = (
     "Low disk space: rewriting the append-only file may need {needed} MiB, and the volume has "
@@ -379,10 +378,10 @@ VOLUME_BELOW_MAXMEMORY = (
     "The volume has {size} MiB, and data up to maxmemory may need {needed} MiB: expand the "
     "volume, or lower maxmemory"
 )
-"""A result of the action ``status``."""
+"""Returned by the ``status`` action."""
 SLOW_VOLUME = "The volume is slow: Redis waited {seconds:.1f} s for a write"
 
-# An action failed.
+# Action failures.
 
 NOT_ON_LEADER = "Run this action on the leader"
 NO_SUCH_UNIT = "{unit} is not a unit of this application; choose from {units}"
@@ -427,7 +426,7 @@ NO_JOB = "No backup is in progress on this unit"
 TOO_LATE = "Too late to cancel: the unit status will show the result"
 NOT_LISTED = "The backups could not be listed: {reason}"
 LIST_CUT = "only the newest {listed} of {all} backups are listed, {detailed} with details"
-"""A result: the action does not fail."""
+"""A warning in the results; the action still succeeds."""
 HISTORY_CUT = "only {listed} of {all} {what} are listed"
 PERIODS_NOT_LISTED = "the recovery windows could not be listed: {reason}"
 NOTHING_TO_RESTORE = "Specify what to restore: backup-id or restore-to-time"
@@ -439,7 +438,7 @@ TIMELINE_ALONE = "timeline needs restore-to-time: a timestamp, or latest"
 PASSWORDS_REFUSED = "Juju did not return the passwords; try again in a moment"
 PASSWORDS_NOT_MADE = "The leader has not created the passwords yet; try again in a moment"
 
-# Reasons: what follows LEAVING_WAITS, NOT_MOVED and NOT_SWITCHED.
+# Reasons for LEAVING_WAITS, NOT_MOVED and NOT_SWITCHED.
 
 WHY_NO_PASSWORDS = "Juju did not return the passwords"
 WHY_UNITS_UNKNOWN = "Juju did not return the list of units"
@@ -484,7 +483,7 @@ WHY_STALE = "Sentinels still list removed units: {units}"
 WHY_OUT_OF_TIME = "the hook ran out of time"
 WHY_STUCK = "the last change has not taken effect yet"
 
-# Reasons: what follows BACKUP_FAILED, RESTORE_FAILED and NOT_LISTED.
+# Reasons for BACKUP_FAILED, RESTORE_FAILED and NOT_LISTED.
 
 JOB_SLOW = "no answer within {seconds:.0f} s"
 JOB_UNFINISHED = "it did not finish"
@@ -511,7 +510,7 @@ NO_POINT_TO_TEST = "no recovery window of this application reaches the present"
 BAD_TIMELINE = "{file} is corrupt, so its timeline is skipped"
 NO_BASE = "timeline {name} has no base backup, so it is skipped"
 
-# Reasons: what follows BAD_REQUEST.
+# Reasons for BAD_REQUEST.
 
 WHY_BAD_VERSION = "its version is neither v0 nor v1"
 WHY_NOT_A_LIST = "requests is not a JSON list of objects"
@@ -547,7 +546,7 @@ WHY_BAD_PASSWORD = (
 )
 WHY_CHANGED = "a request has changed its key prefix (resource); its user keeps {resource}"
 
-# Of the option failover-quorum.
+# Messages about failover-quorum.
 
 WHY_QUORUM_NEEDS_PERSISTENCE = "it needs persistence"
 WHY_QUORUM_NEEDS_UNITS = "it needs three units or more"
@@ -561,7 +560,7 @@ QUORUM_AWAITS_MEMBERS = "{in_effect}; {units} cannot confirm writes yet"
 AT_RISK = "writes that it lacks and {units} may have confirmed"
 NO_RISK = "only confirmed writes that no unit has any more"
 
-# Results of promote-to-primary. Scripts may compare these values, so they stay.
+# Results of promote-to-primary. Stable: scripts may compare these values.
 
 SOURCE_NOT_HELD = "not held: make sure that no client writes to it"
 SOURCE_YIELDED = "holds its writes until it follows, or is promoted by force"
@@ -592,7 +591,7 @@ UNFIT_NO_SENTINEL = "Sentinel of {unit} does not answer"
 UNFIT_SENTINEL = "Sentinel of {unit} has not seen the last failover yet"
 UNFIT_NOBODY = "no other unit remains"
 
-# What a node answered; also in the log.
+# Connection errors and error replies, which are also logged.
 
 NODE_SILENT = "{host}:{port} does not answer: {error}"
 NODE_REFUSED = "{host}:{port} refused: {error}"

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Sentinel by redis-py: who is primary, quorum, failover and reset.
+"""Sentinel client: master check, quorum, failover and reset.
 
-docs/reference/sentinel.md has what Sentinel does; its own documentation is at
+See docs/reference/sentinel.md for Sentinel's observed behaviour, and
 https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/.
 """
 
@@ -25,7 +25,7 @@ _POLL_S = 0.02
 
 
 class Sentinel:
-    """The Sentinel of one host. Methods raise UnreachableError and RefusedError."""
+    """Client for one host's Sentinel. Methods raise UnreachableError or RefusedError."""
 
     def __init__(self, host: str, access: Access):
         self.host = host
@@ -36,7 +36,7 @@ class Sentinel:
         return connect(self.host, c.SENTINEL_PORT, self._access)
 
     def view(self) -> SentinelView:
-        """The master check: which primary it names, and whether it can reach its quorum."""
+        """Run the master check: return the reported primary, known nodes and quorum state."""
         with self._connect() as client:
             primary, replicas, others, majority, debug, info = pipelined(
                 client,
@@ -91,18 +91,18 @@ class Sentinel:
         self.set_option("quorum", str(quorum))
 
     def force_failover(self) -> None:
-        """Replace a dead primary without a vote. For a living one there is the step Handover."""
+        """Fail over from a dead primary without a vote. Use ``Handover`` for a live one."""
         with self._connect() as client:
             ask(client, "SENTINEL", "FAILOVER", self._name)
 
     def reset(self, replicas: int, others: int, budget_s: float) -> None:
-        """Reset, and wait until as many replicas and other Sentinels are known again."""
+        """Reset, then wait until the given numbers of replicas and Sentinels are rediscovered."""
         with self._connect() as client:
             ask(client, "SENTINEL", "RESET", self._name)
 
-            def known_again() -> bool:
+            def has_rediscovered() -> bool:
                 state = flat(ask(client, "SENTINEL", "MASTER", self._name))
-                # Replicas outside the application count too.
+                # External replicas can raise the count above the expected number.
                 has_replicas = int(state["num-slaves"]) >= replicas
                 return has_replicas and int(state["num-other-sentinels"]) == others
 
@@ -112,23 +112,23 @@ class Sentinel:
                 stop=tenacity.stop_after_delay(budget_s),
                 retry_error_callback=lambda _: False,
             )
-            if not poll(known_again):
+            if not poll(has_rediscovered):
                 raise UnreachableError(f"{self.host}: not all nodes are known again after a reset")
 
 
 def _down_ms(primary: Mapping[str, str], is_held: bool) -> int:
-    """Return how long a Sentinel has reported the primary as down; 0: it does not."""
+    """Return how long a Sentinel has reported the primary as down, or 0 if it is up."""
     if "s_down" not in primary["flags"].split(","):
         return 0
     if is_held:
-        # It also reports a primary that follows a source as down, so only silence counts.
+        # Sentinel always flags a standby's primary as down, so count only missed pings.
         return max(0, int(primary["last-ok-ping-reply"]) - int(primary["down-after-milliseconds"]))
     # The key exists only while the primary is down, and may be 0.
     return max(1, int(primary.get("s-down-time", 1)))
 
 
 def _has_majority(reply: object, quorum: int) -> bool:
-    """Read the reply to ``SENTINEL CKQUORUM`` as if the quorum were not held."""
+    """Interpret a ``SENTINEL CKQUORUM`` reply against the quorum without ``HELD_QUORUM``."""
     if not isinstance(reply, Exception):
         return True
     usable = re.search(r"(\d+) usable Sentinels", str(reply))

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The actions on backups. Each starts the process ``backups.worker``."""
+"""Backup and restore actions, which run ``backups.worker`` in a separate process."""
 
 import json
 import logging
@@ -33,22 +33,22 @@ from workload.backup_process import JOB
 logger = logging.getLogger(__name__)
 
 WAIT_S = 10.0
-"""How long an action waits for a backup: nothing else happens on the unit meanwhile."""
+"""How long an action waits for its job. No hook can run on the unit meanwhile."""
 BASE_WAIT_S = 20.0
 """How long an action waits for a base backup that continuous backup has started."""
 ASK_LIMIT_S = 100.0
-"""Longer than the retries of a store, so that their cause is shown."""
+"""Longer than the store's retries, so that the action can report the underlying error."""
 FINISHED = "finished"
 RESULT_LIMIT_BYTES = 130_000
 """A result is one argument of action-set, and Linux allows 128 KiB for that."""
 MOST_HISTORY_ROWS = 300
-"""So many periods, or flushes, fit a result with the longest names."""
+"""This many recovery windows or flushes fit into a result, even with the longest names."""
 
 Row = dict[str, str | int]
 
 
 class BackupActions(ops.Object):
-    """Observes the actions. ``reconcile`` does what any hook does, and so renews the statuses."""
+    """Handlers of the backup actions. They call ``reconcile`` to update the statuses."""
 
     def __init__(self, charm: ops.CharmBase, hook: Hook, reconcile: Callable[[], object]):
         super().__init__(charm, "backup-actions")
@@ -78,7 +78,7 @@ class BackupActions(ops.Object):
         report = backup_process.reports()[-1]
         is_late = report.state in (JobState.DONE, JobState.LOADS)
         if not is_late:
-            # It handles no signal while it waits for a store that does not answer.
+            # The job cannot handle SIGTERM while it is blocked on an unresponsive store.
             JOB.signal(signal.SIGKILL)
             JOB.wait(WAIT_S)
             if not report.has_ended:
@@ -101,7 +101,7 @@ class BackupActions(ops.Object):
         history, model = History.decode(history_line), self.model.name
         as_json = event.params.get("output") == "json"
         rows = [_row(Manifest.decode(each), model) for each in json.loads(manifests)]
-        text, left_out = _fitted(rows, _json if as_json else _table)
+        text, left_out = _render_within_limit(rows, _json if as_json else _table)
         results, warnings = {"backups": text}, [*(each.text for each in log), left_out]
         periods = [_period_row(each, model) for each in history.spans]
         flushes = [_flush_row(each, model) for each in history.deletions]
@@ -137,7 +137,7 @@ class BackupActions(ops.Object):
         def request() -> Request:
             state = collect(self._hook)
             if units := state.units(upgrade.hosts_not_refreshed(state)):
-                # The agent of each pod takes part.
+                # Every pod's agent takes part, so all must run the same revision.
                 raise JobError(messages.WHY_REFRESHING.format(units=units))
             if following.is_held(state) and not is_dry_run:
                 raise JobError(messages.NOT_WHILE_HELD)
@@ -162,13 +162,13 @@ class BackupActions(ops.Object):
         return {**results, "warning": report.warning} if report.warning else results
 
     def _run(self, report: Report, make_request: Callable[[], Request]) -> Report:
-        """Start a job, and return its report after a while.
+        """Start a job, wait up to ``WAIT_S`` for it, and return its report.
 
         Raises:
-            AdapterError: it cannot start, or has failed.
+            AdapterError: the job could not start, or failed.
         """
         if (latest := backup_process.latest_report(Work.BACKUP)) and latest.work is Work.BASE:
-            # The operator cannot know that it has started.
+            # Wait instead of failing: the operator did not start this base backup.
             JOB.wait(BASE_WAIT_S)
         if JOB.runs():
             raise JobError(messages.JOB_RUNS)
@@ -179,11 +179,11 @@ class BackupActions(ops.Object):
             backup_steps.end_job(report.failed(e, collect_backups.now_s(), retry_after_s=0))
         else:
             backup_steps.start_job(request)
-            # At once: the status may still show how the job before has ended.
+            # Set the status now, since it may still show the previous job's result.
             self.model.unit.status = ops.MaintenanceStatus(backup_progress.progress(report))
             JOB.wait(WAIT_S)
             backup_steps.end_jobs(self._hook)
-        # First: the schedule may start the next job.
+        # Read the report before reconciling, which may start a scheduled job.
         report = backup_process.latest_report(report.work) or report
         self._reconcile()
         if report.state in (JobState.FAILED, JobState.CANCELLED):
@@ -203,7 +203,7 @@ def _dry_run_results(report: Report) -> dict[str, str]:
 
 
 def _time_to_restore(typed: object) -> str:
-    """Return ``latest``, or a time as the charm shows it; empty: the parameter is not given."""
+    """Normalise ``restore-to-time`` to ``latest`` or a timestamp; empty if it is not given."""
     if typed is None:
         return ""
     text = plain(typed)
@@ -215,7 +215,7 @@ def _time_to_restore(typed: object) -> str:
     return moments.text_of(time_ms)
 
 
-# The list
+# Output of list-backups
 
 
 def _bare_row(name: str | int) -> Row:
@@ -223,7 +223,7 @@ def _bare_row(name: str | int) -> Row:
 
 
 def _row(manifest: Manifest, own_model: str) -> Row:
-    """Leave out what the manifest does not say."""
+    """Return a backup's row, omitting fields that the manifest lacks."""
     details = {
         "application": manifest.application or None,
         "model": manifest.model if manifest.model not in ("", own_model) else None,
@@ -328,8 +328,13 @@ def _cells(row: Row) -> list[str]:
     return [str(row["backup-id"]), FINISHED, _application(row), size, str(row.get("keys", ""))]
 
 
-def _fitted(rows: Sequence[Row], render: Callable[[Sequence[Row]], str]) -> tuple[str, str]:
-    """Return a list that fits a result, and what it lacks. The oldest lose their details first."""
+def _render_within_limit(
+    rows: Sequence[Row], render: Callable[[Sequence[Row]], str]
+) -> tuple[str, str]:
+    """Render rows within the result size limit, and return a warning if any were cut.
+
+    The oldest rows lose their details first.
+    """
     bare = [_bare_row(row["backup-id"]) for row in rows]
     detailed = listed = len(rows)
     while True:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The actions on the state of the application, its passwords, its primary and its data."""
+"""Actions for status, passwords, switchover and data recovery."""
 
 import json
 import time
@@ -38,7 +38,7 @@ from workload.redis_node import formats
 
 
 class Actions(ops.Object):
-    """Observes the actions."""
+    """Handlers of the cluster actions."""
 
     def __init__(self, charm: ops.CharmBase, hook: Hook):
         super().__init__(charm, "actions")
@@ -103,15 +103,15 @@ class Actions(ops.Object):
         if acl.is_relation_user(user):
             users = sorted(each.name for each in credentials.relation_users) if credentials else []
             if user not in users:
-                there = ", ".join(users) or "none"
-                raise ActionError(messages.NO_SUCH_RELATION.format(user=user, users=there))
+                existing = ", ".join(users) or "none"
+                raise ActionError(messages.NO_SUCH_RELATION.format(user=user, users=existing))
         elif user and user not in acl.NAMES:
             names = ", ".join(acl.NAMES)
             raise ActionError(messages.NO_SUCH_USER.format(user=user, users=names))
         elif user in chosen:
             raise ActionError(messages.CHOSEN_ELSEWHERE.format(user=user))
-        # An application that has not taken the last one would be shut out. By the interface
-        # valkey-client nobody says that it has, so there is nothing to wait for.
+        # Rotating again would lock out a client that has not acknowledged the last password.
+        # valkey-client has no explicit acknowledgement to wait for.
         is_taken = not credentials or user not in credentials.previous or acl.is_valkey_user(user)
         if not (is_taken and password_rotation.is_settled(state)):
             apps = (each.app for each in state.clients.related if each.user == user)
@@ -139,7 +139,7 @@ class Actions(ops.Object):
         return {"primary": hosts.unit(str(after.agreed_primary))}
 
     def _switch(self, state: ClusterState, target: str | None = None) -> ClusterState:
-        """Move the primary role, to a host or to anybody fit."""
+        """Switch over to ``target``, or to any eligible replica."""
         after = reconcile(self._hook, Switchover(target))
         primary = after.agreed_primary
         if primary is None or (primary != target if target else primary == state.agreed_primary):

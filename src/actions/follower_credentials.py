@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The actions of a source: they give out and revoke the login of applications that follow it."""
+"""Actions that issue and revoke the credentials for standbys of this application."""
 
 import ops
 
@@ -18,12 +18,12 @@ from loop.reconciler import ask_again, execute
 from model.hook import Hook
 
 NAMED_UNITS = 3
-"""Followers get the hosts of the first units, whether these exist or not. So the list stays right
-through failovers and scaling; the Service of the replicas would need trust."""
+"""Standbys get the hosts of the first units, whether or not they exist. This list stays valid
+through failovers and scaling, and unlike a replica Service it needs no trust."""
 
 
 class FollowerCredentialsActions(ops.Object):
-    """Observes the actions."""
+    """Handlers of ``get-follower-credentials`` and ``revoke-follower-credentials``."""
 
     def __init__(self, charm: ops.CharmBase, hook: Hook):
         super().__init__(charm, "follower-credentials-actions")
@@ -61,7 +61,7 @@ class FollowerCredentialsActions(ops.Object):
         return f"{host}:{c.REDIS_PORT}"
 
     def _collect(self) -> tuple[ClusterState, str]:
-        """Return the state, and the password of the followers; empty: they have none."""
+        """Return the state and the standby password, which is empty if none was issued."""
         must_lead(self._hook)
         state = collect(self._hook)
         if state.passwords.are_refused:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The actions that begin and end following a source."""
+"""Actions that turn the application into a standby and promote it."""
 
 import logging
 import time
@@ -28,7 +28,7 @@ logger = logging.getLogger(__name__)
 CHECK_LIMIT_S = 30.0
 """How long an action waits for the pod agent to check a source."""
 
-_HOLDS = {
+_FENCE_MESSAGES = {
     Hold.NONE: messages.SOURCE_NOT_HELD,
     Hold.YIELDED: messages.SOURCE_YIELDED,
     Hold.GUARDED: messages.SOURCE_GUARDED,
@@ -39,7 +39,7 @@ _HOLDS = {
 
 
 class FollowingActions(ops.Object):
-    """Observes the actions."""
+    """Handlers of ``follow`` and ``promote-to-primary``."""
 
     def __init__(self, charm: ops.CharmBase, hook: Hook):
         super().__init__(charm, "following-actions")
@@ -55,7 +55,7 @@ class FollowingActions(ops.Object):
             return self._follow(event, state)
         except ActionError:
             if following.was_promoted(state) and state.following.order:
-                # Without it, the former source is no longer watched.
+                # Restore the order, so that the former source is still monitored for writes.
                 execute(self._hook, SetAppData(c.ORDER_KEY, state.following.order.encode()), state)
                 reconcile(self._hook, Routine())
             raise
@@ -70,7 +70,7 @@ class FollowingActions(ops.Object):
             raise ActionError(messages.NEEDS_CONSENT)
         saves = has_data and bool(self._hook.stores) and not event.params.get("skip-backup")
         if saves:
-            # A store that cannot be used fails the action, before any write is refused.
+            # Validate the store settings now, before writes are fenced.
             object_stores.request(self._hook, Work.BACKUP)
         for step in following.begin_steps(state, report, replaces_data, saves):
             execute(self._hook, step, state)
@@ -80,11 +80,11 @@ class FollowingActions(ops.Object):
         return results | ({"warning": report.warning} if report.warning else {})
 
     def _check_source(self, state: ClusterState) -> tuple[ClusterState, SourceReport]:
-        """Return the state, with a report that the source can be followed."""
+        """Wait for the pod agent's check of the source. Raises ActionError if it fails."""
         if not state.following.secret:
             raise ActionError(messages.NO_SOURCE)
         if state.following.order and not following.current_order(state):
-            # The pod agent checks only a source that the application is to follow.
+            # Clear the outdated order, so that the pod agent checks the source as a new one.
             execute(self._hook, SetAppData(c.ORDER_KEY, ""), state)
             state = reconcile(self._hook, Routine())
         deadline_s = time.monotonic() + CHECK_LIMIT_S
@@ -115,7 +115,7 @@ class FollowingActions(ops.Object):
             text = messages.NOT_PROMOTED.format(reason=state.in_units(str(e)))
             logger.warning("%s", text)
             raise ActionError(text) from e
-        # The primary may not have learnt of a term that has only just begun.
+        # The primary may not know yet about a term that was just recorded.
         term = max(promotion.term, following.term(state) + 1)
         execute(self._hook, SetAppData(c.TERM_KEY, str(term)), state)
         results = _results(state, promotion)
@@ -125,7 +125,10 @@ class FollowingActions(ops.Object):
 
 
 def _results(before: ClusterState, promotion: Promotion) -> dict[str, str]:
-    results = {"primary": before.unit(before.agreed_primary), "source": _HOLDS[promotion.hold]}
+    results = {
+        "primary": before.unit(before.agreed_primary),
+        "source": _FENCE_MESSAGES[promotion.hold],
+    }
     if not promotion.serves:
         results["warning"] = messages.NOT_SERVING_YET
     if not following.follows(before):
@@ -134,7 +137,7 @@ def _results(before: ClusterState, promotion: Promotion) -> dict[str, str]:
 
 
 def _lost(before: ClusterState, promotion: Promotion) -> dict[str, str]:
-    """Say "nothing" only with evidence of the last byte, and of a fence that stops all writes."""
+    """Describe possible data loss. "nothing" requires a full catch-up and a complete fence."""
     if not promotion.skipped:
         if promotion.hold.stops_all_writes:
             return {"lost": "nothing"}

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the handlers of all actions share."""
+"""Helpers shared by all action handlers."""
 
 import functools
 from collections.abc import Callable

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the actions ``check-service`` and ``status`` return."""
+"""Builds the results of the ``check-service`` and ``status`` actions."""
 
 import time
 from collections.abc import Mapping, Sequence
@@ -14,7 +14,7 @@ from decisions.health import is_serving, sentinel_is_right
 
 
 def service_results(state: ClusterState) -> dict[str, str]:
-    """Return what check-service says of this unit."""
+    """Return the ``check-service`` results for this unit."""
     redis, sentinel = state.own_redis, state.own_sentinel
     results = {"result": "Service is not running", "sentinel": "no answer"}
     for kind in (c.REDIS, c.SENTINEL):
@@ -31,7 +31,7 @@ def service_results(state: ClusterState) -> dict[str, str]:
         else:
             outside = sum(not state.is_unit(host) for host in redis.replicas)
             results["replicas-in-sync"] = str(max(0, redis.connected_replicas - outside))
-            # The name that older scripts read.
+            # An alias kept for older scripts.
             results["replicas-in-step"] = results["replicas-in-sync"]
     if sentinel is not None:
         results["sentinel"] = "running"
@@ -58,37 +58,37 @@ COLUMNS = {
     "sentinel-primary": "sentinel-primary",
     "certificate-end": "certificate-end",
 }
-"""By key of a row: its head in the table."""
+"""The table heading for each row key."""
 
 Row = Mapping[str, str | int | None]
-"""By column; None: not known."""
+"""Values by column; None if unknown."""
 
 
 def status_rows(state: ClusterState) -> list[Row]:
-    """Return one row for each unit, those that leave last."""
+    """Return one row per unit, with departing units last."""
     primaries = [view for view in state.redis.values() if view.is_primary]
-    reached = max((view.offset_bytes for view in primaries), default=None)
+    primary_offset = max((view.offset_bytes for view in primaries), default=None)
     hosts = [*state.planned, *sorted(state.leaving)]
-    return [_row(state, host, reached) for host in hosts]
+    return [_row(state, host, primary_offset) for host in hosts]
 
 
-def _row(state: ClusterState, host: str, reached: int | None) -> Row:
+def _row(state: ClusterState, host: str, primary_offset: int | None) -> Row:
     redis, sentinel = state.redis.get(host), state.sentinels.get(host)
     row: dict[str, str | int | None] = dict.fromkeys(COLUMNS)
     row["unit"] = state.unit(host)
     if (record := state.tls.records.get(host)) and record.redis_expires:
         row["certificate-end"] = time.strftime("%Y-%m-%d", time.gmtime(record.redis_expires))
     if redis is None:
-        row["role"] = "loading" if state.is_loading(host) else _missed(state, c.REDIS, host)
+        row["role"] = "loading" if state.is_loading(host) else _failure_label(state, c.REDIS, host)
     else:
         row["role"] = redis.role
         row["link"] = _link(redis)
         row["offset"], row["memory"] = redis.offset_bytes, redis.memory_bytes
         row["version"], row["up"] = redis.version, redis.uptime_s
-        if not redis.is_primary and reached is not None:
-            row["behind"] = max(0, reached - redis.offset_bytes)
+        if not redis.is_primary and primary_offset is not None:
+            row["behind"] = max(0, primary_offset - redis.offset_bytes)
     if sentinel is None:
-        row["sentinel"] = _missed(state, c.SENTINEL, host)
+        row["sentinel"] = _failure_label(state, c.SENTINEL, host)
     elif not sentinel.has_majority:
         row["sentinel"] = "no majority"
     else:
@@ -97,7 +97,7 @@ def _row(state: ClusterState, host: str, reached: int | None) -> Row:
     return row
 
 
-def _missed(state: ClusterState, kind: str, host: str) -> str:
+def _failure_label(state: ClusterState, kind: str, host: str) -> str:
     return "refuses" if (kind, host) in state.replies else "no answer"
 
 
@@ -110,7 +110,7 @@ def _link(redis: RedisView) -> str:
 
 
 def status_table(found: Sequence[Row]) -> str:
-    """Return rows as text, a line each below the names of the columns; ``-`` is not known."""
+    """Format the rows as a text table, with ``-`` for unknown values."""
     texts = (["-" if row[key] is None else str(row[key]) for key in COLUMNS] for row in found)
     lines = [list(COLUMNS.values()), *texts]
     widths = [max(len(line[number]) for line in lines) for number in range(len(COLUMNS))]

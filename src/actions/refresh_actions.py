@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The actions that let a held refresh go on. They run on any unit: the leader may be broken."""
+"""Actions that resume a paused refresh. They run on any unit, since the leader may be broken."""
 
 from dataclasses import replace
 
@@ -18,7 +18,7 @@ from model.hook import Hook
 
 
 class RefreshActions(ops.Object):
-    """Observes the actions."""
+    """Handlers of ``resume-refresh`` and ``force-refresh-start``."""
 
     def __init__(self, charm: ops.CharmBase, hook: Hook):
         super().__init__(charm, "refresh-actions")
@@ -43,7 +43,7 @@ class RefreshActions(ops.Object):
         return self._release(state, ends_pause=False)
 
     def _collect(self) -> ClusterState:
-        """Return the state with the refresh as it is now; the report may be seconds old."""
+        """Return the state with live refresh progress, since the report file may be stale."""
         state = collect(self._hook, Overview())
         return replace(state, maintenance=self._hook.sentinel_agent.show_refresh())
 

@@ -1,4 +1,4 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Backups and restores: a process beside the hooks, its store, and what hooks do for it."""
+"""The background processes for backups and restores, and their object store client."""

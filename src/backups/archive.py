@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Reads what the store has: backups and timelines, with few requests however old they are."""
+"""Reads backups and timelines from the store, with few requests regardless of their age."""
 
 import logging
 from collections.abc import Iterable, Sequence
@@ -69,7 +69,7 @@ def own_backups(store: Store, origin: Origin, since_s: float = 0) -> list[Manife
     """Return the backups of this application since a time, the newest first.
 
     Raises:
-        StoreError: also for a single manifest, because retention would take that backup for gone.
+        StoreError: even for one unreadable manifest, which retention would treat as deleted.
     """
 
     def read(name: str) -> Manifest:
@@ -103,7 +103,7 @@ def read_restore_tests(store: Store) -> list[RestoreTest]:
 
 
 def read_timeline(store: Store, name: str) -> Timeline | None:
-    """Return None if it has been deleted, or cannot be used."""
+    """Return a timeline's metadata, or None if it is missing or unusable."""
     path = f"{timelines.FOLDER}/{name}{timelines.DESCRIPTION}"
     try:
         found = Timeline.decode(store.read(path).decode(errors="replace"))
@@ -130,13 +130,13 @@ def own_timelines(store: Store, origin: Origin) -> list[Timeline]:
 
 
 def segments_in(store: Store, timeline: Timeline, folder: str) -> list[Segment]:
-    """Return the segments in the folder of an hour."""
+    """Return the segments in one hourly folder."""
     found = (Segment.named(timeline.name, name) for name in store.names(folder))
     return [each for each in found if each and each.path.startswith(folder)]
 
 
 def segments(store: Store, timeline: Timeline, from_ms: int, until_ms: int) -> list[Segment]:
-    """Return the segments that end in the hours from one time to another, the oldest first."""
+    """Return the segments in the hourly folders that cover a time range, oldest first."""
     folders = timelines.hour_folders(timeline.name, from_ms, until_ms)
     with futures.ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
         hours = list(pool.map(lambda folder: segments_in(store, timeline, folder), folders))
@@ -158,7 +158,7 @@ def last_segment(store: Store, timeline: Timeline) -> Segment | None:
 
 
 def periods(store: Store, manifests: Iterable[Manifest]) -> list[Period]:
-    """Return what can be restored from these backups on, the oldest first."""
+    """Return the recovery windows that start from these backups, oldest first."""
     bases = [each.base for each in manifests if each.base]
 
     def period_of(timeline: Timeline) -> Period | None:
@@ -171,10 +171,10 @@ def periods(store: Store, manifests: Iterable[Manifest]) -> list[Period]:
 
 
 def chain(store: Store, period: Period, base: Base, time_ms: int) -> list[Segment] | Gap:
-    """Return the segments that lead from a base to a time of its period, or what is missing."""
-    # The copy of a replica that lags is older than its time says.
+    """Return the segments from a base backup up to a time, or the missing range."""
+    # Start an hour early: a lagging replica's snapshot is older than its timestamp.
     from_ms = max(period.timeline.first_ms, base.time_ms - timelines.HOUR_MS)
-    # While no primary serves, no segment ends.
+    # An outage produces no segments, so the next one may be more than an hour later.
     for until_ms in (min(time_ms + timelines.HOUR_MS, period.until_ms), period.until_ms):
         listed = segments(store, period.timeline, from_ms, until_ms)
         if listed and listed[-1].until_ms >= time_ms:

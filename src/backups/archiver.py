@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The process of continuous backup: it uploads the segments that the pod agent cuts.
+"""The continuous backup process, which uploads the segments that the pod agent produces.
 
-It reads a ``Request``, and runs until a hook kills it. One thread takes segments into a buffer,
-one uploads them, one looks for their base backup, and one takes new credentials and keys.
+It reads a request and runs until a hook kills it. Four threads buffer segments, upload them, check
+for a base backup, and receive new credentials and keys.
 """
 
 import collections
@@ -32,13 +32,13 @@ logger = logging.getLogger(__name__)
 BUFFER_BYTES = 64 << 20
 _MOST_POSITIONS = 1000
 _RETRY_S = 10.0
-"""For one request. Then the status shows the cause, and the request is sent again."""
+"""How long a request is retried before the status shows the error. Retries then continue."""
 _PAUSE_S = 1.0
 _BASE_PAUSE_S = 2.0
 _PATIENCE_S = 30.0
-"""For how long there may be nothing to read, as in a failover, before the status shows it."""
+"""How long the stream may be unavailable, as in a failover, before the status shows it."""
 _REMINDER_S = 10.0
-"""Between the notices that ask for a base backup."""
+"""The interval between notices that request a base backup."""
 
 
 class Pending(NamedTuple):
@@ -47,7 +47,7 @@ class Pending(NamedTuple):
 
 
 class Uploaded(NamedTuple):
-    """What a base backup has to match."""
+    """The store, timeline and key of the latest upload, which a base backup must match."""
 
     store: Store
     timeline: Timeline
@@ -55,7 +55,7 @@ class Uploaded(NamedTuple):
 
 
 class Buffer:
-    """The segments that the store does not have yet. Adding to a full buffer waits."""
+    """A bounded queue of segments to upload. Adding blocks while it is full."""
 
     def __init__(self, most_bytes: int):
         self._pending: collections.deque[Pending] = collections.deque()
@@ -82,7 +82,7 @@ class Buffer:
 
 
 class Archiver:
-    """Runs the threads, and keeps the report that hooks read."""
+    """Runs the archiver's threads, and maintains the report that hooks read."""
 
     def __init__(self, request: Request, agent: BackupAgent):
         self.request, self._agent = request, agent
@@ -92,11 +92,11 @@ class Archiver:
         self._uploaded: Uploaded | None = None
         self._report = ArchiverReport()
         self._lock, self._stopped = threading.Lock(), threading.Event()
-        self._waits_since_s: float | None = None
+        self._stalled_since_s: float | None = None
 
     def run(self) -> None:
-        """Archive until the settings name a store that has another stream."""
-        _in_background(self._take_requests)
+        """Archive until the settings switch to a store that holds a different stream."""
+        _in_background(self._receive_requests)
         opened, uploader = self._open()
         self._latest.extend(uploader.found)
         last = uploader.last_found
@@ -125,17 +125,17 @@ class Archiver:
             self._publish(uploader, last)
 
     def stop(self) -> None:
-        """Have each thread return when its current request has."""
+        """Signal all threads to exit after their current request."""
         self._stopped.set()
 
-    def _take_requests(self) -> None:
+    def _receive_requests(self) -> None:
         for line in ARCHIVER.requests():
             self.request = Request.decode(line)
 
-    # To the store
+    # Uploading
 
     def _open(self) -> tuple[Request, Uploader]:
-        """Return when the store of the latest request has answered."""
+        """Open the configured store, retrying until it responds."""
         while True:
             request = self.request
             try:
@@ -158,11 +158,11 @@ class Archiver:
         try:
             self._agent.publish(ArchiveProgress(last.until_ms, timeline.gaps))
         except AdapterError as e:
-            # The exporter is in the same container, and is away too.
+            # The container is down, so the exporter that reads this file is down too.
             logger.debug("%s", e)
 
     def _watch_base(self) -> None:
-        """Ask the charm for a base backup while the timeline has none, or it was deleted."""
+        """Request a base backup from the charm whenever the timeline has none."""
         based, base, checked_s, reminded_s, problem = None, None, 0.0, 0.0, ""
         while not self._stopped.wait(_BASE_PAUSE_S):
             if self._uploaded is None or self._report.store_problem or JOB.runs():
@@ -185,37 +185,37 @@ class Archiver:
                 reminded_s = now_s
                 self._agent.notify()
 
-    # From the pod agent
+    # Reading from the pod agent
 
     def _keep_reading(self) -> None:
         while not self._stopped.is_set():
             try:
                 self._read(self.request)
             except AdapterError as e:
-                self._waits(str(e))
+                self._report_stall(str(e))
                 time.sleep(_PAUSE_S)
 
     def _read(self, request: Request) -> None:
-        """Return when the keys have changed."""
+        """Buffer segments from the pod agent until the encryption keys change."""
         for frame in self._agent.record(request.keys, self._latest):
             if isinstance(frame, CutSegment):
-                self._waits("")
+                self._report_stall("")
                 self._latest.append(frame.segment)
                 self._buffer.add(Pending(frame, request.key_id))
                 if self.request.keys != request.keys:
                     return
             elif frame.waits:
-                self._waits(frame.waits)
+                self._report_stall(frame.waits)
             else:
                 logger.info("%s", frame.note)
 
-    def _waits(self, reason: str) -> None:
+    def _report_stall(self, reason: str) -> None:
         if not reason:
-            self._waits_since_s = None
+            self._stalled_since_s = None
             self._update(redis_problem="")
-        elif self._waits_since_s is None:
-            self._waits_since_s = time.monotonic()
-        elif time.monotonic() - self._waits_since_s > _PATIENCE_S:
+        elif self._stalled_since_s is None:
+            self._stalled_since_s = time.monotonic()
+        elif time.monotonic() - self._stalled_since_s > _PATIENCE_S:
             self._update(redis_problem=reason)
 
     # The report
@@ -227,12 +227,12 @@ class Archiver:
             self._report = report = replace(before, **changes)
             if report != before:
                 backup_process.save_archiver_report(report)
-        has_turned = bool(report.problem) != bool(before.problem)
-        if has_turned and report.problem:
+        health_changed = bool(report.problem) != bool(before.problem)
+        if health_changed and report.problem:
             logger.warning("Continuous backup is stalled: %s", report.problem)
-        elif has_turned:
+        elif health_changed:
             logger.info("Continuous backup has resumed")
-        if has_turned or report.gap_ms != before.gap_ms:
+        if health_changed or report.gap_ms != before.gap_ms:
             self._agent.notify()
 
 
@@ -245,14 +245,14 @@ def main() -> None:
     archiver = Archiver(process.start("%(asctime)s %(message)s"), agent)
 
     def crash(error: BaseException | None) -> None:
-        """Exit; the pod agent sees that nothing is stored, and asks for a hook."""
+        """Log the error and exit. The pod agent notices the stall and triggers a hook."""
         process.log_crash(error or RuntimeError(), archiver.request)
         os._exit(1)
 
     threading.excepthook = lambda failure: crash(failure.exc_value)
     try:
         archiver.run()
-    except BaseException as e:  # A panic of a compiled library is no Exception.
+    except BaseException as e:  # A Rust extension's panic is not an Exception.
         crash(e)
     agent.notify()
     os._exit(0)

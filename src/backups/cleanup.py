@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Deletes from the store what ``core.retention`` does not keep."""
+"""Deletes expired backups and segments from the store."""
 
 import logging
 from collections.abc import Iterable
@@ -43,7 +43,7 @@ def delete_outdated(store: Store, request: Request) -> str:
 
 
 def _trim(store: Store, timeline: Timeline, base: Base) -> None:
-    # First, so that no recovery window is listed that lacks segments.
+    # Update the metadata first, so that no listed recovery window lacks segments.
     _move_start(store, timeline.name, base.offset, timeline.first_ms)
     count, kept_ms = _delete_segments(store, timeline, base.offset, base.time_ms)
     if count or kept_ms // timelines.HOUR_MS > timeline.first_ms // timelines.HOUR_MS:
@@ -60,7 +60,7 @@ def _delete(store: Store, timeline: Timeline, end: Segment | None) -> None:
 
 
 def _move_start(store: Store, name: str, first: int, first_ms: int) -> None:
-    # The archiver may have changed the description meanwhile.
+    # Reread the metadata, which the archiver may have changed.
     timeline = archive.read_timeline(store, name)
     if timeline and (timeline.first, timeline.first_ms) != (first, first_ms):
         changed = replace(timeline, first=first, first_ms=first_ms)
@@ -70,10 +70,10 @@ def _move_start(store: Store, name: str, first: int, first_ms: int) -> None:
 def _delete_segments(
     store: Store, timeline: Timeline, offset: int | None, until_ms: int
 ) -> tuple[int, int]:
-    """Delete the segments up to an offset, or all, in the hours up to a time.
+    """Delete the segments up to ``offset`` (all if None) in the folders up to ``until_ms``.
 
-    One hour at a time is in memory. Returns how many were deleted, and a time before which no
-    segment is left.
+    Lists one hour at a time to bound memory. Returns the number deleted, and a lower bound on the
+    times of the remaining segments.
     """
     count, kept_ms = 0, until_ms
     for folder in timelines.hour_folders(timeline.name, timeline.first_ms, until_ms):

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What ``list-backups`` shows of continuous backup, as ``backups.worker`` passes it on."""
+"""The recovery windows and flushes that ``backups.worker`` returns to ``list-backups``."""
 
 import json
 from collections.abc import Sequence
@@ -13,19 +13,19 @@ from core.timelines import Period
 
 @dataclass(frozen=True)
 class Span:
-    """A period, or a hole."""
+    """A recovery window, or a gap between two."""
 
     from_ms: int
     until_ms: int
     timeline: str
-    """Empty: it is a hole."""
+    """Empty for a gap."""
     application: str
     model: str
 
 
 @dataclass(frozen=True)
 class Deletion:
-    """A ``FLUSHALL`` or ``FLUSHDB``, with the time that restores what was there before it."""
+    """A ``FLUSHALL`` or ``FLUSHDB``, with the restore time that undoes it."""
 
     time_ms: int
     command: str
@@ -37,7 +37,7 @@ class Deletion:
 
 @dataclass(frozen=True)
 class History:
-    """Of all applications in a store, the newest first."""
+    """The recovery windows and flushes of all applications in a store, newest first."""
 
     spans: tuple[Span, ...] = ()
     deletions: tuple[Deletion, ...] = ()

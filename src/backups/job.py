@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a backup or a restore works with, and how it reports its progress."""
+"""The context and progress reporting of a backup or restore job."""
 
 import hashlib
 import time
@@ -18,7 +18,7 @@ PROGRESS_PERIOD_S = 3.0
 
 
 class CancelledError(Exception):
-    """The operator has run ``cancel-backup``. A signal handler raises it, so it comes anywhere."""
+    """Raised by the SIGTERM handler on ``cancel-backup``, so it can occur anywhere."""
 
 
 class Reporter:
@@ -41,7 +41,7 @@ class Job(NamedTuple):
 
 
 class Transfer:
-    """Passes blocks on, and keeps their size and digest.
+    """Wraps a stream of blocks to track its size, digest and progress.
 
     Args:
         blocks: the content of a file.

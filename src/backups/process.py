@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the processes beside the hooks share: their start, their store, and their crashes."""
+"""Startup, store access and crash logging shared by the background processes."""
 
 import logging
 import sys
@@ -18,7 +18,7 @@ logger = logging.getLogger(__name__)
 
 
 def start(log_format: str) -> Request:
-    """Set up the log, and return the request."""
+    """Set up logging and read the request from stdin."""
     formatter = LogFormatter(log_format, "%H:%M:%S")
     formatter.converter = time.gmtime
     handler = logging.StreamHandler()
@@ -40,11 +40,11 @@ def log_crash(error: BaseException, request: Request) -> str:
 
 
 def _without_secrets(text: str, request: Request) -> str:
-    """An unforeseen error may quote its input."""
+    """Redact keys from text, since an unexpected error may quote its input."""
     info = request.store.info
     secrets = f"{request.keys} {info.get('secret-key', '')} {info.get('access-key', '')}"
     for word in sorted(secrets.split(), key=len, reverse=True):
-        # Short words are those of the JSON around a key.
+        # Short tokens are JSON syntax around a key, not secrets.
         if len(word) > 5:
             text = text.replace(word, "***")
     return text

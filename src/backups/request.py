@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a hook tells a process beside it."""
+"""The request that a hook passes to a background process."""
 
 import hashlib
 import json
@@ -25,7 +25,7 @@ class StoreSettings:
 
 @dataclass(frozen=True)
 class Request:
-    """What a job or the archiver is to do."""
+    """The parameters of a job or of the archiver."""
 
     work: Work
     store: StoreSettings
@@ -33,29 +33,29 @@ class Request:
     keys: str = field(default="", repr=False)
     """The age identities that decrypt backups, one per line. The first also encrypts."""
     began_s: float = 0.0
-    """A backup that this request makes is named after it."""
+    """The start time, which also names any backup that the job creates."""
     restores: str = ""
-    """The name of the backup to restore; with ``to_time``, of the one to begin with, if any."""
+    """The backup to restore or, with ``to_time``, an optional base backup."""
     to_time: str = ""
     """The time to restore, or ``latest``."""
     timeline: str = ""
-    """Of that time, if the operator has chosen one."""
+    """The timeline for ``to_time``, if the operator chose one."""
     started_empty_ms: int = 0
     """When the action ``start-empty`` last ran."""
     saves: bool = True
-    """A restore first stores the current data."""
+    """Back up the current data before restoring."""
     is_dry_run: bool = False
-    """A restore verifies the data, and replaces nothing."""
+    """Verify the restore without replacing any data."""
     reserved_bytes: int = 0
-    """The disk space that a dry run leaves to Redis."""
+    """The disk space that a dry run must leave free for Redis."""
     allows_failed_commands: bool = False
     due_s: float = 0.0
-    """The schedule makes no backup if the store has one since then."""
+    """A scheduled backup is skipped if the store has one from this time or later."""
     retention: Retention = Retention()
 
     @property
     def name(self) -> str:
-        """The backup that this is about, or the time."""
+        """The backup ID or restore time that identifies the job."""
         if self.work is Work.RESTORE:
             return self.to_time or self.restores
         return name_at(self.began_s)
@@ -70,12 +70,12 @@ class Request:
 
     @property
     def key_id(self) -> str:
-        """Identifies the key that encrypts, and does not reveal it; empty: there is none."""
+        """A digest that identifies the encryption key; empty without encryption."""
         first = self.keys.partition("\n")[0]
         return hashlib.sha256(first.encode()).hexdigest()[:16] if first else ""
 
     def encode(self) -> str:
-        # Juju returns the settings of the store in another order in each hook.
+        # Sort for a stable digest: Juju returns the store settings in varying order.
         return json.dumps(asdict(self), sort_keys=True)
 
     @classmethod

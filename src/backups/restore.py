@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Restores a backup or a point in time: plans it, and fetches what the pod agent needs.
+"""Restores a backup or a point in time by streaming it from the store to the pod agent.
 
-The pod agent replays, verifies and loads the data: ``Restore`` in agent/internal/backup.
+The pod agent replays, verifies and loads the data: see ``Restore`` in its ``backup`` package.
 """
 
 import collections
@@ -32,7 +32,7 @@ _START_BYTES = 1 << 20
 
 
 def restore(job: Job) -> None:
-    """Have the primary serve the data that a request names; in a dry run, only verify it."""
+    """Restore the requested data to the primary; in a dry run, only verify it."""
     run_plan(job, restore_plan.make(job.store, job.request))
 
 
@@ -50,7 +50,7 @@ def run_plan(job: Job, plan: RestorePlan) -> None:
         exchange.send(_backup_blocks(job, plan))
         exchange.send(_segment_blocks(job, plan.segments))
         if not request.is_dry_run:
-            # From now on the pod agent finishes it, with this process or without.
+            # Too late to cancel: the pod agent finishes the restore even without this process.
             signal.signal(signal.SIGTERM, signal.SIG_IGN)
             reporter.update(state=JobState.LOADS, text="")
             agent.notify()
@@ -103,7 +103,7 @@ def _segment_blocks(job: Job, segments: Sequence[Segment]) -> Iterator[bytes]:
 
 
 def _fetched(store: Store, segments: Sequence[Segment]) -> Iterator[Iterator[bytes]]:
-    """Read a few ahead: most are small, so the time goes into waiting for the store."""
+    """Prefetch segments in parallel: most are small, so request latency dominates."""
     pool = futures.ThreadPoolExecutor(_READS_AHEAD)
     try:
         reads = (pool.submit(_read, store, each) for each in segments)

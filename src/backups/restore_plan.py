@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Finds the backup and the segments that a restore needs, by the names in the store."""
+"""Finds the backup and the segments that a restore needs."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -21,9 +21,9 @@ from errors import JobError
 class RestorePlan:
     backup: str
     manifest: Manifest
-    """Of a file that somebody has put into the store, only its size."""
+    """Contains only the size for a file that was uploaded manually."""
     point: Point | None
-    """None: the backup itself is restored."""
+    """None unless this is a point-in-time restore."""
     segments: Sequence[Segment]
     warning: str
 
@@ -47,7 +47,7 @@ def make(store: Store, request: Request) -> RestorePlan:
 
 
 def _find_manifest(store: Store, name: str) -> Manifest:
-    # A bucket that is missing fails here, with its own reason.
+    # List first, so that a missing bucket is not reported as a missing backup.
     if name not in store.names():
         raise JobError(messages.NO_SUCH_BACKUP)
     try:
@@ -60,7 +60,7 @@ def _find_manifest(store: Store, name: str) -> Manifest:
 
 
 def _find_point(store: Store, request: Request) -> tuple[Point, str]:
-    """Also return a warning, if a later timeline may have been meant."""
+    """Return the restore point, and a warning if a newer timeline had to be skipped."""
     periods = archive.periods(store, archive.read_manifests(store, archive.listed(store)))
     target = _target(request)
     try:
@@ -97,7 +97,7 @@ def _target(request: Request) -> Target:
 
 
 def _unusable(store: Store, periods: Sequence[Period], target: Target, after_ms: int) -> str:
-    """Name a timeline that may have been meant, and has no period; empty: there is none."""
+    """Describe a relevant timeline that has no recovery window; empty if there is none."""
     usable = {each.timeline.name for each in periods}
     for file in sorted(store.names(timelines.FOLDER), reverse=True):
         name = file.removesuffix(timelines.DESCRIPTION)

@@ -3,9 +3,9 @@
 
 """Makes a full backup.
 
-The store has two objects for each backup: an RDB file, named as the backup, and a manifest, which
-is written last. Only what has a manifest is listed. A third one, ``NAME.UNIT.unfinished``, marks a
-backup in progress. It distinguishes what a killed process has left from an operator's file.
+Each backup has two objects: an RDB file named after the backup, and a manifest, which is written
+last. Only backups with a manifest are listed. A third object, ``NAME.UNIT.unfinished``, marks a
+backup in progress, and distinguishes a killed job's leftovers from an operator's file.
 """
 
 import json
@@ -24,20 +24,20 @@ from errors import AdapterError, JobError, WorkloadError
 logger = logging.getLogger(__name__)
 
 UNFINISHED = ".unfinished"
-"""The suffix of the name of the mark."""
+"""The suffix of the in-progress marker."""
 
 
 def create(job: Job) -> None:
-    """Store the current data, under the time at which the request started."""
+    """Upload a snapshot, named after the request's start time."""
     request, store = job.request, job.store
     name, origin = name_at(request.began_s), request.origin
-    # A store that refuses does so before Redis is copied.
+    # Access the store first, to fail before Redis starts a snapshot.
     marks = [each for each in store.names() if each.endswith(UNFINISHED)]
     own = f".{origin.unit.replace('/', '-')}{UNFINISHED}"
     # A unit makes one backup at a time, so these are leftovers. They may fill the store.
     _remove_unfinished(store, origin, [each for each in marks if each.endswith(own)])
     expected_bytes, mark = job.agent.measure().bytes, name + own
-    # Of two units that begin in the same second, at least one sees the mark of the other.
+    # If two units start in the same second, at least one sees the other's marker.
     store.write(mark, json.dumps(asdict(origin)).encode())
     if any(each.startswith(name) and each != mark for each in store.names()):
         store.delete(mark)
@@ -45,7 +45,7 @@ def create(job: Job) -> None:
     try:
         with job.agent.dump(request.keys) as dump:
             transfer = Transfer(dump.receive(), lambda _, rate: show_progress(job, rate))
-            # The store gets the end of the file only when the pod agent has checked it all.
+            # The upload completes only after the pod agent has verified the whole file.
             store.write(name, transfer, expected_bytes)
             summary = Manifest.decode(dump.result())
     except (JobError, WorkloadError, CancelledError):
@@ -71,13 +71,13 @@ def show_progress(job: Job, rate: int) -> None:
     except AdapterError as e:
         logger.info("Cannot read the backup's progress: %s", e)
         return
-    # Redis says 0 until it has a figure, and 100 while the end is on its way to the store.
+    # Redis reports 0 until it has an estimate, and 100 before the upload has finished.
     if percent:
         job.reporter.update(text=messages.BACKUP_RUNS.format(percent=min(percent, 99), rate=rate))
 
 
 def _remove_unfinished(store: Store, origin: Origin, marks: Sequence[str]) -> None:
-    """Remove the marks of backups of this application, and files and parts without manifest."""
+    """Remove this application's markers, and their uploads that have no manifest."""
     try:
         names = set(store.names() if marks else ())
         for mark in dict.fromkeys(marks):

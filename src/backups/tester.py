@@ -3,7 +3,7 @@
 
 """The process of a scheduled restore test: a dry run of this application's newest data.
 
-A hook may kill it at any time. The pod agent then ends its part, and removes its files.
+A hook may kill the process at any time. The pod agent then stops and removes its files.
 """
 
 import hashlib
@@ -28,7 +28,7 @@ from workload.backup_agent import BackupAgent
 logger = logging.getLogger(__name__)
 
 ARCHIVE_WAIT_S = 60.0
-"""How long a test waits for continuous backup to store the time at which the test began."""
+"""How long a test waits for continuous backup to reach the test's start time."""
 _ARCHIVE_PAUSE_S = 5.0
 
 
@@ -56,7 +56,7 @@ def _test(request: Request, agent: BackupAgent) -> RestoreTest:
         else:
             request = replace(request, restores=_newest_backup(store, request))
         reporter.update(name=request.name)
-        # A real restore does not wait for the archive.
+        # Exclude the wait for the archiver from the duration; a real restore has none.
         started_s = time.monotonic()
         _dry_run(Job(request, store, agent, reporter))
         outcome, reason = Outcome.PASSED, ""
@@ -66,7 +66,7 @@ def _test(request: Request, agent: BackupAgent) -> RestoreTest:
         outcome, reason = Outcome.FAILED, messages.STORE_UNREADABLE.format(reason=e)
     except AdapterError as e:
         outcome, reason = Outcome.FAILED, str(e)
-    except BaseException as e:  # A panic of a compiled library is no Exception.
+    except BaseException as e:  # A Rust extension's panic is not an Exception.
         outcome, reason = Outcome.FAILED, process.log_crash(e, request)
     return RestoreTest(
         request.origin.application,
@@ -82,7 +82,7 @@ def _test(request: Request, agent: BackupAgent) -> RestoreTest:
 
 
 def _newest_backup(store: Store, request: Request) -> str:
-    """A backup with a missing file or a corrupt manifest counts, so no older one passes for it."""
+    """Return the newest backup even if it is damaged, so that an older one cannot mask that."""
     for file in sorted(store.names(), reverse=True):
         name = file.removesuffix(MANIFEST)
         if name == file or time_of(name) is None:
@@ -93,7 +93,7 @@ def _newest_backup(store: Store, request: Request) -> str:
 
 
 def _current_timeline(store: Store, request: Request) -> str:
-    """Wait for a recovery window that reaches the present, so that no ended one passes for it."""
+    """Wait for a recovery window that reaches the present, and return its timeline."""
     deadline_s = time.monotonic() + ARCHIVE_WAIT_S
     backups = archive.own_backups(store, request.origin)
     while True:
@@ -132,7 +132,7 @@ def main() -> None:
     request, agent = process.start("%(message)s"), BackupAgent()
     backup_process.save_restore_test(run(request, agent))
     agent.notify()
-    # An ordinary exit would wait for threads that still wait for the store.
+    # A normal exit would wait for threads that are blocked on the store.
     os._exit(0)
 
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Stores the segments of continuous backup, and keeps the description of their timeline."""
+"""Uploads the segments of continuous backup, and maintains their timeline's metadata."""
 
 import time
 from dataclasses import replace
@@ -13,20 +13,20 @@ from core.timelines import Segment, Timeline
 from workload.backup_agent import CutSegment
 
 CHECK_PERIOD_S = 60.0
-"""How often the store is checked for a description or a base backup that was deleted."""
+"""How often to check whether the timeline's metadata or base backup was deleted."""
 
 
 class Uploader:
-    """Continues the latest timeline of an application. Its creation reads the store."""
+    """Appends to an application's latest timeline. The constructor reads the store."""
 
     def __init__(self, store: Store, origin: Origin):
         self.store, self._origin = store, origin
         own = archive.own_timelines(store, origin)
         self.timeline = own[-1] if own else None
         self.oldest_ms = own[0].first_ms if own else 0
-        """About when the oldest segment of the application ends; 0: there is none."""
+        """The approximate end time of the oldest segment, or 0 if there is none."""
         self.found: list[Segment] = archive.latest_segments(store, own[-1]) if own else []
-        """Where the stream in the store ended at the creation, the oldest first."""
+        """The latest segments that the store had at startup, oldest first."""
         self._checked_s = time.monotonic()
 
     @property
@@ -34,7 +34,7 @@ class Uploader:
         return self.found[-1] if self.found else None
 
     def upload(self, cut: CutSegment) -> Timeline:
-        """Store a segment, after the description that it changes; return that description."""
+        """Update the timeline's metadata, upload the segment, and return the metadata."""
         segment, origin, known = cut.segment, self._origin, self.timeline
         if known is None or known.name != segment.timeline:
             names = (segment.timeline, origin.application, origin.model, origin.deployment)
@@ -42,15 +42,15 @@ class Uploader:
             known = Timeline(*names, segment.first, segment.until_ms, last_hour_ms=0, gaps=gaps)
         wanted = known.with_segment(segment, cut.flushes)
         if wanted != self.timeline or time.monotonic() - self._checked_s > CHECK_PERIOD_S:
-            wanted = self._describe(wanted)
+            wanted = self._write_metadata(wanted)
         self.store.write(segment.path, cut.content)
         self.oldest_ms = self.oldest_ms or segment.until_ms
         return wanted
 
-    def _describe(self, wanted: Timeline) -> Timeline:
+    def _write_metadata(self, wanted: Timeline) -> Timeline:
         stored = archive.read_timeline(self.store, wanted.name)
         if stored:
-            # Retention moves these.
+            # Keep the stored start, which retention may have advanced.
             wanted = replace(wanted, first=stored.first, first_ms=stored.first_ms)
         if wanted != stored:
             self.store.write(wanted.path, wanted.encode().encode())
@@ -59,9 +59,9 @@ class Uploader:
 
 
 def find_base(store: Store, origin: Origin, timeline: Timeline, key_id: str) -> str | None:
-    """Return the latest base backup of a timeline that is encrypted as its new segments are.
+    """Return the timeline's latest base backup that uses the current encryption key.
 
-    The operator may drop a replaced key, and then only such a backup can be restored.
+    Backups with an older key do not count, since the operator may discard that key.
     """
     for each in archive.own_backups(store, origin, timeline.first_ms / 1000 - CHECK_PERIOD_S):
         has_key = (each.key_id, each.encrypted) == (key_id, bool(key_id))

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The process of a job: it reads a ``Request``, and makes, restores or lists backups."""
+"""The job process: it reads a request, then creates, restores or lists backups."""
 
 import json
 import logging
@@ -28,13 +28,13 @@ from workload.backup_agent import BackupAgent
 logger = logging.getLogger(__name__)
 
 _LIST_RETRY_S = 5.0
-"""An action waits for the list, and has to show the cause before its own time is over."""
+"""Short, so that ``list-backups`` can report an error before it times out."""
 _LIST_LIMIT_S = 40.0
-"""After that, backups are listed without what their manifests say."""
+"""After this time, the remaining backups are listed without manifest details."""
 
 
 def run(request: Request, agent: BackupAgent) -> None:
-    """Make or restore a backup, and report how that ends, whatever happens."""
+    """Create or restore a backup, and always report the result."""
     reporter = Reporter(request)
     try:
         signal.signal(signal.SIGTERM, cancel)
@@ -48,7 +48,7 @@ def run(request: Request, agent: BackupAgent) -> None:
         end = reporter.report.cancelled(time.time())
     except AdapterError as e:
         end = reporter.report.failed(e, time.time())
-    except BaseException as e:  # A panic of a compiled library is no Exception.
+    except BaseException as e:  # A Rust extension's panic is not an Exception.
         end = reporter.report.failed(process.log_crash(e, request), time.time())
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
     reporter.update(**asdict(end))
@@ -60,7 +60,7 @@ def cancel(*_: object) -> None:
 
 
 def back_up(job: Job) -> None:
-    """Make a backup, unless the schedule finds one; then delete those that are outdated."""
+    """Create a backup, unless the scheduled one already exists, then apply retention."""
     request, store, agent, reporter = job
     if request.work is Work.SCHEDULE:
         if found := archive.own_backups(store, request.origin, request.due_s):
@@ -70,7 +70,7 @@ def back_up(job: Job) -> None:
     try:
         snapshot.create(job)
     except AdapterError:
-        # The store may be full.
+        # Apply retention anyway, in case the store is full.
         if problem := delete_outdated(store, request):
             logger.warning("%s", problem)
         raise
@@ -79,7 +79,7 @@ def back_up(job: Job) -> None:
 
 
 def _note_backup(agent: BackupAgent, name: str) -> None:
-    """A full volume is no reason to do without a backup."""
+    """Record the running backup on the volume. Best effort, since the volume may be full."""
     try:
         agent.note_backup(name)
     except AdapterError as e:
@@ -131,7 +131,7 @@ def main() -> None:
         code = print_list(request)
     else:
         run(request, BackupAgent())
-    # An ordinary exit would wait for threads that still wait for the store.
+    # A normal exit would wait for threads that are blocked on the store.
     os._exit(code)
 
 

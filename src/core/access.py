@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""How to connect to the nodes of an application: login, TLS, and the certificates they serve."""
+"""Connection settings for Redis and Sentinel: credentials, TLS modes and certificates."""
 
 import enum
 import hashlib
@@ -18,17 +18,17 @@ class Mode(enum.Enum):
     PLAIN = "plain"
     TLS = "tls"
     EITHER = "either"
-    """Some by TLS and some without, while that changes."""
+    """Mixed TLS and plain text, while TLS is being enabled or disabled."""
 
 
 class ClientAuth(enum.Enum):
-    """How far a node is with mutual TLS."""
+    """A node's stage in the rollout of mutual TLS."""
 
     OFF = ""
     PRESENTS = "presents"
-    """It connects to other nodes with the ``InternalCertificate``."""
+    """The node presents the ``InternalCertificate`` to other nodes."""
     REQUIRES = "requires"
-    """It also refuses clients without a certificate."""
+    """The node presents a certificate and requires one from its clients."""
 
 
 @dataclass(frozen=True)
@@ -48,18 +48,18 @@ class Transport:
     mode: Mode = Mode.PLAIN
     authorities: str = ""
     names_hosts: bool = False
-    """The certificates have the names of the units, so compare them."""
+    """Verify hostnames, since the certificates were issued for the units."""
     own_host: str = ""
     certificate: InternalCertificate | None = None
-    """Presented to the nodes of ``own_host`` whenever they ask for one."""
+    """The client certificate. Always presented to the nodes on ``own_host``."""
     presents_to_all: bool = False
-    """Also to other hosts. The previous charm's Redis asks for one, and would refuse this."""
+    """Present the certificate to other hosts too. The previous charm's Redis would reject it."""
 
 
 @dataclass(frozen=True)
 class Access:
     master_name: str
-    """The name that its Sentinels give to the primary."""
+    """The primary's name in Sentinel."""
     password: str = field(repr=False)
     user: str = c.OPERATOR_USER
     transport: Transport = Transport()
@@ -67,12 +67,12 @@ class Access:
 
 @dataclass(frozen=True)
 class ServedCertificate:
-    """What a node serves: plain text, or TLS with a certificate."""
+    """A node's TLS configuration, or plain text."""
 
     cert: str = ""
-    """``Material.name``; empty: plain text."""
+    """The certificate's ``Material.name``; empty for plain text."""
     authorities: str = ""
-    """A digest of those that the node trusts."""
+    """A digest of the CAs that the node trusts."""
     client_auth: ClientAuth = ClientAuth.OFF
 
     @property
@@ -88,7 +88,7 @@ class ServedCertificate:
         return f"{c.TLS_DIR}/{self.cert}"
 
     def __repr__(self) -> str:
-        """Return the text for databags and files; ``parse`` reads it."""
+        """Serialise for databags and files; the inverse of ``parse``."""
         parts = (self.cert, self.authorities, self.client_auth.value)
         return "/".join(filter(None, parts)) if self.cert else "plain"
 
@@ -97,7 +97,7 @@ PLAIN = ServedCertificate()
 
 
 def parse(text: str) -> ServedCertificate | None:
-    """Return what ``repr`` has written; None for any other text."""
+    """Parse the ``repr`` of a ``ServedCertificate``; return None if it is invalid."""
     found = re.fullmatch("plain|([0-9a-z]+)/([0-9a-z]+)(?:/(presents|requires))?", text)
     if found is None:
         return None
@@ -108,37 +108,37 @@ def parse(text: str) -> ServedCertificate | None:
 @dataclass(frozen=True)
 class Material:
     cert: str
-    """In PEM format, with the chain below the authority."""
+    """The certificate and its intermediates, in PEM format."""
     key: str = field(repr=False)
     ca: str = field(repr=False)
-    """Its authorities, up to a self-signed one."""
+    """The CA chain, up to a self-signed root."""
     name: str
-    """Changes when the certificate or the key does."""
+    """A digest of the certificate and the key."""
     expires: float
-    """In seconds since 1970."""
+    """Unix time."""
     names_hosts: bool
-    """It was issued for this unit, so clients can compare its names."""
+    """The certificate was issued for this unit, so clients can verify the hostname."""
     server_name: str = ""
-    """A host name or address for which the certificate is valid; empty: it has none."""
+    """A hostname or address for which the certificate is valid, if it has one."""
 
 
 @dataclass(frozen=True)
 class TlsRecord:
     wants: Mode | None = None
-    """By the option ``enable-tls``; None: not known."""
+    """The mode that ``enable-tls`` requests on this unit; None if unknown."""
     authorities: tuple[str, ...] = field(default=(), repr=False)
-    """Of the certificates that it serves or is about to serve, in PEM format."""
+    """The CAs of the unit's current and next certificate, in PEM format."""
     trusts: tuple[str, ...] = field(default=(), repr=False)
-    """Digests of the authorities that its Redis and its Sentinel both trust."""
+    """Digests of the CAs that both Redis and Sentinel trust."""
     redis: ServedCertificate | None = None
-    """What its Redis serves; None: it has never run."""
+    """The TLS configuration of Redis; None if it has never run."""
     sentinel: ServedCertificate | None = None
     restart: bool = False
-    """Its Sentinel has to restart, and waits for the leader's permission."""
+    """Sentinel needs a restart, and the unit requests the restart lock."""
     connections: Mode | None = None
-    """Its Redis has only such connections left; None: it has never closed any."""
+    """The mode of all remaining Redis connections; None if none were ever closed."""
     expires: float = 0.0
-    """Of its certificate, in seconds since 1970."""
+    """The certificate's expiry, as Unix time."""
 
     def encode(self) -> str:
         fields = {
@@ -163,17 +163,17 @@ class TlsRecord:
 
     @property
     def redis_expires(self) -> float:
-        """When the certificate that its Redis serves expires; 0: it serves none."""
+        """The expiry of the certificate that Redis serves, or 0 without TLS."""
         return self.expires if self.redis and self.redis.cert else 0.0
 
 
 @dataclass(frozen=True)
 class ClientPolicy:
-    """The options ``tls-auth-clients`` and ``tls-client-ca``, as the leader has accepted them."""
+    """The accepted values of ``tls-auth-clients`` and ``tls-client-ca``."""
 
     is_on: bool = False
     authorities: str = field(default="", repr=False)
-    """In PEM format."""
+    """The clients' CAs, in PEM format."""
 
     def admits_more_than(self, other: "ClientPolicy") -> bool:
         """Return whether some client passes this policy, but not the other."""
@@ -192,15 +192,15 @@ class ClientPolicy:
 class MutualTlsView:
     recorded: ClientPolicy = ClientPolicy()
     chosen: ClientPolicy = ClientPolicy()
-    """By the options. Only the leader reads them; on other units it is ``recorded``."""
+    """The policy that the options request. Equals ``recorded`` on non-leader units."""
     problem: str | None = None
-    """Why the leader refuses the options."""
+    """Why the options are invalid."""
     internal: InternalCertificate | None = None
-    """None: no node uses TLS."""
+    """None unless some node uses TLS."""
 
     @property
     def wanted(self) -> ClientPolicy:
-        """What the nodes are to apply. The leader's first start does not wait for its record."""
+        """The policy to apply. The leader enables it without waiting for its own record."""
         return self.recorded if self.recorded.is_on else self.chosen
 
 
@@ -208,38 +208,38 @@ class MutualTlsView:
 class TlsView:
     wanted: bool = False
     active: bool = False
-    """TLS is enabled, or some unit has published a record of it."""
+    """TLS is enabled, or some unit has published a ``TlsRecord``."""
     material: Material | None = None
-    """What the unit is to serve; None: there is no usable certificate."""
+    """The certificate that the unit should serve; None if there is no usable one."""
     kept: bool = True
-    """``material`` is in this unit's secret."""
+    """``material`` is saved in this unit's secret."""
     problem: str | None = None
     awaits_issue: bool = False
-    """The authority has yet to issue the requested certificate."""
+    """The CA has not issued the requested certificate yet."""
     records: Mapping[str, TlsRecord] = field(default_factory=dict)
     turn: str | None = None
     """The host whose Sentinel may restart."""
     waits: bool = False
-    """This unit's record had ``restart`` when the hook began, so the leader knows it."""
+    """This unit published its restart request in an earlier hook, so the leader can see it."""
     redis: ServedCertificate | None = None
-    """What this unit's Redis serves; None: no answer."""
+    """The live TLS configuration of the local Redis; None if it is unreachable."""
     sentinel: ServedCertificate | None = None
-    """What this unit's Sentinel serves; None: it does not run."""
+    """The live TLS configuration of the local Sentinel; None if it is not running."""
     clients: MutualTlsView = MutualTlsView()
 
 
 def digest(*texts: str) -> str:
-    """Return 16 hexadecimal digits that change with the texts."""
+    """Return a SHA-256 digest of the texts, truncated to 16 hex digits."""
     return hashlib.sha256("\0".join(texts).encode()).hexdigest()[:16]
 
 
 def tls_settings(serves: ServedCertificate) -> dict[str, str]:
-    """Return the settings of Redis for this, in the order in which it takes them."""
+    """Return the Redis settings for a TLS configuration, in the order to apply them."""
     if serves.mode is Mode.PLAIN:
         return {"tls-replication": "no", "tls-port": "0", "port": str(c.REDIS_PORT)}
     client_cert = "" if serves.client_auth is ClientAuth.OFF else c.CLIENT_CERT
     return {
-        # Setting it, even to the same path, also voids the TLS sessions that clients could resume.
+        # Setting this, even to the same path, also invalidates resumable TLS sessions.
         "tls-cert-file": f"{serves.cert_dir}/cert.pem",
         "tls-key-file": f"{serves.cert_dir}/key.pem",
         "tls-ca-cert-file": f"{c.TLS_DIR}/ca-{serves.authorities}.pem",
@@ -253,7 +253,7 @@ def tls_settings(serves: ServedCertificate) -> dict[str, str]:
 
 
 def served_by(settings: Mapping[str, str]) -> ServedCertificate:
-    """Return what a Redis with these settings serves: the inverse of ``tls_settings``."""
+    """Derive the TLS configuration from Redis settings; the inverse of ``tls_settings``."""
     if settings["tls-port"] == "0":
         return PLAIN
     cert = settings["tls-cert-file"].removeprefix(f"{c.TLS_DIR}/").removesuffix("/cert.pem")

@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The users of Redis and Sentinel, their rights, and the passwords of an application.
+"""The users of Redis and Sentinel, their ACL rules and their passwords.
 
-``TABLE`` has the users of every application; those of relations are in its secret. ACL files,
-rotation, actions and docs/explanation/users.md follow from both.
+``TABLE`` lists the system users; relation users are stored in the credentials secret. ACL files,
+password rotation and actions are derived from both. See docs/explanation/users.md.
 """
 
 import hashlib
@@ -17,22 +17,22 @@ from core import commands
 
 _ALL = "~* &* +@all"
 RELATION_USER_PREFIX = "relation-"
-"""Begins the names of users that come with relations, and of no others on the nodes."""
+"""The name prefix reserved for relation users."""
 NO_PASSWORD = "nopass"
-"""In the place of a digest: the user needs no password."""
+"""Replaces the password hash of a user that needs no password."""
 SHORTEST, LONGEST = 12, 512
-"""Characters in a password that the operator chooses."""
+"""Length limits of an operator-supplied password."""
 PASSWORD_FORM = re.compile(r"[!#-&(-\[\]-~]+")
-"""Printable ASCII that needs no quotes in the files of Redis."""
+"""Printable ASCII that needs no quoting in Redis configuration files."""
 _MARK = "0" * 32
-"""Begins the digest that stands for chosen rights: see ``_marked``."""
+"""Prefix of the dummy password hash that identifies custom ACL rules; see ``_marked``."""
 FITTED = "0" * 63 + "1"
-"""A digest without a password. It says that a user's rights were fitted to a Redis' modules."""
+"""A dummy password hash that marks a user's rules as adapted to the loaded modules."""
 
 
 @dataclass(frozen=True)
 class Chosen:
-    """What a request with ``entity-permissions`` asked for."""
+    """Custom ACL rules that a client requested through ``entity-permissions``."""
 
     resource: str
     rules: str
@@ -43,24 +43,24 @@ class User:
     name: str
     by: str
     rights: Mapping[str, str] = field(hash=False)
-    """By kind of node that has it: its ACL rules without passwords."""
+    """ACL rules without passwords, by node kind (Redis or Sentinel)."""
     acl_name: str = ""
-    """In the ACL, where that is not ``name``: each kind of node has its own ``default``."""
+    """Overrides ``name`` in the ACL: Redis and Sentinel each have their own ``default``."""
     secret_key: str = ""
-    """Of its password in the secret, where that does not follow from its name."""
+    """Overrides the secret key that stores the password."""
     state_key: str = ""
-    """In ``next`` and ``previous`` of the secret, where that is not its name."""
+    """Overrides ``name`` in the secret's ``next`` and ``previous`` maps."""
     login: tuple[str, str] | None = None
-    """The kind of node that logs in elsewhere with it, and the setting with its password there."""
+    """The node kind that authenticates as this user, and its setting for the password."""
     since: int = 0
-    """Of a relation's user: the serial of the passwords with which it came."""
+    """For a relation user, the credentials serial that introduced its password."""
     version: int = 1
-    """Of a relation's user: grows with each password, so that clients can say which they have."""
+    """For a relation user, a password counter that clients echo to acknowledge a rotation."""
     chosen: Chosen | None = None
-    """Of a relation's user; None: it has all rights within its prefix."""
+    """A relation user's custom rules; None grants full access within its prefix."""
 
     def serves(self, resource: str) -> bool:
-        """Whether this user of a relation was made for that prefix."""
+        """Whether this relation user was created for the resource's key prefix."""
         own = self.chosen.resource if self.chosen else resource_of(self.rights[c.REDIS])
         return prefix(own) == prefix(resource)
 
@@ -71,7 +71,7 @@ class User:
     @property
     def key(self) -> str:
         key = self.secret_key or f"{self.name}-password"
-        is_valid = re.fullmatch("[a-z](-?[a-z0-9]){2,}", key)  # By the rules of Juju.
+        is_valid = re.fullmatch("[a-z](-?[a-z0-9]){2,}", key)  # Juju's syntax for secret keys.
         return key if is_valid else f"user-{digest(self.name)}-password"
 
     @property
@@ -81,18 +81,18 @@ class User:
 
 @dataclass(frozen=True)
 class OperatorUser:
-    """A user of the option ``users``."""
+    """A user defined in the ``users`` option."""
 
     name: str
     digests: tuple[str, ...] = field(repr=False)
     rules: str
-    """As they were chosen; ``rights`` follow from them."""
+    """The rules as configured, before the charm adds its restrictions."""
     rights: Mapping[str, str] = field(hash=False)
 
 
 ADMIN = "default"
 ADMIN_APART = "admin"
-"""Another name for the administrator of Redis, once ``default`` has been open to all."""
+"""The Redis administrator's name once ``default`` has been opened to anonymous clients."""
 SENTINEL_ADMIN = "sentinel-default"
 
 TABLE = (
@@ -157,7 +157,7 @@ TABLE = (
 )
 NAMES = tuple(user.name for user in TABLE)
 BETWEEN_UNITS = frozenset({c.OPERATOR_USER} | {user.name for user in TABLE if user.login})
-"""With these a unit logs in to the nodes of another."""
+"""The users with which one unit authenticates to another."""
 ADMINS = {c.REDIS: ADMIN, c.SENTINEL: SENTINEL_ADMIN}
 FOLLOWER_RIGHTS = (
     f"resetchannels ~{c.PROBE_KEY} &{c.YIELD_CHANNEL} -@all +psync +replconf +ping +info "
@@ -170,12 +170,12 @@ def is_relation_user(name: str) -> bool:
 
 
 def is_valkey_user(name: str) -> bool:
-    """Whether a user comes with one request of a relation, and not with the relation itself."""
+    """Whether a user belongs to a ``valkey-client`` request."""
     return is_relation_user(name) and "-" in name.removeprefix(RELATION_USER_PREFIX)
 
 
 def logins(kind: str) -> dict[str, str]:
-    """Return by setting: the user whose password a kind of node has in it, to log in elsewhere."""
+    """Map each outgoing-password setting of a node kind, such as ``masterauth``, to its user."""
     return {u.login[1]: u.name for u in TABLE if u.login and u.login[0] == kind}
 
 
@@ -192,87 +192,87 @@ def passwords_in(rules: Iterable[str]) -> frozenset[str]:
 class AclRule:
     name: str
     digests: tuple[str, ...] = field(repr=False)
-    """Of the valid passwords, the current one first."""
+    """Hashes of the valid passwords, the current one first."""
     rights: str
     is_operators: bool = False
-    """The operator chose the rights, and not a related application."""
+    """The rules come from the operator, not from a related application."""
 
     def known_part(self, known: Collection[str]) -> "AclRule":
-        """Return the rule for a server that has only these commands and categories."""
+        """Return the rule without the commands and categories that are not in ``known``."""
         return replace(self, rights=_without(self.rights, lambda word: is_unknown(word, known)))
 
 
 def is_unknown(word: str, known: Collection[str]) -> bool:
-    """Whether a word of ACL rules names a command or a category that is not among these."""
+    """Whether an ACL token names a command or category that is not in ``known``."""
     if re.fullmatch(r"\+select\|[0-9]+\)?", word):
         return commands.ONE_DATABASE not in known
     return word.startswith(("+", "-")) and word[1:].removesuffix(")") not in known
 
 
 def _without(rights: str, is_unwanted: Callable[[str], bool]) -> str:
-    """Return rights without some commands. A selector keeps the parenthesis that ends it."""
+    """Remove the unwanted tokens from ACL rules, keeping selectors' closing parentheses."""
     words = rights.replace(")", " )").split()
     return " ".join(word for word in words if not is_unwanted(word)).replace(" )", ")")
 
 
 def _marked(rule: AclRule) -> AclRule:
-    """Return the rule of a user with chosen rights.
+    """Tag a rule with a dummy password hash derived from its permissions.
 
-    Servers list rights in words of their own, but digests as they got them. So one more digest, to
-    which no password is known, says that the charm made the user, and with which rights.
+    ACL LIST rewrites permissions but returns hashes verbatim. The extra hash, which matches no
+    known password, shows that the charm created the user, and with which permissions.
     """
     return replace(rule, digests=(*rule.digests, _MARK + digest(rule.rights)[len(_MARK) :]))
 
 
 def unmarked(digests: Iterable[str]) -> frozenset[str]:
-    """Return the digests that belong to passwords."""
+    """Return the hashes of real passwords, without the charm's marker hashes."""
     return frozenset(each for each in digests if not each.startswith(_MARK))
 
 
 def is_marked(digests: Iterable[str]) -> bool:
-    """Whether these are the digests of a user with chosen rights."""
+    """Whether the hashes include the marker of a user with custom rules."""
     return any(each.startswith(_MARK) for each in digests)
 
 
-def _at_start(rule: AclRule) -> AclRule:
-    """Return a rule that any server accepts, and that allows no more than this one."""
+def _portable(rule: AclRule) -> AclRule:
+    """Reduce a rule to one that every supported server accepts, without widening access."""
     if not is_marked(rule.digests):
         return rule
     rights = rule.known_part(commands.EVERYWHERE).rights
     if any(is_unknown(w, commands.EVERYWHERE) and w[0] == "-" for w in rule.rights.split()):
-        # What the missing word denies could be in any category.
+        # A denied command was dropped, and any allowed category might include it.
         rights = _without(rights, lambda word: word.startswith("+"))
     return _marked(replace(rule, digests=rule.digests[:-1], rights=rights))
 
 
 @dataclass(frozen=True)
 class AnonymousAccess:
-    """Whether clients without a password are let in as ``default`` of Redis."""
+    """Passwordless access to Redis through the ``default`` user."""
 
     rights: str
-    """Of such clients; empty: they are refused again."""
+    """The ACL rules for anonymous clients; empty once access is closed again."""
     since: int
-    """The serial of the passwords with which that began."""
+    """The credentials serial at which access was opened or closed."""
 
 
 @dataclass(frozen=True)
 class Credentials:
-    """The passwords of the application: one state of its secret. Each is by name of its user."""
+    """One revision of the credentials secret. Password maps are keyed by user name."""
 
     passwords: Mapping[str, str] = field(repr=False, hash=False)
     seal: str = field(default="", repr=False)
-    """A random text of this application; what is derived from it outlives a rotation."""
+    """A random per-application key, for derived values that must survive a rotation."""
     serial: int = 1
     next: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
-    """To be used once all nodes accept them."""
+    """New passwords, which become current once all nodes accept them."""
     previous: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
-    """Still used by some node or client."""
+    """Old passwords that some node or client still uses."""
     relation_users: tuple[User, ...] = ()
     operator_users: tuple[OperatorUser, ...] = ()
     anonymous: AnonymousAccess | None = None
-    """None: ``default`` has always had its password."""
+    """None if ``default`` has always required a password."""
     follower_password: str = field(default="", repr=False)
-    """Empty: there is no user for applications that follow this one."""
+    """The password for standby applications; empty if their user does not exist."""
 
     def __getitem__(self, name: str) -> str:
         return self.passwords[name]
@@ -289,7 +289,7 @@ class Credentials:
         return next((user for user in self.relation_users if user.name == name), None)
 
     def administrator(self, kind: str) -> str:
-        """Return the name in the ACL of who may do everything on a kind of node."""
+        """Return the administrator's ACL name on Redis or Sentinel."""
         return ADMIN_APART if kind == c.REDIS and self.anonymous else "default"
 
     def accepted(self, name: str) -> tuple[str, ...]:
@@ -306,7 +306,7 @@ class Credentials:
         for user in self.operator_users:
             rules[user.name] = _marked(AclRule(user.name, user.digests, user.rights[kind], True))
         if kind == c.REDIS and self.follower_password:
-            # Marked, so that units remove it once it is revoked.
+            # The marker makes units remove the user once it is revoked.
             digests = (digest(self.follower_password),)
             rules[c.FOLLOWER_USER] = _marked(AclRule(c.FOLLOWER_USER, digests, FOLLOWER_RIGHTS))
         if kind == c.REDIS and self.anonymous:
@@ -320,63 +320,63 @@ class Credentials:
     def acl_file(self) -> tuple[AclRule, ...]:
         """Return the users with which a Redis without modules starts.
 
-        It would not start with a command that it lacks, as after a change of image.
-        So chosen rights get such commands only once it runs.
+        Redis does not start if the ACL file names an unknown command, as can happen after an image
+        change. Version-specific commands are therefore granted only at run time.
         """
-        return tuple(_at_start(rule) for rule in self.acl(c.REDIS))
+        return tuple(_portable(rule) for rule in self.acl(c.REDIS))
 
 
-# The rights of relation users
+# ACL rules of relation users
 #
-# They may use the keys and channels of their prefix, or all. With all keys they may also list
-# keys, empty a database and list connections, as caches and job queues do. Functions and cached
-# scripts are shared by all clients, so no client may change them.
+# A user may access the keys and channels under its prefix. Without a prefix it may also list keys,
+# flush a database and list connections, as caches and job queues do. Functions and cached scripts
+# are shared by all clients, so no client may change them.
 #
-# ACL rules can only allow channels, so clients get patterns for all but those that nodes trust.
-# PSUBSCRIBE needs the right to all. With all keys, clients get it for this command alone: nothing
-# secret is published there.
+# ACL rules cannot deny channels, so clients get patterns that match all but the internal ones.
+# PSUBSCRIBE needs access to all channels. Users without a prefix get that for this command only,
+# which is safe because internal channels carry no secrets.
 
 CLUSTER_CHANNELS = ("__s", c.HANDOVER_CHANNEL.partition(":")[0] + ":")
-"""How the channels of Sentinels (``__sentinel__:hello``) and of handovers begin."""
+"""Prefixes of the internal channels: Sentinel's ``__sentinel__:hello`` and the charm's."""
 
 
-def _outside(beginnings: Collection[str], so_far: str = "") -> Iterator[str]:
-    """Yield patterns for all names that begin with ``so_far`` and with none of the beginnings."""
-    following = sorted({each[len(so_far)] for each in beginnings if each.startswith(so_far)})
+def _patterns_excluding(excluded: Collection[str], so_far: str = "") -> Iterator[str]:
+    """Yield glob patterns for all names that start with ``so_far`` but with no excluded prefix."""
+    next_letters = sorted({each[len(so_far)] for each in excluded if each.startswith(so_far)})
     if so_far:
         yield so_far
-    yield f"{so_far}[^{''.join(following)}]*"
-    for letter in following:
+    yield f"{so_far}[^{''.join(next_letters)}]*"
+    for letter in next_letters:
         longer = so_far + letter
-        if longer not in beginnings:
-            yield from _outside(beginnings, longer)
+        if longer not in excluded:
+            yield from _patterns_excluding(excluded, longer)
 
 
 def channels(prefix: str) -> tuple[str, ...]:
-    """Return patterns for all channels with this prefix, but for the cluster's own."""
+    """Return patterns for all channels with this prefix, except the internal ones."""
     if prefix.startswith(CLUSTER_CHANNELS):
         return ()
     own = [each for each in CLUSTER_CHANNELS if each.startswith(prefix)]
-    return tuple(_outside(own, prefix)) if own else (f"{prefix}*",)
+    return tuple(_patterns_excluding(own, prefix)) if own else (f"{prefix}*",)
 
 
 _SHARED = ("-function", "-script|flush", "-script|kill", "-script|debug")
 LIMITS = ("-@admin", "-@dangerous", *_SHARED)
-"""What ends the commands of a user with chosen rights."""
+"""Restrictions appended to all custom rules."""
 _COMMANDS = " ".join(("+@all -@admin -@dangerous +info +role +sort +sort_ro", *_SHARED))
 _WITH_ALL_KEYS = "+keys +flushdb +client|list"
-"""These show or delete keys and clients whatever their prefix."""
+"""Commands that ignore key patterns, so only users without a prefix get them."""
 ON_SENTINEL = (
     "resetchannels &* -@all +@connection -@admin -@dangerous "
     "+subscribe +unsubscribe +psubscribe +punsubscribe +info +role "
     "+sentinel|get-master-addr-by-name +sentinel|master +sentinel|masters "
     "+sentinel|replicas +sentinel|slaves +sentinel|sentinels"
 )
-"""What a client needs to follow the primary."""
+"""The Sentinel commands that a client needs to discover the primary."""
 
 
 def prefix(resource: str) -> str:
-    """Return the prefix of a resource such as ``shop:*``; empty: all keys."""
+    """Return the key prefix of a resource such as ``shop:*``; empty for all keys."""
     return resource.removesuffix("*")
 
 
@@ -389,7 +389,7 @@ def rules(resource: str) -> dict[str, str]:
 
 
 def resource_of(rights: str) -> str:
-    """Return the resource for which ``rules`` made these rules on Redis."""
+    """Return the key pattern of ACL rules that ``rules`` generated."""
     return next(word[1:] for word in rights.split() if word.startswith("~"))
 
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Backups and restores as values: their names, how they go, and what a unit sees of them."""
+"""Names, progress reports and collected state of backups and restores."""
 
 import enum
 import json
@@ -12,17 +12,17 @@ import messages
 from core import moments
 
 RETRY_S = 3600.0
-"""After a failed backup the schedule tries again this much later, or at its next time."""
+"""A failed scheduled backup is retried after this delay, unless the next is due sooner."""
 _NAME = "%Y-%m-%dT%H:%M:%SZ"
 
 
 def name_at(time_s: float) -> str:
-    """Return the name of a backup that begins at a time."""
+    """Return the backup name for a start time."""
     return datetime.fromtimestamp(int(time_s), timezone.utc).strftime(_NAME)
 
 
 def time_of(name: str) -> int | None:
-    """Return when a backup began; None: the charm has not given that name."""
+    """Return the start time in a backup name, or None if the charm did not generate the name."""
     try:
         return int(datetime.strptime(name, _NAME).replace(tzinfo=timezone.utc).timestamp())
     except ValueError:
@@ -46,12 +46,12 @@ def size_text(size_bytes: int) -> str:
 
 
 class Work(str, enum.Enum):
-    """The values are stored in manifests."""
+    """The kind of backup job. The values are stored in manifests."""
 
     BACKUP = "create-backup"
     SCHEDULE = "schedule"
     BASE = "continuous-backup"
-    """A backup that starts by itself, since a timeline has none."""
+    """A base backup, started automatically for a timeline that has none."""
     RESTORE = "restore"
     LIST = "list"
 
@@ -59,7 +59,7 @@ class Work(str, enum.Enum):
 class JobState(str, enum.Enum):
     RUNS = "runs"
     LOADS = "loads"
-    """The pod agent has the file of a restore, and ends it with or without the process."""
+    """The pod agent has received the backup, and finishes the restore even if the job dies."""
     DONE = "done"
     FAILED = "failed"
     CANCELLED = "cancelled"
@@ -67,31 +67,31 @@ class JobState(str, enum.Enum):
 
 @dataclass(frozen=True)
 class Report:
-    """How a backup or a restore goes, or how it has ended. Times are seconds since 1970."""
+    """The progress or result of a backup or restore. Times are Unix times."""
 
     work: Work
     name: str
     began_s: float
     state: JobState = JobState.RUNS
     text: str = ""
-    """For the status; empty: there is nothing to add to ``state``."""
+    """An optional status message."""
     ended_s: float = 0.0
     retry_s: float | None = None
-    """From when on the schedule may try again."""
+    """The earliest time for a scheduled retry."""
     stored: str = ""
-    """The good backup that it has made, or that the schedule has found in place of a new one."""
+    """The backup that the job created, or the existing one that made it unnecessary."""
     stored_bytes: int = 0
     restores_keys: bool = False
     """The backup to restore is known to have keys."""
     warning: str = ""
-    """What to know though it succeeds, such as that old backups were not deleted."""
+    """A problem that did not fail the job, such as old backups not being deleted."""
     is_logged: bool = False
-    """A hook has written its end to Juju's log."""
+    """A hook has written the result to Juju's log."""
     is_dry_run: bool = False
     keys: int = 0
-    """Of the data that a restore has verified."""
+    """The number of keys that a restore verified."""
     data_bytes: int = 0
-    """The size of that data as an RDB file."""
+    """The size of the verified data as an RDB file."""
 
     def encode(self) -> str:
         return json.dumps(asdict(self))
@@ -106,7 +106,7 @@ class Report:
         return self.state not in (JobState.RUNS, JobState.LOADS)
 
     def done(self, now_s: float) -> "Report":
-        """Return the report after a success."""
+        """Return a copy of the report, marked as successful."""
         text = self._sentence(messages.RESTORED) if self.work is Work.RESTORE else ""
         if self.is_dry_run:
             size, seconds = size_text(self.data_bytes), now_s - self.began_s
@@ -132,7 +132,7 @@ class Report:
 
 
 class RestorePhase(str, enum.Enum):
-    """The values are those of the pod agent."""
+    """The phase of a restore. The values must match the pod agent's."""
 
     FETCHING = "fetching"
     LOADING = "loading"
@@ -142,7 +142,7 @@ class RestorePhase(str, enum.Enum):
 
 @dataclass(frozen=True)
 class RestoreStatus:
-    """What the pod agent says of the latest restore."""
+    """The pod agent's report on the latest restore."""
 
     name: str
     began_s: int
@@ -152,38 +152,38 @@ class RestoreStatus:
 
 @dataclass(frozen=True)
 class VolumeNotes:
-    """What the volume says of jobs, even of those of an earlier pod."""
+    """Job state stored on the volume, which survives a pod restart."""
 
     backup: str = ""
     """The name of a backup that has started and not finished."""
     restore: RestoreStatus | None = None
     has_incoming: bool = False
-    """The pod agent has the file of a restore."""
+    """The pod agent has received a backup to restore."""
 
 
 @dataclass(frozen=True)
 class BackupFiles:
-    """What the charm has told the pod agent."""
+    """The backup control files that the charm has written for the pod agent."""
 
     alarm_s: int | None = None
     has_progress: bool = False
-    """The exporter has metrics of continuous backup."""
+    """The progress file, from which the exporter serves continuous backup metrics, exists."""
 
 
 @dataclass(frozen=True)
 class ArchiverReport:
-    """How continuous backup is doing."""
+    """The health of continuous backup."""
 
     store_problem: str = ""
     redis_problem: str = ""
     lacks_base_s: float | None = None
     """When the store was last found without a base backup of the current timeline."""
     gap_ms: int = 0
-    """When the latest gap ended; 0: there was none."""
+    """When the latest gap ended, or 0 if there was none."""
     gap_stored_s: float = 0.0
-    """When this archiver stored the first segment after that gap; 0: another one did."""
+    """When this archiver uploaded the first segment after the gap, or 0 if another did."""
     oldest_ms: int = 0
-    """Since when the store has segments; 0: not known."""
+    """The time of the oldest stored segment, or 0 if unknown."""
 
     def encode(self) -> str:
         return json.dumps(asdict(self))
@@ -201,7 +201,7 @@ class ArchiverReport:
 class ArchiverView:
     runs: bool = False
     is_current: bool = False
-    """It runs with the current credentials and keys."""
+    """The archiver is running with the current credentials and keys."""
     has_log: bool = False
     report: ArchiverReport = ArchiverReport()
 
@@ -211,17 +211,17 @@ class BackupsView:
     is_wanted: bool = False
     """A store is related, or there is a schedule, or continuous backup is on."""
     problem: str | None = None
-    """Why nothing can be stored until the operator acts."""
+    """A configuration error that blocks all backups."""
     is_store_awaited: bool = False
     job_runs: bool = False
     reports: tuple[Report, ...] = ()
-    """Of this pod, the oldest first."""
+    """The job reports of this pod, oldest first."""
     volume: VolumeNotes | None = None
-    """None: not read."""
+    """None if the volume was not read."""
     files: BackupFiles | None = None
-    """None: the container is not ready."""
+    """None if the container is not ready."""
     restoring: frozenset[str] = frozenset()
-    """The hosts that have published that Redis loads their backup."""
+    """The hosts that report a restore in its loading phase."""
     now_s: float = 0.0
     archiver: ArchiverView = ArchiverView()
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The commands and categories of servers, as ACL rules name them."""
+"""The command and category names that ACL rules can use."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -10,7 +10,7 @@ _CATEGORIES = """
     @admin @all @bitmap @blocking @connection @dangerous @fast @geo @hash @hyperloglog @keyspace
     @list @pubsub @read @scripting @set @slow @sortedset @stream @string @transaction @write
 """
-_OF_CLIENTS = """
+_CLIENT_COMMANDS = """
     acl|cat acl|genpass acl|help acl|whoami append asking auth bitcount bitfield bitfield_ro bitop
     bitpos blmove blmpop blpop brpop brpoplpush bzmpop bzpopmax bzpopmin client client|caching
     client|getname client|getredir client|help client|id client|info client|list client|reply
@@ -42,7 +42,7 @@ _OF_CLIENTS = """
     zremrangebyscore zrevrange zrevrangebylex zrevrangebyscore zrevrank zscan zscore zunion
     zunionstore
 """
-_OF_ADMINISTRATORS = """
+_ADMIN_COMMANDS = """
     acl acl|deluser acl|dryrun acl|getuser acl|list acl|load acl|log acl|save acl|setuser acl|users
     bgrewriteaof bgsave client|kill client|no-evict client|pause client|unblock client|unpause
     cluster cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|count-failure-reports
@@ -58,21 +58,21 @@ _OF_ADMINISTRATORS = """
     sync
 """
 
-RESERVED = frozenset(_OF_ADMINISTRATORS.split())
-"""They reach users, settings, replication, or what all clients share."""
-EVERYWHERE = frozenset(_CATEGORIES.split() + _OF_CLIENTS.split()) | RESERVED
-"""Others come with a later version or with a module."""
+RESERVED = frozenset(_ADMIN_COMMANDS.split())
+"""Administrator-only commands: they affect users, settings, replication or shared state."""
+EVERYWHERE = frozenset(_CATEGORIES.split() + _CLIENT_COMMANDS.split()) | RESERVED
+"""The commands and categories that every supported server has."""
 ONE_DATABASE = "select|N"
-"""Stands for ``select|0`` and so on. Redis calls these rules deprecated, so they may go."""
+"""Placeholder for rules such as ``select|0``, which Redis has deprecated and may remove."""
 BUILT_IN = ("vectorset", "lua")
-"""Servers list these as modules, but they are part of them. Their commands declare all keys."""
+"""Built-in features that servers list as modules. Their commands declare all their keys."""
 
 
 @dataclass(frozen=True)
 class Module:
     name: str
     version: int
-    """Both as in ``MODULE LIST``."""
+    """As reported by ``MODULE LIST``."""
     commands: frozenset[str]
 
     @staticmethod
@@ -82,7 +82,7 @@ class Module:
 
 @dataclass(frozen=True)
 class Server:
-    """What ACL rules can name on one Redis; by default, on every supported one."""
+    """The commands, categories and modules of one Redis. Defaults to those common to all."""
 
     known: frozenset[str] = EVERYWHERE
     modules: tuple[Module, ...] = ()
@@ -91,6 +91,6 @@ class Server:
     def of(
         commands: Iterable[str], categories: Iterable[str], modules: Iterable[Module]
     ) -> "Server":
-        """Return the server that gave these replies to ``COMMAND LIST`` and ``ACL CAT``."""
+        """Build an instance from the replies to ``COMMAND LIST`` and ``ACL CAT``."""
         names = (*commands, *(f"@{each}" for each in ("all", *categories)))
         return Server(frozenset({ONE_DATABASE, *(each.lower() for each in names)}), tuple(modules))

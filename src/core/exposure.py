@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Access from outside the cluster, as values: the options, the leader's record, the report."""
+"""External access: the options, the leader's record and the pod agent's report."""
 
 import json
 import re
@@ -11,24 +11,24 @@ from dataclasses import asdict, dataclass, field
 from constants import QUOTES
 
 _TYPES = {"false": "", "nodeport": "NodePort", "loadbalancer": "LoadBalancer"}
-"""By value of the option: the type of the Services."""
+"""The Service type for each value of ``expose-external``."""
 MOST_ANNOTATION_CHARACTERS = 8000
 _KEY = r"(?:[a-z0-9][a-z0-9.-]{0,252}(?<![.-])/)?[a-z0-9][\w.-]{0,62}(?<![_.-])"
-"""Of an annotation, by the rules of Kubernetes."""
+"""The Kubernetes syntax for annotation keys."""
 SHARED_ANNOTATIONS = "loadbalancer-extra-annotations"
 PRIMARY, REPLICAS = "primary", "replicas"
 ANNOTATIONS_OF = {
     PRIMARY: "loadbalancer-primary-annotations",
     REPLICAS: "loadbalancer-replicas-annotations",
 }
-"""By Service: the option whose annotations it gets on top of the shared ones."""
+"""The option that adds annotations to each Service, on top of the shared ones."""
 
 Annotations = Mapping[str, Mapping[str, str]]
-"""By Service, ``PRIMARY`` or ``REPLICAS``; one without annotations is absent."""
+"""Annotations by Service (``PRIMARY`` or ``REPLICAS``). Services without any are omitted."""
 
 
 def parse_type(text: str) -> str | None:
-    """Return the value of ``expose-external``; None: it is wrong."""
+    """Normalise a value of ``expose-external``; return None if it is invalid."""
     word = re.sub("[ _-]", "", text.lower())
     if word in ("", "none"):
         return "false"
@@ -36,7 +36,7 @@ def parse_type(text: str) -> str | None:
 
 
 def parse_annotations(text: str) -> str | None:
-    """Return a JSON object or a ``key=value`` list as a JSON object of strings; None: invalid."""
+    """Convert a JSON object or ``key=value`` list to canonical JSON; None if it is invalid."""
     if not text:
         return ""
     if len(text) > MOST_ANNOTATION_CHARACTERS:
@@ -46,7 +46,7 @@ def parse_annotations(text: str) -> str | None:
         return None
     if not all(re.fullmatch(_KEY, key, re.ASCII | re.IGNORECASE) for key in annotations):
         return None
-    # The recorded value is checked again, and may be longer than the typed one.
+    # The recorded value is validated again later, and may be longer than the input.
     recorded = json.dumps(annotations, sort_keys=True, separators=(",", ":"))
     return recorded if len(recorded) <= MOST_ANNOTATION_CHARACTERS else None
 
@@ -58,22 +58,22 @@ def _parse_object(text: str) -> dict[str, str] | None:
         return None
     if not all(isinstance(value, str | int | float) for value in found.values()):
         return None
-    # Kubernetes takes only strings, and people write true and 60 without quotes.
+    # Kubernetes accepts only strings, but users write true and 60 without quotes.
     return {key: v if isinstance(v, str) else json.dumps(v) for key, v in found.items()}
 
 
 def _parse_list(text: str) -> dict[str, str] | None:
     """Parse ``key=value,key=value``.
 
-    A cloud ignores ``internal=true other=1`` as one annotation and creates a public load balancer,
-    so a value that may hold more than was meant is invalid. JSON can express any value.
+    Ambiguous values are rejected: a cloud would ignore ``internal=true other=1`` and create a
+    public load balancer. The JSON form can express any value.
     """
     found: dict[str, str] = {}
     pairs = [pair.strip() for pair in text.split(",") if pair.strip()]
     for number, pair in enumerate(pairs, start=1):
         key, equals, typed = (part.strip() for part in pair.partition("="))
         key, value = key.strip(QUOTES), typed.strip(QUOTES)
-        # The comma was inside the quotes. The last quote of the whole text is stripped already.
+        # Detect a split inside quotes. The caller has already stripped the last closing quote.
         is_cut = number < len(pairs) and typed and typed[0] in QUOTES and typed[-1] not in QUOTES
         is_one_word = re.fullmatch(rf"(?!=)[^\s;\\{QUOTES}]*|\{{[^\s;]*\}}", value)
         if not equals or is_cut or not is_one_word or found.setdefault(key, value) != value:
@@ -82,12 +82,12 @@ def _parse_list(text: str) -> dict[str, str] | None:
 
 
 def chosen_type(accepted: Mapping[str, str]) -> str:
-    """Return the type of Services that the operator asks for; empty: none."""
+    """Return the configured Service type; empty if external access is off."""
     return _TYPES[accepted.get("expose-external", "false")]
 
 
 def chosen_annotations(accepted: Mapping[str, str]) -> Annotations:
-    """Return the annotations that the options ask for on the load balancers."""
+    """Return the configured load balancer annotations."""
 
     def of(option: str) -> dict[str, str]:
         return json.loads(accepted.get(option) or "{}")
@@ -98,22 +98,22 @@ def chosen_annotations(accepted: Mapping[str, str]) -> Annotations:
 
 @dataclass(frozen=True)
 class ExposureRecord:
-    """What the leader records for all units. The Services follow it, and never an option."""
+    """The leader's record of external access. Services follow this record, not the options."""
 
     type: str = ""
-    """Of the Services; empty: there are to be none."""
+    """The Service type; empty if there should be no Services."""
     is_closing: bool = False
-    """There are to be none, and some may be left."""
+    """External access is off, but some Services may still exist."""
     primary: tuple[str, ...] = ()
     """Addresses, each as ``HOST:PORT``."""
     replicas: tuple[str, ...] = ()
     names: tuple[str, ...] = ()
-    """The hosts for certificates: those of the addresses, and some that they had before."""
+    """The current and recent external hostnames, for certificate SANs."""
     annotations: Annotations | None = field(default_factory=dict)
-    """None: an earlier revision recorded load balancers, and took these from the options."""
+    """None in a record of an earlier revision, which read the annotations from the options."""
     is_primary_only: bool = False
     needs_tls: bool = False
-    """The Services have been open with TLS, which stays on until the leader clears this."""
+    """The Services were exposed with TLS, which stays on until the leader clears this flag."""
 
     @property
     def may_be_open(self) -> bool:
@@ -140,12 +140,12 @@ class ExposureRecord:
 
 @dataclass(frozen=True)
 class ExternalServices:
-    """What the pod agent of the leader is to keep; a part of ``cluster.json``."""
+    """The external Services that the leader's pod agent maintains; part of ``cluster.json``."""
 
     id: str
-    """The report repeats it."""
+    """Echoed in the pod agent's report."""
     type: str
-    """Empty: delete them."""
+    """The Service type; empty to delete the Services."""
     primary_annotations: Mapping[str, str]
     replicas_annotations: Mapping[str, str]
     is_primary_only: bool
@@ -153,28 +153,28 @@ class ExternalServices:
 
 @dataclass(frozen=True)
 class ExternalReport:
-    """The Services for clients outside, as the pod agent reports them."""
+    """The pod agent's report on the external Services."""
 
     id: str
     is_known: bool = True
-    """False: Kubernetes did not list them, and only the error counts."""
+    """False if listing the Services failed, in which case only the error is meaningful."""
     is_closed: bool = False
-    """No Service of the charm leads outside."""
+    """None of the charm's Services is exposed externally."""
     primary: tuple[str, ...] = ()
     replicas: tuple[str, ...] = ()
     pending: str = ""
     """A Service that has no address yet."""
     needs_trust: bool = False
-    """There is none for the primary, and the application may not create one."""
+    """The primary has no external Service, and the application may not create one."""
     error: str = ""
     is_refused: bool = False
-    """Kubernetes has answered with the error, so it will not pass by itself."""
+    """Kubernetes rejected the request, so the error is not transient."""
 
 
 @dataclass(frozen=True)
 class ExposureView:
     record: ExposureRecord = ExposureRecord()
     keepers: frozenset[str] = frozenset()
-    """The hosts whose pod agents may create Services: the leader, and for a while former ones."""
+    """The hosts whose pod agents may create Services: the leader and, briefly, former leaders."""
     is_committed: bool = True
-    """The record allowed Services when this hook began. If the hook fails, Juju drops its own."""
+    """The record already allowed Services before this hook, so a hook failure cannot revert it."""

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The option ``failover-quorum``: when it applies, and what the primary's pod agent reports."""
+"""State of ``failover-quorum``: the leader's record and the pod agent's report."""
 
 import json
 from dataclasses import asdict, dataclass
@@ -9,10 +9,10 @@ from dataclasses import asdict, dataclass
 
 @dataclass(frozen=True)
 class Activation:
-    """The leader's record of whether the option applies."""
+    """The leader's record of whether ``failover-quorum`` is in effect."""
 
     number: int = 0
-    """Grows each time that it begins to apply, which voids what the units have stored for it."""
+    """Incremented on each activation, which invalidates the units' stored quorum state."""
     is_on: bool = False
 
     def encode(self) -> str:
@@ -27,16 +27,16 @@ class Activation:
 class QuorumReport:
     primary: str
     has_record: bool = True
-    """False: the rule has not begun, or the primary has a new volume."""
+    """False if the quorum protocol has not started, or the primary has a new volume."""
     members: tuple[str, ...] = ()
-    """The hosts among which a majority confirms a write; empty: no generation has begun."""
+    """The hosts of which a majority must confirm a write; empty before the first generation."""
     is_waiting: bool = False
     """The primary may lack confirmed writes, and refuses writes."""
     silent: tuple[str, ...] = ()
     successor: str = ""
-    """The host that is about to replace a waiting primary, by evidence or by force."""
+    """The host that is about to replace a waiting primary, automatically or by force."""
     unadmitted: tuple[str, ...] = ()
-    """Hosts with a new volume that may not replicate until silent ones answer."""
+    """Hosts with a new volume, which may not replicate until the unreachable hosts respond."""
 
 
 @dataclass(frozen=True)
@@ -50,7 +50,7 @@ class ForcedFailover:
 @dataclass(frozen=True)
 class QuorumView:
     is_wanted: bool = False
-    """The option is true."""
+    """The ``failover-quorum`` option is enabled."""
     recorded: Activation = Activation()
     report: QuorumReport | None = None
     is_refreshing: bool = False
@@ -58,7 +58,7 @@ class QuorumView:
 
     @property
     def activation(self) -> int:
-        """The number for the pod agent; 0: the option does not apply."""
+        """The activation number for the pod agent, or 0 if the option is not in effect."""
         # A rollback to a revision without the option leaves the record on, and a leader of that
         # revision never turns it off.
         is_left_over = self.is_refreshing and not self.is_wanted

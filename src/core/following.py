@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What an application knows of its source, as values; see docs/explanation/following.md."""
+"""State of a standby and its source; see docs/explanation/following.md."""
 
 import enum
 import json
@@ -11,34 +11,34 @@ from core.source import Source
 
 
 def holds_writes(term: int) -> bool:
-    """Whether every Redis refuses writes in a term."""
+    """Whether the application is read-only in a standby term. Odd terms are read-only."""
     return term % 2 == 1
 
 
 @dataclass(frozen=True)
 class Order:
-    """The leader's record that the application follows the source of a secret, in one term."""
+    """The leader's order to replicate from a source, valid for one term."""
 
     term: int
     secret: str
     """The value of the option ``replicate-from``."""
     confirmed: str
-    """The run ID of the source that was checked. Its data may replace that of the application."""
+    """The run ID of the verified source, whose data may replace the application's."""
     replaces_data: bool = False
     """The operator has agreed to lose the data of the application."""
     saves: bool = False
-    """They go into a backup first."""
+    """Back up the existing data first."""
     held_s: float = 0.0
-    """Since when the writes are held for that backup; 0: not yet."""
+    """When writes were fenced for the backup, or 0 if they are not yet."""
     is_ready: bool = False
-    """The pod agent may begin."""
+    """The pod agent may start replicating."""
 
     def encode(self) -> str:
         return json.dumps(asdict(self), sort_keys=True)
 
     @classmethod
     def decode(cls, text: str) -> "Order | None":
-        """Fields of a later revision are left out."""
+        """Parse an order, ignoring fields added by later revisions."""
         if not text:
             return None
         found = json.loads(text)
@@ -47,19 +47,19 @@ class Order:
 
 @dataclass(frozen=True)
 class AgentSource(Source):
-    """A source as the pod agent gets it."""
+    """A source, as passed to the pod agent in ``cluster.json``."""
 
     id: str = ""
-    """Changes with the source, and comes back in its report."""
+    """Identifies the source's settings. The pod agent echoes it in its report."""
     term: int = 0
-    """In which the application follows; 0: the source is only checked."""
+    """The term in which to replicate, or 0 to only check the source."""
     confirmed: str = ""
     is_former: bool = False
     """The application was promoted, so the source is only watched for writes."""
 
 
 class Link(str, enum.Enum):
-    """From the source to the primary of this application."""
+    """State of the replication link from the source to the standby's primary."""
 
     DOWN = "down"
     COPYING = "copying"
@@ -68,31 +68,31 @@ class Link(str, enum.Enum):
 
 @dataclass(frozen=True)
 class SourceReport:
-    """What the pod agent has last seen of a source."""
+    """The pod agent's latest report on a source."""
 
     id: str
     term: int
     link: Link = Link.DOWN
     problem: str = ""
-    """Why the source cannot be followed; empty: it can."""
+    """Why replication from the source is impossible; empty if it is possible."""
     may_pass: bool = False
-    """That problem may end without the operator."""
+    """The problem may be transient."""
     is_emptied: bool = False
     """The source is refused, since it may lack writes that this application has."""
     failure: str = ""
     """A replicated command that has failed, so that the data differs from that of the source."""
     warning: str = ""
-    """What may go wrong later."""
+    """A condition that may break replication later."""
     accepts_writes: bool = False
-    """The source does, although this application was promoted."""
+    """The former source still accepts writes after this application's promotion."""
     run_id: str = ""
     lag_bytes: int = 0
     in_sync_s: int = 0
-    """The primary has all writes until then, in seconds since 1970; 0: not known."""
+    """The Unix time up to which the primary has all writes, or 0 if unknown."""
 
 
 class Hold(str, enum.Enum):
-    """How the writes of a source were stopped for a promotion."""
+    """How the source was fenced for a promotion."""
 
     NONE = "none"
     YIELDED = "yielded"
@@ -111,22 +111,22 @@ class Promotion:
     term: int
     hold: Hold
     skipped: str
-    """Why a forced promotion may have lost writes; empty: it has the last one."""
+    """Why a forced promotion may have lost writes; empty if the standby had caught up."""
     serves: bool
     """The primary accepts writes."""
     checked_s: int = field(default=0, compare=False)
-    """The source took no other write until then, in seconds since 1970; 0 with ``skipped``."""
+    """The Unix time up to which the source accepted no further write; 0 if ``skipped`` is set."""
 
 
 @dataclass(frozen=True)
 class FollowingView:
     term: int = 0
-    """The latest that the leader has recorded."""
+    """The latest term that the leader has recorded."""
     order: Order | None = None
     secret: str = ""
     """The value of the option ``replicate-from``."""
     source: Source | None = None
-    """The last valid content of that secret."""
+    """Parsed from the last valid revision of the secret."""
     problem: str | None = None
-    """What is wrong with the secret."""
+    """Why the secret is invalid."""
     report: SourceReport | None = None

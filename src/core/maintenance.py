@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the pod agent reports of nodes and of a refresh, as values."""
+"""The pod agent's report on pod placement and refresh progress."""
 
 import enum
 from dataclasses import dataclass
@@ -12,21 +12,21 @@ PAUSES = (NO_PAUSE, "first", "all")
 
 
 class Phase(enum.Enum):
-    """Where a refresh stands."""
+    """The phase of one pod's refresh."""
 
     REPLACING = "replacing"
     """Kubernetes may replace the pod."""
     STARTING = "starting"
     """Redis or Sentinel does not answer in the pod."""
     COPYING = "copying"
-    """The refreshed pod lacks the data."""
+    """The refreshed pod has not finished syncing."""
     PAUSED = "paused"
-    """The pod is replaced when the operator says so."""
+    """The refresh waits for the operator to resume it."""
 
 
 @dataclass(frozen=True)
 class Refresh:
-    """A refresh that the partition of the StatefulSet leads."""
+    """A refresh controlled through the StatefulSet's partition."""
 
     phase: Phase
     pod: str
@@ -35,7 +35,7 @@ class Refresh:
     """The pods that have the new revision, or get it when they start."""
     pods: int
     old_image: str = ""
-    """Empty: the refresh keeps the image."""
+    """Empty if the refresh does not change the image."""
     ahead: tuple[str, ...] = ()
     """The pods that were refreshed before their turn."""
     without_hooks: tuple[str, ...] = ()
@@ -44,7 +44,7 @@ class Refresh:
 
 @dataclass(frozen=True)
 class SharedNode:
-    """A node with a majority of the units."""
+    """A Kubernetes node that runs a majority of the units."""
 
     name: str
     pods: tuple[str, ...]
@@ -59,4 +59,4 @@ class MaintenanceView:
     refresh: Refresh | None = None
     shared_node: SharedNode | None = None
     charmhub_revision: int | None = None
-    """Of this unit's charm, during a refresh; None: it is from a file."""
+    """This unit's charm revision during a refresh; None for a local charm."""

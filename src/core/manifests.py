@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The description of a backup in the store."""
+"""The manifest that is stored next to each backup."""
 
 import json
 from dataclasses import asdict, dataclass, fields
@@ -10,24 +10,24 @@ from typing import Any
 from core.timelines import Base
 
 MANIFEST = ".json"
-"""The suffix of the name of a manifest."""
+"""The suffix of a manifest's object name."""
 
 
 @dataclass(frozen=True)
 class Origin:
-    """Who makes a backup."""
+    """The application and unit that created a backup."""
 
     application: str = ""
     model: str = ""
     unit: str = ""
     revision: str = ""
     deployment: str = ""
-    """Differs also for an application that is deployed again under the same name."""
+    """Unique per deployment, even if an application is redeployed under the same name."""
 
 
 @dataclass(frozen=True)
 class Manifest(Origin):
-    """The description of a backup in the store. Its keys have ``-`` for ``_``."""
+    """A backup's metadata. The JSON keys use ``-`` instead of ``_``."""
 
     backup_id: str = ""
     made_by: str = ""
@@ -38,17 +38,17 @@ class Manifest(Origin):
     format: str = ""
     server: str = ""
     host: str = ""
-    """Of the Redis that was copied."""
+    """The host of the Redis that was backed up."""
     encrypted: bool = False
     key_id: str = ""
-    """Identifies the key that has encrypted it; see ``Request.key_id``."""
+    """Identifies the encryption key without revealing it."""
     history: str = ""
-    """The replication ID of the stream that goes on from it; empty: it is no base of a period."""
+    """The snapshot's replication ID; empty if it cannot serve as a base backup."""
     offset: int | None = None
     database: int | None = None
-    """The one that is selected in the stream at ``offset``."""
+    """The database selected in the replication stream at ``offset``."""
     copied: int | None = None
-    """The second, since 1970, in which Redis took the copy."""
+    """The Unix time of the snapshot."""
 
     @property
     def base(self) -> Base | None:
@@ -62,7 +62,7 @@ class Manifest(Origin):
 
     @classmethod
     def decode(cls, text: str) -> "Manifest":
-        """Take what is usable: anybody may have written the file, also a later release."""
+        """Parse leniently, since the file may come from a later release or another tool."""
         try:
             found = dict(json.loads(text))
         except (ValueError, TypeError):

@@ -1,12 +1,12 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Fits the rights of clients to the modules of one Redis.
+"""Adapts clients' ACL rules to the modules that a Redis has loaded.
 
-``+@all`` and other categories include the commands of modules, and ACL rules can only name
-commands that the server has. So the secret holds rights for any server, and each Redis gets them
-with further rules: without all keys a user loses every command of a module that is not known to
-keep to key patterns, and with all keys it gains those that manage search indexes.
+Categories such as ``+@all`` include module commands, and ACL rules can only name commands that the
+server has. So the secret stores server-independent rules, which are extended for each Redis. A
+user restricted to some keys loses every module command that is not known to respect key patterns.
+A user with access to all keys gains the commands that manage search indexes.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -23,26 +23,28 @@ _FIRST_LIMIT = acl.LIMITS[0]
 
 
 def is_clients(rule: AclRule) -> bool:
-    """Whether a user of Redis is a client's, and not the charm's or the administrator."""
+    """Whether a rule is for a client, as opposed to a system user or the administrator."""
     return _FIRST_LIMIT in rule.rights.split()
 
 
 def fitted(rule: AclRule, server: Server) -> AclRule:
-    """Return a user as this Redis is to have it."""
+    """Adapt a user's rule to the commands and modules of a server."""
     if not is_clients(rule):
         return rule
-    # This Redis may lack a command of the one that checked chosen rights.
+    # Custom rules may have been validated against a server with more commands.
     rule = rule.known_part(server.known)
     if not server.modules:
         return rule
     groups = rights.groups(rule.rights)
-    text = rights.join([[*words, *_further(words, server, rule.is_operators)] for words in groups])
-    # A digest would end the access without a password.
+    text = rights.join(
+        [[*words, *_extra_rules(words, server, rule.is_operators)] for words in groups]
+    )
+    # Adding the marker hash to a nopass user would make it require a password.
     return replace(rule, rights=text, digests=rule.digests and (*rule.digests, acl.FITTED))
 
 
 def acl_file(credentials: Credentials, has_modules: bool, server: Server | None) -> list[AclRule]:
-    """Return the users with which Redis starts. ``server`` is what it will know; None: unknown."""
+    """Return the users for the ACL file. ``server`` describes the Redis to start, if known."""
     if not has_modules:
         return list(credentials.acl_file())
     if server:
@@ -51,7 +53,7 @@ def acl_file(credentials: Credentials, has_modules: bool, server: Server | None)
 
 
 def _locked(rule: AclRule) -> AclRule:
-    """Return a user that may use no command of a module on some keys, whichever there are."""
+    """Deny all commands to key-restricted rules, for use while the modules are unknown."""
     groups = [
         [*words, rights.NOTHING]
         if _FIRST_LIMIT in words and not rights.has_all_keys(words)
@@ -62,51 +64,51 @@ def _locked(rule: AclRule) -> AclRule:
 
 
 def refusal(rules: str, server: Server, is_operators: bool) -> str:
-    """Return why chosen rules cannot have their meaning on this Redis; empty: they can."""
+    """Return why custom rules cannot be enforced on this server; empty if they can."""
     for words in rights.groups(rules):
-        for name in sorted(_closed(words, server, is_operators)):
+        for name in sorted(_denied_commands(words, server, is_operators)):
             if f"+{name}" in words:
                 return messages.WHY_NOT_REVIEWED.format(rule=f"+{name}")
     return rights.unknown_to(server.known, rules)
 
 
-def _further(words: Sequence[str], server: Server, is_operators: bool) -> Iterator[str]:
-    """Yield the rules that follow those of a user, or of one of its selectors."""
+def _extra_rules(words: Sequence[str], server: Server, is_operators: bool) -> Iterator[str]:
+    """Yield the module rules to append to a user's root rules or to one selector."""
     if _FIRST_LIMIT not in words:
         # The charm's selector for PSUBSCRIBE.
         return
     limits_at = max(at for at, word in enumerate(words) if word == _FIRST_LIMIT)
     chosen = words[:limits_at]
-    closed = _closed(chosen, server, is_operators)
+    denied = _denied_commands(chosen, server, is_operators)
     for module in server.modules:
         for review in reviews_of(module):
             for name, categories in review.beyond_limits.items():
-                is_asked = rights.allows(chosen, {name, "@all", *categories.split()})
-                if is_asked and name in module.commands - closed:
+                is_requested = rights.allows(chosen, {name, "@all", *categories.split()})
+                if is_requested and name in module.commands - denied:
                     yield f"+{name}"
     # The rule for a command covers its subcommands.
-    yield from (f"-{n}" for n in sorted(closed) if "|" not in n or _parent(n) not in closed)
+    yield from (f"-{n}" for n in sorted(denied) if "|" not in n or _parent(n) not in denied)
 
 
-def _closed(words: Collection[str], server: Server, is_operators: bool) -> set[str]:
-    """Return the commands of modules that a user with these rules may not have."""
+def _denied_commands(words: Collection[str], server: Server, is_operators: bool) -> set[str]:
+    """Return the module commands to deny to a user with these rules."""
     if rights.has_all_keys(words):
         return set()
     return {
         name
         for module in server.modules
         if module.name not in BUILT_IN
-        for name in module.commands - _open(words, module, is_operators)
+        for name in module.commands - _allowed_commands(words, module, is_operators)
     }
 
 
-def _open(words: Collection[str], module: Module, is_operators: bool) -> set[str]:
+def _allowed_commands(words: Collection[str], module: Module, is_operators: bool) -> set[str]:
     if reviews := reviews_of(module):
         lists = [review.own_keys for review in reviews]
         if rights.reads_all_keys(words):
             lists += [review.reads_others for review in reviews]
         return {name for each in lists for name in each.split()}
-    # The operator vouches for a command by naming it. An application cannot.
+    # Only the operator can allow a command of an unreviewed module, by naming it.
     named = {word[1:] for word in words if is_operators and word.startswith("+")}
     subcommands = {name for name in module.commands if _parent(name) in named}
     return named | subcommands | {_parent(name) for name in named}

@@ -1,13 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Points in time as people write them, and as the charm shows them: milliseconds since 1970."""
+"""Parses and formats timestamps, represented as Unix time in milliseconds."""
 
 import re
 from datetime import datetime, timedelta, timezone
 
 LATEST = "latest"
-"""In place of a time: the end of what the store has."""
+"""The restore target that means the latest restorable time."""
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 _MILLISECOND = timedelta(milliseconds=1)
 _TIME = re.compile(
@@ -19,10 +19,10 @@ _TIME = re.compile(
 
 
 def parse_ms(text: str) -> int | None:
-    """Return the time in a text such as ``2026-07-20 12:30:00``; None: it is none.
+    """Parse a timestamp such as ``2026-07-20 12:30:00``; return None if it is invalid.
 
-    Without a zone it is UTC. Digits after the millisecond are dropped, so the result is never
-    later than what was asked for.
+    The default zone is UTC. Fractions are truncated to milliseconds, so the result is never later
+    than the input.
     """
     found = _TIME.fullmatch(text.replace("\N{MINUS SIGN}", "-"))
     if not found:
@@ -44,6 +44,6 @@ def parse_ms(text: str) -> int | None:
 
 
 def text_of(time_ms: int) -> str:
-    """Return a time in UTC as one word, which a shell needs no quotes for."""
+    """Format a time as ISO 8601 in UTC, which needs no shell quoting."""
     moment = _EPOCH + time_ms * _MILLISECOND
     return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")

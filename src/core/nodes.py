@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a Redis or a Sentinel answers, as values."""
+"""The observed state of a Redis or Sentinel."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -12,66 +12,66 @@ from core.following import holds_writes
 
 @dataclass(frozen=True)
 class Logins:
-    """Digests of the passwords of one node."""
+    """The password hashes of one Redis or Sentinel."""
 
     accepted: Mapping[str, frozenset[str]] = field(repr=False)
-    """By user of its ACL."""
+    """The accepted passwords, by ACL user."""
     used: Mapping[str, str] = field(repr=False)
-    """By setting, such as ``masterauth``: the password with which it logs in to other nodes."""
+    """The passwords for outgoing connections, by setting (such as ``masterauth``)."""
     fitted: frozenset[str] = frozenset()
-    """The users whose rights were fitted to the modules of this Redis."""
+    """The users whose ACL rules have been adapted to the loaded modules."""
 
 
 @dataclass(frozen=True)
 class RedisView:
     role: str
-    """``primary`` or ``replica``: its place in the application. The others replicate from the
-    primary. Redis itself calls that ``master``, unless it follows a source."""
+    """``primary`` or ``replica``, within this application. A standby's primary counts as
+    ``primary``, although Redis reports it as a replica of the source."""
     primary_host: str | None = None
     link_up: bool = False
-    """Of a replica: connected to its primary and in sync."""
+    """The replica is connected to its primary and in sync."""
     follows_source: bool = False
-    """Of a primary: it replicates from the relay in its pod agent."""
+    """This is a standby's primary, replicating through the pod agent's relay."""
     offset_bytes: int = 0
     history: str = ""
-    """Replication ID. Offsets of two nodes can be compared only where it is the same."""
+    """The replication ID. Offsets are comparable only between nodes that share it."""
     priority: int = 0
-    """``replica-priority``; 0: Sentinel must not promote it."""
+    """``replica-priority``. Sentinel never promotes a replica with 0."""
     connected_replicas: int = 0
-    """Of a primary: replicas in sync that acknowledge within the allowed lag."""
+    """The number of replicas that are in sync and within the allowed lag."""
     replicas: frozenset[str] = frozenset()
-    """The hosts of all replicas that are connected to it, units or not."""
+    """The hosts of all connected replicas, including external ones."""
     handover_claims: int = 0
-    """How many processes hold the handover lock on it."""
+    """The number of processes that hold the handover lock on this Redis."""
     is_stopping: bool = False
-    """Its pod is stopping, and its pod agent keeps it running for a while."""
+    """The pod is terminating, and the pod agent is delaying the shutdown of Redis."""
     persists: bool = True
-    """Its last write to the append-only file succeeded."""
+    """The last AOF write succeeded."""
     slow_write_ms: int = 0
-    """The longest such write in the last minutes, if it was slow."""
+    """The duration of the slowest recent AOF write, or 0 if none was slow."""
     has_log: bool = True
-    """Its append-only file is on."""
     rewrites_log: bool = False
-    """It is rewriting that file, which lacks the data of a copy from the primary until then."""
+    """An AOF rewrite is running or scheduled. After a full sync the AOF is incomplete until
+    then."""
     rewrite_failed: bool = False
-    """The last attempt at that failed. Redis tries again within an hour."""
+    """The last AOF rewrite failed. Redis retries within an hour."""
     has_keys: bool = False
     has_functions: bool = False
     memory_bytes: int = 0
     dataset_bytes: int = 0
-    """That memory without buffers and other overhead."""
+    """Used memory, excluding buffers and other overhead."""
     aof_bytes: int = 0
     is_full: bool = False
-    """It refuses writes, since its data takes all of ``maxmemory``."""
+    """Redis rejects writes because it has reached ``maxmemory``."""
     clients: int = 0
-    """Connections, without those of replicas."""
+    """The number of connections, excluding replicas."""
     version: str = ""
     """Such as ``7.0.15`` or ``valkey 9.1.2``."""
     uptime_s: int = 0
     settings: Mapping[str, str] = field(default_factory=dict)
-    """The settings that the charm asked for."""
+    """The values of the settings that the charm queried."""
     modules: frozenset[str] = frozenset()
-    """The names of those loaded from files, where the charm asked for them."""
+    """The modules loaded from files; empty unless the charm queried them."""
 
     @property
     def is_primary(self) -> bool:
@@ -79,17 +79,17 @@ class RedisView:
 
     @property
     def is_logged(self) -> bool:
-        """Whether its append-only file has all of its data."""
+        """Whether the AOF contains the whole dataset."""
         return self.has_log and not self.rewrites_log
 
     @property
     def write_guard(self) -> int:
-        """``min-replicas-to-write``; 0 also where the charm did not ask for it."""
+        """``min-replicas-to-write``, or 0 if it was not queried."""
         return int(self.settings.get("min-replicas-to-write", "0"))
 
     @property
     def is_guarded(self) -> bool:
-        """Whether its write guard is one that no number of replicas meets."""
+        """Whether ``min-replicas-to-write`` is set unreachably high to fence this Redis."""
         return self.write_guard >= int(c.START_GUARD)
 
     @property
@@ -102,13 +102,13 @@ class RedisView:
 
     @property
     def refuses_writes(self) -> bool:
-        """Whether it should accept writes, and does not."""
+        """Whether this primary rejects writes because too few replicas are in sync."""
         return self.should_accept_writes and self.connected_replicas < self.write_guard
 
 
 @dataclass(frozen=True)
 class KnownReplica:
-    """A replica as one Sentinel knows it."""
+    """A replica as reported by ``SENTINEL REPLICAS``."""
 
     host: str
     priority: int
@@ -119,24 +119,24 @@ class KnownReplica:
 @dataclass(frozen=True)
 class SentinelView:
     primary_host: str | None
-    """None: it does not watch this application."""
+    """None if the Sentinel does not monitor this application."""
     config_epoch: int = 0
     quorum: int = 0
     is_held: bool = False
-    """``HELD_QUORUM`` is added to that quorum, so it does not fail over by itself."""
+    """Automatic failover is suspended: ``HELD_QUORUM`` has been added to the quorum."""
     sees_replica: bool = False
-    """It has last seen the primary as a replica, and reports it as down for that."""
+    """The primary last reported the replica role, so Sentinel flags it as down."""
     unusual_flags: frozenset[str] = frozenset()
-    """Its flags of the primary other than ``master``, such as ``s_down``."""
+    """The primary's flags other than ``master``, such as ``s_down``."""
     failing_over: bool = False
     primary_down_ms: int = 0
-    """0: up."""
+    """0 while the primary is up."""
     hears_primary: bool = True
-    """The primary answered it within the last second."""
+    """The primary replied to this Sentinel within the last second."""
     has_majority: bool = False
-    """The answer of ``SENTINEL CKQUORUM``."""
+    """The result of ``SENTINEL CKQUORUM``."""
     in_tilt: bool = False
     replicas: tuple[KnownReplica, ...] = ()
     others: frozenset[str] = frozenset()
     options: Mapping[str, str] = field(default_factory=dict)
-    """``down-after-milliseconds``, ``failover-timeout``, ``parallel-syncs``, ``info-period``."""
+    """The Sentinel settings that the charm manages, such as ``down-after-milliseconds``."""

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a unit sees of the relations for metrics, logs and dashboards, and their formats."""
+"""State and data formats of the metrics, logging and dashboard relations."""
 
 import json
 from collections.abc import Iterable, Mapping
@@ -13,7 +13,7 @@ from core.steps import RelationView
 
 
 class AlertRule(TypedDict):
-    """As in the files of Prometheus, which have more keys for the time and the texts."""
+    """The keys of a Prometheus alert rule that the charm reads."""
 
     alert: str
     expr: str
@@ -51,7 +51,7 @@ class Relabeling(TypedDict):
 class ScrapeTrust(TypedDict, total=False):
     ca: str
     ca_file: str
-    """In this relation the CA certificates themselves, not a path."""
+    """In this relation, the CA certificates themselves rather than a path."""
     server_name: str
     insecure_skip_verify: bool
 
@@ -70,7 +70,7 @@ class ScrapeJob(TypedDict, total=False):
 
 @dataclass(frozen=True)
 class BackupRecord:
-    """When the last good and the last failed backup began, in seconds since 1970; 0: none."""
+    """Unix start times of the last successful and the last failed backup; 0 if there was none."""
 
     made_s: int = 0
     size_bytes: int = 0
@@ -101,17 +101,17 @@ class BackupRecord:
 class MetricsView:
     collectors: tuple[RelationView, ...] = ()
     alert_groups: tuple[AlertGroup, ...] = ()
-    """As they are in the charm's files. Leader only."""
+    """The unmodified alert rules from the charm's files. Leader only."""
     led: str = ""
     """The last failover that the Sentinel of this unit has led (``constants.FAILOVER``)."""
     failovers: tuple[str, ...] = ()
-    """The same of all units that have published it."""
+    """The last failover that each unit has published."""
     last_failover: str = ""
-    """The latest that is recorded."""
+    """The latest failover in the application databag."""
     backups: tuple[BackupRecord, ...] = ()
-    """What the units have published."""
+    """The backup records in the unit databags."""
     last_backup: BackupRecord = BackupRecord()
-    """What the leader has recorded. It outlives pods and units."""
+    """The backup record in the application databag, which outlives pods and units."""
     rejected_by: frozenset[int] = frozenset()
     """IDs of the relations whose collector has reported invalid scrape jobs. Leader only."""
 
@@ -120,7 +120,7 @@ class MetricsView:
 class LogsView:
     related: tuple[RelationView, ...] = ()
     urls: Mapping[str, str] = field(default_factory=dict)
-    """By unit of Loki."""
+    """The push URL of each Loki unit."""
 
 
 @dataclass(frozen=True)

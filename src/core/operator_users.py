@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Reads the secret of the option ``users``: lines as in an ACL file of Redis."""
+"""Parses the secret of the ``users`` option, which has the syntax of a Redis ACL file."""
 
 import re
 import unicodedata
@@ -19,12 +19,12 @@ LARGEST_KIB = 64
 MOST_USERS = 100
 _NAME = re.compile(r"[\w.@:-]{1,64}", re.ASCII)
 _DIGEST = re.compile(r"[#!][0-9a-f]{64}")
-_WITHOUT_EFFECT = ("sanitize-payload", "skip-sanitize-payload")
-"""They concern ``RESTORE``, which no user may run."""
+_IGNORED_FLAGS = ("sanitize-payload", "skip-sanitize-payload")
+"""Ignored flags: they only affect ``RESTORE``, which no custom user may run."""
 
 
 def parse(content: Mapping[str, str]) -> tuple[OperatorUser, ...]:
-    """Return the users in all values of a secret, by name.
+    """Return the users defined in all values of a secret, sorted by name.
 
     Raises:
         RulesError: with the status to show.
@@ -55,7 +55,7 @@ def parse(content: Mapping[str, str]) -> tuple[OperatorUser, ...]:
 
 
 def _words(line: str) -> list[str]:
-    """Return the words of a line, without a comment and invisible marks such as a BOM."""
+    """Split a line into tokens, dropping comments and invisible characters such as a BOM."""
     words = "".join(each for each in line if unicodedata.category(each) != "Cf").split()
     if words and words[0].startswith("#"):
         return []
@@ -74,13 +74,13 @@ def _name(words: Sequence[str]) -> str:
 
 @dataclass
 class _Line:
-    """What the words of a line have said so far. Redis reads them from left to right."""
+    """Parser state for one ACL line, which is read from left to right as in Redis."""
 
     switches: list[str] = field(default_factory=list[str])
-    """Each ``on`` and ``off``."""
+    """The ``on`` and ``off`` tokens, in order."""
     is_reset: bool = False
     passwords: dict[str, bool] = field(default_factory=dict[str, bool])
-    """By digest: whether the charm accepts that password."""
+    """Maps each password hash to whether the password meets the charm's policy."""
     has_lost_passwords: bool = False
     needs_no_password: bool = False
     rules: list[str] = field(default_factory=list[str])
@@ -97,7 +97,7 @@ class _Line:
             self._read_password(word, keyword)
         elif keyword == "clearselectors":
             self.rules = rights.groups(" ".join(self.rules))[0]
-        elif keyword not in _WITHOUT_EFFECT:
+        elif keyword not in _IGNORED_FLAGS:
             self.rules.append(word)
 
     def _read_password(self, word: str, keyword: str) -> None:
@@ -116,9 +116,9 @@ class _Line:
             self.has_lost_passwords = True
 
     def can_log_in(self) -> bool:
-        """Whether Redis would let the user in. Raises RulesError where the intent is unclear."""
-        # Earlier revisions read these two lines the other way round than Redis does. Either
-        # reading would silently lock a program out, or let one in.
+        """Whether the user could authenticate. Raises RulesError if the line is ambiguous."""
+        # Earlier revisions and Redis interpret these two cases in opposite ways. Guessing would
+        # silently lock a client out or let one in.
         if self.passwords and not (self.switches or self.is_reset):
             raise RulesError(messages.WHY_NOT_ON)
         is_on = self.switches[-1:] == ["on"]
@@ -129,18 +129,18 @@ class _Line:
 
 
 def _user(name: str, words: Sequence[str]) -> OperatorUser | None:
-    """Return the user of a line; None: it cannot log in."""
+    """Parse the tokens of one user; return None if the user is disabled."""
     line = _Line()
     for word in words:
         if plain(word).lower() == "reset":
             line = _Line(is_reset=True)
         else:
             line.read(word)
-    # A line from ACL LIST may have it.
+    # A line copied from ACL LIST may contain the charm's marker hash.
     line.passwords.pop(acl.FITTED, None)
     rules = " ".join(line.rules)
     if not line.can_log_in():
-        # Its rules and passwords no longer matter, and a refusal would leave the user active.
+        # Check only the syntax: rejecting the line would leave the disabled user active.
         rights.check_form(rules)
         return None
     if not line.passwords:
@@ -151,7 +151,7 @@ def _user(name: str, words: Sequence[str]) -> OperatorUser | None:
 
 
 def _is_accepted(word: str) -> bool:
-    """Whether a word adds a good password. That is taken as it is typed, or not at all."""
+    """Whether a token adds a valid password. Passwords are never normalised."""
     sign, password = word[0], word[1:]
     has_length = acl.SHORTEST <= len(password) <= acl.LONGEST
     return sign == ">" and has_length and bool(acl.PASSWORD_FORM.fullmatch(password))

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The table of options, and how they are read. An invalid one keeps its recorded value."""
+"""The table of options and their validators. An invalid option keeps its recorded value."""
 
 import ipaddress
 import json
@@ -20,36 +20,36 @@ from core.maintenance import NO_PAUSE, PAUSES
 class Config:
     down_after_ms: int = 2000
     tls: bool = False
-    """The option ``enable-tls``, or ``is_tls_kept``."""
+    """True if ``enable-tls`` or ``is_tls_kept`` is set."""
     is_tls_kept: bool = False
-    """``enable-tls`` is false, but the Services for clients outside still need TLS."""
+    """``enable-tls`` is false, but the external Services still need TLS."""
     expose_replicas: bool = True
     settings: tuple[tuple[str, str], ...] = ()
     """Names and values as in ``redis.conf``, such as ``client-output-buffer-limit pubsub``."""
     memory_percent: int | None = None
-    """``maxmemory`` as a share of the container's memory; None: ``settings`` has a size."""
+    """``maxmemory`` as a percentage of the memory limit; None if ``settings`` has a size."""
     persistence: str = "fast"
     """``durable``, ``fast`` or ``none``."""
     databases: int = 16
     more_databases: int = 0
-    """The higher number that the operator has set since; 0: none."""
+    """A requested higher number of databases that is not recorded yet, or 0."""
     primary_name: str | None = ""
-    """Empty: that of the application. None: the option is wrong, and nothing is recorded yet."""
+    """Empty for the application name; None if the option is invalid and none is recorded yet."""
     is_recorded: bool = False
-    """This hook has recorded the number of databases. If it fails, Juju drops the record."""
+    """The number of databases was recorded in this hook, so it is not committed yet."""
     start_empty: bool = False
-    """The option ``start-empty``, or there is no persistence."""
+    """True if ``start-empty`` is set or persistence is off."""
     continuous_backup: bool = False
     pause_after: str = NO_PAUSE
     """The option ``pause-after-unit-refresh``."""
     accepted: Mapping[str, str] = field(default_factory=dict, repr=False)
-    """``Options.accepted``."""
+    """The value in use of each option."""
     recorded: Mapping[str, str] = field(default_factory=dict)
     """The accepted options as the leader last recorded them."""
     record_changes: Mapping[str, str] = field(default_factory=dict, repr=False)
-    """``Options.record_changes``."""
+    """The peer databag updates needed to record the accepted options."""
     problem: str | None = None
-    """The refused value, and why. The last good one stays in use."""
+    """The status message for an invalid option, whose last valid value stays in use."""
 
     @property
     def persists(self) -> bool:
@@ -57,29 +57,29 @@ class Config:
 
 
 OptionValues = Mapping[str, str | int | float | bool | None]
-"""By option, as Juju gives them."""
+"""Raw option values by name, as Juju returns them."""
 
 POLICIES = (
     "noeviction, allkeys-lru, allkeys-lfu, allkeys-random, "
     "volatile-lru, volatile-lfu, volatile-random, volatile-ttl"
 )
 LEAST_MEMORY_BYTES = 4 * 2**20
-"""With less an empty Redis of some replicas refuses all writes."""
+"""Below this, even an empty Redis with a few replicas rejects all writes."""
 MOST_PERCENT = 90
 PERSISTENCE = {"durable": "always", "fast": "no", "none": "no"}
-"""The ``appendfsync`` of each. With ``fast`` a service beside Redis syncs the file."""
+"""``appendfsync`` for each persistence mode. With ``fast`` the pod agent syncs the AOF."""
 EVENT_CLASSES = "g$lshzxetdmA"
-"""Those that every supported release knows."""
+"""The keyspace event classes that every supported release knows."""
 _LABEL = r"[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?"
 _DNS_NAME = re.compile(rf"(?=.{{1,253}}$)(\*\.)?({_LABEL}\.)*(?!\d+$){_LABEL}", re.ASCII | re.I)
 _APPLICATION = re.compile(r"[a-z][a-z0-9-]*")
 _SIZE = r"(\d{1,15}|\d{1,9}[.,]\d{1,2}(?= ?[KMGT])) ?([KMGT]?)I?B?"
-"""Three digits after a comma may be thousands."""
+"""Allows at most two decimals, since three could follow a thousands separator."""
 _POWERS = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
 _MOST_BYTES = 2**60
 """Redis does not start with a number of more than 64 bits."""
 _MOST_SHOWN = 200
-"""Characters of a refused value in a status."""
+"""An invalid value is truncated to this length in a status."""
 _PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
 """Sentinel's manual allows these characters."""
 
@@ -98,7 +98,7 @@ def _bytes(number: str, unit: str) -> int:
 
 def _memory(text: str) -> str | None:
     if percent := re.fullmatch(r"([1-9]\d?) ?%", text, re.ASCII):
-        # What that is depends on the container.
+        # Converted to bytes later, once the container's memory limit is known.
         return f"{percent[1]}%" if int(percent[1]) <= MOST_PERCENT else None
     found = re.fullmatch(_SIZE, text.upper(), re.ASCII)
     size = _bytes(found[1], found[2]) if found else -1
@@ -116,7 +116,7 @@ def _one_of(*words: str) -> Callable[[str], str | None]:
 def _events(text: str) -> str | None:
     value = re.sub("[ ,]", "", text)
     kinds, classes = set(value) & set("KE"), set(value) & set(EVENT_CLASSES)
-    # Redis takes one without the other, and publishes nothing.
+    # Redis accepts K or E without an event class, and vice versa, but then publishes nothing.
     is_whole = bool(kinds) and bool(classes)
     return value if not value or (is_whole and set(value) == kinds | classes) else None
 
@@ -129,7 +129,7 @@ def _buffer(text: str) -> str | None:
     if found is None:
         return None
     hard, soft = _bytes(found[1], found[2]), _bytes(found[3], found[4])
-    # A few bytes are a size whose unit was left out.
+    # A size below 1K most likely lacks its unit.
     if any(0 < size < 1024 or size > _MOST_BYTES for size in (hard, soft)) or 0 < hard < soft:
         return None
     return f"{hard} {soft} {int(found[5])}"
@@ -139,8 +139,8 @@ def _number_from(least: int, most: int = 2**31 - 1) -> Callable[[str], str | Non
     return lambda text: text if least <= int(text) <= most else None
 
 
-def _each(check: Callable[[str], str | None]) -> Callable[[str], str | None]:
-    """Return the check of a list, separated by commas, semicolons or spaces."""
+def _list_of(check: Callable[[str], str | None]) -> Callable[[str], str | None]:
+    """Return a validator for a list separated by commas, semicolons or spaces."""
 
     def check_all(text: str) -> str | None:
         found = [check(word) for word in re.split("[ ,;]+", text) if word]
@@ -167,15 +167,15 @@ class Option:
     """Returns the value in its normal form, or None if it is invalid. Without a check, the value
     is passed on unchanged: Juju or the server validates it."""
     may_be: str = ""
-    """The valid values, for the status."""
+    """Describes the valid values in the status message."""
     setting: str = ""
     """The Redis setting that gets the value."""
     controls: str = ""
-    """A pattern of other Redis settings that follow from the option."""
+    """A regex of other Redis settings that the option controls, so ``redis-conf`` cannot."""
     is_recorded: bool = True
 
     def read(self, value: object) -> str | None:
-        """Return a value as text; None: it is invalid."""
+        """Return the normalised value, or None if it is invalid."""
         if self.check:
             return self.check(plain(value))
         return json.dumps(value) if isinstance(value, bool) else str(value or "")
@@ -202,7 +202,7 @@ OPTIONS: Mapping[str, Option] = {
     "maxmemory-policy": Option(
         _one_of(*POLICIES.split(", ")), f"one of {POLICIES}", setting="maxmemory-policy"
     ),
-    # Redis tries one limit of open files after another, downwards, and answers nobody meanwhile.
+    # Capped because Redis blocks while it searches downwards for a usable open-file limit.
     "maxclients": Option(
         _number_from(100, 10**6), "a number from 100 to 1000000", setting="maxclients"
     ),
@@ -227,8 +227,8 @@ OPTIONS: Mapping[str, Option] = {
         controls="appendonly|appendfsync|save",
     ),
     "databases": Option(_number_from(1, 10000), "a number from 1 to 10000", controls="databases"),
-    # These two are recorded once the server has accepted them (``core.server_setup``). A refused
-    # line may contain a password.
+    # These two are recorded only after the server has accepted them (``core.server_setup``),
+    # because a rejected line may contain a password.
     "modules": Option(controls="loadmodule", is_recorded=False),
     "redis-conf": Option(is_recorded=False),
     "down-after": Option(
@@ -250,7 +250,7 @@ OPTIONS: Mapping[str, Option] = {
     "system-users": Option(controls="requirepass|masterauth"),
     "users": Option(),
     "applications-without-password": Option(
-        _each(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),
+        _list_of(lambda text: text.lower() if _APPLICATION.fullmatch(text.lower()) else None),
         "names of applications, separated by commas, or none",
     ),
     "pause-after-unit-refresh": Option(_one_of(*PAUSES), f"one of {', '.join(PAUSES)}"),
@@ -266,7 +266,7 @@ OPTIONS: Mapping[str, Option] = {
     "tls-client-ca": Option(),
     "enable-tls": Option(controls="tls-.*"),
     "certificate-extra-sans": Option(
-        _each(_host), "ASCII hostnames and IP addresses, separated by commas"
+        _list_of(_host), "ASCII hostnames and IP addresses, separated by commas"
     ),
 }
 """Every option of ``config.yaml``."""
@@ -302,11 +302,11 @@ class Options:
         return self[name] == "true"
 
     def record_changes(self, app_data: Callable[[str], str]) -> dict[str, str]:
-        """Return the keys of the peer relation that the leader has to update, with their texts."""
+        """Return the peer databag entries that the leader has to update."""
         values = {name: self[name] for name, option in OPTIONS.items() if option.is_recorded}
         records = {
             c.OPTIONS_KEY: {name: text for name, text in values.items() if OPTIONS[name].check},
-            # The options of a later revision stay, for its units during a rollback to this one.
+            # Keep a later revision's options, which its units need during a rollback to this one.
             c.ALL_OPTIONS_KEY: json.loads(app_data(c.ALL_OPTIONS_KEY) or "{}") | values,
         }
         texts = {key: json.dumps(record, sort_keys=True) for key, record in records.items()}
@@ -314,18 +314,18 @@ class Options:
 
 
 def accept(*sources: OptionValues) -> tuple[dict[str, str], str | None]:
-    """Return the first valid value of each option, and what is wrong with the first source."""
+    """Return each option's first valid value, and an error if the first source has a bad one."""
     found, problem = {}, None
     for name, option in OPTIONS.items():
         values = [source[name] for source in sources if name in source]
         checked = [option.read(value) for value in values]
         found[name] = next(value for value in checked if value is not None)
         if checked[0] is None:
-            problem = problem or _refused(name, values[0], option.may_be)
+            problem = problem or _invalid_message(name, values[0], option.may_be)
     return found, problem
 
 
-def _refused(name: str, value: object, may_be: str) -> str:
+def _invalid_message(name: str, value: object, may_be: str) -> str:
     text = str(value)
     if len(text) > _MOST_SHOWN:
         text = f"{text[:_MOST_SHOWN]}..."
@@ -336,10 +336,10 @@ def _refused(name: str, value: object, may_be: str) -> str:
 def primary_name(
     options: OptionValues, app: str, kept: str | None
 ) -> tuple[str | None, str | None]:
-    """Return the name of the primary in Sentinel, and why another one is refused.
+    """Return Sentinel's master name, and an error if the option tries to change it.
 
-    ``kept`` is the name since the first start; None: there was none yet. An empty name is that of
-    the application; None: the option is wrong, and no name is chosen.
+    ``kept`` is the name in use, or None before the first start. An empty name stands for the
+    application name. The result is None if the option is invalid and no name is in use yet.
     """
     wanted = _primary_name(plain(options["primary-name"]))
     if kept is None:
@@ -351,21 +351,21 @@ def primary_name(
 
 
 def config(accepted: Mapping[str, str], databases: int | None) -> Config:
-    """Return the settings; ``databases`` is how many the application has, None: not chosen yet."""
+    """Build the ``Config``. ``databases`` is the recorded number, or None if there is none yet."""
     settings = {each.setting: accepted[name] for name, each in OPTIONS.items() if each.setting}
     settings["appendfsync"] = PERSISTENCE[accepted["persistence"]]
-    # Others than clients connect too.
+    # Reserve connections for replicas, Sentinels and the charm.
     settings["maxclients"] = str(int(accepted["maxclients"]) + c.CLIENTS_ROOM)
     percent = None
     if accepted["maxmemory"].endswith("%"):
         percent = int(settings.pop("maxmemory")[:-1])
     chosen = int(accepted["databases"])
-    # With fewer than it had, Redis would not start with data that are in the others.
+    # Never lower the number: Redis does not start if a removed database contains data.
     present = databases or chosen
     problem = None
     if chosen < present:
         may_be = f"{present} or more, since there may be data in all of them"
-        problem = _refused("databases", chosen, may_be)
+        problem = _invalid_message("databases", chosen, may_be)
     return Config(
         down_after_ms=int(accepted["down-after"]),
         settings=tuple(settings.items()),

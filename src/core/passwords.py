@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The application's passwords: in its secret, and as the operator chose them."""
+"""Encodes the credentials secret, and validates operator-supplied passwords."""
 
 import dataclasses
 import hashlib
@@ -15,13 +15,13 @@ from constants import OPERATOR_SECRET_KEY, REDIS
 from core import acl, rights
 from core.acl import LONGEST, PASSWORD_FORM, SHORTEST, TABLE, AnonymousAccess, Credentials, User
 
-# The secret of the application
+# The credentials secret
 #
-# Users with chosen rights have keys of their own. A revision that does not know these keys leaves
-# such users out; from ``users`` it would give them all rights within their prefix.
+# Users with custom rules are stored under separate keys, which older revisions ignore. If they
+# were under ``users``, an older revision would grant them full access within their prefix.
 
-_CHOSEN, _CHOSEN_PREVIOUS, _OF_OPERATOR = "chosen-users", "chosen-previous", "operator-users"
-_FOLLOWER = "follower-password"
+_CHOSEN, _CHOSEN_PREVIOUS, _CUSTOM_USERS = "chosen-users", "chosen-previous", "operator-users"
+_STANDBY_PASSWORD = "follower-password"
 
 
 def new_password() -> str:
@@ -29,7 +29,7 @@ def new_password() -> str:
 
 
 def generate(kept: Mapping[str, str]) -> Credentials:
-    """Return the first passwords. ``kept`` has those of revision 41, by their secret keys."""
+    """Generate the initial credentials. ``kept`` has revision 41's passwords, by secret key."""
     return Credentials(
         passwords={user.name: kept.get(user.key) or new_password() for user in TABLE},
         seal=new_password(),
@@ -39,14 +39,14 @@ def generate(kept: Mapping[str, str]) -> Credentials:
 def parse(content: Mapping[str, str]) -> Credentials:
     """Return the passwords in a secret, which an older revision may have written.
 
-    The oldest have neither a serial nor a seal; the charm's own password was used as one. Where a
-    user has no password yet, it follows from the seal, so that all units derive the same one.
+    The oldest format has no serial, and uses the operator password as the seal. A missing password
+    is derived from the seal, so that all units compute the same one.
     """
     relation_users = [
         User(
             name=row["name"],
             by=row["by"],
-            # As this revision gives them, whichever wrote the secret.
+            # Regenerate the rules, since another revision may have written the secret.
             rights=acl.rules(acl.resource_of(row["rights"][REDIS])),
             since=row["since"],
             version=row["version"],
@@ -58,7 +58,7 @@ def parse(content: Mapping[str, str]) -> Credentials:
         relation_users.append(dataclasses.replace(user, since=row["since"]))
     operator_users = [
         rights.of_operator(row["name"], row["digests"], row["rules"])
-        for row in json.loads(content.get(_OF_OPERATOR, "[]"))
+        for row in json.loads(content.get(_CUSTOM_USERS, "[]"))
     ]
     anonymous = None
     if "entrance" in content:
@@ -72,7 +72,9 @@ def parse(content: Mapping[str, str]) -> Credentials:
         return {names[n]: text for n, text in json.loads(content.get(key, "{}")).items()}
 
     return Credentials(
-        passwords={user.name: content.get(user.key) or _keyed(seal, user.key) for user in users},
+        passwords={
+            user.name: content.get(user.key) or _derive_password(seal, user.key) for user in users
+        },
         seal=seal,
         serial=int(content.get("serial", "1")),
         next=others("next"),
@@ -80,7 +82,7 @@ def parse(content: Mapping[str, str]) -> Credentials:
         relation_users=tuple(relation_users),
         operator_users=tuple(operator_users),
         anonymous=anonymous,
-        follower_password=content.get(_FOLLOWER, ""),
+        follower_password=content.get(_STANDBY_PASSWORD, ""),
     )
 
 
@@ -116,24 +118,24 @@ def content(credentials: Credentials) -> dict[str, str]:
     if credentials.operator_users:
         names = ("name", "digests", "rules")
         rows = [{name: getattr(u, name) for name in names} for u in credentials.operator_users]
-        found[_OF_OPERATOR] = json.dumps(rows, sort_keys=True)
+        found[_CUSTOM_USERS] = json.dumps(rows, sort_keys=True)
     if credentials.anonymous:
         found["entrance"] = json.dumps(dataclasses.asdict(credentials.anonymous))
     if credentials.follower_password:
-        found[_FOLLOWER] = credentials.follower_password
+        found[_STANDBY_PASSWORD] = credentials.follower_password
     return found
 
 
-def _keyed(seal: str, text: str) -> str:
-    """Return a password that only the application with this seal can derive from the text."""
+def _derive_password(seal: str, text: str) -> str:
+    """Derive a password from the text with an HMAC keyed by the application's seal."""
     return hmac.new(seal.encode(), text.encode(), hashlib.sha256).hexdigest()
 
 
-# The passwords that the operator chose (option ``system-users``), by user
+# Passwords from the ``system-users`` option
 
 
 def problem(chosen: Mapping[str, str]) -> str | None:
-    """Return what is wrong with these passwords, without showing one; None: nothing."""
+    """Return a validation error that reveals no password, or None if all are valid."""
     for user, password in sorted(chosen.items()):
         if user not in acl.NAMES:
             return messages.CHOSEN_NO_USER.format(user=user, users=", ".join(acl.NAMES))
@@ -149,12 +151,14 @@ def problem(chosen: Mapping[str, str]) -> str | None:
 
 
 def sealed(chosen: Mapping[str, str], seal: str) -> dict[str, str]:
-    """Return the passwords to set; those for logins between units are combined with the seal.
+    """Return the passwords to set, making those used between units unique to this application.
 
-    Units connect to each other by address, and Kubernetes may give the address of a pod to one of
-    another application, whose operator chose the same passwords.
+    Units connect to each other by IP address, and Kubernetes may reassign an address to a pod of
+    another application that is configured with the same passwords.
     """
     return {
-        user: _keyed(seal, f"{user} {password}") if user in acl.BETWEEN_UNITS else password
+        user: _derive_password(seal, f"{user} {password}")
+        if user in acl.BETWEEN_UNITS
+        else password
         for user, password in chosen.items()
     }

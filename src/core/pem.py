@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Finds certificates and keys in PEM files, however an editor, a form or a shell has left them."""
+"""Extracts certificates and keys from PEM text, even if an editor or a shell mangled it."""
 
 import base64
 import re
@@ -17,18 +17,18 @@ _TRUSTED, _REJECTED = b"\x30", b"\xa0"
 
 
 def blocks(data: bytes, label: bytes, usage: bytes = SERVER_AUTH) -> str | None:
-    """Return the blocks whose labels end with ``label``; None: the data has no block at all.
+    """Return the blocks whose labels end with ``label``, or None if the data is not PEM.
 
-    A file may have comments in any language, a byte order mark, or a private key beside the
-    certificate, which is published. A CA that the file distrusts for ``usage`` is omitted.
+    Everything else is dropped: comments, a byte order mark, or a private key that must not be
+    published with the certificate. A CA that the file distrusts for ``usage`` is omitted too.
     """
-    # UTF-16 has a zero beside each letter, JSON has its own line ends.
+    # Remove the NUL bytes of UTF-16, and unescape JSON newlines.
     plain = data.replace(b"\0", b"").replace(b"\\r", b"").replace(b"\\n", b"\n")
     found = _BLOCK.findall(plain)
     if not found:
         return None
     found = filter(None, (_standard_block(kind, content, usage) for kind, content in found))
-    # OpenSSL needs the line ends, which a form or a shell may have turned into spaces.
+    # OpenSSL needs the newlines, which a web form or a shell may have turned into spaces.
     wanted = [
         (b"-----BEGIN %b-----" % kind, *content.split(), b"-----END %b-----" % kind)
         for kind, content in found
@@ -71,7 +71,7 @@ def _from_base64(content: bytes) -> bytes:
 
 
 def decode(text: str) -> list[bytes]:
-    """Return each block of a text in DER; empty for one that is not valid base64."""
+    """Decode each PEM block to DER. A block with invalid base64 yields empty bytes."""
     return [_from_base64(content) for _, content in _BLOCK.findall(text.encode())]
 
 

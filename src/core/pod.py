@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a unit sees of its own pod and its volume, as values."""
+"""The observed state of this unit's pod and volume."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -12,10 +12,10 @@ from core.exposure import ExternalReport
 
 @dataclass(frozen=True)
 class AofDamage:
-    """Data on the volume that Redis cannot load, as the pod agent reports them."""
+    """The pod agent's report of a corrupt data file."""
 
     bytes: int
-    """From the first damaged byte to the end; ``total``: no part can be saved."""
+    """Bytes from the first corrupt one to the end. Equals ``total`` if nothing is recoverable."""
     total: int
     file: str
     why: str
@@ -30,9 +30,9 @@ class UnsupportedData:
     """Data that the server of this unit's image cannot read."""
 
     primary: str | None
-    """The host that has them; None: they are on this unit's volume."""
+    """The primary that has the data; None if the data is on this unit's volume."""
     theirs: str
-    """The server that wrote them, such as ``Redis 8.0.2``."""
+    """The server that wrote the data, such as ``Redis 8.0.2``."""
     own: str
 
 
@@ -41,15 +41,15 @@ class ServiceView:
     """The primary Service, as the pod agent of this unit reports it."""
 
     leads_to: str = ""
-    """The host to which it was last seen to lead; empty: none since this pod has started."""
+    """The host that the Service last routed to; empty if none since this pod started."""
     error: str = ""
-    """Why it does not lead to the current primary; empty: it does, or will in a moment."""
+    """The error that keeps the Service from routing to the current primary, if any."""
     forbidden: bool = False
     """Kubernetes denies access."""
     external: ExternalReport | None = None
-    """None: it keeps no Services for clients outside, or has not looked yet."""
+    """None if the pod agent manages no external Services, or has not checked them yet."""
     has_external: bool = False
-    """It keeps no such Services, and finds an open one that this charm has made."""
+    """The pod agent manages no external Services, but found one that this charm created."""
 
 
 @dataclass(frozen=True)
@@ -60,44 +60,44 @@ class UndoneReplicaOf:
     """In UTC."""
     address: str
     copied: bool
-    """The data of the Redis at that address have replaced those of the application."""
+    """A full sync from ``address`` replaced the application's data."""
 
 
 @dataclass(frozen=True)
 class Image:
-    """What a container offers; an empty name: it has none."""
+    """The result of inspecting a container's image. Names are empty if not found."""
 
     server: str = ""
     user: str = ""
     group: str = ""
     missing: tuple[str, ...] = ()
     memory_bytes: int | None = None
-    """Memory limit of the container; None: no limit."""
+    """The container's memory limit, or None if unlimited."""
     modules: tuple[str, ...] = ()
-    """The paths of the modules that it ships."""
+    """The paths of the modules in the image."""
 
 
 @dataclass(frozen=True)
 class ContainerView:
     ready: bool = False
-    """Pebble answers."""
+    """Pebble is reachable."""
     current: bool = False
-    """Its files and layer are those of the present configuration."""
+    """The container's files and Pebble layer match the current configuration."""
     running: frozenset[str] = frozenset()
     """Active services of the charm's layer."""
     services: frozenset[str] = frozenset()
     foreign: frozenset[str] = frozenset()
-    """Active services of the image; one may have the name of one of the charm's."""
+    """Active services defined by the image. Their names may clash with the charm's."""
     is_stopping: bool = False
     """Pebble is stopping its services, and exits afterwards."""
     lacks_agent: bool = False
-    """The pod agent has to be copied into it before anything else."""
+    """The pod agent is not installed in the container yet."""
     image: Image | None = None
-    """None: not inspected, since the files are current or the pod agent is missing."""
+    """None if not inspected, because the files are current or the pod agent is missing."""
     ended: str | None = None
-    """Last output of the main service, where it ends at each start."""
+    """The last output of the main service, if it exits on every start."""
     memory_bytes: int | None = None
-    """Memory limit; None: no limit."""
+    """The container's memory limit, or None if unlimited."""
     log_targets: Mapping[str, str] = field(default_factory=dict)
     """The URLs to which Pebble sends logs, by the name of the target."""
 
@@ -107,13 +107,13 @@ class LegacyData:
     """Data that revision 41 or older left on the volume of a unit."""
 
     time_s: float | None = None
-    """Time of the last write, in seconds since 1970; None or 0: no data."""
+    """The Unix time of the last write; None or 0 if there is no data."""
     history: str = ""
-    """Replication ID; empty: not known, or writes followed."""
+    """The snapshot's replication ID; empty if unknown or if the snapshot is outdated."""
     offset: int = 0
-    """Position in that history, in bytes."""
+    """The snapshot's replication offset."""
     primary: str = ""
-    """The primary that the first unit named when this unit last asked; empty: not known."""
+    """The primary that the first unit last reported; empty if unknown."""
 
 
 @dataclass(frozen=True)
@@ -123,22 +123,22 @@ class PodView:
     redis: ContainerView = ContainerView()
     sentinel: ContainerView = ContainerView()
     undone_replicaof: UndoneReplicaOf | None = None
-    """None: there was none lately."""
+    """None unless a manual ``REPLICAOF`` was reverted recently."""
 
 
 @dataclass(frozen=True)
 class VolumeView:
-    """The volume of this unit. Most fields are read only while Redis does not serve."""
+    """This unit's volume. Most fields are collected only while Redis is not serving."""
 
     size_bytes: int | None = None
     free_bytes: int | None = None
     has_sentinel_conf: bool = False
     unusable_path: str | None = None
-    """A file that the user of Redis cannot read and write."""
+    """A path that the Redis user cannot read and write."""
     data_time: float | None = None
-    """Last write to the data, in seconds since 1970; None: no data, or Redis runs."""
+    """The Unix time of the last write; None if there is no data or Redis is running."""
     is_empty: bool = False
-    """It has no data, and Redis does not serve."""
+    """The volume has no data, and Redis is not serving."""
     damage: AofDamage | None = None
     unsupported_data: UnsupportedData | None = None
     legacy_data: LegacyData | None = None

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which period and which full backup a restore to a time takes, or why there is none."""
+"""Chooses the recovery window and the base backup for a point-in-time restore."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -13,24 +13,24 @@ from core.timelines import Base, Period
 from errors import AdapterError
 
 AFTER_LOSS_MS = 24 * timelines.HOUR_MS
-"""For so long after ``start-empty``, ``latest`` means the data that were lost."""
+"""For this long after ``start-empty``, ``latest`` refers to the data before the loss."""
 
 
 class NoPointError(AdapterError):
-    """That time cannot be restored; the text says why."""
+    """The requested time cannot be restored."""
 
 
 @dataclass(frozen=True)
 class Target:
-    """The time that the operator asks for, and for which application."""
+    """The requested time and application of a point-in-time restore."""
 
     time_ms: int | None
-    """None: the latest."""
+    """None for the latest restorable time."""
     application: str
     model: str
     timeline: str = ""
     base: str = ""
-    """The name of the full backup to begin with."""
+    """The name of the base backup, if the operator chose one."""
     lost_ms: int | None = None
     """When ``start-empty`` ran, if that was within ``AFTER_LOSS_MS``."""
 
@@ -43,7 +43,7 @@ class Point:
 
 
 def choose(periods: Sequence[Period], target: Target) -> Point:
-    """Return what to restore. Raises NoPointError."""
+    """Resolve a target to a recovery window, base backup and time. Raises NoPointError."""
     candidates = sorted(_candidates(periods, target), key=lambda each: each.from_ms)
     if target.time_ms is None:
         period = _latest(candidates, target.lost_ms)
@@ -58,7 +58,7 @@ def choose(periods: Sequence[Period], target: Target) -> Point:
 
 
 def _candidates(periods: Sequence[Period], target: Target) -> Sequence[Period]:
-    """Return the periods that can be meant: at least one, and all of one application."""
+    """Return the recovery windows that match the target: at least one, all of one application."""
     if not periods:
         raise NoPointError(messages.NO_PERIOD)
     if target.timeline:
@@ -71,7 +71,7 @@ def _candidates(periods: Sequence[Period], target: Target) -> Sequence[Period]:
         periods = [each for each in periods if any(b.name == target.base for b in each.bases)]
         if not periods:
             raise NoPointError(messages.NOT_A_BASE.format(name=target.base))
-    # By names, so that an application that is deployed again finds what it had.
+    # Match by name, so that a redeployed application finds its earlier backups.
     own = [each for each in periods if _owner(each) == (target.model, target.application)]
     if not own and len({_owner(each) for each in periods}) > 1:
         raise NoPointError(messages.MANY_SOURCES)
@@ -83,7 +83,8 @@ def _owner(period: Period) -> tuple[str, str]:
 
 
 def _latest(periods: Sequence[Period], lost_ms: int | None) -> Period:
-    # The recording goes on after start-empty. A restore since then has begun a second period.
+    # Skip the one window that archiving opened after start-empty. A second new window means that
+    # the data has been restored since.
     earlier = [each for each in periods if lost_ms is not None and each.from_ms < lost_ms]
     if earlier and len(periods) - len(earlier) == 1:
         periods = earlier
@@ -92,7 +93,7 @@ def _latest(periods: Sequence[Period], lost_ms: int | None) -> Period:
 
 def _containing(periods: Sequence[Period], time_ms: int) -> Period:
     if found := [each for each in periods if each.from_ms <= time_ms <= each.until_ms]:
-        # Periods overlap if two primaries were recorded. The time of a flush means its period.
+        # Windows overlap if two primaries were archived. Prefer one with a flush at this time.
         flushed = [each for each in found if any(f.time_ms == time_ms for f in each.flushes)]
         return (flushed or found)[-1]
     ends = [each.until_ms for each in periods if each.until_ms < time_ms]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Reads the options ``modules`` and ``redis-conf``. The server judges the values later."""
+"""Parses the ``modules`` and ``redis-conf`` options. The server validates the values later."""
 
 import re
 import unicodedata
@@ -13,7 +13,7 @@ from core.options import option_for, plain
 from core.server_setup import ALL, NONE, Request, Setting, Setup, module_name
 
 MOST_BYTES = 256 * 1024
-"""Twice the ``redis.conf`` that Redis ships, with all its comments."""
+"""Twice the size of the sample ``redis.conf``, including its comments."""
 MOST_SETTINGS = 300
 MOST_MODULES_LENGTH = 1000
 BUFFER_LIMIT = "client-output-buffer-limit"
@@ -23,7 +23,7 @@ _OWNED = (
     # Addresses and the process.
     "bind|bind-source-addr|port|protected-mode|unixsocket.*|rdma-.*|cluster-.*|sentinel",
     "daemonize|supervised|pidfile|logfile|log-format|log-timestamp-format|shutdown-.*",
-    # Users, and ways around them or around this list.
+    # Users, and settings that could bypass ACLs or this list.
     "user|aclfile|acl-pubsub-default|masteruser|include|rename-command|enable-.*",
     # Files.
     "dir|dbfilename|appendfilename|appenddirname|aof-use-rdb-preamble|aof-load-truncated",
@@ -33,28 +33,28 @@ _OWNED = (
     "repl-diskless-(sync|sync-delay|load)|repl-ping-replica-period|repl-timeout|repl-backlog-size",
     f"min-replicas-to-write|{BUFFER_LIMIT} replica|propagation-error-behavior|import-mode",
     "dual-channel-replication-enabled",
-    # A Redis that stands still looks like a failure, and the status tells of slow writes.
+    # Blocking deletes could trigger a failover, and the status relies on latency monitoring.
     "lazyfree-lazy-.*|latency-monitor-threshold",
 )
-"""Patterns of names that the charm or the pod agent set, or on whose defaults they rely."""
+"""Patterns of the settings that the charm or the pod agent manage, or need at their defaults."""
 _SECRET = re.compile("passw|secret")
 
 
 @dataclass(frozen=True)
 class _Guarded:
-    """A setting of which only the default keeps what docs/explanation/guarantees.md says."""
+    """A setting that must keep its default to uphold docs/explanation/guarantees.md."""
 
     default: str
     harm: str
     persistence: tuple[str, ...] = ("durable", "fast", "none")
-    """The values of that option with which other values do harm."""
+    """The persistence modes in which a non-default value is unsafe."""
     defeats_quorum: bool = False
-    """Other values also do harm with ``failover-quorum``."""
+    """A non-default value is also unsafe with ``failover-quorum``."""
 
 
 @dataclass(frozen=True)
 class Guarantees:
-    """The options that say which writes must survive."""
+    """The options that determine the durability of writes."""
 
     persistence: str = "fast"
     failover_quorum: bool = False
@@ -86,25 +86,25 @@ _WORD = re.compile(r"""(?:"((?:[^"\\]|\\["\\])*)"|'((?:[^'\\]|\\')*)'|([^\s"']+)
 _NAME = re.compile(r"[a-z][a-z0-9_.-]{0,99}")
 _MODULE = re.compile(r"[a-z0-9][a-z0-9_.-]*")
 _MOST_FAULTS = 5
-"""A text that is no ``redis.conf`` at all has a fault in each line."""
+"""Limits the reported errors, since unrelated text would produce one per line."""
 
 
 class OptionError(ValueError):
-    """Its text is the status."""
+    """An option is invalid. The message is shown as the status."""
 
     def __init__(self, option: str, *reasons: str):
         super().__init__(messages.NOT_APPLIED.format(option=option, reasons="; ".join(reasons)))
 
 
 def request(modules: str, conf: str, guarantees: Guarantees = Guarantees()) -> Request:
-    """Return what the options ask for. Raises OptionError."""
+    """Parse both options. Raises OptionError."""
     return Request(_modules(modules), _lines(conf, guarantees))
 
 
 def without_harm(setup: Setup, guarantees: Guarantees) -> Setup:
-    """Return a record with the default in the place of each value that is refused now.
+    """Return the setup with each unsafe setting reset to its default.
 
-    An earlier revision may have accepted it, or this one with weaker guarantees.
+    Such a setting may have been accepted by an earlier revision, or under weaker guarantees.
     """
 
     def safe(setting: Setting) -> Setting:
@@ -115,15 +115,15 @@ def without_harm(setup: Setup, guarantees: Guarantees) -> Setup:
 
 
 def _violated(name: str, value: str, guarantees: Guarantees) -> _Guarded | None:
-    guarded = _GUARDED.get(_usual(name))
+    guarded = _GUARDED.get(_canonical_name(name))
     if guarded is None or value.lower() == guarded.default:
         return None
     defeats_quorum = guarded.defeats_quorum and guarantees.failover_quorum
     return guarded if defeats_quorum or guarantees.persistence in guarded.persistence else None
 
 
-def _usual(name: str) -> str:
-    """Return the usual name of a setting: Redis has older ones, and Valkey newer ones."""
+def _canonical_name(name: str) -> str:
+    """Return a setting's canonical name, resolving old Redis and new Valkey aliases."""
     return name.replace("slave", "replica").replace("primary", "master")
 
 
@@ -147,20 +147,24 @@ def _lines(text: str, guarantees: Guarantees) -> tuple[tuple[str, str], ...]:
     for number, line in enumerate(text.splitlines(), start=1):
         try:
             for name, value in _settings_in(line):
-                # The last line counts, also among two names of one setting.
+                # Move the setting to the end, so that the last line also wins among aliases.
                 settings.pop(name, None)
                 settings[name] = value
         except ValueError as e:
             faults.append(f"line {number} {e}")
     if len(settings) > MOST_SETTINGS:
         raise OptionError("redis-conf", f"it has more than {MOST_SETTINGS} settings")
-    if reasons := [*faults[:_MOST_FAULTS], *_refusals(settings), *_harms(settings, guarantees)]:
+    if reasons := [
+        *faults[:_MOST_FAULTS],
+        *_reserved_setting_errors(settings),
+        *_unsafe_setting_errors(settings, guarantees),
+    ]:
         raise OptionError("redis-conf", *reasons)
     return tuple(settings.items())
 
 
 def _settings_in(line: str) -> list[tuple[str, str]]:
-    """Return the names and values of a line. A ValueError never quotes it: it may be a secret."""
+    """Parse one line into settings. Errors never quote the line, which may contain a secret."""
     words = _words(line)
     if not words:
         return []
@@ -182,7 +186,7 @@ def _settings_in(line: str) -> list[tuple[str, str]]:
 
 
 def _words(line: str) -> list[str]:
-    """Split a line as Redis does, up to a comment, after undoing what editors do to text."""
+    """Tokenise a line as Redis does, after normalising typographic quotes and dashes."""
     kinds = {"Pd": "-", "Cf": ""}
     if not line.isascii():
         line = unicodedata.normalize("NFKC", line).translate(_PLAIN_QUOTES)
@@ -198,15 +202,15 @@ def _words(line: str) -> list[str]:
     return words
 
 
-def _refusals(names: Iterable[str]) -> list[str]:
-    """Return what the operator may not set here, and what to do in its place."""
+def _reserved_setting_errors(names: Iterable[str]) -> list[str]:
+    """Return errors, with remedies, for the settings that ``redis-conf`` may not contain."""
     by_option: dict[str, list[str]] = {}
     owned, secret = [], []
     for name in names:
-        usual = _usual(name)
-        if option := option_for(usual):
+        canonical = _canonical_name(name)
+        if option := option_for(canonical):
             by_option.setdefault(option, []).append(name)
-        elif any(re.fullmatch(each, usual) for each in _OWNED):
+        elif any(re.fullmatch(each, canonical) for each in _OWNED):
             owned.append(name)
         elif _SECRET.search(name):
             secret.append(name)
@@ -218,8 +222,8 @@ def _refusals(names: Iterable[str]) -> list[str]:
     return found
 
 
-def _harms(settings: Mapping[str, str], guarantees: Guarantees) -> list[str]:
-    """Return which values would void a guarantee, and how."""
+def _unsafe_setting_errors(settings: Mapping[str, str], guarantees: Guarantees) -> list[str]:
+    """Return an error for each setting that would break a durability guarantee."""
     return [
         f"remove {name}, since {guarded.harm}"
         for name, value in settings.items()

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The relation ``redis``: its keys, and a client as a value.
+"""Databag keys and client state of the ``redis`` relation.
 
 docs/reference/client-relation.md describes it, and lib/charms/redis_k8s/v0/redis.py reads it.
 """
@@ -13,16 +13,16 @@ from core.acl import RELATION_USER_PREFIX
 from core.steps import RelationView
 
 CAN = "user-secrets"
-"""Of a unit of the client: it reads its user from a secret. The charm publishes the key too."""
+"""Set by a client unit that can read credentials from a secret, and by this charm."""
 FORM = "1"
 TAKEN = "user-version"
-"""Of a unit of the client: the version of the user that it has. Of ours: the latest version."""
+"""The credentials version: in use (client unit), or the latest (this application)."""
 UNWANTED = "user-unwanted"
-"""Of a unit of the client: the version whose password it wants to have replaced."""
+"""The credentials version that a client unit wants rotated."""
 HOST = "hostname"
 PORT = "port"
 EPOCH = "epoch"
-"""Of the failover that made the host the primary; absent where the Service leads to it."""
+"""The config epoch in which the host became primary. Omitted if the host is the Service."""
 LEADER_HOST = "leader-host"
 USER = "user-secret"
 TLS = "tls"
@@ -35,11 +35,11 @@ SENTINEL_NAME = "sentinel-name"
 class Client(RelationView):
     app: str
     can: Mapping[str, bool] = field(default_factory=dict)
-    """By unit: whether it reads its user from a secret. Empty: no unit has joined yet."""
+    """Whether each client unit supports credentials in secrets. Empty until a unit joins."""
     taken: Mapping[str, str] = field(default_factory=dict)
-    """By unit: the version of the user that it has; absent: none."""
+    """The credentials version that each client unit has acknowledged."""
     unwanted: frozenset[str] = frozenset()
-    """The versions of its user whose password some unit wants to have replaced."""
+    """The credentials versions that some client unit wants rotated."""
 
     @property
     def user(self) -> str:
@@ -47,17 +47,17 @@ class Client(RelationView):
 
     @property
     def published_version(self) -> int:
-        """The version of its user that was published last; 0: none."""
+        """The last published credentials version, or 0 if there is none."""
         return int(self.app_data.get(TAKEN, 0))
 
     @property
     def is_able(self) -> bool:
-        """Whether some unit can log in with a user."""
+        """Whether any client unit supports credentials."""
         return any(self.can.values())
 
     @property
     def is_old(self) -> bool:
-        """Whether some unit cannot."""
+        """Whether any client unit uses a library without support for credentials."""
         return not all(self.can.values())
 
     def has_taken(self, version: int) -> bool:

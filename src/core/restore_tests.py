@@ -12,7 +12,7 @@ from core.backups import name_at, size_text, target_text
 
 
 class Outcome(str, enum.Enum):
-    """The values are stored."""
+    """The outcome of a restore test. The values are persisted."""
 
     PASSED = "passed"
     FAILED = "failed"
@@ -21,14 +21,14 @@ class Outcome(str, enum.Enum):
 
 @dataclass(frozen=True)
 class RestoreTest:
-    """The result of one test, as the store and the peer relation keep it."""
+    """The result of one test, as saved in the object store and the peer relation."""
 
     application: str
     model: str
     began_s: float
     outcome: Outcome
     target: str = ""
-    """A backup ID or a point in time; empty: the test ended before it chose one."""
+    """A backup ID or a point in time; empty if the test ended before choosing one."""
     duration_s: float = 0.0
     keys: int = 0
     data_bytes: int = 0
@@ -78,9 +78,9 @@ class RestoreTest:
 @dataclass(frozen=True)
 class RestoreTestsView:
     enabled_s: int = 0
-    """When a leader first saw the schedule; 0: none has."""
+    """When a leader first saw the schedule, or 0 if none has."""
     latest: RestoreTest | None = None
-    """From the peer relation, so that no hook waits for the store."""
+    """Read from the peer relation, so that hooks never wait for the object store."""
     runs: bool = False
     """A test is running in this pod."""
     ended: RestoreTest | None = None

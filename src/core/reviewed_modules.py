@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which commands of well-known modules keep to a user's key patterns, as read in their source.
+"""The commands of well-known modules that respect ACL key patterns, according to their source.
 
 Redis checks only the keys that a command declares. A command is in ``own_keys`` if it declares
 all keys that it uses, or checks the others itself. docs/contribute/extend.md says how to add one.
@@ -17,7 +17,7 @@ _REDIS_8 = range(80000, 2**31)
 _REDISEARCH_2 = range(20000, 30000)
 _VALKEY_SEARCH_1_0 = range(10000, 20000)
 _VALKEY_SEARCH_1_1 = range(0x010100, 0x011000)
-"""Since 1.1 it has one byte for each part of its version."""
+"""Since 1.1, valkey-search encodes each version component in one byte."""
 
 
 @dataclass(frozen=True)
@@ -25,11 +25,11 @@ class Review:
     names: tuple[str, ...]
     versions: tuple[range, ...] = (_ANY,)
     own_keys: str = ""
-    """Commands for any user."""
+    """Commands that are safe for any user."""
     reads_others: str = ""
     """Commands that may read any key, and write only declared ones."""
     beyond_limits: Mapping[str, str] = field(default_factory=dict[str, str], hash=False)
-    """Commands of ``@admin`` or ``@dangerous`` that reach only data, with their categories."""
+    """``@admin`` or ``@dangerous`` commands that only touch data, with their categories."""
 
 
 _REVIEWS = (
@@ -114,7 +114,7 @@ _REVIEWS = (
             ),
         },
     ),
-    # valkey-search checks all prefixes of an index since 1.1. In 1.0 one of them is enough.
+    # Since 1.1 valkey-search requires access to all prefixes of an index; 1.0 accepts any one.
     Review(
         ("search",),
         (_VALKEY_SEARCH_1_1,),
@@ -129,7 +129,7 @@ _REVIEWS = (
 
 
 def reviews_of(module: Module) -> list[Review]:
-    """Return what is known of a module in its version; nothing if it was never reviewed."""
+    """Return the reviews that apply to a module's name and version."""
     return [
         review
         for review in _REVIEWS

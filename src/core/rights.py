@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Chosen rights: from ACL rules that somebody typed to the rights of a user on the nodes.
+"""Validates custom ACL rules and turns them into a user's effective permissions.
 
-``parse`` accepts only words for keys, channels and commands, and returns them in one spelling.
-``on_nodes`` puts the charm's limits behind them, where they override whatever came before.
+``parse`` accepts only key, channel and command rules, and normalises them. ``on_nodes`` appends
+the charm's restrictions, which override any earlier rule.
 """
 
 import re
@@ -16,12 +16,12 @@ from core import acl, commands
 from core.options import plain
 
 LONGEST = 2000
-"""Characters in the rules of one user, since one secret has all users."""
+"""Maximum length of one user's rules, since all users must fit into one secret."""
 NOTHING = "-@all"
 
 
 class RulesError(ValueError):
-    """What is wrong with chosen rights or users. It never shows what may be a password."""
+    """Custom rules or users are invalid. The message never quotes a possible password."""
 
 
 _SYNONYMS = {
@@ -37,42 +37,42 @@ _CHANNELS = re.compile(r"&[\w.:/@*?{}\[\]^#$%&+=|!<>-]+", re.ASCII)
 _WILDCARD = re.compile(r"[*?\[]")
 _SELECTOR = re.compile(r"\(([^()]*)\)")
 _PARENTHESIS_IN_PATTERN = re.compile(r"[~&]\S*(\(|\)\S)")
-"""Redis takes it for a part of the pattern, and not for the limit of a selector."""
+"""Redis reads such a parenthesis as part of the pattern, not as a selector delimiter."""
 _DATABASES = re.compile(r"db[+-]?=.*|resetdbs")
 
-_TO_CONNECT = ("+@connection", "+info", "+role")
-"""Libraries send these by themselves."""
+_CONNECTION_COMMANDS = ("+@connection", "+info", "+role")
+"""Commands that client libraries send implicitly."""
 _HARMLESS = {
     "info": "@all @slow @dangerous",
     "role": "@all @admin @fast @dangerous",
     "sort": "@all @write @set @sortedset @list @slow @dangerous",
     "sort_ro": "@all @read @set @sortedset @list @slow @dangerous",
 }
-"""Commands that ``acl.LIMITS`` denies and a user may have: by name, the words that include it."""
-_TO_READ_ALL = {
+"""Safe exceptions to ``acl.LIMITS``: each command, with the categories that include it."""
+_READ_ANY_KEY = {
     "keys": "@all @keyspace @read @slow @dangerous",
     "randomkey": "@all @keyspace @read @slow",
     "client|list": "@all @admin @slow @dangerous @connection client",
 }
-"""The same for commands that ignore key patterns. ``module_rights`` has those of modules."""
-_TO_WRITE_ALL = {"flushdb": "@all @keyspace @write @slow @dangerous"}
+"""Exceptions that ignore key patterns, and so need read access to all keys."""
+_WRITE_ANY_KEY = {"flushdb": "@all @keyspace @write @slow @dangerous"}
 _PSUBSCRIBE = ("psubscribe", "@all", "@pubsub", "@slow")
 
 
 def parse(text: str, prefix: str | None = None) -> str:
-    """Return rules in one spelling.
+    """Validate and normalise ACL rules.
 
-    ``prefix`` is that of a request: it limits keys and channels, and is the default for both.
+    ``prefix`` comes from a relation request. It limits keys and channels, and is their default.
 
     Raises:
-        RulesError: they are not valid, or ask for what no user may have.
+        RulesError: the rules are invalid or grant a reserved permission.
     """
     if len(text) > LONGEST:
         raise RulesError(messages.WHY_LONG_RULES.format(most=LONGEST))
     if _PARENTHESIS_IN_PATTERN.search(text):
         raise RulesError(messages.WHY_BAD_KEYS)
     root, *selectors = (_parse_group(words, prefix) for words in groups(text))
-    # A request has this rule in the place of refused ones.
+    # Only the operator may use a bare -@all; in a request it stands for rejected rules.
     is_revoked = prefix is None and NOTHING in root
     if not (is_revoked or any(w.startswith("+") for each in (root, *selectors) for w in each)):
         raise RulesError(messages.WHY_NO_COMMAND)
@@ -80,7 +80,7 @@ def parse(text: str, prefix: str | None = None) -> str:
 
 
 def check_form(text: str) -> None:
-    """Raise RulesError unless each word looks like an ACL rule, whatever it allows."""
+    """Check only the syntax of ACL rules. Raises RulesError."""
     for word in (plain(each).lower() for words in groups(text) for each in words):
         is_keyword = word in (*_SYNONYMS, *_RESETS, "alldbs") or _DATABASES.fullmatch(word)
         if not (is_keyword or word.startswith(("+", "-", "~", "%", "&"))):
@@ -88,12 +88,12 @@ def check_form(text: str) -> None:
 
 
 def groups(text: str) -> list[list[str]]:
-    """Return the words outside parentheses, then those of each selector."""
+    """Split ACL rules into the root tokens, followed by the tokens of each selector."""
     return [each.split() for each in (_SELECTOR.sub(" ", text), *_SELECTOR.findall(text))]
 
 
 def join(parts: Sequence[Sequence[str]]) -> str:
-    """Return the rules with these groups of words: the inverse of ``groups``."""
+    """Join root tokens and selectors into ACL rules; the inverse of ``groups``."""
     root, *selectors = parts
     return " ".join([*root, *(f"({' '.join(words)})" for words in selectors)])
 
@@ -117,7 +117,7 @@ def _parse_group(typed: Sequence[str], prefix: str | None) -> list[str]:
         words.append(f"~{prefix}*")
     if prefix is not None and not any(word.startswith("&") for word in words):
         words.append(f"&{prefix}*")
-    need_all_keys = {*_TO_READ_ALL, *_TO_WRITE_ALL} - _exceptions(words).keys()
+    need_all_keys = {*_READ_ANY_KEY, *_WRITE_ANY_KEY} - _exceptions(words).keys()
     for word in words:
         if word.startswith("+") and word[1:] in need_all_keys:
             raise RulesError(messages.WHY_NEEDS_ALL_KEYS.format(rule=word))
@@ -145,7 +145,7 @@ def _parse_word(word: str, prefix: str) -> str:
 
 
 def _channel_pattern(pattern: str) -> str:
-    """Return a pattern that cannot match the charm's channels, or a prefix that omits them."""
+    """Reject a pattern that could match internal channels. Plain prefixes are narrowed later."""
     if pattern.startswith(acl.CLUSTER_CHANNELS):
         raise RulesError(messages.WHY_RESERVED.format(rule=f"&{pattern}"))
     start = _WILDCARD.split(pattern)[0]
@@ -164,23 +164,23 @@ def _within(pattern: str, prefix: str) -> str:
 
 
 def unknown_to(known: Collection[str], rules: str) -> str:
-    """Return why a server with these commands and categories refuses rules; empty: it does not."""
+    """Return an error if the rules name an unknown command or category; otherwise empty."""
     words = (word for group in groups(rules) for word in group)
     unknown = next((word for word in words if acl.is_unknown(word, known)), None)
     return messages.WHY_UNKNOWN_COMMAND.format(rule=unknown) if unknown else ""
 
 
 def on_nodes(rules: str) -> dict[str, str]:
-    """Return by kind of node the rights of a user with rules from ``parse``."""
+    """Return the effective Redis and Sentinel permissions for rules from ``parse``."""
     root, *selectors = parts = groups(rules)
-    # Rules that name databases would mean nothing beside the SELECT of @connection.
+    # @connection allows every SELECT, which would defeat rules such as +select|1.
     names_databases = any(word.startswith("+select|") for words in parts for word in words)
-    always = (*_TO_CONNECT, "-select") if names_databases else _TO_CONNECT
+    always = (*_CONNECTION_COMMANDS, "-select") if names_databases else _CONNECTION_COMMANDS
     limited = [_limited(root, always), *(_limited(words, ()) for words in selectors)]
     patterns = dict.fromkeys(each for words in parts for each in _narrowed_subscriptions(words))
     if patterns:
-        # PSUBSCRIBE needs the right to the very pattern. It only listens, and nothing secret is
-        # published on the charm's channels.
+        # PSUBSCRIBE needs a literal match of the pattern. Granting it is safe: it is read-only,
+        # and internal channels carry no secrets.
         limited.append([*(["&*"] if "&*" in patterns else patterns), "+psubscribe"])
     return {c.REDIS: join(limited), c.SENTINEL: acl.ON_SENTINEL}
 
@@ -194,7 +194,7 @@ def _narrowed_subscriptions(words: Sequence[str]) -> list[str]:
 
 
 def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
-    # Redis takes no other key pattern after the one for all.
+    # Redis rejects further key patterns after ~*.
     keys = ["~*"] if has_all_keys(words) else [w for w in words if w.startswith(("~", "%"))]
     chosen: list[str] = []
     for word in words:
@@ -202,7 +202,7 @@ def _limited(words: Sequence[str], always: Sequence[str]) -> list[str]:
             chosen = []
         elif word.startswith(("+", "-")):
             chosen.append(word)
-    # A category that the user has without asking brings no exception.
+    # Implicitly granted categories do not enable any exception.
     asked = [*(word for word in always if "@" not in word), *chosen]
     exceptions = _exceptions(words).items()
     kept = [f"+{name}" for name, by in exceptions if allows(asked, {name, *by.split()})]
@@ -220,23 +220,23 @@ def _channels(words: Sequence[str]) -> Iterator[str]:
 
 
 def _exceptions(words: Collection[str]) -> dict[str, str]:
-    """Return the commands beyond ``acl.LIMITS`` that a user with these key patterns may have."""
+    """Return the exceptions to ``acl.LIMITS`` that a user with these key patterns may have."""
     found = dict(_HARMLESS)
     if reads_all_keys(words):
-        found |= _TO_READ_ALL
+        found |= _READ_ANY_KEY
     if has_all_keys(words):
-        found |= _TO_WRITE_ALL
+        found |= _WRITE_ANY_KEY
     return found
 
 
 def allows(words: Sequence[str], names: Collection[str]) -> bool:
-    """Whether the last of the words that names a command or one of its categories allows it."""
+    """Whether the last token that matches a command or one of its categories allows it."""
     signs = (word[0] for word in reversed(words) if word[0] in "+-" and word[1:] in names)
     return next(signs, "-") == "+"
 
 
 def of_request(name: str, resource: str, rules: str, version: int) -> acl.User:
-    """Return the user of a request; without ``rules`` it has all rights within its prefix."""
+    """Return the user for a request. Without ``rules`` it has full access within its prefix."""
     if not rules:
         return acl.User(name, "an application", acl.rules(resource), version=version)
     chosen = acl.Chosen(resource, rules)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When backups are due, and which of them are kept. Times are seconds since 1970."""
+"""Parses backup schedules and retention limits. Times are Unix times."""
 
 import re
 from dataclasses import dataclass
@@ -21,10 +21,10 @@ _BETWEEN_LIMITS = re.compile(r" ?[,;] ?| (?=\d)")
 
 
 def parse(text: str) -> str | None:
-    """Return a schedule in the five fields of cron; None: it is invalid, or never due."""
-    # cron writes @daily, which Juju's client takes for the name of a file.
+    """Normalise a schedule to five cron fields; return None if it is invalid or never due."""
+    # The @ of @daily is optional, because the Juju CLI reads @NAME as a file.
     fields = _NICKNAMES.get(text.lower().removeprefix("@"), text)
-    # cronsim takes a sixth field for seconds.
+    # cronsim would accept a sixth field for seconds.
     if len(fields.split()) != 5:
         return None
     try:
@@ -35,7 +35,7 @@ def parse(text: str) -> str | None:
 
 
 def last_due_s(schedule: str, now_s: float) -> int:
-    """Return the latest time of a schedule, the current minute included."""
+    """Return the most recent scheduled time, including the current minute."""
     return _search(schedule, now_s // 60 * 60 + 60, backwards=True)
 
 
@@ -44,7 +44,7 @@ def next_due_s(schedule: str, after_s: float) -> int:
 
 
 def _search(schedule: str, from_s: float, backwards: bool) -> int:
-    # Only an application with a schedule needs it.
+    # Imported lazily: only applications with a schedule need it.
     from cronsim import CronSim, CronSimError
 
     start = datetime.fromtimestamp(int(from_s), timezone.utc)
@@ -56,14 +56,14 @@ def _search(schedule: str, from_s: float, backwards: bool) -> int:
 
 @dataclass(frozen=True)
 class Retention:
-    """How many backups to keep, and for how long; None: no such limit."""
+    """How many backups to keep, and for how long. None means unlimited."""
 
     number: int | None = None
     days: int | None = None
 
 
 def parse_retention(text: str) -> Retention | None:
-    """Read a number, an age, or both, such as ``7, 30d``; None: the text is none of these."""
+    """Parse a count, an age or both, such as ``7, 30d``; return None if invalid."""
     if not text:
         return Retention()
     number = days = None

@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The options ``modules`` and ``redis-conf`` as values: what is asked for, and what is in use.
+"""The requested and the effective values of the ``modules`` and ``redis-conf`` options.
 
-The leader has the server of its image check a ``Request``, and records the result as a ``Setup``.
-Units follow the record, never the options.
+The leader validates the request against the server in its image, and records the result as a
+``Setup``. Units apply the record, never the options.
 """
 
 import json
@@ -17,33 +17,33 @@ from core.nodes import RedisView
 ALL, NONE = "all", "none"
 """Values of the option ``modules``."""
 NEW = "new"
-"""In the place of the record, from the deployment until the first primary answers."""
+"""Placeholder for the record, from deployment until the first primary responds."""
 _PREFIX = re.compile(r"^(lib)?(valkey[-_]?|redis[-_]|redi(?=search)|redis|re(?=json))?(?=.)")
 
 
 def module_name(file: str) -> str:
-    """Return ``json`` for ``rejson.so`` of Redis as for ``libjson.so`` of Valkey, and so on."""
+    """Return a module's short name, such as ``json`` for both ``rejson.so`` and ``libjson.so``."""
     return _PREFIX.sub("", file.rpartition("/")[2].lower().removesuffix(".so"))
 
 
 def module_files(names: Iterable[str], files: Iterable[str]) -> tuple[str, ...]:
-    """Return those of the files that are the named modules."""
+    """Return the files that provide the named modules."""
     wanted = set(names)
     return tuple(file for file in files if module_name(file) in wanted)
 
 
 @dataclass(frozen=True)
 class Request:
-    """What the two options ask for."""
+    """The parsed ``modules`` and ``redis-conf`` options."""
 
     modules: str = ""
-    """ALL, NONE, or names with commas between; empty: as it is."""
+    """ALL, NONE or comma-separated names; empty to keep the current modules."""
     lines: tuple[tuple[str, str], ...] = ()
     """Names and values of settings."""
 
     @property
     def conf(self) -> str:
-        """A value of ``redis-conf`` that asks for ``lines``."""
+        """``lines``, formatted as a value of ``redis-conf``."""
         return "\n".join(f"{name} {json.dumps(value)}" for name, value in self.lines)
 
 
@@ -54,13 +54,13 @@ class Setting:
     value: str
     """As ``CONFIG GET`` returns it."""
     is_live: bool = True
-    """``CONFIG SET`` can change it."""
+    """The setting can be changed at run time with ``CONFIG SET``."""
     is_removed: bool = False
-    """Its line is gone and ``value`` is the default. It stays until all units have that."""
+    """The setting was removed and ``value`` is its default. Kept until all units have reverted."""
 
     @property
     def line(self) -> str:
-        """For ``redis.conf``: always one directive with one argument, whatever the value."""
+        """The ``redis.conf`` line, escaped so that the value is always a single argument."""
         setting, _, kind = self.name.partition(" ")
         value = f"{kind} {self.value}" if kind else self.value
         escaped = "".join(
@@ -70,16 +70,16 @@ class Setting:
         return f'{setting} "{escaped}"'
 
     def differs_on(self, redis: RedisView) -> bool:
-        """Whether a Redis has another value. One that does not know the setting has none."""
+        """Whether a Redis knows this setting and has a different value."""
         return redis.settings.get(self.name, self.value) != self.value
 
 
 @dataclass(frozen=True)
 class Setup:
-    """The modules and settings that each Redis is to have."""
+    """The modules and settings that every Redis should have."""
 
     request: Request = Request()
-    """From which it was made."""
+    """The request that produced this setup."""
     modules: tuple[str, ...] = ()
     settings: tuple[Setting, ...] = ()
 
@@ -100,13 +100,13 @@ class Setup:
 @dataclass(frozen=True)
 class SetupView:
     request: Request | None = Request()
-    """None: an option cannot be read."""
+    """None if an option cannot be parsed."""
     recorded: Setup | None = None
-    """None: there has never been a module or a setting."""
+    """None if no module or setting was ever configured."""
     checked: Setup | None = None
-    """What the server has accepted in this hook. Leader only."""
+    """The setup that the server validated in this hook. Leader only."""
     problem: str | None = None
-    """What is refused, and why. The record stays in use."""
+    """Why the options were rejected. The recorded setup stays in use."""
     is_marked_new: bool = False
 
     @property
@@ -119,6 +119,6 @@ class SetupView:
 
     @property
     def changes_modules(self) -> bool:
-        """Whether the option ``modules`` has a new value that may turn some on."""
+        """Whether the ``modules`` option has a new value that may load more modules."""
         asked = self.request.modules if self.request else ""
         return asked not in ("", NONE, self.in_use.request.modules)

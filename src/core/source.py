@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Reads the secret of the option ``replicate-from``: where the source is, and how to log in.
+"""Parses the ``replicate-from`` secret: the source's address and credentials.
 
 No error quotes a value, since a mistyped URL may have its password anywhere.
 """
@@ -20,7 +20,7 @@ from errors import SecretError
 
 LARGEST_KIB = 512
 LONGEST = 2048
-"""Characters in each value but the PEM texts."""
+"""Maximum length of each value, except PEM values."""
 MOST_ADDRESSES = 16
 
 _PEM_LABELS = {"tls-ca": b"CERTIFICATE", "tls-cert": b"CERTIFICATE", "tls-key": b"PRIVATE KEY"}
@@ -29,7 +29,7 @@ KEYS = (
     *("sentinels", "primary-name", "sentinel-username", "sentinel-password"),
     *("tls", *_PEM_LABELS),
 )
-_PLACES = ("url", "address", "sentinels")
+_ADDRESS_KEYS = ("url", "address", "sentinels")
 _NEEDS = (
     ("sentinels", "primary-name"),
     ("primary-name", "sentinels"),
@@ -41,34 +41,34 @@ _NEEDS = (
 )
 _ADDRESS = re.compile(r"(?:\[(?P<ipv6>.+)\]|(?P<name>[^: ]+))(?:(?: ?: ?| )(?P<port>[0-9]{1,5}))?")
 _NOT_AN_ADDRESS = re.compile(r"[/@=]|^-|^(?:tls|ssl):?$", re.IGNORECASE)
-"""In a list, where an option such as ``--tls`` would pass for the name of a host."""
+"""Detects list items such as ``--tls`` that would otherwise parse as hostnames."""
 _HOST_NAME = re.compile(r"(?:[\w-]{1,63}\.)*(?![0-9]+\.?$)[\w-]{1,63}\.?", re.ASCII)
 
 
 @dataclass(frozen=True)
 class Source:
-    """The Redis that an application follows. An address is ``host:port``, IPv6 in brackets."""
+    """The Redis that a standby replicates from. Addresses are ``host:port``, IPv6 in brackets."""
 
     address: str = ""
-    """Empty: the Sentinels know it."""
+    """Empty if the source is discovered through Sentinel."""
     sentinels: tuple[str, ...] = ()
     primary_name: str = ""
     replicas: tuple[str, ...] = ()
-    """Addresses that lead to the replicas of a source of this charm."""
+    """The addresses of the source's replicas, if the source runs this charm."""
     user: str = ""
-    """Empty: ``default``."""
+    """Empty for the ``default`` user."""
     password: str = field(default="", repr=False)
     sentinel_user: str = ""
     sentinel_password: str = field(default="", repr=False)
     tls: bool = False
     authorities: str = field(default="", repr=False)
-    """In PEM, as are the next two; empty: the public CAs and those of the image."""
+    """CAs in PEM format; empty to trust the public CAs and the image's."""
     cert: str = field(default="", repr=False)
     key: str = field(default="", repr=False)
 
     @property
     def name(self) -> str:
-        """What statuses call it."""
+        """The source's name in status messages."""
         return self.address or f"{self.primary_name} at {self.sentinels[0]}"
 
 
@@ -79,13 +79,13 @@ def parse(content: Mapping[str, str]) -> Source:
         SecretError: with the status to show.
     """
     values = _values(content)
-    places = [key for key in _PLACES if key in values]
-    if not places:
+    address_keys = [key for key in _ADDRESS_KEYS if key in values]
+    if not address_keys:
         raise SecretError(messages.SOURCE_NO_PLACE)
-    if len(places) > 1:
-        raise _contradiction(*places[:2])
+    if len(address_keys) > 1:
+        raise _contradiction(*address_keys[:2])
     if "sentinels" not in values:
-        values = _with_url(values, places[0])
+        values = _with_url(values, address_keys[0])
     for key, other in _NEEDS:
         if key in values and other not in values:
             raise SecretError(messages.SOURCE_NEEDS.format(key=key, other=other))
@@ -112,7 +112,7 @@ def _contradiction(key: str, other: str) -> SecretError:
 
 
 def _values(content: Mapping[str, str]) -> dict[str, str]:
-    """Return the values that are not empty, without what a file or a copy leaves around them."""
+    """Validate the keys and sizes, and return the non-empty values with whitespace stripped."""
     if sum(len(text.encode(errors="replace")) for text in content.values()) > LARGEST_KIB * 1024:
         raise SecretError(messages.SOURCE_TOO_LARGE.format(most=LARGEST_KIB))
     values = {key: text.strip(AROUND) for key, text in sorted(content.items())}
@@ -121,12 +121,12 @@ def _values(content: Mapping[str, str]) -> dict[str, str]:
             raise SecretError(messages.SOURCE_UNKNOWN_KEY.format(key=key, keys=", ".join(KEYS)))
         if key not in _PEM_LABELS and (len(text) > LONGEST or "\0" in text):
             raise SecretError(messages.SOURCE_BAD_TEXT.format(key=key, most=LONGEST))
-    # An empty certificate is refused later: without it the link would have no TLS.
+    # Keep an empty certificate so that it is rejected later; dropping it would disable TLS.
     return {key: text for key, text in values.items() if text or key in _PEM_LABELS}
 
 
 def _with_url(values: Mapping[str, str], key: str) -> dict[str, str]:
-    """Return the values with what the URL of this key says, each under its own key."""
+    """Merge the parts of the URL under ``key`` into the values, rejecting conflicts."""
     url = source_url.parse(values[key], key, has_password="password" in values)
     merged = {**values, "address": _address(url.address, key, c.REDIS_PORT)}
     for name, text in (("username", url.user), ("password", url.password)):
@@ -153,7 +153,7 @@ def _addresses(values: Mapping[str, str], key: str, default_port: int) -> tuple[
 
 
 def _address(typed: str, key: str, default_port: int) -> str:
-    """Return an address in one spelling."""
+    """Validate an address and normalise it to ``host:port``."""
     found = _ADDRESS.fullmatch(plain(typed).lower())
     port = int(found["port"] or default_port) if found else 0
     if found is None or not 0 < port < 2**16:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Splits the URL of a source into its parts, and refuses text that is more than one URL.
+"""Parses a source URL, and rejects text that contains more than one URL.
 
 A password needs no percent-encoding, so almost any text before an ``@`` could pass for a login,
 and a ``rediss://`` or ``--tls`` in it would be lost. Hence two rules: a login must not contain the
@@ -19,7 +19,7 @@ from core.options import plain
 from errors import SecretError
 
 AROUND = " \t\r\n\u00a0\u200b\ufeff"
-"""What a file or a copy leaves around a value."""
+"""Whitespace and invisible characters that copy and paste leaves around a value."""
 BOOLEANS = {
     **dict.fromkeys(("true", "yes", "on", "1"), True),
     **dict.fromkeys(("false", "no", "off", "0"), False),
@@ -75,27 +75,27 @@ _NOT_A_BARE_LOGIN = re.compile(
     """,
     _FLAGS,
 )
-"""Applies to a login without a scheme, where nothing shows where the URL begins."""
+"""Rejects suspicious credentials when no scheme marks the start of the URL."""
 _TLS_SWITCH = re.compile(r"(?:use|enable)?[_-]?(?:tls|ssl)(?:[_-]?enabled?)?")
 _TLS_WORD = re.compile(r"tls|ssl|rediss|valkeys|cert|secure|verify", re.IGNORECASE)
 _LOGIN_PARAMETERS = ("username", "password")
 
 
 class Tls(enum.Enum):
-    """What a URL says about TLS."""
+    """Whether a URL requests TLS."""
 
     NOT_ASKED = enum.auto()
     UNCLEAR = enum.auto()
-    """It mentions TLS, and turns it neither on nor off."""
+    """The URL mentions TLS, but neither enables nor disables it."""
     ASKED = enum.auto()
 
 
 @dataclass(frozen=True)
 class Url:
-    """The parts of a URL. User and password are decoded; empty: it has none."""
+    """The parts of a URL. User and password are percent-decoded, and empty if absent."""
 
     address: str = field(repr=False)
-    """As it was typed."""
+    """Not validated yet."""
     user: str
     password: str = field(repr=False)
     tls: Tls
@@ -111,7 +111,7 @@ def parse(text: str, key: str, has_password: bool) -> Url:
 
     Args:
         text: the value, which may be quoted, assigned to a name, or follow ``redis-cli -u``.
-        key: of the secret, for errors.
+        key: the secret key, for error messages.
         has_password: the secret has the password under its own key.
 
     Raises:
@@ -138,7 +138,7 @@ def parse(text: str, key: str, has_password: bool) -> Url:
     query = dict(parameters)
     user, colon, password = login.partition(":")
     if not (colon or has_password or "password" in query):
-        # As redis-cli reads it.
+        # Like redis-cli, treat a lone value before the @ as the password.
         user, password = "", user
     return Url(
         address=url["address"],
@@ -156,7 +156,7 @@ def _unwrap(text: str) -> str:
 
 
 def _tls_in_query(parameters: list[tuple[str, str]]) -> Tls:
-    """Read parameters such as ``ssl=true``; what follows the first word of a value is ignored."""
+    """Interpret parameters such as ``ssl=true``, using only the first word of each value."""
     switches = {
         BOOLEANS.get(re.split(r"\W", value.lower())[0])
         for name, value in parameters
@@ -176,5 +176,5 @@ def _decode(text: str, key: str) -> str:
     try:
         return unquote(text, errors="strict")
     except UnicodeDecodeError:
-        # The error holds the password.
+        # Do not chain the original error, which contains the password.
         raise SecretError(messages.SOURCE_BAD_ESCAPE.format(key=key)) from None

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What one unit can see of Juju, Pebble, Redis and Sentinel, as values.
+"""A snapshot of Juju, Pebble, Redis and Sentinel, as seen from one unit.
 
-A node is known by its host, the DNS name of its unit: addresses change, names stay.
+Nodes are identified by host, the unit's DNS name, because IP addresses change.
 """
 
 import re
@@ -32,27 +32,27 @@ from errors import ErrorKind
 
 @dataclass(frozen=True)
 class PasswordsView:
-    """Where ``ClusterState.credentials`` come from, and how far they have reached the nodes."""
+    """The state of the credentials secret, and of its rollout to the nodes."""
 
     are_refused: bool = False
-    """Juju does not give this unit the secret."""
+    """Juju did not return the secret to this unit."""
     are_committed: bool = True
     """The secret existed when this hook began."""
     written: Credentials | None = field(default=None, repr=False)
-    """What this hook has written into the secret."""
+    """The credentials that this hook has written to the secret."""
     serials: Mapping[str, int] = field(default_factory=dict)
-    """By host: which state of the secret its nodes have. Absent: the first."""
+    """The credentials serial that each host has applied. Defaults to 1."""
     are_in_databag: bool = False
     """The peer relation still has the passwords of revision 41 or older, in plain text."""
     wanted: Mapping[str, str] = field(default_factory=dict, repr=False)
-    """By user: the passwords of the option ``system-users``. Leader only."""
+    """The passwords from the ``system-users`` option, by user. Leader only."""
     problem: str | None = None
-    """What is wrong with that option."""
+    """Why ``system-users`` is invalid."""
     operator_users: tuple[OperatorUser, ...] | None = None
-    """Those of the option ``users``; None: not known, so the present ones stay. Leader only."""
+    """The users from the ``users`` option; None keeps the current ones. Leader only."""
     users_problem: str | None = None
     redis_logins: Logins | None = None
-    """Of this unit's Redis."""
+    """The password hashes on the local Redis."""
     sentinel_logins: Logins | None = None
 
 
@@ -62,13 +62,13 @@ class ClientsView:
     valkey: tuple[ValkeyClient, ...] = ()
     """Leader only."""
     name: str = ""
-    """The host of the Service that leads to every primary; empty: none does."""
+    """The hostname of the primary Service; empty if the Service is unusable."""
     open_to: frozenset[str] = frozenset()
-    """Applications that may connect without a password. Empty: the operator has not decided."""
+    """Applications that may connect without a password; empty if the option is unset."""
     was_open: bool = False
-    """Revision 41 had opened Redis to everybody, and ``kept_open`` is not recorded yet."""
+    """Revision 41 allowed anonymous access, and ``kept_open`` is not recorded yet."""
     kept_open: frozenset[int] = frozenset()
-    """The relations for which it stays open until the operator decides."""
+    """The legacy relations that keep anonymous access until the operator sets the option."""
     taken: frozenset[str] = frozenset()
     """The users whose applications have the latest password. Leader only."""
 
@@ -78,9 +78,9 @@ class RolloutView:
     """Which charm each unit runs, as a digest of its files."""
 
     own: str = ""
-    """Of this unit; empty: not asked."""
+    """This unit's digest; empty if unknown."""
     recorded: str = ""
-    """Of all units that publish no other; empty: none was recorded yet."""
+    """The default digest for units that publish none; empty until recorded."""
     said: Mapping[str, str] = field(default_factory=dict)
     """Published digests by host."""
 
@@ -90,9 +90,9 @@ class RolloutView:
 
 @dataclass(frozen=True)
 class ClusterState:
-    """What this unit sees at one moment.
+    """A snapshot of the application, as seen from this unit.
 
-    ``own_…`` is of this unit. A host absent from a mapping gave no answer or was not asked.
+    ``own_*`` refers to this unit. A host missing from a mapping was unreachable or not queried.
     """
 
     app: str
@@ -104,15 +104,15 @@ class ClusterState:
 
     # Units
     planned: tuple[str, ...] = ()
-    """Hosts of the units that stay, sorted by number."""
+    """Hosts of the units that are not being removed, sorted by unit number."""
     not_joined: frozenset[str] = frozenset()
     """Planned units that have not joined the peer relation yet."""
     units_known: bool = True
-    """False: Juju gave no answer, and ``planned`` is what the leader recorded last."""
+    """False if goal-state failed, in which case ``planned`` is the leader's last record."""
     leaving: frozenset[str] = frozenset()
 
-    # What the leader recorded. Juju drops what a hook wrote if the hook fails: ``…_committed``
-    # says whether the record existed when this hook began.
+    # The leader's records. Juju discards a failed hook's writes, so ``*_committed`` is true only
+    # for a record that existed when this hook began.
     has_peer_relation: bool = True
     recorded_primary: str | None = None
     recorded_units: tuple[str, ...] = ()
@@ -133,34 +133,34 @@ class ClusterState:
     pod: PodView = PodView()
     volume: VolumeView = VolumeView()
     applied_settings: Mapping[str, str] = field(default_factory=dict)
-    """Settings that this unit's Redis got from the options. A different value was set by hand."""
+    """Settings applied to the local Redis from options. Any other live value was set manually."""
     refused: str | None = None
-    """What Redis or Juju refused in this hook, and why."""
+    """The error from a setting or secret that Redis or Juju rejected in this hook."""
 
-    # What the units published of their data
+    # Published by the units about their data
     data_times: Mapping[str, float] = field(default_factory=dict)
-    """By host: its ``VolumeView.data_time`` before its Redis started."""
+    """Each host's ``VolumeView.data_time`` from before its Redis started."""
     legacy_data: Mapping[str, LegacyData] = field(default_factory=dict)
     empty: frozenset[str] = frozenset()
     start_failures: Mapping[str, str] = field(default_factory=dict)
-    """By host: why its Redis or Sentinel cannot start."""
+    """Why Redis or Sentinel cannot start, by host."""
 
     # Nodes
     redis: Mapping[str, RedisView] = field(default_factory=dict)
     sentinels: Mapping[str, SentinelView] = field(default_factory=dict)
     asked_all: bool = False
-    """All planned and leaving hosts were asked, so an absent one is silent."""
+    """All planned and departing hosts were queried, so a missing one is unreachable."""
     formats: Mapping[str, int] = field(default_factory=dict)
-    """By host: the data format that its Redis writes, where versions differ."""
+    """The RDB version of each host. Collected only if server versions differ."""
     redis_refusals: Mapping[str, ErrorKind] = field(default_factory=dict)
     sentinel_refusals: Mapping[str, ErrorKind] = field(default_factory=dict)
     replies: Mapping[tuple[str, str], str] = field(default_factory=dict)
-    """By kind of node and host: the error with which it refuses the charm."""
+    """Error replies, by node kind and host."""
     transport: Transport = Transport()
     waited_in_vain_s: float = 0.0
-    """How long a unit that leaves has had nothing to wait for."""
+    """How long a departing unit has waited with no prospect of a handover."""
     handover_problem: str | None = None
-    """Why a failover that this hook asked for was refused."""
+    """Why a handover or failover requested in this hook failed."""
 
     # Relations
     tls: TlsView = TlsView()
@@ -183,7 +183,7 @@ class ClusterState:
 
     @property
     def access(self) -> Access:
-        """How the charm logs in to the nodes."""
+        """The charm's connection settings for Redis and Sentinel."""
         assert self.credentials, "no node runs before there are passwords"
         password = self.credentials[c.OPERATOR_USER]
         return Access(self.master_name, password, transport=self.transport)
@@ -194,7 +194,7 @@ class ClusterState:
 
     @property
     def stopping(self) -> bool:
-        """Whether this is the hook ``stop``, or one that runs before it in a stopping pod."""
+        """Whether this is the ``stop`` hook, or an earlier hook in a terminating pod."""
         return isinstance(self.trigger, Stop) or (self.is_pod_stopping and not self.is_leaving)
 
     @property
@@ -214,14 +214,14 @@ class ClusterState:
         return f"{self.model}_{self.model_uuid[:8]}_{self.app}"
 
     def unit(self, host: str | None) -> str:
-        """Return the unit of a host, as Juju writes it; ``none`` for None."""
+        """Return the Juju unit name of a host, or ``none`` for None."""
         if host is None:
             return "none"
         found = re.fullmatch(rf"{re.escape(self.app)}-(\d+)(\..*)?", host)
         return f"{self.app}/{found[1]}" if found else host
 
     def is_unit(self, host: str) -> bool:
-        """Whether a host is of a unit of this application, also of one that was removed."""
+        """Whether a host belongs to a current or former unit of this application."""
         number = re.compile(r"-\d+(?=\.|$)")
         return host in self.planned or number.sub("", host) == number.sub("", self.host)
 
@@ -239,7 +239,7 @@ class ClusterState:
 
     @property
     def holds_failovers(self) -> bool:
-        """Whether Sentinels must not fail over: they report a follower's primary as down."""
+        """Whether failover must be suspended, since Sentinel flags a standby's primary as down."""
         return holds_writes(self.following.term)
 
     @property
@@ -261,7 +261,7 @@ class ClusterState:
 
     @property
     def missing(self) -> Mapping[str, tuple[str, ...]]:
-        """By container: what its image lacks."""
+        """The requirements that each container's image lacks."""
         views = self.containers.items()
         return {name: v.image.missing for name, v in views if v.image and v.image.missing}
 
@@ -275,7 +275,7 @@ class ClusterState:
 
     @property
     def agreed_primary(self) -> str | None:
-        """The host that a majority of the planned Sentinels names."""
+        """The primary according to a majority of the planned Sentinels."""
         named = [view.primary_host for h, view in self.sentinels.items() if h in self.planned]
         for host in set(named) - {None}:
             if named.count(host) >= self.quorum:

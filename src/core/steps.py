@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The steps of a plan, as values. They are logged, so a password in one is ``repr=False``."""
+"""The steps of a plan. Steps are logged, so secret fields must have ``repr=False``."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
@@ -12,14 +12,14 @@ import messages
 class Step:
     leader_only = False
     aborts_plan = False
-    """If it fails, the rest of the plan is skipped."""
+    """If this step fails, the rest of the plan is skipped."""
     is_awaited = False
-    """Another application waits for it, and gets it when the hook has ended."""
+    """A related application waits for this step's data, which Juju commits when the hook ends."""
 
 
 @dataclass(frozen=True)
 class Requeue(Step):
-    """Wait, and decide again in a moment: in this hook, or in one that a notice brings."""
+    """Reconcile again shortly, in this hook or in one triggered by a Pebble notice."""
 
     reason: str
 
@@ -27,12 +27,12 @@ class Requeue(Step):
 SEEN_HERE = frozenset(
     {messages.WHY_NO_ANSWER, messages.LOADING, messages.WHY_NOT_SERVING, messages.WHY_NOT_COMPLETE}
 )
-"""The reasons whose end shows in the pod itself."""
+"""Requeue reasons whose resolution the pod agent can detect locally."""
 
 
 @dataclass(frozen=True)
 class SetAppData(Step):
-    """Write a key of the peer relation for the application; an empty text removes it."""
+    """Set a key in the peer application databag; an empty value removes it."""
 
     leader_only = True
     key: str
@@ -59,26 +59,26 @@ class WriteFiles(Step):
 
 @dataclass(frozen=True)
 class WriteSentinelConf(Step):
-    """Write the first ``sentinel.conf`` of this unit, in place of one of another application."""
+    """Write this unit's initial ``sentinel.conf``, replacing any left by another application."""
 
     primary: str
 
 
 @dataclass(frozen=True)
 class RenewSentinel(Step):
-    """Restart Sentinel with a new ``sentinel.conf`` that names another primary."""
+    """Restart Sentinel with a new ``sentinel.conf`` that monitors another primary."""
 
     primary: str
 
 
 @dataclass(frozen=True)
 class AllowEmptyPrimary(Step):
-    """Let the guarded start make an empty primary: the first one of a new application."""
+    """Allow the pod agent to start a primary without data, to bootstrap the application."""
 
 
 @dataclass(frozen=True)
 class PermitRepair(Step):
-    """Let the guarded start cut off the damaged end of this unit's append-only file."""
+    """Allow the pod agent to truncate the corrupt tail of the AOF."""
 
     bytes: int
 
@@ -97,7 +97,7 @@ class StopService(Step):
 
 @dataclass(frozen=True)
 class RewriteLog(Step):
-    """Rewrite the append-only file of this unit, so that it has no commands of deleted keys."""
+    """Rewrite the local AOF, so that it contains no commands for deleted keys."""
 
     aborts_plan = True
 
@@ -110,7 +110,7 @@ class RestartRedis(Step):
 @dataclass(frozen=True)
 class ShutDown(Step):
     keeps_state: bool = False
-    """Keep Sentinel's state on the volume, since the application may come back from it."""
+    """Keep Sentinel's state on the volume, for a later scale-up from zero."""
 
 
 @dataclass(frozen=True)
@@ -136,7 +136,7 @@ class SetQuorum(Step):
 
 @dataclass(frozen=True)
 class ResetSentinel(Step):
-    """Have one Sentinel forget the nodes that left, and wait until it has found the others."""
+    """Reset one Sentinel to drop removed nodes, and wait until it rediscovers the rest."""
 
     leader_only = True
     host: str
@@ -162,14 +162,14 @@ class AllowPromotion(Step):
 
 @dataclass(frozen=True)
 class ForceFailover(Step):
-    """Have the Sentinel of a host promote a replica of its choice, without a vote."""
+    """Make a host's Sentinel promote a replica without a vote."""
 
     host: str
 
 
 @dataclass(frozen=True)
 class PublishUnitData(Step):
-    """Write into the databag of this unit in a relation; an empty value removes its key."""
+    """Update this unit's databag in a relation; an empty value removes its key."""
 
     is_awaited = True
     endpoint: str
@@ -183,14 +183,14 @@ class PublishUnitData(Step):
 
 
 class PublishAppData(PublishUnitData):
-    """Write into the databag of this application in a relation."""
+    """Update this application's databag in a relation."""
 
     leader_only = True
 
 
 @dataclass(frozen=True)
 class RelationView:
-    """A relation with another application, and what has been published there."""
+    """A relation with another application, and this charm's databags in it."""
 
     id: int
     unit_data: Mapping[str, str] = field(default_factory=dict, kw_only=True)
@@ -201,7 +201,7 @@ class RelationView:
 def publish_unit_data(
     endpoint: str, relation: RelationView, wanted: Mapping[str, str]
 ) -> Iterator[PublishUnitData]:
-    """Publish those of the wanted values that the databag lacks."""
+    """Yield a step that publishes the values that differ from the databag."""
     if changes := _changes(relation.unit_data, wanted):
         yield PublishUnitData(endpoint, relation.id, changes)
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What continuous backup stores, as values: timelines, their segments, and what can be restored.
+"""The continuous backup format: timelines, segments and recovery windows.
 
 docs/explanation/continuous-backup.md describes the format. Times are milliseconds since 1970.
 """
@@ -19,10 +19,10 @@ from core.backups import time_of
 
 FOLDER = "continuous"
 DESCRIPTION = ".json"
-"""Ends the name of the description of a timeline."""
+"""The suffix of a timeline's metadata object."""
 HOUR_MS = 3_600_000
 MOST_FLUSHES = 1000
-"""How many a description keeps; see ``thinned``."""
+"""The maximum number of flushes in a timeline's metadata."""
 _FORMAT = 1
 _OPTIONAL_WITH_DEFAULTS = (("database", None), ("gaps", 0))
 _SEGMENT = re.compile(r"(\d{1,19})-(\d{1,19})-(\d{1,14})-([0-9a-f]{40})", re.ASCII)
@@ -31,7 +31,7 @@ T = TypeVar("T")
 
 
 def hour_folder(timeline: str, time_ms: int) -> str:
-    """Return the folder of the segments that end in the hour of a time."""
+    """Return the hourly folder for segments that end at ``time_ms``."""
     hour = datetime.fromtimestamp(time_ms // 1000, timezone.utc)
     return f"{FOLDER}/{timeline}/{hour:%Y-%m-%dT%H}"
 
@@ -43,14 +43,14 @@ def hour_folders(timeline: str, from_ms: int, until_ms: int) -> list[str]:
 
 @dataclass(frozen=True, slots=True)
 class Segment:
-    """The stream from the offset ``first`` up to ``last``, as the name of its object says."""
+    """A stored part of the replication stream, from offset ``first`` to ``last``."""
 
     timeline: str
     first: int
     last: int
     until_ms: int
     history: str
-    """The replication ID at its end."""
+    """The replication ID at the end of the segment."""
 
     @property
     def path(self) -> str:
@@ -59,35 +59,35 @@ class Segment:
 
     @classmethod
     def named(cls, timeline: str, name: str) -> "Segment | None":
-        """Read a name in the folder of an hour; None: it is not that of a segment."""
+        """Parse an object name; return None if it is not a segment's."""
         found = _SEGMENT.fullmatch(name)
         if found is None or int(found[1]) >= int(found[2]):
             return None
-        return cls(timeline, int(found[1]), int(found[2]), int(found[3]), _shared(found[4]))
+        return cls(timeline, int(found[1]), int(found[2]), int(found[3]), _intern(found[4]))
 
 
 @functools.lru_cache
-def _shared(history: str) -> str:
-    """Return one object for equal texts, because a restore can list a million segments."""
+def _intern(history: str) -> str:
+    """Intern a replication ID to save memory: a restore can list a million segments."""
     return history
 
 
 @dataclass(frozen=True)
 class Flush:
-    """A restore to ``time_ms`` has every write before this command, and not the command."""
+    """A FLUSHALL or FLUSHDB. Restoring to ``time_ms`` recovers the data just before it."""
 
     command: str
     offset: int
     time_ms: int
     database: int | None = None
-    """Of a ``FLUSHDB``, if it is known."""
+    """The database of a ``FLUSHDB``, if known."""
 
 
 def thinned(flushes: Sequence[T], most: int, kind_of: Callable[[T], Hashable]) -> list[T]:
-    """Return at most so many of the flushes, which are given oldest first.
+    """Reduce a list of flushes, sorted oldest first, to at most ``most`` entries.
 
-    The most frequent kind loses its oldest, so that a routine flush of one database does not push
-    out the accident in another.
+    The oldest entries of the most frequent kind are dropped first, so that routine flushes of one
+    database do not push out an accidental flush of another.
     """
     counts: collections.Counter[Hashable] = collections.Counter()
     ranks = []
@@ -99,7 +99,7 @@ def thinned(flushes: Sequence[T], most: int, kind_of: Callable[[T], Hashable]) -
 
 @dataclass(frozen=True)
 class History:
-    """From an offset on, the stream has this replication ID. A failover changes it."""
+    """A replication ID and the offset at which it starts. Each failover adds one."""
 
     id: str
     first: int
@@ -107,30 +107,30 @@ class History:
 
 @dataclass(frozen=True)
 class Base:
-    """A full backup, and its place in the stream."""
+    """A base backup and its position in the replication stream."""
 
     name: str
     history: str
     offset: int
     time_ms: int
-    """It has no write that came later."""
+    """The backup contains no write after this time."""
     deployment: str
 
 
 @dataclass(frozen=True)
 class Timeline:
-    """The description of a recording without a break."""
+    """Metadata of an unbroken archive of the replication stream."""
 
     name: str
     application: str
     model: str
     deployment: str
     first: int
-    """The offset from which on its segments are kept."""
+    """The first offset that is still retained."""
     first_ms: int
-    """No segment ends earlier."""
+    """A lower bound on the end times of the segments."""
     last_hour_ms: int
-    """No segment ends in a later hour than this time is in."""
+    """A time within the last hour that may have segments."""
     histories: tuple[History, ...] = ()
     flushes: tuple[Flush, ...] = ()
     gaps: int = 0
@@ -142,23 +142,23 @@ class Timeline:
 
     @property
     def started_ms(self) -> int:
-        """When it started, to the second. Its name begins with that time."""
+        """The start time, parsed from the timeline's name with second precision."""
         return (time_of(self.name.rpartition("-")[0]) or 0) * 1000
 
     def has(self, base: Base) -> bool:
-        """Whether the stream of this timeline continues from a backup."""
+        """Whether this timeline can be replayed on top of a base backup."""
         # A standby has the replication ID and the offsets of its source, but not always its data.
         if base.deployment != self.deployment:
             return False
-        for history, following in zip(self.histories, [*self.histories[1:], None], strict=True):
-            is_before_next = following is None or base.offset <= following.first
+        for history, successor in zip(self.histories, [*self.histories[1:], None], strict=True):
+            is_before_next = successor is None or base.offset <= successor.first
             if history.id == base.history and is_before_next:
                 return base.offset >= max(self.first, history.first)
         return False
 
     def with_segment(self, segment: Segment, flushes: Sequence[Flush] = ()) -> "Timeline":
-        """Return the description that has to be stored before a segment is."""
-        # What was noted past its beginning is noted again, or a failover has undone it.
+        """Return the updated metadata, which must be stored before the segment."""
+        # Drop entries past the segment's start: they are re-added, or a failover undid them.
         histories = [each for each in self.histories if each.first <= segment.first]
         if not histories or histories[-1].id != segment.history:
             histories.append(History(segment.history, segment.first))
@@ -177,7 +177,7 @@ class Timeline:
 
     @classmethod
     def decode(cls, text: str) -> "Timeline | None":
-        """Return None for what is damaged, or has the format of a later release."""
+        """Parse the metadata; return None if it is corrupt or has a newer format."""
         try:
             found = json.loads(text)
             if found["format"] != _FORMAT:
@@ -212,11 +212,11 @@ def _without_defaults(fields: list[tuple[str, object]]) -> dict[str, object]:
 
 @dataclass(frozen=True)
 class Period:
-    """The times of a timeline that can be restored, both ends included."""
+    """The restorable time range of a timeline, including both ends."""
 
     timeline: Timeline
     bases: tuple[Base, ...]
-    """At least one, the oldest first."""
+    """The base backups, oldest first. Never empty."""
     end: Segment
 
     @property
@@ -233,9 +233,9 @@ class Period:
         return [each for each in flushes if self.from_ms <= each.time_ms <= self.until_ms]
 
     def base_for(self, time_ms: int) -> Base:
-        """Return the backup from which a time of this period is restored."""
+        """Return the base backup to use for a restore to ``time_ms``."""
         usable = [each for each in self.bases if each.time_ms <= time_ms]
-        # Whatever the clocks say, a backup from after a flush cannot undo it.
+        # Compare offsets in case of clock skew: a backup taken after a flush cannot undo it.
         for flush in self.flushes:
             if flush.time_ms >= time_ms:
                 usable = [each for each in usable if each.offset <= flush.offset]
@@ -243,7 +243,7 @@ class Period:
 
 
 def period_of(timeline: Timeline, end: Segment | None, backups: Iterable[Base]) -> Period | None:
-    """Return what a timeline with that latest segment can restore; None: nothing."""
+    """Return the recovery window of a timeline whose last segment is ``end``, if it has one."""
     if end is None:
         return None
     bases = [
@@ -257,7 +257,7 @@ def period_of(timeline: Timeline, end: Segment | None, backups: Iterable[Base]) 
 
 @dataclass(frozen=True)
 class Hole:
-    """The times between two periods of one application."""
+    """The unrestorable time between two recovery windows of one application."""
 
     before: Period
     after: Period
@@ -272,7 +272,7 @@ class Hole:
 
 
 def holes(periods: Iterable[Period]) -> list[Hole]:
-    """Return the holes, the oldest first. A restore leaves a short one too."""
+    """Return the gaps between recovery windows, oldest first. Each restore leaves a short one."""
     found: list[Hole] = []
     latest: dict[str, Period] = {}
     for period in sorted(periods, key=lambda each: each.from_ms):
@@ -286,18 +286,18 @@ def holes(periods: Iterable[Period]) -> list[Hole]:
 
 @dataclass(frozen=True)
 class Gap:
-    """The offsets of a segment that the store lacks, or of several."""
+    """A range of offsets for which the store has no segment."""
 
     first: int
     last: int | None
-    """None: no later segment is there."""
+    """None if there is no later segment."""
 
 
 def chain(segments: Iterable[Segment], offset: int, time_ms: int) -> list[Segment] | Gap:
-    """Return the segments that lead from an offset to a time, in order; or what is missing.
+    """Return the ordered segments from an offset up to a time, or the missing range.
 
-    It is followed backwards, which passes over segments that lead nowhere: those of a second
-    recorder, and those with writes that a failover has undone.
+    The chain is built backwards to skip dead ends: segments from a second archiver, and segments
+    whose writes a failover has undone.
     """
     later = sorted((each for each in segments if each.last > offset), key=lambda s: s.until_ms)
     by_end = {each.last: each for each in later}

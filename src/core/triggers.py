@@ -1,36 +1,36 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What only the event knows, and so is passed on with the state."""
+"""Event details that cannot be collected, and so are passed along with the state."""
 
 from dataclasses import dataclass
 
 
 @dataclass(frozen=True)
 class Routine:
-    """An event that adds nothing to the state."""
+    """An event that needs no special handling."""
 
 
 @dataclass(frozen=True)
 class Departure:
     host: str | None
-    """May be this unit's own; None: Juju does not name the unit."""
+    """The departing host, possibly this unit's; None if Juju does not name the unit."""
 
 
 @dataclass(frozen=True)
 class Stop:
-    """The stop hook of a pod that ends, or the last hook of a removed unit."""
+    """The stop hook of a terminating pod, or the last hook of a removed unit."""
 
 
 @dataclass(frozen=True)
 class Switchover:
     target: str | None
-    """The new primary; None: any replica that can be promoted."""
+    """The new primary; None for any eligible replica."""
 
 
 @dataclass(frozen=True)
 class Overview:
-    """An action that shows all units and changes nothing."""
+    """A read-only action that queries all units."""
 
 
 Trigger = Routine | Departure | Stop | Switchover | Overview

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The relation ``valkey-client``: its keys, requests and answers as values, and its names.
+"""Keys, requests, responses and secret labels of the ``valkey-client`` relation.
 
 docs/reference/valkey-client.md describes it.
 """
@@ -13,22 +13,22 @@ import constants as c
 from core.acl import RELATION_USER_PREFIX
 
 VERSION = "version"
-"""Of the interface: ``v0`` (one request, flat) or ``v1`` (a list). In an answer: of the server."""
+"""In a request, the interface version (``v0`` or ``v1``); in a response, the server version."""
 REQUESTS = "requests"
 DATA = "data"
-"""In v1 the requests as they are answered, where the library of the other side looks them up."""
+"""In v1, a copy of the answered requests, which the requirer's library reads."""
 SERVED = "served"
-"""Our own key, for later leaders: what the secrets of each answer hold."""
+"""A private key that records the secret versions of each response, for future leaders."""
 
 RESOURCE = "resource"
 ALIASES = ("database", "subject", "topic", "index", "plugin-url", "prefix")
-"""What v0 calls the resource; the first one present counts."""
+"""The v0 names for the resource. The first one present wins."""
 REQUEST_ID = "request-id"
 SALT = "salt"
 EXTERNAL = "external-node-connectivity"
 PERMISSIONS = "entity-permissions"
 OWN_NAME = ("requested-entity-secret", "secret-requested-entity")
-"""With one of these a request chooses the name or the password of its user."""
+"""Keys with which a request tries to choose its own username or password."""
 
 ENDPOINTS = "endpoints"
 READ_ONLY = "read-only-endpoints"
@@ -37,49 +37,49 @@ MODE = "mode"
 USER = "secret-user"
 TLS = "secret-tls"
 SECRETS = {USER: "user", TLS: "tls"}
-"""By the key with the ID of a secret: its name in the label."""
+"""Maps each databag key that holds a secret ID to its part of the secret's label."""
 
 
 @dataclass(frozen=True)
 class Request:
     id: str
-    """Empty in v0, where there is only one."""
+    """Empty in v0, which has a single request."""
     resource: str
     salt: str = ""
     alias: str = RESOURCE
     problem: str = ""
-    """Why it is not served."""
+    """Why the request is rejected."""
     rules: str = ""
-    """Its chosen rights; empty: all within its prefix."""
+    """Custom ACL rules; empty for full access within the prefix."""
     is_external: bool = False
-    """Its client is outside the cluster."""
+    """The client is outside the Kubernetes cluster."""
 
 
 @dataclass(frozen=True)
 class Answer:
-    """The answer to a request, without the IDs of its secrets."""
+    """The response to a request, without its secret IDs."""
 
     id: str
-    """Of the request."""
+    """The request ID."""
     values: Mapping[str, str] = field(hash=False)
     version: int
-    """Of the password in the secret with the user."""
+    """The version of the password in the user secret."""
     authorities: str = ""
-    """Digest of those in the secret for TLS; empty: no TLS."""
+    """A digest of the CAs in the TLS secret; empty without TLS."""
 
 
 @dataclass(frozen=True)
 class ValkeyClient:
     id: int
-    """Of the relation."""
+    """The relation ID."""
     app: str
     requests: tuple[Request, ...] = ()
     problem: str = ""
-    """Why some of its requests cannot be identified."""
+    """Why some of the client's requests cannot be identified."""
     answers: Mapping[str, Answer] = field(default_factory=dict)
-    """The published ones, by the ID of the request."""
+    """The published responses, by request ID."""
     confirmed: Mapping[str, int] = field(default_factory=dict)
-    """By the ID of the request: the version of its password that is the only one in use."""
+    """The password version that all client units use, by request ID."""
 
     @property
     def user_prefix(self) -> str:
@@ -94,7 +94,7 @@ def user_of(relation_id: int, request_id: str) -> str:
 
 
 def label(relation_id: int, request_id: str, key: str) -> str:
-    """Return the label of a secret; the library of the interface makes the same."""
+    """Return a secret's label, in the format of the interface library."""
     middle = f"{request_id}." if request_id else ""
     return f"{c.VALKEY_RELATION}.{relation_id}.{middle}{SECRETS[key]}.secret"
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a unit publishes and shows of backups and restores."""
+"""Peer data and status messages for backups and restores."""
 
 from collections.abc import Iterator
 
@@ -13,14 +13,14 @@ from core.state import ClusterState
 from core.steps import SetUnitData, Step
 
 RESTORED_SHOWN_S, NOT_RESTORED_SHOWN_S = 120.0, 3600.0
-"""For how long the status shows how a restore has ended. The data move on; the log keeps it."""
+"""How long the status shows the result of a restore. The log keeps it afterwards."""
 GAP_SHOWN_S = 3600.0
 UNLIMITED_AFTER_DAYS = 7
-"""So many days of writes may be in the store before the status says that nothing deletes them."""
+"""Warn about missing retention once the store holds this many days of writes."""
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
-    """Tell the other units that Redis loads a backup: clients are refused there too."""
+    """Publish whether a restore is loading, since it affects clients on all units."""
     loads = _loads_own_backup(state)
     if loads != (state.host in state.backups.restoring):
         yield SetUnitData(c.RESTORING_KEY, "true" if loads else "")
@@ -56,7 +56,7 @@ def recent_gap(state: ClusterState) -> str | None:
 
 
 def unlimited_stream(state: ClusterState) -> str | None:
-    """Segments expire only when a later base backup is older than the retention."""
+    """Warn if segments never expire, which requires both a schedule and a retention limit."""
     view, oldest_ms = state.backups, state.backups.archiver.report.oldest_ms
     days = int(view.now_s - oldest_ms / 1000) // (24 * 3600) if oldest_ms else 0
     unset = [
@@ -68,7 +68,7 @@ def unlimited_stream(state: ClusterState) -> str | None:
 
 
 def loading(state: ClusterState) -> str | None:
-    """Show a restore of any unit, from when it concerns clients."""
+    """Return a status while any unit's restore is loading, and so affects clients."""
     replicas = state.own_sentinel.replicas if state.own_sentinel else ()
     # A unit that is down cannot publish that its restore has ended.
     others = set(state.planned) - {state.host} - {each.host for each in replicas if each.down}
@@ -77,7 +77,7 @@ def loading(state: ClusterState) -> str | None:
 
 
 def running(state: ClusterState) -> str | None:
-    """Show what this unit stores or fetches."""
+    """Return the progress of this unit's running backup or restore."""
     for report in state.backups.reports:
         if report.state is JobState.RUNS:
             return progress(report)
@@ -91,7 +91,7 @@ def progress(report: Report) -> str:
 
 
 def shown_until_s(report: Report) -> float:
-    """Return until when the status shows the end of a job. That of a backup stays."""
+    """Return when a job's result leaves the status. Backup results never expire."""
     if report.work is not Work.RESTORE:
         return float("inf")
     is_restored = report.state is JobState.DONE and not report.is_dry_run
@@ -99,7 +99,7 @@ def shown_until_s(report: Report) -> float:
 
 
 def ended(state: ClusterState) -> str | None:
-    """Show why the latest backup or restore has failed, or what was just restored."""
+    """Return the status message for the latest finished backup or restore."""
     view = state.backups
     if not view.is_wanted:
         return None

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When a unit starts a backup, logs the end of a job, runs the archiver, and is woken next.
+"""Plans backup jobs, the logging of their results, the archiver and the next wake-up.
 
-No event of Juju is a clock, so each hook sets an alarm at which the pod agent wakes the charm.
+Juju has no timer event, so each hook sets an alarm at which the pod agent triggers the next one.
 """
 
 import math
@@ -20,11 +20,11 @@ from decisions import backup_progress, restore_tests
 
 BASE_RETRY_S = 60.0
 _STATUS_LIMIT_S = 24 * 3600
-"""An older status of a restore is of no interest, and delays no schedule."""
-_YOUNG_PAUSE_S, _PAUSE_S = 10, 60
-"""Between the hooks that show the progress of a job: in its first minute, and later."""
+"""An older restore status is ignored, so that it cannot delay scheduled backups."""
+_INITIAL_PAUSE_S, _PAUSE_S = 10, 60
+"""Intervals between progress updates of a job: during its first minute, and afterwards."""
 _SOURCE_PAUSE_S = 30
-"""Between the hooks that look for a Redis to back up."""
+"""Retry interval while no Redis is available to back up."""
 
 
 @dataclass(frozen=True)
@@ -32,26 +32,26 @@ class StartBackup(Step):
     leader_only = True
     work: Work = Work.BACKUP
     due_s: float = 0.0
-    """A scheduled backup is skipped if the store has one since this time."""
+    """A scheduled backup is skipped if the store has one from this time or later."""
 
 
 @dataclass(frozen=True)
 class EndJob(Step):
-    """Log how a job has ended, with the log of its process, and keep that as its report."""
+    """Log a job's result and output, and save its final report."""
 
     report: Report = field(repr=False)
 
 
 @dataclass(frozen=True)
 class AwaitRestore(Step):
-    """Keep the report of a restore that the pod agent finishes without its process."""
+    """Save the report of a restore that the pod agent is finishing after the job process died."""
 
     report: Report = field(repr=False)
 
 
 @dataclass(frozen=True)
 class RemoveFile(Step):
-    """Remove a file of the container ``redis``."""
+    """Remove a file from the ``redis`` container."""
 
     path: str
 
@@ -75,12 +75,12 @@ class StopArchiver(Step):
 
 @dataclass(frozen=True)
 class LogArchiver(Step):
-    """Pass the log of the archiver on to Juju."""
+    """Forward the archiver's log to Juju."""
 
 
 @dataclass(frozen=True)
 class StartLagMetric(Step):
-    """Count the lag from now on, so that it grows even if the archiver never stores anything."""
+    """Start the lag metric now, so that it grows even if the archiver never uploads anything."""
 
     leader_only = True
 
@@ -88,7 +88,7 @@ class StartLagMetric(Step):
 @dataclass(frozen=True)
 class SetAlarm(Step):
     time_s: int | None
-    """None: no alarm."""
+    """None clears the alarm."""
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
@@ -106,18 +106,18 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def can_start(state: ClusterState) -> bool:
-    """Whether no job runs on this unit, and the end of each earlier one is logged."""
+    """Whether no job is running on this unit, and all earlier results are logged."""
     view = state.backups
     is_busy = view.job_runs or not all(each.is_logged for each in view.reports)
-    # A note that cannot be removed, as on a read-only volume, is no reason to do without backups.
+    # A state file that cannot be removed, as on a read-only volume, must not block backups.
     return not is_busy and all(isinstance(step, RemoveFile) for step in end_steps(view))
 
 
-# The end of a job
+# Finished jobs
 
 
 def end_steps(view: BackupsView) -> Iterator[Step]:
-    """Log once how each job has ended, even one that was killed or was lost with its pod."""
+    """Log each job's result once, even if the job was killed or its pod was lost."""
     if not view.job_runs:
         yield from _end_backup(view)
         yield from _end_restore(view)
@@ -135,7 +135,7 @@ def _end_backup(view: BackupsView) -> Iterator[Step]:
 
 
 def _end_restore(view: BackupsView) -> Iterator[Step]:
-    """Only the volume shows which data serves: the pod agent may outlive the process or pod."""
+    """Resolve a restore from the status on the volume, which outlives the job and the pod."""
     if view.volume is None:
         return
     report, status = view.latest_restore, view.volume.restore
@@ -161,20 +161,20 @@ def _end_restore(view: BackupsView) -> Iterator[Step]:
         yield RemoveFile(c.RESTORE_STATE)
 
 
-# Backups that start by themselves
+# Automatic backups
 
 
-def _leads(state: ClusterState) -> bool:
+def _is_active_leader(state: ClusterState) -> bool:
     return state.is_leader and not state.is_leaving
 
 
 def _schedule(state: ClusterState) -> str:
-    """Return the schedule that this unit keeps; empty: none."""
-    return state.config.accepted.get("backup-schedule", "") if _leads(state) else ""
+    """Return the backup schedule if this unit runs it; otherwise empty."""
+    return state.config.accepted.get("backup-schedule", "") if _is_active_leader(state) else ""
 
 
 def _next_start_s(state: ClusterState) -> float:
-    """Return from when on the schedule starts a job. A new pod or leader has to ask the store."""
+    """Return when the next scheduled job is due. A new pod or leader checks the store at once."""
     view, latest = state.backups, state.backups.latest_backup
     if view.is_store_awaited:
         return schedule.next_due_s(_schedule(state), view.now_s)
@@ -191,7 +191,7 @@ def _is_set_up(state: ClusterState) -> bool:
 
 
 def _has_source(state: ClusterState) -> bool:
-    """Whether the pod agent finds a Redis to back up: not yet in a new pod, or in a failover."""
+    """Whether a Redis is available to back up. False in a new pod and during a failover."""
     if not _is_set_up(state) or state.own_sentinel is None:
         return False
     replicas = [each for each in state.redis.values() if not each.is_primary]
@@ -201,7 +201,7 @@ def _has_source(state: ClusterState) -> bool:
 
 
 def _scheduled_backup(state: ClusterState) -> Step | None:
-    """The job asks the store whether it has a backup since it was due; a hook does not wait."""
+    """Start a scheduled backup if due. The job, not the hook, checks the store for a duplicate."""
     view, latest = state.backups, state.backups.latest_backup
     if not _schedule(state) or view.now_s < _next_start_s(state):
         return None
@@ -212,21 +212,23 @@ def _scheduled_backup(state: ClusterState) -> Step | None:
         return None
     due_s = schedule.last_due_s(_schedule(state), view.now_s)
     if latest is not None and latest.state is JobState.FAILED:
-        # Only a later backup makes up for it.
+        # Only a backup made after the failed one counts.
         due_s = max(due_s, latest.began_s)
     return StartBackup(Work.SCHEDULE, due_s)
 
 
 def _base_backup(state: ClusterState) -> Step | None:
-    """The archiver wakes the charm again and again until its timeline has a base backup."""
+    """Start a base backup if the archiver reports that its timeline has none."""
     view, latest = state.backups, state.backups.latest_backup
-    looked_s = view.archiver.report.lacks_base_s
-    if looked_s is None or not (_archives(state) and _has_store(view) and _has_source(state)):
+    checked_s = view.archiver.report.lacks_base_s
+    if checked_s is None or not (
+        _should_archive(state) and _has_store(view) and _has_source(state)
+    ):
         return None
     if latest:
         has_failed = latest.work is Work.BASE and latest.state is not JobState.DONE
-        # The archiver has to look again after each backup.
-        if looked_s < latest.ended_s + (BASE_RETRY_S if has_failed else 0):
+        # Wait until the archiver has rechecked the store after the latest backup.
+        if checked_s < latest.ended_s + (BASE_RETRY_S if has_failed else 0):
             return None
     return StartBackup(Work.BASE)
 
@@ -238,8 +240,8 @@ def _restore_test(state: ClusterState) -> Step | None:
 # Continuous backup
 
 
-def _archives(state: ClusterState) -> bool:
-    return _leads(state) and state.config.continuous_backup
+def _should_archive(state: ClusterState) -> bool:
+    return _is_active_leader(state) and state.config.continuous_backup
 
 
 def _has_store(view: BackupsView) -> bool:
@@ -250,10 +252,10 @@ def _archiver_steps(state: ClusterState) -> Iterator[Step]:
     view, archiver, files = state.backups, state.backups.archiver, state.backups.files
     if archiver.has_log:
         yield LogArchiver()
-    # While the store is awaited, Juju may only have failed to answer, and the archiver continues.
-    if archiver.runs and (view.problem or not _archives(state)):
+    # Keep archiving while store settings are missing, which may be a transient Juju error.
+    if archiver.runs and (view.problem or not _should_archive(state)):
         yield StopArchiver()
-    if not _archives(state):
+    if not _should_archive(state):
         if files and files.has_progress:
             yield RemoveFile(c.ARCHIVE_PROGRESS)
         return
@@ -271,7 +273,7 @@ def _archiver_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _next_hook_s(state: ClusterState) -> int | None:
-    """Return when the charm has to run even if nothing else happens; None: never."""
+    """Return the time of the next timer-driven hook, or None if none is needed."""
     view = state.backups
     times = [backup_progress.gap_shown_until_s(view)]
     for report in view.reports:
@@ -279,7 +281,7 @@ def _next_hook_s(state: ClusterState) -> int | None:
             times.append(backup_progress.shown_until_s(report))
         else:
             age_s = view.now_s - report.began_s
-            pause_s = _YOUNG_PAUSE_S if age_s < _PAUSE_S else _PAUSE_S
+            pause_s = _INITIAL_PAUSE_S if age_s < _PAUSE_S else _PAUSE_S
             times.append(report.began_s + _next_multiple(age_s, pause_s))
     if all(each.is_logged for each in view.reports):
         backup_s = _next_start_s(state) if _schedule(state) else math.inf
@@ -291,5 +293,5 @@ def _next_hook_s(state: ClusterState) -> int | None:
 
 
 def _next_multiple(seconds: float, period_s: int) -> float:
-    """Such a time stays the same from one pass of a hook to the next."""
+    """Round up to the next multiple of a period, which keeps alarms stable between passes."""
     return (seconds // period_s + 1) * period_s

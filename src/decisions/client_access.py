@@ -1,12 +1,12 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Decisions on clients: their users, where they find the primary, who needs no password.
+"""Plans client access: relation users, published endpoints and anonymous access.
 
-A client's user is a row in the secret of passwords, from which every unit creates it on its own
-nodes. The client gets the credentials in a secret of its own once all nodes have the user. To save
-seconds, the leader creates a new user on the other nodes and publishes it in the same hook. If
-that fails, Juju keeps neither, and the next hook makes another password.
+Relation users are stored in the credentials secret, from which each unit creates them locally. A
+client receives its own secret once all nodes have its user. To save time, the leader creates a new
+user on all nodes and publishes it in the same hook. If that hook fails, Juju discards both writes,
+and the next hook generates another password.
 """
 
 from collections.abc import Iterator
@@ -43,7 +43,7 @@ class RevokeSecret(Step):
 
 @dataclass(frozen=True)
 class Reply(Step):
-    """Publish the answers of a relation, and remove all others."""
+    """Replace the published responses of a ``valkey-client`` relation."""
 
     is_awaited = True
     leader_only = True
@@ -51,7 +51,7 @@ class Reply(Step):
     relation: int
     answers: tuple[Answer, ...]
     secrets: tuple[tuple[str, str], ...]
-    """The secrets to write first: the ID of the request, and the key for the secret's ID."""
+    """The secrets to write first, as pairs of request ID and databag key."""
 
     @property
     def new_users(self) -> list[str]:
@@ -60,7 +60,7 @@ class Reply(Step):
 
 
 def _primary_data(state: ClusterState) -> dict[str, str] | None:
-    """Return where clients find the primary; None: unknown, so the published data stay."""
+    """Return the primary's endpoint, or None if unknown, which keeps the published one."""
     host = state.clients.name or primary_of(state)
     if host is None:
         return None
@@ -84,7 +84,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _may_connect(state: ClusterState, client: Client) -> bool:
-    """Whether a client would be let in: one without a password has to wait until Redis is open."""
+    """Whether to publish the endpoint. A passwordless client waits for anonymous access."""
     credentials = password_rotation.for_clients(state)
     has_user = credentials and client.is_able and credentials.relation_user(client.user)
     is_open = state.credentials and state.credentials.is_open
@@ -108,10 +108,10 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def may_be_open(state: ClusterState, client: Client) -> bool:
-    """Whether a client may connect without a password, if it cannot log in with a user.
+    """Whether a client that does not support credentials may connect anonymously.
 
-    Revision 41 opened Redis to everybody when the first application was related. For the relations
-    of that time it stays open until the operator decides.
+    Revision 41 enabled anonymous access on its first relation. Relations from that time keep it
+    until the operator sets ``applications-without-password``.
     """
     view = state.clients
     if view.open_to:
@@ -122,7 +122,7 @@ def may_be_open(state: ClusterState, client: Client) -> bool:
 def _record_steps(state: ClusterState) -> Iterator[Step]:
     view = state.clients
     if view.was_open and state.passwords.are_in_databag:
-        # A unit of revision 41 may still read it.
+        # Units still on revision 41 may read the legacy key.
         return
     wanted = {each.id for each in view.related if not view.open_to}
     if not view.was_open:
@@ -134,7 +134,7 @@ def _record_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _user_steps(state: ClusterState) -> Iterator[Step]:
-    """Create and remove users for all relations, by one change of the secret in a hook."""
+    """Create and remove the users of all relations, with at most one secret update per hook."""
     credentials, related = state.credentials, state.clients.related
     assert credentials is not None
     if state.passwords.written or not state.units_known:
@@ -142,15 +142,15 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
     others = password_rotation.leader_steps(state)
     if any(isinstance(each, password_rotation.ChangeSecret) for each in others):
         return
-    if (chosen := _with_chosen_rights(state, credentials)) != credentials:
+    if (chosen := _with_custom_rules(state, credentials)) != credentials:
         yield password_rotation.ChangeSecret(replace(chosen, serial=credentials.serial + 1))
         return
     new, gone = _valkey_user_changes(state)
     present = {user.name for user in credentials.relation_users if not is_valkey_user(user.name)}
     lacking = [each for each in related if each.user not in present]
     if any(each.is_able for each in lacking):
-        # Juju shows the units of an application one by one. Clients without units get their user
-        # now too, or each of ten clients would wait for the changes of the others.
+        # Also create users for clients whose units have not joined yet. Otherwise each client
+        # would need its own secret update, and wait for all earlier ones.
         new += tuple(
             User(each.user, "an application", acl.RULES, version=1 + each.published_version)
             for each in lacking
@@ -160,14 +160,14 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
     anonymous = None
     if bool(let_in(state)) != credentials.is_open:
         anonymous = AnonymousAccess("" if credentials.is_open else acl.ON_REDIS, since=0)
-    # First, since the labels follow from the users.
+    # Revoke secrets before removing the users, from whose names the labels are derived.
     for name in gone:
         labels = valkey_interface.labels_of(name) if is_valkey_user(name) else [name]
         yield from (RevokeSecret(label) for label in labels)
     if new or gone or anonymous:
         yield ChangeRelationUsers(new, gone, anonymous)
     elif password_rotation.is_settled(state):
-        # A client has to take a password before it can refuse it.
+        # A client must have acknowledged a password before it can request a rotation.
         unwanted = {
             client.user for client in related if str(client.published_version) in client.unwanted
         }
@@ -175,8 +175,8 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
             yield RenewPasswords(users)
 
 
-def _with_chosen_rights(state: ClusterState, credentials: Credentials) -> Credentials:
-    """Return the passwords with the operator's users, and the rights that requests have now."""
+def _with_custom_rules(state: ClusterState, credentials: Credentials) -> Credentials:
+    """Return the credentials updated with the custom users and the requested ACL rules."""
     valid = {
         client.user(request.id): request
         for client in state.clients.valkey
@@ -208,7 +208,7 @@ def _client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
     if (
         user
         and client.is_able
-        and not (has_secret and _keeps(state, user, client.published_version))
+        and not (has_secret and _keeps_password(state, user, client.published_version))
     ):
         yield ShareCredentials(client.id, user.name, user.version)
     if _may_connect(state, client):
@@ -216,8 +216,8 @@ def _client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
         yield from publish_app_data(c.CLIENT_RELATION, client, wanted)
 
 
-def _keeps(state: ClusterState, user: User, published_version: int) -> bool:
-    """Whether a client stays with its password: it is the latest, or not all accept that yet."""
+def _keeps_password(state: ClusterState, user: User, published_version: int) -> bool:
+    """Whether a client keeps its password: it is current, or the new one is still rolling out."""
     if published_version == user.version:
         return True
     credentials = password_rotation.for_clients(state)
@@ -228,29 +228,29 @@ def _keeps(state: ClusterState, user: User, published_version: int) -> bool:
 
 
 def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
-    """Create on all nodes the users that some steps publish."""
+    """Create on all nodes the users whose credentials ``steps`` will publish."""
     credentials = password_rotation.for_clients(state)
     assert credentials is not None
     names = {step.user for step in steps if isinstance(step, ShareCredentials)}
     names.update(*(step.new_users for step in steps if isinstance(step, Reply)))
     since = {user.name: user.since for user in credentials.relation_users if user.name in names}
-    # Not in the hook that writes the secret: each unit opens its own Redis once Juju keeps it.
+    # Enable anonymous access only after Juju has committed the secret, in a later hook.
     if steps and not state.passwords.written and credentials.anonymous and credentials.is_open:
         since |= dict.fromkeys(("default", ADMIN_APART), credentials.anonymous.since)
     yield from password_rotation.admissions(state, since)
 
 
 def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
-    # A client that an earlier release serves without a user gets the key CAN with its user.
+    # For a client of an earlier release, advertise credentials only once its secret exists.
     published = client.app_data
     is_served = redis_interface.LEADER_HOST in published and redis_interface.CAN not in published
-    has_form = not is_served or redis_interface.USER in published
+    offers_credentials = not is_served or redis_interface.USER in published
     authorities = tls_rollout.authorities_of(state, primary_of(state))
     data = _primary_data(state) or {}
     return {
         redis_interface.LEADER_HOST: data.pop(redis_interface.HOST),
         **data,
-        redis_interface.CAN: redis_interface.FORM if has_form else "",
+        redis_interface.CAN: redis_interface.FORM if offers_credentials else "",
         redis_interface.TLS: "true" if authorities else "false",
         redis_interface.CA: authorities,
         redis_interface.SENTINELS: ",".join(f"{host}:{c.SENTINEL_PORT}" for host in state.planned),
@@ -259,25 +259,25 @@ def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
 
 
 def _is_admissible(state: ClusterState, client: Client) -> bool:
-    """Whether the options open Redis for a client. With TLS an old one could not connect."""
+    """Whether the options allow a legacy client anonymous access. Never with TLS or exposure."""
     is_possible = not (state.config.tls or state.exposure.record.may_be_open)
     return client.is_old and may_be_open(state, client) and is_possible
 
 
-def _is_let_in(state: ClusterState, client: Client) -> bool:
-    """Whether Redis is open for a client. An invalid option neither opens nor closes it."""
+def _has_anonymous_access(state: ClusterState, client: Client) -> bool:
+    """Whether a client gets anonymous access. An invalid option neither grants nor revokes it."""
     was_open = state.clients.was_open or bool(state.credentials and state.credentials.is_open)
     return _is_admissible(state, client) and (was_open or not widening.has_invalid_option(state))
 
 
 def let_in(state: ClusterState) -> tuple[str, ...]:
-    """Return the applications for which Redis is open to everybody."""
-    apps = {each.app for each in state.clients.related if _is_let_in(state, each)}
+    """Return the applications for which anonymous access is enabled."""
+    apps = {each.app for each in state.clients.related if _has_anonymous_access(state, each)}
     return tuple(sorted(apps))
 
 
 def refused(state: ClusterState) -> tuple[str, ...]:
-    """Return the applications that cannot log in and for which no option opens Redis."""
+    """Return the applications that cannot authenticate and are denied anonymous access."""
     related = state.clients.related
     old = {each.app for each in related if each.is_old and not _is_admissible(state, each)}
     return tuple(sorted(old))
@@ -285,7 +285,7 @@ def refused(state: ClusterState) -> tuple[str, ...]:
 
 def refused_clients(state: ClusterState) -> str | None:
     if state.exposure.record.is_closing:
-        # They may be let in as soon as that is over.
+        # Legacy clients may be admitted once the external Services are gone.
         return None
     apps = ", ".join(refused(state))
     text = messages.OLD_LIBRARY_TLS if state.config.tls else messages.OLD_LIBRARY
@@ -295,7 +295,7 @@ def refused_clients(state: ClusterState) -> str | None:
 
 
 def rotating(state: ClusterState) -> str | None:
-    """Name the clients that have yet to take a new password, if nothing else is awaited."""
+    """Return a status naming the clients that a rotation waits for, once all units are done."""
     users = password_rotation.awaited_relation_users(state)
     if not (users and password_rotation.is_settled(state)):
         return None
@@ -321,7 +321,7 @@ def _valkey_user_changes(state: ClusterState) -> tuple[tuple[User, ...], tuple[s
     clients = state.clients.valkey
     asked = {each.user(r.id): r for each in clients for r in _served_requests(each)}
     answered = {each.user(i): a.version for each in clients for i, a in each.answers.items()}
-    # With requests that cannot be identified, any user may be needed.
+    # Keep all users of a client whose requests cannot all be identified.
     unclear = tuple(each.user_prefix for each in clients if each.problem)
     present = {
         user.name: user for user in state.credentials.relation_users if is_valkey_user(user.name)
@@ -333,7 +333,7 @@ def _valkey_user_changes(state: ClusterState) -> tuple[tuple[User, ...], tuple[s
         and not name.startswith(unclear)
         and not (name in asked and user.serves(asked[name].resource))
     )
-    # A relation that was suspended comes back with the databag that it had.
+    # Continue the version count: a resumed relation still has its old databag.
     new = tuple(
         rights.of_request(name, request.resource, request.rules, 1 + answered.get(name, 0))
         for name, request in asked.items()
@@ -343,11 +343,11 @@ def _valkey_user_changes(state: ClusterState) -> tuple[tuple[User, ...], tuple[s
 
 
 def _served_requests(client: ValkeyClient) -> Iterator[Request]:
-    """Yield the requests to answer. One that became invalid keeps its answer."""
+    """Yield the requests to serve. A request that became invalid keeps its previous response."""
     for request in client.requests:
         answer = client.answers.get(request.id)
         if answer and _request_problem(client, request):
-            # If its user has to be made again, it gets no rights that were not checked.
+            # If the user has to be recreated, do not grant it unvalidated rules.
             yield replace(_as_answered(answer), rules=rights.NOTHING if request.rules else "")
         elif not request.problem:
             yield request
@@ -365,7 +365,7 @@ def _as_answered(answer: Answer) -> Request:
 
 
 def _request_problem(client: ValkeyClient, request: Request) -> str:
-    """Return why a request is not served; empty: it is."""
+    """Return why a request is rejected; empty if it is valid."""
     answer = client.answers.get(request.id)
     if request.problem or answer is None:
         return request.problem
@@ -375,16 +375,16 @@ def _request_problem(client: ValkeyClient, request: Request) -> str:
 
 
 def _replies(state: ClusterState) -> Iterator[Reply]:
-    """Yield the answers that differ from the published ones, once their users exist."""
+    """Yield the responses that differ from the published ones, once their users exist."""
     credentials = password_rotation.for_clients(state)
     assert credentials
     for client in state.clients.valkey:
         requests = {request.id: request for request in _served_requests(client)}
         if client.problem:
-            # Any answered request may be among those that cannot be identified.
+            # Keep all existing responses, since the unidentified requests may be theirs.
             requests = {i: _as_answered(a) for i, a in client.answers.items()} | requests
             if "" in requests and len(requests) > 1:
-                # No databag holds answers of both versions of the interface.
+                # A databag cannot hold both v0 and v1 responses.
                 continue
         users = {i: credentials.relation_user(client.user(i)) for i in requests}
         answers = tuple(
@@ -398,8 +398,8 @@ def _replies(state: ClusterState) -> Iterator[Reply]:
 
 
 def _version(state: ClusterState, user: User, published: Answer | None) -> int:
-    """Return the version of a user's password that its answer is to have."""
-    if published and _keeps(state, user, published.version):
+    """Return the password version to publish in a response."""
+    if published and _keeps_password(state, user, published.version):
         return published.version
     return user.version
 
@@ -419,7 +419,7 @@ def _answer(state: ClusterState, request: Request, version: int) -> Answer:
             f"{host}:{c.SENTINEL_PORT}" for host in state.planned
         ),
         valkey_interface.MODE: "sentinel",
-        # "valkey 8.1.1" of Valkey, "7.2.5" of Redis.
+        # Strip the product name from a version such as "valkey 8.1.1".
         valkey_interface.VERSION: state.redis[primary].version.rpartition(" ")[2],
     }
     if request.is_external and state.exposure.record.primary:
@@ -429,7 +429,7 @@ def _answer(state: ClusterState, request: Request, version: int) -> Answer:
 
 
 def _external_values(state: ClusterState) -> dict[str, str]:
-    """Return the addresses for a client outside the cluster, which reaches no Sentinel."""
+    """Return the endpoints for an external client, which cannot reach the Sentinels."""
     record = state.exposure.record
     return {
         valkey_interface.ENDPOINTS: ",".join(record.primary),
@@ -442,13 +442,13 @@ def _external_values(state: ClusterState) -> dict[str, str]:
 def _outdated_secrets(client: ValkeyClient, answer: Answer) -> tuple[str, ...]:
     published = client.answers.get(answer.id)
     if published is None or published.version != answer.version:
-        # Both, since they are removed together.
+        # Write both secrets, since they are always revoked together.
         return valkey_interface.USER, valkey_interface.TLS
     return (valkey_interface.TLS,) if published.authorities != answer.authorities else ()
 
 
 def refused_request(state: ClusterState) -> str | None:
-    """Name an application whose request is refused, and why."""
+    """Return a status naming an application with a rejected request, and the reason."""
     found = [
         (client.app, why)
         for client in state.clients.valkey

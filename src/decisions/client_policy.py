@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When the leader records the options of mutual TLS: a change that widens access comes last."""
+"""Records the mutual TLS options. A change that widens access waits for all other options."""
 
 from collections.abc import Iterator
 

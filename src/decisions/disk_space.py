@@ -9,7 +9,7 @@ from core.nodes import RedisView
 from core.state import ClusterState
 
 _COPIES = 3
-"""The append-only file grows to twice the data, and is then rewritten beside itself."""
+"""The AOF grows to twice the dataset, and a rewrite needs room for a third copy."""
 
 
 def full(state: ClusterState) -> str | None:
@@ -24,7 +24,7 @@ def rewrite_bytes(redis: RedisView) -> int:
 
 def too_small_for_data(state: ClusterState) -> str | None:
     redis, free = state.own_redis, state.volume.free_bytes
-    # A rewrite in progress takes space that it will give back.
+    # Skip the check during an AOF rewrite, which uses extra space only temporarily.
     if redis is None or free is None or not redis.is_logged:
         return None
     needed = _COPIES * rewrite_bytes(redis)
@@ -38,7 +38,7 @@ def too_small_for_maxmemory(state: ClusterState) -> str | None:
     redis, size = state.own_redis, state.volume.size_bytes
     if redis is None or size is None or not state.config.persists:
         return None
-    # dump.rdb stays after a full sync.
+    # One more copy for dump.rdb, which a full sync leaves behind.
     needed = (_COPIES + 1) * int(redis.settings.get("maxmemory", 0))
     if size >= needed:
         return None

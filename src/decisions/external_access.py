@@ -1,13 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Decisions on access from outside the cluster. The pod agent of the leader keeps the Services.
+"""Plans access from outside the cluster. The leader's pod agent manages the Services.
 
-The Services are never open while Redis admits clients without a password. The leader decides both,
-and the first stays: it records a type of Services only when every unit asks for a password, and it
-admits nobody without one until its pod agent has reported that the Services are gone.
+External access and anonymous access are mutually exclusive, and whichever came first wins. The
+leader records a Service type only when every unit requires a password. It enables anonymous access
+only after its pod agent has reported that the Services are gone.
 
-Type, annotations and roles change together, in one record, and only when ``widening`` allows it.
+Type, annotations and roles change together in one record, when ``exposure_gate`` allows it.
 """
 
 from collections.abc import Iterator
@@ -23,11 +23,11 @@ from core.steps import Requeue, SetAppData, SetUnitData, Step
 from decisions import client_access, tls_rollout, widening
 
 FORMER_NAMES = 16
-"""So many stay in the certificates, which would else be renewed whenever a pod leaves its node."""
+"""Former addresses to keep in certificates, so that rescheduling a pod causes no renewal."""
 
 
 def services(state: ClusterState) -> ExternalServices | None:
-    """Return what the pod agent of this unit is to keep; None: it leaves the Services alone."""
+    """Return the Services for this unit's pod agent to manage, or None if it manages none."""
     record = state.exposure.record
     if not state.is_leader or state.is_leaving:
         return None
@@ -36,7 +36,7 @@ def services(state: ClusterState) -> ExternalServices | None:
     primary = record.annotations.get(exposure.PRIMARY, {})
     replicas = record.annotations.get(exposure.REPLICAS, {})
     wanted = ExternalServices("", record.type, primary, replicas, record.is_primary_only)
-    # A report from the time when another pod agent could create Services proves nothing.
+    # Include other managing units in the ID, to invalidate reports from while they were active.
     return replace(wanted, id=digest(repr((wanted, sorted(_other_keepers(state)))))[:16])
 
 
@@ -45,15 +45,15 @@ def _other_keepers(state: ClusterState) -> frozenset[str]:
 
 
 def _report(state: ClusterState) -> ExternalReport | None:
-    """Return the report of the pod agent, if it answers what is wanted now."""
+    """Return the pod agent's report if it is for the currently desired Services."""
     wanted, report = services(state), state.service.external
     return report if wanted and report and report.id == wanted.id else None
 
 
 def record_steps(state: ClusterState) -> Iterator[Step]:
-    """Add to the record of an earlier revision the annotations that its load balancers have.
+    """Migrate an earlier revision's record by adding its load balancer annotations.
 
-    They are in the recorded options, so this comes before those are recorded anew.
+    The annotations come from the recorded options, so this must run before those are updated.
     """
     record = state.exposure.record
     if state.is_leader and not state.is_leaving and record.annotations is None:
@@ -86,8 +86,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 def _next_record(state: ClusterState) -> ExposureRecord:
     record = state.exposure.record
-    if _is_to_change(state) and _may_widen(state):
-        record = _as_chosen(state)
+    if _needs_update(state) and _may_widen(state):
+        record = _as_configured(state)
     elif not (record.type and exposure.chosen_type(state.config.accepted)):
         return _closed(state)
     elif not (state.config.expose_replicas or record.is_primary_only):
@@ -98,8 +98,8 @@ def _next_record(state: ClusterState) -> ExposureRecord:
     return replace(record, needs_tls=_needs_tls(state))
 
 
-def _as_chosen(state: ClusterState) -> ExposureRecord:
-    """Return the record with the Services that the options ask for."""
+def _as_configured(state: ClusterState) -> ExposureRecord:
+    """Return the record updated to the configured Services."""
     config, record = state.config, state.exposure.record
     chosen = exposure.chosen_type(config.accepted)
     annotations = exposure.chosen_annotations(config.accepted) if chosen == "LoadBalancer" else {}
@@ -113,14 +113,14 @@ def _as_chosen(state: ClusterState) -> ExposureRecord:
     )
 
 
-def _is_to_change(state: ClusterState) -> bool:
-    """Whether the options ask for Services, and for other ones than are recorded."""
-    chosen = _as_chosen(state)
+def _needs_update(state: ClusterState) -> bool:
+    """Whether external access is enabled and the options differ from the record."""
+    chosen = _as_configured(state)
     return bool(chosen.type) and chosen != state.exposure.record
 
 
 def _closed(state: ClusterState) -> ExposureRecord:
-    """Return the record without Services. Those of an earlier application are closed too."""
+    """Return the record that removes all external Services, including an earlier deployment's."""
     record, report = state.exposure.record, _report(state)
     is_gone = record.is_closing and report and report.is_closed and not _other_keepers(state)
     if is_gone or not (record.may_be_open or state.service.has_external):
@@ -129,24 +129,24 @@ def _closed(state: ClusterState) -> ExposureRecord:
 
 
 def _needs_tls(state: ClusterState) -> bool:
-    """Whether TLS has to stay on: it ends only when the Services are as all options ask."""
+    """Whether TLS must stay on. It may be disabled only once the Services match the options."""
     if state.config.is_tls_kept:
         report = _report(state)
         is_confirmed = (report and not report.error) or _is_stuck(state)
-        return not is_confirmed or _is_to_change(state) or widening.has_invalid_option(state)
+        return not is_confirmed or _needs_update(state) or widening.has_invalid_option(state)
     has_tls = state.config.tls and not tls_rollout.changing(state)
     return state.exposure.record.needs_tls or has_tls
 
 
 def is_as_chosen(state: ClusterState) -> bool:
-    """Whether there are no Services, or the pod agent has confirmed those of the options."""
+    """Whether there are no Services, or the pod agent confirms that they match the options."""
     record, report = state.exposure.record, _report(state)
-    is_confirmed = report is not None and not report.error and _as_chosen(state) == record
+    is_confirmed = report is not None and not report.error and _as_configured(state) == record
     return is_confirmed or not record.may_be_open
 
 
 def _is_stuck(state: ClusterState) -> bool:
-    """Whether valid options turn TLS off, and the pod agent cannot start to report before that."""
+    """Whether disabling TLS would deadlock: without a certificate the pod agent cannot report."""
     is_asked = state.config.is_tls_kept and not widening.has_invalid_option(state)
     return is_asked and tls_rollout.lacks_certificate(state)
 
@@ -158,8 +158,8 @@ def _may_widen(state: ClusterState) -> bool:
 
 
 def _all_need_passwords(state: ClusterState) -> bool:
-    """Whether the secret admits nobody without a password, and is to stay so."""
-    # A unit of revision 41 may be open.
+    """Whether anonymous access is off and not about to be enabled."""
+    # A unit still on revision 41 may allow anonymous access.
     if state.credentials is None or state.passwords.are_in_databag or state.clients.was_open:
         return False
     return not (state.credentials.is_open or client_access.let_in(state))
@@ -174,7 +174,7 @@ def _names(before: tuple[str, ...], addresses: tuple[str, ...]) -> tuple[str, ..
     return (*sorted(hosts), *former[:FORMER_NAMES])
 
 
-# What the action ``status`` and the status of the application show
+# Action results and status messages
 
 
 def action_results(state: ClusterState) -> dict[str, str]:
@@ -205,13 +205,13 @@ def waiting_status(state: ClusterState) -> str | None:
 
 
 def progress_status(state: ClusterState) -> str | None:
-    # ops would show it in place of a status that waits.
+    # ops ranks maintenance above waiting, so this status would hide the waiting one.
     if waiting_status(state):
         return None
     record = state.exposure.record
     if record.is_closing:
         return messages.EXPOSE_CLOSING
-    if _is_to_change(state) and (option := widening.pending_option(state)):
+    if _needs_update(state) and (option := widening.pending_option(state)):
         return messages.EXPOSE_WAITS.format(option=option)
     if state.config.is_tls_kept:
         return messages.EXPOSE_KEEPS_TLS

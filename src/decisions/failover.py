@@ -1,14 +1,14 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What follows when units come, go or fail: which one is primary, and which Sentinels count.
+"""Plans the primary role and Sentinel membership when units join, depart or fail.
 
-``leader_steps`` is what the leader does for all. ``leaving_steps`` is what a unit does before it
-leaves: it hands over, and stays as long as it may have data that no other has.
+``leader_steps`` manages the whole application. ``leaving_steps`` runs on a departing unit, which
+hands over and delays its removal while it may have the only copy of some data.
 
-Juju's goal-state, not the event, says which units stay (``planned``) and which it removes
-(``leaving``). The ``quorum`` is a majority of the planned units. A unit is ``stopping`` in the
-last hook of its pod.
+Juju's goal-state, not the event, determines which units remain (``planned``) and which are being
+removed (``leaving``). The ``quorum`` is a majority of the planned units. A unit is ``stopping`` in
+the last hook of its pod.
 """
 
 from collections.abc import Iterator, Mapping
@@ -23,45 +23,45 @@ from decisions import health, outsiders, take_over
 from decisions.health import down_ms, is_primary, knows_latest_epoch
 
 REVIVE_AFTER_MS = 60_000
-"""How long the pod of a lost primary may take to come back."""
+"""How long to wait for a lost primary's pod to return."""
 LEAVE_PATIENCE_S = 600
-"""How long a leaving unit waits while every unit that stays gives no answer."""
+"""How long a departing unit waits while all remaining units are unreachable."""
 
 
 def leader_steps(state: ClusterState) -> Iterator[s.Step]:
-    """Record the primary, set the quorum, replace a primary that goes, reset the Sentinels."""
+    """Record the primary, set the quorum, replace a departing primary and reset Sentinels."""
     if not state.is_leader or not state.asked_all or state.credentials is None:
         return
     if state.recorded_primary is None or not state.planned:
         return
     yield from _record_primary_steps(state)
     if not state.units_known:
-        # The recorded units count until Juju answers again.
+        # Use the recorded units until goal-state works again.
         yield s.Requeue(messages.WHY_UNITS_UNKNOWN)
     answering = {h: state.sentinels[h] for h in state.planned if h in state.sentinels}
     watching = {h: view for h, view in answering.items() if view.primary_host}
-    # Lower the quorum at once: the units that stay may be too few for the old one.
+    # Lower the quorum immediately: the remaining units may be too few for the old one.
     yield from _quorum_steps(
         state, {h: v for h, v in watching.items() if v.quorum >= state.quorum}
     )
     primary = state.agreed_primary
     if primary is None or not any(view.has_majority for view in watching.values()):
         yield from _no_majority_steps(state, primary)
-        # Without a majority, only a primary that is not to stay needs the leader.
+        # Without a majority, continue only to replace a departing primary.
         if primary is None or primary in state.planned:
             return
-    # Raise it only now: a higher one could keep too few Sentinels from failing over.
+    # Raise the quorum only after the majority check, or it could block a failover.
     yield from _quorum_steps(state, {h: v for h, v in watching.items() if v.quorum < state.quorum})
     yield from _primary_steps(state, primary)
 
 
 def _quorum_steps(state: ClusterState, sentinels: Mapping[str, SentinelView]) -> Iterator[s.Step]:
     for host, view in sentinels.items():
-        # After a promotion it would fail over, until it has seen the new role of the primary.
-        is_held = state.holds_failovers or (view.is_held and view.sees_replica)
-        if (view.quorum, view.is_held) != (state.quorum, is_held):
-            yield s.SetQuorum(host, state.quorum + (c.HELD_QUORUM if is_held else 0))
-        if is_held and not state.holds_failovers:
+        # After a standby's promotion, keep failover suspended until Sentinel sees the new role.
+        is_suspended = state.holds_failovers or (view.is_held and view.sees_replica)
+        if (view.quorum, view.is_held) != (state.quorum, is_suspended):
+            yield s.SetQuorum(host, state.quorum + (c.HELD_QUORUM if is_suspended else 0))
+        if is_suspended and not state.holds_failovers:
             yield s.Requeue(messages.WHY_NOT_NAMED)
 
 
@@ -69,21 +69,21 @@ def _no_majority_steps(state: ClusterState, primary: str | None) -> Iterator[s.S
     if state.ordered or not health.too_few_joined(state):
         yield s.Requeue(messages.WHY_NO_MAJORITY)
     if primary is not None and is_primary(state, primary) and not state.failing_over:
-        # The Sentinels that are missing may be those of units that left.
+        # The unreachable Sentinels may belong to removed units.
         yield from reset_steps(state, primary)
 
 
 def _primary_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
-    """Act on the primary that most Sentinels name."""
+    """Plan the steps for the primary that a majority of Sentinels report."""
     if state.failing_over:
         yield s.Requeue(messages.WHY_FAILING_OVER)
     elif not state.is_unit(primary):
-        yield from _outside_primary_steps(state)
+        yield from _external_primary_steps(state)
     elif primary not in state.planned:
         if state.units_known:
             yield from replace_steps(state, primary)
     elif not is_primary(state, primary):
-        # Sentinel replaces it without the charm, unless no replica is eligible.
+        # Sentinel replaces a failed primary by itself, unless no replica is eligible.
         yield from revive_steps(state, primary)
     elif state.ordered is not None and primary != state.ordered.target:
         yield from handover_steps(state, source=primary)
@@ -91,8 +91,8 @@ def _primary_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         yield from reset_steps(state, primary)
 
 
-def _outside_primary_steps(state: ClusterState) -> Iterator[s.Step]:
-    """Make a unit eligible if none is. Its pod agent then has the outside Redis replaced."""
+def _external_primary_steps(state: ClusterState) -> Iterator[s.Step]:
+    """Ensure that a unit is eligible, so that its pod agent can replace an external primary."""
     silent = [host for host in state.planned if host not in state.redis]
     last = state.recorded_primary
     if best_replica(state) is not None:
@@ -108,7 +108,7 @@ def _outside_primary_steps(state: ClusterState) -> Iterator[s.Step]:
 def _record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
     agreed = state.agreed_primary
     if agreed is not None and state.is_unit(agreed) and agreed != state.recorded_primary:
-        # While both say that they are primary, the one that the majority names is.
+        # If both hosts claim the primary role, the Sentinel majority wins.
         if is_primary(state, agreed) or not is_primary(state, state.recorded_primary):
             yield s.SetAppData(c.PRIMARY_KEY, agreed)
     if not state.initialised and is_primary(state, state.recorded_primary):
@@ -116,26 +116,26 @@ def _record_primary_steps(state: ClusterState) -> Iterator[s.Step]:
 
 
 def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
-    """Reset one Sentinel that still counts nodes that left, if the application is at rest."""
+    """Reset one Sentinel that still lists removed nodes, if the application is stable."""
     stale = _stale_nodes(state) if state.units_known else {}
     if not stale:
         return
-    # That Sentinel cannot fail over until it has found all nodes again, so never two at a time and
-    # never while the primary is in doubt.
-    at_rest = all(_is_at_rest(state, host, primary) for host in state.planned)
-    # Sentinel would find a node that still replicates again at once, by the primary.
+    # A reset Sentinel cannot fail over until it has rediscovered all nodes, so reset one at a time
+    # and only with a healthy primary.
+    is_stable = all(_is_stable(state, host, primary) for host in state.planned)
+    # Sentinel would immediately rediscover a departing node that is still replicating.
     gone = all(h not in state.redis and h not in state.sentinels for h in state.leaving)
-    if at_rest and gone:
+    if is_stable and gone:
         peers = len(state.planned) - 1
         yield s.ResetSentinel(next(iter(stale)), replicas=peers, others=peers)
-    if not at_rest or not gone or len(stale) > 1:
+    if not is_stable or not gone or len(stale) > 1:
         units = state.units(node for nodes in stale.values() for node in nodes)
         yield s.Requeue(messages.WHY_STALE.format(units=units))
 
 
 def _stale_nodes(state: ClusterState) -> dict[str, set[str]]:
-    """Return, by the host of a Sentinel, the nodes that it still counts though they have left."""
-    # Sentinel would find an outside replica again at once.
+    """Return the removed nodes that each Sentinel still lists, by the Sentinel's host."""
+    # External replicas are not stale: Sentinel would rediscover them immediately.
     present = {*state.planned, *outsiders.outside_replicas(state)}
     stale = {}
     for host in state.planned:
@@ -146,8 +146,8 @@ def _stale_nodes(state: ClusterState) -> dict[str, set[str]]:
     return stale
 
 
-def _is_at_rest(state: ClusterState, host: str, primary: str) -> bool:
-    """Whether the Redis of a host serves, and its Sentinel has no doubt about the primary."""
+def _is_stable(state: ClusterState, host: str, primary: str) -> bool:
+    """Whether a host's Redis is serving and its Sentinel reports the primary as healthy."""
     redis, sentinel = state.redis.get(host), state.sentinels.get(host)
     if redis is None or sentinel is None:
         return False
@@ -157,7 +157,7 @@ def _is_at_rest(state: ClusterState, host: str, primary: str) -> bool:
 
 
 def handover_steps(state: ClusterState, source: str) -> Iterator[s.Step]:
-    """Move the primary role from a living node to a replica that can take over."""
+    """Move the primary role from a live node to an eligible replica."""
     targets = take_over.candidates(state, source)
     ordered = state.ordered.target if state.ordered else None
     if state.failing_over:
@@ -170,7 +170,7 @@ def handover_steps(state: ClusterState, source: str) -> Iterator[s.Step]:
         why = take_over.why_not(state, source, ordered) or messages.UNFIT_NOBODY
         yield s.Requeue(messages.WHY_NOBODY_FIT.format(units=why))
     elif targets:
-        # Any will do: offsets differ by what is under way, and the pause makes them equal.
+        # Any candidate will do: it catches up while writes are paused.
         yield s.Handover(source, targets[0])
     else:
         why = take_over.why_others_cannot(state, source) or messages.UNFIT_NOBODY
@@ -178,10 +178,10 @@ def handover_steps(state: ClusterState, source: str) -> Iterator[s.Step]:
 
 
 def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
-    """Replace a primary that is not to stay."""
+    """Replace a primary whose unit is being removed."""
     if is_primary(state, primary):
-        # A primary that leaves hands over itself, but its hooks may be stuck or over. So the
-        # leader steps in when that unit departs or Juju no longer lists it.
+        # A departing primary runs its own handover, but its hooks may be stuck or finished. So the
+        # leader steps in on relation-departed, or once Juju no longer lists the unit.
         if state.trigger == Departure(primary) or primary not in state.leaving:
             yield from handover_steps(state, source=primary)
         elif primary != state.host:
@@ -189,13 +189,13 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         return
     best = best_replica(state)
     if len(state.planned) == 1 and is_primary(state, state.planned[0]):
-        # It has taken over, and the Sentinel that failed over left before it told the last one.
+        # The last unit was promoted, but the Sentinel that did it left before announcing that.
         best = state.planned[0]
     if primary in state.redis:
-        yield from _name_handover_target(state, primary)
+        yield from _finish_missed_handover(state, primary)
         yield s.Requeue(messages.WHY_NOT_NAMED)
     elif best is None and primary in state.leaving and down_ms(state) < REVIVE_AFTER_MS:
-        # Its pod may come back while its unit is there.
+        # The primary's pod may return as long as its unit exists.
         yield s.Requeue(messages.WHY_NO_OTHER)
     elif best is None and all(host in state.redis for host in state.planned):
         yield from _promote_newest_data(state)
@@ -203,30 +203,30 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         silent = state.units(h for h in state.planned if h not in state.redis)
         yield s.Requeue(messages.WHY_DATA_UNKNOWN.format(units=silent))
     elif all(h in state.sentinels and state.sentinels[h].primary_down_ms for h in state.planned):
-        # Those who left cannot vote, so a majority may never come together again; and all who
-        # stay say that it is down, so nobody writes to it.
+        # Removed Sentinels cannot vote, so there may never be a majority again. Forcing is safe
+        # because all remaining Sentinels report the primary as down.
         yield s.ForceFailover(best)
     else:
         down = {h for h, view in state.sentinels.items() if view.primary_down_ms}
-        hear = state.units(set(state.planned) - down)
-        yield s.Requeue(messages.WHY_NOT_NOTICED.format(units=hear))
+        unaware = state.units(set(state.planned) - down)
+        yield s.Requeue(messages.WHY_NOT_NOTICED.format(units=unaware))
 
 
 def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
-    """Choose a new primary when all were down and the old one does not come back."""
-    yield from _name_handover_target(state, primary)
-    # No replica has been in sync since then, so Sentinel finds none to promote. The old primary is
-    # waited for, since it has all the data. A unit without a majority may be cut off.
+    """Choose a new primary if the old one does not return after a total outage."""
+    yield from _finish_missed_handover(state, primary)
+    # After a total outage no replica is eligible, so Sentinel cannot promote one. Wait for the old
+    # primary, which has all the data. A unit without a majority may be partitioned.
     waited_ms = down_ms(state)
-    alone = not all(view.has_majority for view in state.sentinels.values())
-    is_held = any(view.is_held for view in state.sentinels.values())
-    if is_held and not (primary in state.redis or state.is_loading(primary) or waited_ms):
-        # Sentinel has reported it as down all along, so its silence causes no event.
+    lacks_majority = not all(view.has_majority for view in state.sentinels.values())
+    is_suspended = any(view.is_held for view in state.sentinels.values())
+    if is_suspended and not (primary in state.redis or state.is_loading(primary) or waited_ms):
+        # Poll: Sentinel always flags a standby's primary as down, so its failure causes no event.
         yield s.Requeue(messages.WHY_NOT_NOTICED.format(units=state.units(state.sentinels)))
-    if primary in state.redis or alone or waited_ms == 0:
+    if primary in state.redis or lacks_majority or waited_ms == 0:
         return
     best = best_replica(state)
-    if is_held and best is not None:
+    if is_suspended and best is not None:
         yield s.ForceFailover(best)
     elif waited_ms < REVIVE_AFTER_MS:
         if best is None:
@@ -237,10 +237,10 @@ def revive_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         yield s.ForceFailover(best)
 
 
-def _name_handover_target(state: ClusterState, primary: str) -> Iterator[s.Step]:
+def _finish_missed_handover(state: ClusterState, primary: str) -> Iterator[s.Step]:
     """Fail over to the target of a handover whose promotion the Sentinels missed."""
-    # It restarted at once, as a replica of the old primary, which follows it by then. It has all
-    # the data, unless it came back empty.
+    # The target restarted right after its promotion, so it and the old primary replicate from each
+    # other. The target has all the data, unless it restarted empty.
     old = state.redis.get(primary)
     if old is None or old.primary_host not in state.planned or state.failing_over:
         return
@@ -260,20 +260,20 @@ def _promote_newest_data(state: ClusterState) -> Iterator[s.Step]:
     if some_skipped or any(map(state.is_loading, state.planned)):
         yield s.Requeue(messages.WHY_NEWEST)
         return
-    # In an application that begins without data it is the first unit.
+    # An application without data promotes its first unit.
     times = state.data_times if state.initialised else dict.fromkeys(state.planned, 0.0)
     if not state.config.persists:
         times = {h: float(view.has_keys and view.offset_bytes) for h, view in state.redis.items()}
     replicas = [h for h in state.planned if h in state.redis and h in times]
-    newest = _furthest(state) or max(replicas, key=lambda h: times[h], default=None)
+    newest = _highest_offset_replica(state) or max(replicas, key=lambda h: times[h], default=None)
     if newest is not None:
         yield s.AllowPromotion(newest)
     yield s.Requeue(messages.WHY_NEWEST)
 
 
-def _furthest(state: ClusterState) -> str | None:
-    """Return the replica with the highest offset; None: offsets cannot be compared."""
-    # One that has started since, or has not copied the last primary, counts another stream.
+def _highest_offset_replica(state: ClusterState) -> str | None:
+    """Return the replica with the highest offset, or None if offsets are not comparable."""
+    # A replica that restarted, or never synced with the last primary, has another replication ID.
     replicas = [h for h in state.planned if h != state.agreed_primary]
     views = {h: state.redis[h] for h in replicas if h in state.redis}
     histories = {view.history for view in views.values()}
@@ -284,7 +284,7 @@ def _furthest(state: ClusterState) -> str | None:
 
 
 def best_replica(state: ClusterState) -> str | None:
-    """Return the staying replica with the most data that may replace a primary that is gone."""
+    """Return the eligible planned replica with the highest offset."""
     eligible = [
         h
         for h in state.planned
@@ -296,7 +296,7 @@ def best_replica(state: ClusterState) -> str | None:
     return max(eligible, key=lambda h: state.redis[h].offset_bytes, default=None)
 
 
-# What a unit does before it leaves
+# Steps of a departing unit
 
 
 def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -312,7 +312,7 @@ def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
             yield s.Requeue(messages.WHY_NO_SUCCESSOR)
         return
     if state.stopping and state.own_sentinel is not None and state.own_sentinel.failing_over:
-        # Cut short, a failover leaves replicas that nobody turns to the new primary.
+        # An interrupted failover would leave replicas attached to the old primary.
         yield s.Requeue(messages.WHY_STILL_FAILS_OVER)
     elif state.stopping and (
         c.REDIS in state.pod.redis.running or c.SENTINEL in state.pod.sentinel.running
@@ -321,14 +321,14 @@ def leaving_steps(state: ClusterState) -> Iterator[s.Step]:
 
 
 def is_needed(state: ClusterState) -> bool:
-    """Whether this unit leaves, and may have data that no unit that stays has.
+    """Whether this unit is departing and may have data that no remaining unit has.
 
-    True for a primary, also one whose Redis is down, until its successor is confirmed. In the last
-    hook also true for a replica, while no unit that stays is primary.
+    True for a primary, even with Redis down, until its successor is confirmed. In the last hook
+    also true for a replica, while no remaining unit is the primary.
     """
     if not (state.is_leaving and state.planned) or has_shut_down(state) or _is_replaced(state):
         return False
-    if state.waited_in_vain_s > _patience_s(state):
+    if state.waited_in_vain_s > _departure_timeout_s(state):
         return False
     redis = state.own_redis
     leaves_no_primary = state.stopping and not any(is_primary(state, h) for h in state.planned)
@@ -340,21 +340,21 @@ def is_needed(state: ClusterState) -> bool:
     followed = redis.primary_host
     if not leaves_no_primary or followed not in state.planned:
         return False
-    # Its primary stays. If that one refuses the charm's login, it runs and has the data.
-    # If it is loading, it may yet start as a replica.
+    # This replica's primary is a remaining unit. An error reply proves that it is up and has the
+    # data, unless it is loading and may still start as a replica.
     return followed not in state.redis_refusals or state.is_loading(followed)
 
 
-def _patience_s(state: ClusterState) -> float:
-    """Return how long a leaving unit waits without any prospect of a handover."""
+def _departure_timeout_s(state: ClusterState) -> float:
+    """Return how long a departing unit waits with no prospect of a handover."""
     if state.own_redis is None and any(h in state.redis for h in state.planned):
-        # After that time the units that stay choose a primary without this one.
+        # After this time the remaining units choose a primary without this one.
         return REVIVE_AFTER_MS / 1000
     return LEAVE_PATIENCE_S
 
 
 def may_yet_hand_over(state: ClusterState) -> bool:
-    """Whether this unit may be primary, and one that stays may still take over."""
+    """Whether this unit may be the primary, and a remaining unit may still take over."""
     redis = state.own_redis
     may_be_primary = redis.is_primary if redis else state.is_loading(state.host)
     running = [h for h in state.planned if h in state.redis or state.is_loading(h)]
@@ -366,7 +366,7 @@ def _is_replaced(state: ClusterState) -> bool:
     agreed = state.agreed_primary
     if agreed in (None, state.host) or not is_primary(state, agreed):
         return False
-    # A Sentinel that has been down names the former primary until it hears the others.
+    # A restarted Sentinel reports the former primary until the others update it.
     return any(
         view.primary_host == agreed and knows_latest_epoch(state, host)
         for host, view in state.sentinels.items()

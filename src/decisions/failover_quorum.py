@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When the option ``failover-quorum`` applies, and what statuses and actions say about it.
+"""Activation, status messages and action results of ``failover-quorum``.
 
 The pod agents enforce the rule: see docs/explanation/failover-quorum.md.
 """
@@ -18,7 +18,7 @@ LEAST_UNITS = 3
 
 
 def _obstacle(state: ClusterState) -> str | None:
-    """Return why the option cannot apply."""
+    """Return why ``failover-quorum`` cannot take effect, if anything prevents it."""
     if not state.config.persists:
         return messages.WHY_QUORUM_NEEDS_PERSISTENCE
     if len(state.planned) < LEAST_UNITS:
@@ -34,7 +34,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     if is_on != view.recorded.is_on:
         yield SetAppData(c.QUORUM_KEY, Activation(view.recorded.number + is_on, is_on).encode())
     elif is_on and state.initialised and not (_is_in_effect(state) or state.not_joined):
-        # A new generation causes no event.
+        # Poll, since no event signals that the pod agents have formed the quorum.
         yield Requeue(messages.WHY_QUORUM_STARTS)
 
 
@@ -60,11 +60,11 @@ def why_not_force(state: ClusterState, host: str) -> str | None:
     return None
 
 
-# What statuses show; None: nothing
+# Status messages
 
 
 def blocked_status(state: ClusterState) -> str | None:
-    """Return that no unit has the evidence, although all have answered."""
+    """Return a status if all units respond but none provably has every confirmed write."""
     report = _waiting(state)
     if report is None or report.silent or report.successor:
         return None
@@ -86,7 +86,7 @@ def waiting_status(state: ClusterState) -> str | None:
 
 
 def unit_status(state: ClusterState) -> str | None:
-    """Return why this unit is a primary that waits. The leader may be the unit that is missing."""
+    """Show a blocked failover on the primary's unit too, since the leader may be down."""
     report = _waiting(state)
     is_own = report is not None and report.primary == state.host
     return blocked_status(state) or waiting_status(state) if is_own else None
@@ -99,7 +99,7 @@ def _why_not_started(state: ClusterState, report: QuorumReport) -> str:
 
 
 def note(state: ClusterState) -> str | None:
-    """Return that the option is set, and is not seen to protect writes."""
+    """Return a note if ``failover-quorum`` is enabled but not confirmed to be in effect."""
     view = state.failover_quorum
     if not view.is_wanted:
         return None
@@ -113,11 +113,11 @@ def note(state: ClusterState) -> str | None:
 
 
 def action_results(state: ClusterState) -> dict[str, str]:
-    """Return what the action ``status`` says about the option."""
+    """Return the ``failover-quorum`` result of the ``status`` action."""
     view = state.failover_quorum
     if not view.is_wanted:
         return {}
-    # Units that are away become members when they return, without a word to the clients.
+    # Count absent units too: they rejoin the quorum without clients being notified.
     members = view.report.members if view.report else ()
     units = len({*state.planned, *members})
     in_effect = messages.QUORUM_IN_EFFECT.format(replicas=units // 2, units=units)

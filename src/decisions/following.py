@@ -1,11 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""How an application begins to follow a source, and what it shows meanwhile.
+"""Turns an application into a standby, and reports its replication status.
 
-The leader's pod agent checks the source. Then the leader records an ``Order`` with a new term, in
-which all units hold their writes. Once the data are saved or confirmed lost, it marks the order as
-ready, and the pod agents do the rest.
+The leader's pod agent checks the source. The leader then records an ``Order`` with a new term, in
+which all units are fenced. Once the existing data is backed up or may be discarded, the leader
+marks the order as ready, and the pod agents start replicating.
 """
 
 import hashlib
@@ -26,7 +26,7 @@ from decisions.health import primary_of
 
 
 def term(state: ClusterState) -> int:
-    """Return the latest term. A pod agent may have begun one that is not recorded yet."""
+    """Return the latest standby term, which a pod agent may have raised past the record."""
     return max([state.following.term, *(view.term for view in state.redis.values())])
 
 
@@ -35,7 +35,7 @@ def is_held(state: ClusterState) -> bool:
 
 
 def current_order(state: ClusterState) -> Order | None:
-    """Return the order in force. A later term ends it, and so does another value of the option."""
+    """Return the replication order, unless a later term or a changed option superseded it."""
     view = state.following
     is_current = view.order and (view.order.term, view.order.secret) == (term(state), view.secret)
     return view.order if is_current else None
@@ -47,36 +47,36 @@ def follows(state: ClusterState) -> bool:
 
 
 def has_new_source(state: ClusterState) -> bool:
-    """Whether the option names a source for which there has been no order."""
+    """Whether ``replicate-from`` names a source that has no replication order yet."""
     view = state.following
     return bool(view.secret) and (view.order is None or view.order.secret != view.secret)
 
 
 def was_promoted(state: ClusterState) -> bool:
-    """Whether the application accepts writes, and the option still names the source it had."""
+    """Whether the application is writable while ``replicate-from`` names its former source."""
     view = state.following
     return bool(view.secret) and not has_new_source(state) and not holds_writes(view.term)
 
 
 def agent_source(state: ClusterState) -> AgentSource | None:
-    """Return the source that the pod agent is to follow, check or watch, by what is recorded."""
+    """Return the source for the pod agent to replicate from, check or monitor."""
     view, order = state.following, state.following.order
     if view.source is None or state.credentials is None:
         return None
-    # Keyed, since the report with this ID is no secret.
+    # An HMAC, so that the ID cannot reveal the password.
     text, key = repr(astuple(view.source)).encode(), state.credentials.seal.encode()
     source = AgentSource(**asdict(view.source), id=hmac.new(key, text, hashlib.sha256).hexdigest())
     is_ordered = order is not None and (order.term, order.secret) == (view.term, view.secret)
     if order and is_ordered and order.is_ready:
         return replace(source, term=order.term, confirmed=order.confirmed)
     if state.is_leader and was_promoted(state):
-        # Another ID, so that its report does not pass for a check.
+        # A different ID, so that a monitoring report is not mistaken for a source check.
         return replace(source, id=f"former-{source.id}", is_former=True)
     return source if state.is_leader and (is_ordered or has_new_source(state)) else None
 
 
 def current_report(state: ClusterState) -> SourceReport | None:
-    """Return the pod agent's report, if it is about what the agent is to do now."""
+    """Return the pod agent's report if it matches the current source and term."""
     source, report = agent_source(state), state.following.report
     is_current = source and report and (report.id, report.term) == (source.id, source.term)
     return report if is_current else None
@@ -88,7 +88,7 @@ def primary_view(state: ClusterState) -> RedisView | None:
 
 
 def has_data(primary: RedisView | None) -> bool:
-    """Whether a full sync would destroy something."""
+    """Whether the primary has keys or functions that a full sync would destroy."""
     return primary is not None and (primary.has_keys or primary.has_functions)
 
 
@@ -108,14 +108,14 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     elif (order := current_order(state)) and not order.is_ready:
         yield from _prepare_steps(state, order)
     elif order and order.confirmed and (report := current_report(state)) and report.in_sync_s:
-        # It was for the first sync. A unit with a new volume cannot tell that this is over.
+        # The confirmation covers only the first sync; a unit with a new volume would reuse it.
         yield SetAppData(c.ORDER_KEY, replace(order, confirmed="").encode())
 
 
 def why_not_now(state: ClusterState) -> str | None:
-    """Return what keeps the application itself from beginning to follow."""
+    """Return why the application cannot become a standby now, regardless of the source."""
     if units := state.units(upgrade.hosts_not_refreshed(state)):
-        # The agent of each pod takes part.
+        # Every pod's agent takes part, so all must run the same revision.
         return messages.WHY_REFRESHING.format(units=units)
     restores = any(r.work is Work.RESTORE and not r.has_ended for r in state.backups.reports)
     if restores or backup_progress.loading(state):
@@ -126,14 +126,14 @@ def why_not_now(state: ClusterState) -> str | None:
 def begin_steps(
     state: ClusterState, report: SourceReport, replaces_data: bool = False, saves: bool = False
 ) -> tuple[Step, ...]:
-    """Record an order in the next term that holds writes."""
+    """Record a replication order in the next read-only term."""
     new_term = term(state) + (2 if is_held(state) else 1)
     order = Order(new_term, state.following.secret, report.run_id, replaces_data, saves)
     return SetAppData(c.TERM_KEY, str(new_term)), SetAppData(c.ORDER_KEY, order.encode())
 
 
 def _begin_if_empty(state: ClusterState) -> Iterator[Step]:
-    # The pod agent wakes the charm for each new result of its check.
+    # No requeue is needed: the pod agent triggers a hook whenever its check result changes.
     report, primary = current_report(state), primary_view(state)
     if report is None or report.problem or has_data(primary):
         return
@@ -144,14 +144,14 @@ def _begin_if_empty(state: ClusterState) -> Iterator[Step]:
 
 
 def _prepare_steps(state: ClusterState, order: Order) -> Iterator[Step]:
-    """Wait until writes are held and no Sentinel would fail over, save the data, and begin."""
+    """Wait for fencing and suspended failover, back up the data, then mark the order ready."""
     primary = primary_view(state)
     sentinels = (view for host, view in state.sentinels.items() if host in state.planned)
     is_guarded = primary and primary.term == order.term and primary.is_guarded
     if not (primary and is_guarded and all(view.is_held for view in sentinels)):
         yield Requeue(messages.WHY_NOT_HELD)
     elif has_data(primary) and not order.replaces_data:
-        # A client has written between the check and the hold. The status asks for a confirmation.
+        # A client wrote between the check and the fence. The status asks for confirmation.
         return
     elif has_data(primary) and order.saves and not _is_saved(state, order):
         yield from _backup_steps(state, order)
@@ -163,12 +163,12 @@ def _backup_steps(state: ClusterState, order: Order) -> Iterator[Step]:
     if not order.held_s:
         yield SetAppData(c.ORDER_KEY, replace(order, held_s=state.backups.now_s).encode())
     elif _backup(state, order) is None and backups.can_start(state):
-        # The end of each job wakes the charm.
+        # No requeue is needed: a finished job triggers a hook.
         yield StartBackup()
 
 
 def _backup(state: ClusterState, order: Order) -> Report | None:
-    """Return the backup that this pod has begun since the writes are held."""
+    """Return the backup that this pod started after writes were fenced."""
     for report in state.backups.reports:
         is_copy = report.work is not Work.RESTORE and report.stored in ("", report.name)
         if is_copy and report.began_s >= order.held_s > 0:
@@ -181,23 +181,25 @@ def _is_saved(state: ClusterState, order: Order) -> bool:
     return backup is not None and backup.state is JobState.DONE
 
 
-# What statuses show; None: nothing
+# Status messages
 
 
-def _name(state: ClusterState) -> str:
+def _source_name(state: ClusterState) -> str:
     source = state.following.source
     return source.name if source else "the source"
 
 
 def _problem(state: ClusterState, report: SourceReport) -> str:
     if report.is_emptied:
-        return messages.SOURCE_DIVERGED.format(source=_name(state), leader=f"{state.app}/leader")
+        return messages.SOURCE_DIVERGED.format(
+            source=_source_name(state), leader=f"{state.app}/leader"
+        )
     form = messages.SOURCE_LOST if report.term else messages.SOURCE_REFUSED
-    return form.format(source=_name(state), reason=report.problem)
+    return form.format(source=_source_name(state), reason=report.problem)
 
 
 def why_refused(state: ClusterState) -> str | None:
-    """Return what is wrong with the secret or the source."""
+    """Return the problem with the ``replicate-from`` secret or the source, if any."""
     report = current_report(state)
     has_problem = report is not None and report.problem and not was_promoted(state)
     return state.following.problem or (_problem(state, report) if report and has_problem else None)
@@ -206,14 +208,16 @@ def why_refused(state: ClusterState) -> str | None:
 def _lost_data_status(state: ClusterState, report: SourceReport) -> str | None:
     """Return why the application and its source have different data."""
     if report.accepts_writes and not is_held(state):
-        return messages.SPLIT_BRAIN.format(source=_name(state))
+        return messages.SPLIT_BRAIN.format(source=_source_name(state))
     # A full sync replaces the wrong data, and a source that has lost data needs another remedy.
     if not report.failure or report.link is Link.COPYING or report.is_emptied:
         return None
     remedy = report.warning if report.may_pass or not report.problem else report.problem
     cause = f"{report.failure}; {remedy}" if remedy else report.failure
     leader = f"{state.app}/leader"
-    return messages.SOURCE_COMMAND_FAILED.format(source=_name(state), cause=cause, leader=leader)
+    return messages.SOURCE_COMMAND_FAILED.format(
+        source=_source_name(state), cause=cause, leader=leader
+    )
 
 
 def blocked_status(state: ClusterState) -> str | None:
@@ -223,13 +227,13 @@ def blocked_status(state: ClusterState) -> str | None:
         return lost
     may_pass = follows(state) and report is not None and report.may_pass
     if refusal := state.following.problem or (None if may_pass else why_refused(state)):
-        is_only_held = is_held(state) and not follows(state)
-        return messages.ALSO_HELD.format(problem=refusal) if is_only_held else refusal
+        is_only_fenced = is_held(state) and not follows(state)
+        return messages.ALSO_HELD.format(problem=refusal) if is_only_fenced else refusal
     lacks_consent = has_new_source(state) or (
         order and not (order.is_ready or order.replaces_data)
     )
     if lacks_consent and report and has_data(primary):
-        text = messages.HAS_DATA.format(source=_name(state), leader=leader)
+        text = messages.HAS_DATA.format(source=_source_name(state), leader=leader)
         return messages.ALSO_HELD.format(problem=text) if is_held(state) else text
     if order and not order.is_ready and (backup := _backup(state, order)):
         has_failed = backup.has_ended and backup.state is not JobState.DONE
@@ -243,21 +247,25 @@ def waiting_status(state: ClusterState) -> str | None:
     report = current_report(state)
     if not follows(state) or (report and report.link is not Link.DOWN):
         return None
-    return why_refused(state) or messages.SOURCE_NO_LINK.format(source=_name(state))
+    return why_refused(state) or messages.SOURCE_NO_LINK.format(source=_source_name(state))
 
 
 def progress_status(state: ClusterState) -> str | None:
     report = current_report(state)
     if follows(state):
         is_copying = report is not None and report.link is Link.COPYING
-        return messages.SOURCE_COPIED.format(source=_name(state)) if is_copying else None
+        return messages.SOURCE_COPIED.format(source=_source_name(state)) if is_copying else None
     if current_order(state):
-        return messages.SOURCE_PREPARED.format(source=_name(state))
-    return messages.SOURCE_CHECKED.format(source=_name(state)) if has_new_source(state) else None
+        return messages.SOURCE_PREPARED.format(source=_source_name(state))
+    return (
+        messages.SOURCE_CHECKED.format(source=_source_name(state))
+        if has_new_source(state)
+        else None
+    )
 
 
 def note(state: ClusterState) -> str | None:
-    return messages.FOLLOWS.format(source=_name(state)) if follows(state) else None
+    return messages.FOLLOWS.format(source=_source_name(state)) if follows(state) else None
 
 
 def warning_note(state: ClusterState) -> str | None:
@@ -270,19 +278,19 @@ def warning_note(state: ClusterState) -> str | None:
 
 
 def relay_note(state: ClusterState) -> str | None:
-    """Show a problem on the primary's unit too: only its relay learns why a copy fails."""
+    """Show source problems on the primary's unit too: only its relay sees sync errors."""
     is_primary = state.own_redis is not None and state.own_redis.is_primary
     return why_refused(state) if is_primary and follows(state) else None
 
 
 def action_results(state: ClusterState, now_s: float) -> dict[str, str]:
-    """Return what the action ``status`` adds."""
+    """Return the standby results of the ``status`` action."""
     if not is_held(state):
         return {}
     results, report = {"writes": "held"}, current_report(state)
     if follows(state):
         link = report.link if report else Link.DOWN
-        results |= {"source": _name(state), "source-link": link.value}
+        results |= {"source": _source_name(state), "source-link": link.value}
     if follows(state) and report:
         if report.link is Link.UP:
             results["source-lag-bytes"] = str(report.lag_bytes)

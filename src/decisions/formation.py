@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""How units become one application: passwords, first primary, services and settings."""
+"""Bootstraps the application: credentials, first primary, services and settings."""
 
 from collections.abc import Iterator
 
@@ -43,13 +43,13 @@ def record_steps(state: ClusterState) -> Iterator[s.Step]:
 
 def workload_steps(state: ClusterState) -> Iterator[s.Step]:
     for name, container in state.containers.items():
-        # Services of the image would take the ports of the charm's.
+        # The image's own services would occupy the charm's ports.
         yield from (s.StopService(name, service) for service in sorted(container.foreign))
         if container.lacks_agent:
             yield s.InstallAgent(name)
     if state.credentials is None or state.recorded_primary is None:
         return
-    # Juju repeats a `stop` that was cut off as the first hook of the next pod.
+    # Juju retries an interrupted `stop` as the first hook of the replacement pod.
     is_new_pod = not (state.is_leaving or any(each.services for each in state.containers.values()))
     is_ending = state.stopping and not (is_new_pod or failover.is_needed(state))
     if failover.has_shut_down(state) or is_ending:
@@ -57,13 +57,13 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
     if not (state.record_committed and state.passwords.are_committed):
         return
     if tls_rollout.lacks_certificate(state):
-        # TLS is on and there is no certificate: nothing starts that would speak plain text.
+        # TLS is on but there is no certificate. Never fall back to plain text.
         return
     if _can_run(state, c.SENTINEL):
         if not state.pod.sentinel.current:
             yield s.WriteFiles(c.SENTINEL)
         if c.SENTINEL not in state.pod.sentinel.running:
-            # First: while the DNS does not answer, each look-up by Sentinel takes seconds.
+            # Sync /etc/hosts first: without DNS, each lookup blocks Sentinel for seconds.
             if c.NAMES_SERVICE not in state.pod.sentinel.running:
                 yield s.StartService(c.SENTINEL, c.NAMES_SERVICE)
             if not state.volume.has_sentinel_conf:
@@ -86,7 +86,7 @@ def workload_steps(state: ClusterState) -> Iterator[s.Step]:
 
 
 def _can_run(state: ClusterState, name: str) -> bool:
-    """Whether a container has all that the charm's services need."""
+    """Whether a container meets all requirements of the charm's services."""
     container = state.containers[name]
     return container.ready and not container.lacks_agent and name not in state.missing
 
@@ -101,7 +101,7 @@ def own_redis_steps(state: ClusterState) -> Iterator[s.Step]:
     if redis is None or (state.stopping and not state.is_leaving):
         return
     lag = str(max_lag_s(state))
-    # With 0, a handover has turned the write guard off. The pod agent turns it on again.
+    # 0 means that a handover has disabled the write guard; the pod agent restores it.
     if redis.settings.get(c.MAX_LAG_SETTING) not in (lag, "0"):
         yield s.SetRedis(state.host, c.MAX_LAG_SETTING, lag)
     yield from (s.SetRedis(state.host, name, value) for name, value in due(state).items())
@@ -112,7 +112,7 @@ def own_sentinel_steps(state: ClusterState) -> Iterator[s.Step]:
     if sentinel is None or state.is_leaving:
         return
     if sentinel.primary_host is None:
-        # Not by SENTINEL MONITOR: only the file can name scripts.
+        # Rewrite the file rather than use SENTINEL MONITOR, which cannot configure scripts.
         primary = state.agreed_primary or state.recorded_primary
         if primary is not None:
             yield s.RenewSentinel(primary)
@@ -128,22 +128,22 @@ def own_sentinel_steps(state: ClusterState) -> Iterator[s.Step]:
 
 
 def _has_stale_primary(state: ClusterState, sentinel: SentinelView, agreed: str) -> bool:
-    """Whether this unit's Sentinel will never follow the majority to its primary."""
-    # Sentinels take over the primary with the higher epoch. After two failovers in a few seconds
-    # one can have the epoch of the others and the former primary, and nothing corrects it.
+    """Whether the local Sentinel is stuck on a primary that the majority has replaced."""
+    # A Sentinel only adopts a configuration with a higher epoch. After two quick failovers it can
+    # have the current epoch with the former primary, which never corrects itself.
     epochs = [v.config_epoch for v in state.sentinels.values() if v.primary_host == agreed]
     is_settled = is_primary(state, agreed) and not state.failing_over
     return is_settled and sentinel.config_epoch >= max(epochs)
 
 
 def patience_steps(state: ClusterState) -> Iterator[s.Step]:
-    """Run the hook again while this unit waits for something that causes no event."""
+    """Requeue while this unit waits for a condition that triggers no event."""
     if state.stopping or state.is_leaving or state.recorded_primary is None:
         return
     if c.REDIS not in state.pod.redis.running:
         return
     redis, sentinel = state.own_redis, state.own_sentinel
-    # Juju has an event for each unit that is still to join.
+    # No need to poll for units that have yet to join: each one triggers an event.
     joins = bool(state.not_joined)
     if sentinel is not None and not sentinel.has_majority and too_few_joined(state):
         return
@@ -157,7 +157,7 @@ def patience_steps(state: ClusterState) -> Iterator[s.Step]:
     ):
         yield s.Requeue(messages.WHY_NOT_SERVING)
     elif not sentinel.has_majority or not (joins or knows_all_units(state, sentinel, state.host)):
-        # The leader records another primary, which causes an event on all units.
+        # A different primary needs no polling: the leader's record triggers an event.
         yield s.Requeue(messages.WHY_NOT_COMPLETE)
     elif redis.is_primary and redis.write_guard < min_replicas(state):
         yield s.Requeue(messages.WHY_FEW_REPLICAS)

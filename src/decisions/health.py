@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What several decisions ask of a state, and how it shows errors of Redis and Sentinel."""
+"""Health checks shared by the decisions, and messages for Redis and Sentinel errors."""
 
 from collections.abc import Collection, Iterable
 
@@ -19,7 +19,7 @@ def is_primary(state: ClusterState, host: str | None) -> bool:
 
 
 def primary_of(state: ClusterState) -> str | None:
-    """Return the host that a majority names as primary and that confirms it; None: unknown."""
+    """Return the primary that a Sentinel majority and Redis itself agree on, if any."""
     own = state.own_sentinel
     named_here = own.primary_host if own is not None and own.has_majority else None
     host = state.agreed_primary if state.asked_all else named_here
@@ -37,12 +37,12 @@ def is_serving(redis: RedisView | None) -> bool:
 
 
 def is_persisted(state: ClusterState, redis: RedisView) -> bool:
-    """Whether all data of a Redis are on its volume, or need not be."""
+    """Whether the AOF is complete, or persistence is off."""
     return redis.is_logged or not state.config.persists
 
 
 def has_skipped_loading(state: ClusterState, redis: RedisView) -> bool:
-    """Whether a replica has not loaded its volume; it need not, since it copies its primary."""
+    """Whether a replica skipped loading its data files because it expects a full sync."""
     return state.config.persists and not (redis.has_log or redis.has_keys)
 
 
@@ -55,31 +55,31 @@ def may_be_empty(state: ClusterState) -> bool:
     if state.own_redis is not None and may_have_data(state, state.own_redis):
         return False
     had_data = state.initialised or state.host in state.empty
-    # A replica that waits has begun a file and copied nothing.
+    # Use the state from before startup: a waiting replica creates an AOF even without data.
     began_empty = state.host not in state.data_times or not state.config.persists
     return had_data and is_held_up(state) and began_empty
 
 
 def is_held_up(state: ClusterState) -> bool:
-    """Whether the service of Redis runs here, but serves nobody; it may wait."""
+    """Whether the local Redis service is running, but neither serving nor loading."""
     serves = is_serving(state.own_redis) or state.is_loading(state.host)
     return c.REDIS in state.pod.redis.running and not serves
 
 
 def has_start_guard(redis: RedisView) -> bool:
-    """Whether a primary refuses writes until most Sentinels have heard it, or have replaced it."""
+    """Whether a primary is fenced until a Sentinel majority reaches or replaces it."""
     guards = (c.START_GUARD, c.FAILOVER_GUARD)
     return redis.should_accept_writes and redis.settings.get("min-replicas-to-write") in guards
 
 
 def needs_all_hosts(state: ClusterState) -> bool:
-    """Whether this unit has to ask all hosts, not just its own nodes."""
-    shows = isinstance(state.trigger, Overview)
-    return state.is_leader or state.is_leaving or state.ordered is not None or shows
+    """Whether this unit must query all hosts, not only itself and the primary."""
+    is_overview = isinstance(state.trigger, Overview)
+    return state.is_leader or state.is_leaving or state.ordered is not None or is_overview
 
 
 def roles_disagree(state: ClusterState) -> bool:
-    """Whether this unit has to ask all hosts to judge what its Sentinel reports."""
+    """Whether Redis roles conflict with the local Sentinel, so that all hosts must be queried."""
     redis, sentinel = state.own_redis, state.own_sentinel
     if state.asked_all or sentinel is None:
         return False
@@ -89,25 +89,25 @@ def roles_disagree(state: ClusterState) -> bool:
         return True
     if redis is None or not redis.is_primary:
         return False
-    # Which of the two is right depends on what the others are about to do.
+    # Only the other Sentinels can show whether the local Redis will remain the primary.
     return sentinel.primary_host != state.host or has_start_guard(redis)
 
 
 def down_ms(state: ClusterState) -> int:
-    """Return how long the primary has been down for every Sentinel that answers."""
+    """Return the shortest primary downtime that any reachable Sentinel reports."""
     return min((view.primary_down_ms for view in state.sentinels.values()), default=0)
 
 
 def knows_latest_epoch(state: ClusterState, host: str) -> bool:
-    """Whether the Sentinel of a host knows the latest failover."""
-    # A new one counts epochs from 0 until it hears the others, which would revert what it does.
+    """Whether a host's Sentinel has the latest config epoch."""
+    # A new Sentinel starts at epoch 0, so the others would revert a failover that it led.
     sentinel = state.sentinels.get(host)
     latest = max((view.config_epoch for view in state.sentinels.values()), default=0)
     return sentinel is not None and sentinel.config_epoch >= latest
 
 
 def sentinel_is_right(state: ClusterState, view: SentinelView, host: str) -> bool:
-    """Whether a Sentinel knows exactly the planned units, with quorum and primary."""
+    """Whether a Sentinel has the expected primary, quorum and members."""
     return view.primary_host == state.recorded_primary and knows_all_units(state, view, host)
 
 
@@ -125,7 +125,7 @@ def known_units(state: ClusterState, view: SentinelView) -> set[str]:
     return {each.host for each in view.replicas if state.is_unit(each.host)}
 
 
-# Errors with which Redis or Sentinel refuse the charm
+# Error replies from Redis and Sentinel
 
 _TEXTS = {
     ErrorKind.LOGIN: messages.REFUSES_LOGIN,
@@ -135,13 +135,13 @@ _TEXTS = {
 
 
 def error_reply(state: ClusterState, kind: str, host: str) -> str:
-    """Return the error with which a node refuses the charm; empty: it gives no answer at all."""
+    """Return a node's error reply, shortened for a status; empty if there was none."""
     reply = " ".join(state.replies.get((kind, host), "").split())
     return reply[:120].rstrip(".")
 
 
 def own_refusal(state: ClusterState, kind: str) -> str | None:
-    """Return how a node of this unit refuses the charm, and what to do."""
+    """Return a status, with a remedy, for an error reply from the local Redis or Sentinel."""
     refusals = state.redis_refusals if kind == c.REDIS else state.sentinel_refusals
     refusal = refusals.get(state.host)
     if refusal is None or refusal is ErrorKind.LOADING:
@@ -151,7 +151,7 @@ def own_refusal(state: ClusterState, kind: str) -> str | None:
 
 
 def why_silent(state: ClusterState) -> str:
-    """Return why the Redis or the Sentinel of this unit is missing in the state."""
+    """Return why the local Redis or Sentinel could not be queried."""
     if state.is_loading(state.host):
         return messages.LOADING
     for kind in (c.REDIS, c.SENTINEL):

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Where logs are sent, and what goes into ``logging`` and ``grafana-dashboard``.
+"""Plans log forwarding and the data of the ``logging`` and ``grafana-dashboard`` relations.
 
 Sources: https://charmhub.io/loki-k8s/libraries/loki_push_api,
 https://charmhub.io/grafana-k8s/libraries/grafana_dashboard, and Pebble's log forwarding.
@@ -21,18 +21,18 @@ DASHBOARDS = "dashboards"
 
 @dataclass(frozen=True)
 class SendLogs(Step):
-    """Have the Pebble of a container send its logs to these targets only."""
+    """Replace the Pebble log targets of a container."""
 
     container: str
     targets: tuple[tuple[str, str], ...]
-    """Name and URL of each."""
+    """Pairs of name and URL."""
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
-    """Send logs to all units of Loki, also from a unit that leaves: its last lines matter."""
+    """Forward logs to all Loki units, even from a departing unit, whose last lines matter."""
     view = state.logs
     wanted = {
-        # Pebble takes no other URL for a target that it knows.
+        # Hash the URL into the name: Pebble ignores a URL change of an existing target.
         f"{unit}-{hashlib.sha256(url.encode()).hexdigest()[:8]}": url
         for unit, url in view.urls.items()
     }

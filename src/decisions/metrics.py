@@ -1,11 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What goes into ``metrics-endpoint``: what is scraped, the alert rules, and recorded facts.
+"""The scrape jobs, alert rules and recording rules of the ``metrics-endpoint`` relation.
 
-The exporter of each pod has its Redis at ``/metrics`` and its Sentinel at ``/scrape``. The jobs
-are the same for all units, so with TLS the leader's unit decides when ``https`` begins.
-Source: https://charmhub.io/prometheus-k8s/libraries/prometheus_scrape
+Each pod's exporter serves Redis metrics at ``/metrics`` and Sentinel metrics at ``/scrape``. All
+units share the jobs, so they switch to ``https`` when the leader's unit does. Source:
+https://charmhub.io/prometheus-k8s/libraries/prometheus_scrape
 """
 
 import json
@@ -37,11 +37,11 @@ from core.steps import (
 from decisions import restore_tests, tls_rollout
 
 MANY_CLIENTS = "> 9000"
-"""In the rules: nine tenths of the default of ``maxclients``, which no sample has."""
+"""Placeholder in the alert rules for 90% of ``maxclients``, which no metric exposes."""
 OF_FULL_MEMORY = frozenset({"RedisMemoryNearlyFull", "RedisEvictsKeys"})
-"""Alerts that a cache does not need: it is always full in the end."""
+"""Alerts that are omitted for a cache, where full memory is normal."""
 KIND_LABEL = "kind"
-"""``redis`` or ``sentinel``."""
+"""The label whose value is ``redis`` or ``sentinel``."""
 
 
 def _published_backup(state: ClusterState) -> BackupRecord:
@@ -50,7 +50,7 @@ def _published_backup(state: ClusterState) -> BackupRecord:
 
 
 def _latest_backup(state: ClusterState) -> BackupRecord:
-    """Add the jobs of this pod that have ended: each change costs a hook on every unit."""
+    """Merge in this pod's finished jobs only, since each change triggers hooks on all units."""
     own = [BackupRecord.of(each) for each in state.backups.reports if each.has_ended]
     return BackupRecord.latest([_published_backup(state), *own])
 
@@ -65,7 +65,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     if view.collectors and not state.is_leader and backup != _published_backup(state):
         yield SetUnitData(c.BACKUP_KEY, backup.encode())
     wanted = {
-        # Not the address: Juju may still give that of an earlier pod.
+        # Use the hostname: Juju may still report the IP address of an earlier pod.
         "prometheus_scrape_unit_address": state.host,
         "prometheus_scrape_unit_name": state.unit(state.host),
         "prometheus_scrape_unit_fqdn": state.host,
@@ -78,7 +78,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     view = state.metrics
     if not state.is_leader or state.is_leaving or state.stopping or not view.collectors:
         return
-    # Each begins with its time, in ten digits.
+    # Entries start with a ten-digit Unix time, so they sort chronologically.
     latest = max(view.failovers, default="")
     if latest > view.last_failover:
         yield SetAppData(c.FAILOVER_KEY, latest)
@@ -98,7 +98,7 @@ def application_data(state: ClusterState, collector: RelationView) -> dict[str, 
 
 
 def recorded_facts(state: ClusterState) -> RecordingGroup:
-    """Return rules that record as constants what no exporter measures."""
+    """Return recording rules that expose, as constants, values that only the charm knows."""
     found: list[tuple[str, str | None, float]] = [
         ("redis_planned_units", None, len(state.planned))
     ]
@@ -134,7 +134,8 @@ def _backup_facts(state: ClusterState) -> Iterator[tuple[str, int]]:
         yield "redis_last_backup_timestamp_seconds", backup.made_s
         yield "redis_last_backup_size_bytes", backup.size_bytes
     if cron := state.config.accepted.get("backup-schedule"):
-        # It passes by itself, so the alert needs no hook. The first backup is due at once.
+        # Export the due time, so the alert fires even if no hook runs. The first backup is due
+        # now.
         due_s = schedule.next_due_s(cron, backup.made_s) if backup.made_s else 0
         yield "redis_next_backup_timestamp_seconds", due_s
 
@@ -149,12 +150,12 @@ def _group_name(state: ClusterState, name: str) -> str:
 
 
 def jobs(state: ClusterState, collector: RelationView) -> list[ScrapeJob]:
-    """Return what Prometheus scrapes of each unit: its Redis and its Sentinel."""
+    """Return the scrape jobs for Redis and Sentinel."""
     redis, sentinel = _job(c.REDIS, "/metrics"), _job(c.SENTINEL, "/scrape")
     redis_has_tls = _has_tls(tls_rollout.redis_serves(state))
     sentinel_has_tls = _has_tls(tls_rollout.sentinel_serves(state))
     material = state.tls.material
-    # A certificate from a file may not have the names of the units.
+    # A certificate from a file resource may not cover the units' hostnames.
     is_named = redis_has_tls and material is not None and material.names_hosts
     if sentinel_has_tls and is_named:
         to_own_name = Relabeling(

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which units are missing, as with a dead node: Juju shows them as active for minutes."""
+"""Reports unreachable units, which Juju still shows as active for minutes after a node dies."""
 
 import messages
 from core.state import ClusterState
@@ -10,7 +10,7 @@ from core.state import ClusterState
 def note(state: ClusterState) -> str | None:
     """Return the text for the application's status."""
     if not (state.asked_all or state.pod.redis.running or state.pod.sentinel.running):
-        # The leader's pod is new, and has asked no host yet.
+        # The leader's pod is new and has not queried any host yet.
         return messages.UNITS_MISSING.format(units=state.unit(state.host))
     missing = _missing_hosts(state)
     if not missing:
@@ -21,10 +21,10 @@ def note(state: ClusterState) -> str | None:
 
 
 def _missing_hosts(state: ClusterState) -> set[str]:
-    """Return the hosts whose Redis is silent, if a hook is sure to follow when it answers again.
+    """Return the hosts with an unreachable Redis whose recovery will trigger a hook.
 
-    Sentinel wakes the charm when a replica that it reports as down is back, and Juju when a unit
-    joins. Once all have joined, the charm looks again until Sentinel has discovered them.
+    Sentinel triggers a hook when a replica comes back up, and Juju does when a unit joins. Once
+    all have joined, the charm requeues until Sentinel has discovered them.
     """
     sentinel = state.own_sentinel
     if sentinel is None or not state.asked_all:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Decisions on the option ``tls-auth-clients``: when a node requires client certificates.
+"""Rolls out ``tls-auth-clients``, which makes nodes require client certificates.
 
 Two rules keep the units connected while the option changes:
 
@@ -16,7 +16,7 @@ from core.state import ClusterState
 
 
 def stage(state: ClusterState) -> ClientAuth:
-    """Return what the nodes of this unit are to do now."""
+    """Return the mutual TLS stage that this unit's nodes should be in."""
     nodes = [node for host in (*state.planned, *state.leaving) for node in _nodes(state, host)]
     if state.tls.clients.wanted.is_on:
         all_present = all(node.client_auth is not ClientAuth.OFF for node in nodes)
@@ -26,7 +26,7 @@ def stage(state: ClusterState) -> ClientAuth:
 
 
 def _nodes(state: ClusterState, host: str) -> list[ServedCertificate]:
-    """Return what the Redis and the Sentinel of a host serve, if they have ever run."""
+    """Return the TLS configurations of a host's Redis and Sentinel, if they have ever run."""
     record = state.tls.records.get(host, TlsRecord())
     redis, sentinel = record.redis, record.sentinel
     if host == state.host:
@@ -35,7 +35,7 @@ def _nodes(state: ClusterState, host: str) -> list[ServedCertificate]:
 
 
 def authorities(state: ClusterState) -> str:
-    """Return what nodes trust for their clients, in addition to the CAs of the units."""
+    """Return the CAs trusted for clients, in addition to the units' CAs."""
     view = state.tls.clients
     if not view.wanted.is_on or view.internal is None:
         return ""
@@ -43,7 +43,7 @@ def authorities(state: ClusterState) -> str:
 
 
 def pending(state: ClusterState, trusted: str) -> list[str]:
-    """Return the hosts with a node that has yet to apply the options.
+    """Return the hosts that have not applied the mutual TLS options yet.
 
     ``trusted`` is the digest of the CAs that a node has when it requires certificates.
     """

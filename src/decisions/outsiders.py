@@ -1,14 +1,14 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the charm knows and shows of a Redis that is no unit. The pod agent has the rules."""
+"""Status messages about external Redis servers. The pod agent enforces the policy for them."""
 
 import messages
 from core.state import ClusterState
 
 
 def outside_replicas(state: ClusterState) -> frozenset[str]:
-    """Return the hosts that replicate from a primary of this application and are no units."""
+    """Return the hosts that replicate from this application's primary but are not units."""
     hosts = (host for view in state.redis.values() if view.is_primary for host in view.replicas)
     return frozenset(host for host in hosts if not state.is_unit(host))
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Decisions on passwords: how all units get from one set to the next.
+"""Rotates passwords across all units without rejecting a valid one.
 
 The secret has a serial number and, while passwords change, two passwords for some users. It goes
 through these states:
@@ -15,9 +15,9 @@ Each unit brings its Redis and its Sentinel to the state in the secret, then pub
 When all have, the leader writes the next state. So a node uses a password only after all accept
 it, and a password is dropped only after all nodes have stopped using it.
 
-No node logs in with the user of a relation, so its rotation begins with the second state. Its
-client gets the new password when all units have reached that, and the previous one stays until the
-client has taken it.
+Nodes never authenticate as a relation user, so its rotation starts in the second state. The client
+gets the new password once all units have reached that state, and the previous password stays valid
+until the client has acknowledged the new one.
 """
 
 from collections.abc import Collection, Iterator, Mapping
@@ -47,7 +47,7 @@ class ChangeSecret(Step):
 
 @dataclass(frozen=True)
 class RenewPasswords(Step):
-    """Begin to give users another password; no other change may be under way."""
+    """Start a password rotation for these users. No other rotation may be in progress."""
 
     leader_only = True
 
@@ -61,31 +61,31 @@ class ChangeRelationUsers(Step):
     new: tuple[User, ...] = ()
     gone: tuple[str, ...] = ()
     anonymous: AnonymousAccess | None = None
-    """None: it stays as it is."""
+    """None leaves anonymous access unchanged."""
 
 
 @dataclass(frozen=True)
 class CreateUsersOnPeers(Step):
-    """Create users on nodes of other units before the hooks there do."""
+    """Create users on other units' nodes without waiting for those units' hooks."""
 
     leader_only = True
     aborts_plan = True
 
     users: tuple[str, ...]
-    """By their names in the ACL of Redis; those of relations have the same on Sentinel."""
+    """Redis ACL names. Relation users have the same name on Sentinel."""
     redis: tuple[str, ...]
     sentinels: tuple[str, ...]
 
 
 @dataclass(frozen=True)
 class SetUser(Step):
-    """Set a user on a node of this unit, as the secret has it."""
+    """Apply a user from the credentials secret to the local Redis or Sentinel."""
 
     kind: str
     user: str
-    """By its name in the ACL."""
+    """The ACL name."""
     disconnect: bool = False
-    """First end its connections, which need not have had a password."""
+    """First close the user's connections, which may be unauthenticated."""
 
 
 @dataclass(frozen=True)
@@ -96,7 +96,7 @@ class RemoveUser(Step):
 
 @dataclass(frozen=True)
 class UsePassword(Step):
-    """Have a node of this unit log in elsewhere with the current password."""
+    """Set the current password for outgoing connections on the local Redis or Sentinel."""
 
     kind: str
     setting: str
@@ -109,21 +109,21 @@ class RestoreUsers(Step):
     service: str
 
 
-# How far the units are
+# Rotation progress
 
 
-def _published(state: ClusterState, host: str) -> int:
+def _published_serial(state: ClusterState, host: str) -> int:
     return state.passwords.serials.get(host, 1)
 
 
 def is_behind(state: ClusterState) -> bool:
-    """Whether this unit has yet to reach the state in the secret, or to publish that."""
+    """Whether this unit has not yet applied and published the current credentials serial."""
     credentials = state.credentials
     if credentials is None or not state.passwords.are_committed:
         return False
     # The earlier charm's passwords are dropped when all units have published a serial.
     is_unknown = state.passwords.are_in_databag and state.host not in state.passwords.serials
-    return is_unknown or _published(state, state.host) != credentials.serial
+    return is_unknown or _published_serial(state, state.host) != credentials.serial
 
 
 def under_way(state: ClusterState) -> bool:
@@ -132,16 +132,16 @@ def under_way(state: ClusterState) -> bool:
 
 
 def hosts_behind(state: ClusterState) -> tuple[str, ...]:
-    """Return the hosts that have yet to publish the state in the secret."""
+    """Return the hosts that are departing or have not published the current serial."""
     credentials = state.credentials
     if credentials is None:
         return ()
-    behind = (h for h in state.planned if _published(state, h) != credentials.serial)
+    behind = (h for h in state.planned if _published_serial(state, h) != credentials.serial)
     return (*behind, *sorted(state.leaving))
 
 
 def awaited_relation_users(state: ClusterState) -> tuple[str, ...]:
-    """Return the users of relations whose clients have yet to take their new password."""
+    """Return the relation users whose clients have not acknowledged their new password."""
     credentials = state.credentials
     if credentials is None or credentials.next:
         return ()
@@ -153,22 +153,22 @@ def _is_unused(state: ClusterState, name: str) -> bool:
 
 
 def changes_system_users(credentials: Credentials) -> bool:
-    """Whether a rotation is under way for a user that belongs to no relation."""
+    """Whether a system user's password is being rotated."""
     return bool(credentials.next) or not all(map(acl.is_relation_user, credentials.previous))
 
 
 def is_settled(state: ClusterState) -> bool:
-    """Whether a rotation may begin: only clients of relations may have yet to take a password."""
+    """Whether a rotation may start. Pending acknowledgements by clients do not prevent it."""
     credentials = state.credentials
     return (
         credentials is not None
         and not changes_system_users(credentials)
         and state.passwords.written is None
-        and all(_published(state, host) == credentials.serial for host in state.planned)
+        and all(_published_serial(state, host) == credentials.serial for host in state.planned)
     )
 
 
-# This unit
+# Steps of every unit
 
 
 def expected(credentials: Credentials, kind: str) -> Logins:
@@ -182,7 +182,7 @@ def expected(credentials: Credentials, kind: str) -> Logins:
 
 
 def logins_in_conf(text: str) -> dict[str, str]:
-    """Return ``Logins.used`` of a ``sentinel.conf``."""
+    """Return the hashes of the outgoing passwords in a ``sentinel.conf``, by setting."""
     lines = (line.split()[1:] for line in text.splitlines() if line.startswith("sentinel "))
     settings = acl.logins(c.SENTINEL)
     return {words[0]: digest(words[-1]) for words in lines if words[1:] and words[0] in settings}
@@ -191,14 +191,14 @@ def logins_in_conf(text: str) -> dict[str, str]:
 def login_steps(state: ClusterState) -> Iterator[Step]:
     refusals = {c.REDIS: state.redis_refusals, c.SENTINEL: state.sentinel_refusals}
     for kind, refused in refusals.items():
-        # Otherwise another process of the pod answers on the port.
+        # If the service is not running, the error came from another process on its port.
         runs = kind in state.containers[kind].running
         if runs and refused.get(state.host) is ErrorKind.LOGIN:
             yield RestoreUsers(kind)
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
-    """Bring this unit's nodes to the state in the secret, then publish its serial."""
+    """Apply the credentials to the local nodes, then publish the serial."""
     if state.credentials is None or state.stopping:
         return
     if not is_behind(state):
@@ -226,10 +226,10 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _incomplete_users(state: ClusterState) -> list[str]:
-    """Return the users of this unit's Redis that have their passwords, but not yet their rights.
+    """Return the local Redis users whose passwords are current but whose ACL rules are not.
 
-    The ACL file cannot always have them, and during a refresh a leader of an earlier revision
-    creates users with the rights of that revision.
+    The ACL file cannot always contain the full rules. Also, during a refresh, a leader on an
+    earlier revision creates users with that revision's rules.
     """
     credentials, now = state.credentials, state.passwords.redis_logins
     if credentials is None or now is None:
@@ -254,7 +254,8 @@ def _node_steps(credentials: Credentials, kind: str, now: Logins | None) -> Iter
     for user, digests in wanted.accepted.items():
         has = now.accepted.get(user)
         if has != digests:
-            # One without any password is left where a hook was cut off while it closed access.
+            # A user without passwords is left by a hook interrupted while closing anonymous
+            # access.
             was_open = has is not None and (NO_PASSWORD in has or not has)
             yield SetUser(kind, user, disconnect=was_open and NO_PASSWORD not in digests)
     for user in sorted(now.accepted.keys() - wanted.accepted):
@@ -265,13 +266,13 @@ def _node_steps(credentials: Credentials, kind: str, now: Logins | None) -> Iter
             yield UsePassword(kind, setting)
 
 
-# The leader
+# Steps of the leader
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    """Write the next state when every unit has reached the present one.
+    """Advance the rotation once every unit has applied the current credentials.
 
-    Units that leave are waited for as well: until they are gone they may log in anywhere.
+    Departing units count too, since they may authenticate to any node until they are gone.
     """
     credentials = state.credentials
     if not state.is_leader or credentials is None or not state.passwords.are_committed:
@@ -286,7 +287,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         return
     serial = credentials.serial + 1
     if credentials.next:
-        yield ChangeSecret(_using(credentials, credentials.next))
+        yield ChangeSecret(_with_current_passwords(credentials, credentials.next))
     elif any(_is_unused(state, name) for name in credentials.previous):
         kept = {n: text for n, text in credentials.previous.items() if not _is_unused(state, n)}
         yield ChangeSecret(replace(credentials, serial=serial, previous=kept))
@@ -298,14 +299,14 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def begin(credentials: Credentials, new: Mapping[str, str]) -> ChangeSecret:
-    """Return the step that begins a rotation; no other one may be under way."""
+    """Return the step that starts a rotation. No other rotation may be in progress."""
     if all(map(acl.is_relation_user, new)):
-        return ChangeSecret(_using(credentials, new))
+        return ChangeSecret(_with_current_passwords(credentials, new))
     return ChangeSecret(replace(credentials, serial=credentials.serial + 1, next=dict(new)))
 
 
-def _using(credentials: Credentials, new: Mapping[str, str]) -> Credentials:
-    """Return the state in which these passwords are the current ones."""
+def _with_current_passwords(credentials: Credentials, new: Mapping[str, str]) -> Credentials:
+    """Return the credentials with ``new`` as the current passwords."""
     serial = credentials.serial + 1
     return replace(
         credentials,
@@ -326,9 +327,9 @@ def with_relation_users(
     gone: Collection[str],
     anonymous: AnonymousAccess | None = None,
 ) -> Credentials:
-    """Return the passwords with other users of relations. A rotation may be under way; it goes on.
+    """Add and remove relation users, without disturbing a rotation in progress.
 
-    ``anonymous``: None leaves it as it is.
+    Anonymous access is unchanged if ``anonymous`` is None.
     """
     assert all(acl.is_relation_user(user.name) for user in new)
     serial = credentials.serial + 1
@@ -349,9 +350,9 @@ def with_relation_users(
 
 
 def set_follower_password(credentials: Credentials, password: str) -> ChangeSecret:
-    """Return the step that gives followers this password and no other; empty: removes their user.
+    """Return the step that replaces the standby password. An empty one removes the user.
 
-    No node logs in with it, so a rotation that is under way goes on.
+    No node authenticates as this user, so a rotation in progress is unaffected.
     """
     serial = credentials.serial + 1
     return ChangeSecret(replace(credentials, serial=serial, follower_password=password))
@@ -360,8 +361,9 @@ def set_follower_password(credentials: Credentials, password: str) -> ChangeSecr
 def for_clients(state: ClusterState) -> Credentials | None:
     """Return the passwords to give to clients.
 
-    What this hook has written counts at once, so that clients need not wait for the next hook;
-    but not while a unit is on its way to the state before, and would remove new users again.
+    Credentials written in this hook are used immediately, which saves clients a hook. The
+    exception is while a unit is still applying the previous serial, as it would delete the new
+    users.
     """
     if state.passwords.written is None or hosts_behind(state):
         return state.credentials
@@ -371,11 +373,11 @@ def for_clients(state: ClusterState) -> Credentials | None:
 def admissions(state: ClusterState, since: Mapping[str, int]) -> Iterator[Step]:
     """Create users on all nodes before their clients get the passwords.
 
-    ``since`` has the serial with which each came, by name in the ACL of Redis.
+    ``since`` maps each Redis ACL name to the serial that introduced the user.
     """
-    # A node that does not answer reads its users when it starts.
+    # Unreachable nodes are skipped: they load their users at startup.
     serial = max(since.values(), default=0)
-    lacks = [host for host in state.planned if _published(state, host) < serial]
+    lacks = [host for host in state.planned if _published_serial(state, host) < serial]
     if lacks:
         redis = tuple(host for host in lacks if host in state.redis)
         sentinels = tuple(host for host in lacks if host in state.sentinels)
@@ -387,7 +389,7 @@ def waiting_steps(state: ClusterState) -> Iterator[Step]:
         yield Requeue(messages.WHY_ROTATING)
 
 
-# What the statuses show
+# Status messages
 
 
 def not_given(state: ClusterState) -> str | None:
@@ -395,14 +397,14 @@ def not_given(state: ClusterState) -> str | None:
 
 
 def units_refuse(state: ClusterState) -> str | None:
-    """Show which units refuse the charm's login; another application may have their address."""
+    """Report units that reject the charm's password; another application may have their IP."""
     refusals = [*state.redis_refusals.items(), *state.sentinel_refusals.items()]
     hosts = {host for host, why in refusals if why is ErrorKind.LOGIN and host in state.planned}
     return messages.UNITS_REFUSE.format(units=state.units(hosts)) if hosts else None
 
 
 def by_hand(state: ClusterState) -> str | None:
-    """Show whose password was changed on the nodes of this unit alone."""
+    """Report users whose password was changed manually on this unit."""
     if state.credentials is None or is_behind(state):
         return None
     found = []

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which Redis has to restart, and for which options.
+"""Finds the Redis servers that need a restart to apply an option.
 
 Redis reads the number of databases, its modules and some settings only when it starts. The leader
 records such a value, and a restart is pending on each Redis that differs from the record.
@@ -18,11 +18,11 @@ from decisions.health import is_primary
 
 ON_ERROR, EXIT = "propagation-error-behavior", "panic-on-replicas"
 SETTINGS_READ = frozenset({"databases", ON_ERROR})
-"""The settings that are collected for this, besides those of ``redis-conf``."""
+"""The settings queried to detect pending restarts, besides those of ``redis-conf``."""
 
 
 def options_of(state: ClusterState, redis: RedisView) -> set[str]:
-    """Return the options whose recorded value a Redis gets only by a restart."""
+    """Return the options that this Redis can apply only by restarting."""
     databases, setup = state.config.databases, state.setup.recorded
     is_pending = {
         "databases": int(redis.settings.get("databases", databases)) < databases,
@@ -41,18 +41,18 @@ def hosts(state: ClusterState) -> tuple[str, ...]:
 
 
 def unrecorded_options(state: ClusterState) -> set[str]:
-    """Return the options whose new value is recorded once every Redis exits on errors."""
+    """Return the changed options that wait until every Redis exits on replication errors."""
     is_new = {"databases": state.config.more_databases, "modules": state.setup.changes_modules}
     return {option for option, changes in is_new.items() if changes}
 
 
 def exits_on_errors(redis: RedisView) -> bool:
-    """Whether, as a replica, it exits rather than skip a write that it cannot apply."""
+    """Whether this Redis exits rather than skip a replicated write that it cannot apply."""
     return redis.settings.get(ON_ERROR) == EXIT
 
 
 def options(state: ClusterState) -> str:
-    """Return the options that restarts are needed for, for a message; empty: there are none."""
+    """Return the comma-separated options that need a restart; empty if there are none."""
     pending = {name for host in hosts(state) for name in options_of(state, state.redis[host])}
     return ", ".join(sorted(pending or unrecorded_options(state)))
 

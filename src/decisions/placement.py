@@ -1,20 +1,20 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What to say when a majority of the units share a node."""
+"""Warns when a majority of the units run on one Kubernetes node."""
 
 import messages
 from core.state import ClusterState
 
 
 def warning(state: ClusterState) -> str | None:
-    """Return the text for the application's status; None also if no other node is known."""
+    """Return the application status note, unless the cluster seems to have only one node."""
     node = state.maintenance.shared_node
     return None if node is None or node.is_only_node else note(state)
 
 
 def note(state: ClusterState) -> str | None:
-    """Return the text for the action ``status``."""
+    """Return the note for the ``status`` action."""
     node = state.maintenance.shared_node
     if node is None:
         return None

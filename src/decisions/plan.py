@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The plan of a unit: what it can do now, in order.
+"""Combines all decisions into one ordered plan.
 
-Any plan may be cut after any step, by a crash or by the end of the hook's time. The next one
-follows from the state that is there then, so it does the rest.
+A crash or the hook's time budget may interrupt a plan after any step. The next plan is computed
+from the resulting state, and so completes the work.
 """
 
 import messages
@@ -31,19 +31,19 @@ from decisions import (
 )
 
 DECISIONS = (
-    # What the leader records: passwords, options, units, the first primary.
+    # The leader records credentials, options, units and the first primary.
     external_access.record_steps,
     formation.record_steps,
     server_setup.leader_steps,
     following.leader_steps,
     failover_quorum.leader_steps,
-    # Who may log in to the nodes of this unit.
+    # Update the local ACL users.
     password_rotation.unit_steps,
-    # Files, services and logins of this unit.
+    # Write files, start services and apply TLS.
     formation.workload_steps,
     password_rotation.login_steps,
     tls_rollout.unit_steps,
-    # Role and settings of its Redis and its Sentinel, and what it publishes.
+    # Configure the local Redis and Sentinel, and publish unit data.
     formation.own_redis_steps,
     formation.own_sentinel_steps,
     restarts.unit_steps,
@@ -54,9 +54,9 @@ DECISIONS = (
     logs_and_dashboards.unit_steps,
     upgrade.unit_steps,
     start_failure.unit_steps,
-    # What it does for the others before it leaves.
+    # Hand over before this unit is removed.
     failover.leaving_steps,
-    # What the leader does for all.
+    # The leader manages the whole application.
     failover.leader_steps,
     server_setup.database_steps,
     restarts.leader_steps,
@@ -71,10 +71,10 @@ DECISIONS = (
     upgrade.leader_steps,
     # Backups matter less than any step that keeps Redis serving.
     backups.unit_steps,
-    # What causes no event when it changes, so the unit looks again.
+    # Requeue for conditions that trigger no event.
     formation.patience_steps,
 )
-"""The functions that decide, in the order of safety."""
+"""The decision functions, in the order in which their steps are safe to run."""
 
 
 def next_steps(state: ClusterState) -> tuple[Step, ...]:
@@ -85,10 +85,10 @@ def next_steps(state: ClusterState) -> tuple[Step, ...]:
         return (Requeue(messages.WHY_NO_PASSWORDS),)
     if not (state.units_known or state.planned):
         return (Requeue(messages.WHY_UNITS_UNKNOWN),)
-    # The leader may plan a step for its own unit and once more for all.
+    # Deduplicate: the leader may plan the same step as a unit and as the leader.
     return tuple(dict.fromkeys(step for decide in DECISIONS for step in decide(state)))
 
 
 def first_reason_to_wait(state: ClusterState) -> str | None:
-    """Return the first thing that this unit waits for."""
+    """Return the reason of the plan's first ``Requeue``, if any."""
     return next((step.reason for step in next_steps(state) if isinstance(step, Requeue)), None)

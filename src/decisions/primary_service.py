@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Whether clients get the name of the primary Service. The pod agent keeps the Service itself."""
+"""Decides whether clients get the primary Service's name. The pod agent manages the Service."""
 
 from collections.abc import Iterator
 
@@ -17,7 +17,7 @@ def service_host(state: ClusterState) -> str:
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    """Record the name of the Service while it leads to the primary."""
+    """Record the Service's hostname while it routes to the primary."""
     report, primary = state.service, primary_of(state)
     if primary is None:
         return
@@ -25,16 +25,16 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         if state.clients.name != service_host(state):
             yield SetAppData(c.NAME_KEY, service_host(state))
     elif report.error:
-        # A new pod that cannot reach Kubernetes knows nothing against the labels.
+        # A new pod that cannot reach Kubernetes has no evidence that the labels are wrong.
         if state.clients.name and (report.leads_to or report.forbidden):
             yield SetAppData(c.NAME_KEY, "")
     elif not state.clients.name and c.SERVICE_KEEPER in state.pod.sentinel.running:
-        # The pod agent wakes the charm only for a failure and its end.
+        # Poll: the pod agent triggers a hook only when an error appears or clears.
         yield Requeue(messages.WHY_NO_KUBERNETES)
 
 
 def stale_note(state: ClusterState) -> str | None:
-    """Return why the Service, on which clients may rely, does not follow the primary."""
+    """Return a warning if the primary Service is in use but could not be updated."""
     report = state.service
     if not report.error or not (report.leads_to or state.clients.name):
         return None

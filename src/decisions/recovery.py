@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Lost and damaged data, and what is wrong with the volume of this unit."""
+"""Handles lost data, corrupt data and volume problems."""
 
 from collections.abc import Iterator
 
@@ -13,13 +13,13 @@ from core.steps import AllowEmptyPrimary, SetAppData, SetUnitData, Step
 from decisions.health import is_persisted, may_have_data
 
 START_EMPTY = SetAppData(c.INITIALISED_KEY, "")
-"""The application gets a first primary once more."""
+"""The step that bootstraps the application again, with an empty primary."""
 
 
 def has_lost_all(state: ClusterState) -> bool:
     """Whether the application has had data, and each unit has published that it has none."""
-    # A unit that does not answer may have data, and so may one that leaves. What a unit has
-    # published may be older than what it has copied since.
+    # Unreachable and departing units may have data. Also check each live Redis, which may have
+    # synced since its unit published.
     return (
         state.asked_all
         and state.initialised
@@ -58,14 +58,14 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 def unit_steps(state: ClusterState) -> Iterator[Step]:
     begins = state.recorded_primary == state.host and not state.initialised
     if begins and state.volume.is_empty and state.own_redis is None:
-        # The guarded start waits for this file.
+        # The pod agent waits for this permit before it starts Redis.
         yield AllowEmptyPrimary()
     if state.volume.is_empty != (state.host in state.empty):
         yield SetUnitData(c.EMPTY_KEY, "true" if state.volume.is_empty else "")
 
 
 def why_no_repair(state: ClusterState, confirmed: int) -> str | None:
-    """Return why not to cut ``confirmed`` bytes off the append-only file; None: do it."""
+    """Return why ``confirmed`` bytes must not be truncated from the AOF, or None if they may."""
     found = state.volume.damage
     if found is None:
         return messages.NOT_DAMAGED
@@ -80,7 +80,7 @@ def _unreadable(found: AofDamage) -> str:
     return messages.UNREADABLE.format(file=found.file, total=found.total, why=found.why)
 
 
-# What statuses show; None: nothing
+# Status messages
 
 
 def damaged(state: ClusterState) -> str | None:
@@ -102,14 +102,14 @@ def unusable(state: ClusterState) -> str | None:
 
 
 def not_kept(state: ClusterState) -> str | None:
-    """Return that the last write to the append-only file failed."""
+    """Return a status if the last AOF write failed."""
     if state.own_redis is None or state.own_redis.persists:
         return None
     return messages.CANNOT_PERSIST.format(pod=state.host.split(".")[0])
 
 
 def not_rewritten(state: ClusterState) -> str | None:
-    """Return that what a replica has copied does not get into its append-only file."""
+    """Return a status if a replica is ineligible because its AOF rewrite failed."""
     redis = state.own_redis
     if redis is None or redis.is_primary or redis.priority != c.NOT_ELIGIBLE:
         return None

@@ -3,8 +3,8 @@
 
 """The run-time settings that Redis and Sentinel should have.
 
-Those that follow from options are set once on a running Redis. What an operator changes at
-runtime stays until the option changes or Redis restarts, and the status shows it.
+Settings derived from options are applied to a running Redis once. A manual change stays until the
+option changes or Redis restarts, and is reported in the status.
 """
 
 import constants as c
@@ -16,25 +16,25 @@ from decisions.health import has_start_guard, is_serving
 FAILOVER_TIMEOUT_MS = "4000"
 """Sentinel repeats a failed election or failover after twice this time."""
 PARALLEL_SYNCS = "9"
-"""All follow at once. One by one, Sentinel names the old primary for another second each."""
+"""Reconfigure all replicas at once. Each sequential one delays the failover's end by a second."""
 
 
 def min_replicas(state: ClusterState) -> int:
-    """Return how many replicas must be in sync before the primary takes a write."""
-    # One of them has to be on its side when it is cut off from a majority. Of two units none could
-    # be missing.
+    """Return how many replicas must be in sync for the primary to accept writes."""
+    # Just enough to fence a primary in a minority partition. With two units, requiring a replica
+    # would tolerate no failure.
     return len(state.planned) - state.quorum if len(state.planned) >= 3 else 0
 
 
 def max_lag_s(state: ClusterState) -> int:
-    """Return after how many seconds without a replica in sync a primary refuses writes."""
-    # Replicas report once a second and Redis counts whole seconds, so 1 would refuse some writes
-    # with nothing wrong.
+    """Return ``min-replicas-max-lag``."""
+    # Replicas acknowledge once a second and Redis counts whole seconds, so 1 would reject some
+    # writes in a healthy cluster.
     return 3 if state.config.down_after_ms >= 5000 else 2
 
 
 def pause_ms(state: ClusterState) -> int:
-    """Return how long a restore or a demotion may pause writes, in case it is cut off."""
+    """Return the timeout of the write pause during a restore or demotion."""
     # A paused node does not answer Sentinel, which must not report it as down.
     return min(4000, state.config.down_after_ms - 500)
 
@@ -44,12 +44,14 @@ def start_down_after_ms(state: ClusterState) -> int:
 
 
 def is_patient(state: ClusterState, sentinel: SentinelView) -> bool:
-    """Whether a Sentinel is to keep the longer ``down-after-milliseconds`` of its start."""
-    # With the shorter one it counts all the time in which it has not heard the primary so far.
-    patience = sentinel.options.get("down-after-milliseconds")
+    """Whether Sentinel should keep its longer startup ``down-after-milliseconds``."""
+    # A lower value applies retroactively, and could flag a starting primary as down at once.
+    down_after = sentinel.options.get("down-after-milliseconds")
     redis = state.own_redis
     serves = is_serving(redis) and redis is not None and not has_start_guard(redis)
-    return patience == str(start_down_after_ms(state)) and not (serves and sentinel.hears_primary)
+    return down_after == str(start_down_after_ms(state)) and not (
+        serves and sentinel.hears_primary
+    )
 
 
 def sentinel_options(state: ClusterState) -> dict[str, str]:
@@ -61,10 +63,10 @@ def sentinel_options(state: ClusterState) -> dict[str, str]:
     }
 
 
-# Settings that follow from options
+# Settings derived from options
 
 _ALL_EVENTS = "g$lshzxetd"
-"""The classes for which Redis writes A."""
+"""The keyspace event classes that Redis abbreviates as A."""
 
 
 def wanted(state: ClusterState) -> dict[str, str]:
@@ -76,20 +78,20 @@ def wanted(state: ClusterState) -> dict[str, str]:
 
 
 def _live(state: ClusterState) -> dict[str, str]:
-    """Return the same, and those of ``redis-conf`` that the running Redis can take."""
-    # It knows the settings of a module only once it has that module.
+    """Return the desired settings that can be applied at run time, including ``redis-conf``."""
+    # Redis knows a module's settings only once the module is loaded.
     known = state.own_redis.settings if state.own_redis else {}
-    further = state.setup.in_use.settings
-    return wanted(state) | {s.name: s.value for s in further if s.is_live and s.name in known}
+    extra = state.setup.in_use.settings
+    return wanted(state) | {s.name: s.value for s in extra if s.is_live and s.name in known}
 
 
 def due(state: ClusterState) -> dict[str, str]:
-    """Return the settings from options that are still to be set on the Redis of this unit."""
+    """Return the desired settings that have not been applied to the local Redis yet."""
     return {n: v for n, v in _differing(state).items() if state.applied_settings.get(n) != v}
 
 
 def applied(state: ClusterState) -> dict[str, str]:
-    """Return those that have been set by now, to be remembered."""
+    """Return the settings applied so far, to be stored for the next hook."""
     if state.own_redis is None:
         return dict(state.applied_settings)
     differing = _differing(state)
@@ -100,7 +102,7 @@ def applied(state: ClusterState) -> dict[str, str]:
 
 
 def _differing(state: ClusterState) -> dict[str, str]:
-    """Return the wanted settings for which Redis has another value."""
+    """Return the desired settings whose live value differs."""
     redis = state.own_redis
     found = {} if redis is None else redis.settings
     return {n: v for n, v in _live(state).items() if not _is_same(n, v, found.get(n))}
@@ -110,12 +112,12 @@ def _is_same(name: str, value: str, found: str | None) -> bool:
     if found is not None and name == "notify-keyspace-events":
         return set(value.replace("A", _ALL_EVENTS)) == set(found.replace("A", _ALL_EVENTS))
     if (name, value, found) == ("appendfsync", "no", "everysec"):
-        # The pod agent sets it for a moment every second, and for good after a failed fsync.
+        # The pod agent sets everysec briefly each second, and permanently after a failed fsync.
         return True
     return value == found
 
 
-# What statuses show; None: nothing
+# Status messages
 
 
 def memory_full(state: ClusterState) -> str | None:
@@ -144,7 +146,7 @@ def by_hand(state: ClusterState) -> str | None:
 
 
 def has_no_limit(state: ClusterState) -> str | None:
-    """Return that ``maxmemory`` is a share of a memory limit that the container lacks."""
+    """Return a note if ``maxmemory`` is a percentage but the container has no memory limit."""
     container = state.pod.redis
     is_chosen = state.config.memory_percent not in (None, c.DEFAULT_MEMORY_PERCENT)
     is_unlimited = container.current and container.memory_bytes is None

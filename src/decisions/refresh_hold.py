@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Where a refresh stands, and how to go on or back. The pod agent keeps the partition itself."""
+"""Status and action checks for a paused refresh. The pod agent manages the partition."""
 
 from collections.abc import Iterator
 
@@ -34,7 +34,7 @@ def paused(state: ClusterState) -> str | None:
 
 
 def unit_note(state: ClusterState) -> str | None:
-    """Return the status in the lowest old unit, which knows the rollback command.
+    """Return the refresh status on the lowest unrefreshed unit, which knows how to roll back.
 
     The highest unit shows it too while old units run no hooks, since the leader may be one.
     """
@@ -57,7 +57,7 @@ def status(state: ClusterState) -> str | None:
         all=refresh.pods,
         # Not the leader: this command has to work even if the status is never updated again.
         unit=state.units(state.planned[-1:]),
-        reason=_awaited(state, refresh),
+        reason=_wait_reason(state, refresh),
         remarks=". ".join(_remarks(state, refresh)),
     )
 
@@ -70,13 +70,13 @@ def _remarks(state: ClusterState, refresh: Refresh) -> Iterator[str]:
     yield rollback(state, refresh)
 
 
-def _awaited(state: ClusterState, refresh: Refresh) -> str:
+def _wait_reason(state: ClusterState, refresh: Refresh) -> str:
     texts = {Phase.STARTING: messages.WHY_NOT_STARTED, Phase.COPYING: messages.WHY_NOT_COPIED}
     return texts.get(refresh.phase, messages.WHY_REPLACED).format(unit=state.unit(refresh.pod))
 
 
 def rollback(state: ClusterState, refresh: Refresh) -> str:
-    """Return the rollback command, or that a rollback is not possible.
+    """Return the rollback command, or a message that a rollback is impossible.
 
     Only an old unit knows the command, and whether its server reads the primary's data.
     """
@@ -91,30 +91,30 @@ def rollback(state: ClusterState, refresh: Refresh) -> str:
     return messages.TO_ROLL_BACK.format(command=f"juju refresh {state.app} {charm}{image}")
 
 
-# The actions
+# Action preconditions
 
 
 def why_not_resume(state: ClusterState, check_health: bool) -> str | None:
     """Return why ``resume-refresh`` fails."""
     refresh = state.maintenance.refresh
     if refresh is None or refresh.phase is Phase.REPLACING:
-        return _nothing_held(state)
+        return _not_paused_message(state)
     if check_health and refresh.phase is not Phase.PAUSED:
-        return _failed(_awaited(state, refresh), "check-health-of-refreshed-units")
+        return _failed(_wait_reason(state, refresh), "check-health-of-refreshed-units")
     return None
 
 
 def why_not_force(state: ClusterState, checks: frozenset[str]) -> str | None:
-    """Return why ``force-refresh-start`` fails, with those of ``START_CHECKS`` that are on."""
+    """Return why ``force-refresh-start`` fails, given the enabled ``checks``."""
     refresh = state.maintenance.refresh
     if checks == frozenset(START_CHECKS):
         return messages.NOTHING_FORCED.format(checks=", ".join(START_CHECKS))
     if refresh is None or refresh.phase is Phase.REPLACING:
-        return _nothing_held(state)
+        return _not_paused_message(state)
     if len(refresh.refreshed) > 1:
         return messages.REFRESH_STARTED
     if CHECK_WORKLOAD in checks and refresh.phase is Phase.STARTING:
-        return _failed(_awaited(state, refresh), CHECK_WORKLOAD)
+        return _failed(_wait_reason(state, refresh), CHECK_WORKLOAD)
     if CHECK_DATA in checks and refresh.phase is not Phase.PAUSED:
         return _failed(messages.WHY_NOT_COPIED.format(unit=state.unit(refresh.pod)), CHECK_DATA)
     if CHECK_OTHERS in checks and (reason := _why_others_are_unfit(state, refresh)):
@@ -132,7 +132,7 @@ def _why_others_are_unfit(state: ClusterState, refresh: Refresh) -> str | None:
     return messages.WHY_NOT_ALL_FIT.format(units=state.units(unfit)) if unfit else None
 
 
-def _nothing_held(state: ClusterState) -> str:
+def _not_paused_message(state: ClusterState) -> str:
     if state.maintenance.is_forbidden:
         return messages.HOLD_NEEDS_TRUST.format(app=state.app)
     return messages.NOTHING_HELD

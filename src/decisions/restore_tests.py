@@ -23,7 +23,7 @@ from decisions import disk_space, upgrade
 class StartRestoreTest(Step):
     leader_only = True
     reserved_bytes: int
-    """The disk space that the test leaves to Redis."""
+    """The disk space that the test must leave free for Redis."""
 
 
 @dataclass(frozen=True)
@@ -33,7 +33,7 @@ class StopRestoreTest(Step):
 
 @dataclass(frozen=True)
 class LogRestoreTest(Step):
-    """Log a result with the log of its process, and remove both from the pod."""
+    """Log a test's result and output, then delete both from the pod."""
 
     result: RestoreTest = field(repr=False)
 
@@ -42,16 +42,16 @@ def schedule_of(state: ClusterState) -> str:
     return state.config.accepted.get("backup-verify-schedule", "")
 
 
-def _leads(state: ClusterState) -> bool:
+def _is_active_leader(state: ClusterState) -> bool:
     return state.is_leader and not (state.is_leaving or state.stopping)
 
 
 def record_steps(state: ClusterState) -> Iterator[Step]:
     """Record a result. Without a schedule, stop the test and clear the peer relation."""
     view, is_on = state.restore_tests, bool(schedule_of(state))
-    if view.runs and not (is_on and _leads(state)):
+    if view.runs and not (is_on and _is_active_leader(state)):
         yield StopRestoreTest()
-    if _leads(state):
+    if _is_active_leader(state):
         if is_on != bool(view.enabled_s):
             since = str(int(state.backups.now_s)) if is_on else ""
             yield SetAppData(c.RESTORE_TESTS_SINCE_KEY, since)
@@ -70,9 +70,13 @@ def _due_s(state: ClusterState) -> int:
 
 
 def next_start_s(state: ClusterState) -> float:
-    """Return from when on this unit starts a test; infinity: it starts none."""
+    """Return when this unit starts the next test, or infinity if it will not."""
     view, latest = state.backups, state.restore_tests.latest
-    if not (_leads(state) and schedule_of(state)) or view.problem or view.is_store_awaited:
+    if (
+        not (_is_active_leader(state) and schedule_of(state))
+        or view.problem
+        or view.is_store_awaited
+    ):
         return math.inf
     if latest is None or latest.has_passed:
         return _due_s(state)
@@ -105,7 +109,7 @@ def action_results(state: ClusterState) -> dict[str, str]:
 
 
 def facts(state: ClusterState) -> Iterator[tuple[str, float]]:
-    """Yield the metrics. The due time passes by itself, so the alert needs no hook."""
+    """Yield the restore test metrics. The due time lets the alert fire even if no hook runs."""
     view = state.restore_tests
     if not (schedule_of(state) and view.enabled_s):
         return

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which modules, settings and databases the leader records, and which modules a Redis loads.
+"""Records modules, extra settings and the database count, and selects the modules to load.
 
-``redis_config`` applies what Redis can change while it runs, and ``restarts`` the rest.
+``redis_config`` applies the run-time settings, and ``restarts`` the rest.
 """
 
 from collections.abc import Iterator
@@ -21,20 +21,20 @@ from decisions.pending_restart import exits_on_errors
 
 def is_new(state: ClusterState) -> bool:
     """Whether the application is being deployed, and its modules are not recorded yet."""
-    # Not by ``initialised``, which is also false while an old application starts empty.
+    # ``initialised`` is unsuitable here: it is also false after start-empty.
     has_begun = state.recorded_primary or state.setup.recorded or state.passwords.are_in_databag
     return state.setup.is_marked_new or not has_begun
 
 
 def holds_first_start(state: ClusterState) -> bool:
-    """Whether Redis waits for the leader's check, which spares a new application a restart."""
+    """Whether Redis delays its first start until the setup is validated, to avoid a restart."""
     return is_new(state) and state.setup.is_pending
 
 
 def files_to_load(state: ClusterState, shipped: tuple[str, ...]) -> tuple[str, ...]:
-    """Return which module files of its image the Redis of this unit loads."""
+    """Return the image's module files that the local Redis should load."""
     if is_new(state):
-        # As the entry point of the image does.
+        # Load all modules, like the image's entrypoint.
         return shipped
     return module_files(state.setup.in_use.modules, shipped)
 
@@ -42,10 +42,10 @@ def files_to_load(state: ClusterState, shipped: tuple[str, ...]) -> tuple[str, .
 def chosen_modules(
     state: ClusterState, request: Request, shipped: tuple[str, ...]
 ) -> tuple[str, ...]:
-    """Return the names of the modules that a request means on an image."""
+    """Resolve a request to module names, given the files that the image ships."""
     recorded = state.setup.recorded
     if recorded is not None and request.modules in ("", recorded.request.modules):
-        # Also "all" stays what it was, so that a new image changes nothing.
+        # Even "all" is not resolved again, so that a new image does not change the modules.
         return recorded.modules
     if request.modules == ALL or (not request.modules and is_new(state)):
         return tuple(sorted({module_name(file) for file in shipped}))
@@ -53,16 +53,16 @@ def chosen_modules(
 
 
 def drops_modules(state: ClusterState, host: str | None) -> bool:
-    """Whether the Redis of a host has a module that it will not have after a restart."""
+    """Whether restarting a host's Redis would unload a module."""
     redis, recorded = state.redis.get(host or ""), state.setup.recorded
     return bool(redis and recorded and redis.modules - {*recorded.modules})
 
 
 def needs_check(state: ClusterState) -> bool:
-    """Whether the leader has to ask the server before it records, or orders a restart."""
+    """Whether the leader must validate the setup before recording it or granting a restart."""
     if not state.is_leader or state.is_leaving or state.setup.request is None:
         return False
-    # Clients can write data of a module for as long as the primary has it.
+    # Recheck between restarts: clients can write module data while the primary has the module.
     is_between_restarts = state.restarting not in pending_restart.hosts(state)
     return state.setup.is_pending or (
         is_between_restarts and drops_modules(state, primary_of(state))
@@ -80,7 +80,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         return
     view = state.setup
     if view.is_marked_new and is_primary(state, state.recorded_primary):
-        # From now on another image changes nothing.
+        # Pin the loaded modules, so that a new image does not change them.
         loaded = tuple(sorted(state.redis[str(state.recorded_primary)].modules))
         yield SetAppData(c.SETUP_KEY, Setup(modules=loaded).encode() if loaded else "")
     elif view.is_pending and view.checked and _may_record(state, view.checked):
@@ -89,8 +89,8 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
         yield SetAppData(c.SETUP_KEY, NEW)
     elif view.is_pending and view.problem is None:
         yield Requeue(messages.WHY_SETUP)
-    elif not view.is_pending and _have_returned(state):
-        # While a line is refused, ``in_use`` has a default in its place, which is not recorded.
+    elif not view.is_pending and _defaults_are_restored(state):
+        # Not while a line is rejected: ``in_use`` then has a default that must not be recorded.
         kept = tuple(each for each in view.in_use.settings if not each.is_removed)
         yield SetAppData(c.SETUP_KEY, replace(view.in_use, settings=kept).encode())
 
@@ -112,7 +112,7 @@ def database_steps(state: ClusterState) -> Iterator[Step]:
 
 def _may_add_databases(state: ClusterState) -> bool:
     if not (state.redis or state.redis_refusals) and state.sentinels.keys() >= {*state.planned}:
-        # No Redis starts, as when the data needs more databases. Each will start with the record.
+        # No Redis is up, perhaps for lack of databases. All will start with the new number.
         return True
     if holds_restarts(state) or pending_restart.hosts(state) or upgrade.upgrade_blocker(state):
         return False
@@ -122,13 +122,13 @@ def _may_add_databases(state: ClusterState) -> bool:
 def _may_record(state: ClusterState, setup: Setup) -> bool:
     if {*setup.modules} <= {*state.setup.in_use.modules}:
         return True
-    # From the record on, any Redis may come back with the module and become primary. Units in a
-    # refresh may have an image without it.
+    # Once a module is recorded, any Redis may restart with it and become the primary. During a
+    # refresh, some images may lack the module.
     versions = {redis.version for redis in state.redis.values()}
     return len(versions) <= 1 and all(exits_on_errors(redis) for redis in state.redis.values())
 
 
-def _have_returned(state: ClusterState) -> bool:
+def _defaults_are_restored(state: ClusterState) -> bool:
     """Whether there are removed settings, and every Redis has their defaults."""
     removed = [each for each in state.setup.in_use.settings if each.is_removed]
     if not removed or not state.redis.keys() >= {*state.planned}:

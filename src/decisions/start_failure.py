@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A unit whose servers cannot start publishes why, and the leader shows it with the rollback."""
+"""Publishes why a unit's servers cannot start, so that the leader can suggest a rollback."""
 
 from collections.abc import Iterator
 
@@ -12,7 +12,7 @@ from core.steps import SetUnitData, Step
 from decisions import disk_space, recovery, refresh_hold, upgrade, versions
 
 WORDS_LIMIT = 120
-"""Of what a server printed, so many characters are shown."""
+"""The maximum length of server output in a status."""
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
@@ -24,11 +24,11 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _cause(state: ClusterState) -> str:
-    """Return why a server of this unit cannot start; empty also if the volume is at fault."""
+    """Return why Redis or Sentinel cannot start; empty if they can or the volume is at fault."""
     for names in state.missing.values():
         return messages.WHY_IMAGE_LACKS.format(names="; no ".join(names))
-    of_volume = (recovery.damaged, disk_space.full, recovery.unusable)
-    if versions.unsupported_data(state) or any(problem(state) for problem in of_volume):
+    volume_checks = (recovery.damaged, disk_space.full, recovery.unusable)
+    if versions.unsupported_data(state) or any(problem(state) for problem in volume_checks):
         return ""
     for name, container in state.containers.items():
         if container.ended:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which replica can take over from a living primary, and why another cannot.
+"""Selects the replicas that can take over from a live primary.
 
 The pod agent applies the same rule before it pauses writes. Both are tested by the cases in
 tests/contract/take_over.json.
@@ -16,7 +16,7 @@ from decisions.health import error_reply, is_persisted, knows_latest_epoch
 
 
 class Verdict(enum.Enum):
-    """That a host can take over, or the first obstacle."""
+    """``FIT``, or the first reason why a host cannot take over."""
 
     FIT = "fit"
     SILENT = "silent"
@@ -68,23 +68,23 @@ def verdict(state: ClusterState, source: str, host: str) -> Verdict:
 
 
 def candidates(state: ClusterState, source: str) -> list[str]:
-    """Return the hosts that stay and can take over."""
+    """Return the planned hosts that can take over from ``source``."""
     others = [host for host in state.planned if host != source]
     return [host for host in others if verdict(state, source, host) is Verdict.FIT]
 
 
 def why_others_cannot(state: ClusterState, source: str) -> str:
-    """Return the reason of each unit that stays and cannot take over; empty: all can."""
+    """Return the reasons of all planned replicas that cannot take over; empty if all can."""
     reasons = [why_not(state, source, host) for host in state.planned if host != source]
     return ", ".join(reason for reason in reasons if reason)
 
 
 def why_not(state: ClusterState, source: str, host: str) -> str:
-    """Return the verdict in words for an operator; empty: the host can take over."""
+    """Return a message explaining why a host cannot take over; empty if it can."""
     found, unit, redis = verdict(state, source, host), state.unit(host), state.redis.get(host)
     if found is Verdict.FIT:
         return ""
-    # Where the state tells more than the verdict does.
+    # Prefer a more specific message where the state has details.
     if found is Verdict.SILENT and (reply := error_reply(state, c.REDIS, host)):
         return messages.REFUSES.format(node=unit, reply=reply)
     if found is Verdict.SILENT and state.is_loading(host):

@@ -37,14 +37,14 @@ WARN_BEFORE_S = 7 * 24 * 3600
 
 @dataclass(frozen=True)
 class KeepMaterial(Step):
-    """Keep this unit's certificate in a secret, for a pod that finds no usable one."""
+    """Save this unit's certificate in a secret, as a fallback for a replacement pod."""
 
     material: Material
 
 
 @dataclass(frozen=True)
 class ForgetMaterial(Step):
-    """Remove that secret, and with it the key."""
+    """Remove the secret with this unit's saved certificate and key."""
 
 
 @dataclass(frozen=True)
@@ -59,10 +59,10 @@ class RestartSentinel(Step):
 
 @dataclass(frozen=True)
 class KillClients(Step):
-    """Close the connections that this unit's Redis has from before TLS changed."""
+    """Close the local Redis connections that predate a TLS change."""
 
     aborts_plan = True
-    """The record that follows says that they are closed."""
+    """A later step publishes that the connections are closed, so it must not run on failure."""
 
 
 def wants(state: ClusterState) -> Mode:
@@ -82,31 +82,31 @@ def bundle(state: ClusterState) -> str:
 
 
 def node_bundle(state: ClusterState) -> str:
-    """Return what Redis and Sentinel trust: they have one file for servers and clients."""
+    """Return the CA bundle of Redis and Sentinel, which use one file for servers and clients."""
     of_units = bundle(state)
     return of_units + mutual_tls.authorities(state) if of_units else ""
 
 
 def authorities_of(state: ClusterState, host: str | None) -> str:
-    """Return the authorities for clients of the Redis of a host; empty: it has no TLS."""
+    """Return the CAs that clients of a host's Redis need; empty without TLS."""
     record = state.tls.records.get(host or "")
     return bundle(state) if record and _mode(record.redis) is Mode.TLS else ""
 
 
 def redis_serves(state: ClusterState) -> ServedCertificate | None:
-    """Return what the Redis of this unit is to serve now; None: it cannot start yet."""
+    """Return the desired TLS configuration of Redis, or None if it cannot start yet."""
     now, wanted = state.tls.redis, wants(state)
     if now is None or c.REDIS not in state.pod.redis.running:
         return _at_start(state, c.REDIS)
     if now.mode is wanted:
         return _renewed(state, now)
-    return _latest(state, wanted) if _all_want(state) and _trusted(state) else now
+    return _latest(state, wanted) if _all_want_same_mode(state) and _is_ca_trusted(state) else now
 
 
 def sentinel_serves(state: ClusterState) -> ServedCertificate | None:
-    """Return what the Sentinel of this unit is to serve once it may restart; None as above."""
+    """Return the desired TLS configuration of Sentinel, or None if it cannot start yet."""
     now, wanted = state.tls.sentinel, wants(state)
-    may_change = _all_want(state) and all(
+    may_change = _all_want_same_mode(state) and all(
         (record := state.tls.records.get(host)) and _mode(record.redis) is wanted
         for host in state.planned
     )
@@ -119,7 +119,7 @@ def sentinel_serves(state: ClusterState) -> ServedCertificate | None:
 
 
 def lacks_certificate(state: ClusterState) -> bool:
-    """Whether a node of this unit is to start with TLS, and has no certificate for that."""
+    """Whether Redis or Sentinel must start with TLS but has no certificate."""
     return not (redis_serves(state) and sentinel_serves(state))
 
 
@@ -128,7 +128,7 @@ def is_changing(state: ClusterState) -> bool:
 
 
 def is_switching(state: ClusterState) -> bool:
-    """Whether a node has yet to leave the other mode. A new unit has not been in that."""
+    """Whether any node still serves the old mode. New units do not count."""
     other = Mode.PLAIN if state.tls.wanted else Mode.TLS
     records = [record for host, record in state.tls.records.items() if host in state.planned]
     modes = {_mode(node) for record in records for node in (record.redis, record.sentinel)}
@@ -136,7 +136,7 @@ def is_switching(state: ClusterState) -> bool:
 
 
 def changing(state: ClusterState) -> frozenset[str]:
-    """Return the hosts that have yet to publish that both nodes serve what is wanted."""
+    """Return the hosts that have not published the desired mode for both Redis and Sentinel."""
     wanted = wants(state)
 
     def is_done(record: TlsRecord) -> bool:
@@ -179,7 +179,11 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     wanted = wants(state)
     is_over = changing(state).isdisjoint(state.planned)
     connections = old.connections or Mode.PLAIN
-    if connections is not wanted and _mode(next_redis) is wanted and (is_over or _misleads(state)):
+    if (
+        connections is not wanted
+        and _mode(next_redis) is wanted
+        and (is_over or _risks_false_failover(state))
+    ):
         yield KillClients()
         # Redis may take old connections until it is seen to serve the new mode.
         connections = wanted if _mode(redis) is wanted else connections
@@ -216,11 +220,11 @@ def _requires_certificates(serves: ServedCertificate | None) -> bool:
     return serves is not None and serves.requires_client_cert
 
 
-def _misleads(state: ClusterState) -> bool:
-    """Whether Sentinels may promote this unit's Redis although there is a working primary.
+def _risks_false_failover(state: ClusterState) -> bool:
+    """Whether Sentinels might promote the local replica although the primary is healthy.
 
-    After a failover during the change, Sentinels connect again. A primary that has changed before
-    them looks down, while their old connections to this replica still work.
+    Sentinels reconnect after a failover during the rollout. A primary that switched modes before
+    them then looks down, while their old connections to this replica still work.
     """
     redis = state.own_redis
     return (
@@ -253,7 +257,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def expiry(state: ClusterState) -> float:
-    """Return when this unit's certificate expires, in seconds since 1970; 0: it serves none."""
+    """Return the Unix time at which this unit's certificate expires, or 0 without TLS."""
     record = state.tls.records.get(state.host, TlsRecord())
     serves = state.tls.active and Mode.TLS in (_mode(record.redis), _mode(record.sentinel))
     return record.expires if serves else 0.0
@@ -264,11 +268,11 @@ def _mode(serves: ServedCertificate | None) -> Mode | None:
 
 
 def _own_authorities(state: ClusterState) -> tuple[str, ...]:
-    """Return those of the certificates that this unit serves and is to serve."""
+    """Return the CAs of this unit's current and next certificates."""
     old = state.tls.records.get(state.host) or TlsRecord()
     material = state.tls.material
     served = {_mode(each) for each in (state.tls.redis, state.tls.sentinel)}
-    # Before its nodes are asked, the last record counts.
+    # Fall back to the published record if a node has not been queried.
     served |= {_mode(each) for each in (old.redis, old.sentinel) if None in served}
     if material is None:
         return old.authorities if Mode.TLS in (*served, wants(state)) else ()
@@ -282,12 +286,12 @@ def _own_authorities(state: ClusterState) -> tuple[str, ...]:
     return tuple(sorted({material.ca, *old.authorities}))
 
 
-def _all_want(state: ClusterState) -> bool:
+def _all_want_same_mode(state: ClusterState) -> bool:
     return all((r := state.tls.records.get(h)) and r.wants is wants(state) for h in state.planned)
 
 
-def _trusted(state: ClusterState) -> bool:
-    """Whether every unit trusts the authority of the certificate that this one is to serve."""
+def _is_ca_trusted(state: ClusterState) -> bool:
+    """Whether every unit trusts the CA of this unit's next certificate."""
     if not state.tls.wanted:
         return True
     material = state.tls.material
@@ -304,25 +308,25 @@ def _latest(state: ClusterState, wanted: Mode) -> ServedCertificate:
 
 
 def _renewed(state: ClusterState, now: ServedCertificate) -> ServedCertificate:
-    """Return what a node is to serve that keeps its mode: a renewed certificate once trusted."""
+    """Return the next configuration in the same mode. A new certificate must be trusted first."""
     if now.mode is Mode.PLAIN or not bundle(state):
         return now
     material = state.tls.material
     return ServedCertificate(
-        cert=material.name if material and _trusted(state) else now.cert,
+        cert=material.name if material and _is_ca_trusted(state) else now.cert,
         authorities=digest(node_bundle(state)),
         client_auth=mutual_tls.stage(state),
     )
 
 
 def needs_certificate(state: ClusterState) -> bool:
-    """Whether this unit is to change to TLS, or one of its nodes to start with it."""
+    """Whether TLS is enabled, or a local node would start with TLS."""
     at_start = (_mode_at_start(state, node) for node in (c.REDIS, c.SENTINEL))
     return Mode.TLS in (wants(state), *at_start)
 
 
 def _mode_at_start(state: ClusterState, node: str) -> Mode:
-    """Return the last mode of this node or of the primary's; else what is wanted."""
+    """Return a node's last mode, or else the primary's, or else the configured one."""
     own = state.tls.records.get(state.host)
     primary = state.tls.records.get(state.recorded_primary or "")
     modes = [_mode(getattr(record, node)) for record in (own, primary) if record]
@@ -330,11 +334,11 @@ def _mode_at_start(state: ClusterState, node: str) -> Mode:
 
 
 def _at_start(state: ClusterState, node: str) -> ServedCertificate | None:
-    """Return what a node is to serve when it starts; None: it cannot start yet."""
+    """Return a node's TLS configuration at startup, or None if it cannot start yet."""
     if _mode_at_start(state, node) is Mode.PLAIN:
         return PLAIN
     if state.tls.material is None:
-        # Without a certificate a unit cannot wait for the others while TLS is being disabled.
+        # While TLS is being disabled, a unit without a certificate switches ahead of the others.
         return PLAIN if wants(state) is Mode.PLAIN else None
     return _latest(state, Mode.TLS)
 
@@ -355,7 +359,7 @@ def transport(state: ClusterState) -> Transport:
     )
 
 
-# What the statuses show
+# Status messages
 
 
 def no_certificate(state: ClusterState) -> str | None:
@@ -367,12 +371,12 @@ def no_certificate(state: ClusterState) -> str | None:
 
 
 def cannot_start(state: ClusterState) -> str | None:
-    """Show the same where it keeps Redis from starting, and so comes first."""
+    """Report a pending certificate only if it keeps Redis from starting."""
     return None if state.own_redis or state.tls.material else no_certificate(state)
 
 
 def changes(state: ClusterState) -> str | None:
-    """Show the units that have yet to switch TLS or mutual TLS; not those that leave."""
+    """Report the planned units that have yet to switch TLS or mutual TLS."""
     late = changing(state).intersection(state.planned)
     if not state.tls.active or not late:
         units = state.units(changing_client_auth(state))

@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which units run the refreshed charm, and whether a refresh or a restart may start now.
+"""Tracks which units run the refreshed charm, and whether a refresh or restart is safe.
 
-At a deployment the leader records the charm together with the first primary, and all units run
-it, so none has to publish its own and no hook follows from it.
+On deployment the leader records the charm's digest along with the first primary. Units publish
+their own digest only if it differs, which avoids extra hooks.
 """
 
 from collections.abc import Iterator
@@ -25,7 +25,7 @@ def why_not_now(state: ClusterState) -> str | None:
 
 
 def upgrade_blocker(state: ClusterState) -> str | None:
-    """Return why no pod or Redis is to restart now; None: one may."""
+    """Return why restarting a pod or Redis is unsafe now, or None if it is safe."""
     primary = state.agreed_primary
     if not state.units_known:
         return messages.WHY_UNITS_UNKNOWN
@@ -54,7 +54,7 @@ def upgrade_blocker(state: ClusterState) -> str | None:
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
-    """Publish the charm of this unit, if the leader has recorded another."""
+    """Publish this unit's charm digest if it differs from the recorded one."""
     view = state.rollout
     if not view.own or state.is_leaving or _is_new(state, view):
         return
@@ -63,7 +63,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    """Record the charm once all units run it."""
+    """Record the charm digest once all units have the same."""
     view = state.rollout
     if not (view.own and state.is_leader and state.units_known) or state.is_leaving:
         return
@@ -75,12 +75,12 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _is_new(state: ClusterState, view: RolloutView) -> bool:
-    """Whether the application is being deployed, by one charm."""
+    """Whether this is the initial deployment, in which all units run the same charm."""
     return not (view.recorded or view.said or state.initialised)
 
 
 def hosts_not_refreshed(state: ClusterState) -> tuple[str, ...]:
-    """Return the hosts that are not refreshed yet; Kubernetes begins with the last."""
+    """Return the hosts that differ from the highest unit, which Kubernetes refreshes first."""
     view = state.rollout
     started = _started_hosts(state)
     if not (view.own and started) or _is_new(state, view):
@@ -90,7 +90,7 @@ def hosts_not_refreshed(state: ClusterState) -> tuple[str, ...]:
 
 
 def _started_hosts(state: ClusterState) -> tuple[str, ...]:
-    """Return the hosts whose units have started; another starts with the latest charm."""
+    """Return the hosts that have joined. The others will start with the latest charm."""
     return tuple(host for host in state.planned if host not in state.not_joined)
 
 

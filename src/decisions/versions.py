@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which version of Redis or Valkey reads whose data, and until when a rollback is possible."""
+"""Data compatibility between Redis and Valkey versions, and its effect on rollbacks."""
 
 import constants as c
 import messages
@@ -16,21 +16,21 @@ _NO_HANDOVER = "the refresh itself, since there is one unit only; no limit withi
 
 
 def reads(own: int, written: int) -> bool:
-    """Whether a server that writes the format ``own`` can load and copy the format ``written``."""
-    # The pod agent has the same rule for a server that does not run yet.
+    """Whether a server with RDB version ``own`` can load RDB version ``written``."""
+    # The pod agent applies the same rule before it starts a server.
     is_common = written <= c.COMMON_FORMAT
     is_own = (own >= c.VALKEY_FORMAT) == (written >= c.VALKEY_FORMAT)
     return written <= own and (is_common or is_own)
 
 
 def server(version: str) -> str:
-    """Return name and version for an operator, from ``RedisView.version``."""
+    """Format ``RedisView.version`` for display, such as ``Redis 7.0.15``."""
     name, _, number = version.rpartition(" ")
     return f"{(name or 'redis').capitalize()} {number}"
 
 
 def unsupported_data(state: ClusterState) -> str | None:
-    """Return whose data the Redis of this unit cannot read."""
+    """Return a status if the local Redis cannot read its volume's or its primary's data."""
     found = state.volume.unsupported_data
     if found is not None:
         text = messages.OTHER_PRIMARY if found.primary else messages.OTHER_VERSION
@@ -47,7 +47,7 @@ def unsupported_data(state: ClusterState) -> str | None:
 
 
 def _reads(state: ClusterState, host: str, other: str) -> bool:
-    """Whether one node reads what another writes; yes where a format is not known."""
+    """Whether ``host`` can load the data of ``other``. True if a format is unknown."""
     own, written = state.formats.get(host), state.formats.get(other)
     return own is None or written is None or reads(own, written)
 
@@ -59,7 +59,7 @@ def hosts_behind_primary(state: ClusterState) -> list[str]:
 
 
 def way_back(state: ClusterState) -> str | None:
-    """Return whether a rollback to the former version is possible; None: no version differs."""
+    """Return a note on whether a rollback is possible, or None if all formats are compatible."""
     primary = state.agreed_primary
     if primary is None or not is_primary(state, primary):
         return None
@@ -75,7 +75,7 @@ def way_back(state: ClusterState) -> str | None:
 
 
 def outlook(state: ClusterState, written: int | None) -> dict[str, str]:
-    """Return the results of ``pre-refresh-check``; ``written`` is the format of the primary."""
+    """Return the results of ``pre-refresh-check``. ``written`` is the primary's RDB version."""
     primary = str(state.agreed_primary)
     version = server(state.redis[primary].version)
     if written is None:
@@ -93,7 +93,7 @@ def outlook(state: ClusterState, written: int | None) -> dict[str, str]:
         "version": version,
         "compatible-with": readers,
         "rollback-possible-until": last,
-        # The names that older scripts read.
+        # Aliases kept for older scripts.
         "may-go-to": readers,
         "no-way-back-after": last,
     }

@@ -1,12 +1,12 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When a change that may widen access is allowed: it is applied last, and closing never waits.
+"""Delays changes that widen access until all options are applied. Restrictions never wait.
 
-Options are checked and applied one by one, and for an invalid one the last value stays in use.
-Nobody asked for that mix of old and new values, and the missing part may be the protection. So
-while any option is invalid, the Services for clients outside are neither created nor changed, TLS
-stays on behind them, and Redis is not opened to clients without a password.
+Options are validated individually, and an invalid one keeps its last value. The resulting mix of
+old and new values may lack a protection that the operator intended. So while any option is
+invalid, external Services are neither created nor changed, TLS stays on behind them, and anonymous
+access is not enabled.
 """
 
 from core.state import ClusterState
@@ -14,7 +14,7 @@ from decisions import password_rotation, tls_rollout
 
 
 def has_invalid_option(state: ClusterState) -> bool:
-    """Whether an option, or the secret or certificate that it needs, is refused. Leader only."""
+    """Whether an option, or a secret or certificate that it needs, is invalid. Leader only."""
     return bool(
         state.config.problem
         or state.setup.problem
@@ -42,6 +42,6 @@ def pending_option(state: ClusterState) -> str | None:
     if is_due or passwords.written or password_rotation.hosts_behind(state):
         return "users"
     if state.setup.is_pending:
-        # The server has yet to say whether it is valid.
+        # The server has not validated the new setup yet.
         return "modules" if state.setup.changes_modules else "redis-conf"
     return None

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What carries out the steps of ``decisions.backups``. The actions start their jobs here too."""
+"""Executes the steps of ``decisions.backups``, and starts the jobs of backup actions."""
 
 import logging
 import signal
@@ -27,7 +27,7 @@ from workload.backup_process import ARCHIVER, JOB, TESTER
 logger = logging.getLogger(__name__)
 
 _EXIT_LIMIT_S = 2.0
-"""For a process that has been killed."""
+"""How long to wait for a killed process to exit."""
 
 
 def start_job(request: Request) -> None:
@@ -47,7 +47,7 @@ def start_job(request: Request) -> None:
 def end_job(report: Report) -> None:
     entries = JOB.take_log()
     if any(each.level >= logging.ERROR for each in entries):
-        # As in hooks, an error is a bug. What the world does to a job is a warning.
+        # As in hooks, ERROR is reserved for bugs; external failures are warnings.
         level = logging.ERROR
     elif report.state is JobState.FAILED or report.warning:
         level = logging.WARNING
@@ -70,7 +70,7 @@ def _summary(report: Report) -> str:
 
 
 def end_jobs(hook: Hook) -> None:
-    """Execute only the steps that end jobs, so that an action sees how its own has ended."""
+    """Finalise finished jobs without a full reconcile, so that an action sees its result."""
     for step in backups.end_steps(collect_backups.jobs_view(hook)):
         try:
             EXECUTORS[type(step)](step, hook, None)
@@ -79,7 +79,7 @@ def end_jobs(hook: Hook) -> None:
 
 
 def log_abandoned() -> None:
-    """Log the job of a removed unit, which has no later hook."""
+    """Log running jobs as failed, since a removed unit gets no later hook."""
     for report in backup_process.reports():
         if report.state is JobState.RUNS:
             ended = report.failed(messages.JOB_UNFINISHED, collect_backups.now_s())
@@ -108,7 +108,7 @@ def _start_restore_test(
         is_dry_run=True,
         reserved_bytes=step.reserved_bytes,
     )
-    # This result stands unless the process lives to replace it.
+    # Save a failure first. The process overwrites it unless it dies.
     names = request.origin.application, request.origin.model
     died = RestoreTest(*names, request.began_s, Outcome.FAILED, reason=messages.JOB_DIED)
     backup_process.save_restore_test(died)
@@ -151,7 +151,7 @@ def _update_archiver(_: backups.UpdateArchiver, hook: Hook, __: ClusterState) ->
 
 
 def _stop_archiver(*_: object) -> None:
-    """The next archiver reads again what this one has not stored."""
+    """Kill the archiver. Its successor rereads any writes that were not uploaded."""
     ARCHIVER.signal(signal.SIGKILL)
     ARCHIVER.wait(_EXIT_LIMIT_S)
     if ARCHIVER.runs():

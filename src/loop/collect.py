@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Collects the ``ClusterState``: what this unit can see now. It only reads."""
+"""Collects the ``ClusterState`` without changing anything."""
 
 import logging
 import os
@@ -36,12 +36,12 @@ from workload import pod_files, redis_node
 logger = logging.getLogger(__name__)
 T = TypeVar("T")
 
-_OLDER_S = 2.0
-"""A snapshot that is older than the append-only file by more than this is not of its end."""
+_SNAPSHOT_TOLERANCE_S = 2.0
+"""A snapshot that predates the AOF by more than this was not written at shutdown."""
 
 
 def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: B008  it is frozen
-    """Return what this unit can see now."""
+    """Return a snapshot of the application, as seen from this unit."""
     if hook.peers.relation_id is None:
         return ClusterState(app=hook.model.app.name, host=hook.host, has_peer_relation=False)
     state = _with_relations(hook, trigger)
@@ -58,11 +58,11 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     except WorkloadError as e:
         logger.warning("The volume cannot be read: %s", e)
         return replace(state, pod=PodView())
-    state = _ask(hook, state, ask_all=needs_all_hosts(state))
+    state = _query_nodes(hook, state, ask_all=needs_all_hosts(state))
     if roles_disagree(state):
-        state = _ask(hook, state, ask_all=True)
+        state = _query_nodes(hook, state, ask_all=True)
     state = collect_users.add_chosen_users(hook, state)
-    state = _with_causes(hook, state)
+    state = _with_diagnostics(hook, state)
     state = collect_setup.add_check(hook, state)
     state = collect_backups.add_files(hook, state)
     return _with_reports(hook, state)
@@ -93,7 +93,7 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
     own = first.tls.records.get(state.host, TlsRecord())
     return replace(
         state,
-        # The primary that revision 41 recorded does not count.
+        # The primary that revision 41 recorded may be outdated.
         record_committed=first.recorded_primary is not None and not first.migration_pending,
         passwords=replace(state.passwords, are_committed=first.credentials is not None),
         restart_committed=first.restarting == state.restarting,
@@ -102,15 +102,15 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
     )
 
 
-def _ask(hook: Hook, state: ClusterState, ask_all: bool) -> ClusterState:
-    """Add what the nodes answer; this unit's own also name their passwords and certificates."""
+def _query_nodes(hook: Hook, state: ClusterState, ask_all: bool) -> ClusterState:
+    """Query Redis and Sentinel, including the local nodes' passwords and certificates."""
     seen = _with_nodes(state, ask_all)
     if seen is state:
         return state
     asked = collect_relations.add_logins(hook, seen)
     asked = collect_relations.add_served_certificates(hook, asked)
     if asked is not seen and pod_files.fingerprint(asked) != pod_files.fingerprint(state):
-        # The files depend on what the nodes serve, so they are compared again.
+        # The files depend on the nodes' live TLS configuration, so check them again.
         asked = _with_images(hook, _with_containers(hook, asked))
     return asked
 
@@ -145,7 +145,7 @@ def _juju_state(hook: Hook, trigger: Trigger) -> ClusterState:
 
 
 def _units(hook: Hook, trigger: Trigger) -> UnitPlan:
-    """Return who stays and who leaves: by goal-state, or by the leader's record if that fails."""
+    """Return the remaining and departing units from goal-state, or else the leader's record."""
     if hook.units is not None:
         return hook.units
     own = hook.model.unit.name
@@ -181,16 +181,16 @@ def _config(hook: Hook) -> Config:
 
 
 def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
-    """Add the primary that the first unit names, while that unit still has the old revision.
+    """Add the primary that the first unit reports, while that unit still runs revision 41.
 
-    Pods are replaced from the highest number down, so only the units before this one still have
-    Sentinels of that revision. Without a majority they promote nobody any more.
+    Pods are replaced in descending order, so only lower units still have the old Sentinels. Once
+    these lose their majority, the primary can no longer change.
     """
-    find = state.volume.legacy_data
-    if find is None or state.host not in state.planned:
+    legacy = state.volume.legacy_data
+    if legacy is None or state.host not in state.planned:
         return state
     first, before = state.planned[0], state.planned.index(state.host)
-    seen = state.legacy_data.get(state.host, find).primary
+    seen = state.legacy_data.get(state.host, legacy).primary
     if 0 < before <= state.quorum and first not in state.legacy_data:
         password = hook.peers.plain_passwords.get("redis-password", "")
         access = Access(state.app, password, "default", Transport(Mode.EITHER))
@@ -200,7 +200,7 @@ def _with_last_primary(hook: Hook, state: ClusterState) -> ClusterState:
             logger.info("%s", view)
         elif view.is_primary or view.link_up or before < state.quorum:
             seen = view.primary_host or first
-    return state.with_volume(legacy_data=replace(find, primary=seen))
+    return state.with_volume(legacy_data=replace(legacy, primary=seen))
 
 
 def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
@@ -211,7 +211,7 @@ def _with_nodes(state: ClusterState, ask_all: bool) -> ClusterState:
     settings |= {each.name for each in state.setup.in_use.settings}
     asks_modules = state.setup.recorded is not None or server_setup.is_new(state)
     if not (state.pod.redis.running or state.pod.sentinel.running or state.is_leaving):
-        # Nothing runs here yet, so no answer would change a decision.
+        # Nothing is running locally yet, so no reply could affect the plan.
         return state
     access = state.access
 
@@ -260,7 +260,7 @@ def _with_free_space(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _with_images(hook: Hook, state: ClusterState) -> ClusterState:
-    """Add what the images offer, which matters only before files are written."""
+    """Inspect the image of each container whose files need to be written."""
 
     def inspected(name: str, view: ContainerView) -> ContainerView:
         if not view.ready or view.current:
@@ -285,7 +285,7 @@ def _with_images(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _with_files_before_start(hook: Hook, state: ClusterState) -> ClusterState:
-    """Add what is on the volume, which matters only before the processes start."""
+    """Add the state of the volume for services that are not running yet."""
     if state.pod.sentinel.ready and c.SENTINEL not in state.pod.sentinel.running:
         present = hook.sentinel_agent.has_sentinel_conf(pod_files.owner_mark(state))
         state = state.with_volume(has_sentinel_conf=present)
@@ -302,7 +302,7 @@ def _with_legacy_data(hook: Hook, state: ClusterState) -> ClusterState:
     try:
         time_s = hook.redis.data_time()
     except WorkloadError as e:
-        # Not the same as a volume without data.
+        # An unreadable volume must not be reported as empty.
         logger.warning("%s", e)
         return state
     if time_s and not hook.volume:
@@ -312,22 +312,22 @@ def _with_legacy_data(hook: Hook, state: ClusterState) -> ClusterState:
     return state.with_volume(legacy_data=LegacyData(time_s, history, offset))
 
 
-def snapshot_position(volume: Path, log_time_s: float) -> tuple[str, int] | None:
-    """Return where in which replication a Redis was when it ended in good order.
+def snapshot_position(volume: Path, aof_time_s: float) -> tuple[str, int] | None:
+    """Return the replication ID and offset at which Redis shut down cleanly, if it did.
 
-    It then writes a snapshot after the last write to its append-only file.
+    A clean shutdown writes a snapshot after the last AOF write.
     """
     try:
         with (volume / c.SNAPSHOT).open("rb") as file:
-            is_outdated = os.fstat(file.fileno()).st_mtime < log_time_s - _OLDER_S
+            is_outdated = os.fstat(file.fileno()).st_mtime < aof_time_s - _SNAPSHOT_TOLERANCE_S
             return None if is_outdated else migration.position(file.read(1024))
     except OSError as e:
         logger.info("No snapshot: %s", e)
         return None
 
 
-def _with_causes(hook: Hook, state: ClusterState) -> ClusterState:
-    """Add why the Redis or the Sentinel of this unit does not serve, where one does not."""
+def _with_diagnostics(hook: Hook, state: ClusterState) -> ClusterState:
+    """Add diagnostics if the local Redis or Sentinel is not serving."""
     agent = hook.redis_agent
     redis_answers = state.own_redis is not None or state.is_loading(state.host)
     if state.pod.redis.current and not (state.own_sentinel and redis_answers):
@@ -337,7 +337,7 @@ def _with_causes(hook: Hook, state: ClusterState) -> ClusterState:
         ended = _read(hook.sentinel_agent.last_output, None)
         state = state.with_pod(sentinel=replace(state.pod.sentinel, ended=ended))
     if may_be_empty(state):
-        # Without an answer the volume counts as one with data.
+        # If Pebble fails, assume that the volume has data.
         state = state.with_volume(is_empty=_read(lambda: not hook.redis.data_time(), False))
     if is_held_up(state) and state.own_redis is None:
         ended = _read(agent.last_output, None)
@@ -350,7 +350,7 @@ def _with_causes(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
-    """Add what the pod agent reports: the primary Service, a source, a failover, and more."""
+    """Add the pod agent's reports."""
     if c.SERVICE_KEEPER in state.pod.sentinel.running:
         state = replace(state, service=_read(hook.sentinel_agent.service_report, ServiceView()))
     view = _read(lambda: maintenance_view(hook, state), state.maintenance)
@@ -369,20 +369,20 @@ def _with_reports(hook: Hook, state: ClusterState) -> ClusterState:
 
 def _with_quorum_report(hook: Hook, state: ClusterState) -> ClusterState:
     view, primary = state.failover_quorum, primary_of(state)
-    # The leader, a primary that refuses writes and the actions ask all hosts.
+    # ``asked_all`` is true on the leader, on a fenced primary and in actions.
     if not (view.activation and state.asked_all and state.pod.redis.current) or primary is None:
         return state
     try:
         report = hook.redis_agent.show_quorum(primary)
     except WorkloadError as e:
-        # The hook of the primary's unit may not have run yet.
+        # The primary's unit may not have applied the option yet.
         logger.info("%s", e)
         return state
     return replace(state, failover_quorum=replace(view, report=report))
 
 
 def _read(ask: Callable[[], T], default: T) -> T:
-    """Return what Pebble answers, or a default where it does not."""
+    """Return the result of a Pebble call, or the default if it fails."""
     try:
         return ask()
     except WorkloadError as e:

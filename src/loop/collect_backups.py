@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What a hook sees of backups: the store, the processes beside it, and their files."""
+"""Collects the backup state: store settings, background processes and their reports."""
 
 import logging
 import time
@@ -27,13 +27,13 @@ def now_s() -> float:
 
 
 def jobs_view(hook: Hook) -> BackupsView:
-    """Return the part of the view that is about the jobs of this pod."""
-    # First: a process writes its last report before it exits.
+    """Return a view with only this pod's jobs."""
+    # Check for the process first, since it writes its final report before it exits.
     job_runs, reports = JOB.runs(), backup_process.reports()
     volume = None
     if not job_runs and (hook.stores or reports):
         try:
-            # In this order: the pod agent writes its status first, and removes its file last.
+            # Order matters: the pod agent writes the status before it removes the incoming file.
             has_incoming = hook.redis.exists(c.RESTORE_INCOMING)
             restore = hook.redis_agent.restore_status()
             volume = VolumeNotes(hook.redis.report(c.BACKUP_STATE), restore, has_incoming)
@@ -80,7 +80,7 @@ def restore_tests_view(hook: Hook) -> RestoreTestsView:
 
 def add_files(hook: Hook, state: ClusterState) -> ClusterState:
     if not state.pod.redis.services:
-        # Their directory comes with the services.
+        # The configuration directory is created together with the Pebble layer.
         return state
     try:
         files = BackupFiles(hook.redis_agent.alarm(), hook.redis.exists(c.ARCHIVE_PROGRESS))

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Collects the term, the leader's order to follow, and the source of ``replicate-from``."""
+"""Collects the standby term, the replication order and the ``replicate-from`` source."""
 
 import contextlib
 from dataclasses import replace

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Collects what the statuses say of nodes and of a refresh."""
+"""Collects pod placement and refresh progress."""
 
 import re
 from dataclasses import replace

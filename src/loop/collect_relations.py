@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Adds to the state what Juju and this unit show of passwords, clients and certificates."""
+"""Collects credentials, client relations and certificates."""
 
 import logging
 from dataclasses import replace
@@ -59,7 +59,7 @@ def add_logins(hook: Hook, state: ClusterState) -> ClusterState:
         if state.own_sentinel is not None:
             found = node_users.read(state.host, c.SENTINEL, state.access)
             if password_rotation.is_behind(state):
-                # Sentinel does not show the password with which it logs in to Redis.
+                # Sentinel exposes auth-pass only in its configuration file.
                 used = password_rotation.logins_in_conf(hook.sentinel_agent.sentinel_conf())
                 found = Logins(found.accepted, {**used, **found.used})
             state = state.with_passwords(sentinel_logins=found)
@@ -111,7 +111,7 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
     )
     state = replace(state, tls=view)
     if tls_rollout.transport_mode(state) is not Mode.PLAIN:
-        # It brings packages for cryptography, which an application without TLS does not need.
+        # Imported lazily: only applications with TLS need cryptography.
         from model.client_certificates import internal_certificate
 
         assert state.credentials
@@ -121,7 +121,7 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
     if tls_rollout.needs_certificate(state):
         found = hook.certificate.find(records.get(state.host, TlsRecord()))
         view = replace(view, material=found.material, kept=found.kept)
-        # TLS that is only kept goes on with the last certificate, if there is one.
+        # While TLS stays on only for external Services, the last certificate is good enough.
         if view.wanted and not (state.config.is_tls_kept and found.material):
             view = replace(view, problem=found.problem or None, awaits_issue=found.awaits_issue)
         state = replace(state, tls=view)
@@ -129,7 +129,7 @@ def add_certificates(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _mutual_tls_view(hook: Hook, state: ClusterState) -> MutualTlsView:
-    """Return the leader's record; on the leader also the options, unless they are refused."""
+    """Return the recorded client policy and, on the leader, the configured one if valid."""
     recorded = ClientPolicy.decode(hook.peers.app_data(c.CLIENT_AUTH_KEY))
     if not state.is_leader:
         return MutualTlsView(recorded, recorded)

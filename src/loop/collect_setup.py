@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Collects what the options ``modules`` and ``redis-conf`` ask for, and what the server says."""
+"""Collects and validates the ``modules`` and ``redis-conf`` options."""
 
 import logging
 from dataclasses import replace
@@ -26,7 +26,7 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
     modules, conf = hook.options["modules"], hook.options["redis-conf"]
     if not (modules or conf or view.in_use.settings):
         return view
-    # Most applications set neither.
+    # Imported lazily: most applications set neither option.
     from core import redis_conf
 
     guarantees = redis_conf.Guarantees(persistence, hook.options.is_on("failover-quorum"))
@@ -38,7 +38,7 @@ def setup_view(hook: Hook, persistence: str) -> SetupView:
 
 
 def with_missing_modules(state: ClusterState, image: Image) -> Image:
-    """Add the modules in use that an image lacks; its Redis could not load the data."""
+    """Mark modules that are in use but not in the image as missing: the data may need them."""
     lacking = _lacking(state.setup.in_use.modules, image)
     return replace(image, missing=(*image.missing, *(f"module {name}" for name in lacking)))
 
@@ -67,7 +67,7 @@ def add_check(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _check(hook: Hook, state: ClusterState, request: Request, image: Image) -> Setup | None:
-    """Return what to record; None: it cannot be told now. Raises RefusedError with the status."""
+    """Return the setup to record, or None if undecidable now. Raises RefusedError if invalid."""
     if image.missing:
         return None
     modules = server_setup.chosen_modules(state, request, image.modules)

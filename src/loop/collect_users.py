@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Adds to the leader's state the users with chosen rights, checked against a running Redis."""
+"""Collects users with custom ACL rules, and validates them against Redis. Leader only."""
 
 import logging
 from dataclasses import replace
@@ -43,7 +43,7 @@ def add_chosen_users(hook: Hook, state: ClusterState) -> ClusterState:
 
 
 def _known_commands(state: ClusterState) -> Server:
-    """Return what the primary knows, or another Redis; without an answer, what all servers do."""
+    """Return the commands of the primary or another Redis, or else those common to all servers."""
     for host in sorted(state.redis, key=lambda host: not state.redis[host].is_primary):
         try:
             return node_users.known_commands(host, state.access)

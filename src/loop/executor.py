@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What carries out each step: which adapter is called, and with what."""
+"""Maps each step to the adapter call that executes it."""
 
 import logging
 from collections.abc import Callable
@@ -48,7 +48,7 @@ def _write_files(step: s.WriteFiles, hook: Hook, state: ClusterState) -> None:
 
 
 def _commands_at_start(hook: Hook, state: ClusterState, image: Image) -> Server | None:
-    """Return what Redis will know with its modules; None: not needed, or not known."""
+    """Return the commands that Redis will have with its modules; None if unneeded or unknown."""
     assert state.credentials
     modules = server_setup.files_to_load(state, image.modules)
     if not (modules and any(map(module_rights.is_clients, state.credentials.acl(c.REDIS)))):
@@ -80,8 +80,8 @@ def _hand_over(step: s.Handover, hook: Hook, state: ClusterState) -> None:
 
 def _shut_down(step: s.ShutDown, hook: Hook, state: ClusterState) -> None:
     if not step.keeps_state:
-        # First, so that the other Sentinels get no more hello from it. SENTINEL REMOVE would do
-        # that too, but clients would get an error reply until Redis has stopped.
+        # Stop Sentinel first, to end its hello messages. SENTINEL REMOVE would do that too, but
+        # clients would get error replies until Redis has stopped.
         hook.sentinel.stop(c.SENTINEL)
     hook.redis.stop(c.REDIS)
     hook.sentinel.stop(c.SENTINEL)
@@ -112,7 +112,7 @@ def _renew_passwords(step: rotation.RenewPasswords, hook: Hook, state: ClusterSt
 
 
 def _write_credentials(hook: Hook, credentials: Credentials) -> None:
-    # No two states have one serial, else a unit that has read the other would stay with that.
+    # Never reuse a serial: a unit that read the earlier content would not refresh it.
     serial = max(credentials.serial, hook.peers.latest_serial() + 1)
     credentials = replace(credentials, serial=serial)
     hook.peers.change_secret(passwords.content(credentials))
@@ -125,7 +125,7 @@ def _create_users(step: rotation.CreateUsersOnPeers, _: Hook, state: ClusterStat
 
     def create(node: tuple[str, str]) -> None:
         kind, host = node
-        # On a Sentinel other users may have the names that relations have on Redis.
+        # Only relation users go to Sentinel, where ``default`` is a different user.
         names = [n for n in step.users if kind == c.REDIS or acl.is_relation_user(n)]
         rules = [rule for rule in credentials.acl(kind) if rule.name in names]
         node_users.set_users(host, kind, rules, access)

@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The loop of a hook: collect the state, decide, execute, and again for as long as that helps.
+"""The reconcile loop: collect, plan and execute, for as long as that makes progress.
 
-``next_decision`` is pure. ``run`` carries out what it returns, in the charm and in the simulation
-of the unit tests.
+``next_decision`` is pure. ``run`` executes its decisions, both in the charm and in the unit tests'
+simulation.
 """
 
 import enum
@@ -39,11 +39,11 @@ tracer = trace.get_tracer(c.CHARM)
 
 @dataclass(frozen=True)
 class LoopState:
-    """What the loop keeps from one pass to the next."""
+    """State carried from one pass of the loop to the next."""
 
     deadline_s: float
     handover_possible_s: float
-    """When a leaving unit last had something to wait for (``may_yet_hand_over``)."""
+    """When a departing unit last had a prospect of a handover (``may_yet_hand_over``)."""
     first: ClusterState | None = None
     before: tuple[Step, ...] = ()
     """The steps of the last pass."""
@@ -53,7 +53,7 @@ class LoopState:
 
 
 class Outcome(enum.Enum):
-    """How the loop goes on after a decision."""
+    """How the loop continues after a decision."""
 
     CONTINUE = "execute the steps, then collect again"
     END_AFTER_STEPS = "execute the steps, then end the hook"
@@ -63,14 +63,14 @@ class Outcome(enum.Enum):
 
 @dataclass(frozen=True)
 class Decision:
-    """What follows from one state."""
+    """The result of one planning pass."""
 
     outcome: Outcome
     state: ClusterState
     loop: LoopState
     act: tuple[Step, ...] = ()
     reasons: tuple[str, ...] = ()
-    """What the unit still waits for."""
+    """The reasons to requeue."""
 
 
 def begin(now_s: float) -> LoopState:
@@ -78,13 +78,13 @@ def begin(now_s: float) -> LoopState:
 
 
 def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decision:
-    """Return what follows from a state. ``now_s`` is of the clock of ``LoopState.deadline_s``."""
+    """Plan one pass. ``now_s`` uses the same clock as ``LoopState.deadline_s``."""
     is_first, first = loop.first is None, loop.first or state
     if may_yet_hand_over(state):
         loop = replace(loop, handover_possible_s=now_s)
     state = replace(state, waited_in_vain_s=now_s - loop.handover_possible_s)
     done = _has_switched_over(state, first)
-    # The action waits for its switchover, and a failover in progress may be that one.
+    # The action waits for its switchover, which may be the failover in progress.
     action_waits = isinstance(state.trigger, Switchover) and (state.failing_over or not done)
     if done:
         state = replace(state, trigger=Routine())
@@ -94,10 +94,10 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
 
     needed = is_needed(state)
     if state.stopping and loop.was_needed and not needed:
-        # The unit may leave now, and gets the time to do so in good order.
+        # The unit may leave now; extend the deadline for a clean shutdown.
         loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S)
     loop = replace(loop, first=first, was_needed=needed)
-    # The steps of the first state are always executed: a slow unit would never act otherwise.
+    # Always execute the first plan, or a slow unit would never act.
     is_late = now_s > loop.deadline_s and not is_first
     if is_late and state.stopping and needed:
         loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S, pause_s=c.LEAVE_PAUSE_S)
@@ -122,10 +122,10 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
 
 
 def _application_waits(act: Iterable[Step], state: ClusterState) -> bool:
-    """Whether to end the hook at once, since an application waits for what these steps write.
+    """Whether to end the hook early because a related application waits for these steps.
 
-    Juju passes databags on when the hook ends, and each further pass waits a second for a unit
-    that was lost.
+    Juju commits databags when the hook ends, and each further pass would wait a second for an
+    unreachable unit.
     """
     silent = {*state.planned} - state.redis.keys() - state.redis_refusals.keys()
     waits = state.asked_all and silent and isinstance(state.trigger, Routine)
@@ -133,7 +133,7 @@ def _application_waits(act: Iterable[Step], state: ClusterState) -> bool:
 
 
 def _has_switched_over(state: ClusterState, first: ClusterState) -> bool:
-    """Whether the ordered switchover has taken place."""
+    """Whether the requested switchover has completed."""
     if not isinstance(state.trigger, Switchover):
         return False
     target = state.trigger.target
@@ -143,7 +143,7 @@ def _has_switched_over(state: ClusterState, first: ClusterState) -> bool:
 
 
 def _waits_to_leave(state: ClusterState, needed: bool) -> bool:
-    """Whether a unit that leaves goes on though it can do nothing now: it has no later hook."""
+    """Whether a departing unit must keep polling in this hook, since it may get no later one."""
     own = state.own_sentinel
     fails_over = state.is_leaving and own is not None and own.failing_over
     leaves = needed and (state.stopping or state.agreed_primary == state.host)
@@ -151,7 +151,7 @@ def _waits_to_leave(state: ClusterState, needed: bool) -> bool:
 
 
 class Driver(Protocol):
-    """What ``run`` calls: ``HookDriver`` in the charm, a simulation in the unit tests."""
+    """The loop's I/O: ``HookDriver`` in the charm, a simulation in the unit tests."""
 
     def now_s(self) -> float: ...
     def collect(self, trigger: Trigger) -> ClusterState: ...
@@ -185,7 +185,7 @@ def execute_all(
     execute: Callable[[Step], None],
     failed: Callable[[Step, AdapterError], None],
 ) -> None:
-    """Execute steps in order. After a failed one the next runs, but for ``Step.aborts_plan``."""
+    """Execute steps in order, continuing after a failure unless ``Step.aborts_plan`` is set."""
     for step in steps:
         try:
             execute(step)
@@ -196,7 +196,7 @@ def execute_all(
 
 
 _UNFINISHED = frozenset({messages.WHY_OUT_OF_TIME, messages.WHY_STUCK})
-"""Reasons after which no event of another unit brings the next hook."""
+"""Requeue reasons for which no other unit will trigger the next hook."""
 
 
 class HookDriver:
@@ -230,14 +230,14 @@ class HookDriver:
                 self._hook.refused = messages.REFUSED_SECRET.format(reason=error)
 
         if steps:
-            # In one line, since each is a call of juju-log. Certificates are long.
+            # Log one line, since each costs a juju-log call. Truncate long certificates.
             logger.info("Steps: %s", "; ".join(f"{step!s:.500}" for step in steps))
         with tracer.start_as_current_span("apply"):
             execute_all(steps, lambda step: execute(self._hook, step, state), failed)
         return not self._hook.has_shut_down
 
     def overrun(self, reasons: tuple[str, ...]) -> None:
-        """Go on with the last hook of a unit that must not leave yet.
+        """Extend the last hook of a unit that must not leave yet.
 
         Juju sets no limit for this hook. Meanwhile it may remove more units, even all of them.
         """
@@ -256,7 +256,7 @@ def execute(hook: Hook, step: Step, state: ClusterState) -> None:
     """Execute one step.
 
     Raises:
-        AdapterError: Redis, Sentinel, Pebble or Juju did not do it.
+        AdapterError: a call to Redis, Sentinel, Pebble or Juju failed.
     """
     with tracer.start_as_current_span(type(step).__name__, attributes={"step": str(step)}):
         EXECUTORS[type(step)](step, hook, state)
@@ -271,7 +271,7 @@ def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
     problem = _handover_problem(hook, decision.state)
     state = replace(decision.state, handover_problem=problem, refused=hook.refused)
     if state.units_known or state.planned:
-        # Otherwise no status would be true.
+        # Without a list of units, leave the statuses unchanged.
         hook.state = state
     return state
 
@@ -285,7 +285,7 @@ def _handover_problem(hook: Hook, state: ClusterState) -> str | None:
 
 
 def ask_again(hook: Hook, reasons: tuple[str, ...], state: ClusterState) -> None:
-    """Have Pebble wake the charm when something may have changed."""
+    """Schedule another hook through the pod agent."""
     logger.info("Looking again: %s", "; ".join(reasons))
     container = c.SENTINEL if state.pod.sentinel.ready else c.REDIS
     here = SEEN_HERE.issuperset(reasons)
@@ -301,7 +301,7 @@ def ask_again(hook: Hook, reasons: tuple[str, ...], state: ClusterState) -> None
 
 
 def wake_now(hook: Hook, container: str) -> None:
-    """Have Pebble bring another hook after this one."""
+    """Trigger another hook with a Pebble notice."""
     try:
         hook.container(container).notify()
     except WorkloadError as e:

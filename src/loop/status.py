@@ -1,13 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which of the ``messages`` holds for a ``ClusterState``, and how severe it is.
+"""Maps a ``ClusterState`` to unit and application statuses.
 
-Blocked: the operator acts, and the message says how. Waiting: another unit, Juju or time acts.
-Maintenance: this unit is at work. ops takes maintenance for more severe than waiting, so work that
-goes on is shown only where nothing is wrong: it must not hide what is.
+Blocked means that the operator must act, waiting that the problem should resolve by itself, and
+maintenance that an operation is in progress. ops ranks maintenance above waiting, so progress is
+shown only if there is no problem that it could hide.
 
-A hook that does not end shows its status at once (``waiting_to_leave``).
+A departing unit's long-running hook sets its status directly (``waiting_to_leave``).
 """
 
 import re
@@ -57,35 +57,35 @@ LEAVING = ops.MaintenanceStatus(messages.LEAVING)
 
 @dataclass(frozen=True)
 class Rule:
-    """When a text is shown."""
+    """A status type and the function that produces its message."""
 
     severity: type[ops.StatusBase]
     text: Callable[[ClusterState], str | None]
-    """Returns it, with the names and numbers of this state; None: the rule does not hold."""
+    """Returns the message, or None if the rule does not apply."""
 
 
 @dataclass(frozen=True)
 class Rules:
-    """All that may be shown of one thing. Among equals ops shows the first."""
+    """The status rules of a unit or application. ops shows the first of the highest severity."""
 
     problems: tuple[Rule, ...]
-    """What is wrong, causes before effects."""
+    """Faults, with causes listed before their effects."""
     otherwise: tuple[Rule, ...] = ()
-    """What goes on, and what is wrong elsewhere; shown if nothing is wrong here."""
+    """Progress and lesser problems, shown only if no rule in ``problems`` applies."""
     notes: tuple[Callable[[ClusterState], str | None], ...] = ()
-    """What to know while it is active."""
+    """Messages that are joined into the active status."""
 
     def statuses(self, state: ClusterState) -> Iterator[ops.StatusBase]:
-        """Yield the statuses that hold; active when none does."""
+        """Yield the statuses that apply, or active if none does."""
         notes = "; ".join(text for note in self.notes if (text := note(state)))
         yield from (
-            list(_holding(self.problems, state))
-            or list(_holding(self.otherwise, state))
+            list(_matching(self.problems, state))
+            or list(_matching(self.otherwise, state))
             or [ops.ActiveStatus(notes)]
         )
 
 
-def _holding(rules: Sequence[Rule], state: ClusterState) -> Iterator[ops.StatusBase]:
+def _matching(rules: Sequence[Rule], state: ClusterState) -> Iterator[ops.StatusBase]:
     for rule in rules:
         text = rule.text(state)
         if text is not None:
@@ -101,7 +101,7 @@ def _image_lacks(state: ClusterState) -> str | None:
     return None
 
 
-def _redis_ends(state: ClusterState) -> str | None:
+def _redis_exits(state: ClusterState) -> str | None:
     words = state.pod.redis.ended
     if words is None:
         return None
@@ -110,20 +110,20 @@ def _redis_ends(state: ClusterState) -> str | None:
     return messages.REDIS_EXITS.format(words=words[:WORDS_LIMIT], pod=state.host.split(".")[0])
 
 
-def _sentinel_ends(state: ClusterState) -> str | None:
+def _sentinel_exits(state: ClusterState) -> str | None:
     words = state.pod.sentinel.ended
     if words is None:
         return None
     return messages.SENTINEL_EXITS.format(words=words[:WORDS_LIMIT], pod=state.host.split(".")[0])
 
 
-def _departing_not_moved(state: ClusterState) -> str | None:
-    """A handover that fails in the hook of a departure blocks the application."""
-    return _not_moved(state) if isinstance(state.trigger, Departure) else None
+def _departure_handover_failed(state: ClusterState) -> str | None:
+    """Report a handover that failed in relation-departed."""
+    return _handover_failed(state) if isinstance(state.trigger, Departure) else None
 
 
-def _not_moved(state: ClusterState) -> str | None:
-    """An order of the operator fails as an action, and leaves a primary that serves."""
+def _handover_failed(state: ClusterState) -> str | None:
+    """Report a failed handover, unless the switchover action already reports it."""
     if not state.handover_problem or state.ordered is not None:
         return None
     return messages.NOT_MOVED.format(reason=state.in_units(state.handover_problem))
@@ -147,7 +147,7 @@ def _no_primary(state: ClusterState) -> str | None:
 
 
 def _first_start(state: ClusterState) -> str | None:
-    """While nothing runs in the leader's pod it asks no host, so no other rule would apply."""
+    """Report the bootstrap, during which the leader queries no host and no other rule applies."""
     return None if state.initialised or state.asked_all else messages.FIRST_START
 
 
@@ -175,7 +175,7 @@ def _no_majority(state: ClusterState) -> str | None:
 
 
 def _refresh_lacks_majority(state: ClusterState) -> str | None:
-    """Of two units, one that does not start takes the majority; the way back must still show."""
+    """Show the rollback command even without a majority, as when one of two units fails."""
     return refresh_hold.unit_note(state) if _no_majority(state) else None
 
 
@@ -194,7 +194,7 @@ def _no_redis(state: ClusterState) -> str | None:
     return messages.NO_REDIS if missed else None
 
 
-def _not_let_in(state: ClusterState) -> str | None:
+def _login_rejected(state: ClusterState) -> str | None:
     redis = state.own_redis
     return None if redis is None or is_serving(redis) else password_rotation.units_refuse(state)
 
@@ -231,8 +231,8 @@ def _refuses_writes(state: ClusterState) -> str | None:
     )
 
 
-def _not_complete(state: ClusterState) -> str | None:
-    """What is not right with this unit's Sentinel, the gravest first."""
+def _sentinel_mismatch(state: ClusterState) -> str | None:
+    """Report the most serious mismatch between the local Sentinel and the planned topology."""
     sentinel = state.own_sentinel
     if sentinel is None or sentinel_is_right(state, sentinel, state.host):
         return None
@@ -272,7 +272,7 @@ def _any_fails_over(state: ClusterState) -> str | None:
     return None
 
 
-def _agreed_down(state: ClusterState) -> str | None:
+def _agreed_primary_down(state: ClusterState) -> str | None:
     primary = state.agreed_primary
     if not state.asked_all or primary is None or is_primary(state, primary):
         return None
@@ -293,13 +293,13 @@ def _primary_answers(state: ClusterState) -> bool:
     return primary in state.redis or state.is_loading(primary)
 
 
-def _restores(state: ClusterState) -> bool:
+def _is_restoring(state: ClusterState) -> bool:
     """Whether a restore explains that the primary refuses writes and the replicas are behind."""
     return backup_progress.loading(state) is not None and _primary_answers(state)
 
 
-def _switches_tls(state: ClusterState) -> bool:
-    """Whether a change of TLS explains that Sentinel restarts, and misses nodes that run."""
+def _is_switching_tls(state: ClusterState) -> bool:
+    """Whether a TLS rollout explains why Sentinel is restarting or cannot reach live nodes."""
     answers = len(state.sentinels.keys() & set(state.planned))
     are_down = state.asked_all and answers + (state.own_sentinel is None) < state.quorum
     return tls_rollout.is_switching(state) and _primary_answers(state) and not are_down
@@ -308,21 +308,21 @@ def _switches_tls(state: ClusterState) -> bool:
 def _unless(
     text: Callable[[ClusterState], str | None], *causes: Callable[[ClusterState], bool]
 ) -> Callable[[ClusterState], str | None]:
-    """Return a text that gives way to that of its cause."""
+    """Wrap a message function so that it is suppressed while any of ``causes`` applies."""
     return lambda state: None if any(cause(state) for cause in causes) else text(state)
 
 
-def _tls_holds_up_sentinel(state: ClusterState) -> str | None:
-    effects = (_no_sentinel, _no_majority, _primary_down, _not_complete)
-    is_held_up = _switches_tls(state) and any(effect(state) for effect in effects)
-    return tls_rollout.changes(state) if is_held_up else None
+def _sentinel_awaits_tls(state: ClusterState) -> str | None:
+    effects = (_no_sentinel, _no_majority, _primary_down, _sentinel_mismatch)
+    is_affected = _is_switching_tls(state) and any(effect(state) for effect in effects)
+    return tls_rollout.changes(state) if is_affected else None
 
 
-# Leaving
+# Departing units
 
 
 def _leaving_waits(state: ClusterState) -> str | None:
-    """Why a unit may not leave yet."""
+    """Report why a departing unit may not leave yet."""
     reason = plan.first_reason_to_wait(state) if is_needed(state) else None
     return messages.LEAVING_WAITS.format(reason=reason) if reason else None
 
@@ -348,7 +348,7 @@ def _rotating(state: ClusterState) -> str | None:
 
 
 def _expires_soon(state: ClusterState) -> str | None:
-    """Return on which day the certificate of this unit expires, if that is soon."""
+    """Report the expiry date of this unit's certificate if it is near."""
     expiry_s = tls_rollout.expiry(state)
     if not 0 < expiry_s < time.time() + tls_rollout.WARN_BEFORE_S:
         return None
@@ -366,16 +366,16 @@ COMMON = (
     Rule(ops.BlockedStatus, all_lost),
     Rule(ops.BlockedStatus, damaged),
     Rule(ops.BlockedStatus, unsupported_data),
-    Rule(ops.BlockedStatus, _departing_not_moved),
+    Rule(ops.BlockedStatus, _departure_handover_failed),
 )
-"""Of a unit and of the application alike."""
+"""Status rules shared by units and the application."""
 
 OF_UNIT = (
     Rule(ops.BlockedStatus, disk_space.full),
     Rule(ops.BlockedStatus, recovery.unusable),
-    # Where it ends since its port is taken, another Redis may refuse the charm.
-    Rule(ops.BlockedStatus, _redis_ends),
-    Rule(ops.BlockedStatus, _sentinel_ends),
+    # Before login errors, which may come from another Redis that occupies the port.
+    Rule(ops.BlockedStatus, _redis_exits),
+    Rule(ops.BlockedStatus, _sentinel_exits),
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.REDIS)),
     Rule(ops.BlockedStatus, lambda state: health.own_refusal(state, c.SENTINEL)),
     Rule(
@@ -394,25 +394,25 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, password_rotation.not_given),
         Rule(ops.WaitingStatus, _no_primary),
         Rule(ops.WaitingStatus, tls_rollout.cannot_start),
-        Rule(ops.WaitingStatus, _unless(_no_sentinel, _switches_tls)),
+        Rule(ops.WaitingStatus, _unless(_no_sentinel, _is_switching_tls)),
         Rule(ops.WaitingStatus, _refresh_lacks_majority),
-        Rule(ops.WaitingStatus, _unless(_no_majority, _switches_tls)),
+        Rule(ops.WaitingStatus, _unless(_no_majority, _is_switching_tls)),
         Rule(ops.WaitingStatus, _no_redis),
         Rule(ops.WaitingStatus, outsiders.promoted_status),
-        Rule(ops.WaitingStatus, _not_let_in),
+        Rule(ops.WaitingStatus, _login_rejected),
         Rule(ops.WaitingStatus, failover_quorum.unit_status),
         Rule(ops.WaitingStatus, _failing_over),
-        Rule(ops.WaitingStatus, _not_moved),
-        Rule(ops.WaitingStatus, _unless(_primary_down, _restores, _switches_tls)),
-        Rule(ops.WaitingStatus, _unless(_no_link, _restores)),
+        Rule(ops.WaitingStatus, _handover_failed),
+        Rule(ops.WaitingStatus, _unless(_primary_down, _is_restoring, _is_switching_tls)),
+        Rule(ops.WaitingStatus, _unless(_no_link, _is_restoring)),
         Rule(ops.WaitingStatus, recovery.not_rewritten),
-        Rule(ops.WaitingStatus, _unless(_refuses_writes, _restores)),
-        Rule(ops.WaitingStatus, _unless(_not_complete, _switches_tls)),
+        Rule(ops.WaitingStatus, _unless(_refuses_writes, _is_restoring)),
+        Rule(ops.WaitingStatus, _unless(_sentinel_mismatch, _is_switching_tls)),
         Rule(ops.WaitingStatus, tls_rollout.no_certificate),
     ),
     otherwise=(
         Rule(ops.MaintenanceStatus, backup_progress.loading),
-        Rule(ops.MaintenanceStatus, _tls_holds_up_sentinel),
+        Rule(ops.MaintenanceStatus, _sentinel_awaits_tls),
         Rule(
             ops.MaintenanceStatus,
             lambda state: messages.LOADING if state.is_loading(state.host) else None,
@@ -437,16 +437,16 @@ LEAVING_UNIT_RULES = Rules(
     problems=(
         *OF_UNIT,
         *COMMON,
-        Rule(ops.WaitingStatus, _not_moved),
+        Rule(ops.WaitingStatus, _handover_failed),
         Rule(ops.WaitingStatus, _leaving_waits),
     ),
     otherwise=(Rule(ops.MaintenanceStatus, lambda _: messages.LEAVING),),
 )
-"""Of what goes: whatever else is missing there is no trouble any more."""
+"""Status rules of a departing unit, for which an incomplete topology is expected."""
 STOPPING_UNIT_RULES = Rules((Rule(ops.MaintenanceStatus, lambda _: messages.STOPPING),))
-"""Of a unit that stays while its pod goes: its containers end at the same time as its hooks."""
+"""Status rules of a unit whose pod is restarting: its containers stop while hooks still run."""
 NO_UNITS_RULES = Rules((Rule(ops.WaitingStatus, lambda _: messages.NO_UNITS),))
-"""Of an application whose last units leave: what they say of it stays when they are gone."""
+"""Status rules while scaling to zero. This status remains after the last unit is gone."""
 APP_RULES = Rules(
     problems=(
         *COMMON,
@@ -460,9 +460,9 @@ APP_RULES = Rules(
         Rule(ops.WaitingStatus, password_rotation.units_refuse),
         Rule(ops.WaitingStatus, _no_agreement),
         Rule(ops.WaitingStatus, _any_fails_over),
-        Rule(ops.WaitingStatus, _not_moved),
+        Rule(ops.WaitingStatus, _handover_failed),
         Rule(ops.WaitingStatus, outsiders.promoted_status),
-        Rule(ops.WaitingStatus, _unless(_agreed_down, _restores)),
+        Rule(ops.WaitingStatus, _unless(_agreed_primary_down, _is_restoring)),
     ),
     otherwise=(
         Rule(ops.BlockedStatus, following.blocked_status),
@@ -504,17 +504,17 @@ APP_RULES = Rules(
         redis_config.has_no_limit,
     ),
 )
-"""Of the application, as its leader sees it."""
+"""Status rules of the application, evaluated on the leader."""
 
 
 def unit_statuses(state: ClusterState) -> Iterator[ops.StatusBase]:
-    """Yield the statuses of this unit that hold; active when none does, with what to know."""
+    """Yield the unit statuses that apply, or active if none does."""
     if state.is_leaving:
         return LEAVING_UNIT_RULES.statuses(state)
     return (STOPPING_UNIT_RULES if state.stopping else UNIT_RULES).statuses(state)
 
 
 def app_statuses(state: ClusterState) -> Iterator[ops.StatusBase]:
-    """Yield the statuses of the application that hold; active when none does."""
+    """Yield the application statuses that apply, or active if none does."""
     all_leave = bool(state.leaving) and not state.planned
     return (NO_UNITS_RULES if all_leave else APP_RULES).statuses(state)

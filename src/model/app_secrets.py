@@ -1,13 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Secrets that the application shares with related ones.
+"""Secrets shared with related applications.
 
-The leader never reads them: Juju would keep the revision that it read from becoming obsolete.
+The leader never reads them, since tracking a revision would keep it from becoming obsolete.
 
-Juju refuses a grant to a relation that is ending, and the hook fails after its last step. The
-event for the end of the relation comes only after a hook that succeeds. So a secret is granted
-only until its ID is in the relation, and at most once in ``HOLD_S``.
+Juju rejects a grant to a dying relation when it commits the hook, and delivers relation-broken
+only after a successful hook. To avoid an endless retry, a secret is granted only until its ID is
+published, and at most once per ``HOLD_S``.
 """
 
 import time
@@ -21,7 +21,7 @@ from model.hook import Hook
 from model.peers import translate_secret_errors
 
 HOLD_S = 60.0
-"""By then the relation has ended, or the hook had failed for another reason."""
+"""Delay before repeating a grant; long enough for a dying relation to be removed."""
 
 
 def grant(
@@ -33,7 +33,7 @@ def grant(
     before all are written: a grant without its ID in the databag looks like one that Juju refused.
 
     Raises:
-        SecretError: not now, since Juju may refuse the grant.
+        SecretError: a recent grant was not committed, so Juju may reject this one too.
         SecretRefusedError: Juju does not accept the content.
     """
     now_s = time.monotonic()
@@ -64,14 +64,14 @@ def _find(model: ops.Model, label: str) -> str | None:
         if "not found" in e.stderr.lower():
             return None
         raise
-    # An application in another model needs the long form.
+    # Cross-model relations need the full secret URI.
     return found if found.startswith("secret:") else f"secret://{model.uuid}/{found}"
 
 
 def _is_published(hook: Hook, relation: ops.Relation, secret_id: str | None) -> bool:
     if secret_id is None:
         return False
-    # An ID has a long and a short form, which end alike.
+    # Compare only the suffix, which the short ID and the full URI share.
     name = secret_id.replace(":", "/").rpartition("/")[2]
     return any(name in text for text in relation.data[hook.model.app].values())
 

@@ -19,7 +19,7 @@ from core import pem
 from core.access import Material, digest
 
 LARGEST_CA_KIB = 64
-"""More CAs than this are a general-purpose bundle, which is never trusted as a whole.
+"""A larger CA file is a general-purpose bundle, which is never trusted as a whole.
 
 Redis accepts client certificates from every CA that it trusts. The CAs also go into the peer
 relation, which every hook reads.
@@ -29,7 +29,7 @@ _LEAST_RSA_BITS = 2048
 
 
 class MaterialError(Exception):
-    """There is no usable certificate. The text says why; empty: it is not issued yet."""
+    """There is no usable certificate. An empty message means that it is not issued yet."""
 
 
 class NoRootError(MaterialError):
@@ -48,10 +48,10 @@ def check(
     names_hosts: bool,
     client_ca: str | None = None,
 ) -> Material:
-    """Check that a certificate, its key and its CAs are valid and fit each other.
+    """Check that a certificate, its key and its CAs are valid and match.
 
-    ``names``: what the operator calls the three. The first begins with the server's certificate.
-    ``client_ca``: the CAs that the file trusts for clients; None: the same as for servers.
+    ``cert`` starts with the server certificate. ``names`` labels the three inputs in errors.
+    ``client_ca`` has the CAs trusted for clients, and defaults to ``ca``.
     """
     cert_name, key_name, ca_name = names
     own, *sent = _certificates(cert, cert_name)
@@ -77,7 +77,7 @@ def check(
     if is_bundle(ca) or is_bundle(client_ca):
         client_ca = ""
     if client_ca != ca:
-        # Redis has one file for both purposes, and as servers the units need only their chain.
+        # Redis has one CA file for servers and clients. For servers, the unit's chain suffices.
         ca = _encode([each for each in path if each in trusted]) + client_ca
     return Material(
         cert=cert.strip() + "\n",
@@ -91,7 +91,7 @@ def check(
 
 
 def check_authorities(text: str, name: str) -> None:
-    """Check that a text has a usable CA. OpenSSL ignores the others, such as expired ones."""
+    """Check that PEM text has at least one usable CA. OpenSSL ignores unusable ones."""
     trusted = _certificates(text, name)
     if not any(_is_root(each) and _is_current(each) for each in trusted):
         _check_path(_path(trusted[0], trusted, []), trusted, name, name)
@@ -137,7 +137,7 @@ def _certificates(text: str, name: str) -> list[x509.Certificate]:
                 warnings.simplefilter("ignore", CryptographyDeprecationWarning)
                 found.append(x509.load_der_x509_certificate(der))
         except (ValueError, x509.InvalidVersion) as e:
-            # OpenSSL tolerates more, but refuses a whole file for one block that it cannot read.
+            # OpenSSL is more lenient than cryptography, but one bad block fails the whole file.
             if not _openssl_reads(der):
                 raise MaterialError(messages.DAMAGED_PEM.format(name=name, number=number)) from e
     if not found:
@@ -160,7 +160,7 @@ def _encode(certificates: list[x509.Certificate]) -> str:
 def _path(
     first: x509.Certificate, trusted: list[x509.Certificate], sent: list[x509.Certificate]
 ) -> list[x509.Certificate]:
-    """Return a certificate, its issuer, the issuer of that, as far as they are known."""
+    """Build the chain from a certificate towards its root, as far as the issuers are known."""
     path = [first]
     while not _is_root(path[-1]):
         found = [e for e in (*trusted, *sent) if e not in path and _signed_by(path[-1], e)]
@@ -179,11 +179,11 @@ def _check_path(
     for each in path:
         if not _is_current(each):
             start, end = each.not_valid_before_utc, each.not_valid_after_utc
-            is_over = end < _now()
+            has_expired = end < _now()
             raise MaterialError(
-                (messages.HAS_EXPIRED if is_over else messages.NOT_VALID_YET).format(
+                (messages.HAS_EXPIRED if has_expired else messages.NOT_VALID_YET).format(
                     name=ca_name if each in trusted else cert_name,
-                    date=f"{end if is_over else start:%Y-%m-%d}",
+                    date=f"{end if has_expired else start:%Y-%m-%d}",
                     subject=each.subject.rfc4514_string(),
                 )
             )

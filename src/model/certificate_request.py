@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""This unit's request on the relation ``certificates``, and the provider's answer."""
+"""This unit's request on the ``certificates`` relation, and the provider's response."""
 
 import ipaddress
 import textwrap
@@ -29,11 +29,11 @@ class Answer:
     """The best certificate that the provider has published for this unit, in PEM format."""
 
     cert: str = ""
-    """Empty: there is none."""
+    """Empty if no certificate has been issued."""
     key: str = field(default="", repr=False)
     ca: str = ""
     lacks_extra_name: bool = False
-    """It is from before the operator added a name, or exposed the application."""
+    """The certificate predates a newly added SAN or external address."""
     refusal: str = ""
     """The status to show if the provider has refused the latest request."""
 
@@ -41,8 +41,8 @@ class Answer:
 def attributes(app: str, host: str, extra: Iterable[str]) -> CertificateRequestAttributes:
     """Return the request for a unit's host, the Services, and ``extra`` names and addresses.
 
-    The charm's own names are fully qualified: a CA such as Vault refuses the whole request for
-    one name outside its domains, be it the common name.
+    The charm's own names are fully qualified: a CA such as Vault rejects the whole request if any
+    name, even the common name, is outside its domains.
     """
     domain = host.split(".", 2)[2]
     names = {host, *(f"{app}{each}.{domain}" for each in _SERVICE_SUFFIXES), *extra}
@@ -54,7 +54,7 @@ def attributes(app: str, host: str, extra: Iterable[str]) -> CertificateRequestA
 
 
 class CertificateRequest(ops.Object):
-    """Publishes the request, and renews it."""
+    """Publishes and renews this unit's certificate signing request."""
 
     def __init__(
         self,
@@ -75,7 +75,7 @@ class CertificateRequest(ops.Object):
             certificate_requests=lambda _: self._requests(),
             refresh_events=events,
             renewal_relative_time=0.8,
-            # The role that the Vault charm creates signs no other kind.
+            # The Vault charm's default role signs only RSA keys.
             key_algorithm=KeyAlgorithm.RSA,
         )
         for event in events:
@@ -83,7 +83,9 @@ class CertificateRequest(ops.Object):
 
     def answer(self) -> Answer:
         issued, key = self._library.get_assigned_certificates()
-        current = [e for e in issued if _asked(e.certificate_signing_request) == self._wanted]
+        current = [
+            e for e in issued if _attributes_of(e.certificate_signing_request) == self._wanted
+        ]
         refusal = "" if current else self._refusal()
         if not issued:
             return Answer(refusal=refusal)
@@ -96,7 +98,9 @@ class CertificateRequest(ops.Object):
 
     def _refusal(self) -> str:
         for csr in self._published():
-            if _asked(csr) == self._wanted and (found := self._library.get_request_error(csr)):
+            if _attributes_of(csr) == self._wanted and (
+                found := self._library.get_request_error(csr)
+            ):
                 reason = found.error.reason or found.error.message or found.error.name
                 return messages.REQUEST_REFUSED.format(
                     reason=textwrap.shorten(reason, _LONGEST_REASON)
@@ -106,12 +110,14 @@ class CertificateRequest(ops.Object):
     def _requests(self) -> list[CertificateRequestAttributes]:
         """Return the wanted request and, until that is signed, the previous one.
 
-        So the certificate in use is still renewed by a provider that refuses a new name.
+        This keeps the current certificate renewable if the provider rejects a new name.
         """
         certificates, _ = self._library.get_assigned_certificates()
-        signed = [_asked(each.certificate_signing_request) for each in certificates]
+        signed = [_attributes_of(each.certificate_signing_request) for each in certificates]
         # A request is unsigned while it is being renewed.
-        previous = [e for e in signed or map(_asked, self._published()) if e != self._wanted]
+        previous = [
+            e for e in signed or map(_attributes_of, self._published()) if e != self._wanted
+        ]
         if previous and self._wanted not in signed and self._was_key_signed():
             return [self._wanted, previous[-1]]
         return [self._wanted]
@@ -134,7 +140,7 @@ class CertificateRequest(ops.Object):
         return [each.certificate_signing_request for each in requests]
 
 
-def _asked(csr: CertificateSigningRequest) -> CertificateRequestAttributes:
+def _attributes_of(csr: CertificateSigningRequest) -> CertificateRequestAttributes:
     return CertificateRequestAttributes.from_csr(csr, is_ca=False)
 
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""This unit's certificate: from the relation ``certificates`` or the three files, checked."""
+"""Loads and validates this unit's certificate, from the relation or the file resources."""
 
 import logging
 from dataclasses import dataclass, replace
@@ -22,20 +22,20 @@ logger = logging.getLogger(__name__)
 _CA_FILE = "ca-cert-file"
 FILES = ("cert-file", "key-file", _CA_FILE)
 _LABELS = (b"CERTIFICATE", b"PRIVATE KEY", b"CERTIFICATE")
-"""How the PEM labels end that each of the files must have."""
+"""The PEM label suffix expected in each of ``FILES``."""
 _SECRET = "certificate-files"
 """Label of this unit's own secret with the last usable certificate."""
 _NAMES_HOSTS = "names-hosts"
-"""A key in that secret: the certificate was issued for this unit."""
+"""A secret key that marks the certificate as issued for this unit."""
 
 
 @dataclass(frozen=True)
 class Found:
     material: Material | None
     problem: str = ""
-    """Why there is no new one; ``material`` may still be the last usable one."""
+    """Why no new certificate is available. ``material`` may still be the last usable one."""
     kept: bool = True
-    """``material`` is in the unit's secret, or need not be."""
+    """``material`` is already saved in the unit's secret, or needs no saving."""
     awaits_issue: bool = False
 
 
@@ -49,10 +49,10 @@ class UnitCertificate:
     def request(
         self, charm: ops.CharmBase, host: str, extra: str, external: tuple[str, ...] | None
     ) -> None:
-        """Have the library observe its events and ask.
+        """Set up the TLS library to request a certificate.
 
-        ``extra`` has the operator's names, with commas. ``external`` has those that the leader
-        records in the peer relation; None: the application was never exposed.
+        ``extra`` has the operator's comma-separated SANs. ``external`` has the external addresses
+        that the leader recorded, or is None if the application was never exposed.
         """
         names = {*extra.split(","), *(external or ())} - {""}
         on = charm.on
@@ -66,13 +66,13 @@ class UnitCertificate:
 
     def find(self, known: TlsRecord) -> Found:
         if self._found is None:
-            # In the hook that ends the relation the library is there, to clean up.
+            # In relation-broken the library is loaded only to clean up.
             request = self._request if self._model.get_relation(CERTIFICATES_RELATION) else None
             self._found = find(self._model, request.answer() if request else None, known)
         return self._found
 
     def keep(self, material: Material) -> None:
-        """Keep a certificate in a secret, for a pod that finds no usable one."""
+        """Save a certificate in a secret, as a fallback for a replacement pod."""
         with translate_secret_errors():
             if _secret_content(self._model) is None:
                 self._model.unit.add_secret(_content(material), label=_SECRET)
@@ -90,10 +90,10 @@ class UnitCertificate:
 
 
 def find(model: ops.Model, answer: Answer | None, known: TlsRecord) -> Found:
-    """Return the certificate that this unit is to serve; ``answer`` is None without a relation.
+    """Return the certificate that this unit should serve. ``answer`` is None without a relation.
 
-    While a unit serves TLS, its last usable certificate stands in for files that are missing or
-    wrong, and for one that is being renewed: the library withdraws a request before the next one.
+    A unit that serves TLS falls back to its last usable certificate if the files are missing or
+    invalid. It also does during a renewal, when the library withdraws the old request first.
     """
     served = known.redis.cert if known.redis else ""
     refusal = answer.refusal if answer else ""
@@ -111,7 +111,7 @@ def _from_relation(model: ops.Model, answer: Answer) -> Material:
     if not answer.cert:
         raise MaterialError
     names = ("the certificate", "the key", "the CA certificate")
-    # Redis needs all CAs up to the root; a client that has only the root needs those in between.
+    # Redis needs the full chain; clients that trust only the root need the intermediates.
     chain = f"{answer.cert.strip()}\n{intermediates(answer.ca, names[2])}"
     try:
         return check(chain, answer.key, answer.ca, names, True)
@@ -138,7 +138,7 @@ def _attached(model: ops.Model, name: str) -> bytes:
     try:
         return model.resources.fetch(name).read_bytes()
     except (ops.ModelError, OSError) as e:
-        # Juju says this of a resource that nobody has attached, and of no other failure.
+        # Juju reports "not found" only for a resource that was never attached.
         if isinstance(e, ops.ModelError) and "not found" not in str(e):
             raise
         logger.debug("resource %s: %s", name, e)
@@ -156,8 +156,8 @@ def _blocks(data: bytes, name: str, label: bytes) -> str:
 
 
 def _content(material: Material) -> dict[str, str]:
-    three = (material.cert, material.key, material.ca)
-    content: dict[str, str] = dict(zip(FILES, three, strict=True))
+    parts = (material.cert, material.key, material.ca)
+    content: dict[str, str] = dict(zip(FILES, parts, strict=True))
     return {**content, _NAMES_HOSTS: "true"} if material.names_hosts else content
 
 

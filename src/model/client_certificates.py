@@ -26,15 +26,15 @@ KEY = "tls-ca"
 
 @functools.cache
 def internal_certificate(seal: str) -> InternalCertificate:
-    """Return the certificate that the units present to each other, and the charm to them.
+    """Return the client certificate with which the charm and the units connect to nodes.
 
-    It is self-signed, never expires, and follows from the seal, so no expiry and no change of the
-    CA can lock the charm out of Redis. Nodes trust these very bytes, so every revision must derive
-    the same ones; Ed25519 signatures are deterministic.
+    It is self-signed, never expires and is derived from the seal, so neither an expiry nor a CA
+    change can lock the charm out of Redis. Nodes trust these exact bytes, so every revision must
+    derive the same ones; Ed25519 signatures are deterministic.
     """
     seed = hmac.digest(seal.encode(), b"internal client certificate", "sha256")
     key = ed25519.Ed25519PrivateKey.from_private_bytes(seed)
-    # OpenSSL looks a certificate up by its name, so that of each application is unique.
+    # OpenSSL looks certificates up by subject, so make it unique per application.
     common_name = f"redis-k8s {key.public_key().public_bytes_raw().hex()[:16]}"
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
     certificate = (
@@ -57,7 +57,7 @@ def internal_certificate(seal: str) -> InternalCertificate:
 
 
 def client_authorities(content: Mapping[str, str]) -> str:
-    """Return the CA certificates in the secret of the option, in PEM format.
+    """Return the CA certificates in the ``tls-client-ca`` secret, in PEM format.
 
     Raises:
         SecretError: with the status to show.

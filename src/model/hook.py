@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What one hook works with: the model, both containers, and what it has done so far."""
+"""The context of one hook: the Juju model, both containers and intermediate results."""
 
 import logging
 from collections.abc import Mapping, Sequence
@@ -27,18 +27,18 @@ logger = logging.getLogger(__name__)
 
 
 class Memory(Protocol):
-    """What a unit stores because it cannot be asked for. It is lost with the pod."""
+    """Stored state for facts that cannot be collected. It is lost with the pod."""
 
     removed: str
     """The secret revision that was removed last."""
     given: dict[str, str]
-    """``ClusterState.applied_settings``."""
+    """The Redis settings applied so far (``ClusterState.applied_settings``)."""
     granted: dict[str, float]
     """When ``app_secrets`` granted a secret, by label, in monotonic time."""
 
 
 class StoreLibrary(Protocol):
-    """What the charm uses of the library for a relation with an object store."""
+    """The part of the object storage library that the charm uses."""
 
     def fetch_relation_data(self) -> Mapping[int, Mapping[str, str]]: ...
 
@@ -51,17 +51,17 @@ class FailedHandover:
 
 
 class Hook:
-    """Nothing of it outlives the hook but ``memory``."""
+    """Per-hook context. Only ``memory`` outlives the hook."""
 
     is_removed = False
-    """Its event says that Juju removes this unit."""
+    """The current event announces this unit's removal."""
     has_shut_down = False
     first_state: ClusterState | None = None
-    """If the hook fails, Juju drops what it has recorded since this state."""
+    """The state at the start of the hook, to which Juju reverts databags if the hook fails."""
     state: ClusterState | None = None
-    """The last state, from which the statuses follow; None: the event did not need one."""
+    """The final state, used for the statuses; None if the event did not reconcile."""
     credentials: Credentials | None = None
-    """As they were when the hook began: what it writes counts only if it succeeds."""
+    """The credentials at the start of the hook. Changes apply only once it succeeds."""
     credentials_written: Credentials | None = None
     failed_handover: FailedHandover | None = None
     refused: str | None = None
@@ -76,24 +76,24 @@ class Hook:
         self.redis, self.redis_agent = Workload(redis), PodAgent(redis)
         self.sentinel, self.sentinel_agent = Workload(sentinel), PodAgent(sentinel)
         self.images: dict[str, Image] = {}
-        """By container."""
+        """The inspected images, by container."""
         self.stores: dict[str, StoreLibrary] = {}
-        """By kind: the libraries of the relations with object stores."""
+        """The requirer of each related object store, by store kind."""
 
     @property
     def version(self) -> str:
-        """The digest of the charm's source, as charmcraft.yaml writes it; empty: not packed."""
+        """The digest of the charm's source, written at pack time; empty if not packed."""
         file = self.charm.charm_dir / "version"
         return file.read_text().strip() if file.exists() else ""
 
     @property
     def volume(self) -> Path | None:
-        """None: Kubernetes has mounted it, but Juju does not list it yet."""
+        """The storage mount point; None until Juju lists the storage."""
         return next((each.location for each in self.model.storages[c.STORAGE]), None)
 
     @cached_property
     def units(self) -> UnitPlan | None:
-        """None: goal-state fails."""
+        """The units according to goal-state, or None if that fails."""
         try:
             return planned_units()
         except hookcmds.Error as e:
@@ -107,12 +107,12 @@ class Hook:
         return self.redis_agent if container == c.REDIS else self.sentinel_agent
 
     def any_agent(self, state: ClusterState) -> PodAgent:
-        """Return a pod agent with the current settings, for what it can do in either container."""
+        """Return an up-to-date pod agent, for commands that work in either container."""
         return self.sentinel_agent if state.pod.sentinel.current else self.redis_agent
 
     @cached_property
     def certificate(self):
-        # It brings packages for cryptography, which an application without TLS does not need.
+        # Imported lazily: only applications with TLS need cryptography.
         from model.certificates import UnitCertificate
 
         return UnitCertificate(self.model)
@@ -127,15 +127,15 @@ class Hook:
         return Options(self.charm.config, self.peers.options, defaults)
 
     def relations(self, endpoint: str) -> Sequence[ops.Relation]:
-        """Return the relations of an endpoint. goal-state says whether there are any."""
+        """Return an endpoint's relations, skipping the lookup if goal-state lists none."""
         related = self.units.related if self.units else None
-        # goal-state need not list a relation in the first and the last hook of it.
+        # goal-state may omit a relation during that relation's first and last hook.
         is_own = self.context.relation_name == endpoint
         known = related is None or is_own or endpoint in related
         return self.model.relations[endpoint] if known else ()
 
     def published(self, endpoint: str) -> tuple[RelationView, ...]:
-        """Return the same with our side of their databags."""
+        """Return an endpoint's relations with this charm's databags."""
         unit, app = self.model.unit, self.model.app
         return tuple(
             RelationView(

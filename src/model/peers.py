@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The units of the application, their DNS names, and what they share: a databag and a secret."""
+"""The application's units, their DNS names, the peer databags and the credentials secret."""
 
 import contextlib
 import enum
@@ -32,7 +32,7 @@ _RESOLV_CONF = pathlib.Path("/etc/resolv.conf")
 
 def services_domain(resolv_conf: str, model: str) -> str:
     """Return the domain of the model's namespace, such as ``demo.svc.cluster.local``."""
-    # The namespace need not be named as the model: that of ``controller`` is ``controller-NAME``.
+    # The namespace may differ from the model name: ``controller`` uses ``controller-NAME``.
     for line in resolv_conf.splitlines():
         words = line.split()
         if words[:1] == ["search"]:
@@ -69,19 +69,20 @@ class UnitPlan:
     staying: Sequence[str]
     leaving: Sequence[str]
     known: bool = True
-    """False: goal-state failed, and these are the recorded units."""
+    """False if goal-state failed and these are the recorded units."""
     related: frozenset[str] | None = None
-    """The endpoints with a relation; None: unknown."""
+    """The endpoints that have a relation; None if unknown."""
 
 
-# It fails when a unit goes meanwhile, and for good when a relation to another model is broken.
+# goal-state fails briefly during a unit's removal, and permanently with a broken cross-model
+# relation.
 @tenacity.retry(
     retry=tenacity.retry_if_exception_type(hookcmds.Error),
     stop=tenacity.stop_after_attempt(2),
     reraise=True,
 )
 def planned_units() -> UnitPlan:
-    """Return the units by goal-state, which has them before their pods and without an event."""
+    """Return the units from goal-state, which lists them before any pod or event exists."""
     found = hookcmds.goal_state()
     names = sorted(found.units, key=ordinal)
     leaving = [name for name in names if found.units[name].status == "dying"]
@@ -110,7 +111,7 @@ class Revision(enum.Enum):
 
 
 class Peers:
-    """The peer relation, whose keys are in ``constants``, and the secret of passwords."""
+    """Access to the peer relation and the credentials secret. ``constants`` lists the keys."""
 
     def __init__(self, model: ops.Model, hosts: Hosts):
         self._model = model
@@ -123,12 +124,12 @@ class Peers:
         return self._relation.data[self._model.app].get(key, "") if self._relation else ""
 
     def set_app_data(self, key: str, text: str) -> None:
-        """An empty text removes the key."""
+        """Set a key in the application databag; an empty value removes it."""
         assert self._relation
         self._relation.data[self._model.app][key] = text
 
     def unit_data(self, key: str) -> dict[str, str]:
-        """Return the text of a key by host; hosts without one are absent."""
+        """Return each unit's value of a key, by host. Units without it are omitted."""
         if self._relation is None:
             return {}
         data = {self._hosts.of(unit.name): self._relation.data[unit] for unit in self._units}
@@ -140,7 +141,7 @@ class Peers:
 
     @property
     def joined(self) -> frozenset[str]:
-        """The hosts of the units in the relation, and of this one."""
+        """The hosts of this unit and of all peers that have joined."""
         return frozenset(self._hosts.of(unit.name) for unit in self._units)
 
     @property
@@ -149,12 +150,12 @@ class Peers:
 
     @property
     def primary_name(self) -> str | None:
-        """The name of the primary in Sentinel; empty: the application's. None: no primary yet."""
+        """Sentinel's master name; empty for the default, None before the first primary."""
         return None if self.primary is None else self.app_data(c.PRIMARY_NAME_KEY)
 
     @property
     def databases(self) -> int | None:
-        """How many databases each Redis has; None: there is no primary yet."""
+        """The recorded number of databases; None before the first primary."""
         return None if self.primary is None else int(self.app_data(c.DATABASES_KEY) or c.DATABASES)
 
     @property
@@ -177,11 +178,11 @@ class Peers:
 
     @property
     def units(self) -> tuple[str, ...]:
-        """The recorded hosts of the units that are to stay."""
+        """The recorded hosts of the planned units."""
         return tuple(self.app_data(c.UNITS_KEY).split())
 
     def legacy_data(self) -> dict[str, LegacyData]:
-        """Return, by host, what revision 41 left on its volume."""
+        """Return the data that revision 41 left on each host's volume."""
         found = self.unit_data(c.LEGACY_DATA_KEY)
         return {host: LegacyData(**json.loads(text)) for host, text in found.items()}
 
@@ -198,15 +199,15 @@ class Peers:
         return {key: text for key in c.PLAIN_PASSWORD_KEYS if (text := self.app_data(key))}
 
     def secret(self) -> dict[str, str] | None:
-        """Return the content of the secret of passwords; None: the leader has not made it yet."""
+        """Return the credentials secret's content, or None if it is not created yet."""
         try:
             secret = self._model.get_secret(label=c.SECRET_LABEL)
             content = secret.get_content()
             if int(content.get("serial", "1")) < int(self.app_data(c.SERIAL_KEY) or "1"):
-                # Without ``refresh`` Juju gives the revision that this unit has read first.
+                # Without ``refresh``, Juju returns the revision that this unit tracks.
                 content = secret.get_content(refresh=True)
         except ops.SecretNotFoundError as e:
-            # It is made before the units are recorded.
+            # The secret is created before the units are recorded, so it must exist by now.
             if self.units:
                 raise CredentialsRefusedError(str(e)) from e
             return None
@@ -215,7 +216,7 @@ class Peers:
         return content
 
     def latest_serial(self) -> int:
-        """Juju keeps the secrets that a failed hook has written, and not its databags."""
+        """Read the serial from the secret, which unlike the databag survives a failed hook."""
         return int(self._model.get_secret(label=c.SECRET_LABEL).peek_content().get("serial", "1"))
 
     @translate_secret_errors()
@@ -225,7 +226,7 @@ class Peers:
     @translate_secret_errors()
     def change_secret(self, content: dict[str, str]) -> None:
         self._model.get_secret(label=c.SECRET_LABEL).set_content(content)
-        # It causes an event on all units.
+        # Triggers relation-changed on all units.
         self.set_app_data(c.SERIAL_KEY, content["serial"])
 
     def operators_secret(
@@ -238,7 +239,7 @@ class Peers:
                 content = secret.peek_content()
             else:
                 content = secret.get_content(refresh=revision is Revision.LATEST)
-            # Juju keeps the line end of a file, which is no part of a password.
+            # A value read from a file keeps its trailing newline.
             return {key: text.strip() for key, text in content.items()}
         except ops.SecretNotFoundError as e:
             raise SecretError(messages.SECRET_NOT_THERE.format(option=option)) from e

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Where backups go, by the relation with one integrator of object stores.
+"""Reads the backup store's settings from the related object storage integrator.
 
 Source: https://github.com/canonical/object-storage-integrator
 """
@@ -32,15 +32,15 @@ _KEY = re.compile("AGE-SECRET-KEY-1[0-9A-Z]{58}")
 
 
 class StoreAwaitedError(JobError):
-    """The related integrator has not answered yet."""
+    """The related integrator has not published its settings yet."""
 
 
 def observe(hook: Hook) -> None:
-    """Have the libraries ask the related integrators, and observe their events."""
+    """Set up a requirer for each related integrator."""
     related = [name for name in KINDS if hook.relations(name)]
     if not related:
         return
-    # Only an application with a store needs it.
+    # Imported lazily: only applications with a store need it.
     import object_storage
 
     libraries = {
@@ -52,10 +52,10 @@ def observe(hook: Hook) -> None:
 
 
 def request(hook: Hook, work: Work) -> Request:
-    """Return a request for a process beside the hooks, with the store and the keys of backups.
+    """Return a request for a background job, with the store settings and encryption keys.
 
     Raises:
-        AdapterError: nothing can be stored; the text says what to do.
+        AdapterError: the store or key configuration is unusable.
     """
     model = hook.model
     origin = Origin(
@@ -63,7 +63,7 @@ def request(hook: Hook, work: Work) -> Request:
         model=model.name,
         unit=model.unit.name,
         revision=hook.version,
-        # An application that is deployed again has the same names, and another peer relation.
+        # The peer relation ID distinguishes a redeployment under the same name.
         deployment=f"{model.uuid}/{hook.peers.relation_id}",
     )
     return Request(work, _store(hook), origin, _keys(hook))
@@ -76,7 +76,7 @@ def _store(hook: Hook) -> StoreSettings:
         raise JobError(messages.MANY_STORES)
     ((kind, library),) = hook.stores.items()
     try:
-        # Not get_storage_connection_info, which makes numbers of a key 12345678 or a path 1.10.
+        # get_storage_connection_info would convert a key 12345678 or a path 1.10 to a number.
         info = next(iter(library.fetch_relation_data().values()), {})
     except ops.ModelError as e:
         logger.warning("Juju does not return the keys of the store: %s", e)
@@ -92,7 +92,7 @@ def _store(hook: Hook) -> StoreSettings:
 
 
 def _keys(hook: Hook) -> str:
-    """Return the keys of the operator, the one for new backups first; empty: there are none."""
+    """Return the age identities of ``backup-key``, one per line. The first one encrypts."""
     secret_id = hook.options["backup-key"]
     if not secret_id:
         return ""

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Reads the relations for metrics, logs and dashboards, and the files that they publish."""
+"""Reads the metrics, logging and dashboard relations, and the alert and dashboard files."""
 
 import base64
 import functools
@@ -21,7 +21,7 @@ logger = logging.getLogger(__name__)
 
 RULES_FOLDER = pathlib.Path(__file__).parents[1] / "prometheus_alert_rules"
 LOKI_ENDPOINT = "endpoint"
-"""Of each of Loki's units: ``{"url": …}``."""
+"""The key under which each Loki unit publishes ``{"url": …}``."""
 DASHBOARDS_FOLDER = pathlib.Path(__file__).parents[1] / "grafana_dashboards"
 
 
@@ -74,7 +74,7 @@ def logs_view(hook: Hook) -> LogsView:
 
 
 def _url(text: str) -> str:
-    """Return the URL; empty: none yet, or an invalid one."""
+    """Return the URL of a Loki endpoint; empty if it is missing or invalid."""
     try:
         url = str(json.loads(text)["url"]) if text else ""
     except (ValueError, LookupError, TypeError):

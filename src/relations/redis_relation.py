@@ -9,7 +9,7 @@ from core.redis_interface import CAN, FORM, TAKEN, UNWANTED, Client
 
 
 def read(relation: ops.Relation, unit: ops.Unit, app: ops.Application | None) -> Client:
-    """Return what the databags hold. Without ``app`` (not the leader) that is less."""
+    """Read a client relation. Non-leaders pass no ``app`` and read only their own databag."""
     if app is None:
         return Client(relation.id, relation.app.name, unit_data=dict(relation.data[unit]))
     bags = {each.name: relation.data[each] for each in relation.units}

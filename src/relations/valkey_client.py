@@ -3,7 +3,7 @@
 
 """Reads and writes the databags of the relation ``valkey-client``.
 
-No hook may fail over what the other side writes.
+Invalid remote data must never fail a hook.
 """
 
 import hashlib
@@ -40,20 +40,20 @@ from core.valkey_interface import (
     ValkeyClient,
 )
 
-_ASKED = (RESOURCE, REQUEST_ID, SALT)
-_KEYS = (*_ASKED, ENDPOINTS, READ_ONLY, USER, TLS, VERSION, SENTINELS, MODE)
-"""In the order of the library, so that a databag that it wrote does not change."""
+_REQUEST_KEYS = (RESOURCE, REQUEST_ID, SALT)
+_KEYS = (*_REQUEST_KEYS, ENDPOINTS, READ_ONLY, USER, TLS, VERSION, SENTINELS, MODE)
+"""Ordered as in the interface library, so that a databag written by it does not change."""
 
 MAX_REQUESTS = 32
-"""Per relation, since one secret has all users."""
+"""The limit per relation, since all users must fit into one secret."""
 _PREFIX = re.compile(r"[A-Za-z0-9_.:/@-]{1,128}\*?|\*")
-"""Other characters would have a meaning in an ACL."""
+"""Excludes characters that are special in ACL patterns."""
 _ID = re.compile(r"[A-Za-z0-9_-]{1,64}")
-"""Part of a user's name and of labels."""
+"""Restricted because request IDs become part of user names and secret labels."""
 
 
 def parse_requests(bag: Mapping[str, str]) -> tuple[tuple[Request, ...], str]:
-    """Return the requests, and why some are left out."""
+    """Return the identifiable requests, and an error if any were skipped."""
     version = bag.get(VERSION, "v0")
     if version == "v0":
         alias = next((key for key in (*ALIASES, RESOURCE) if bag.get(key)), None)
@@ -79,7 +79,7 @@ def parse_requests(bag: Mapping[str, str]) -> tuple[tuple[Request, ...], str]:
 
 
 def _from_json(text: str) -> object:
-    """Return None for what is not JSON, or has characters that no databag can take back."""
+    """Parse JSON; return None if it is invalid or could not be written back to a databag."""
     try:
         value = json.loads(text)
         json.dumps(value, ensure_ascii=False).encode()
@@ -104,19 +104,19 @@ def _request(request_id: str, entry: Mapping[str, object], alias: str = RESOURCE
         rules = _rules(entry.get(PERMISSIONS) or [], acl.prefix(resource))
     except rights.RulesError as e:
         rules, problem = rights.NOTHING, problem or str(e)
-    # A boolean in v1, a text in v0.
+    # The flag is a boolean in v1 and a string in v0.
     is_external = str(entry.get(EXTERNAL)).lower() == "true"
     return Request(request_id, resource, salt, alias, problem, rules, is_external)
 
 
 def _rules(permissions: object, prefix: str) -> str:
-    """Return the rules of ``entity-permissions``; in v0 that is a text."""
+    """Convert ``entity-permissions``, a JSON string in v0, to ACL rules."""
     entries = _from_json(permissions) if isinstance(permissions, str) else permissions
     if not isinstance(entries, list):
         raise rights.RulesError(messages.WHY_BAD_PERMISSIONS)
     if not entries:
         return ""
-    # As selectors, so that the commands of one entry do not get the keys of another.
+    # Use selectors, so that one entry's commands do not apply to another's keys.
     first, *others = map(_privileges, entries)
     return rights.parse(" ".join([first, *(f"({each})" for each in others)]), prefix)
 
@@ -134,21 +134,21 @@ def _privileges(entry: object) -> str:
 def _request_id(entry: Mapping[str, object]) -> str | None:
     named = entry.get(REQUEST_ID)
     if named is None and isinstance(entry.get(SALT), str):
-        # As the library of the interface does.
+        # Derive the ID in the same way as the interface library.
         text = f"{entry.get(RESOURCE, '')}:{entry[SALT]}"
         return hashlib.sha256(text.encode()).hexdigest()[:16]
     return named if isinstance(named, str) and _ID.fullmatch(named) else None
 
 
 def _entries(bag: Mapping[str, str]) -> dict[str, Mapping[str, str]]:
-    """Return the published answers with the IDs of their secrets, by request."""
+    """Return the published responses, including their secret IDs, by request ID."""
     if REQUESTS in bag:
         return {each[REQUEST_ID]: each for each in json.loads(bag[REQUESTS])}
     return {"": bag} if bag.get(SERVED, "{}") != "{}" else {}
 
 
 def read(relation: ops.Relation, app: ops.Application) -> ValkeyClient:
-    """Return what the databags hold. Leader only."""
+    """Read a client's requests and the published responses. Leader only."""
     bag = relation.data[app]
     served = json.loads(bag.get(SERVED, "{}"))
     answers = {}
@@ -163,14 +163,14 @@ def read(relation: ops.Relation, app: ops.Application) -> ValkeyClient:
 
 
 def confirm_password(model: ops.Model, event: ops.SecretRemoveEvent) -> bool:
-    """Record if a client has only its latest password now; return whether that is new."""
+    """Record that a client stopped tracking its old password; return whether that is new."""
     form = rf"{c.VALKEY_RELATION}\.(\d+)\.(?:(.+)\.)?{SECRETS[USER]}\.secret"
     found = re.fullmatch(form, event.secret.label or "")
     try:
         if not found or event.revision != event.secret.get_info().revision - 1:
             return False
     except ops.SecretNotFoundError:
-        # It is gone, or this unit is no longer the leader.
+        # The secret is already removed, or this unit is no longer the leader.
         return False
     bags = {each.id: each.data[model.app] for each in model.relations[c.VALKEY_RELATION]}
     data = bags.get(int(found[1]), {})
@@ -189,7 +189,7 @@ def reply(
     answers: tuple[Answer, ...],
     secrets: Mapping[tuple[str, str], str],
 ) -> None:
-    """Publish the answers to all requests, and remove all else.
+    """Replace the application databag with these responses.
 
     ``secrets`` has the IDs of the new secrets, by request and key.
     """
@@ -207,7 +207,9 @@ def reply(
         wanted = {
             VERSION: "v1",
             REQUESTS: json.dumps([_ordered(i, entry, _KEYS) for i, entry in entries.items()]),
-            DATA: json.dumps({i: _ordered(i, entry, _ASKED) for i, entry in entries.items()}),
+            DATA: json.dumps(
+                {i: _ordered(i, entry, _REQUEST_KEYS) for i, entry in entries.items()}
+            ),
         }
     if answers:
         notes = {

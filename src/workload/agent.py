@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Every call of the pod agent that a hook makes: its commands, and the files that both share.
+"""The hooks' interface to the pod agent: its commands and report files.
 
-Pebble acts as root. The user who runs Redis could place a link on the volume or in LIVE_DIR, and
-root would follow it. So the pod agent reads and writes there for the charm, as that user.
+Pebble runs as root, and would follow a symlink that the Redis user placed on the volume or in
+LIVE_DIR. So the charm accesses those paths through the pod agent, running as the Redis user.
 """
 
 import io
@@ -34,21 +34,22 @@ logger = logging.getLogger(__name__)
 
 _OWNER_MARK = f"{c.SENTINEL_DIR}/owner"
 _AGENT = pathlib.Path(__file__).parents[2] / "bin/pod-agent"
-"""The pod agent for the machine that the charm is packed for; charmcraft.yaml builds it."""
+"""The pod agent binary, built by charmcraft.yaml for the charm's architecture."""
 _CA_BUNDLE = pathlib.Path("/etc/ssl/certs/ca-certificates.crt")
 """The public CAs of the charm container. The official Redis images have none."""
 _HELPER_LIMIT_S = 30.0
-"""For the helper Redis of a check."""
+"""Timeout for a check that starts a temporary Redis."""
 _PROMOTION_LIMIT_S = 120.0
-"""More than the sum of the limits that the pod agent has for its steps."""
+"""Longer than the sum of the pod agent's own timeouts for a promotion."""
 _KUBERNETES_LIMIT_S = 60.0
-"""For the commands that ask Kubernetes, where Juju's webhook may hold each change for 10 s."""
+"""Timeout for commands that call Kubernetes, where Juju's webhook may delay each change by 10
+s."""
 
 
 class PodAgent:
     """The pod agent in one container. Methods raise WorkloadError if it or Pebble fails.
 
-    What a command prints goes to the charm's log, unless it is the result or an error's cause.
+    Command output is logged, unless it is returned as a result or raised as an error.
     """
 
     def __init__(self, container: ops.Container):
@@ -77,13 +78,13 @@ class PodAgent:
             container.push(c.AGENT, program, make_dirs=True, permissions=0o755)
 
     def image(self) -> Image:
-        """Return the server, the user and the memory limit that the container offers."""
+        """Inspect the container for its server, user and memory limit."""
         return agent_reports.image(self._commands.ask("inspect"))
 
     def check_settings(
         self, image: Image, modules: Sequence[str], settings: Sequence[Setting]
     ) -> preflight.Verdict:
-        """Have a helper Redis start with these module files and settings."""
+        """Validate module files and settings by starting a temporary Redis with them."""
         question = preflight.settings_question(modules, settings)
         answer = self._check("check-settings", question, image, _HELPER_LIMIT_S)
         return preflight.verdict(answer, settings)
@@ -91,7 +92,7 @@ class PodAgent:
     def check_modules_off(
         self, image: Image, primary: str, before: Sequence[str], after: Sequence[str]
     ) -> str:
-        """Return why the data need more module files than ``after``; empty: they do not."""
+        """Return why the data needs modules that are not in ``after``; empty if it does not."""
         question = preflight.modules_question(primary, before, after)
         limit_s = c.MODULE_OFF_LIMIT_S + _HELPER_LIMIT_S
         return self._check("check-modules-off", question, image, limit_s).strip()
@@ -99,12 +100,12 @@ class PodAgent:
     def list_commands(
         self, image: Image, modules: Sequence[str], settings: Sequence[Setting]
     ) -> Server:
-        """Return what ACL rules can name on a Redis with these module files and settings."""
+        """Return the commands and ACL categories of a Redis with these modules and settings."""
         question = preflight.commands_question(modules, settings)
         return preflight.server(self._check("list-commands", question, image, _HELPER_LIMIT_S))
 
     def _check(self, command: str, question: str, image: Image, limit_s: float) -> str:
-        """Ask once in a hook, however many passes it has."""
+        """Run a preflight command, caching its result for the rest of the hook."""
         if (command, question) not in self._verdicts:
             answer = io.StringIO()
             self._commands.run([command], answer, (image.user, image.group), question, limit_s)
@@ -114,12 +115,12 @@ class PodAgent:
     # The volume
 
     def own_storage(self, user: str, group: str) -> None:
-        """Give the files of Redis and Sentinel on the volume to their user, where needed."""
+        """Change the owner of the volume's files if the Redis user cannot access them."""
         if self._commands.ask("check-volume", run_as=(user, group)):
             self._commands.order("own-volume", user)
 
     def unusable(self) -> str | None:
-        """Return the first path on the volume that the user of Redis cannot read and write."""
+        """Return the first path on the volume that the Redis user cannot read and write."""
         user = self._commands.server_user()
         return self._commands.ask("check-volume", run_as=user).strip() or None
 
@@ -138,7 +139,7 @@ class PodAgent:
     # The role of Redis
 
     def permit_empty_primary(self) -> None:
-        """Allow it once to start an empty primary."""
+        """Allow the pod agent to start a primary without data, once."""
         self._commands.write_as_user(c.EMPTY_PRIMARY_PERMIT, "")
 
     def permit_repair(self, size_bytes: int) -> None:
@@ -151,7 +152,7 @@ class PodAgent:
         """Make the replica ``target`` the primary.
 
         Raises:
-            RefusedError: the source is still the primary, or the outcome is open.
+            RefusedError: the source is still the primary, or the outcome is unknown.
         """
         try:
             self._commands.order("hand-over", source, target, limit_s=c.HANDOVER_LIMIT_S)
@@ -162,20 +163,20 @@ class PodAgent:
         return agent_reports.quorum(primary, self._commands.ask("show-quorum", primary))
 
     def force_failover(self, primary: str, host: str, is_confirmed: bool) -> ForcedFailover:
-        """Find out what the promotion of ``host`` may lose and, if confirmed, promote it.
+        """Report which writes promoting ``host`` may lose and, if confirmed, promote it.
 
         Raises:
-            RefusedError: the primary does not wait, or ``host`` cannot replace it.
+            RefusedError: no failover is blocked, or ``host`` cannot take over.
         """
         words = ("force-failover", primary, host, *["confirm"] * is_confirmed)
         output = self._run_promotion(words, is_dry_run=not is_confirmed)
         return agent_reports.forced_failover(output)
 
     def promote(self, is_forced: bool) -> Promotion:
-        """End a term in which the application holds its writes.
+        """Promote a standby or fenced application, so that it accepts writes.
 
         Raises:
-            RefusedError: it still holds them, or the outcome is open.
+            RefusedError: the application is still read-only, or the outcome is unknown.
         """
         words = ("promote", "force") if is_forced else ("promote",)
         return agent_reports.promotion(self._run_promotion(words))
@@ -196,7 +197,7 @@ class PodAgent:
         return agent_reports.maintenance(self._files.report(c.MAINTENANCE_REPORT))
 
     def show_refresh(self) -> MaintenanceView:
-        """Ask Kubernetes where a refresh stands."""
+        """Query Kubernetes for the progress of a refresh."""
         return agent_reports.maintenance(
             self._commands.ask("show-refresh", limit_s=_KUBERNETES_LIMIT_S)
         )
@@ -207,16 +208,16 @@ class PodAgent:
         return self._commands.ask(*words, limit_s=_KUBERNETES_LIMIT_S).strip()
 
     def signal_trust(self) -> None:
-        """Have it ask Kubernetes again for what was denied."""
+        """Make the pod agent retry the requests that Kubernetes has forbidden."""
         with pebble_errors(self._container) as container:
             container.push(c.TRUST_SIGNAL, "", permissions=0o600)
 
     # Waking the charm
 
     def notify_later(self, units: int | None = None, again: bool = False) -> None:
-        """Have it wake the charm when this pod knows so many units, or after a pause.
+        """Request a hook once this pod has discovered ``units`` units, or after a delay.
 
-        ``again``: this hook was woken as well, so the pause gets longer.
+        Set ``again`` if a notice triggered the current hook too, so that the delay backs off.
         """
         if units is not None:
             self._commands.order("wake-later", "here", str(units))
@@ -228,17 +229,17 @@ class PodAgent:
         return int(text) if text.isdecimal() else None
 
     def set_alarm(self, time_s: int | None) -> None:
-        """Have it wake the charm from a time on, until the alarm is set anew."""
+        """Make the pod agent trigger hooks from ``time_s`` on, until the alarm is changed."""
         with pebble_errors(self._container) as container:
             container.push(c.ALARM, "" if time_s is None else str(time_s), permissions=0o600)
 
     def start_lag_metric(self, time_ms: int) -> None:
-        """Have it measure the lag of continuous backup from a time."""
+        """Start measuring the lag of continuous backup from ``time_ms``."""
         text = backup_agent.encode(backup_agent.ArchiveProgress(time_ms))
         with pebble_errors(self._container) as container:
             container.push(c.ARCHIVE_PROGRESS, text, permissions=0o644)
 
-    # What it reports in files
+    # Report files
 
     def last_output(self) -> str | None:
         """Return the last output of this container's server, if it exits on every start."""
@@ -268,12 +269,12 @@ class PodAgent:
         return agent_reports.failover(self._files.report(c.FAILOVER))
 
     def sentinel_serves(self) -> ServedCertificate | None:
-        """Return what Sentinel serves since its start; None: it has not started."""
+        """Return the TLS configuration that Sentinel started with; None if it has not started."""
         return access.parse(self._files.report(c.SENTINEL_SERVES))
 
 
 class _LoggedOutput(io.StringIO):
-    """Logs the output of a command as it comes, so the log has it even if the pod dies."""
+    """Logs command output as it arrives, so that it is not lost if the pod dies."""
 
     def __init__(self, command: str):
         super().__init__()

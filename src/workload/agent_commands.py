@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Runs commands of the pod agent through Pebble, for hooks and for the processes beside them."""
+"""Runs pod agent commands through Pebble, for hooks and background processes."""
 
 import contextlib
 import functools
@@ -20,7 +20,7 @@ from workload.container import errors_of_pebble
 logger = logging.getLogger(__name__)
 
 LIMIT_S = 5.0
-"""For each command that has no limit of its own."""
+"""The default command timeout."""
 _CONNECT_LIMIT_S = 30.0
 _BLOCK_BYTES = 1 << 20
 NO_ROOM_EXIT_CODE = 75
@@ -36,17 +36,17 @@ class CommandError(WorkloadError):
         super().__init__(f"pod-agent {command} in container {container}: {cause}")
         self.cause = cause
         self.has_crashed = exit_code != 1
-        """The agent was killed or has panicked, so nothing is known of what it has done."""
+        """The agent was killed or panicked, so the command's effect is unknown."""
 
 
 class AgentCommands:
-    """The commands in one container. Methods raise WorkloadError if one or Pebble fails."""
+    """Runs pod agent commands in one container. Methods raise WorkloadError on failure."""
 
     def __init__(self, name: str, client: ops.Container | pebble.Client):
         self._name, self._client = name, client
 
     def server_user(self) -> User:
-        """Return user and group of Redis or Sentinel, by the charm's layer."""
+        """Return the user and group of Redis or Sentinel, from the Pebble plan."""
         with errors_of_pebble(self._name):
             server = self._client.get_plan().services.get(self._name)
         if server is None:
@@ -69,7 +69,7 @@ class AgentCommands:
         stdin: str | None = None,
         limit_s: float = LIMIT_S,
     ) -> None:
-        """Run a command that has no result, and log its output however it ends."""
+        """Run a command that has no result, and log its output even if it fails."""
         output = io.StringIO()
         try:
             self.run(words, output, run_as, stdin, limit_s)
@@ -89,7 +89,7 @@ class AgentCommands:
         with errors_of_pebble(self._name):
             process = self._client.exec(
                 [c.AGENT, *words],
-                # Pebble would start it in the home of the user, which may not exist.
+                # Pebble defaults to the user's home directory, which may not exist.
                 working_dir="/",
                 timeout=limit_s,
                 user=user,
@@ -107,9 +107,9 @@ class AgentCommands:
 
     @contextlib.contextmanager
     def exchange(self, command: str, environment: Mapping[str, str]) -> Iterator["Exchange"]:
-        """Run a command that moves data, as the user of the server and without a time limit."""
+        """Run a streaming command as the Redis user, without a timeout."""
         user, group = self.server_user()
-        # The containers of a pod share their network.
+        # Loopback works because the containers of a pod share a network namespace.
         with errors_of_pebble(self._name), socket.create_server(("127.0.0.1", 0)) as server:
             server.settimeout(_CONNECT_LIMIT_S)
             process = self._client.exec(
@@ -156,33 +156,33 @@ class Exchange:
                 return
 
     def reader(self) -> io.BufferedReader:
-        """End the input, and return the output."""
-        # It fails if the command has exited, and then the result has the cause.
+        """Close the input and return the output stream."""
+        # Shutdown fails if the command has exited; its result then reports the cause.
         with contextlib.suppress(OSError):
             self._connection.shutdown(socket.SHUT_WR)
         return self._connection.makefile("rb")
 
     def receive(self) -> Iterator[bytes]:
-        """End the input, and yield the output. It ends without an error only after a success."""
+        """Close the input and yield the output. Raises at the end if the command failed."""
         with self.reader() as output, contextlib.suppress(ConnectionResetError):
             while block := output.read1(_BLOCK_BYTES):
                 yield block
         self._wait()
 
     def result(self) -> str:
-        """End the input, and return the result when the command has exited."""
+        """Close the input, wait for the command to exit, and return its result."""
         for _ in self.receive():
             pass
         return self._wait()
 
 
 def exchange_error(exit_code: int, stderr: str) -> JobError:
-    """Return the error for a failed command that moves data."""
+    """Return the error for a failed streaming command."""
     kind = NoRoomError if exit_code == NO_ROOM_EXIT_CODE else JobError
     return kind(stderr.strip() or f"the pod agent exited with {exit_code}")
 
 
 def log_output(command: str, text: str) -> None:
-    # All lines at once, since each entry is a call of juju-log.
+    # Log all lines as one entry, since each entry costs a juju-log call.
     if text.strip():
         logger.info("pod-agent %s: %s", command, text.strip())

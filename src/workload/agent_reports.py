@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the pod agent reports, as values. Most reports are JSON; an empty text is no report.
+"""Parses the pod agent's reports. Most are JSON; an empty string means no report.
 
-The user of Redis can write most of these files, so a report is checked before it is shown.
+The Redis user can write most of these files, so every report is validated.
 """
 
 import json
@@ -29,7 +29,7 @@ _PROBLEM_LIMIT = 400
 
 
 class _Report:
-    """The fields of one report. Methods raise WorkloadError for one that is missing or wrong."""
+    """Typed access to a report. Methods raise WorkloadError for a missing or invalid field."""
 
     def __init__(self, text: str):
         try:
@@ -44,7 +44,7 @@ class _Report:
         return value
 
     def optional(self, name: str, default: T) -> T:
-        """Return a field that an earlier revision did not write."""
+        """Return a field that earlier revisions omit, or the default."""
         return self.value(name, type(default)) if name in self._fields else default
 
     def optional_texts(self, name: str) -> tuple[str, ...]:
@@ -68,7 +68,7 @@ class _Report:
         return texts
 
     def part(self, name: str) -> "_Report | None":
-        """Return an object within the report; None: it has none of that name."""
+        """Return a nested object, or None if it is absent."""
         fields = self._fields.get(name)
         return None if fields is None else _Report(json.dumps(fields))
 
@@ -87,12 +87,12 @@ def image(text: str) -> Image:
 
 
 def last_output(text: str) -> str | None:
-    """Return what Redis has printed, as one short line."""
+    """Condense server output into one short line."""
     return " ".join(text.split())[:_REASON_LIMIT] or None
 
 
 def failover(text: str) -> str:
-    """Return the text of ``constants.FAILOVER`` if it has that format, and else an empty one."""
+    """Return the content of ``constants.FAILOVER`` if it is well-formed; otherwise empty."""
     return text if re.fullmatch(r"\d{10} \d{1,9}", text) else ""
 
 
@@ -177,7 +177,7 @@ def _shared_node(report: _Report) -> SharedNode:
 
 
 def source(text: str) -> SourceReport | None:
-    """Parse a ``follow.Report``."""
+    """Parse the pod agent's ``standby.Report``."""
     if not text:
         return None
     report = _Report(text)
@@ -198,7 +198,7 @@ def source(text: str) -> SourceReport | None:
 
 
 def promotion(text: str) -> Promotion:
-    """Parse a ``follow.Promotion``, which comes after the lines of the log."""
+    """Parse the ``standby.Promotion`` on the last line of a command's output."""
     report = _Report(text.rstrip().rpartition("\n")[2])
     return Promotion(
         term=report.value("term", int),
@@ -224,13 +224,13 @@ def quorum(primary: str, text: str) -> QuorumReport:
 
 
 def forced_failover(text: str) -> ForcedFailover:
-    """Parse a ``quorum.Forced``, which comes after the lines of the log."""
+    """Parse the ``quorum.Forced`` on the last line of a command's output."""
     report = _Report(text.rstrip().rpartition("\n")[2])
     return ForcedFailover(report.optional_texts("units"), report.value("isPromoted", bool))
 
 
 def _printable(text: str) -> str:
-    """A source may answer with anything."""
+    """Sanitise and truncate text that may come from an untrusted source."""
     return re.sub("[^ -~]", "?", text)[:_PROBLEM_LIMIT]
 
 
@@ -247,7 +247,7 @@ def undone_replicaof(text: str) -> UndoneReplicaOf | None:
 
 
 def restore_status(text: str) -> RestoreStatus | None:
-    """Parse ``RESTORE_STATE``. The pod agent converts the text of earlier releases."""
+    """Parse ``RESTORE_STATE``. The older plain-text format is left to the pod agent to convert."""
     if not text.startswith("{"):
         return None
     report = _Report(text)

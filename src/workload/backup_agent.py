@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The calls of the pod agent that backups and restores make, and the values that they exchange.
+"""The backup jobs' interface to the pod agent.
 
-agent/backup_commands.go is the other end. The commands run in the container ``sentinel``: it has
-the image, the volume and the memory limit of the container ``redis``, and its memory is unused.
+The Go side is agent/backup_commands.go. Commands run in the ``sentinel`` container, which has the
+same image, volume and memory limit as ``redis`` but leaves its memory unused.
 """
 
 import contextlib
@@ -22,7 +22,7 @@ from workload.container import errors_of_pebble
 from workload.spool import Spool
 
 LARGE_SEGMENT_BYTES = 32 << 20
-"""A larger segment has a large command or transaction, and is not held in memory."""
+"""Larger segments, caused by a huge command or transaction, are not held in memory."""
 
 
 @dataclass(frozen=True)
@@ -30,12 +30,12 @@ class Measurement:
     bytes: int
     """The memory that the data uses."""
     percent: int
-    """Of a dump in progress."""
+    """The progress of the running dump."""
 
 
 @dataclass(frozen=True)
 class Replay:
-    """How to get from a base backup to a point in time."""
+    """Parameters for replaying segments on a base backup, up to a point in time."""
 
     timeline: str
     time_ms: int
@@ -50,18 +50,18 @@ class RestoreOrder:
     began_s: int
     bytes: int
     digest: str
-    """The SHA-256 of the backup; empty: not known."""
+    """The SHA-256 of the backup; empty if unknown."""
     point: Replay | None = None
     is_dry_run: bool = False
     reserved_bytes: int = 0
-    """The disk space that a dry run leaves to Redis."""
+    """The disk space that a dry run must leave free for Redis."""
 
 
 @dataclass(frozen=True)
 class RestoreResult:
     keys: int
     bytes: int
-    """Of the RDB file."""
+    """The size of the RDB file."""
     failed_commands: int
     first_failure: str
 
@@ -73,7 +73,7 @@ class RestoreResult:
 
 @dataclass(frozen=True)
 class CutSegment:
-    """A segment on its way to the store."""
+    """A completed segment and its content, ready for upload."""
 
     segment: Segment
     flushes: tuple[Flush, ...]
@@ -83,50 +83,50 @@ class CutSegment:
 @dataclass(frozen=True)
 class RecordingNews:
     waits: str
-    """Why the pod agent reads nothing."""
+    """Why the pod agent cannot read the replication stream."""
     note: str
-    """For the log."""
+    """A message to log."""
 
 
 @dataclass(frozen=True)
 class ArchiveProgress:
-    """The source of the metrics of continuous backup."""
+    """The data behind the continuous backup metrics."""
 
     until_ms: int
     """The store has the writes up to this time."""
     gaps: int | None = None
-    """None: the store has not been read yet."""
+    """None until the store has been read."""
 
 
 def encode(value: RestoreOrder | ArchiveProgress) -> str:
-    """Return a value as the pod agent reads it."""
+    """Encode a value as JSON for the pod agent."""
     return json.dumps(
         asdict(value, dict_factory=lambda pairs: {k.replace("_", "-"): v for k, v in pairs})
     )
 
 
 def framed(segment: Segment, size: int, content: Iterable[bytes]) -> Iterator[bytes]:
-    """Yield a stored segment as ``restore`` reads it: after a line that describes it."""
+    """Yield a segment in the input format of ``restore``: a JSON header line, then the content."""
     place = {"name": segment.path, "first": segment.first, "last": segment.last}
     yield f"{json.dumps({**place, 'bytes': size})}\n".encode()
     yield from content
 
 
 class BackupAgent:
-    """The pod agent, from a process beside the hooks. Methods raise AdapterError."""
+    """Pod agent client for background processes. Methods raise AdapterError."""
 
     def __init__(self, commands: AgentCommands | None = None):
         self._redis = _pebble_of(c.REDIS)
         self._commands = commands or AgentCommands(c.SENTINEL, _pebble_of(c.SENTINEL))
 
-    # Commands that move data. ``keys`` are those of ``backup-key``.
+    # Streaming commands. ``keys`` are the age identities of ``backup-key``.
 
     def dump(self, keys: str) -> contextlib.AbstractContextManager[Exchange]:
         """Start a snapshot. Its output is the backup, and its result a part of the manifest."""
         return self._exchange("dump", keys)
 
     def check_restorable(self, keys: str, order: RestoreOrder, start: bytes) -> None:
-        """Raise JobError if an order and the start of its backup show that it would fail."""
+        """Check a restore against the backup's first bytes. Raises JobError if it would fail."""
         with self._exchange("can-restore", keys) as exchange:
             exchange.send([f"{encode(order)}\n".encode(), start])
             exchange.result()
@@ -139,7 +139,7 @@ class BackupAgent:
             yield exchange
 
     def record(self, keys: str, latest: Sequence[Segment]) -> Iterator[CutSegment | RecordingNews]:
-        """Yield the segments that follow the latest ones, which are given oldest first."""
+        """Yield new segments, resuming after ``latest``, which is sorted oldest first."""
         with self._exchange("record", keys) as exchange:
             exchange.send([_record_order(latest)])
             with exchange.reader() as output, contextlib.suppress(ConnectionResetError):
@@ -150,7 +150,7 @@ class BackupAgent:
     def _exchange(self, command: str, keys: str) -> contextlib.AbstractContextManager[Exchange]:
         return self._commands.exchange(command, {"BACKUP_KEYS": keys})
 
-    # The others
+    # Other calls
 
     def measure(self) -> Measurement:
         found = json.loads(self._commands.ask("measure", limit_s=30))
@@ -173,7 +173,7 @@ class BackupAgent:
             self._redis.push(c.ARCHIVE_PROGRESS, encode(progress), permissions=0o644)
 
     def notify(self) -> None:
-        """Wake the charm. If that fails, the alarm of ``decisions.backups`` does it."""
+        """Trigger a hook. If that fails, the alarm of ``decisions.backups`` is the fallback."""
         with contextlib.suppress(pebble.Error, OSError):
             self._redis.notify(pebble.NoticeType.CUSTOM, c.NOTICE_KEY)
 
@@ -193,7 +193,7 @@ def _record_order(latest: Sequence[Segment]) -> bytes:
 
 
 def _read_frame(output: IO[bytes]) -> CutSegment | RecordingNews | None:
-    """Read a line of JSON and the bytes that it announces; None: the output ends before them."""
+    """Read a JSON header line and its payload; return None if the stream ends early."""
     line = output.readline()
     if not line.endswith(b"\n"):
         return None

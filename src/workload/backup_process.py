@@ -1,11 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Starts, watches and stops the processes that run beside the hooks, and keeps their reports.
+"""Manages the background backup processes and their report files.
 
-A process holds a file lock as long as it lives. So one that has died, alone or with its pod, never
-counts as running, whatever files it has left. It reads its request from a pipe, because a request
-contains keys. It cannot reach Juju, so it logs to a file that a later hook passes on.
+A process holds a file lock while it lives, so leftover files never make a dead one look alive.
+Requests contain keys, and so are passed through a pipe. A process cannot reach Juju, so it logs to
+a file that a later hook forwards.
 """
 
 import contextlib
@@ -36,7 +36,7 @@ _ARCHIVER_DIGEST = "archiver.digest"
 _TEST_RESULT = "tester.json"
 _PAUSE_S = 0.1
 _LOG_LIMIT = 20_000
-"""How many characters at the end of a log are passed on."""
+"""Only this many characters from the end of a log are forwarded."""
 
 
 class LogEntry(NamedTuple):
@@ -52,7 +52,7 @@ class LogFormatter(logging.Formatter):
 
 
 class Process:
-    """At most one of each name runs in a pod."""
+    """A named background process, of which at most one instance runs per pod."""
 
     def __init__(self, name: str, module: str):
         self.name, self.module = name, module
@@ -80,22 +80,22 @@ class Process:
                 stdout=log,
                 stderr=log,
                 env=_environment(),
-                # Juju kills the processes of a hook by their group.
+                # Juju kills the hook's process group.
                 start_new_session=True,
                 # The lock lasts as long as any process has the file open.
                 pass_fds=[lock.fileno()],
             )
             lock.write(str(process.pid))
         assert process.stdin
-        # Only now does it start its work: if the hook is killed earlier, it gets no request.
+        # The process waits for its request, so it does nothing if the hook dies before this.
         with contextlib.suppress(BrokenPipeError), process.stdin:
             process.stdin.write(request.encode())
 
     def ask(self, request: str, limit_s: float) -> tuple[str, list[LogEntry]]:
-        """Run another process of the module to its end; return its output and its log.
+        """Run the module synchronously, without the lock, and return its output and log.
 
         Raises:
-            JobError: it has failed, with the last entry of its log, or it takes too long.
+            JobError: the process failed or timed out.
         """
         try:
             process = subprocess.run(
@@ -118,7 +118,7 @@ class Process:
         raise JobError(last or messages.JOB_DIED)
 
     def send(self, request: str) -> None:
-        """Give the running process a new request. Raises JobError if it does not listen."""
+        """Send a new request to the running process. Raises JobError if it is not listening."""
         try:
             pipe = os.open(self._file("requests"), os.O_WRONLY | os.O_NONBLOCK)
             with open(pipe, "w") as requests:
@@ -130,10 +130,10 @@ class Process:
             raise JobError(f"the {self.name} cannot be reached: {e}") from e
 
     def requests(self) -> Iterator[str]:
-        """Yield what ``send`` sends, for ever. Only the process itself calls this."""
+        """Yield the requests from ``send`` forever. Called by the background process."""
         with contextlib.suppress(FileExistsError):
             os.mkfifo(self._file("requests"), 0o600)
-        # As a writer too, so that the pipe does not end when a hook closes it.
+        # Open for writing too, so that there is no EOF when a hook closes the pipe.
         with open(os.open(self._file("requests"), os.O_RDWR)) as pipe:
             yield from (line for line in pipe if line.strip())
 
@@ -147,7 +147,7 @@ class Process:
         return True
 
     def wait(self, limit_s: float) -> None:
-        """Return when the process has exited, or the time is over."""
+        """Wait until the process has exited, for at most ``limit_s``."""
         deadline_s = time.monotonic() + limit_s
         while self.runs() and time.monotonic() < deadline_s:
             time.sleep(_PAUSE_S)
@@ -177,13 +177,13 @@ ARCHIVER = Process("archiver", "backups.archiver")
 
 
 def _environment() -> dict[str, str]:
-    # Nothing of the hook, whose tools stop working when it ends.
+    # Omit the hook's environment: hook tools stop working when the hook ends.
     path = os.pathsep.join(os.path.abspath(each) for each in sys.path)
     return {"PYTHONPATH": path, "PATH": os.environ.get("PATH", os.defpath)}
 
 
 def _entries(text: str) -> list[LogEntry]:
-    """What the logger did not write comes from an interpreter that has crashed: one error."""
+    """Parse the tail of a log. Unformatted lines come from a crash, and become one error entry."""
     entries: list[LogEntry] = []
     unformatted = []
     for line in text.splitlines():
@@ -242,7 +242,7 @@ def archiver_report() -> ArchiverReport:
 
 
 def save_archiver_digest(digest: str) -> None:
-    """Note the digest of the request that the archiver was last given."""
+    """Save the digest of the last request sent to the archiver."""
     _save(_ARCHIVER_DIGEST, digest)
 
 

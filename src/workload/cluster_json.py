@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The file ``cluster.json``: what the pod agent knows of the application."""
+"""The schema of ``cluster.json``, the pod agent's configuration."""
 
 import json
 from collections.abc import Iterable
@@ -13,7 +13,7 @@ from core.following import AgentSource
 
 @dataclass(frozen=True)
 class TlsFiles:
-    """The paths of what a server offers; None: it speaks plain text."""
+    """The paths of a server's TLS files, which are None for plain text."""
 
     text: str
     """The ``ServedCertificate``, which the pod agent reports back."""
@@ -21,7 +21,7 @@ class TlsFiles:
     key: str | None = None
     authorities: str | None = None
     client_cert: str | None = None
-    """What it presents as a client, with the key; None: ``cert``."""
+    """The client certificate and key; None to use ``cert``."""
     requires_client_cert: bool | None = None
 
 
@@ -29,26 +29,26 @@ class TlsFiles:
 class ExporterSettings:
     listen: str
     address: str
-    """The URL of the Redis beside it."""
+    """The URL of the local Redis."""
     user: str
     password: str = field(repr=False)
     sentinels: tuple[str, ...]
-    """The URLs by which Prometheus may have it ask the Sentinel beside it."""
+    """The URLs of the local Sentinel that are allowed as scrape targets."""
     serves: TlsFiles
     skip_names: bool
-    """Do not compare the names in the certificates of Redis and Sentinel."""
+    """Skip hostname verification for Redis and Sentinel."""
 
 
 @dataclass(frozen=True)
 class ClusterJson:
-    """The pod agent's package ``config`` reads it. The keys are these names in camel case."""
+    """Read by the pod agent's ``config`` package. The JSON keys are these names in camel case."""
 
     app: str
     server: str
     """The program, such as ``redis-server``."""
     host: str
     peers: tuple[str, ...]
-    """The hosts of all units that stay."""
+    """The hosts of the planned units."""
     leaving: tuple[str, ...]
     master_name: str
     local: str
@@ -63,10 +63,10 @@ class ClusterJson:
     tls: str
     """The value of a ``Mode``, or ``never``."""
     authorities: str
-    """The path of those to trust; empty: none."""
+    """The path of the CA bundle; empty if there is none."""
     persistence: str
     continuous_backup: bool | None
-    """None: it is off."""
+    """None if disabled."""
     min_replicas: int
     max_lag: int
     """In seconds."""
@@ -79,12 +79,12 @@ class ClusterJson:
     external: ExternalServices | None
     metrics: ExporterSettings
     term: int | None = None
-    """None: the first, 0."""
+    """The standby term; None for 0."""
     source: AgentSource | None = None
     failover_quorum: str | None = None
-    """Differs each time that the option begins to apply; None: it does not."""
+    """A unique ID for each activation of the option; None if it is not in effect."""
     client_cert: str | None = None
-    """The path of what the pod agent presents, with the key; None: nothing."""
+    """The path of the pod agent's client certificate and key, if it needs one."""
 
     def encode(self) -> str:
         return json.dumps(asdict(self, dict_factory=_json_object), indent=2)

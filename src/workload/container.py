@@ -21,20 +21,20 @@ logger = logging.getLogger(__name__)
 
 @dataclass(frozen=True)
 class File:
-    """A file of root that the user of Redis may read."""
+    """A file that is owned by root and readable by the Redis user."""
 
     path: str
     text: str = field(repr=False)
     mode: int = 0o640
 
 
-_EMPTY_LOG_BYTES = 96
-"""The first file of an append-only file has 88 to 90 bytes; with one key it has 98 at least."""
+_EMPTY_AOF_BYTES = 96
+"""An empty AOF base file has 88 to 90 bytes; with one key it has at least 98."""
 
 
 @contextlib.contextmanager
 def errors_of_pebble(name: str) -> Iterator[None]:
-    """Raise WorkloadError for whatever goes wrong with the Pebble of a container."""
+    """Convert Pebble and connection errors to WorkloadError."""
     try:
         yield
     except (pebble.Error, ops.ModelError, OSError) as e:
@@ -58,7 +58,7 @@ def _data_files(container: ops.Container, directory: str) -> list[pebble.FileInf
 
 
 class Workload:
-    """One workload container. Methods but ``view`` raise WorkloadError if Pebble fails."""
+    """One workload container. All methods except ``view`` raise WorkloadError if Pebble fails."""
 
     def __init__(self, container: ops.Container):
         self._container = container
@@ -70,13 +70,13 @@ class Workload:
             services = client.get_services()
             plan = client.get_plan()
             running = frozenset(s.name for s in services if s.is_running())
-            # A stopping Pebble ends that service at once, so other hooks save this request.
+            # Pebble stops the wake service first, so skip the file check while that is running.
             has_no_wake = c.WAKE_SERVICE in plan.services.keys() - running
             is_stopping = has_no_wake and self._container.exists(c.STOPPING_MARKER)
         except (pebble.Error, OSError) as e:
             logger.debug("Pebble of %s does not answer: %s", self.name, e)
             return ContainerView()
-        # By their directory, since an image may have services with the same names.
+        # Identify the charm's services by command, since the image may use the same names.
         own = {n: s for n, s in plan.services.items() if s.command.startswith(f"{c.AGENT} ")}
         wake = own.get(c.WAKE_SERVICE)
         memory = wake.environment.get(c.MEMORY_MARK) if wake else None
@@ -123,19 +123,19 @@ class Workload:
             container.pebble.restart_services(services, timeout=wait_s)
 
     def data_time(self) -> float | None:
-        """Return the time of the last write to the data; 0: an empty file; None: no file."""
+        """Return the data files' last write time: 0 for an empty AOF, None without files."""
         with pebble_errors(self._container) as container:
             if container.exists(c.OUTDATED):
                 return None
-            log = _data_files(container, f"{c.STORAGE_DIR}/appendonlydir")
-            # Redis ignores a snapshot beside an append-only file.
-            files = log or _data_files(container, c.STORAGE_DIR)
-        if log and sum(file.size or 0 for file in log) <= _EMPTY_LOG_BYTES:
+            aof = _data_files(container, f"{c.STORAGE_DIR}/appendonlydir")
+            # Redis ignores the RDB file if there is an AOF.
+            files = aof or _data_files(container, c.STORAGE_DIR)
+        if aof and sum(file.size or 0 for file in aof) <= _EMPTY_AOF_BYTES:
             return 0.0
         return max((file.last_modified.timestamp() for file in files), default=None)
 
     def report(self, path: str) -> str:
-        """Return what the pod agent has written into a file; empty: there is none."""
+        """Return the content of a report file; empty if it does not exist."""
         with pebble_errors(self._container) as container, contextlib.suppress(pebble.PathError):
             return container.pull(path, encoding=None).read().decode(errors="replace").strip()
         return ""
@@ -145,12 +145,12 @@ class Workload:
             return container.exists(path)
 
     def remove(self, path: str) -> None:
-        """Remove a file, if it is there. Pebble removes a link, and not its target."""
+        """Remove a file if it exists. Symlinks are not followed."""
         with pebble_errors(self._container) as container:
             container.remove_path(path, recursive=True)
 
     def drop_sentinel_state(self) -> None:
-        """Remove the state of Sentinel; a later unit of this number may get the volume."""
+        """Remove Sentinel's state, since a later unit with this number may reuse the volume."""
         with pebble_errors(self._container) as container:
             container.remove_path(c.SENTINEL_DIR, recursive=True)
 

@@ -3,7 +3,7 @@
 
 """The users and passwords on one Redis or Sentinel.
 
-Functions raise UnreachableError without an answer, and RefusedError if that is an error.
+Functions raise UnreachableError if there is no reply, and RefusedError for an error reply.
 """
 
 from collections.abc import Iterable
@@ -20,9 +20,9 @@ from workload.redis_node import ask, connect, flat
 
 
 def read(host: str, kind: str, access: Access) -> Logins:
-    """Return the passwords that a node accepts, and those it logs in with.
+    """Return the hashes of a node's accepted and outgoing passwords.
 
-    A Sentinel does not show ``auth-pass``; only its file has that.
+    Sentinel's ``auth-pass`` is omitted, since only its configuration file exposes it.
     """
     with connect(host, NODE_PORTS[kind], access) as client:
         rules = [rule.split() for rule in ask(client, "ACL LIST")]
@@ -40,7 +40,7 @@ def read(host: str, kind: str, access: Access) -> Logins:
 
 
 def known_commands(host: str, access: Access) -> Server:
-    """Return the commands and categories that ACL rules can name on a Redis, with its modules."""
+    """Return the commands, ACL categories and modules of a Redis."""
     with connect(host, NODE_PORTS[REDIS], access) as client:
         return _known_commands(client)
 
@@ -58,7 +58,7 @@ def _known_commands(client: redis.Redis) -> Server:
 def set_users(
     host: str, kind: str, rules: Iterable[AclRule], access: Access, disconnect: bool = False
 ) -> None:
-    """Set users of a node. ``disconnect``: end their connections before they get the rights."""
+    """Create or update ACL users. With ``disconnect``, close their connections first."""
     with connect(host, NODE_PORTS[kind], access) as client:
         rules = list(rules)
         if kind == REDIS and any(map(module_rights.is_clients, rules)):
@@ -80,7 +80,7 @@ def remove_user(host: str, kind: str, user: str, access: Access) -> None:
 
 
 def use(host: str, kind: str, setting: str, password: str, access: Access) -> None:
-    """Have a node log in elsewhere with another password, from its next connection on."""
+    """Set the password that a node uses for new outgoing connections."""
     with connect(host, NODE_PORTS[kind], access) as client:
         if kind == REDIS:
             ask(client, "CONFIG SET", setting, password)
@@ -92,6 +92,6 @@ def use(host: str, kind: str, setting: str, password: str, access: Access) -> No
 
 
 def _save(client: redis.Redis, kind: str) -> None:
-    """Have a Sentinel write its file; the charm writes that of Redis."""
+    """Persist Sentinel's configuration. For Redis, the charm writes the ACL file itself."""
     if kind != REDIS:
         ask(client, "SENTINEL", "FLUSHCONFIG")

@@ -39,13 +39,12 @@ _TEMPLATES = pathlib.Path(__file__).parents[2] / "templates"
 
 
 def fingerprint(state: ClusterState) -> str:
-    """Return a text that changes when anything does that the files and layers are made of.
+    """Return a digest of all inputs of the files and Pebble layers.
 
-    It stands in the Pebble plan, so it is keyed with a long random text: nobody can try
-    passwords against it.
+    The digest is visible in the Pebble plan, so it is an HMAC to prevent password guessing.
     """
     credentials = _credentials(state)
-    # These fields reach no file.
+    # These fields do not affect any file.
     config = replace(
         state.config, more_databases=0, is_recorded=False, accepted={}, recorded={}, problem=None
     )
@@ -76,7 +75,7 @@ def fingerprint(state: ClusterState) -> str:
 
 
 def owner_mark(state: ClusterState) -> str:
-    """Return a text that tells this unit's ``sentinel.conf`` from one of another application."""
+    """Return a marker that identifies a ``sentinel.conf`` as this unit's and application's."""
     return _seal(state, state.host)
 
 
@@ -88,7 +87,7 @@ def _seal(state: ClusterState, text: str) -> str:
 def redis_files(
     state: ClusterState, image: Image, server: Server | None = None
 ) -> tuple[File, ...]:
-    """Return the files of container redis. ``server``: what Redis knows with its modules."""
+    """Return the ``redis`` container's files. ``server`` lists the commands that Redis has."""
     served = _served(state)
     serves = {"port": c.REDIS_PORT} if served.mode is Mode.PLAIN else tls_settings(served)
     modules = server_setup.files_to_load(state, image.modules)
@@ -97,18 +96,18 @@ def redis_files(
         File(c.REDIS_CONF, _render("redis.conf.j2", state, serves=serves, modules=modules)),
         File(c.USERS_ACL, _render("users.acl.j2", state, users=users)),
         *_tls_files(state),
-        # Last, since the pod agent follows it at once.
+        # Written last, since the pod agent acts on it immediately.
         File(c.CLUSTER_JSON, _cluster_json(state, image)),
     )
 
 
 def sentinel_files(state: ClusterState, image: Image) -> tuple[File, ...]:
-    """Return the files of container sentinel but for Sentinel's own.
+    """Return the ``sentinel`` container's files, except the one that Sentinel rewrites.
 
-    When it starts it is patient with a primary whose pod comes up as well.
+    Sentinel starts with a longer down-after time, since the primary's pod may be starting too.
     """
-    patient = replace(state.config, down_after_ms=start_down_after_ms(state))
-    base = sentinel_conf(replace(state, config=patient), state.recorded_primary or state.host)
+    startup = replace(state.config, down_after_ms=start_down_after_ms(state))
+    base = sentinel_conf(replace(state, config=startup), state.recorded_primary or state.host)
     return (
         File(c.SENTINEL_BASE, base.text),
         *_tls_files(state),
@@ -117,17 +116,17 @@ def sentinel_files(state: ClusterState, image: Image) -> tuple[File, ...]:
 
 
 def sentinel_conf(state: ClusterState, primary: str) -> File:
-    """Return the first ``sentinel.conf`` of this unit."""
+    """Return this unit's initial ``sentinel.conf``."""
     replicas = _likely_replicas(state, primary)
     text = _render("sentinel.conf.j2", state, primary=primary, replicas=replicas)
     return File(c.SENTINEL_CONF, text, mode=0o600)
 
 
 def _likely_replicas(state: ClusterState, primary: str) -> list[str]:
-    """Return the hosts that a new Sentinel is to take for replicas before anybody tells it.
+    """Return the hosts to preconfigure as known replicas in a new Sentinel.
 
-    It learns of them from the primary. If that is down just then, it would find nobody to
-    promote, give up, and keep the others from trying for a while.
+    Sentinel discovers replicas through the primary. If that is down, it would find no replica to
+    promote, abort the failover, and delay the other Sentinels' attempts.
     """
     if not state.initialised:
         return []
@@ -135,7 +134,6 @@ def _likely_replicas(state: ClusterState, primary: str) -> list[str]:
 
 
 def redis_layer(state: ClusterState, image: Image) -> LayerDict:
-    """Return the Pebble layer of container redis."""
     services: dict[str, ServiceDict] = {
         c.REDIS: _service("Redis", "run-redis", image.user, image.group),
         c.EXPORTER_SERVICE: _service("Metrics", "serve-metrics", image.user, image.group),
@@ -143,11 +141,11 @@ def redis_layer(state: ClusterState, image: Image) -> LayerDict:
     checks: dict[str, CheckDict] = {
         c.DATA_CHECK: {
             "override": "replace",
-            # Never "alive": that would end the container of a Redis that loads for long.
+            # An "alive" check would kill the container while Redis loads a large dataset.
             "level": "ready",
             "period": "2s",
             "timeout": "3s",
-            # A quick start is no reason to be away from Services until the kubelet asks again.
+            # Tolerate one failure, so that a quick restart does not drop the pod from Services.
             "threshold": 2,
             "exec": {"command": f"{c.AGENT} is-ready", "user": image.user, "group": image.group},
         }
@@ -156,12 +154,11 @@ def redis_layer(state: ClusterState, image: Image) -> LayerDict:
 
 
 def sentinel_layer(state: ClusterState, image: Image) -> LayerDict:
-    """Return the Pebble layer of container sentinel."""
     services: dict[str, ServiceDict] = {
         c.SENTINEL: _service("Sentinel", "run-sentinel", image.user, image.group),
-        # The file that it writes belongs to root, and so does all that it reads.
+        # Runs as root to write /etc/hosts, and reads only files that root owns.
         c.NAMES_SERVICE: _service("Addresses of the peers in /etc/hosts", "keep-names"),
-        # Only root is sure to read the token of the service account.
+        # Runs as root, since other users may be unable to read the service account token.
         c.SERVICE_KEEPER: _service("Labels for the primary Service", "keep-service"),
     }
     return _layer(state, image, services)
@@ -194,7 +191,7 @@ def log_layer(state: ClusterState, step: SendLogs) -> LayerDict:
 
 def _layer(state: ClusterState, image: Image, services: dict[str, ServiceDict]) -> LayerDict:
     wake: ServiceDict = {
-        # The configuration that the files of this container were written for.
+        # The summary stores the fingerprint of this container's files.
         **_service(fingerprint(state), "wake-charm"),
         "environment": {c.MEMORY_MARK: str(image.memory_bytes or "")},
     }
@@ -213,7 +210,7 @@ def _service(summary: str, command: str, user: str = "root", group: str = "root"
         "group": group,
         "on-success": "restart",
         "on-failure": "restart",
-        # The guarded start makes a quick restart safe, and each tenth of a second counts.
+        # Restart quickly to limit downtime. The pod agent checks the role first, so this is safe.
         "backoff-delay": "100ms",
         "backoff-limit": "5s",
         "kill-delay": f"{c.PEBBLE_KILL_DELAY_S}s",
@@ -231,7 +228,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
         password=_credentials(state)[c.EXPORTER_USER],
         sentinels=_sentinel_addresses(state),
         serves=replace(_files_of(_served(state)), authorities=authorities),
-        # A certificate from files may have no name of this host; the answers stay in the pod.
+        # A certificate from a file may not cover this host, and the traffic stays in the pod.
         skip_names=address.startswith("rediss://127"),
     )
     cluster = ClusterJson(
@@ -271,7 +268,7 @@ def _cluster_json(state: ClusterState, image: Image) -> str:
 
 
 def _quorum_activation(state: ClusterState) -> str | None:
-    """Return a text that no other application has either, whose volume a unit may get."""
+    """Return an activation ID that is unique across applications, since volumes may be reused."""
     number = state.failover_quorum.activation
     return _seal(state, f"failover-quorum {number}")[:8] if number else None
 
@@ -290,7 +287,7 @@ def _files_of(served: ServedCertificate) -> TlsFiles:
 
 
 def _served(state: ClusterState) -> ServedCertificate:
-    """Return what the Redis of this unit is to serve; the exporter goes with it."""
+    """Return the desired TLS configuration of Redis, which the exporter shares."""
     return tls_rollout.redis_serves(state) or PLAIN
 
 
@@ -303,9 +300,9 @@ def _exporter_address(state: ClusterState) -> str:
 
 
 def _sentinel_addresses(state: ClusterState) -> tuple[str, ...]:
-    """Return how the exporter may be told to ask the Sentinel beside it.
+    """Return the URLs of the local Sentinel that the exporter may scrape.
 
-    It goes to TLS after Redis, and back after it.
+    Both schemes are allowed, because Sentinel switches modes later than Redis.
     """
     found = [f"redis://127.0.0.1:{c.SENTINEL_PORT}"]
     material = state.tls.material
@@ -316,13 +313,13 @@ def _sentinel_addresses(state: ClusterState) -> tuple[str, ...]:
 
 
 def _client_certificate(state: ClusterState) -> str:
-    """Return what this pod presents as a client, with the key; empty: nothing."""
+    """Return this pod's client certificate and key; empty without mutual TLS."""
     internal = state.tls.clients.internal
     return internal.pem if internal and mutual_tls.stage(state) is not ClientAuth.OFF else ""
 
 
 def _tls_files(state: ClusterState) -> tuple[File, ...]:
-    """The certificate and the key to serve next, and the authorities to trust now."""
+    """Return the files for the next certificate and key, and for the current CA bundles."""
     bundles = dict.fromkeys((tls_rollout.node_bundle(state), tls_rollout.bundle(state)))
     files = [File(f"{c.TLS_DIR}/ca-{digest(each)}.pem", each) for each in bundles if each]
     if client := _client_certificate(state):
@@ -339,7 +336,7 @@ def _tls_files(state: ClusterState) -> tuple[File, ...]:
 
 @functools.cache
 def _template(name: str) -> "jinja2.Template":
-    # Few hooks write files.
+    # Imported lazily: few hooks write files.
     import jinja2
 
     return jinja2.Environment(

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Questions to the pod agent's package ``preflight`` and its answers, in JSON."""
+"""JSON requests and responses of the pod agent's ``preflight`` checks."""
 
 import json
 from collections.abc import Sequence
@@ -15,10 +15,11 @@ from errors import WorkloadError
 
 @dataclass(frozen=True)
 class Verdict:
-    """What a helper Redis says to modules and settings."""
+    """The result of starting a temporary Redis with given modules and settings."""
 
     settings: tuple[Setting, ...] = ()
-    """As it has taken them, without removed ones that it does not know."""
+    """The settings as Redis normalised them. Removed settings that it does not know are
+    omitted."""
     faults: tuple[str, ...] = ()
     module_fault: str = ""
 

@@ -1,10 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Redis by redis-py: connections, the state of a node, and orders to it.
+"""Redis client: connections, node state and commands.
 
-Functions raise UnreachableError where a node does not answer, and RefusedError where it answers
-with an error.
+Functions raise UnreachableError if there is no reply, and RefusedError for an error reply.
 """
 
 import contextlib
@@ -39,7 +38,7 @@ K = TypeVar("K")
 T = TypeVar("T")
 
 BACKUP_PORT = 6380
-"""From this port of a pod agent the primary copies a backup."""
+"""The pod agent's port from which the primary syncs a backup during a restore."""
 
 
 def speaks_tls(host: str, port: int) -> bool:
@@ -55,7 +54,7 @@ def speaks_tls(host: str, port: int) -> bool:
 
 @functools.cache
 def _file_in_memory(text: str) -> str:
-    """Return a path for Python's ssl, which reads keys only from files. It ends with the hook."""
+    """Return the path of an in-memory file, since Python's ssl loads keys only from files."""
     descriptor = os.memfd_create("client-certificate")
     os.write(descriptor, text.encode())
     return f"/proc/self/fd/{descriptor}"
@@ -72,12 +71,12 @@ def _tls_options(host: str, port: int, transport: Transport) -> dict[str, Any]:
     return {
         "ssl": True,
         "ssl_certfile": certificate and _file_in_memory(certificate.pem),
-        # redis-py adds those of the system, which `dispatch` hides.
+        # redis-py also trusts the system CAs, so `dispatch` hides them.
         "ssl_ca_data": transport.authorities,
-        # The charm has to replace a certificate of its own pod that has expired.
+        # Skip verification locally, so that the charm can replace an expired certificate.
         "ssl_cert_reqs": "none" if host == transport.own_host else "required",
         "ssl_check_hostname": transport.names_hosts,
-        # As Redis does. Python 3.13 would refuse many authorities that operators have made.
+        # Match Redis: the strict default of Python 3.13 rejects many private CAs.
         "ssl_exclude_verify_flags": [ssl.VERIFY_X509_STRICT],
     }
 
@@ -114,9 +113,9 @@ def connect(host: str, port: int, access: Access) -> Iterator[redis.Redis]:
 def ask_all(
     nodes: Iterable[K], ask: Callable[[K], T], budget_s: float = c.ANSWER_BUDGET_S
 ) -> dict[K, T | RedisClientError]:
-    """Ask all nodes at once; return the answer or error of each.
+    """Query all nodes in parallel, and return each one's result or error.
 
-    Name look-ups have no time limit, so each node has a daemon thread, abandoned after the budget.
+    DNS lookups have no timeout, so each query runs in a daemon thread that can be abandoned.
     """
     answers: dict[K, futures.Future[T | RedisClientError]] = {n: futures.Future() for n in nodes}
 
@@ -136,7 +135,7 @@ def ask_all(
 
 
 def pipelined(client: redis.Redis, *commands: tuple[Any, ...]) -> list[Any]:
-    """Send several commands at once; errors are among the replies."""
+    """Run commands in a pipeline. Errors are returned among the replies, not raised."""
     with client.pipeline(transaction=False) as pipe:
         for command in commands:
             pipe.execute_command(*command)
@@ -185,7 +184,7 @@ def _is_full(info: Mapping[str, Any]) -> bool:
 
 def _count_claims(client: redis.Redis) -> int:
     """Count the connections that hold the handover lock, without those of dead processes."""
-    # The charm's user subscribes to nothing else but STAY_CHANNEL.
+    # The operator user subscribes only to the handover channel and STAY_CHANNEL.
     found = ask(client, "CLIENT LIST", "TYPE", "pubsub")
     return sum(
         each["user"] == c.OPERATOR_USER
@@ -196,7 +195,7 @@ def _count_claims(client: redis.Redis) -> int:
 
 
 def _version(info: Mapping[str, Any]) -> str:
-    # The ``redis_version`` of Valkey is that of a compatible Redis.
+    # Valkey's ``redis_version`` is only the Redis version that it is compatible with.
     name = str(info.get("server_name", "redis"))
     version = str(info.get(f"{name}_version", info["redis_version"]))
     return version if name == "redis" else f"{name} {version}"
@@ -205,7 +204,7 @@ def _version(info: Mapping[str, Any]) -> str:
 def replicas_in_sync(info: Mapping[str, Any]) -> int:
     """Return how many replicas of a primary acknowledge in time.
 
-    Redis counts them only where ``min-replicas-to-write`` is set. Otherwise those in sync count.
+    Redis reports this only if ``min-replicas-to-write`` is set; otherwise count online replicas.
     """
     if "min_slaves_good_slaves" in info:
         return int(info["min_slaves_good_slaves"])
@@ -214,7 +213,7 @@ def replicas_in_sync(info: Mapping[str, Any]) -> int:
 
 def _listed_replicas(info: Mapping[str, Any]) -> list[Mapping[str, Any]]:
     replicas = (info.get(f"slave{number}") for number in range(int(info["connected_slaves"])))
-    # A backup and a follower read like replicas, and announce no valid port.
+    # Skip backups and standbys, which connect as replicas but announce an invalid port.
     return [each for each in replicas if isinstance(each, dict) and 0 < int(each["port"]) < 2**16]
 
 
@@ -228,7 +227,7 @@ def _follows_source(info: Mapping[str, Any]) -> bool:
 
 
 def _slow_write_ms(latest: Iterable[Any], now_s: int) -> int:
-    """Return how long the last slow write to the append-only file took; 0: none recently."""
+    """Return the duration of the slowest recent AOF write, or 0 if none was slow."""
     recent = (each for each in latest if now_s - int(each[1]) < c.RECENT_S)
     return max((int(ms) for name, _, ms, *_ in recent if name.startswith("aof-write")), default=0)
 
@@ -250,7 +249,7 @@ def _by_class(found: Mapping[str, str], names: Iterable[str]) -> dict[str, str]:
 
 
 def _modules(client: redis.Redis) -> frozenset[str]:
-    # What is built into the server has no file.
+    # Built-in modules have no path.
     paths = (flat(each).get("path", "") for each in ask(client, "MODULE", "LIST"))
     return frozenset(module_name(path) for path in paths if path.startswith("/"))
 
@@ -284,7 +283,7 @@ class RedisNode:
             has_modules = asks_modules and info.get("modules") and not info["loading"]
             modules = _modules(client) if has_modules else frozenset[str]()
         if info["loading"] or info.get("master_port") == BACKUP_PORT:
-            # Until then it answers as if it had no data, or were a replica.
+            # While loading or restoring, Redis would appear empty or report the replica role.
             text = messages.NODE_LOADS.format(host=self.host, port=c.REDIS_PORT)
             raise RefusedError(text, ErrorKind.LOADING)
         follows_source = _follows_source(info)
@@ -322,13 +321,13 @@ class RedisNode:
         )
 
     def format(self) -> int:
-        """Return the version of the RDB format that it writes."""
+        """Return the server's RDB version."""
         with self._connect() as client:
             # A dump ends with two bytes for the format and a checksum of eight bytes.
             return int.from_bytes(client.function_dump()[-10:-8], "little")  # type: ignore
 
     def rewrite_log(self) -> None:
-        """Rewrite the append-only file, and wait until that has ended."""
+        """Rewrite the AOF and wait for completion."""
         deadline_s = time.monotonic() + c.MODULE_OFF_LIMIT_S
         with self._connect() as client:
             ask(client, "BGREWRITEAOF")
@@ -351,7 +350,7 @@ class RedisNode:
 
 
 def formats(hosts: Iterable[str], state: ClusterState) -> dict[str, int]:
-    """Ask the Redis of all hosts at once; one that gives no answer is absent."""
+    """Return the RDB version of each reachable host."""
     answers = ask_all(hosts, lambda host: RedisNode(host, state.access).format())
     for host, answer in answers.items():
         if isinstance(answer, RedisClientError):
@@ -367,7 +366,7 @@ def served_certificate(host: str, access: Access) -> ServedCertificate:
 
 
 def serve_certificate(host: str, serves: ServedCertificate, access: Access) -> None:
-    """Change the certificate and the port. Open connections stay."""
+    """Apply a TLS configuration at run time. Existing connections stay open."""
     pairs = [text for pair in tls_settings(serves).items() for text in pair]
     with connect(host, c.REDIS_PORT, access) as client:
         ask(client, "CONFIG SET", *pairs)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Keeps a large segment in a temporary file until the store has it."""
+"""Buffers a large segment in a temporary file until it is uploaded."""
 
 import logging
 import os
@@ -16,16 +16,16 @@ _BLOCK_BYTES = 1 << 20
 
 
 class Spool:
-    """The next ``size`` bytes of a source, or fewer if it ends. Each iteration yields all of them.
+    """A re-iterable buffer of up to ``size`` bytes read from a stream.
 
-    What does not fit on the disk stays in memory, because a backup has to go on.
+    If the disk is full, the rest is kept in memory so that archiving can continue.
     """
 
     def __init__(self, source: IO[bytes], size: int):
         self._file_bytes, self._rest = 0, list[bytes]()
         block = b""
         try:
-            # It has no name, so that a crash leaves nothing behind.
+            # An unnamed file, so that a crash leaves nothing behind.
             self._file = tempfile.TemporaryFile(buffering=0)  # noqa: SIM115
             weakref.finalize(self, self._file.close)
             while block := block or source.read(min(_BLOCK_BYTES, size - self._file_bytes)):

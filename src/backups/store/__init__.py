@@ -17,22 +17,22 @@ from backups.store.s3 import S3Bucket
 __all__ = ["PART_BYTES", "MissingError", "Store", "StoreError", "part_bytes"]
 
 PART_BYTES = 5 << 20
-"""The smallest part that S3 takes. Redis ends a copy that stands still while parts are sent."""
+"""S3's minimum part size. Larger parts could stall the sync until Redis times out."""
 _MOST_PARTS_ANYWHERE, _MOST_PARTS = 1000, 10_000
-"""Scaleway and Swift allow the first number, and S3 the second."""
+"""The part count limits of Scaleway and Swift, and of S3."""
 _LARGE_PART_BYTES = 64 << 20
 """Five parts are in memory at a time, and the charm container has 1 GiB."""
 _PARTS_AT_ONCE = 3
 
 
 class Store:
-    """The objects at the path that the operator has chosen. All failures are ``StoreError``.
+    """The objects under the configured path. All failures raise ``StoreError``.
 
     Args:
         kind: ``s3``, ``azure`` or ``gcs``.
-        info: what the relation with the integrator says, by its keys.
-        proxies: for ``http`` and ``https``; and ``no``, hosts without one.
-        retry_s: for how long a request is repeated after failures that may pass.
+        info: the integrator's relation data.
+        proxies: the ``http`` and ``https`` proxy URLs, and the ``no`` proxy list.
+        retry_s: how long to retry a request after transient failures.
     """
 
     def __init__(
@@ -51,7 +51,7 @@ class Store:
             self._bucket = AzureOrGcsBucket(parsed, Retries(retry_s))
 
     def names(self, folder: str = "") -> list[str]:
-        """Return the objects at the path itself, or in a folder of it; not those further down."""
+        """List the objects in the path or one of its folders, non-recursively."""
         prefix = f"{self._prefix}{folder}/" if folder else self._prefix
         names = [key.removeprefix(prefix) for key in self._bucket.keys(prefix)]
         return [name for name in names if name and "/" not in name]
@@ -67,20 +67,20 @@ class Store:
         return self._bucket.read_range(self._prefix + name, 0, size) if size else b""
 
     def stream(self, name: str) -> Iterator[bytes]:
-        """Read an object in parts: the time limit and the retries are those of one request."""
+        """Read an object in ranges, each with its own timeout and retries."""
         size = self.size(name)
         for start in range(0, size, PART_BYTES):
             end = min(start + PART_BYTES, size)
             yield self._bucket.read_range(self._prefix + name, start, end)
 
     def write(self, name: str, content: bytes | Iterable[bytes], expected_bytes: int = 0) -> None:
-        """Write an object, whole or not at all. An error that the content raises is passed on."""
+        """Write an object atomically. Errors raised by ``content`` propagate."""
         self._bucket.write(
             self._prefix + name, content, part_bytes(expected_bytes), _PARTS_AT_ONCE
         )
 
     def delete(self, name: str) -> None:
-        # Azure and Google call it an error if there is none.
+        # Azure and GCS return an error for a missing object.
         with contextlib.suppress(MissingError):
             self._bucket.delete(self._prefix + name)
 
@@ -91,6 +91,6 @@ class Store:
 
 
 def part_bytes(expected_bytes: int) -> int:
-    """Return a size of parts with which an object may be twice as large as expected."""
+    """Return a part size that lets the object grow to twice its expected size."""
     anywhere = min(2 * expected_bytes // _MOST_PARTS_ANYWHERE + 1, _LARGE_PART_BYTES)
     return max(PART_BYTES, anywhere, 2 * expected_bytes // _MOST_PARTS + 1)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A container of Azure Blob Storage or a bucket of Google Cloud Storage, by obstore."""
+"""Azure Blob Storage and Google Cloud Storage client, based on obstore."""
 
 import contextlib
 import re
@@ -32,8 +32,8 @@ class AzureOrGcsBucket:
         self._settings = settings
         self._retries = retries
         self._address = settings.route.address
-        # obstore would also repeat a request that has failed for the certificate. So it repeats
-        # only the parts of a stream, which nobody else can send again.
+        # obstore would also retry certificate errors, so enable its retries only for the parts of
+        # a stream, which the caller cannot resend.
         part_retries: RetryConfig = {
             "max_retries": 10_000,
             "retry_timeout": timedelta(seconds=retries.limit_s),
@@ -47,12 +47,13 @@ class AzureOrGcsBucket:
             self._client = _client(settings, {"max_retries": 0}, has_large_requests=False)
             self._uploader = _client(settings, part_retries, has_large_requests=True)
         except (BaseError, ValueError):
-            # The other settings are checked, and the text of obstore may quote the key.
+            # All other settings are already validated. Hide obstore's error, which may quote the
+            # key.
             raise StoreError("secret-key: the key in it is incomplete or damaged") from None
 
     def keys(self, prefix: str) -> Iterator[str]:
         found = self._request(lambda: self._client.list_with_delimiter(prefix or None))
-        # obstore drops the slash from the object that some programs make for a folder.
+        # Skip folder placeholder objects, whose trailing slash obstore strips.
         return (each["path"] for each in found["objects"] if each["path"].startswith(prefix))
 
     def read(self, key: str) -> bytes:
@@ -62,7 +63,7 @@ class AzureOrGcsBucket:
         return self._request(lambda: bytes(self._client.get_range(key, start=start, end=end)))
 
     def size(self, key: str) -> int:
-        # Not by HEAD, whose refusal has no body and so no cause. The content is not read.
+        # Use GET without reading the content: a HEAD error has no body to explain it.
         return self._request(lambda: self._client.get(key).meta["size"])
 
     def delete(self, key: str) -> None:
@@ -92,7 +93,7 @@ class AzureOrGcsBucket:
             raise self._error(str(e)) from e
 
     def _error(self, text: str) -> StoreError:
-        """Find the cause in a text of obstore, which has no other place for it."""
+        """Classify an obstore error by its message, the only place that has the cause."""
         summary, _, details = text.partition("\n\nDebug source")
         if refused := _STATUS.search(summary):
             refusal = Refusal.parse(int(refused[1]), refused[2], [self._settings.secret_key])
@@ -122,7 +123,7 @@ def _client(
 ) -> AzureStore | GCSStore:
     options = _client_options(settings.route)
     if not has_large_requests:
-        # This limit also runs while a request is sent.
+        # The read timeout also covers sending, so it would abort large uploads.
         options["read_timeout"] = timedelta(seconds=transport.SILENCE_S)
     if isinstance(settings, GcsSettings):
         return GCSStore(

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""How a store fails: the errors, their texts, and the retries of those that may pass."""
+"""Object store errors, and retries of transient ones."""
 
 import html
 import logging
@@ -19,16 +19,16 @@ logger = logging.getLogger(__name__)
 RETRY_S = 60.0
 LONGEST_PAUSE_S = 3.0
 _MESSAGE_CHARACTERS = 240
-"""The text ends up in a status, and a gateway may send a whole page."""
+"""Truncates errors for the status, since a gateway may return a whole HTML page."""
 _TRANSIENT_STATUSES = {408, 429, 500, 502, 503, 504}
 _TRANSIENT_CODES = {"InternalError", "RequestTimeout", "SlowDown"}
-"""S3 sends these with the status 200 or 400 too."""
+"""S3 may return these error codes with HTTP status 200 or 400."""
 
 T = TypeVar("T")
 
 
 class StoreError(AdapterError):
-    """A setting is wrong, or the store refuses or gives no answer; the text has the cause."""
+    """A store setting is invalid, or a request failed."""
 
 
 class MissingError(StoreError):
@@ -41,11 +41,11 @@ class TransientError(StoreError):
 
 @dataclass(frozen=True)
 class Refusal:
-    """What a store says of a request that failed. All three kinds use the same XML for it."""
+    """An error response. S3, Azure and GCS use the same XML format."""
 
     status: int
     code: str
-    """Such as ``AccessDenied``; empty: the body is not that XML."""
+    """Such as ``AccessDenied``; empty if the body has another format."""
     message: str
 
     @classmethod
@@ -70,16 +70,16 @@ class Refusal:
 
 
 def element(body: str, name: str) -> str:
-    """Return the text of an element in the body of a refusal, which need not be valid XML."""
+    """Return the text of an element in an error body, which need not be valid XML."""
     found = re.search(f"<{name}>([^<]*)</{name}>", body)
     return html.unescape(found[1]).strip() if found else ""
 
 
 class Retries:
-    """Repeats requests after a ``TransientError``, each for ``limit_s``.
+    """Retries each request on ``TransientError`` for up to ``limit_s``.
 
-    Once one has used up that time, the next ones get a single try until one succeeds. Otherwise
-    each step that cleans up after the failure would delay its report by as much again.
+    After a request exhausts its retries, later ones get a single attempt until one succeeds.
+    Otherwise every cleanup step would delay the failure report by another ``limit_s``.
     """
 
     def __init__(self, limit_s: float):

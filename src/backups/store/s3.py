@@ -1,11 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A bucket of S3 or a compatible store, by the requests that all of them have.
+"""A minimal S3 client that uses only the requests that all compatible stores support.
 
-No library fits. obstore rejects a self-signed certificate that is marked as an authority, fails
-a whole list for one key with ``//``, and cannot abort an upload. botocore and minio would add
-hundreds of files, each of which Juju writes to the disk whenever a pod starts.
+No library fits. obstore rejects a self-signed certificate that is marked as a CA, fails a whole
+listing for one key with ``//``, and cannot abort an upload. botocore and minio would add hundreds
+of files, which Juju writes to disk whenever a pod starts.
 """
 
 import base64
@@ -34,7 +34,7 @@ logger = logging.getLogger(__name__)
 _SINGLE_REQUEST_BYTES = 32 << 20
 """A segment of the usual size is sent in one request, because each request costs latency."""
 _COMPLETION_SILENCE_S = 300.0
-"""Some stores answer only when they have joined all parts."""
+"""Some stores respond only after they have assembled all parts."""
 _NOT_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]|&#(?:x([0-9a-fA-F]+)|([0-9]+));")
 _REGION_CODES = {
     "AuthorizationHeaderMalformed",
@@ -86,7 +86,7 @@ class S3Bucket:
         return body
 
     def size(self, key: str) -> int:
-        # Not by HEAD, whose refusal has no body and so no cause.
+        # Use GET, since a HEAD error has no body to explain it.
         response = self._request("GET", key, headers={"range": "bytes=0-0"}, accepted=416)
         if response.status == 416:
             return 0
@@ -125,12 +125,12 @@ class S3Bucket:
             if each.findtext("{*}Key") == key:
                 self._abort(key, self._field(each, "UploadId"))
 
-    # An upload in parts
+    # Multipart uploads
 
     def _send_parts(
         self, key: str, upload: str, parts: Iterable[bytes], at_once: int
     ) -> list[_SentPart]:
-        """No more parts are read than can be sent."""
+        """Upload parts in parallel, reading ahead only as far as needed to bound memory."""
         sent: list[_SentPart] = []
         sending: deque[Future[_SentPart]] = deque()
         with ThreadPoolExecutor(at_once) as pool:
@@ -181,7 +181,7 @@ class S3Bucket:
         accepted: int | None = None,
         silence_s: float | None = None,
     ) -> Response:
-        """Return the response for a key or the bucket, if it is a success or ``accepted``."""
+        """Send a signed request with retries. Error statuses other than ``accepted`` raise."""
         settings, url = self._settings, self._settings.route.url
         headers = {**(headers or {}), "host": url.netloc}
         if method == "PUT":
@@ -224,7 +224,7 @@ class S3Bucket:
         return refusal.error(self._address, advice)
 
     def _document(self, response: Response, name: str) -> Element:
-        """Return the XML of a response, whose root has to have a name."""
+        """Parse an XML response whose root element must be ``name``."""
         text = _NOT_XML.sub(_xml_character, response.body.decode(errors="replace"))
         with contextlib.suppress(ElementTree.ParseError):
             root = ElementTree.fromstring(text.strip())
@@ -239,15 +239,15 @@ class S3Bucket:
 
 
 def _xml_character(found: re.Match[str]) -> str:
-    """Replace a character that keys may have and XML may not: some stores do not encode them."""
+    """Replace a character that is valid in keys but not in XML; some stores send them raw."""
     number = int(found[1], 16) if found[1] else int(found[2] or 0)
     is_allowed = 0x20 <= number < 0xD800 or 0xE000 <= number < 0xFFFE or 0xFFFF < number < 0x110000
     return found[0] if is_allowed else "\ufffd"
 
 
 def _split(blocks: Iterable[bytes], part_bytes: int) -> Iterator[bytes]:
-    """Yield parts of one size, as some stores demand, and last the shorter rest."""
-    # Views, so that each byte is copied once.
+    """Yield equal-sized parts, as some stores require, followed by the remainder."""
+    # Use memoryviews, so that each byte is copied only once.
     pieces: list[memoryview] = []
     missing_bytes = part_bytes
     for block in map(memoryview, blocks):

@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The settings of a store: from what people type into an integrator to clean values.
+"""Validates and normalises the store settings from an integrator.
 
-A value that cannot be used raises ``StoreError``. Its text names the setting and never shows the
-value, which may be a key in the wrong place.
+An invalid value raises ``StoreError``. The message names the setting but never the value, which
+may be a misplaced key.
 """
 
 import base64
@@ -22,7 +22,7 @@ from core import pem
 
 DEFAULT_REGION = "us-east-1"
 _BLANKS = f"{string.whitespace}\u00a0\u200b\ufeff"
-"""With those that come along unseen when a value is copied from a page or a file."""
+"""Whitespace, including invisible characters from copy and paste."""
 _DEFAULT_PORTS = {"http": 80, "https": 443}
 _AZURE_SCHEMES = {"abfs": "http", "wasb": "http", "abfss": "https", "wasbs": "https"}
 _HOST_STYLES = {"host", "virtual", "virtual-host", "virtual-hosted"}
@@ -37,7 +37,7 @@ class Url:
     host: str
     port: int
     path: str = ""
-    """Quoted, without a slash at its end."""
+    """URL-encoded, without a trailing slash."""
 
     @property
     def netloc(self) -> str:
@@ -59,22 +59,22 @@ _AWS = Url("https", "s3.amazonaws.com", 443)
 class Proxy:
     url: Url
     login: str = field(repr=False)
-    """``USER:PASSWORD`` as in a URL; empty: it needs none."""
+    """``USER:PASSWORD`` as in a URL; empty without authentication."""
 
 
 @dataclass(frozen=True)
 class Route:
-    """How requests get to a store."""
+    """The URL, CAs and proxy for reaching a store."""
 
     url: Url
     certificates: str
-    """Trusted beside the authorities of the system, as PEM."""
+    """PEM certificates to trust in addition to the system CAs."""
     proxy: Proxy | None
     has_bucket_in_host: bool = False
 
     @property
     def address(self) -> str:
-        """Where requests go, for the texts of errors."""
+        """The destination, formatted for error messages."""
         address = self.url.origin
         if self.has_bucket_in_host:
             address += " (s3-uri-style=host)"
@@ -86,10 +86,10 @@ class Route:
 @dataclass(frozen=True)
 class S3Settings:
     route: Route
-    """Its URL is that of the bucket."""
+    """The route to the bucket's URL."""
     path: str
     region: str
-    """Empty: none is set."""
+    """Empty if not configured."""
     access_key: str = field(repr=False)
     secret_key: str = field(repr=False)
 
@@ -118,7 +118,7 @@ def parse(
     return {"s3": _s3, "azure": _azure, "gcs": _gcs}[kind](info, proxies)
 
 
-# The three kinds
+# S3, Azure and GCS
 
 
 def _s3(info: Info, proxies: Mapping[str, str]) -> S3Settings:
@@ -156,7 +156,7 @@ def _aws_host_and_region(host: str, bucket: str, region: str) -> tuple[str, str]
     if host.startswith(f"{bucket}.s3"):
         host = host.removeprefix(f"{bucket}.")
     if host == _AWS.host:
-        # The default of s3-integrator serves one region only.
+        # s3-integrator's default endpoint serves only one region, so use the regional one.
         return f"s3.{region or DEFAULT_REGION}.amazonaws.com", region
     in_host = re.search(rf"[.-]({_AWS_REGION})\.", host)
     return host, region or (in_host[1] if in_host else "")
@@ -171,7 +171,7 @@ def _azure(info: Info, proxies: Mapping[str, str]) -> AzureSettings:
     if not _from_base64(secret_key):
         raise StoreError("secret-key: expected an access key of the storage account, in base64")
 
-    # The integrator names the container too, by default in the form that Hadoop reads:
+    # The integrator's endpoint includes the container, by default in Hadoop's format:
     # abfss://CONTAINER@ACCOUNT.dfs.core.windows.net/
     endpoint = _text(info, "endpoint") or f"{account}.blob.core.windows.net"
     scheme, _, rest = endpoint.partition("://")
@@ -188,7 +188,7 @@ def _azure(info: Info, proxies: Mapping[str, str]) -> AzureSettings:
 def _gcs(info: Info, proxies: Mapping[str, str]) -> GcsSettings:
     text = _required(info, "secret-key")
     try:
-        # Not strict: a shell may have made line breaks of each \n in the private key.
+        # Not strict: a shell may have expanded each \n in the private key to a newline.
         key_file = json.loads(_from_base64(text) or text, strict=False)
     except ValueError:
         key_file = None
@@ -214,7 +214,7 @@ def _required(info: Info, setting: str) -> str:
 
 
 def _from_base64(text: str) -> bytes:
-    """Return what a text in base64 stands for; empty: it is no such text."""
+    """Decode base64; return empty bytes if the text is invalid."""
     try:
         return base64.b64decode("".join(text.split()), validate=True)
     except ValueError:
@@ -232,7 +232,7 @@ def _bucket(info: Info, setting: str) -> str:
 
 
 def _path(info: Info) -> str:
-    # Not _text: the path of stored backups may end in any character that is no control character.
+    # Strip only ASCII whitespace: the path of existing backups may end in an invisible character.
     text = str(info.get("path") or "").strip(f"/{string.whitespace}")
     folders = [each for each in text.split("/") if each not in ("", ".")]
     if ".." in folders or re.search("[\x00-\x1f\x7f]", text):
@@ -262,11 +262,11 @@ def _is_address(host: str) -> bool:
     return True
 
 
-# The route
+# CAs and proxies
 
 
 def _certificates(info: Info) -> str:
-    """Return ``tls-ca-chain`` as PEM; it is a text or a list of texts, in PEM or base64 of it."""
+    """Return ``tls-ca-chain`` as PEM. It is a string or a list, optionally base64-encoded."""
     chain = info.get("tls-ca-chain") or []
     not_pem = StoreError("tls-ca-chain: expected certificates in PEM, optionally base64-encoded")
     if isinstance(chain, str) and chain.lstrip(_BLANKS).startswith(("[", '"')):
@@ -291,13 +291,13 @@ def _certificates(info: Info) -> str:
 def _proxy(url: Url, proxies: Mapping[str, str]) -> Proxy | None:
     text = _text(proxies, url.scheme)
     exceptions = re.findall(r"[^,\s]+", _text(proxies, "no").lower())
-    if not text or any(_is_exception(url, each) for each in exceptions):
+    if not text or any(_bypasses_proxy(url, each) for each in exceptions):
         return None
     login, _, _ = text.rpartition("://")[2].rpartition("@")
     return Proxy(_url(f"juju-{url.scheme}-proxy", text, default_scheme="http"), login)
 
 
-def _is_exception(url: Url, entry: str) -> bool:
+def _bypasses_proxy(url: Url, entry: str) -> bool:
     """Return whether an entry of ``juju-no-proxy`` covers a URL."""
     if entry in ("*", url.netloc, f"{url.host}:{url.port}"):
         return True

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""AWS Signature Version 4, with which S3 takes requests."""
+"""Signs S3 requests with AWS Signature Version 4."""
 
 import hashlib
 import hmac
@@ -17,10 +17,10 @@ _ALGORITHM = "AWS4-HMAC-SHA256"
 class Request:
     method: str
     path: str
-    """Quoted."""
+    """URL-encoded."""
     query: Mapping[str, str]
     headers: Mapping[str, str]
-    """With ``host``; the names are in lower case."""
+    """Must include ``host``, and use lowercase names."""
     body: bytes = field(default=b"", repr=False)
 
     @property
@@ -35,7 +35,7 @@ class Request:
 def signed_headers(
     request: Request, access_key: str, secret_key: str, region: str, now_utc: datetime
 ) -> dict[str, str]:
-    """Return the headers of a request together with those that sign it."""
+    """Return the request's headers with the signature headers added."""
     time = f"{now_utc:%Y%m%dT%H%M%SZ}"
     body_digest = hashlib.sha256(request.body).hexdigest()
     headers = {**request.headers, "x-amz-content-sha256": body_digest, "x-amz-date": time}

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""One HTTP request to a store, by Python's own client; a failure is told by its cause."""
+"""Sends HTTP requests to a store with ``http.client``, and classifies their failures."""
 
 import base64
 import contextlib
@@ -18,7 +18,7 @@ from backups.store.failures import StoreError, TransientError
 from backups.store.settings import Route
 
 SILENCE_S = 20.0
-"""For how long a store may take or send nothing, before the request counts as failed."""
+"""The inactivity timeout of a request."""
 _BLOCK_BYTES = 1 << 16
 
 
@@ -52,9 +52,9 @@ class Transport:
         try:
             with contextlib.closing(self._connection(silence_s)) as connection:
                 connection.connect()
-                # A store that refuses may close before it has the body; its response says why.
+                # A store may reject a request and close early; still read its error response.
                 with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
-                    # As a file, so that the time limit holds for each block and not for all.
+                    # Send the body as a file, so that the timeout applies per block.
                     connection.request(method, target, io.BytesIO(body) if body else None, headers)
                 response = connection.getresponse()
                 return Response(response.status, response.headers, response.read())
@@ -108,7 +108,7 @@ class Transport:
 
 def _tls_context(certificates: str) -> ssl.SSLContext:
     context = ssl.create_default_context()
-    # Each certificate of the operator is trusted, be it a root, an intermediate or the store's.
+    # Trust every configured certificate, whether root, intermediate or leaf.
     context.verify_flags = ssl.VERIFY_X509_TRUSTED_FIRST | ssl.VERIFY_X509_PARTIAL_CHAIN
     if certificates:
         context.load_verify_locations(cadata=certificates)

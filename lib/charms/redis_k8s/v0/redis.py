@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Library for the interface ``redis``: use the Redis of the charm redis-k8s.
+"""Library for the ``redis`` interface of the redis-k8s charm.
 
 ## Use Redis
 
@@ -18,7 +18,7 @@ class MyCharm(CharmBase):
         self.framework.observe(self.on.redis_relation_updated, self._on_redis_relation_updated)
 
     def _on_redis_relation_updated(self, event):
-        # None until there is all that is needed to log in.
+        # None until the address and the credentials are available.
         self.redis.url
 ```
 
@@ -30,44 +30,44 @@ requires:
     interface: redis
 ```
 
-``url`` has user, password, host and port, ``rediss://`` where Redis speaks TLS; their parts are
-``username``, ``password``, ``host``, ``port``, ``tls`` and ``tls_ca``. ``redis_relation_updated``
-is emitted whenever one of them may have changed, the password too. A handler is to connect anew,
-with what it reads then: when it has returned, the library tells the provider that this unit has
-the present password, and when all units have told so, the one before ends.
+``url`` contains the user, password, host and port, and uses ``rediss://`` with TLS. The parts are
+also available as ``username``, ``password``, ``host``, ``port``, ``tls`` and ``tls_ca``.
+``redis_relation_updated`` is emitted whenever any of them may have changed. The handler must
+reconnect with the new values: after it returns, the library acknowledges the current password, and
+the provider revokes the previous one once all units have done so.
 
-Where somebody may know the password who should not, ``replace_password`` asks for another one.
+If the password may have leaked, call ``replace_password`` to request a new one.
 
-The host leads to the primary, now and after a failover. A client that follows Sentinel by itself
-finds it in ``sentinels`` and ``sentinel_name``, with the same user and password.
+The host always points to the primary, also after a failover. Sentinel-aware clients can use
+``sentinels`` and ``sentinel_name`` instead, with the same user and password.
 
-Several relations of the interface: one ``RedisRequires`` for each endpoint.
+For several relations with this interface, create one ``RedisRequires`` per endpoint.
 
-## What is in the databags
+## Relation data
 
-| databag | key | what |
+| databag | key | meaning |
 |---|---|---|
-| requirer, every unit | `user-secrets` | `1`: this unit can take a user from a secret |
-| | `user-version` | the version of the user that this unit has taken |
-| | `user-unwanted` | the version whose password is to be replaced |
-| provider, every unit | `hostname`, `port` | where the primary is |
-| | `epoch` | if the host changes with the primary: the highest one is the latest |
-| | `user-secrets` | `1`: whoever can take a user gets one |
+| requirer, every unit | `user-secrets` | `1`: this unit can read credentials from a secret |
+| | `user-version` | the credentials version that this unit uses |
+| | `user-unwanted` | the credentials version to rotate |
+| provider, every unit | `hostname`, `port` | the primary's address |
+| | `epoch` | set if the host changes on failover; the highest epoch wins |
+| | `user-secrets` | `1`: the provider issues credentials to requirers that support them |
 | provider, application | `leader-host`, `port`, `epoch` | as above |
 | | `user-secrets` | as above |
 | | `user-secret` | id of the secret with `username`, `password` and `version` |
-| | `user-version` | the latest version of the user |
+| | `user-version` | the latest credentials version |
 | | `tls` | `true` or `false` |
-| | `tls-ca` | the authorities to trust with TLS, in PEM format |
+| | `tls-ca` | the CAs to trust, in PEM format |
 | | `sentinels` | `HOST:PORT` of each Sentinel, separated by commas |
-| | `sentinel-name` | the name by which they know the primary |
+| | `sentinel-name` | Sentinel's master name |
 
-A provider of before has `hostname`, `port` and `leader-host` alone; it has no users, and ``url``
-has none then. A requirer of before says nothing of itself; a provider of now refuses it unless
-its operator decides otherwise.
+An older provider publishes only `hostname`, `port` and `leader-host`, so ``url`` has no
+credentials. An older requirer publishes nothing, and a current provider rejects it unless the
+operator allows it.
 
-Secrets need Juju 3.0.3 and ops 2.0 or newer. With older ones the library says that it cannot take
-a user.
+Secrets need Juju 3.0.3 and ops 2.0 or newer. With older versions the library does not request
+credentials.
 """
 
 from __future__ import annotations
@@ -107,7 +107,7 @@ _EPOCH = "epoch"
 
 
 class RedisRelationUpdatedEvent(EventBase):
-    """Something of what the relation says has changed, or it has ended."""
+    """The relation data changed, or the relation was removed."""
 
 
 class RedisRelationCharmEvents(CharmEvents):
@@ -117,11 +117,11 @@ class RedisRelationCharmEvents(CharmEvents):
 
 
 class RedisRequires(Object):
-    """The side of the charm that uses Redis.
+    """The requirer side of the ``redis`` relation.
 
     Args:
-        charm: whose ``on`` is a ``RedisRelationCharmEvents``.
-        relation_name: of the endpoint.
+        charm: a charm whose ``on`` is a ``RedisRelationCharmEvents``.
+        relation_name: the endpoint's name.
     """
 
     def __init__(self, charm: CharmBase, relation_name: str = DEFAULT_RELATION_NAME):
@@ -134,7 +134,7 @@ class RedisRequires(Object):
         observe(on[relation_name].relation_joined, self._on_relation_changed)
         observe(on[relation_name].relation_changed, self._on_relation_changed)
         observe(on[relation_name].relation_broken, self._on_relation_broken)
-        # A charm that comes to this library by an upgrade has its relations already.
+        # A charm that gains this library in an upgrade gets no relation-created event.
         observe(on.upgrade_charm, self._on_start)
         observe(on.config_changed, self._on_start)
         if self._has_secrets:
@@ -142,18 +142,18 @@ class RedisRequires(Object):
 
     @property
     def relation_data(self) -> RelationDataContent | None:
-        """The databag of a unit of the provider; None: there is none yet."""
+        """The databag of a provider unit, or None if there is none yet."""
         relation = self._relation
         if relation is None or not relation.units:
             return None
         units = sorted(relation.units, key=lambda unit: unit.name)
-        # One that has just come may not have said anything yet.
+        # A unit that has just joined may not have published anything yet.
         found = [relation.data[unit] for unit in units]
         return next((data for data in found if data.get("hostname")), found[0])
 
     @property
     def app_data(self) -> RelationDataContent | None:
-        """The databag of the provider's application; None: there is no relation."""
+        """The provider's application databag, or None without a relation."""
         relation = self._relation
         if relation is None or relation.app is None:
             return None
@@ -161,7 +161,7 @@ class RedisRequires(Object):
 
     @property
     def url(self) -> str | None:
-        """How to reach Redis, with user and password; None: not all of it is known yet."""
+        """The connection URL with credentials, or None until all parts are known."""
         host, port = self.host, self.port
         if not host or not port or (self._has_users and not self.password):
             return None
@@ -172,55 +172,55 @@ class RedisRequires(Object):
 
     @property
     def host(self) -> str | None:
-        """Where the primary is; None: not known yet."""
+        """The primary's host, or None if not known yet."""
         return self._latest or self._app_text("leader-host") or self._unit_text("hostname")
 
     @property
     def port(self) -> str | None:
-        """The port of Redis; None: not known yet."""
+        """The Redis port, or None if not known yet."""
         if self.relation_data is None:
-            # What the application has said stays when its last unit has gone.
+            # The application databag outlives the provider's last unit, so ignore it.
             return None
         return self._unit_text("port") or self._app_text("port")
 
     @property
     def username(self) -> str | None:
-        """The user of this application; None: there is none, or not yet."""
+        """This application's username, or None if none has been issued."""
         return self._user.get("username")
 
     @property
     def password(self) -> str | None:
-        """The user's password; None: there is none, or not yet."""
+        """This application's password, or None if none has been issued."""
         return self._user.get("password")
 
     @property
     def tls(self) -> bool:
-        """Whether Redis speaks TLS, and nothing else."""
+        """Whether Redis requires TLS."""
         return self._app_text("tls") == "true"
 
     @property
     def tls_ca(self) -> str | None:
-        """The authorities to trust, in PEM format; None without TLS."""
+        """The CAs to trust, in PEM format; None without TLS."""
         return (self._app_text("tls-ca") or None) if self.tls else None
 
     @property
     def sentinels(self) -> list[tuple[str, int]]:
-        """Host and port of each Sentinel; empty: the provider does not tell."""
+        """The host and port of each Sentinel; empty if the provider does not publish them."""
         text = self._app_text("sentinels") or ""
         pairs = (each.rpartition(":") for each in text.split(",") if each)
         return [(host, int(port)) for host, _, port in pairs]
 
     @property
     def sentinel_name(self) -> str | None:
-        """The name by which the Sentinels know the primary; None: the provider does not tell."""
+        """Sentinel's master name, or None if the provider does not publish it."""
         return self._app_text("sentinel-name")
 
     def replace_password(self) -> None:
-        """Ask for another password in the place of the present one.
+        """Request a password rotation.
 
-        It comes as any other does, with ``redis_relation_updated`` on every unit, and the present
-        one ends when all have it. One unit is enough to ask, and once: asked again before it has
-        come, nothing more happens.
+        The new password arrives with ``redis_relation_updated`` on every unit, and the old one is
+        revoked once all units have it. One call on one unit is enough; further calls have no
+        effect until the new password has arrived.
         """
         relation, version = self._relation, self._user.get("version")
         if relation is not None and version:
@@ -233,7 +233,7 @@ class RedisRequires(Object):
             self._say(relation, _CAN, _FORM if self._has_secrets else "")
 
     def _on_start(self, event: EventBase) -> None:
-        """Begin anew: Juju tells a unit that was down of no secret that changed meanwhile."""
+        """Catch up on secret changes, which Juju does not deliver to a unit that was down."""
         self._on_created(event)
         if self._catch_up():
             self._tell()
@@ -253,7 +253,7 @@ class RedisRequires(Object):
             self._tell()
 
     def _catch_up(self) -> bool:
-        """Read the secret anew if this unit has not taken its latest version; return whether."""
+        """Refresh the secret if this unit's version is outdated; return whether it was."""
         relation, secret_id = self._relation, self._app_text("user-secret")
         latest = self._app_text(_TAKEN)
         if relation is None or not secret_id or not latest or not self._has_secrets:
@@ -264,7 +264,7 @@ class RedisRequires(Object):
         return True
 
     def _tell(self) -> None:
-        """Tell the charm, and the provider what this unit has then."""
+        """Notify the charm, then acknowledge the credentials version to the provider."""
         self.charm.on.redis_relation_updated.emit()  # type: ignore[attr-defined]
         relation, version = self._relation, self._user.get("version")
         if relation is not None and version:
@@ -275,22 +275,22 @@ class RedisRequires(Object):
         if data.get(key, "") != text:
             data[key] = text
 
-    # What there is
+    # Relation state
 
     @property
     def _relation(self) -> Relation | None:
         relations = self.model.relations[self.relation_name]
-        # In relation-broken there is nothing any more that could be used. Where one Redis takes
-        # the place of another, both are related for a while.
+        # Skip a broken relation, and prefer the newest: while one Redis replaces another, both are
+        # related.
         there = (each for each in relations if getattr(each, "active", True))
         return max(there, key=lambda each: each.id, default=None)
 
     @property
     def _latest(self) -> str | None:
-        """The host of whoever tells of the latest failover; None: one host is for all primaries.
+        """The host published with the highest epoch, or None if the host is a stable Service.
 
-        The others have yet to write it. Their leader too: it may be gone with the primary before.
-        But it says for all whether hosts change, since a unit that has gone takes nothing back.
+        Any databag may be outdated, even the leader's, which may have failed with the old primary.
+        But only the leader decides whether epochs apply, since a dead unit cannot retract its own.
         """
         relation = self._relation
         if relation is None or relation.app is None:
@@ -306,23 +306,23 @@ class RedisRequires(Object):
     def _has_secrets(self) -> bool:
         if not hasattr(self.model, "get_secret"):
             return False
-        # Newer releases of ops have it there, and older ones do not.
+        # Model.juju_version exists only in newer releases of ops.
         version = getattr(self.model, "juju_version", None) or JujuVersion.from_environ()
         return version.has_secrets
 
     @property
     def _has_users(self) -> bool:
-        """Whether the provider gives a user to whoever can take one, as this unit can.
+        """Whether both the provider and this unit support credentials.
 
-        Its units say so first. Where the application says other it is one of before, or has not
-        made the user of a relation that goes on from before.
+        Provider units advertise support first, but the application databag takes precedence: the
+        leader may run an older revision, or may not have created an existing relation's user yet.
         """
         says = self._app_text if self._app_text("leader-host") else self._unit_text
         return self._has_secrets and says(_CAN) == _FORM
 
     @property
     def _user(self) -> Mapping[str, str]:
-        """The content of the secret; empty: there is none, or it can't be read now."""
+        """The credentials secret's content; empty if it is missing or unreadable."""
         secret_id = self._app_text("user-secret")
         if not secret_id or not self._has_secrets:
             return {}
@@ -334,14 +334,14 @@ class RedisRequires(Object):
         try:
             content = self.model.get_secret(id=secret_id).get_content(refresh=refresh)
         except ModelError as e:
-            # Not granted yet, or no more; what becomes of that comes with an event.
+            # The secret is not granted yet, or was revoked. Either way another event follows.
             logger.debug("The secret with the user of Redis can't be read: %s", e)
             content = None
         self._contents[secret_id] = content
 
     @staticmethod
     def _is_same(secret: Secret, secret_id: str | None) -> bool:
-        """Whether an event is about a secret; ids have a short form and forms with the model."""
+        """Whether a secret has this ID, in either its short or its URI form."""
 
         def short(text: str) -> str:
             return text.rpartition("/")[2].rpartition(":")[2]
@@ -358,13 +358,13 @@ class RedisRequires(Object):
 
 
 class RedisProvides(Object):
-    """The side of a charm that offers a Redis without users, as before.
+    """The legacy provider side, which publishes an address without credentials.
 
-    The charm redis-k8s itself writes what is in the table above by its own means.
+    The redis-k8s charm does not use this class.
 
     Args:
-        charm: has the host of the primary as ``current_master``.
-        port: of Redis.
+        charm: a charm whose ``current_master`` is the primary's host.
+        port: the Redis port.
     """
 
     def __init__(self, charm: CharmBase, port: int):
