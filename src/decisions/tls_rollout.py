@@ -1,17 +1,13 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Decisions on TLS: which certificate each node serves, which authorities it trusts, and when.
+"""Enables and disables TLS, and rolls out new certificates, without breaking connections.
 
-Every unit publishes a ``TlsRecord``. From all records each unit knows when a change breaks no
-connection:
-
-- A node serves a certificate once every unit trusts its authority.
-- Redis changes between TLS and plain text when every unit wants that. Its connections stay.
-- Sentinels follow when every Redis has changed. They restart, one at a time: the leader names it.
-- When every Sentinel has followed, each Redis closes the connections from before the change.
+Every unit publishes a ``TlsRecord``, and derives the current ``Phase`` from all records. A new
+certificate needs no phases: a node serves it as soon as every unit trusts its CA.
 """
 
+import enum
 from collections.abc import Iterator
 from dataclasses import dataclass
 
@@ -33,6 +29,19 @@ from decisions import mutual_tls
 from decisions.health import is_primary
 
 WARN_BEFORE_S = 7 * 24 * 3600
+
+
+class Phase(enum.IntEnum):
+    """The phases of enabling or disabling TLS. Each starts when all units finished the last."""
+
+    PREPARE = enum.auto()
+    """Each unit obtains a certificate if needed, and publishes its CA and the desired mode."""
+    SWITCH_REDIS = enum.auto()
+    """Each Redis switches at run time, once all units trust its CA. Open connections survive."""
+    RESTART_SENTINELS = enum.auto()
+    """The Sentinels restart in the new mode, one at a time."""
+    CLOSE_CONNECTIONS = enum.auto()
+    """Each Redis closes its connections of the old mode, once. A finished rollout stays here."""
 
 
 @dataclass(frozen=True)
@@ -69,6 +78,19 @@ def wants(state: ClusterState) -> Mode:
     return Mode.TLS if state.tls.wanted else Mode.PLAIN
 
 
+def phase(state: ClusterState) -> Phase:
+    """Return the first phase that some planned unit has not finished."""
+    wanted = wants(state)
+    records = [state.tls.records.get(host, TlsRecord()) for host in state.planned]
+    if any(record.wants is not wanted for record in records):
+        return Phase.PREPARE
+    if any(_mode(record.redis) is not wanted for record in records):
+        return Phase.SWITCH_REDIS
+    if any(_mode(record.sentinel) is not wanted for record in records):
+        return Phase.RESTART_SENTINELS
+    return Phase.CLOSE_CONNECTIONS
+
+
 def authorities(state: ClusterState) -> tuple[str, ...]:
     found = set(_own_authorities(state))
     for host, record in state.tls.records.items():
@@ -100,16 +122,14 @@ def redis_serves(state: ClusterState) -> ServedCertificate | None:
         return _at_start(state, c.REDIS)
     if now.mode is wanted:
         return _renewed(state, now)
-    return _latest(state, wanted) if _all_want_same_mode(state) and _is_ca_trusted(state) else now
+    may_change = phase(state) >= Phase.SWITCH_REDIS and _is_ca_trusted(state)
+    return _latest(state, wanted) if may_change else now
 
 
 def sentinel_serves(state: ClusterState) -> ServedCertificate | None:
     """Return the desired TLS configuration of Sentinel, or None if it cannot start yet."""
     now, wanted = state.tls.sentinel, wants(state)
-    may_change = _all_want_same_mode(state) and all(
-        (record := state.tls.records.get(host)) and _mode(record.redis) is wanted
-        for host in state.planned
-    )
+    may_change = phase(state) >= Phase.RESTART_SENTINELS
     if now is None or c.SENTINEL not in state.pod.sentinel.running:
         possible = wanted is Mode.PLAIN or state.tls.material is not None
         return _latest(state, wanted) if may_change and possible else _at_start(state, c.SENTINEL)
@@ -157,63 +177,83 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
     if state.tls.material is not None and not state.tls.kept:
         yield KeepMaterial(state.tls.material)
     if not (state.pod.redis.current and state.pod.sentinel.current):
-        # Nodes start with what the files say, so these come first.
+        # The files come first, since a node that restarts reads its TLS settings from them.
         return
     redis, sentinel = state.tls.redis, state.tls.sentinel
     if (redis is None and state.own_redis) or (sentinel is None and state.own_sentinel):
         yield Requeue(messages.WHY_NO_ANSWER)
-    wanted_redis, wanted_sentinel = redis_serves(state), sentinel_serves(state)
-    next_redis = redis
-    if redis is not None and wanted_redis is not None and redis != wanted_redis:
-        yield SwitchRedis(wanted_redis)
-        next_redis = wanted_redis
-    restart = sentinel is not None and sentinel != wanted_sentinel
-    if restart and wanted_sentinel and state.tls.turn == state.host:
-        if state.tls.waits:
-            yield RestartSentinel(wanted_sentinel)
-        else:
-            # The leader sees this unit's record when the hook is over, and keeps others from
-            # restarting. Juju sends a unit no event for its own record.
-            yield Requeue(messages.WHY_SENTINEL_RESTARTS)
-    old = state.tls.records.get(state.host) or TlsRecord()
-    wanted = wants(state)
-    is_over = changing(state).isdisjoint(state.planned)
-    connections = old.connections or Mode.PLAIN
-    if (
-        connections is not wanted
-        and _mode(next_redis) is wanted
-        and (is_over or _risks_false_failover(state))
-    ):
+    if redis and (desired := redis_serves(state)) and redis != desired:
+        yield SwitchRedis(desired)
+    yield from _restart_sentinel_steps(state)
+    if _should_close_connections(state):
         yield KillClients()
-        # Redis may take old connections until it is seen to serve the new mode.
-        connections = wanted if _mode(redis) is wanted else connections
-    trusted = digest(node_bundle(state))
-    has_loaded = all(
-        each is None or each.mode is Mode.PLAIN or each.authorities == trusted
-        for each in (redis, sentinel)
-    )
-    serves_tls = Mode.TLS in (_mode(redis), _mode(old.redis))
-    able = wanted is Mode.PLAIN or state.tls.material is not None or serves_tls
-    record = TlsRecord(
-        wants=wanted if able else Mode.PLAIN,
-        authorities=_own_authorities(state),
-        trusts=tuple(map(digest, authorities(state))) if has_loaded else old.trusts,
-        redis=redis or old.redis,
-        sentinel=sentinel or old.sentinel,
-        restart=restart,
-        connections=connections,
-        expires=state.tls.material.expires if state.tls.material else old.expires,
-    )
-    if sentinel is None and c.SENTINEL in state.pod.sentinel.running:
-        # It is restarting, and no other one may.
+    yield from _publish_steps(state)
+
+
+def _own_record(state: ClusterState) -> TlsRecord:
+    return state.tls.records.get(state.host, TlsRecord())
+
+
+def _sentinel_needs_restart(state: ClusterState) -> bool:
+    return state.tls.sentinel not in (None, sentinel_serves(state))
+
+
+def _restart_sentinel_steps(state: ClusterState) -> Iterator[Step]:
+    desired = sentinel_serves(state)
+    if not (desired and _sentinel_needs_restart(state) and state.tls.turn == state.host):
         return
-    if _requires_certificates(redis) and old.redis and not _requires_certificates(old.redis):
+    if state.tls.waits:
+        yield RestartSentinel(desired)
+    else:
+        # The leader may pass the lock on until it sees this unit's request, after this hook.
+        # Requeue, since a unit gets no event for its own databag.
+        yield Requeue(messages.WHY_SENTINEL_RESTARTS)
+
+
+def _should_close_connections(state: ClusterState) -> bool:
+    """Whether the local Redis should now close its connections of the old mode."""
+    wanted, redis = wants(state), state.tls.redis
+    if redis is None or (_own_record(state).connections or Mode.PLAIN) is wanted:
+        return False
+    is_due = phase(state) is Phase.CLOSE_CONNECTIONS or _risks_false_failover(state)
+    return is_due and (redis_serves(state) or redis).mode is wanted
+
+
+def _publish_steps(state: ClusterState) -> Iterator[Step]:
+    if state.tls.sentinel is None and c.SENTINEL in state.pod.sentinel.running:
+        # Sentinel is restarting. Leave the record unchanged to keep the restart lock.
+        return
+    old, record = _own_record(state), _next_record(state)
+    if old.redis and _requires_certificates(record.redis) and not old.redis.requires_client_cert:
         yield KillClients()
     if record != old:
         had_tls = Mode.TLS in (_mode(old.redis), _mode(old.sentinel))
-        if had_tls and wanted is _mode(record.redis) is _mode(record.sentinel) is Mode.PLAIN:
+        if had_tls and wants(state) is _mode(record.redis) is _mode(record.sentinel) is Mode.PLAIN:
             yield ForgetMaterial()
         yield SetUnitData(c.TLS_KEY, record.encode())
+
+
+def _next_record(state: ClusterState) -> TlsRecord:
+    old, wanted = _own_record(state), wants(state)
+    redis, sentinel, material = state.tls.redis, state.tls.sentinel, state.tls.material
+    trusted = digest(node_bundle(state))
+    has_loaded_cas = all(
+        each is None or each.mode is Mode.PLAIN or each.authorities == trusted
+        for each in (redis, sentinel)
+    )
+    can_serve_tls = material is not None or Mode.TLS in (_mode(redis), _mode(old.redis))
+    # Redis may accept connections of the old mode until it is observed in the new one.
+    has_closed = _should_close_connections(state) and _mode(redis) is wanted
+    return TlsRecord(
+        wants=wanted if can_serve_tls else Mode.PLAIN,
+        authorities=_own_authorities(state),
+        trusts=tuple(map(digest, authorities(state))) if has_loaded_cas else old.trusts,
+        redis=redis or old.redis,
+        sentinel=sentinel or old.sentinel,
+        restart=_sentinel_needs_restart(state),
+        connections=wanted if has_closed else old.connections or Mode.PLAIN,
+        expires=material.expires if material else old.expires,
+    )
 
 
 def _requires_certificates(serves: ServedCertificate | None) -> bool:
@@ -258,7 +298,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 def expiry(state: ClusterState) -> float:
     """Return the Unix time at which this unit's certificate expires, or 0 without TLS."""
-    record = state.tls.records.get(state.host, TlsRecord())
+    record = _own_record(state)
     serves = state.tls.active and Mode.TLS in (_mode(record.redis), _mode(record.sentinel))
     return record.expires if serves else 0.0
 
@@ -269,7 +309,7 @@ def _mode(serves: ServedCertificate | None) -> Mode | None:
 
 def _own_authorities(state: ClusterState) -> tuple[str, ...]:
     """Return the CAs of this unit's current and next certificates."""
-    old = state.tls.records.get(state.host) or TlsRecord()
+    old = _own_record(state)
     material = state.tls.material
     served = {_mode(each) for each in (state.tls.redis, state.tls.sentinel)}
     # Fall back to the published record if a node has not been queried.
@@ -284,10 +324,6 @@ def _own_authorities(state: ClusterState) -> tuple[str, ...]:
     if certs <= {material.name}:
         return (material.ca,)
     return tuple(sorted({material.ca, *old.authorities}))
-
-
-def _all_want_same_mode(state: ClusterState) -> bool:
-    return all((r := state.tls.records.get(h)) and r.wants is wants(state) for h in state.planned)
 
 
 def _is_ca_trusted(state: ClusterState) -> bool:
