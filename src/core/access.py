@@ -218,7 +218,7 @@ class TlsView:
     """The CA has not issued the requested certificate yet."""
     records: Mapping[str, TlsRecord] = field(default_factory=dict)
     turn: str | None = None
-    """The host whose Sentinel may restart."""
+    """The host whose Sentinel may restart, or a delay: see ``SENTINEL_RESTART_KEY``."""
     waits: bool = False
     """This unit published its restart request in an earlier hook, so the leader can see it."""
     redis: ServedCertificate | None = None

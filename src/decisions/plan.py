@@ -62,7 +62,6 @@ DECISIONS = (
     restarts.leader_steps,
     password_rotation.leader_steps,
     password_rotation.waiting_steps,
-    tls_rollout.leader_steps,
     client_policy.leader_steps,
     client_access.leader_steps,
     external_access.leader_steps,

@@ -1,7 +1,12 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Restarts each Redis that needs it: one unit at a time, the primary last, after a handover."""
+"""Rolling restarts. The leader grants one lock, to one Redis or one Sentinel at a time.
+
+Redis restarts to apply an option: the primary last, after a handover. Sentinel restarts to load
+new TLS settings (``tls_rollout``), and goes first. The holder is published under one of two peer
+keys, ``REDIS_RESTART_KEY`` or ``SENTINEL_RESTART_KEY``, which older revisions also understand.
+"""
 
 from collections.abc import Iterator
 
@@ -10,8 +15,12 @@ import messages
 from core.nodes import RedisView
 from core.state import ClusterState
 from core.steps import Requeue, RestartRedis, RewriteLog, SetAppData, SetRedis, Step
-from decisions import pending_restart, server_setup, upgrade
+from decisions import pending_restart, server_setup, tls_rollout, upgrade
 from decisions.pending_restart import EXIT, ON_ERROR, exits_on_errors
+
+MAX_SENTINEL_DELAY_S = 300
+"""Limits each Sentinel's wait for health, or its certificate could expire while a unit is down."""
+_DELAYED_UNTIL = "delayed-until:"
 
 
 def unit_steps(state: ClusterState) -> Iterator[Step]:
@@ -31,7 +40,7 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 
 
 def _may_restart(state: ClusterState, redis: RedisView) -> bool:
-    """Whether the Redis of this unit can restart now without loss."""
+    """Whether the local Redis can restart now without losing data."""
     if not (state.restart_committed and state.pod.redis.current):
         return False
     if state.failing_over or state.handing_over:
@@ -42,22 +51,74 @@ def _may_restart(state: ClusterState, redis: RedisView) -> bool:
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
-    """Name the unit that restarts next."""
-    if not (state.is_leader and state.asked_all and state.initialised) or state.is_leaving:
+    """Grant the restart lock to the next server that needs it, or release it."""
+    if not state.is_leader:
+        return
+    if requests := tls_rollout.restart_requests(state):
+        yield from _grant_to_sentinel(state, requests)
+        return
+    if state.tls.turn:
+        yield SetAppData(c.SENTINEL_RESTART_KEY, "")
+    yield from _grant_to_redis(state)
+
+
+def _grant_to_sentinel(state: ClusterState, requests: list[str]) -> Iterator[Step]:
+    recorded, now_s = state.tls.turn or "", int(state.backups.now_s)
+    if recorded in requests:
+        return
+    host = next((h for h in requests if _is_only_sentinel_down(state, h)), requests[0])
+    is_delayed = recorded.startswith(_DELAYED_UNTIL)
+    is_overdue = is_delayed and now_s >= int(recorded.removeprefix(_DELAYED_UNTIL))
+    if not is_overdue and (reason := _sentinel_blocker(state, host)):
+        if not is_delayed:
+            deadline = f"{_DELAYED_UNTIL}{now_s + MAX_SENTINEL_DELAY_S}"
+            yield SetAppData(c.SENTINEL_RESTART_KEY, deadline)
+        yield Requeue(reason)
+        return
+    if state.restarting:
+        yield SetAppData(c.REDIS_RESTART_KEY, "")
+    yield SetAppData(c.SENTINEL_RESTART_KEY, host)
+
+
+def _is_only_sentinel_down(state: ClusterState, host: str) -> bool:
+    """Whether Redis is reachable but Sentinel is not, as when its certificate has expired."""
+    return host in state.redis and host not in state.sentinels
+
+
+def _sentinel_blocker(state: ClusterState, host: str) -> str | None:
+    """Return why a host's Sentinel should not restart now, or None if it may."""
+    if tls_rollout.is_switching(state):
+        # Sentinels in the old mode cannot reconnect to Redis, so a failover may need the restart.
+        return None
+    if state.restarting in pending_restart.hosts(state):
+        return pending_restart.reason(state)
+    if state.failing_over:
+        return messages.WHY_FAILING_OVER
+    if state.handing_over:
+        return messages.WHY_ANOTHER
+    # With an expired certificate or an untrusted CA, health returns only after the restart.
+    may_have_expired = _is_only_sentinel_down(state, host) or state.agreed_primary is None
+    if may_have_expired or tls_rollout.is_changing_trust(state):
+        return None
+    return upgrade.health_blocker(state)
+
+
+def _grant_to_redis(state: ClusterState) -> Iterator[Step]:
+    if not (state.asked_all and state.initialised) or state.is_leaving:
         return
     pending = pending_restart.hosts(state)
     if not pending:
         if state.restarting:
             yield SetAppData(c.REDIS_RESTART_KEY, "")
         return
-    is_held = server_setup.holds_restarts(state)
-    needs_operator = pending_restart.loses_only_copy(state) or (is_held and state.setup.problem)
+    risks_data = server_setup.holds_restarts(state)
+    needs_operator = pending_restart.loses_only_copy(state) or (risks_data and state.setup.problem)
     if state.stopping or needs_operator:
         return
     yield Requeue(pending_restart.reason(state))
-    if is_held or state.restarting in pending or upgrade.upgrade_blocker(state):
+    if risks_data or state.restarting in pending or upgrade.upgrade_blocker(state):
         return
-    # Each unit sets that on its own Redis first.
+    # Wait until each unit has set its Redis to exit on replication errors.
     if all(exits_on_errors(state.redis[host]) for host in pending):
         yield SetAppData(c.REDIS_RESTART_KEY, pending[0])
 
@@ -67,7 +128,7 @@ def _awaited_hosts(state: ClusterState) -> tuple[str, ...]:
 
 
 def only_copy(state: ClusterState) -> str | None:
-    """Return that the restart is refused, since it would lose all data."""
+    """Return a status if a pending restart would lose the only copy of the data."""
     if not (_awaited_hosts(state) and pending_restart.loses_only_copy(state)):
         return None
     return messages.RESTART_ALONE.format(options=pending_restart.options(state))

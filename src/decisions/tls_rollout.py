@@ -24,7 +24,7 @@ from core.access import (
     digest,
 )
 from core.state import ClusterState
-from core.steps import Requeue, SetAppData, SetUnitData, Step
+from core.steps import Requeue, SetUnitData, Step
 from decisions import mutual_tls
 from decisions.health import is_primary
 
@@ -202,7 +202,10 @@ def _restart_sentinel_steps(state: ClusterState) -> Iterator[Step]:
     desired = sentinel_serves(state)
     if not (desired and _sentinel_needs_restart(state) and state.tls.turn == state.host):
         return
-    if state.tls.waits:
+    if (state.failing_over or state.handing_over) and not is_switching(state):
+        # The failover or handover may have started after the leader granted the lock.
+        yield Requeue(messages.WHY_SENTINEL_RESTARTS)
+    elif state.tls.waits:
         yield RestartSentinel(desired)
     else:
         # The leader may pass the lock on until it sees this unit's request, after this hook.
@@ -282,18 +285,17 @@ def _cannot_reach_primary(state: ClusterState, host: str) -> bool:
     return is_primary(state, named) and not sentinel.hears_primary and not alike
 
 
-def leader_steps(state: ClusterState) -> Iterator[Step]:
-    if not state.is_leader or not state.tls.active:
-        return
-    records = {host: state.tls.records.get(host) for host in state.planned}
-    waiting = [host for host, record in records.items() if record and record.restart]
-    turn = state.tls.turn
-    if turn in waiting or (turn is None and not waiting):
-        return
-    if waiting and state.failing_over and not is_changing(state):
-        # While TLS changes, the failover may need the restart to end.
-        return
-    yield SetAppData(c.SENTINEL_RESTART_KEY, waiting[0] if waiting else "")
+def restart_requests(state: ClusterState) -> list[str]:
+    """Return the planned hosts that request the restart lock for their Sentinel."""
+    return [h for h in state.planned if state.tls.records.get(h, TlsRecord()).restart]
+
+
+def is_changing_trust(state: ClusterState) -> bool:
+    """Whether some Sentinel has yet to load the current CAs or mutual TLS settings."""
+    trusted = digest(node_bundle(state))
+    sentinels = (state.tls.records[host].sentinel for host in restart_requests(state))
+    has_other_cas = any(each and each.authorities != trusted for each in sentinels)
+    return has_other_cas or bool(changing_client_auth(state))
 
 
 def expiry(state: ClusterState) -> float:

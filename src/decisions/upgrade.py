@@ -24,8 +24,8 @@ def why_not_now(state: ClusterState) -> str | None:
     return upgrade_blocker(state) or restarts
 
 
-def upgrade_blocker(state: ClusterState) -> str | None:
-    """Return why restarting a pod or Redis is unsafe now, or None if it is safe."""
+def health_blocker(state: ClusterState) -> str | None:
+    """Return why the topology is degraded or changing, or None if it is healthy."""
     primary = state.agreed_primary
     if not state.units_known:
         return messages.WHY_UNITS_UNKNOWN
@@ -41,6 +41,13 @@ def upgrade_blocker(state: ClusterState) -> str | None:
         return messages.WHY_NOT_ALL_FIT.format(units=found)
     if not all(sentinel_is_right(state, state.sentinels[h], h) for h in state.sentinels):
         return messages.WHY_NOT_COMPLETE
+    return None
+
+
+def upgrade_blocker(state: ClusterState) -> str | None:
+    """Return why restarting a pod or Redis is unsafe now, or None if it is safe."""
+    if reason := health_blocker(state):
+        return reason
     versions = {server(view.version) for view in state.redis.values()}
     if len(versions) > 1:
         return messages.WHY_MIXED.format(versions=", ".join(sorted(versions)))
