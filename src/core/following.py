@@ -130,3 +130,5 @@ class FollowingView:
     problem: str | None = None
     """Why the secret is invalid."""
     report: SourceReport | None = None
+    has_new_revision: bool = False
+    """The secret has a valid revision that this unit does not track yet."""

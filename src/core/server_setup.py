@@ -98,6 +98,14 @@ class Setup:
 
 
 @dataclass(frozen=True)
+class CheckResult:
+    """The result of validating a request. Both fields are None if it was inconclusive."""
+
+    accepted: Setup | None = None
+    problem: str | None = None
+
+
+@dataclass(frozen=True)
 class SetupView:
     request: Request | None = Request()
     """None if an option cannot be parsed."""
@@ -108,6 +116,8 @@ class SetupView:
     problem: str | None = None
     """Why the options were rejected. The recorded setup stays in use."""
     is_marked_new: bool = False
+    is_check_due: bool = False
+    """The request needs validation, and the container is ready to run it."""
 
     @property
     def in_use(self) -> Setup:

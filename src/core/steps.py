@@ -15,6 +15,8 @@ class Step:
     """If this step fails, the rest of the plan is skipped."""
     is_awaited = False
     """A related application waits for this step's data, which Juju commits when the hook ends."""
+    needs_next_pass = False
+    """The step's result is lost when the hook ends, so the next plan runs even if it is late."""
 
 
 @dataclass(frozen=True)

@@ -11,7 +11,7 @@ marks the order as ready, and the pod agents start replicating.
 import hashlib
 import hmac
 from collections.abc import Iterator
-from dataclasses import asdict, astuple, replace
+from dataclasses import asdict, astuple, dataclass, replace
 
 import constants as c
 import messages
@@ -93,6 +93,16 @@ def has_data(primary: RedisView | None) -> bool:
 
 
 # Steps
+
+
+@dataclass(frozen=True)
+class TrackSourceSecret(Step):
+    """Track the latest ``replicate-from`` revision, the fallback if a later one is invalid."""
+
+
+def unit_steps(state: ClusterState) -> Iterator[Step]:
+    if state.following.has_new_revision:
+        yield TrackSourceSecret()
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:

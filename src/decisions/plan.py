@@ -40,6 +40,7 @@ DECISIONS = (
     # Update the local ACL users.
     password_rotation.unit_steps,
     # Write files, start services and apply TLS.
+    following.unit_steps,
     formation.workload_steps,
     password_rotation.login_steps,
     tls_rollout.unit_steps,
@@ -84,6 +85,9 @@ def next_steps(state: ClusterState) -> tuple[Step, ...]:
         return (Requeue(messages.WHY_NO_PASSWORDS),)
     if not (state.units_known or state.planned):
         return (Requeue(messages.WHY_UNITS_UNKNOWN),)
+    if state.setup.is_check_due:
+        # Plan nothing else yet: an invalid option must block every step that widens access.
+        return (server_setup.check_step(state),)
     # Deduplicate: the leader may plan the same step as a unit and as the leader.
     return tuple(dict.fromkeys(step for decide in DECISIONS for step in decide(state)))
 

@@ -7,7 +7,7 @@
 """
 
 from collections.abc import Iterator
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 
 import constants as c
 import messages
@@ -17,6 +17,24 @@ from core.steps import Requeue, SetAppData, Step
 from decisions import pending_restart, upgrade
 from decisions.health import is_primary, primary_of
 from decisions.pending_restart import exits_on_errors
+
+
+@dataclass(frozen=True)
+class CheckSetup(Step):
+    """Validate ``modules`` and ``redis-conf`` by starting a temporary Redis."""
+
+    leader_only = True
+    needs_next_pass = True
+    inputs: tuple[object, ...] = field(repr=False)
+    """The parts of the state that the result depends on. A change repeats the check."""
+
+
+def check_step(state: ClusterState) -> CheckSetup:
+    view, primary = state.setup, primary_of(state)
+    loaded = state.redis[primary].modules if primary else None
+    return CheckSetup(
+        (view.request, view.recorded, is_new(state), state.initialised, primary, loaded)
+    )
 
 
 def is_new(state: ClusterState) -> bool:

@@ -1,7 +1,11 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Collects the ``ClusterState`` without changing anything."""
+"""Collects the ``ClusterState``. Anything with side effects belongs in a step.
+
+The one exception: reading a secret for which only the latest revision matters also makes Juju
+track that revision.
+"""
 
 import logging
 import os

@@ -25,16 +25,16 @@ def following_view(hook: Hook) -> FollowingView:
     if not view.secret:
         return view
 
-    def read(revision: Revision) -> source.Source:
-        return source.parse(hook.peers.operators_secret(OPTION, view.secret, revision))
+    def read(revision: Revision) -> dict[str, str]:
+        return hook.peers.operators_secret(OPTION, view.secret, revision)
 
     try:
-        # A unit takes a revision only if it is valid, so a wrong one does not end the link.
-        read(Revision.PEEKED)
-        return replace(view, source=read(Revision.LATEST))
+        latest = read(Revision.PEEKED)
+        has_new_revision = latest != read(Revision.TRACKED)
+        return replace(view, source=source.parse(latest), has_new_revision=has_new_revision)
     except SecretError as e:
         view = replace(view, problem=str(e))
-    # Where there is no earlier revision, this fails for the same cause.
+    # Fall back to the last valid revision, if there is one, so that replication continues.
     with contextlib.suppress(SecretError):
-        view = replace(view, source=read(Revision.TAKEN))
+        view = replace(view, source=source.parse(read(Revision.TRACKED)))
     return view

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 import constants as c
-from core import acl, module_rights, passwords, redis_interface, valkey_interface
+from core import acl, module_rights, passwords, redis_interface, source, valkey_interface
 from core import steps as s
 from core.access import Access
 from core.acl import Credentials
@@ -20,11 +20,13 @@ from core.steps import Step
 from decisions import password_rotation as rotation
 from decisions import server_setup, tls_rollout
 from decisions.client_access import Reply, RevokeSecret, ShareCredentials
+from decisions.following import TrackSourceSecret
 from decisions.logs_and_dashboards import SendLogs
 from errors import WorkloadError
-from loop import backup_steps
+from loop import backup_steps, setup_check
 from model import app_secrets
 from model.hook import Hook
+from model.peers import Revision
 from relations import valkey_client
 from sentinel import Sentinel
 from workload import node_users, pod_files, redis_node
@@ -195,6 +197,13 @@ def _reply(step: Reply, hook: Hook, state: ClusterState) -> None:
     valkey_client.reply(relation, hook.model.app, step.answers, ids)
 
 
+def _track_source_secret(_: TrackSourceSecret, hook: Hook, state: ClusterState) -> None:
+    option, secret_id = "replicate-from", state.following.secret
+    # Validate again, since the operator may have changed the secret after it was collected.
+    source.parse(hook.peers.operators_secret(option, secret_id, Revision.PEEKED))
+    hook.peers.operators_secret(option, secret_id, Revision.LATEST)
+
+
 def _send_logs(step: SendLogs, hook: Hook, state: ClusterState) -> None:
     layer = pod_files.log_layer(state, step)
     hook.container(step.container).add_layer(layer, "redis-k8s-logs")
@@ -253,5 +262,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
         state.host, state.access
     ),
     SendLogs: _send_logs,
+    TrackSourceSecret: _track_source_secret,
+    server_setup.CheckSetup: setup_check.run,
     **backup_steps.EXECUTORS,
 }

@@ -98,7 +98,8 @@ def next_decision(loop: LoopState, state: ClusterState, now_s: float) -> Decisio
         loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S)
     loop = replace(loop, first=first, was_needed=needed)
     # Always execute the first plan, or a slow unit would never act.
-    is_late = now_s > loop.deadline_s and not is_first
+    must_act = is_first or any(step.needs_next_pass for step in loop.before)
+    is_late = now_s > loop.deadline_s and not must_act
     if is_late and state.stopping and needed:
         loop = replace(loop, deadline_s=now_s + c.HOOK_BUDGET_S, pause_s=c.LEAVE_PAUSE_S)
         return Decision(Outcome.OVERRUN, state, loop, reasons=reasons)

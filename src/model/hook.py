@@ -17,8 +17,9 @@ import constants as c
 from core.acl import Credentials
 from core.options import Options
 from core.pod import Image
+from core.server_setup import CheckResult
 from core.state import ClusterState
-from core.steps import RelationView
+from core.steps import RelationView, Step
 from model.peers import Hosts, Peers, UnitPlan, planned_units
 from workload.agent import PodAgent
 from workload.container import Workload
@@ -77,6 +78,8 @@ class Hook:
         self.sentinel, self.sentinel_agent = Workload(sentinel), PodAgent(sentinel)
         self.images: dict[str, Image] = {}
         """The inspected images, by container."""
+        self.setup_checks: dict[Step, CheckResult] = {}
+        """The result of each ``CheckSetup`` step that this hook has executed."""
         self.stores: dict[str, StoreLibrary] = {}
         """The requirer of each related object store, by store kind."""
 

@@ -105,9 +105,9 @@ def translate_secret_errors() -> Iterator[None]:
 class Revision(enum.Enum):
     """Which revision of a secret to read."""
 
-    LATEST = "the latest, which the unit thereby takes"
-    PEEKED = "the latest, without taking it"
-    TAKEN = "the one that the unit has taken last"
+    LATEST = "the latest, which the unit then tracks"
+    PEEKED = "the latest, without tracking it"
+    TRACKED = "the one that the unit tracks"
 
 
 class Peers:

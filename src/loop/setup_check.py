@@ -1,0 +1,85 @@
+# Copyright 2026 The redis-k8s Authors
+# See LICENSE file for licensing details.
+
+"""Executes ``CheckSetup``: validates modules and settings against the image and the data."""
+
+import logging
+from dataclasses import replace
+
+import constants as c
+import messages
+from core.pod import Image
+from core.server_setup import (
+    CheckResult,
+    Request,
+    Setting,
+    Setup,
+    module_files,
+    module_name,
+)
+from core.state import ClusterState
+from decisions import server_setup
+from decisions.health import primary_of
+from errors import RefusedError, WorkloadError
+from loop.collect_setup import missing_modules
+from model.hook import Hook
+
+logger = logging.getLogger(__name__)
+
+
+def run(step: server_setup.CheckSetup, hook: Hook, state: ClusterState) -> None:
+    """Store a result for the next pass even on failure, since all other steps wait for one."""
+    assert state.setup.request
+    try:
+        if c.REDIS not in hook.images:
+            hook.images[c.REDIS] = hook.redis_agent.image()
+        result = CheckResult(_check(hook, state, state.setup.request, hook.images[c.REDIS]))
+    except RefusedError as e:
+        result = CheckResult(problem=state.in_units(str(e)))
+    except WorkloadError as e:
+        logger.warning("The options modules and redis-conf cannot be checked: %s", e)
+        result = CheckResult()
+    hook.setup_checks[step] = result
+
+
+def _check(hook: Hook, state: ClusterState, request: Request, image: Image) -> Setup | None:
+    """Return the setup to record, or None if undecidable now. Raises RefusedError if invalid."""
+    if image.missing:
+        return None
+    modules = server_setup.chosen_modules(state, request, image.modules)
+    if lacking := missing_modules(modules, image):
+        shipped = ", ".join(sorted(map(module_name, image.modules))) or "no modules"
+        raise _refusal("modules", f"the image lacks {', '.join(lacking)}; it has {shipped}")
+    files = module_files(modules, image.modules)
+    settings = _check_settings(hook, state, request, image, files)
+    primary = primary_of(state)
+    if primary is None:
+        may_have_data = state.initialised and {*state.setup.in_use.modules} - {*modules}
+        return None if may_have_data else Setup(request, modules, settings)
+    loaded = state.redis[primary].modules
+    if dropped := loaded - {*modules}:
+        before = module_files(loaded, image.modules)
+        if reason := hook.redis_agent.check_modules_off(image, primary, before, files):
+            raise _refusal(
+                "modules", f"{', '.join(sorted(dropped))} cannot be unloaded, since {reason}"
+            )
+    return Setup(request, modules, settings)
+
+
+def _check_settings(
+    hook: Hook, state: ClusterState, request: Request, image: Image, files: tuple[str, ...]
+) -> tuple[Setting, ...]:
+    asked = [Setting(name, value) for name, value in request.lines]
+    names = {each.name for each in asked}
+    before = (each for each in state.setup.in_use.settings if each.name not in names)
+    removed = [replace(each, is_removed=True) for each in before]
+    verdict = hook.redis_agent.check_settings(image, files, (*asked, *removed))
+    if verdict.module_fault:
+        raise _refusal("modules", verdict.module_fault)
+    if verdict.faults:
+        raise _refusal("redis-conf", "; ".join(verdict.faults))
+    return verdict.settings
+
+
+def _refusal(option: str, reasons: str) -> RefusedError:
+    return RefusedError(messages.NOT_APPLIED.format(option=option, reasons=reasons))
