@@ -4,6 +4,7 @@
 """Helpers shared by all action handlers."""
 
 import functools
+import logging
 from collections.abc import Callable
 
 import ops
@@ -12,16 +13,26 @@ import messages
 from errors import ActionError, AdapterError
 from model.hook import Hook
 
+logger = logging.getLogger(__name__)
 
-def action(act: Callable[..., dict[str, str]]) -> Callable[..., None]:
-    """Have an action return its results, or fail with the text of an ``AdapterError``."""
 
-    @functools.wraps(act)
+def action(handler: Callable[..., dict[str, str]]) -> Callable[..., None]:
+    """Turn a handler's return value into action results, and an ``AdapterError`` into a failure.
+
+    Logs the start and the outcome, but no parameters or results, which may contain passwords.
+    """
+
+    @functools.wraps(handler)
     def handle(self: ops.Object, event: ops.ActionEvent) -> None:
+        name = event.handle.kind.removesuffix("_action").replace("_", "-")
+        logger.info("Action %s started", name)
         try:
-            event.set_results(act(self, event))
+            event.set_results(handler(self, event))
         except AdapterError as e:
+            logger.info("Action %s failed: %s", name, e)
             event.fail(str(e))
+        else:
+            logger.info("Action %s succeeded", name)
 
     return handle
 
