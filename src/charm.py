@@ -17,8 +17,8 @@ import ops
 import constants as c
 from actions.backup_actions import BackupActions
 from actions.cluster_actions import Actions
-from actions.follower_credentials import FollowerCredentialsActions
-from actions.following_actions import FollowingActions
+from actions.follower_credentials import StandbyCredentialsActions
+from actions.following_actions import StandbyActions
 from actions.refresh_actions import RefreshActions
 from core.state import ClusterState
 from core.triggers import Departure, Routine, Stop, Trigger
@@ -51,8 +51,8 @@ class RedisK8sCharm(ops.CharmBase):
                 self, c.TRACES_RELATION, ca_relation_name=c.TRACES_TRUST_RELATION
             )
         self._actions = Actions(self, self._hook)
-        self._standby_credentials_actions = FollowerCredentialsActions(self, self._hook)
-        self._standby_actions = FollowingActions(self, self._hook)
+        self._standby_credentials_actions = StandbyCredentialsActions(self, self._hook)
+        self._standby_actions = StandbyActions(self, self._hook)
         self._refresh_actions = RefreshActions(self, self._hook)
         self._backup_actions = BackupActions(self, self._hook, self._reconcile)
 

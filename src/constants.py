@@ -13,7 +13,7 @@ PRIMARY_NAME_KEY = "primary-name"
 DATABASES_KEY = "databases"
 """The number of databases of each Redis. Defaults to DATABASES."""
 SETUP_KEY = "setup"
-"""The modules and extra settings of each Redis (``core.server_setup``)."""
+"""The modules and extra settings of each Redis (``Setup``)."""
 ALL_OPTIONS_KEY = "all-options"
 """A copy of all options that survives a rollback, where an older leader trims OPTIONS_KEY."""
 OPTIONS_KEY = "options"
@@ -31,9 +31,9 @@ EXPOSURE_KEY = "exposure"
 TERM_KEY = "term"
 """The latest standby term (docs/explanation/following.md). Defaults to 0."""
 QUORUM_KEY = "failover-quorum"
-"""Whether ``failover-quorum`` is in effect (``core.failover_quorum.Activation``)."""
+"""Whether ``failover-quorum`` is in effect (``Activation``)."""
 ORDER_KEY = "follow"
-"""The leader's latest order to replicate from a source (``core.following.Order``)."""
+"""The leader's latest order to replicate from a source (``Order``)."""
 REDIS_RESTART_KEY = "restart"
 """The host that holds the restart lock to restart Redis."""
 SENTINEL_RESTART_KEY = "tls-turn"
@@ -64,7 +64,7 @@ CHARM_KEY = "charm"
 
 # Keys of the unit databags.
 TLS_KEY = "tls"
-"""The unit's progress in a TLS rollout (``core.access.TlsRecord``)."""
+"""The unit's progress in a TLS rollout (``TlsRecord``)."""
 DATA_TIME_KEY = "data-time"
 """Unix time of the last write to the unit's data files, read before Redis started."""
 START_FAILURE_KEY = "start-failure"
@@ -74,7 +74,7 @@ RESTORING_KEY = "restoring"
 EMPTY_KEY = "empty"
 """``true`` if the unit's Redis is not serving and its volume has no data."""
 LEGACY_DATA_KEY = "found"
-"""The data that revision 41 left on the unit's volume (``core.pod.LegacyData``)."""
+"""The data that revision 41 left on the unit's volume (``LegacyData``)."""
 
 CERTIFICATES_RELATION = "certificates"
 CLIENT_RELATION = "redis"
@@ -266,7 +266,7 @@ NOT_ELIGIBLE = 0
 """``replica-priority`` of a replica that may be promoted, and of one that may not."""
 DOWN_AFTER_LIMITS_MS = (1000, 60000)
 
-HEARD_MS = 1000
+REACHABLE_MS = 1000
 """A primary counts as reachable if it replied to Sentinel within this time."""
 
 # Handover.

@@ -60,7 +60,7 @@ PASSWORD_BY_HAND = (
     "The password of {users} was changed on this unit only: set it with the system-users option, "
     "or run rotate-passwords"
 )
-NOT_MOVED = "Switchover failed: {reason}"
+HANDOVER_FAILED = "Switchover failed: {reason}"
 
 SECRET_NOT_THERE = "{option}: secret not found"
 SECRET_NOT_GRANTED = "{option}: the secret is not granted: juju grant-secret NAME {app}"
@@ -124,7 +124,7 @@ SOURCE_BAD_TLS = "replicate-from: tls must be true or false"
 SOURCE_BAD_TEXT = "replicate-from: {key} must be UTF-8 of at most {most} characters"
 SOURCE_TOO_MANY = "replicate-from: {key} has more than {most} addresses"
 SOURCE_TOO_LARGE = "replicate-from: the secret is larger than {most} KiB"
-BAD_SETTING = "{option} cannot be {value}: set it to {may_be}"
+BAD_SETTING = "{option} cannot be {value}: set it to {valid_values}"
 NAME_STAYS = "primary-name cannot change after deployment: set it back to {name}"
 RESTART_ALONE = (
     "Add a unit to apply {options}: restarting Redis would lose the only copy of the data"
@@ -230,10 +230,12 @@ FEW_SENTINELS = (
     "no answer from {units}"
 )
 """Stable prefix, shared with the next three messages: scripts match on it."""
-FEW_MET = (
+FEW_DISCOVERED = (
     "Waiting for majority: Sentinel of {unit} has discovered {met} of {all}, {needed} are needed"
 )
-FEW_HEARD = "Waiting for majority: Sentinel of {unit} lists {all} and reaches fewer than {needed}"
+FEW_REACHABLE = (
+    "Waiting for majority: Sentinel of {unit} lists {all} and reaches fewer than {needed}"
+)
 NO_AGREEMENT = "Waiting for majority: the Sentinels disagree on the primary: {units}"
 FAILING_OVER = "Failover in progress: another unit is taking over from {unit}"
 NOT_REWRITTEN = (
@@ -260,10 +262,12 @@ OUTSIDE_PRIMARY = (
 )
 NO_LINK = "Waiting for the replica to sync with {unit}"
 TOO_FEW_IN_SYNC = "Primary rejects writes: {synced} of {needed} required replicas in sync"
-UNHEARD = "Primary rejects writes until a majority of Sentinels can connect to it"
-NAMES_ANOTHER = "Sentinel of {unit} reports {named} as primary, but the leader expects {recorded}"
-STILL_COUNTS = "Sentinel of {unit} still lists removed units: {others}"
-NOT_MET = "Sentinel of {unit} has not discovered {others}"
+PRIMARY_FENCED = "Primary rejects writes until a majority of Sentinels can connect to it"
+PRIMARY_MISMATCH = (
+    "Sentinel of {unit} reports {named} as primary, but the leader expects {recorded}"
+)
+STALE_UNITS = "Sentinel of {unit} still lists removed units: {others}"
+NOT_DISCOVERED = "Sentinel of {unit} has not discovered {others}"
 OTHER_QUORUM = "Sentinel of {unit} has quorum {quorum}, expected {needed}"
 LEAVING_WAITS = "Removing unit: {reason}"
 
@@ -323,8 +327,8 @@ REPLICAOF_COPIED = (
     "REPLICAOF {address} on the primary replaced all data, and was reverted at {time} UTC: later "
     "writes on that server are not replicated"
 )
-WAY_BACK = "Refresh to {new}: rollback to {old} is safe while {unit} is the primary"
-NO_WAY_BACK = (
+ROLLBACK_SAFE = "Refresh to {new}: rollback to {old} is safe while {unit} is the primary"
+ROLLBACK_UNSAFE = (
     "Refresh to {new}: the primary {unit} runs it, so rollback to {old} is no longer possible"
 )
 REFRESHING = "Charm refresh in progress: waiting for {units}"
@@ -454,12 +458,12 @@ WHY_NO_SUCCESSOR = "no remaining unit is the primary yet"
 WHY_STILL_FAILS_OVER = "the Sentinel of this unit is still running a failover"
 WHY_NO_MAJORITY = "the Sentinels have no majority"
 WHY_FAILING_OVER = "a failover is in progress"
-WHY_BY_ITSELF = "{unit} is being removed and runs its own switchover"
+WHY_OWN_HANDOVER = "{unit} is being removed and runs its own switchover"
 WHY_NOT_HELD = "the primary is not read-only yet, or Sentinel failover is not suspended yet"
 WHY_NOT_NAMED = "the Sentinels do not report the new primary yet"
 WHY_NO_OTHER = "waiting for the primary to come back, since no replica was in sync"
 WHY_DATA_UNKNOWN = "waiting for all units to report their data: no answer from {units}"
-WHY_ANSWERS = "data exists, or is about to be synced, on {units}"
+WHY_DATA_EXISTS = "data exists, or is about to be synced, on {units}"
 WHY_NEVER_BEGAN = "the first primary has not started yet, and does not need this action"
 WHY_NEWEST = "the unit with the newest data is taking over"
 WHY_NOT_NOTICED = "some Sentinels have not noticed yet that the primary is down: {units}"
@@ -583,7 +587,7 @@ UNFIT_SILENT = "{unit} does not answer"
 UNFIT_PRIMARY = "{unit} is a primary itself"
 UNFIT_FOLLOWS = "{unit} replicates from {other}"
 UNFIT_NOT_IN_SYNC = "{unit} is not in sync yet"
-UNFIT_NOT_LOGGED = "{unit} has not written all data to its append-only file yet"
+UNFIT_AOF_INCOMPLETE = "{unit} has not written all data to its append-only file yet"
 UNFIT_NOT_ELIGIBLE = "{unit} has replica-priority 0"
 UNFIT_STOPPING = "the pod of {unit} is stopping"
 UNFIT_SENTINEL_DISAGREES = "Sentinel of {unit} does not report the primary as up"

@@ -72,7 +72,7 @@ class Sentinel:
             failing_over="failover_in_progress" in flags,
             primary_down_ms=down_ms,
             hears_primary="disconnected" not in flags
-            and int(state["last-ok-ping-reply"]) < c.HEARD_MS,
+            and int(state["last-ok-ping-reply"]) < c.REACHABLE_MS,
             has_majority=_has_majority(majority, quorum),
             in_tilt=str(info.get("sentinel_tilt", "0")) != "0",
             replicas=tuple(_known_replica(flat(reply)) for reply in replicas),

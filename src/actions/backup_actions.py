@@ -13,8 +13,8 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import action, must_lead
-from backups.history import Deletion, History, Span
+from actions.handling import action, require_leader
+from backups.history import FlushEntry, History, Span
 from backups.request import Request
 from core import moments, timelines
 from core.backups import JobState, Report, Work, name_at, size_text
@@ -41,7 +41,7 @@ ASK_LIMIT_S = 100.0
 FINISHED = "finished"
 RESULT_LIMIT_BYTES = 130_000
 """A result is one argument of action-set, and Linux allows 128 KiB for that."""
-MOST_HISTORY_ROWS = 300
+MAX_HISTORY_ROWS = 300
 """This many recovery windows or flushes fit into a result, even with the longest names."""
 
 Row = dict[str, str | int]
@@ -105,9 +105,9 @@ class BackupActions(ops.Object):
         results, warnings = {"backups": text}, [*(each.text for each in log), left_out]
         periods = [_period_row(each, model) for each in history.spans]
         flushes = [_flush_row(each, model) for each in history.deletions]
-        kept = timelines.thinned(flushes[::-1], MOST_HISTORY_ROWS, _kind_of_flush)[::-1]
+        kept = timelines.thin_flushes(flushes[::-1], MAX_HISTORY_ROWS, _kind_of_flush)[::-1]
         for name, rows, listed, table in (
-            ("periods", periods, periods[:MOST_HISTORY_ROWS], _period_table),
+            ("periods", periods, periods[:MAX_HISTORY_ROWS], _period_table),
             ("flushes", flushes, kept, _flush_table),
         ):
             if listed:
@@ -124,7 +124,7 @@ class BackupActions(ops.Object):
 
     @action
     def _on_restore(self, event: ops.ActionEvent) -> dict[str, str]:
-        must_lead(self._hook)
+        require_leader(self._hook)
         name, timeline = (plain(event.params.get(key, "")) for key in ("backup-id", "timeline"))
         to_time = _time_to_restore(event.params.get("restore-to-time"))
         if timeline and not to_time:
@@ -139,7 +139,7 @@ class BackupActions(ops.Object):
             if units := state.units(upgrade.hosts_not_refreshed(state)):
                 # Every pod's agent takes part, so all must run the same revision.
                 raise JobError(messages.WHY_REFRESHING.format(units=units))
-            if following.is_held(state) and not is_dry_run:
+            if following.is_read_only(state) and not is_dry_run:
                 raise JobError(messages.NOT_WHILE_HELD)
             return replace(
                 object_stores.request(self._hook, Work.RESTORE),
@@ -234,7 +234,7 @@ def _row(manifest: Manifest, own_model: str) -> Row:
     return {**_bare_row(manifest.backup_id), **known}
 
 
-def _owner(entry: Span | Deletion | RestoreTest, own_model: str) -> Row:
+def _owner(entry: Span | FlushEntry | RestoreTest, own_model: str) -> Row:
     model: Row = {} if entry.model == own_model else {"model": entry.model}
     return {"application": entry.application, **model}
 
@@ -250,7 +250,7 @@ def _period_row(span: Span, own_model: str) -> Row:
     }
 
 
-def _flush_row(deletion: Deletion, own_model: str) -> Row:
+def _flush_row(deletion: FlushEntry, own_model: str) -> Row:
     database: Row = {} if deletion.database is None else {"database": deletion.database}
     return {
         "restore-to-time": moments.text_of(deletion.time_ms),

@@ -10,7 +10,7 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import action, must_lead
+from actions.handling import action, require_leader
 from actions.overview import service_results, status_rows, status_table
 from core import acl, passwords
 from core.options import plain
@@ -32,7 +32,7 @@ from decisions import (
 from decisions.recovery import START_EMPTY, has_lost_all, what_is_left, why_no_repair
 from errors import ActionError, CredentialsRefusedError, RefusedError, SecretRefusedError
 from loop.collect import collect
-from loop.reconciler import ask_again, execute, reconcile
+from loop.reconciler import execute, reconcile, schedule_hook
 from model.hook import Hook
 from workload.redis_node import formats
 
@@ -97,7 +97,7 @@ class Actions(ops.Object):
 
     @action
     def _on_rotate_passwords(self, event: ops.ActionEvent) -> dict[str, str]:
-        must_lead(self._hook)
+        require_leader(self._hook)
         state, user = collect(self._hook), plain(event.params.get("user", ""))
         credentials, chosen = state.credentials, state.passwords.wanted
         if acl.is_relation_user(user):
@@ -122,14 +122,14 @@ class Actions(ops.Object):
             execute(self._hook, password_rotation.RenewPasswords(tuple(names)), state)
         except SecretRefusedError as e:
             raise ActionError(messages.REFUSED_SECRET.format(reason=e)) from e
-        ask_again(self._hook, (messages.WHY_ROTATING,), state)
+        schedule_hook(self._hook, (messages.WHY_ROTATING,), state)
         return {"users": ", ".join(names)}
 
     # The primary and its data
 
     @action
     def _on_switchover(self, event: ops.ActionEvent) -> dict[str, str]:
-        must_lead(self._hook)
+        require_leader(self._hook)
         unit, hosts = plain(event.params.get("unit", "")), self._hook.hosts
         state = collect(self._hook)
         targets = [hosts.unit(h) for h in state.planned if h != state.agreed_primary]
@@ -171,14 +171,14 @@ class Actions(ops.Object):
         risk = messages.AT_RISK.format(units=others) if others else messages.NO_RISK
         if not is_confirmed:
             raise ActionError(messages.CONFIRM_FAILOVER.format(unit=unit, risk=risk))
-        ask_again(self._hook, (messages.WHY_FAILING_OVER,), state)
+        schedule_hook(self._hook, (messages.WHY_FAILING_OVER,), state)
         if not forced.is_promoted:
             raise ActionError(messages.FORCED_NOT_SEEN.format(unit=unit, risk=risk))
         return {"chosen": unit, "may-be-lost": risk}
 
     @action
     def _on_pre_refresh_check(self, _: ops.ActionEvent) -> dict[str, str]:
-        must_lead(self._hook)
+        require_leader(self._hook)
         state = collect(self._hook)
         reason = upgrade.why_not_now(state)
         if reason is not None:
@@ -191,7 +191,7 @@ class Actions(ops.Object):
 
     @action
     def _on_start_empty(self, event: ops.ActionEvent) -> dict[str, str]:
-        must_lead(self._hook)
+        require_leader(self._hook)
         app = self._hook.model.app.name
         if plain(event.params["application"]) != app:
             raise ActionError(messages.NOT_CONFIRMED.format(app=app))

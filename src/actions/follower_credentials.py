@@ -7,14 +7,14 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import action, must_lead
+from actions.handling import action, require_leader
 from core import passwords
-from core.source import MOST_ADDRESSES
+from core.source import MAX_ADDRESSES
 from core.state import ClusterState
 from decisions import password_rotation, primary_service, tls_rollout
 from errors import ActionError, SecretRefusedError
 from loop.collect import collect
-from loop.reconciler import ask_again, execute
+from loop.reconciler import execute, schedule_hook
 from model.hook import Hook
 
 NAMED_UNITS = 3
@@ -22,7 +22,7 @@ NAMED_UNITS = 3
 through failovers and scaling, and unlike a replica Service it needs no trust."""
 
 
-class FollowerCredentialsActions(ops.Object):
+class StandbyCredentialsActions(ops.Object):
     """Handlers of ``get-follower-credentials`` and ``revoke-follower-credentials``."""
 
     def __init__(self, charm: ops.CharmBase, hook: Hook):
@@ -43,9 +43,9 @@ class FollowerCredentialsActions(ops.Object):
             "replicas": ",".join(self._address(number) for number in range(NAMED_UNITS)),
             "username": c.FOLLOWER_USER,
             "password": password,
-            "tls-ca": tls_rollout.authorities_of(state, state.host),
+            "tls-ca": tls_rollout.ca_bundle_of(state, state.host),
             "external.address": external.primary[0] if external.primary else "",
-            "external.replicas": ",".join(external.replicas[:MOST_ADDRESSES]),
+            "external.replicas": ",".join(external.replicas[:MAX_ADDRESSES]),
         }
         return {key: text for key, text in results.items() if text}
 
@@ -62,7 +62,7 @@ class FollowerCredentialsActions(ops.Object):
 
     def _collect(self) -> tuple[ClusterState, str]:
         """Return the state and the standby password, which is empty if none was issued."""
-        must_lead(self._hook)
+        require_leader(self._hook)
         state = collect(self._hook)
         if state.passwords.are_refused:
             raise ActionError(messages.PASSWORDS_REFUSED)
@@ -77,4 +77,4 @@ class FollowerCredentialsActions(ops.Object):
             execute(self._hook, step, state)
         except SecretRefusedError as e:
             raise ActionError(messages.REFUSED_SECRET.format(reason=e)) from e
-        ask_again(self._hook, (messages.WHY_ROTATING,), state)
+        schedule_hook(self._hook, (messages.WHY_ROTATING,), state)

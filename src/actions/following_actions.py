@@ -11,7 +11,7 @@ import ops
 
 import constants as c
 import messages
-from actions.handling import action, must_lead
+from actions.handling import action, require_leader
 from core.backups import Work
 from core.following import Hold, Promotion, SourceReport
 from core.state import ClusterState
@@ -38,7 +38,7 @@ _FENCE_MESSAGES = {
 }
 
 
-class FollowingActions(ops.Object):
+class StandbyActions(ops.Object):
     """Handlers of ``follow`` and ``promote-to-primary``."""
 
     def __init__(self, charm: ops.CharmBase, hook: Hook):
@@ -49,7 +49,7 @@ class FollowingActions(ops.Object):
 
     @action
     def _on_follow(self, event: ops.ActionEvent) -> dict[str, str]:
-        must_lead(self._hook)
+        require_leader(self._hook)
         state = reconcile(self._hook, Routine())
         try:
             return self._follow(event, state)
@@ -103,9 +103,9 @@ class FollowingActions(ops.Object):
 
     @action
     def _on_promote(self, event: ops.ActionEvent) -> dict[str, str]:
-        must_lead(self._hook)
+        require_leader(self._hook)
         is_forced, state = bool(event.params.get("force")), reconcile(self._hook, Routine())
-        if not following.is_held(state):
+        if not following.is_read_only(state):
             raise ActionError(messages.SERVES_ALREADY)
         if not (is_forced or following.follows(state)):
             raise ActionError(messages.NEEDS_FORCE)

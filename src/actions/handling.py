@@ -37,6 +37,6 @@ def action(handler: Callable[..., dict[str, str]]) -> Callable[..., None]:
     return handle
 
 
-def must_lead(hook: Hook) -> None:
+def require_leader(hook: Hook) -> None:
     if not hook.model.unit.is_leader():
         raise ActionError(messages.NOT_ON_LEADER)

@@ -30,7 +30,7 @@ from workload.backup_process import ARCHIVER, JOB
 logger = logging.getLogger(__name__)
 
 BUFFER_BYTES = 64 << 20
-_MOST_POSITIONS = 1000
+_MAX_POSITIONS = 1000
 _RETRY_S = 10.0
 """How long a request is retried before the status shows the error. Retries then continue."""
 _PAUSE_S = 1.0
@@ -87,7 +87,7 @@ class Archiver:
     def __init__(self, request: Request, agent: BackupAgent):
         self.request, self._agent = request, agent
         self._buffer = Buffer(BUFFER_BYTES)
-        self._latest: collections.deque[Segment] = collections.deque(maxlen=_MOST_POSITIONS)
+        self._latest: collections.deque[Segment] = collections.deque(maxlen=_MAX_POSITIONS)
         """The segments that were last read, the oldest first."""
         self._uploaded: Uploaded | None = None
         self._report = ArchiverReport()

@@ -24,7 +24,7 @@ class Span:
 
 
 @dataclass(frozen=True)
-class Deletion:
+class FlushEntry:
     """A ``FLUSHALL`` or ``FLUSHDB``, with the restore time that undoes it."""
 
     time_ms: int
@@ -40,7 +40,7 @@ class History:
     """The recovery windows and flushes of all applications in a store, newest first."""
 
     spans: tuple[Span, ...] = ()
-    deletions: tuple[Deletion, ...] = ()
+    deletions: tuple[FlushEntry, ...] = ()
 
     @classmethod
     def of(cls, periods: Sequence[Period]) -> "History":
@@ -50,7 +50,7 @@ class History:
             names = (line.name, line.application, line.model)
             spans.append(Span(period.from_ms, period.until_ms, *names))
             for each in period.flushes:
-                deletions.append(Deletion(each.time_ms, each.command, each.database, *names))
+                deletions.append(FlushEntry(each.time_ms, each.command, each.database, *names))
         for hole in timelines.holes(periods):
             line = hole.after.timeline
             spans.append(Span(hole.from_ms, hole.until_ms, "", line.application, line.model))
@@ -67,5 +67,5 @@ class History:
         found = json.loads(text)
         return cls(
             tuple(Span(**each) for each in found["spans"]),
-            tuple(Deletion(**each) for each in found["deletions"]),
+            tuple(FlushEntry(**each) for each in found["deletions"]),
         )

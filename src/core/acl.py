@@ -20,7 +20,7 @@ RELATION_USER_PREFIX = "relation-"
 """The name prefix reserved for relation users."""
 NO_PASSWORD = "nopass"
 """Replaces the password hash of a user that needs no password."""
-SHORTEST, LONGEST = 12, 512
+MIN_LENGTH, MAX_LENGTH = 12, 512
 """Length limits of an operator-supplied password."""
 PASSWORD_FORM = re.compile(r"[!#-&(-\[\]-~]+")
 """Printable ASCII that needs no quoting in Redis configuration files."""
@@ -31,7 +31,7 @@ FITTED = "0" * 63 + "1"
 
 
 @dataclass(frozen=True)
-class Chosen:
+class CustomRules:
     """Custom ACL rules that a client requested through ``entity-permissions``."""
 
     resource: str
@@ -56,7 +56,7 @@ class User:
     """For a relation user, the credentials serial that introduced its password."""
     version: int = 1
     """For a relation user, a password counter that clients echo to acknowledge a rotation."""
-    chosen: Chosen | None = None
+    chosen: CustomRules | None = None
     """A relation user's custom rules; None grants full access within its prefix."""
 
     def serves(self, resource: str) -> bool:
@@ -75,12 +75,12 @@ class User:
         return key if is_valid else f"user-{digest(self.name)}-password"
 
     @property
-    def in_states(self) -> str:
+    def rotation_key(self) -> str:
         return self.state_key or self.name
 
 
 @dataclass(frozen=True)
-class OperatorUser:
+class CustomUser:
     """A user defined in the ``users`` option."""
 
     name: str
@@ -194,7 +194,7 @@ class AclRule:
     digests: tuple[str, ...] = field(repr=False)
     """Hashes of the valid passwords, the current one first."""
     rights: str
-    is_operators: bool = False
+    is_from_operator: bool = False
     """The rules come from the operator, not from a related application."""
 
     def known_part(self, known: Collection[str]) -> "AclRule":
@@ -268,7 +268,7 @@ class Credentials:
     previous: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
     """Old passwords that some node or client still uses."""
     relation_users: tuple[User, ...] = ()
-    operator_users: tuple[OperatorUser, ...] = ()
+    operator_users: tuple[CustomUser, ...] = ()
     anonymous: AnonymousAccess | None = None
     """None if ``default`` has always required a password."""
     follower_password: str = field(default="", repr=False)

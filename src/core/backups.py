@@ -151,7 +151,7 @@ class RestoreStatus:
 
 
 @dataclass(frozen=True)
-class VolumeNotes:
+class VolumeJobState:
     """Job state stored on the volume, which survives a pod restart."""
 
     backup: str = ""
@@ -216,7 +216,7 @@ class BackupsView:
     job_runs: bool = False
     reports: tuple[Report, ...] = ()
     """The job reports of this pod, oldest first."""
-    volume: VolumeNotes | None = None
+    volume: VolumeJobState | None = None
     """None if the volume was not read."""
     files: BackupFiles | None = None
     """None if the container is not ready."""

@@ -81,12 +81,12 @@ def _parse_list(text: str) -> dict[str, str] | None:
     return found or None
 
 
-def chosen_type(accepted: Mapping[str, str]) -> str:
+def configured_type(accepted: Mapping[str, str]) -> str:
     """Return the configured Service type; empty if external access is off."""
     return _TYPES[accepted.get("expose-external", "false")]
 
 
-def chosen_annotations(accepted: Mapping[str, str]) -> Annotations:
+def configured_annotations(accepted: Mapping[str, str]) -> Annotations:
     """Return the configured load balancer annotations."""
 
     def of(option: str) -> dict[str, str]:

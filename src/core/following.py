@@ -10,7 +10,7 @@ from dataclasses import asdict, dataclass, field, fields
 from core.source import Source
 
 
-def holds_writes(term: int) -> bool:
+def is_read_only_term(term: int) -> bool:
     """Whether the application is read-only in a standby term. Odd terms are read-only."""
     return term % 2 == 1
 

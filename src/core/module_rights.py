@@ -37,7 +37,7 @@ def fitted(rule: AclRule, server: Server) -> AclRule:
         return rule
     groups = rights.groups(rule.rights)
     text = rights.join(
-        [[*words, *_extra_rules(words, server, rule.is_operators)] for words in groups]
+        [[*words, *_extra_rules(words, server, rule.is_from_operator)] for words in groups]
     )
     # Adding the marker hash to a nopass user would make it require a password.
     return replace(rule, rights=text, digests=rule.digests and (*rule.digests, acl.FITTED))
@@ -63,23 +63,23 @@ def _locked(rule: AclRule) -> AclRule:
     return replace(rule, rights=rights.join(groups))
 
 
-def refusal(rules: str, server: Server, is_operators: bool) -> str:
+def refusal(rules: str, server: Server, is_from_operator: bool) -> str:
     """Return why custom rules cannot be enforced on this server; empty if they can."""
     for words in rights.groups(rules):
-        for name in sorted(_denied_commands(words, server, is_operators)):
+        for name in sorted(_denied_commands(words, server, is_from_operator)):
             if f"+{name}" in words:
                 return messages.WHY_NOT_REVIEWED.format(rule=f"+{name}")
     return rights.unknown_to(server.known, rules)
 
 
-def _extra_rules(words: Sequence[str], server: Server, is_operators: bool) -> Iterator[str]:
+def _extra_rules(words: Sequence[str], server: Server, is_from_operator: bool) -> Iterator[str]:
     """Yield the module rules to append to a user's root rules or to one selector."""
     if _FIRST_LIMIT not in words:
         # The charm's selector for PSUBSCRIBE.
         return
     limits_at = max(at for at, word in enumerate(words) if word == _FIRST_LIMIT)
     chosen = words[:limits_at]
-    denied = _denied_commands(chosen, server, is_operators)
+    denied = _denied_commands(chosen, server, is_from_operator)
     for module in server.modules:
         for review in reviews_of(module):
             for name, categories in review.beyond_limits.items():
@@ -90,7 +90,7 @@ def _extra_rules(words: Sequence[str], server: Server, is_operators: bool) -> It
     yield from (f"-{n}" for n in sorted(denied) if "|" not in n or _parent(n) not in denied)
 
 
-def _denied_commands(words: Collection[str], server: Server, is_operators: bool) -> set[str]:
+def _denied_commands(words: Collection[str], server: Server, is_from_operator: bool) -> set[str]:
     """Return the module commands to deny to a user with these rules."""
     if rights.has_all_keys(words):
         return set()
@@ -98,18 +98,18 @@ def _denied_commands(words: Collection[str], server: Server, is_operators: bool)
         name
         for module in server.modules
         if module.name not in BUILT_IN
-        for name in module.commands - _allowed_commands(words, module, is_operators)
+        for name in module.commands - _allowed_commands(words, module, is_from_operator)
     }
 
 
-def _allowed_commands(words: Collection[str], module: Module, is_operators: bool) -> set[str]:
+def _allowed_commands(words: Collection[str], module: Module, is_from_operator: bool) -> set[str]:
     if reviews := reviews_of(module):
         lists = [review.own_keys for review in reviews]
         if rights.reads_all_keys(words):
             lists += [review.reads_others for review in reviews]
         return {name for each in lists for name in each.split()}
     # Only the operator can allow a command of an unreviewed module, by naming it.
-    named = {word[1:] for word in words if is_operators and word.startswith("+")}
+    named = {word[1:] for word in words if is_from_operator and word.startswith("+")}
     subcommands = {name for name in module.commands if _parent(name) in named}
     return named | subcommands | {_parent(name) for name in named}
 

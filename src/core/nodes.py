@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 import constants as c
-from core.following import holds_writes
+from core.following import is_read_only_term
 
 
 @dataclass(frozen=True)
@@ -98,7 +98,7 @@ class RedisView:
 
     @property
     def should_accept_writes(self) -> bool:
-        return self.is_primary and not holds_writes(self.term)
+        return self.is_primary and not is_read_only_term(self.term)
 
     @property
     def refuses_writes(self) -> bool:

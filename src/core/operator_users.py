@@ -11,27 +11,27 @@ from dataclasses import dataclass, field
 import messages
 from constants import FOLLOWER_USER
 from core import acl, rights
-from core.acl import OperatorUser
+from core.acl import CustomUser
 from core.options import plain
 from core.rights import RulesError
 
-LARGEST_KIB = 64
-MOST_USERS = 100
+MAX_KIB = 64
+MAX_USERS = 100
 _NAME = re.compile(r"[\w.@:-]{1,64}", re.ASCII)
 _DIGEST = re.compile(r"[#!][0-9a-f]{64}")
 _IGNORED_FLAGS = ("sanitize-payload", "skip-sanitize-payload")
 """Ignored flags: they only affect ``RESTORE``, which no custom user may run."""
 
 
-def parse(content: Mapping[str, str]) -> tuple[OperatorUser, ...]:
+def parse(content: Mapping[str, str]) -> tuple[CustomUser, ...]:
     """Return the users defined in all values of a secret, sorted by name.
 
     Raises:
         RulesError: with the status to show.
     """
-    if sum(len(text.encode(errors="replace")) for text in content.values()) > LARGEST_KIB * 1024:
-        raise RulesError(messages.USERS_TOO_LARGE.format(most=LARGEST_KIB))
-    users: dict[str, OperatorUser | None] = {}
+    if sum(len(text.encode(errors="replace")) for text in content.values()) > MAX_KIB * 1024:
+        raise RulesError(messages.USERS_TOO_LARGE.format(most=MAX_KIB))
+    users: dict[str, CustomUser | None] = {}
     for key, text in sorted(content.items()):
         if not text.strip():
             raise RulesError(messages.USERS_EMPTY.format(key=key))
@@ -49,8 +49,8 @@ def parse(content: Mapping[str, str]) -> tuple[OperatorUser, ...]:
                 raise RulesError(
                     messages.USERS_BAD_LINE.format(line=number, key=key, why=e)
                 ) from e
-    if len(users) > MOST_USERS:
-        raise RulesError(messages.USERS_TOO_MANY.format(most=MOST_USERS))
+    if len(users) > MAX_USERS:
+        raise RulesError(messages.USERS_TOO_MANY.format(most=MAX_USERS))
     return tuple(user for name in sorted(users) if (user := users[name]))
 
 
@@ -128,7 +128,7 @@ class _Line:
         return is_on and not is_revoked
 
 
-def _user(name: str, words: Sequence[str]) -> OperatorUser | None:
+def _user(name: str, words: Sequence[str]) -> CustomUser | None:
     """Parse the tokens of one user; return None if the user is disabled."""
     line = _Line()
     for word in words:
@@ -146,12 +146,14 @@ def _user(name: str, words: Sequence[str]) -> OperatorUser | None:
     if not line.passwords:
         raise RulesError(messages.WHY_NO_PASSWORD)
     if not all(line.passwords.values()):
-        raise RulesError(messages.WHY_BAD_PASSWORD.format(least=acl.SHORTEST, most=acl.LONGEST))
+        raise RulesError(
+            messages.WHY_BAD_PASSWORD.format(least=acl.MIN_LENGTH, most=acl.MAX_LENGTH)
+        )
     return rights.of_operator(name, sorted(line.passwords), rights.parse(rules))
 
 
 def _is_accepted(word: str) -> bool:
     """Whether a token adds a valid password. Passwords are never normalised."""
     sign, password = word[0], word[1:]
-    has_length = acl.SHORTEST <= len(password) <= acl.LONGEST
+    has_length = acl.MIN_LENGTH <= len(password) <= acl.MAX_LENGTH
     return sign == ">" and has_length and bool(acl.PASSWORD_FORM.fullmatch(password))

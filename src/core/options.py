@@ -63,9 +63,9 @@ POLICIES = (
     "noeviction, allkeys-lru, allkeys-lfu, allkeys-random, "
     "volatile-lru, volatile-lfu, volatile-random, volatile-ttl"
 )
-LEAST_MEMORY_BYTES = 4 * 2**20
+MIN_MEMORY_BYTES = 4 * 2**20
 """Below this, even an empty Redis with a few replicas rejects all writes."""
-MOST_PERCENT = 90
+MAX_PERCENT = 90
 PERSISTENCE = {"durable": "always", "fast": "no", "none": "no"}
 """``appendfsync`` for each persistence mode. With ``fast`` the pod agent syncs the AOF."""
 EVENT_CLASSES = "g$lshzxetdmA"
@@ -76,9 +76,9 @@ _APPLICATION = re.compile(r"[a-z][a-z0-9-]*")
 _SIZE = r"(\d{1,15}|\d{1,9}[.,]\d{1,2}(?= ?[KMGT])) ?([KMGT]?)I?B?"
 """Allows at most two decimals, since three could follow a thousands separator."""
 _POWERS = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
-_MOST_BYTES = 2**60
+_MAX_BYTES = 2**60
 """Redis does not start with a number of more than 64 bits."""
-_MOST_SHOWN = 200
+_MAX_SHOWN = 200
 """An invalid value is truncated to this length in a status."""
 _PRIMARY_NAME = re.compile(r"[a-z0-9][\w.-]{0,99}", re.ASCII | re.IGNORECASE)
 """Sentinel's manual allows these characters."""
@@ -99,10 +99,10 @@ def _bytes(number: str, unit: str) -> int:
 def _memory(text: str) -> str | None:
     if percent := re.fullmatch(r"([1-9]\d?) ?%", text, re.ASCII):
         # Converted to bytes later, once the container's memory limit is known.
-        return f"{percent[1]}%" if int(percent[1]) <= MOST_PERCENT else None
+        return f"{percent[1]}%" if int(percent[1]) <= MAX_PERCENT else None
     found = re.fullmatch(_SIZE, text.upper(), re.ASCII)
     size = _bytes(found[1], found[2]) if found else -1
-    return str(size) if size == 0 or LEAST_MEMORY_BYTES <= size <= _MOST_BYTES else None
+    return str(size) if size == 0 or MIN_MEMORY_BYTES <= size <= _MAX_BYTES else None
 
 
 def _one_of(*words: str) -> Callable[[str], str | None]:
@@ -130,7 +130,7 @@ def _buffer(text: str) -> str | None:
         return None
     hard, soft = _bytes(found[1], found[2]), _bytes(found[3], found[4])
     # A size below 1K most likely lacks its unit.
-    if any(0 < size < 1024 or size > _MOST_BYTES for size in (hard, soft)) or 0 < hard < soft:
+    if any(0 < size < 1024 or size > _MAX_BYTES for size in (hard, soft)) or 0 < hard < soft:
         return None
     return f"{hard} {soft} {int(found[5])}"
 
@@ -166,7 +166,7 @@ class Option:
     check: Callable[[str], str | None] | None = None
     """Returns the value in its normal form, or None if it is invalid. Without a check, the value
     is passed on unchanged: Juju or the server validates it."""
-    may_be: str = ""
+    valid_values: str = ""
     """Describes the valid values in the status message."""
     setting: str = ""
     """The Redis setting that gets the value."""
@@ -181,7 +181,7 @@ class Option:
         return json.dumps(value) if isinstance(value, bool) else str(value or "")
 
 
-_LEAST_MS, _MOST_MS = c.DOWN_AFTER_LIMITS_MS
+_MIN_MS, _MAX_MS = c.DOWN_AFTER_LIMITS_MS
 _ANNOTATIONS = Option(
     exposure.parse_annotations,
     f"nothing, or up to {exposure.MOST_ANNOTATION_CHARACTERS} characters of Kubernetes "
@@ -196,7 +196,7 @@ _SCHEDULE = Option(
 OPTIONS: Mapping[str, Option] = {
     "maxmemory": Option(
         _memory,
-        f"a percentage from 1% to {MOST_PERCENT}%, 0, or a size of 4M or more, such as 512M or 2G",
+        f"a percentage from 1% to {MAX_PERCENT}%, 0, or a size of 4M or more, such as 512M or 2G",
         setting="maxmemory",
     ),
     "maxmemory-policy": Option(
@@ -227,13 +227,13 @@ OPTIONS: Mapping[str, Option] = {
         controls="appendonly|appendfsync|save",
     ),
     "databases": Option(_number_from(1, 10000), "a number from 1 to 10000", controls="databases"),
-    # These two are recorded only after the server has accepted them (``core.server_setup``),
+    # These two are recorded only after the server has accepted them (``Setup``),
     # because a rejected line may contain a password.
     "modules": Option(controls="loadmodule", is_recorded=False),
     "redis-conf": Option(is_recorded=False),
     "down-after": Option(
-        _number_from(_LEAST_MS, _MOST_MS),
-        f"a number from {_LEAST_MS} to {_MOST_MS}",
+        _number_from(_MIN_MS, _MAX_MS),
+        f"a number from {_MIN_MS} to {_MAX_MS}",
         controls="min-replicas-max-lag",
     ),
     "failover-quorum": Option(),
@@ -321,16 +321,16 @@ def accept(*sources: OptionValues) -> tuple[dict[str, str], str | None]:
         checked = [option.read(value) for value in values]
         found[name] = next(value for value in checked if value is not None)
         if checked[0] is None:
-            problem = problem or _invalid_message(name, values[0], option.may_be)
+            problem = problem or _invalid_message(name, values[0], option.valid_values)
     return found, problem
 
 
-def _invalid_message(name: str, value: object, may_be: str) -> str:
+def _invalid_message(name: str, value: object, valid_values: str) -> str:
     text = str(value)
-    if len(text) > _MOST_SHOWN:
-        text = f"{text[:_MOST_SHOWN]}..."
+    if len(text) > _MAX_SHOWN:
+        text = f"{text[:_MAX_SHOWN]}..."
     shown = json.dumps(text, ensure_ascii=False)
-    return messages.BAD_SETTING.format(option=name, value=shown, may_be=may_be)
+    return messages.BAD_SETTING.format(option=name, value=shown, valid_values=valid_values)
 
 
 def primary_name(
@@ -364,8 +364,8 @@ def config(accepted: Mapping[str, str], databases: int | None) -> Config:
     present = databases or chosen
     problem = None
     if chosen < present:
-        may_be = f"{present} or more, since there may be data in all of them"
-        problem = _invalid_message("databases", chosen, may_be)
+        valid_values = f"{present} or more, since there may be data in all of them"
+        problem = _invalid_message("databases", chosen, valid_values)
     return Config(
         down_after_ms=int(accepted["down-after"]),
         settings=tuple(settings.items()),

@@ -13,7 +13,15 @@ from collections.abc import Mapping
 import messages
 from constants import OPERATOR_SECRET_KEY, REDIS
 from core import acl, rights
-from core.acl import LONGEST, PASSWORD_FORM, SHORTEST, TABLE, AnonymousAccess, Credentials, User
+from core.acl import (
+    MAX_LENGTH,
+    MIN_LENGTH,
+    PASSWORD_FORM,
+    TABLE,
+    AnonymousAccess,
+    Credentials,
+    User,
+)
 
 # The credentials secret
 #
@@ -65,7 +73,7 @@ def parse(content: Mapping[str, str]) -> Credentials:
         row = json.loads(content["entrance"])
         anonymous = AnonymousAccess(acl.ON_REDIS if row["rights"] else "", row["since"])
     users = (*TABLE, *relation_users)
-    names = {user.in_states: user.name for user in users}
+    names = {user.rotation_key: user.name for user in users}
     seal = content.get("seal", content[OPERATOR_SECRET_KEY])
 
     def others(key: str) -> dict[str, str]:
@@ -88,7 +96,7 @@ def parse(content: Mapping[str, str]) -> Credentials:
 
 def content(credentials: Credentials) -> dict[str, str]:
     """Return the content of the secret: the inverse of ``parse``."""
-    keys = {user.name: user.in_states for user in credentials.users}
+    keys = {user.name: user.rotation_key for user in credentials.users}
 
     def others(passwords: Mapping[str, str]) -> str:
         return json.dumps({keys[n]: text for n, text in passwords.items()}, sort_keys=True)
@@ -141,10 +149,10 @@ def problem(chosen: Mapping[str, str]) -> str | None:
             return messages.CHOSEN_NO_USER.format(user=user, users=", ".join(acl.NAMES))
         if not password:
             return messages.CHOSEN_EMPTY.format(user=user)
-        if len(password) < SHORTEST:
-            return messages.CHOSEN_SHORT.format(user=user, least=SHORTEST)
-        if len(password) > LONGEST:
-            return messages.CHOSEN_LONG.format(user=user, most=LONGEST)
+        if len(password) < MIN_LENGTH:
+            return messages.CHOSEN_SHORT.format(user=user, least=MIN_LENGTH)
+        if len(password) > MAX_LENGTH:
+            return messages.CHOSEN_LONG.format(user=user, most=MAX_LENGTH)
         if not PASSWORD_FORM.fullmatch(password):
             return messages.CHOSEN_CHARACTERS.format(user=user)
     return None

@@ -14,8 +14,8 @@ from core.server_setup import ALL, NONE, Request, Setting, Setup, module_name
 
 MOST_BYTES = 256 * 1024
 """Twice the size of the sample ``redis.conf``, including its comments."""
-MOST_SETTINGS = 300
-MOST_MODULES_LENGTH = 1000
+MAX_SETTINGS = 300
+MAX_MODULES_LENGTH = 1000
 BUFFER_LIMIT = "client-output-buffer-limit"
 """The one setting that has a value for each class of clients."""
 
@@ -85,7 +85,7 @@ _PLAIN_QUOTES = str.maketrans("\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb"
 _WORD = re.compile(r"""(?:"((?:[^"\\]|\\["\\])*)"|'((?:[^'\\]|\\')*)'|([^\s"']+))(?:\s+|$)""")
 _NAME = re.compile(r"[a-z][a-z0-9_.-]{0,99}")
 _MODULE = re.compile(r"[a-z0-9][a-z0-9_.-]*")
-_MOST_FAULTS = 5
+_MAX_FAULTS = 5
 """Limits the reported errors, since unrelated text would produce one per line."""
 
 
@@ -128,8 +128,8 @@ def _canonical_name(name: str) -> str:
 
 
 def _modules(text: str) -> str:
-    if len(text) > MOST_MODULES_LENGTH:
-        raise OptionError("modules", f"it has more than {MOST_MODULES_LENGTH} characters")
+    if len(text) > MAX_MODULES_LENGTH:
+        raise OptionError("modules", f"it has more than {MAX_MODULES_LENGTH} characters")
     words = {plain(word) for word in re.split("[ ,;]+", plain(text).lower().strip("[]"))} - {""}
     is_mixed = len(words) > 1 and not words.isdisjoint({ALL, NONE})
     if is_mixed or not all(_MODULE.fullmatch(word) for word in words):
@@ -152,10 +152,10 @@ def _lines(text: str, guarantees: Guarantees) -> tuple[tuple[str, str], ...]:
                 settings[name] = value
         except ValueError as e:
             faults.append(f"line {number} {e}")
-    if len(settings) > MOST_SETTINGS:
-        raise OptionError("redis-conf", f"it has more than {MOST_SETTINGS} settings")
+    if len(settings) > MAX_SETTINGS:
+        raise OptionError("redis-conf", f"it has more than {MAX_SETTINGS} settings")
     if reasons := [
-        *faults[:_MOST_FAULTS],
+        *faults[:_MAX_FAULTS],
         *_reserved_setting_errors(settings),
         *_unsafe_setting_errors(settings, guarantees),
     ]:

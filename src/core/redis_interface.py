@@ -51,7 +51,7 @@ class Client(RelationView):
         return int(self.app_data.get(TAKEN, 0))
 
     @property
-    def is_able(self) -> bool:
+    def supports_credentials(self) -> bool:
         """Whether any client unit supports credentials."""
         return any(self.can.values())
 

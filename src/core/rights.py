@@ -15,7 +15,7 @@ import messages
 from core import acl, commands
 from core.options import plain
 
-LONGEST = 2000
+MAX_LENGTH = 2000
 """Maximum length of one user's rules, since all users must fit into one secret."""
 NOTHING = "-@all"
 
@@ -67,8 +67,8 @@ def parse(text: str, prefix: str | None = None) -> str:
     Raises:
         RulesError: the rules are invalid or grant a reserved permission.
     """
-    if len(text) > LONGEST:
-        raise RulesError(messages.WHY_LONG_RULES.format(most=LONGEST))
+    if len(text) > MAX_LENGTH:
+        raise RulesError(messages.WHY_LONG_RULES.format(most=MAX_LENGTH))
     if _PARENTHESIS_IN_PATTERN.search(text):
         raise RulesError(messages.WHY_BAD_KEYS)
     root, *selectors = (_parse_group(words, prefix) for words in groups(text))
@@ -239,9 +239,9 @@ def of_request(name: str, resource: str, rules: str, version: int) -> acl.User:
     """Return the user for a request. Without ``rules`` it has full access within its prefix."""
     if not rules:
         return acl.User(name, "an application", acl.rules(resource), version=version)
-    chosen = acl.Chosen(resource, rules)
+    chosen = acl.CustomRules(resource, rules)
     return acl.User(name, "an application", on_nodes(rules), version=version, chosen=chosen)
 
 
-def of_operator(name: str, digests: Sequence[str], rules: str) -> acl.OperatorUser:
-    return acl.OperatorUser(name, tuple(digests), rules, on_nodes(rules))
+def of_operator(name: str, digests: Sequence[str], rules: str) -> acl.CustomUser:
+    return acl.CustomUser(name, tuple(digests), rules, on_nodes(rules))

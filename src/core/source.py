@@ -15,13 +15,13 @@ import constants as c
 import messages
 from core import pem, source_url
 from core.options import plain
-from core.source_url import AROUND, BOOLEANS, Tls
+from core.source_url import BOOLEANS, WHITESPACE, Tls
 from errors import SecretError
 
-LARGEST_KIB = 512
-LONGEST = 2048
+MAX_KIB = 512
+MAX_LENGTH = 2048
 """Maximum length of each value, except PEM values."""
-MOST_ADDRESSES = 16
+MAX_ADDRESSES = 16
 
 _PEM_LABELS = {"tls-ca": b"CERTIFICATE", "tls-cert": b"CERTIFICATE", "tls-key": b"PRIVATE KEY"}
 KEYS = (
@@ -113,14 +113,14 @@ def _contradiction(key: str, other: str) -> SecretError:
 
 def _values(content: Mapping[str, str]) -> dict[str, str]:
     """Validate the keys and sizes, and return the non-empty values with whitespace stripped."""
-    if sum(len(text.encode(errors="replace")) for text in content.values()) > LARGEST_KIB * 1024:
-        raise SecretError(messages.SOURCE_TOO_LARGE.format(most=LARGEST_KIB))
-    values = {key: text.strip(AROUND) for key, text in sorted(content.items())}
+    if sum(len(text.encode(errors="replace")) for text in content.values()) > MAX_KIB * 1024:
+        raise SecretError(messages.SOURCE_TOO_LARGE.format(most=MAX_KIB))
+    values = {key: text.strip(WHITESPACE) for key, text in sorted(content.items())}
     for key, text in values.items():
         if key not in KEYS:
             raise SecretError(messages.SOURCE_UNKNOWN_KEY.format(key=key, keys=", ".join(KEYS)))
-        if key not in _PEM_LABELS and (len(text) > LONGEST or "\0" in text):
-            raise SecretError(messages.SOURCE_BAD_TEXT.format(key=key, most=LONGEST))
+        if key not in _PEM_LABELS and (len(text) > MAX_LENGTH or "\0" in text):
+            raise SecretError(messages.SOURCE_BAD_TEXT.format(key=key, most=MAX_LENGTH))
     # Keep an empty certificate so that it is rejected later; dropping it would disable TLS.
     return {key: text for key, text in values.items() if text or key in _PEM_LABELS}
 
@@ -147,8 +147,8 @@ def _addresses(values: Mapping[str, str], key: str, default_port: int) -> tuple[
         raise SecretError(messages.SOURCE_NO_URL_HERE.format(key=key))
     if not words:
         raise SecretError(messages.SOURCE_BAD_ADDRESS.format(key=key))
-    if len(words) > MOST_ADDRESSES:
-        raise SecretError(messages.SOURCE_TOO_MANY.format(key=key, most=MOST_ADDRESSES))
+    if len(words) > MAX_ADDRESSES:
+        raise SecretError(messages.SOURCE_TOO_MANY.format(key=key, most=MAX_ADDRESSES))
     return tuple(dict.fromkeys(_address(word, key, default_port) for word in words))
 
 

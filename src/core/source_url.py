@@ -18,7 +18,7 @@ import messages
 from core.options import plain
 from errors import SecretError
 
-AROUND = " \t\r\n\u00a0\u200b\ufeff"
+WHITESPACE = " \t\r\n\u00a0\u200b\ufeff"
 """Whitespace and invisible characters that copy and paste leaves around a value."""
 BOOLEANS = {
     **dict.fromkeys(("true", "yes", "on", "1"), True),
@@ -149,9 +149,9 @@ def parse(text: str, key: str, has_password: bool) -> Url:
 
 
 def _unwrap(text: str) -> str:
-    text = text.strip(_QUOTES + AROUND)
+    text = text.strip(_QUOTES + WHITESPACE)
     if wrapped := _WRAPPED.fullmatch(text):
-        return (wrapped["quoted"] or wrapped["rest"]).strip(_QUOTES + AROUND)
+        return (wrapped["quoted"] or wrapped["rest"]).strip(_QUOTES + WHITESPACE)
     return text
 
 

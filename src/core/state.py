@@ -12,11 +12,11 @@ from dataclasses import dataclass, field, replace
 
 import constants as c
 from core.access import Access, TlsView, Transport
-from core.acl import Credentials, OperatorUser
+from core.acl import Credentials, CustomUser
 from core.backups import BackupsView
 from core.exposure import ExposureView
 from core.failover_quorum import QuorumView
-from core.following import FollowingView, holds_writes
+from core.following import FollowingView, is_read_only_term
 from core.maintenance import MaintenanceView
 from core.nodes import Logins, RedisView, SentinelView
 from core.observability import DashboardsView, LogsView, MetricsView
@@ -48,7 +48,7 @@ class PasswordsView:
     """The passwords from the ``system-users`` option, by user. Leader only."""
     problem: str | None = None
     """Why ``system-users`` is invalid."""
-    operator_users: tuple[OperatorUser, ...] | None = None
+    operator_users: tuple[CustomUser, ...] | None = None
     """The users from the ``users`` option; None keeps the current ones. Leader only."""
     users_problem: str | None = None
     redis_logins: Logins | None = None
@@ -238,13 +238,13 @@ class ClusterState:
         return len(self.planned) // 2 + 1
 
     @property
-    def holds_failovers(self) -> bool:
+    def suspends_failover(self) -> bool:
         """Whether failover must be suspended, since Sentinel flags a standby's primary as down."""
-        return holds_writes(self.following.term)
+        return is_read_only_term(self.following.term)
 
     @property
     def quorum_setting(self) -> int:
-        return self.quorum + (c.HELD_QUORUM if self.holds_failovers else 0)
+        return self.quorum + (c.HELD_QUORUM if self.suspends_failover else 0)
 
     def with_pod(self, **changes: object) -> "ClusterState":
         return replace(self, pod=replace(self.pod, **changes))

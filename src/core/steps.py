@@ -26,7 +26,7 @@ class Requeue(Step):
     reason: str
 
 
-SEEN_HERE = frozenset(
+LOCAL_REASONS = frozenset(
     {messages.WHY_NO_ANSWER, messages.LOADING, messages.WHY_NOT_SERVING, messages.WHY_NOT_COMPLETE}
 )
 """Requeue reasons whose resolution the pod agent can detect locally."""

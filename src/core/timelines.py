@@ -83,7 +83,7 @@ class Flush:
     """The database of a ``FLUSHDB``, if known."""
 
 
-def thinned(flushes: Sequence[T], most: int, kind_of: Callable[[T], Hashable]) -> list[T]:
+def thin_flushes(flushes: Sequence[T], most: int, kind_of: Callable[[T], Hashable]) -> list[T]:
     """Reduce a list of flushes, sorted oldest first, to at most ``most`` entries.
 
     The oldest entries of the most frequent kind are dropped first, so that routine flushes of one
@@ -163,7 +163,7 @@ class Timeline:
         if not histories or histories[-1].id != segment.history:
             histories.append(History(segment.history, segment.first))
         earlier = [each for each in self.flushes if each.offset < segment.first]
-        kept = thinned([*earlier, *flushes], MOST_FLUSHES, lambda f: (f.command, f.database))
+        kept = thin_flushes([*earlier, *flushes], MOST_FLUSHES, lambda f: (f.command, f.database))
         return replace(
             self,
             last_hour_ms=max(self.last_hour_ms, segment.until_ms // HOUR_MS * HOUR_MS),
@@ -256,7 +256,7 @@ def period_of(timeline: Timeline, end: Segment | None, backups: Iterable[Base]) 
 
 
 @dataclass(frozen=True)
-class Hole:
+class WindowGap:
     """The unrestorable time between two recovery windows of one application."""
 
     before: Period
@@ -271,14 +271,14 @@ class Hole:
         return self.after.from_ms
 
 
-def holes(periods: Iterable[Period]) -> list[Hole]:
+def holes(periods: Iterable[Period]) -> list[WindowGap]:
     """Return the gaps between recovery windows, oldest first. Each restore leaves a short one."""
-    found: list[Hole] = []
+    found: list[WindowGap] = []
     latest: dict[str, Period] = {}
     for period in sorted(periods, key=lambda each: each.from_ms):
         before = latest.get(period.timeline.deployment)
         if before and before.until_ms < period.from_ms:
-            found.append(Hole(before, period))
+            found.append(WindowGap(before, period))
         if not before or before.until_ms < period.until_ms:
             latest[period.timeline.deployment] = period
     return found

@@ -27,7 +27,7 @@ REQUEST_ID = "request-id"
 SALT = "salt"
 EXTERNAL = "external-node-connectivity"
 PERMISSIONS = "entity-permissions"
-OWN_NAME = ("requested-entity-secret", "secret-requested-entity")
+CUSTOM_CREDENTIAL_KEYS = ("requested-entity-secret", "secret-requested-entity")
 """Keys with which a request tries to choose its own username or password."""
 
 ENDPOINTS = "endpoints"

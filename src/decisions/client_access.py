@@ -86,7 +86,9 @@ def unit_steps(state: ClusterState) -> Iterator[Step]:
 def _may_connect(state: ClusterState, client: Client) -> bool:
     """Whether to publish the endpoint. A passwordless client waits for anonymous access."""
     credentials = password_rotation.for_clients(state)
-    has_user = credentials and client.is_able and credentials.relation_user(client.user)
+    has_user = (
+        credentials and client.supports_credentials and credentials.relation_user(client.user)
+    )
     is_open = state.credentials and state.credentials.is_open
     return bool(has_user or is_open or not may_be_open(state, client))
 
@@ -148,13 +150,13 @@ def _user_steps(state: ClusterState) -> Iterator[Step]:
     new, gone = _valkey_user_changes(state)
     present = {user.name for user in credentials.relation_users if not is_valkey_user(user.name)}
     lacking = [each for each in related if each.user not in present]
-    if any(each.is_able for each in lacking):
+    if any(each.supports_credentials for each in lacking):
         # Also create users for clients whose units have not joined yet. Otherwise each client
         # would need its own secret update, and wait for all earlier ones.
         new += tuple(
             User(each.user, "an application", acl.RULES, version=1 + each.published_version)
             for each in lacking
-            if each.is_able or not each.can
+            if each.supports_credentials or not each.can
         )
     gone += tuple(sorted(present - {client.user for client in related}))
     anonymous = None
@@ -207,7 +209,7 @@ def _client_steps(state: ClusterState, client: Client) -> Iterator[Step]:
     has_secret = redis_interface.USER in client.app_data
     if (
         user
-        and client.is_able
+        and client.supports_credentials
         and not (has_secret and _keeps_password(state, user, client.published_version))
     ):
         yield ShareCredentials(client.id, user.name, user.version)
@@ -237,7 +239,7 @@ def _create_on_peers(state: ClusterState, steps: list[Step]) -> Iterator[Step]:
     # Enable anonymous access only after Juju has committed the secret, in a later hook.
     if steps and not state.passwords.written and credentials.anonymous and credentials.is_open:
         since |= dict.fromkeys(("default", ADMIN_APART), credentials.anonymous.since)
-    yield from password_rotation.admissions(state, since)
+    yield from password_rotation.create_user_steps(state, since)
 
 
 def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
@@ -245,7 +247,7 @@ def _application_data(state: ClusterState, client: Client) -> dict[str, str]:
     published = client.app_data
     is_served = redis_interface.LEADER_HOST in published and redis_interface.CAN not in published
     offers_credentials = not is_served or redis_interface.USER in published
-    authorities = tls_rollout.authorities_of(state, primary_of(state))
+    authorities = tls_rollout.ca_bundle_of(state, primary_of(state))
     data = _primary_data(state) or {}
     return {
         redis_interface.LEADER_HOST: data.pop(redis_interface.HOST),
@@ -407,7 +409,7 @@ def _version(state: ClusterState, user: User, published: Answer | None) -> int:
 def _answer(state: ClusterState, request: Request, version: int) -> Answer:
     primary = primary_of(state)
     assert primary
-    authorities = tls_rollout.authorities_of(state, primary)
+    authorities = tls_rollout.ca_bundle_of(state, primary)
     replicas = (host for host in state.planned if host != primary)
     values = {
         valkey_interface.RESOURCE: request.resource,

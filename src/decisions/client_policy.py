@@ -15,6 +15,6 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
     view = state.tls.clients
     if not state.is_leader or view.chosen == view.recorded:
         return
-    may_widen = not widening.has_invalid_option(state) and external_access.is_as_chosen(state)
+    may_widen = not widening.has_invalid_option(state) and external_access.matches_options(state)
     if may_widen or not view.chosen.admits_more_than(view.recorded):
         yield SetAppData(c.CLIENT_AUTH_KEY, view.chosen.encode())

@@ -57,7 +57,7 @@ def record_steps(state: ClusterState) -> Iterator[Step]:
     """
     record = state.exposure.record
     if state.is_leader and not state.is_leaving and record.annotations is None:
-        annotations = exposure.chosen_annotations(state.config.recorded)
+        annotations = exposure.configured_annotations(state.config.recorded)
         yield SetAppData(c.EXPOSURE_KEY, replace(record, annotations=annotations).encode())
 
 
@@ -88,7 +88,7 @@ def _next_record(state: ClusterState) -> ExposureRecord:
     record = state.exposure.record
     if _needs_update(state) and _may_widen(state):
         record = _as_configured(state)
-    elif not (record.type and exposure.chosen_type(state.config.accepted)):
+    elif not (record.type and exposure.configured_type(state.config.accepted)):
         return _closed(state)
     elif not (state.config.expose_replicas or record.is_primary_only):
         record = replace(record, is_primary_only=True, replicas=())
@@ -101,8 +101,10 @@ def _next_record(state: ClusterState) -> ExposureRecord:
 def _as_configured(state: ClusterState) -> ExposureRecord:
     """Return the record updated to the configured Services."""
     config, record = state.config, state.exposure.record
-    chosen = exposure.chosen_type(config.accepted)
-    annotations = exposure.chosen_annotations(config.accepted) if chosen == "LoadBalancer" else {}
+    chosen = exposure.configured_type(config.accepted)
+    annotations = (
+        exposure.configured_annotations(config.accepted) if chosen == "LoadBalancer" else {}
+    )
     return replace(
         record,
         type=chosen,
@@ -138,7 +140,7 @@ def _needs_tls(state: ClusterState) -> bool:
     return state.exposure.record.needs_tls or has_tls
 
 
-def is_as_chosen(state: ClusterState) -> bool:
+def matches_options(state: ClusterState) -> bool:
     """Whether there are no Services, or the pod agent confirms that they match the options."""
     record, report = state.exposure.record, _report(state)
     is_confirmed = report is not None and not report.error and _as_configured(state) == record
@@ -185,7 +187,7 @@ def action_results(state: ClusterState) -> dict[str, str]:
 
 def blocked_status(state: ClusterState) -> str | None:
     apps = ", ".join(client_access.let_in(state))
-    if apps and exposure.chosen_type(state.config.accepted):
+    if apps and exposure.configured_type(state.config.accepted):
         return messages.EXPOSE_WHILE_OPEN.format(apps=apps)
     report = _report(state)
     if report and report.needs_trust:
@@ -215,7 +217,7 @@ def progress_status(state: ClusterState) -> str | None:
         return messages.EXPOSE_WAITS.format(option=option)
     if state.config.is_tls_kept:
         return messages.EXPOSE_KEEPS_TLS
-    is_chosen = exposure.chosen_type(state.config.accepted)
+    is_chosen = exposure.configured_type(state.config.accepted)
     return messages.EXPOSE_OPENING if is_chosen and not record.primary else None
 
 

@@ -58,10 +58,10 @@ def leader_steps(state: ClusterState) -> Iterator[s.Step]:
 def _quorum_steps(state: ClusterState, sentinels: Mapping[str, SentinelView]) -> Iterator[s.Step]:
     for host, view in sentinels.items():
         # After a standby's promotion, keep failover suspended until Sentinel sees the new role.
-        is_suspended = state.holds_failovers or (view.is_held and view.sees_replica)
+        is_suspended = state.suspends_failover or (view.is_held and view.sees_replica)
         if (view.quorum, view.is_held) != (state.quorum, is_suspended):
             yield s.SetQuorum(host, state.quorum + (c.HELD_QUORUM if is_suspended else 0))
-        if is_suspended and not state.holds_failovers:
+        if is_suspended and not state.suspends_failover:
             yield s.Requeue(messages.WHY_NOT_NAMED)
 
 
@@ -136,7 +136,7 @@ def reset_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
 def _stale_nodes(state: ClusterState) -> dict[str, set[str]]:
     """Return the removed nodes that each Sentinel still lists, by the Sentinel's host."""
     # External replicas are not stale: Sentinel would rediscover them immediately.
-    present = {*state.planned, *outsiders.outside_replicas(state)}
+    present = {*state.planned, *outsiders.replica_hosts(state)}
     stale = {}
     for host in state.planned:
         if sentinel := state.sentinels.get(host):
@@ -185,7 +185,7 @@ def replace_steps(state: ClusterState, primary: str) -> Iterator[s.Step]:
         if state.trigger == Departure(primary) or primary not in state.leaving:
             yield from handover_steps(state, source=primary)
         elif primary != state.host:
-            yield s.Requeue(messages.WHY_BY_ITSELF.format(unit=state.unit(primary)))
+            yield s.Requeue(messages.WHY_OWN_HANDOVER.format(unit=state.unit(primary)))
         return
     best = best_replica(state)
     if len(state.planned) == 1 and is_primary(state, state.planned[0]):

@@ -14,16 +14,16 @@ from core.failover_quorum import Activation, QuorumReport
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
 
-LEAST_UNITS = 3
+MIN_UNITS = 3
 
 
 def _obstacle(state: ClusterState) -> str | None:
     """Return why ``failover-quorum`` cannot take effect, if anything prevents it."""
     if not state.config.persists:
         return messages.WHY_QUORUM_NEEDS_PERSISTENCE
-    if len(state.planned) < LEAST_UNITS:
+    if len(state.planned) < MIN_UNITS:
         return messages.WHY_QUORUM_NEEDS_UNITS
-    return messages.WHY_QUORUM_READ_ONLY if state.holds_failovers else None
+    return messages.WHY_QUORUM_READ_ONLY if state.suspends_failover else None
 
 
 def leader_steps(state: ClusterState) -> Iterator[Step]:
@@ -40,7 +40,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 def _is_in_effect(state: ClusterState) -> bool:
     report = state.failover_quorum.report
-    return report is not None and len(report.members) >= LEAST_UNITS
+    return report is not None and len(report.members) >= MIN_UNITS
 
 
 def _waiting(state: ClusterState) -> QuorumReport | None:

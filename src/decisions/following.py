@@ -16,7 +16,7 @@ from dataclasses import asdict, astuple, dataclass, replace
 import constants as c
 import messages
 from core.backups import JobState, Report, Work
-from core.following import AgentSource, Link, Order, SourceReport, holds_writes
+from core.following import AgentSource, Link, Order, SourceReport, is_read_only_term
 from core.nodes import RedisView
 from core.state import ClusterState
 from core.steps import Requeue, SetAppData, Step
@@ -30,8 +30,8 @@ def term(state: ClusterState) -> int:
     return max([state.following.term, *(view.term for view in state.redis.values())])
 
 
-def is_held(state: ClusterState) -> bool:
-    return holds_writes(term(state))
+def is_read_only(state: ClusterState) -> bool:
+    return is_read_only_term(term(state))
 
 
 def current_order(state: ClusterState) -> Order | None:
@@ -55,7 +55,7 @@ def has_new_source(state: ClusterState) -> bool:
 def was_promoted(state: ClusterState) -> bool:
     """Whether the application is writable while ``replicate-from`` names its former source."""
     view = state.following
-    return bool(view.secret) and not has_new_source(state) and not holds_writes(view.term)
+    return bool(view.secret) and not has_new_source(state) and not is_read_only_term(view.term)
 
 
 def agent_source(state: ClusterState) -> AgentSource | None:
@@ -137,7 +137,7 @@ def begin_steps(
     state: ClusterState, report: SourceReport, replaces_data: bool = False, saves: bool = False
 ) -> tuple[Step, ...]:
     """Record a replication order in the next read-only term."""
-    new_term = term(state) + (2 if is_held(state) else 1)
+    new_term = term(state) + (2 if is_read_only(state) else 1)
     order = Order(new_term, state.following.secret, report.run_id, replaces_data, saves)
     return SetAppData(c.TERM_KEY, str(new_term)), SetAppData(c.ORDER_KEY, order.encode())
 
@@ -217,7 +217,7 @@ def why_refused(state: ClusterState) -> str | None:
 
 def _lost_data_status(state: ClusterState, report: SourceReport) -> str | None:
     """Return why the application and its source have different data."""
-    if report.accepts_writes and not is_held(state):
+    if report.accepts_writes and not is_read_only(state):
         return messages.SPLIT_BRAIN.format(source=_source_name(state))
     # A full sync replaces the wrong data, and a source that has lost data needs another remedy.
     if not report.failure or report.link is Link.COPYING or report.is_emptied:
@@ -237,18 +237,18 @@ def blocked_status(state: ClusterState) -> str | None:
         return lost
     may_pass = follows(state) and report is not None and report.may_pass
     if refusal := state.following.problem or (None if may_pass else why_refused(state)):
-        is_only_fenced = is_held(state) and not follows(state)
+        is_only_fenced = is_read_only(state) and not follows(state)
         return messages.ALSO_HELD.format(problem=refusal) if is_only_fenced else refusal
     lacks_consent = has_new_source(state) or (
         order and not (order.is_ready or order.replaces_data)
     )
     if lacks_consent and report and has_data(primary):
         text = messages.HAS_DATA.format(source=_source_name(state), leader=leader)
-        return messages.ALSO_HELD.format(problem=text) if is_held(state) else text
+        return messages.ALSO_HELD.format(problem=text) if is_read_only(state) else text
     if order and not order.is_ready and (backup := _backup(state, order)):
         has_failed = backup.has_ended and backup.state is not JobState.DONE
         return messages.NOT_SAVED.format(reason=backup.text) if has_failed else None
-    if is_held(state) and order is None and not has_new_source(state):
+    if is_read_only(state) and order is None and not has_new_source(state):
         return messages.HOLDS_WRITES.format(leader=leader)
     return None
 
@@ -295,7 +295,7 @@ def relay_note(state: ClusterState) -> str | None:
 
 def action_results(state: ClusterState, now_s: float) -> dict[str, str]:
     """Return the standby results of the ``status`` action."""
-    if not is_held(state):
+    if not is_read_only(state):
         return {}
     results, report = {"writes": "held"}, current_report(state)
     if follows(state):

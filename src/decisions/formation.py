@@ -12,9 +12,21 @@ from core.nodes import SentinelView
 from core.pod import ContainerView
 from core.state import ClusterState
 from decisions import failover, migration, recovery, server_setup, tls_rollout
-from decisions.health import is_primary, is_serving, knows_all_units, too_few_joined, why_silent
+from decisions.health import (
+    is_primary,
+    is_serving,
+    knows_all_units,
+    too_few_joined,
+    why_unreachable,
+)
 from decisions.password_rotation import CreateCredentials
-from decisions.redis_config import due, is_patient, max_lag_s, min_replicas, sentinel_options
+from decisions.redis_config import (
+    due,
+    keeps_startup_down_after,
+    max_lag_s,
+    min_replicas,
+    sentinel_options,
+)
 
 
 def record_steps(state: ClusterState) -> Iterator[s.Step]:
@@ -122,7 +134,7 @@ def own_sentinel_steps(state: ClusterState) -> Iterator[s.Step]:
         yield s.RenewSentinel(agreed)
         return
     for name, value in sentinel_options(state).items():
-        waits = name == "down-after-milliseconds" and is_patient(state, sentinel)
+        waits = name == "down-after-milliseconds" and keeps_startup_down_after(state, sentinel)
         if sentinel.options.get(name) != value and not waits:
             yield s.SetSentinel(state.host, name, value)
 
@@ -136,7 +148,7 @@ def _has_stale_primary(state: ClusterState, sentinel: SentinelView, agreed: str)
     return is_settled and sentinel.config_epoch >= max(epochs)
 
 
-def patience_steps(state: ClusterState) -> Iterator[s.Step]:
+def requeue_steps(state: ClusterState) -> Iterator[s.Step]:
     """Requeue while this unit waits for a condition that triggers no event."""
     if state.stopping or state.is_leaving or state.recorded_primary is None:
         return
@@ -148,7 +160,7 @@ def patience_steps(state: ClusterState) -> Iterator[s.Step]:
     if sentinel is not None and not sentinel.has_majority and too_few_joined(state):
         return
     if redis is None or sentinel is None:
-        yield s.Requeue(why_silent(state))
+        yield s.Requeue(why_unreachable(state))
     elif (
         not is_serving(redis)
         or redis.refuses_writes

@@ -57,10 +57,10 @@ def may_be_empty(state: ClusterState) -> bool:
     had_data = state.initialised or state.host in state.empty
     # Use the state from before startup: a waiting replica creates an AOF even without data.
     began_empty = state.host not in state.data_times or not state.config.persists
-    return had_data and is_held_up(state) and began_empty
+    return had_data and is_stalled(state) and began_empty
 
 
-def is_held_up(state: ClusterState) -> bool:
+def is_stalled(state: ClusterState) -> bool:
     """Whether the local Redis service is running, but neither serving nor loading."""
     serves = is_serving(state.own_redis) or state.is_loading(state.host)
     return c.REDIS in state.pod.redis.running and not serves
@@ -150,7 +150,7 @@ def own_refusal(state: ClusterState, kind: str) -> str | None:
     return _TEXTS[refusal].format(node=kind.capitalize(), reply=reply)
 
 
-def why_silent(state: ClusterState) -> str:
+def why_unreachable(state: ClusterState) -> str:
     """Return why the local Redis or Sentinel could not be queried."""
     if state.is_loading(state.host):
         return messages.LOADING

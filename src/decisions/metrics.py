@@ -38,7 +38,7 @@ from decisions import restore_tests, tls_rollout
 
 MANY_CLIENTS = "> 9000"
 """Placeholder in the alert rules for 90% of ``maxclients``, which no metric exposes."""
-OF_FULL_MEMORY = frozenset({"RedisMemoryNearlyFull", "RedisEvictsKeys"})
+FULL_MEMORY_ALERTS = frozenset({"RedisMemoryNearlyFull", "RedisEvictsKeys"})
 """Alerts that are omitted for a cache, where full memory is normal."""
 KIND_LABEL = "kind"
 """The label whose value is ``redis`` or ``sentinel``."""
@@ -217,7 +217,7 @@ def alert_groups(state: ClusterState) -> list[AlertGroup]:
     settings = dict(state.config.settings)
     max_clients = int(settings.get("maxclients", "11000")) - c.CLIENTS_ROOM
     is_cache = settings.get("maxmemory-policy", "").startswith("allkeys-")
-    left_out = OF_FULL_MEMORY if is_cache else frozenset[str]()
+    left_out = FULL_MEMORY_ALERTS if is_cache else frozenset[str]()
 
     def adapted(rule: AlertRule) -> AlertRule:
         expression = rule["expr"].replace(MANY_CLIENTS, f"> {max_clients * 9 // 10}")

@@ -7,14 +7,14 @@ import messages
 from core.state import ClusterState
 
 
-def outside_replicas(state: ClusterState) -> frozenset[str]:
+def replica_hosts(state: ClusterState) -> frozenset[str]:
     """Return the hosts that replicate from this application's primary but are not units."""
     hosts = (host for view in state.redis.values() if view.is_primary for host in view.replicas)
     return frozenset(host for host in hosts if not state.is_unit(host))
 
 
 def replicas_note(state: ClusterState) -> str | None:
-    hosts = ", ".join(sorted(outside_replicas(state)))
+    hosts = ", ".join(sorted(replica_hosts(state)))
     return messages.OUTSIDE_REPLICA.format(hosts=hosts) if hosts else None
 
 

@@ -370,7 +370,7 @@ def for_clients(state: ClusterState) -> Credentials | None:
     return state.passwords.written
 
 
-def admissions(state: ClusterState, since: Mapping[str, int]) -> Iterator[Step]:
+def create_user_steps(state: ClusterState, since: Mapping[str, int]) -> Iterator[Step]:
     """Create users on all nodes before their clients get the passwords.
 
     ``since`` maps each Redis ACL name to the serial that introduced the user.
@@ -392,11 +392,11 @@ def waiting_steps(state: ClusterState) -> Iterator[Step]:
 # Status messages
 
 
-def not_given(state: ClusterState) -> str | None:
+def secret_unavailable_status(state: ClusterState) -> str | None:
     return messages.NO_PASSWORDS if state.passwords.are_refused else None
 
 
-def units_refuse(state: ClusterState) -> str | None:
+def login_rejected_status(state: ClusterState) -> str | None:
     """Report units that reject the charm's password; another application may have their IP."""
     refusals = [*state.redis_refusals.items(), *state.sentinel_refusals.items()]
     hosts = {host for host, why in refusals if why is ErrorKind.LOGIN and host in state.planned}

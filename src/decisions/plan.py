@@ -72,7 +72,7 @@ DECISIONS = (
     # Backups matter less than any step that keeps Redis serving.
     backups.unit_steps,
     # Requeue for conditions that trigger no event.
-    formation.patience_steps,
+    formation.requeue_steps,
 )
 """The decision functions, in the order in which their steps are safe to run."""
 

@@ -43,7 +43,7 @@ def what_is_left(state: ClusterState) -> str:
     holding = [host for host, view in state.redis.items() if may_have_data(state, view)]
     answering = state.units([*holding, *state.redis_refusals])
     if answering:
-        return messages.WHY_ANSWERS.format(units=answering)
+        return messages.WHY_DATA_EXISTS.format(units=answering)
     if not state.initialised:
         return messages.WHY_NEVER_BEGAN
     unknown = {*state.planned, *state.leaving} - state.empty
@@ -101,14 +101,14 @@ def unusable(state: ClusterState) -> str | None:
     return None if path is None else messages.UNUSABLE.format(path=path)
 
 
-def not_kept(state: ClusterState) -> str | None:
+def aof_write_status(state: ClusterState) -> str | None:
     """Return a status if the last AOF write failed."""
     if state.own_redis is None or state.own_redis.persists:
         return None
     return messages.CANNOT_PERSIST.format(pod=state.host.split(".")[0])
 
 
-def not_rewritten(state: ClusterState) -> str | None:
+def aof_rewrite_status(state: ClusterState) -> str | None:
     """Return a status if a replica is ineligible because its AOF rewrite failed."""
     redis = state.own_redis
     if redis is None or redis.is_primary or redis.priority != c.NOT_ELIGIBLE:

@@ -43,7 +43,7 @@ def start_down_after_ms(state: ClusterState) -> int:
     return max(state.config.down_after_ms, c.START_DOWN_AFTER_MS)
 
 
-def is_patient(state: ClusterState, sentinel: SentinelView) -> bool:
+def keeps_startup_down_after(state: ClusterState, sentinel: SentinelView) -> bool:
     """Whether Sentinel should keep its longer startup ``down-after-milliseconds``."""
     # A lower value applies retroactively, and could flag a starting primary as down at once.
     down_after = sentinel.options.get("down-after-milliseconds")
@@ -127,7 +127,7 @@ def memory_full(state: ClusterState) -> str | None:
     return messages.MEMORY_FULL.format(size=int(redis.settings.get("maxmemory", 0)) // 2**20)
 
 
-def crowded(state: ClusterState) -> str | None:
+def client_limit_note(state: ClusterState) -> str | None:
     redis = state.own_redis
     most = 0 if redis is None else int(redis.settings.get("maxclients", 0)) - c.CLIENTS_ROOM
     if redis is None or most <= 0 or redis.clients < most:
@@ -145,7 +145,7 @@ def by_hand(state: ClusterState) -> str | None:
     return messages.BY_HAND.format(settings=settings) if settings else None
 
 
-def has_no_limit(state: ClusterState) -> str | None:
+def memory_limit_note(state: ClusterState) -> str | None:
     """Return a note if ``maxmemory`` is a percentage but the container has no memory limit."""
     container = state.pod.redis
     is_chosen = state.config.memory_percent not in (None, c.DEFAULT_MEMORY_PERCENT)

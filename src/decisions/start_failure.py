@@ -11,7 +11,7 @@ from core.state import ClusterState
 from core.steps import SetUnitData, Step
 from decisions import disk_space, recovery, refresh_hold, upgrade, versions
 
-WORDS_LIMIT = 120
+MAX_OUTPUT_LENGTH = 120
 """The maximum length of server output in a status."""
 
 
@@ -32,7 +32,7 @@ def _cause(state: ClusterState) -> str:
         return ""
     for name, container in state.containers.items():
         if container.ended:
-            words = container.ended[:WORDS_LIMIT]
+            words = container.ended[:MAX_OUTPUT_LENGTH]
             return messages.WHY_EXITS.format(server=name.capitalize(), words=words)
     return ""
 

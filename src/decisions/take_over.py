@@ -90,7 +90,7 @@ def why_not(state: ClusterState, source: str, host: str) -> str:
     if found is Verdict.SILENT and state.is_loading(host):
         return messages.UNFIT_LOADING.format(unit=unit)
     if found is Verdict.NOT_ELIGIBLE and redis and not is_persisted(state, redis):
-        return messages.UNFIT_NOT_LOGGED.format(unit=unit)
+        return messages.UNFIT_AOF_INCOMPLETE.format(unit=unit)
     if found is Verdict.SENTINEL_SILENT and (reply := error_reply(state, c.SENTINEL, host)):
         return messages.REFUSES.format(node=f"Sentinel of {unit}", reply=reply)
     followed = redis.primary_host if redis else None

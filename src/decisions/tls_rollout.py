@@ -92,7 +92,7 @@ def phase(state: ClusterState) -> Phase:
 
 
 def authorities(state: ClusterState) -> tuple[str, ...]:
-    found = set(_own_authorities(state))
+    found = set(_own_cas(state))
     for host, record in state.tls.records.items():
         if host in state.planned and host != state.host:
             found |= set(record.authorities)
@@ -109,7 +109,7 @@ def node_bundle(state: ClusterState) -> str:
     return of_units + mutual_tls.authorities(state) if of_units else ""
 
 
-def authorities_of(state: ClusterState, host: str | None) -> str:
+def ca_bundle_of(state: ClusterState, host: str | None) -> str:
     """Return the CAs that clients of a host's Redis need; empty without TLS."""
     record = state.tls.records.get(host or "")
     return bundle(state) if record and _mode(record.redis) is Mode.TLS else ""
@@ -249,7 +249,7 @@ def _next_record(state: ClusterState) -> TlsRecord:
     has_closed = _should_close_connections(state) and _mode(redis) is wanted
     return TlsRecord(
         wants=wanted if can_serve_tls else Mode.PLAIN,
-        authorities=_own_authorities(state),
+        authorities=_own_cas(state),
         trusts=tuple(map(digest, authorities(state))) if has_loaded_cas else old.trusts,
         redis=redis or old.redis,
         sentinel=sentinel or old.sentinel,
@@ -309,7 +309,7 @@ def _mode(serves: ServedCertificate | None) -> Mode | None:
     return serves.mode if serves else None
 
 
-def _own_authorities(state: ClusterState) -> tuple[str, ...]:
+def _own_cas(state: ClusterState) -> tuple[str, ...]:
     """Return the CAs of this unit's current and next certificates."""
     old = _own_record(state)
     material = state.tls.material

@@ -67,10 +67,10 @@ def way_back(state: ClusterState) -> str | None:
     ahead = [h for h in state.planned if not _reads(state, primary, h)]
     if behind := hosts_behind_primary(state):
         old = server(state.redis[behind[0]].version)
-        return messages.NO_WAY_BACK.format(unit=unit, new=current, old=old)
+        return messages.ROLLBACK_UNSAFE.format(unit=unit, new=current, old=old)
     if ahead:
         new = server(state.redis[ahead[0]].version)
-        return messages.WAY_BACK.format(unit=unit, new=new, old=current)
+        return messages.ROLLBACK_SAFE.format(unit=unit, new=new, old=current)
     return None
 
 

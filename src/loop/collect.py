@@ -27,10 +27,10 @@ from core.pod import ContainerView, LegacyData, PodView, ServiceView
 from core.state import ClusterState
 from core.triggers import Routine, Stop, Trigger
 from decisions import migration, pending_restart, redis_config, server_setup
-from decisions.health import is_held_up, may_be_empty, needs_all_hosts, primary_of, roles_disagree
+from decisions.health import is_stalled, may_be_empty, needs_all_hosts, primary_of, roles_disagree
 from errors import ErrorKind, RedisClientError, RefusedError, WorkloadError
 from loop import collect_backups, collect_relations, collect_setup, collect_users
-from loop.collect_following import following_view
+from loop.collect_following import standby_view
 from loop.collect_maintenance import maintenance_view
 from model.hook import Hook
 from model.peers import UnitPlan
@@ -65,7 +65,7 @@ def collect(hook: Hook, trigger: Trigger = Routine()) -> ClusterState:  # noqa: 
     state = _query_nodes(hook, state, ask_all=needs_all_hosts(state))
     if roles_disagree(state):
         state = _query_nodes(hook, state, ask_all=True)
-    state = collect_users.add_chosen_users(hook, state)
+    state = collect_users.add_custom_users(hook, state)
     state = _with_diagnostics(hook, state)
     state = collect_setup.add_check(hook, state)
     state = collect_backups.add_files(hook, state)
@@ -86,7 +86,7 @@ def _with_relations(hook: Hook, trigger: Trigger) -> ClusterState:
         backups=collect_backups.backups_view(hook, state),
         restore_tests=collect_backups.restore_tests_view(hook),
         rollout=collect_relations.rollout_view(hook),
-        following=following_view(hook),
+        following=standby_view(hook),
         failover_quorum=QuorumView(
             hook.options.is_on("failover-quorum"),
             Activation.decode(hook.peers.app_data(c.QUORUM_KEY)),
@@ -343,7 +343,7 @@ def _with_diagnostics(hook: Hook, state: ClusterState) -> ClusterState:
     if may_be_empty(state):
         # If Pebble fails, assume that the volume has data.
         state = state.with_volume(is_empty=_read(lambda: not hook.redis.data_time(), False))
-    if is_held_up(state) and state.own_redis is None:
+    if is_stalled(state) and state.own_redis is None:
         ended = _read(agent.last_output, None)
         state = state.with_pod(redis=replace(state.pod.redis, ended=ended))
         state = state.with_volume(

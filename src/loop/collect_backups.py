@@ -8,7 +8,7 @@ import time
 from dataclasses import replace
 
 import constants as c
-from core.backups import ArchiverView, BackupFiles, BackupsView, VolumeNotes, Work
+from core.backups import ArchiverView, BackupFiles, BackupsView, VolumeJobState, Work
 from core.restore_tests import RestoreTest, RestoreTestsView
 from core.state import ClusterState
 from decisions import restore_tests
@@ -36,7 +36,7 @@ def jobs_view(hook: Hook) -> BackupsView:
             # Order matters: the pod agent writes the status before it removes the incoming file.
             has_incoming = hook.redis.exists(c.RESTORE_INCOMING)
             restore = hook.redis_agent.restore_status()
-            volume = VolumeNotes(hook.redis.report(c.BACKUP_STATE), restore, has_incoming)
+            volume = VolumeJobState(hook.redis.report(c.BACKUP_STATE), restore, has_incoming)
         except WorkloadError as e:
             logger.debug("Cannot read the backup reports; retrying in a later hook: %s", e)
     return BackupsView(job_runs=job_runs, reports=reports, volume=volume, now_s=now_s())

@@ -16,7 +16,7 @@ from model.peers import Revision
 OPTION = "replicate-from"
 
 
-def following_view(hook: Hook) -> FollowingView:
+def standby_view(hook: Hook) -> FollowingView:
     view = FollowingView(
         term=int(hook.peers.app_data(c.TERM_KEY) or 0),
         order=Order.decode(hook.peers.app_data(c.ORDER_KEY)),

@@ -134,7 +134,7 @@ def _mutual_tls_view(hook: Hook, state: ClusterState) -> MutualTlsView:
     if not state.is_leader:
         return MutualTlsView(recorded, recorded)
     try:
-        authorities = _client_authorities(hook)
+        authorities = _client_cas(hook)
     except SecretError as e:
         return MutualTlsView(recorded, recorded, str(e))
     if not hook.options.is_on("tls-auth-clients"):
@@ -144,7 +144,7 @@ def _mutual_tls_view(hook: Hook, state: ClusterState) -> MutualTlsView:
     return MutualTlsView(recorded, ClientPolicy(True, authorities))
 
 
-def _client_authorities(hook: Hook) -> str:
+def _client_cas(hook: Hook) -> str:
     secret_id = hook.options["tls-client-ca"]
     if not secret_id:
         return ""

@@ -18,7 +18,7 @@ from workload import node_users
 logger = logging.getLogger(__name__)
 
 
-def add_chosen_users(hook: Hook, state: ClusterState) -> ClusterState:
+def add_custom_users(hook: Hook, state: ClusterState) -> ClusterState:
     if not state.is_leader:
         return state
     secret_id = hook.options["users"]
@@ -36,7 +36,7 @@ def add_chosen_users(hook: Hook, state: ClusterState) -> ClusterState:
     except (SecretError, rights.RulesError) as e:
         return state.with_passwords(users_problem=str(e))
     for user in users:
-        if why := module_rights.refusal(user.rules, known, is_operators=True):
+        if why := module_rights.refusal(user.rules, known, is_from_operator=True):
             problem = messages.USERS_BAD_USER.format(user=user.name, why=why)
             return state.with_passwords(users_problem=problem)
     return state.with_passwords(operator_users=users)
@@ -53,5 +53,7 @@ def _known_commands(state: ClusterState) -> Server:
 
 
 def _checked(request: Request, known: Server) -> Request:
-    problem = request.problem or module_rights.refusal(request.rules, known, is_operators=False)
+    problem = request.problem or module_rights.refusal(
+        request.rules, known, is_from_operator=False
+    )
     return replace(request, problem=problem)

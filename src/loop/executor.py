@@ -220,7 +220,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
     s.PermitRepair: lambda step, hook, _: hook.redis_agent.permit_repair(step.bytes),
     s.StartService: lambda step, hook, _: hook.container(step.container).start(step.service),
     s.StopService: lambda step, hook, _: hook.container(step.container).stop(step.service),
-    s.RewriteLog: lambda _, __, state: RedisNode(state.host, state.access).rewrite_log(),
+    s.RewriteLog: lambda _, __, state: RedisNode(state.host, state.access).rewrite_aof(),
     s.RestartRedis: lambda _, hook, __: hook.redis.restart(c.REDIS, wait_s=c.RESTART_LIMIT_S),
     s.ShutDown: _shut_down,
     s.SetRedis: lambda step, _, state: RedisNode(step.host, state.access).set(
@@ -258,7 +258,7 @@ EXECUTORS: dict[type[Step], Callable[[Any, Hook, ClusterState], object]] = {
         state.host, step.serve, state.access
     ),
     tls_rollout.RestartSentinel: lambda _, hook, __: hook.sentinel.restart(c.SENTINEL),
-    tls_rollout.KillClients: lambda _, __, state: redis_node.cut_connections(
+    tls_rollout.KillClients: lambda _, __, state: redis_node.close_connections(
         state.host, state.access
     ),
     SendLogs: _send_logs,

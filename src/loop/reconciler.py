@@ -21,7 +21,7 @@ from ops import hookcmds
 import constants as c
 import messages
 from core.state import ClusterState
-from core.steps import SEEN_HERE, ForceFailover, Handover, Requeue, SetRedis, Step
+from core.steps import LOCAL_REASONS, ForceFailover, Handover, Requeue, SetRedis, Step
 from core.triggers import Routine, Switchover, Trigger
 from decisions import plan, redis_config
 from decisions.failover import is_needed, may_yet_hand_over
@@ -267,7 +267,7 @@ def reconcile(hook: Hook, trigger: Trigger) -> ClusterState:
     """Run the loop for one event and return the last state."""
     decision = run(HookDriver(hook), trigger)
     if decision.reasons and not decision.state.is_pod_stopping:
-        ask_again(hook, decision.reasons, decision.state)
+        schedule_hook(hook, decision.reasons, decision.state)
     hook.memory.given = redis_config.applied(decision.state)
     problem = _handover_problem(hook, decision.state)
     state = replace(decision.state, handover_problem=problem, refused=hook.refused)
@@ -285,11 +285,11 @@ def _handover_problem(hook: Hook, state: ClusterState) -> str | None:
     return failed.cause
 
 
-def ask_again(hook: Hook, reasons: tuple[str, ...], state: ClusterState) -> None:
+def schedule_hook(hook: Hook, reasons: tuple[str, ...], state: ClusterState) -> None:
     """Schedule another hook through the pod agent."""
     logger.info("Looking again: %s", "; ".join(reasons))
     container = c.SENTINEL if state.pod.sentinel.ready else c.REDIS
-    here = SEEN_HERE.issuperset(reasons)
+    here = LOCAL_REASONS.issuperset(reasons)
     by_notice = hook.context.notice_id is not None
     try:
         hook.agent(container).notify_later(len(state.planned) if here else None, again=by_notice)

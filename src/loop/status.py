@@ -49,7 +49,7 @@ from decisions import (
 from decisions.failover import is_needed
 from decisions.health import is_primary, is_serving, sentinel_is_right
 from decisions.recovery import all_lost, damaged
-from decisions.start_failure import WORDS_LIMIT
+from decisions.start_failure import MAX_OUTPUT_LENGTH
 from decisions.versions import unsupported_data, way_back
 
 LEAVING = ops.MaintenanceStatus(messages.LEAVING)
@@ -107,14 +107,18 @@ def _redis_exits(state: ClusterState) -> str | None:
         return None
     if found := re.search(r"listening on port (\d+)", words):
         return messages.PORT_TAKEN.format(port=found[1])
-    return messages.REDIS_EXITS.format(words=words[:WORDS_LIMIT], pod=state.host.split(".")[0])
+    return messages.REDIS_EXITS.format(
+        words=words[:MAX_OUTPUT_LENGTH], pod=state.host.split(".")[0]
+    )
 
 
 def _sentinel_exits(state: ClusterState) -> str | None:
     words = state.pod.sentinel.ended
     if words is None:
         return None
-    return messages.SENTINEL_EXITS.format(words=words[:WORDS_LIMIT], pod=state.host.split(".")[0])
+    return messages.SENTINEL_EXITS.format(
+        words=words[:MAX_OUTPUT_LENGTH], pod=state.host.split(".")[0]
+    )
 
 
 def _departure_handover_failed(state: ClusterState) -> str | None:
@@ -126,7 +130,7 @@ def _handover_failed(state: ClusterState) -> str | None:
     """Report a failed handover, unless the switchover action already reports it."""
     if not state.handover_problem or state.ordered is not None:
         return None
-    return messages.NOT_MOVED.format(reason=state.in_units(state.handover_problem))
+    return messages.HANDOVER_FAILED.format(reason=state.in_units(state.handover_problem))
 
 
 # Waiting
@@ -170,8 +174,10 @@ def _no_majority(state: ClusterState) -> str | None:
         return _few_sentinels(state, hosts, needed)
     unit = state.unit(state.host)
     if len(counted) < needed:
-        return messages.FEW_MET.format(unit=unit, met=len(counted), all=len(hosts), needed=needed)
-    return messages.FEW_HEARD.format(unit=unit, all=len(counted), needed=needed)
+        return messages.FEW_DISCOVERED.format(
+            unit=unit, met=len(counted), all=len(hosts), needed=needed
+        )
+    return messages.FEW_REACHABLE.format(unit=unit, all=len(counted), needed=needed)
 
 
 def _refresh_lacks_majority(state: ClusterState) -> str | None:
@@ -196,7 +202,11 @@ def _no_redis(state: ClusterState) -> str | None:
 
 def _login_rejected(state: ClusterState) -> str | None:
     redis = state.own_redis
-    return None if redis is None or is_serving(redis) else password_rotation.units_refuse(state)
+    return (
+        None
+        if redis is None or is_serving(redis)
+        else password_rotation.login_rejected_status(state)
+    )
 
 
 def _failing_over(state: ClusterState) -> str | None:
@@ -225,7 +235,7 @@ def _refuses_writes(state: ClusterState) -> str | None:
     if redis is None or not redis.refuses_writes:
         return None
     if redis.write_guard == int(c.START_GUARD):
-        return messages.UNHEARD
+        return messages.PRIMARY_FENCED
     return messages.TOO_FEW_IN_SYNC.format(
         synced=redis.connected_replicas, needed=redis.write_guard
     )
@@ -238,7 +248,7 @@ def _sentinel_mismatch(state: ClusterState) -> str | None:
         return None
     unit = state.unit(state.host)
     if sentinel.primary_host != state.recorded_primary:
-        return messages.NAMES_ANOTHER.format(
+        return messages.PRIMARY_MISMATCH.format(
             unit=unit,
             named=state.unit(sentinel.primary_host),
             recorded=state.unit(state.recorded_primary),
@@ -248,10 +258,10 @@ def _sentinel_mismatch(state: ClusterState) -> str | None:
     right_replicas = set(state.planned) - {sentinel.primary_host}
     stale = (sentinel.others - right_others) | (replicas - right_replicas)
     if stale:
-        return messages.STILL_COUNTS.format(unit=unit, others=state.units(stale))
+        return messages.STALE_UNITS.format(unit=unit, others=state.units(stale))
     missing = (right_others - sentinel.others) | (right_replicas - replicas)
     if missing:
-        return messages.NOT_MET.format(unit=unit, others=state.units(missing))
+        return messages.NOT_DISCOVERED.format(unit=unit, others=state.units(missing))
     return messages.OTHER_QUORUM.format(unit=unit, quorum=sentinel.quorum, needed=state.quorum)
 
 
@@ -382,7 +392,7 @@ OF_UNIT = (
         ops.BlockedStatus, lambda state: state.in_units(state.refused) if state.refused else None
     ),
     Rule(ops.BlockedStatus, redis_config.memory_full),
-    Rule(ops.BlockedStatus, recovery.not_kept),
+    Rule(ops.BlockedStatus, recovery.aof_write_status),
 )
 UNIT_RULES = Rules(
     problems=(
@@ -391,7 +401,7 @@ UNIT_RULES = Rules(
         Rule(ops.BlockedStatus, password_rotation.by_hand),
         Rule(ops.WaitingStatus, _no_peers),
         Rule(ops.WaitingStatus, _no_pebble),
-        Rule(ops.WaitingStatus, password_rotation.not_given),
+        Rule(ops.WaitingStatus, password_rotation.secret_unavailable_status),
         Rule(ops.WaitingStatus, _no_primary),
         Rule(ops.WaitingStatus, tls_rollout.cannot_start),
         Rule(ops.WaitingStatus, _unless(_no_sentinel, _is_switching_tls)),
@@ -405,7 +415,7 @@ UNIT_RULES = Rules(
         Rule(ops.WaitingStatus, _handover_failed),
         Rule(ops.WaitingStatus, _unless(_primary_down, _is_restoring, _is_switching_tls)),
         Rule(ops.WaitingStatus, _unless(_no_link, _is_restoring)),
-        Rule(ops.WaitingStatus, recovery.not_rewritten),
+        Rule(ops.WaitingStatus, recovery.aof_rewrite_status),
         Rule(ops.WaitingStatus, _unless(_refuses_writes, _is_restoring)),
         Rule(ops.WaitingStatus, _unless(_sentinel_mismatch, _is_switching_tls)),
         Rule(ops.WaitingStatus, tls_rollout.no_certificate),
@@ -425,7 +435,7 @@ UNIT_RULES = Rules(
         backup_progress.archiver_stalled,
         backup_progress.ended,
         disk_space.too_small_for_data,
-        redis_config.crowded,
+        redis_config.client_limit_note,
         recovery.slow,
         primary_service.stale_note,
         outsiders.replicaof_note,
@@ -454,10 +464,10 @@ APP_RULES = Rules(
         Rule(ops.BlockedStatus, failover_quorum.blocked_status),
         Rule(ops.WaitingStatus, failover_quorum.waiting_status),
         Rule(ops.WaitingStatus, _no_peers),
-        Rule(ops.WaitingStatus, password_rotation.not_given),
+        Rule(ops.WaitingStatus, password_rotation.secret_unavailable_status),
         Rule(ops.WaitingStatus, _no_primary),
         Rule(ops.WaitingStatus, _first_start),
-        Rule(ops.WaitingStatus, password_rotation.units_refuse),
+        Rule(ops.WaitingStatus, password_rotation.login_rejected_status),
         Rule(ops.WaitingStatus, _no_agreement),
         Rule(ops.WaitingStatus, _any_fails_over),
         Rule(ops.WaitingStatus, _handover_failed),
@@ -501,7 +511,7 @@ APP_RULES = Rules(
         backup_progress.recent_gap,
         backup_progress.unlimited_stream,
         outsiders.replicas_note,
-        redis_config.has_no_limit,
+        redis_config.memory_limit_note,
     ),
 )
 """Status rules of the application, evaluated on the leader."""

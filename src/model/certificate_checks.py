@@ -18,13 +18,13 @@ import messages
 from core import pem
 from core.access import Material, digest
 
-LARGEST_CA_KIB = 64
+MAX_CA_KIB = 64
 """A larger CA file is a general-purpose bundle, which is never trusted as a whole.
 
 Redis accepts client certificates from every CA that it trusts. The CAs also go into the peer
 relation, which every hook reads.
 """
-_LEAST_RSA_BITS = 2048
+_MIN_RSA_BITS = 2048
 """OpenSSL refuses shorter keys."""
 
 
@@ -64,8 +64,8 @@ def check(
         is_misplaced = any(_has_key(each, public) for each in (*sent, *trusted))
         text = messages.NOT_FIRST if is_misplaced else messages.OTHER_KEY
         raise MaterialError(text.format(key=key_name, certificate=cert_name))
-    if isinstance(public, rsa.RSAPublicKey) and public.key_size < _LEAST_RSA_BITS:
-        raise MaterialError(messages.WEAK_KEY.format(name=key_name, bits=_LEAST_RSA_BITS))
+    if isinstance(public, rsa.RSAPublicKey) and public.key_size < _MIN_RSA_BITS:
+        raise MaterialError(messages.WEAK_KEY.format(name=key_name, bits=_MIN_RSA_BITS))
     path = _path(own, trusted, sent)
     if not any(each in trusted for each in path):
         issuer = path[-1].issuer.rfc4514_string()
@@ -90,7 +90,7 @@ def check(
     )
 
 
-def check_authorities(text: str, name: str) -> None:
+def check_cas(text: str, name: str) -> None:
     """Check that PEM text has at least one usable CA. OpenSSL ignores unusable ones."""
     trusted = _certificates(text, name)
     if not any(_is_root(each) and _is_current(each) for each in trusted):
@@ -98,7 +98,7 @@ def check_authorities(text: str, name: str) -> None:
 
 
 def is_bundle(text: str) -> bool:
-    return len(text) > LARGEST_CA_KIB * 1024
+    return len(text) > MAX_CA_KIB * 1024
 
 
 def intermediates(text: str, name: str) -> str:

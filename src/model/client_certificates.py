@@ -18,7 +18,7 @@ import messages
 from core import pem
 from core.access import InternalCertificate
 from errors import SecretError
-from model.certificate_checks import LARGEST_CA_KIB, MaterialError, check_authorities, is_bundle
+from model.certificate_checks import MAX_CA_KIB, MaterialError, check_cas, is_bundle
 
 OPTION = "tls-client-ca"
 KEY = "tls-ca"
@@ -66,9 +66,9 @@ def client_authorities(content: Mapping[str, str]) -> str:
         raise SecretError(messages.CLIENT_CA_NO_KEY)
     text = pem.blocks_of_secret(content[KEY], b"CERTIFICATE", pem.CLIENT_AUTH)
     if is_bundle(text):
-        raise SecretError(messages.CLIENT_CA_TOO_LARGE.format(most=LARGEST_CA_KIB))
+        raise SecretError(messages.CLIENT_CA_TOO_LARGE.format(most=MAX_CA_KIB))
     try:
-        check_authorities(text, f"{OPTION}: {KEY}")
+        check_cas(text, f"{OPTION}: {KEY}")
     except MaterialError as e:
         raise SecretError(str(e)) from e
     return "".join(map(ssl.DER_cert_to_PEM_cert, pem.decode(text)))

@@ -18,11 +18,11 @@ import messages
 from core import acl, rights
 from core.valkey_interface import (
     ALIASES,
+    CUSTOM_CREDENTIAL_KEYS,
     DATA,
     ENDPOINTS,
     EXTERNAL,
     MODE,
-    OWN_NAME,
     PERMISSIONS,
     READ_ONLY,
     REQUEST_ID,
@@ -98,7 +98,7 @@ def _request(request_id: str, entry: Mapping[str, object], alias: str = RESOURCE
         resource, problem = "", messages.WHY_BAD_PREFIX
     elif salt != named_salt:
         problem = messages.WHY_BAD_ID
-    elif any(entry.get(key) for key in OWN_NAME):
+    elif any(entry.get(key) for key in CUSTOM_CREDENTIAL_KEYS):
         problem = messages.WHY_OWN_NAME
     try:
         rules = _rules(entry.get(PERMISSIONS) or [], acl.prefix(resource))

@@ -15,7 +15,7 @@ from ops import pebble
 
 import constants as c
 from errors import JobError, NoRoomError, WorkloadError
-from workload.container import errors_of_pebble
+from workload.container import translate_pebble_errors
 
 logger = logging.getLogger(__name__)
 
@@ -47,7 +47,7 @@ class AgentCommands:
 
     def server_user(self) -> User:
         """Return the user and group of Redis or Sentinel, from the Pebble plan."""
-        with errors_of_pebble(self._name):
+        with translate_pebble_errors(self._name):
             server = self._client.get_plan().services.get(self._name)
         if server is None:
             raise WorkloadError(f"Pebble of {self._name}: the charm's services are not there yet")
@@ -86,7 +86,7 @@ class AgentCommands:
     ) -> None:
         user, group = run_as or (None, None)
         stderr = io.StringIO()
-        with errors_of_pebble(self._name):
+        with translate_pebble_errors(self._name):
             process = self._client.exec(
                 [c.AGENT, *words],
                 # Pebble defaults to the user's home directory, which may not exist.
@@ -110,7 +110,7 @@ class AgentCommands:
         """Run a streaming command as the Redis user, without a timeout."""
         user, group = self.server_user()
         # Loopback works because the containers of a pod share a network namespace.
-        with errors_of_pebble(self._name), socket.create_server(("127.0.0.1", 0)) as server:
+        with translate_pebble_errors(self._name), socket.create_server(("127.0.0.1", 0)) as server:
             server.settimeout(_CONNECT_LIMIT_S)
             process = self._client.exec(
                 [c.AGENT, command, str(server.getsockname()[1])],
@@ -122,7 +122,7 @@ class AgentCommands:
             connection = server.accept()[0]
 
         def wait() -> str:
-            with errors_of_pebble(self._name):
+            with translate_pebble_errors(self._name):
                 try:
                     output, result = process.wait_output()
                 except pebble.ExecError as e:

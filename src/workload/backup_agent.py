@@ -18,7 +18,7 @@ from ops import pebble
 import constants as c
 from core.timelines import Flush, Segment
 from workload.agent_commands import AgentCommands, Exchange
-from workload.container import errors_of_pebble
+from workload.container import translate_pebble_errors
 from workload.spool import Spool
 
 LARGE_SEGMENT_BYTES = 32 << 20
@@ -157,7 +157,7 @@ class BackupAgent:
         return Measurement(found["bytes"], found["percent"])
 
     def redis_conf(self) -> str:
-        with errors_of_pebble(c.REDIS), self._redis.pull(c.REDIS_CONF) as file:
+        with translate_pebble_errors(c.REDIS), self._redis.pull(c.REDIS_CONF) as file:
             return file.read()
 
     def note_backup(self, name: str) -> None:
@@ -165,11 +165,11 @@ class BackupAgent:
         if name:
             self._commands.write_as_user(c.BACKUP_STATE, name)
             return
-        with errors_of_pebble(c.REDIS):
+        with translate_pebble_errors(c.REDIS):
             self._redis.remove_path(c.BACKUP_STATE, recursive=True)
 
     def publish(self, progress: ArchiveProgress) -> None:
-        with errors_of_pebble(c.REDIS):
+        with translate_pebble_errors(c.REDIS):
             self._redis.push(c.ARCHIVE_PROGRESS, encode(progress), permissions=0o644)
 
     def notify(self) -> None:

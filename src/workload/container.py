@@ -33,7 +33,7 @@ _EMPTY_AOF_BYTES = 96
 
 
 @contextlib.contextmanager
-def errors_of_pebble(name: str) -> Iterator[None]:
+def translate_pebble_errors(name: str) -> Iterator[None]:
     """Convert Pebble and connection errors to WorkloadError."""
     try:
         yield
@@ -43,7 +43,7 @@ def errors_of_pebble(name: str) -> Iterator[None]:
 
 @contextlib.contextmanager
 def pebble_errors(container: ops.Container) -> Iterator[ops.Container]:
-    with errors_of_pebble(container.name):
+    with translate_pebble_errors(container.name):
         yield container
 
 

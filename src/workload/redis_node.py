@@ -182,7 +182,7 @@ def _is_full(info: Mapping[str, Any]) -> bool:
     return info.get("maxmemory_policy") == "noeviction" and 0 < limit < taken
 
 
-def _count_claims(client: redis.Redis) -> int:
+def _count_handover_locks(client: redis.Redis) -> int:
     """Count the connections that hold the handover lock, without those of dead processes."""
     # The operator user subscribes only to the handover channel and STAY_CHANNEL.
     found = ask(client, "CLIENT LIST", "TYPE", "pubsub")
@@ -279,7 +279,9 @@ class RedisNode:
                     raise reply
             role, info, channels, latest = replies[:4]
             subscribers = dict(channels)
-            handover_claims = _count_claims(client) if subscribers[c.HANDOVER_CHANNEL] else 0
+            handover_claims = (
+                _count_handover_locks(client) if subscribers[c.HANDOVER_CHANNEL] else 0
+            )
             has_modules = asks_modules and info.get("modules") and not info["loading"]
             modules = _modules(client) if has_modules else frozenset[str]()
         if info["loading"] or info.get("master_port") == BACKUP_PORT:
@@ -326,7 +328,7 @@ class RedisNode:
             # A dump ends with two bytes for the format and a checksum of eight bytes.
             return int.from_bytes(client.function_dump()[-10:-8], "little")  # type: ignore
 
-    def rewrite_log(self) -> None:
+    def rewrite_aof(self) -> None:
         """Rewrite the AOF and wait for completion."""
         deadline_s = time.monotonic() + c.MODULE_OFF_LIMIT_S
         with self._connect() as client:
@@ -372,7 +374,7 @@ def serve_certificate(host: str, serves: ServedCertificate, access: Access) -> N
         ask(client, "CONFIG SET", *pairs)
 
 
-def cut_connections(host: str, access: Access) -> None:
+def close_connections(host: str, access: Access) -> None:
     """Close the connections of clients and standbys, and the one to the primary."""
     with connect(host, c.REDIS_PORT, access) as client:
         for kind in ("master", "pubsub", "normal"):

@@ -26,7 +26,7 @@ from xml.etree.ElementTree import Element
 from backups.store import transport
 from backups.store.failures import MissingError, Refusal, Retries, StoreError, element
 from backups.store.settings import DEFAULT_REGION, S3Settings
-from backups.store.signature import Request, signed_headers
+from backups.store.signature import HttpRequest, signed_headers
 from backups.store.transport import Response, Transport
 
 logger = logging.getLogger(__name__)
@@ -189,7 +189,7 @@ class S3Bucket:
             digest = hashlib.md5(body, usedforsecurity=False).digest()
             headers["content-md5"] = base64.b64encode(digest).decode()
         path = f"{url.path}/{quote(key)}" if key else url.path or "/"
-        request = Request(method, path, query or {}, headers, body)
+        request = HttpRequest(method, path, query or {}, headers, body)
 
         def attempt() -> Response:
             now = datetime.now(timezone.utc)

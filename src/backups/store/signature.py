@@ -14,7 +14,7 @@ _ALGORITHM = "AWS4-HMAC-SHA256"
 
 
 @dataclass(frozen=True)
-class Request:
+class HttpRequest:
     method: str
     path: str
     """URL-encoded."""
@@ -33,7 +33,7 @@ class Request:
 
 
 def signed_headers(
-    request: Request, access_key: str, secret_key: str, region: str, now_utc: datetime
+    request: HttpRequest, access_key: str, secret_key: str, region: str, now_utc: datetime
 ) -> dict[str, str]:
     """Return the request's headers with the signature headers added."""
     time = f"{now_utc:%Y%m%dT%H%M%SZ}"
