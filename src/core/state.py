@@ -81,11 +81,11 @@ class RolloutView:
     """This unit's digest; empty if unknown."""
     recorded: str = ""
     """The default digest for units that publish none; empty until recorded."""
-    said: Mapping[str, str] = field(default_factory=dict)
+    published: Mapping[str, str] = field(default_factory=dict)
     """Published digests by host."""
 
     def of(self, host: str) -> str:
-        return self.said.get(host, self.recorded)
+        return self.published.get(host, self.recorded)
 
 
 @dataclass(frozen=True)

@@ -83,7 +83,7 @@ def leader_steps(state: ClusterState) -> Iterator[Step]:
 
 def _is_new(state: ClusterState, view: RolloutView) -> bool:
     """Whether this is the initial deployment, in which all units run the same charm."""
-    return not (view.recorded or view.said or state.initialised)
+    return not (view.recorded or view.published or state.initialised)
 
 
 def hosts_not_refreshed(state: ClusterState) -> tuple[str, ...]:

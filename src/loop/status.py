@@ -294,7 +294,7 @@ def _agreed_primary_down(state: ClusterState) -> str | None:
     return health.why_primary_is_down(state, primary, known)
 
 
-# Planned work that looks like a fault
+# Suppress faults that a restore or a TLS rollout explains
 
 
 def _primary_answers(state: ClusterState) -> bool:
