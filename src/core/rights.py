@@ -3,8 +3,8 @@
 
 """Validates custom ACL rules and turns them into a user's effective permissions.
 
-``parse`` accepts only key, channel and command rules, and normalises them. ``on_nodes`` appends
-the charm's restrictions, which override any earlier rule.
+``parse`` accepts only key, channel and command rules, and normalises them.
+``on_nodes`` appends the charm's restrictions, which override any earlier rule.
 """
 
 import re
