@@ -1,11 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""An in-memory cluster of Redis and Sentinel nodes that stands behind redis-py's ``Redis`` class.
+"""An in-memory Redis and Sentinel cluster that replaces redis-py's ``Redis`` class.
 
-It answers the commands that the adapters use, as Redis 7.0 does, and has a clock of its own that
-only a sleep moves. ``tests/functional/test_adapters.py`` runs the same tests on it and on real
-processes, so what it says can be believed.
+It implements the Redis 7.0 commands that the adapters use, on a simulated clock.
+``tests/functional/test_adapters.py`` runs the same tests against it and against real processes.
 """
 
 from tests.fakes.clients import FakeClient, FakeWriter

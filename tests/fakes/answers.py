@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What clients of the processes see, as redis-py returns it."""
+"""Replies of the fake Redis and Sentinel, in the form that redis-py returns."""
 
 from __future__ import annotations
 
@@ -15,17 +15,16 @@ from tests.fakes.clients import FakeClient
 from tests.fakes.nodes import FakeRedis, FakeSentinel, Known
 from tests.fakes.processes import Processes
 
-WORDS = {
+NON_NUMERIC_SETTINGS = {
     "maxmemory-policy",
     "notify-keyspace-events",
     "appendfsync",
     "propagation-error-behavior",
 }
-"""The settings whose values are no numbers."""
 
 
 class Answers(Processes):
-    """The processes, behind redis-py's ``Redis`` class."""
+    """Handles client commands for the simulated processes."""
 
     def _client(self, host: str, port: int, username: str, password: str, **_: Any) -> FakeClient:
         return FakeClient(self, host, port, username, password)
@@ -43,7 +42,7 @@ class Answers(Processes):
         return node
 
     def answer(self, client: FakeClient, command: tuple[Any, ...]) -> Any:
-        """Answer one command as redis-py returns it; raises what redis-py raises."""
+        """Execute one command; replies and exceptions are those of redis-py."""
         with self._lock:
             self.before_command(client.host, command)
             words = " ".join(str(word) for word in command).split()
@@ -57,7 +56,7 @@ class Answers(Processes):
                 self.passwords.pop((kind, client.host), None)
                 return "OK"
             if words == ["ACL", "LIST"]:
-                # ``tests.unit.accounts`` has what the nodes know of users.
+                # ACL users are faked separately, in tests/unit/support/node_users.py.
                 raise redis.ResponseError("unknown command 'ACL'")
             if is_redis:
                 return self._answer_redis(node, client, words)
@@ -70,7 +69,7 @@ class Answers(Processes):
         return self.admin_passwords.get((kind, host), own) if user == "default" else None
 
     def _answer_redis(self, node: FakeRedis, client: FakeClient, words: list[str]) -> Any:
-        # While it loads Redis answers questions on itself, and nothing else.
+        # While loading, Redis accepts only administrative commands.
         if node.loading and words[0] not in ("ROLE", "INFO", "CONFIG", "CLIENT"):
             raise redis.BusyLoadingError("LOADING Redis is loading the dataset in memory")
         match words:
@@ -93,8 +92,8 @@ class Answers(Processes):
                 return True
             case ["CONFIG", "SET", name, *values]:
                 value = "".join(values)
-                is_word = name in WORDS
-                if name not in node.settings or not (value.lstrip("-").isdigit() or is_word):
+                is_text = name in NON_NUMERIC_SETTINGS
+                if name not in node.settings or not (value.lstrip("-").isdigit() or is_text):
                     raise redis.ResponseError(f"CONFIG SET failed (possibly related to '{name}')")
                 node.settings[name] = value
                 return True
@@ -112,8 +111,8 @@ class Answers(Processes):
                 node.paused_until = 0.0
                 return "OK"
             case ["PUBSUB", "NUMSUB", *channels]:
-                heard = [channel for host, channel, _ in self.subscriptions if host == client.host]
-                return [(channel, heard.count(channel)) for channel in channels]
+                subscribed = [channel for host, channel, _ in self.subscriptions if host == client.host]
+                return [(channel, subscribed.count(channel)) for channel in channels]
             case ["CLIENT", "LIST", "TYPE", "pubsub"]:
                 began = [time for host, _, time in self.subscriptions if host == client.host]
                 return [
@@ -126,7 +125,7 @@ class Answers(Processes):
         raise redis.ResponseError(f"unknown command {words}")
 
     def _info(self, node: FakeRedis) -> dict[str, Any]:
-        in_step = len(self._in_step(node.host))
+        in_sync = len(self._in_step(node.host))
         info: dict[str, Any] = {
             "redis_version": node.version,
             "uptime_in_seconds": "100",
@@ -134,7 +133,7 @@ class Answers(Processes):
             "loading": int(node.loading),
             "aof_last_write_status": "ok" if node.persists else "err",
             "role": "master" if node.primary is None else "slave",
-            "connected_slaves": in_step,
+            "connected_slaves": in_sync,
             "master_repl_offset": node.offset,
             "used_memory": 1_000_000,
         }
@@ -150,7 +149,7 @@ class Answers(Processes):
                 "slave_priority": node.priority,
             }
         if node.settings["min-replicas-to-write"] != "0":
-            info["min_slaves_good_slaves"] = in_step
+            info["min_slaves_good_slaves"] = in_sync
         return info
 
     def _answer_sentinel(self, node: FakeSentinel, words: list[str]) -> Any:
@@ -185,13 +184,13 @@ class Answers(Processes):
             case ["SENTINEL", "SENTINELS", _]:
                 return [["name", h, "ip", h, "flags", "sentinel"] for h in node.others]
             case ["SENTINEL", "CKQUORUM", _]:
-                awake = 1 + sum(not node.is_down(at, self.now) for at in node.others.values())
+                usable = 1 + sum(not node.is_down(at, self.now) for at in node.others.values())
                 majority = (1 + len(node.others)) // 2 + 1
-                if awake < max(node.quorum, majority):
-                    lacks = "the majority" if awake < majority else "the specified quorum"
+                if usable < max(node.quorum, majority):
+                    lacks = "the majority" if usable < majority else "the specified quorum"
                     text = f"Not enough available Sentinels to reach {lacks}"
-                    raise redis.ResponseError(f"NOQUORUM {awake} usable Sentinels. {text}")
-                return f"OK {awake} usable Sentinels."
+                    raise redis.ResponseError(f"NOQUORUM {usable} usable Sentinels. {text}")
+                return f"OK {usable} usable Sentinels."
             case ["SENTINEL", "SET", _, *pairs]:
                 for name, value in itertools.zip_longest(pairs[::2], pairs[1::2]):
                     self._set_option(node, name, value)

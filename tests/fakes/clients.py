@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The classes of redis-py that the adapters use, and a client that writes."""
+"""Fakes of the redis-py classes that the adapters use, and a client that writes continuously."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ if TYPE_CHECKING:
 
 
 class FakeClient:
-    """Stands in for ``redis.Redis``."""
+    """Fake ``redis.Redis``."""
 
     def __init__(self, cluster: Answers, host: str, port: int, username: str, password: str):
         self.host, self.port, self.username, self.password = host, port, username, password
         self.connection_pool = SimpleNamespace()
-        """The charm gives it a class of connections for TLS."""
+        """The charm sets the pool's connection class for TLS."""
         self.cluster = cluster
         cluster.open_clients += 1
 
@@ -43,28 +43,28 @@ class FakeClient:
 
 
 class FakePubSub:
-    """Stands in for redis-py's subscriptions of one connection."""
+    """Fake ``redis.client.PubSub`` with at most one subscription."""
 
     def __init__(self, client: FakeClient):
         self._client = client
-        self._made: tuple[str, str, float] | None = None
+        self._subscription: tuple[str, str, float] | None = None
 
     def subscribe(self, channel: str) -> None:
         self._client.execute_command("SUBSCRIBE", channel)
-        self._made = self._client.cluster.subscriptions[-1]
+        self._subscription = self._client.cluster.subscriptions[-1]
 
     def get_message(self, timeout: float) -> dict[str, Any]:
-        assert self._made
-        return {"type": "subscribe", "channel": self._made[1], "data": 1}
+        assert self._subscription
+        return {"type": "subscribe", "channel": self._subscription[1], "data": 1}
 
     def close(self) -> None:
-        if self._made:
-            self._client.cluster.subscriptions.remove(self._made)
-            self._made = None
+        if self._subscription:
+            self._client.cluster.subscriptions.remove(self._subscription)
+            self._subscription = None
 
 
 class FakePipeline:
-    """Stands in for a pipeline without a transaction."""
+    """Fake non-transactional pipeline."""
 
     def __init__(self, client: FakeClient):
         self._client = client
@@ -92,7 +92,7 @@ class FakePipeline:
 
 
 class FakeWriter:
-    """Numbers its writes and remembers those that were acknowledged."""
+    """A client that writes numbered keys and records the acknowledged ones."""
 
     _runs = itertools.count()
 
@@ -103,10 +103,10 @@ class FakeWriter:
         self._number = 0
         self.acknowledged: set[str] = set()
         self.refused: list[str] = []
-        """The answers to writes that were refused."""
+        """Error replies to rejected writes."""
 
     def write(self) -> None:
-        """Try one write; a client that is refused asks the Sentinels where to go."""
+        """Try one write; on an error, look up the primary through Sentinel."""
         self._number += 1
         key = f"{self._prefix}-{self._number}"
         try:
@@ -114,21 +114,21 @@ class FakeWriter:
             self.acknowledged.add(key)
         except redis.ResponseError as e:
             self.refused.append(str(e))
-            self._find()
+            self._discover_primary()
         except redis.RedisError:
-            self._find()
+            self._discover_primary()
 
-    def _find(self) -> None:
-        for host, watcher in self._cluster.sentinels.items():
-            if self._cluster.reaches(None, self._cluster.sentinels, host) and watcher.primary:
-                self._target = str(watcher.advertised)
+    def _discover_primary(self) -> None:
+        for host, sentinel in self._cluster.sentinels.items():
+            if self._cluster.reaches(None, self._cluster.sentinels, host) and sentinel.primary:
+                self._target = str(sentinel.advertised)
                 return
 
     def go_on(self, count: int = 20) -> None:
-        """Return when so many more writes were acknowledged."""
-        aim = len(self.acknowledged) + count
-        self._cluster.eventually(lambda: len(self.acknowledged) >= aim, "the writer goes on")
+        """Advance the clock until ``count`` more writes are acknowledged."""
+        target = len(self.acknowledged) + count
+        self._cluster.eventually(lambda: len(self.acknowledged) >= target, "the writer goes on")
 
     def lost(self) -> set[str]:
-        """Return the acknowledged writes that the present primary does not have."""
+        """Return the acknowledged writes that the current primary lacks."""
         return self.acknowledged - self._cluster.keys(self._cluster.primary)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The application that the processes form, as tests make it, disturb it and look at it."""
+"""The tests' interface to the fake cluster: set-up, fault injection and inspection."""
 
 from __future__ import annotations
 
@@ -27,26 +27,26 @@ from workload.redis_node import RedisNode
 
 
 class Cluster(Answers):
-    """All nodes of one application, and their clock."""
+    """All Redis and Sentinel nodes of one application, on a simulated clock."""
 
-    # Making it
+    # Set-up and faults
 
     def install(self, monkeypatch: pytest.MonkeyPatch) -> Cluster:
-        """Stand behind redis-py, with the cluster's clock in the place of the adapters'."""
+        """Patch redis-py to use this cluster, and tenacity to use its clock."""
         monkeypatch.setattr(redis, "Redis", self._client)
         monkeypatch.setattr("tenacity.time", self)
         monkeypatch.setattr("tenacity.nap.time", self)
         return self
 
     def add(self, host: str) -> None:
-        """Make room for a node; nothing of it runs yet."""
+        """Add a stopped Redis and Sentinel."""
         self.redises[host] = FakeRedis(host, settings=default_settings(), peers=self.hosts)
         self.sentinels[host] = FakeSentinel(host)
 
     def form(self, keys: Iterable[str] = ()) -> Cluster:
-        """Make all nodes of the application run, in step and at rest."""
+        """Start all nodes and wait until the cluster is stable."""
         first = self.hosts[0]
-        fence = write_guard_of(len(self.hosts))
+        write_guard = write_guard_of(len(self.hosts))
         for host in self.hosts:
             self.add(host)
         for host in self.hosts:
@@ -56,17 +56,17 @@ class Cluster(Answers):
             node.primary = None if host == first else first
             node.keys = list(keys)
             node.linked = host != first
-            node.settings["min-replicas-to-write"] = fence
+            node.settings["min-replicas-to-write"] = write_guard
         self.settle()
         return self
 
     def start_sentinel(self, host: str, primary: str, quorum: int) -> None:
-        """Start a Sentinel; without state from before it watches what it is given."""
+        """Start a Sentinel; ``primary`` and ``quorum`` apply only if it has no saved state."""
         node = self.sentinels[host]
         node.running = True
         if node.primary is None:
             node.watch(primary, quorum, self.now)
-            # At rest it has what the charm gives it.
+            # Start with the options that the charm would set.
             state = ClusterState(self.app, host, config=Config(self.down_after_ms))
             wanted = sentinel_options(state)
             node.options = {name: wanted[name] for name in node.options}
@@ -75,7 +75,7 @@ class Cluster(Answers):
         node.ok_at = self.now
 
     def start(self, host: str) -> None:
-        """Start what of a node does not run; Redis through the guarded start."""
+        """Start a host's Sentinel and Redis unless they are running."""
         if not self.sentinels[host].running:
             self.start_sentinel(host, self.hosts[0], len(self.hosts) // 2 + 1)
         self.start_redis(host)
@@ -95,7 +95,7 @@ class Cluster(Answers):
             watcher = self.sentinels[host]
             failover, watcher.failover, watcher.running = watcher.failover, None, False
             if failover and failover.seen is not None:
-                # Its file names the new primary from the moment it saw the promotion.
+                # Sentinel saves the new primary to its config as soon as it sees the promotion.
                 self._switch(watcher, str(watcher.primary), failover.target)
 
     def freeze(self, host: str) -> None:
@@ -105,7 +105,7 @@ class Cluster(Answers):
         self.redises[host].frozen = self.sentinels[host].frozen = False
 
     def hand_over(self, source: str, target: str) -> None:
-        """Do what the pod agent does with a handover; raises RefusedError."""
+        """Simulate the pod agent's handover; raises RefusedError."""
         old, new, watcher = self.redises[source], self.redises[target], self.sentinels[target]
         claim = (source, c.HANDOVER_CHANNEL, self.now)
         fit = old.running and old.primary is None and new.running and new.primary == source
@@ -140,7 +140,7 @@ class Cluster(Answers):
                     other.settings["replica-priority"] = str(ELIGIBLE)
 
     def leave_settings(self) -> None:
-        """Have the pod agents leave the settings as a test sets them."""
+        """Stop the simulated pod agents from overwriting settings that a test changes."""
         self.tends = False
 
     def _until(self, condition: Callable[[], bool]) -> None:
@@ -149,7 +149,7 @@ class Cluster(Answers):
             self.advance(STEP_S)
 
     def add_stranger(self, host: str) -> None:
-        """Add a replica with its Sentinel that is not among the hosts of the application."""
+        """Add a replica and a Sentinel on a host outside the application."""
         primary = self.primary
         self.add(host)
         self.start_sentinel(host, primary, len(self.hosts) // 2 + 1)
@@ -158,7 +158,7 @@ class Cluster(Answers):
     def remove_stranger(self, host: str) -> None:
         del self.redises[host], self.sentinels[host]
 
-    # What it is
+    # Inspection
 
     @property
     def access(self) -> Access:
@@ -172,12 +172,12 @@ class Cluster(Answers):
 
     @property
     def named(self) -> set[str | None]:
-        """The hosts that the Sentinels name as primary: one when they agree."""
+        """The hosts that the Sentinels report as primary."""
         return {self.sentinels[h].primary for h in self.hosts}
 
     @property
     def primary(self) -> str:
-        """The host that all Sentinels name."""
+        """The primary that all Sentinels agree on."""
         (primary,) = self.named
         return str(primary)
 
@@ -194,8 +194,8 @@ class Cluster(Answers):
         return set(self.redises[host].keys)
 
     def is_at_rest(self) -> bool:
-        """Whether all run, agree, are linked and eligible, and know each other exactly."""
-        everybody = set(self.hosts)
+        """Whether all nodes are up, in sync and eligible, and Sentinels know the topology."""
+        all_hosts = set(self.hosts)
         primaries = {self.sentinels[h].primary for h in self.hosts}
         if len(primaries) != 1:
             return False
@@ -207,19 +207,19 @@ class Cluster(Answers):
             and (watcher := self.sentinels[h]).running
             and watcher.failover is None
             and not watcher.primary_is_down(self.now)
-            and set(watcher.others) == everybody - {h}
-            and set(watcher.replicas) == everybody - {primary}
+            and set(watcher.others) == all_hosts - {h}
+            and set(watcher.replicas) == all_hosts - {primary}
             and all(k.priority and k.linked for k in watcher.replicas.values())
             for h in self.hosts
         )
 
     def settle(self) -> None:
-        """Bring all to rest again, whatever a test has left behind."""
+        """Resume and restart all nodes, and wait until the cluster is stable."""
         primary = next(h for h in self.hosts if self.redises[h].primary is None)
         for host in self.hosts:
             self.thaw(host)
             self.start(host)
-            # One that watches nothing is given a new file.
+            # Reconfigure a Sentinel that monitors no primary.
             self.start_sentinel(host, primary, len(self.hosts) // 2 + 1)
 
         def repair() -> bool:
@@ -231,17 +231,17 @@ class Cluster(Answers):
 
         self.eventually(repair, "all nodes are at rest")
 
-    def eventually(self, condition: Callable[[], bool], what: str, within_s: float = 60.0) -> None:
+    def eventually(self, condition: Callable[[], bool], description: str, within_s: float = 60.0) -> None:
         deadline = self.now + within_s
         while not condition():
             if self.now > deadline:
-                raise AssertionError(f"not within {within_s} s: {what}")
+                raise AssertionError(f"not within {within_s} s: {description}")
             self.advance(STEP_S)
 
     # Writes
 
     def write(self, host: str, key: str) -> None:
-        """Write a key; raises redis.RedisError when the node does not take it."""
+        """Write a key; raises redis.RedisError if the node rejects it."""
         node = self._reached(self.redises, host)
         if node.primary is not None:
             raise redis.ReadOnlyError("READONLY You can't write against a read only replica.")
@@ -253,7 +253,7 @@ class Cluster(Answers):
 
     @contextlib.contextmanager
     def writer(self) -> Iterator[FakeWriter]:
-        """Write in every step of the clock to whoever the Sentinels name."""
+        """Write to the primary on every clock tick while the context is open."""
         writer = FakeWriter(self)
         self.hooks.append(writer.write)
         writer.go_on()

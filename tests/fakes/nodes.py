@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What one Redis and one Sentinel remember."""
+"""State of a fake Redis and a fake Sentinel."""
 
 from __future__ import annotations
 
@@ -14,27 +14,25 @@ BYTES_PER_KEY = 100
 
 @dataclass
 class FakeRedis:
-    """One Redis."""
-
     host: str
     running: bool = False
     starting: bool = False
-    """The guarded start asks who is primary."""
+    """The pod agent is looking for the primary before it starts Redis."""
     frozen: bool = False
     primary: str | None = None
     keys: list[str] = field(default_factory=list)
-    """What it has, in the order it was written; it survives a restart."""
+    """Keys in write order; they survive a restart."""
     linked: bool = False
     lagging: bool = False
-    """Connected to its primary, but takes nothing over."""
+    """Connected to its primary, but applies no writes."""
     settings: dict[str, str] = field(default_factory=dict)
     file: dict[str, str] = field(default_factory=dict)
-    """Settings of its file, which it reads when it starts."""
+    """Settings in redis.conf, applied at start."""
     paused_until: float = 0.0
     persists: bool = True
     loading: bool = False
     peers: tuple[str, ...] = ()
-    """The hosts that its guarded start asks."""
+    """The hosts whose Sentinels the pod agent queries before it starts Redis."""
     may_start_empty: bool = False
     synced_since_start: bool = False
     noticed: int = 0
@@ -52,7 +50,7 @@ class FakeRedis:
 
 @dataclass
 class Known:
-    """A replica as a Sentinel knows it."""
+    """A Sentinel's view of a replica."""
 
     priority: int = ELIGIBLE
     linked: bool = True
@@ -63,7 +61,7 @@ class Known:
 
 @dataclass
 class Failover:
-    """What a Sentinel is in the middle of."""
+    """A failover in progress, with the times of its stages."""
 
     target: str
     started: float
@@ -74,7 +72,7 @@ class Failover:
 
 @dataclass
 class FakeSentinel:
-    """One Sentinel; without a primary it watches nothing."""
+    """One Sentinel; ``primary`` is None if it monitors nothing."""
 
     host: str
     running: bool = False
@@ -92,7 +90,7 @@ class FakeSentinel:
     )
     replicas: dict[str, Known] = field(default_factory=dict)
     others: dict[str, float] = field(default_factory=dict)
-    """By host: when it last said hello."""
+    """Time of the last hello message from each other Sentinel, by host."""
     info_at: float = -99.0
     ok_at: float = 0.0
     failover: Failover | None = None
@@ -109,7 +107,7 @@ class FakeSentinel:
 
     def forget(self, now: float) -> None:
         self.replicas, self.others, self.failover = {}, {}, None
-        # A reset Sentinel asks for INFO only when the period is over.
+        # After a reset, Sentinel waits a full period before it sends INFO.
         self.ok_at = self.info_at = now
 
     @property
@@ -124,18 +122,17 @@ class FakeSentinel:
 
     @property
     def advertised(self) -> str | None:
-        """The primary it tells the others of."""
+        """The primary that this Sentinel announces in hello messages."""
         failover = self.failover
         return failover.target if failover and failover.seen is not None else self.primary
 
 
 def write_guard_of(units: int) -> str:
-    """Return ``min-replicas-to-write`` of an application at rest."""
+    """Return the steady-state ``min-replicas-to-write`` for a number of units."""
     return str(units - (units // 2 + 1)) if units >= 3 else "0"
 
 
 def default_settings() -> dict[str, str]:
-    """Return what a Redis begins with."""
     return {
         "replica-priority": str(ELIGIBLE),
         "min-replicas-to-write": "0",

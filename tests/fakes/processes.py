@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the processes do by themselves while time passes: copy, look at each other, elect."""
+"""Background behaviour of the fake nodes: replication, monitoring and failover."""
 
 from __future__ import annotations
 
@@ -23,17 +23,17 @@ from tests.fakes.nodes import (
 STEP_S = 0.05
 HELLO_S = 2.0
 PROMOTION_S = 0.15
-"""From SENTINEL FAILOVER until the target takes writes."""
+"""Time from SENTINEL FAILOVER until the target accepts writes."""
 RECONFIGURE_S = 1.0
-"""From the promotion being seen until the Sentinel that executes calls the failover ended."""
+"""Time from observing the promotion until the leading Sentinel ends the failover."""
 CONVERT_S = 10.0
-"""How long a second primary lives before the Sentinels make it a replica."""
-NOTICED_LIMIT_MS = 4000
-"""How long a start waits for a failover that Sentinels may be about to begin."""
+"""Time until Sentinel reconfigures a node that has the wrong role or primary."""
+FAILOVER_WAIT_MS = 4000
+"""How long a restarting primary that is reported down waits for a failover."""
 
 
 class Processes:
-    """All processes of one application, and their clock."""
+    """The Redis, Sentinel and pod agent processes of one application, on a simulated clock."""
 
     def __init__(
         self,
@@ -46,9 +46,9 @@ class Processes:
         self.password = password
         self.watcher_password = "watcher-pw"
         self.passwords: dict[tuple[str, str], str] = {}
-        """By (``redis`` or ``sentinel``, host): a changed password of the charm's user."""
+        """Overrides of the operator user's password, by (container, host)."""
         self.admin_passwords: dict[tuple[str, str], str] = {}
-        """The same of the administrator: ``admin-pw`` and ``sentinel-admin-pw`` by themselves."""
+        """Overrides of the default user's password, by (container, host)."""
         self.hosts = tuple(hosts)
         self.down_after_ms = down_after_ms
         self.now = 1000.0
@@ -56,25 +56,24 @@ class Processes:
         self.sentinels: dict[str, FakeSentinel] = {}
         self.unresolvable: set[str] = set()
         self.cut: set[str] = set()
-        """Hosts that no other host reaches."""
+        """Hosts isolated by a network partition."""
         self.asker: str | None = None
-        """The host that the clients run on; it reaches itself also when it is cut off."""
+        """The host that clients connect from; a partitioned host still reaches itself."""
         self.subscriptions: list[tuple[str, str, float]] = []
-        """Host, channel and beginning of each."""
+        """Host, channel and start time of each subscription."""
         self.open_clients = 0
-        """How many connections were not closed yet."""
         self.asked: list[tuple[str, int, tuple[Any, ...]]] = []
-        """Every command: host, port, words."""
+        """Host, port and arguments of every command received."""
         self.hooks: list[Callable[[], None]] = []
-        """Called in every step of the clock."""
+        """Callbacks run on every clock tick."""
         self.before_command: Callable[[str, tuple[Any, ...]], None] = lambda host, command: None
         self.tends = False
-        """The pod agents keep the settings of their Redis."""
+        """Whether pod agents manage ``replica-priority`` and ``min-replicas-to-write``."""
         self._next_hello = 0.0
         self._lock = threading.RLock()
 
     def __getstate__(self) -> dict[str, Any]:
-        """Return what a copy begins with: everything but the lock."""
+        """Leave out the lock, which cannot be copied."""
         return {name: value for name, value in vars(self).items() if name != "_lock"}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
@@ -88,7 +87,6 @@ class Processes:
         self.advance(seconds)
 
     def advance(self, seconds: float) -> None:
-        """Let time pass."""
         with self._lock:
             while seconds > 1e-9:
                 step = min(seconds, STEP_S)
@@ -104,27 +102,24 @@ class Processes:
                 self._guarded_start(node)
             self._replicate(node)
             if self.tends and node.running and not node.frozen:
-                self._tend(node)
-        says_hello = self.now >= self._next_hello
-        if says_hello:
+                self._manage_settings(node)
+        is_hello_due = self.now >= self._next_hello
+        if is_hello_due:
             self._next_hello = self.now + HELLO_S
-        for watcher in self.sentinels.values():
-            if watcher.running and not watcher.frozen and watcher.primary:
-                self._observe(watcher)
-                self._listen(watcher, says_hello)
-                self._go_on_with_failover(watcher)
-                self._elect(watcher)
+        for sentinel in self.sentinels.values():
+            if sentinel.running and not sentinel.frozen and sentinel.primary:
+                self._observe(sentinel)
+                self._receive_hellos(sentinel, is_hello_due)
+                self._advance_failover(sentinel)
+                self._elect(sentinel)
 
     def reaches(
         self, source: str | None, nodes: dict[str, Any], host: str, by: str = c.SENTINEL
     ) -> bool:
-        """Whether a process of that kind on a host answers somebody on another host.
+        """Whether ``nodes[host]`` is up and reachable from the host ``source``.
 
-        Args:
-            source: the other host; None: it is none of the application's.
-            nodes: all of the kind that is to answer.
-            host: the host that is to answer.
-            by: what asks: a kind of node, or ``script``.
+        ``source`` is None for a client outside the application. ``by`` is the connecting process:
+        ``redis``, ``sentinel`` or ``agent``.
         """
         node = nodes.get(host)
         if node is None or not node.running or node.frozen or host in self.unresolvable:
@@ -135,7 +130,7 @@ class Processes:
         return source is None or self.connects((by, source), (kind, host))
 
     def connects(self, source: tuple[str, str], target: tuple[str, str]) -> bool:
-        """Whether two that reach each other speak alike; each is a kind and a host."""
+        """Whether two (process, host) pairs have compatible TLS settings."""
         return True
 
     def _in_step(self, primary: str) -> list[str]:
@@ -152,7 +147,7 @@ class Processes:
         if source is None or not self.reaches(node.host, self.redises, node.primary, by=c.REDIS):
             node.linked = False
             return
-        # A replica of a replica is linked only while that one is.
+        # A chained replica is in sync only while its source is.
         node.linked = source.primary is None or source.linked
         if node.linked and not node.lagging:
             node.keys = list(source.keys)
@@ -161,8 +156,8 @@ class Processes:
             # What watch-sync does.
             node.settings["replica-priority"] = str(ELIGIBLE)
 
-    def _tend(self, node: FakeRedis) -> None:
-        """Do what the pod agent does beside a Redis that serves."""
+    def _manage_settings(self, node: FakeRedis) -> None:
+        """Set the replica priority and the write guard as the pod agent does."""
         primary = node.primary or node.host
         if any(s[:2] == (primary, c.HANDOVER_CHANNEL) for s in self.subscriptions):
             return
@@ -188,58 +183,58 @@ class Processes:
         ]
         named = [v.primary for v in views]
         primary = next((p for p in named if named.count(p) > len(node.peers) / 2), None)
-        moving = any(v.failover for v in views)
-        is_noticed = any(v.primary_is_down(self.now) for v in views)
-        node.noticed = node.noticed + 1 if is_noticed else 0
+        is_failing_over = any(v.failover for v in views)
+        is_reported_down = any(v.primary_is_down(self.now) for v in views)
+        node.noticed = node.noticed + 1 if is_reported_down else 0
         if primary not in (None, node.host):
             self._become(node, primary)
-        elif primary and moving:
+        elif primary and is_failing_over:
             return
         elif primary and node.keys:
-            noticed_ms = 1000 * STEP_S * node.noticed
+            down_ms = 1000 * STEP_S * node.noticed
             replaceable = any(
                 known.priority and not v.is_down(known.ok_at, self.now)
                 for v in views
                 for known in v.replicas.values()
             )
-            if not node.noticed or not replaceable or noticed_ms > NOTICED_LIMIT_MS:
+            if not node.noticed or not replaceable or down_ms > FAILOVER_WAIT_MS:
                 self._become(node, None)
         elif node.may_start_empty and not node.keys:
             node.may_start_empty = False
             self._become(node, None)
         elif primary and not node.noticed:
             for host in node.peers:
-                watcher = self.sentinels.get(host)
-                if watcher and host != node.host and self._start_failover(watcher, forced=True):
+                sentinel = self.sentinels.get(host)
+                if sentinel and host != node.host and self._start_failover(sentinel, forced=True):
                     return
 
     def _become(self, node: FakeRedis, primary: str | None) -> None:
-        fence = write_guard_of(len(node.peers))
+        write_guard = write_guard_of(len(node.peers))
         node.settings = default_settings() | {
             "replica-priority": str(ELIGIBLE if primary is None else NOT_ELIGIBLE),
-            "min-replicas-to-write": fence,
+            "min-replicas-to-write": write_guard,
             **node.file,
         }
         node.primary = primary
         node.running, node.starting = True, False
         node.linked = node.synced_since_start = False
 
-    def _observe(self, watcher: FakeSentinel) -> None:
-        """PING and INFO of the primary and of each replica."""
-        primary = str(watcher.primary)
-        period_s = int(watcher.periods_ms["info-period"]) / 1000
-        if self.reaches(watcher.host, self.redises, primary):
-            watcher.ok_at = self.now
-            if self.now - watcher.info_at >= period_s:
-                watcher.info_at = self.now
+    def _observe(self, sentinel: FakeSentinel) -> None:
+        """Simulate a Sentinel's PING and INFO to the primary and each replica."""
+        primary = str(sentinel.primary)
+        period_s = int(sentinel.periods_ms["info-period"]) / 1000
+        if self.reaches(sentinel.host, self.redises, primary):
+            sentinel.ok_at = self.now
+            if self.now - sentinel.info_at >= period_s:
+                sentinel.info_at = self.now
                 for host, node in self.redises.items():
                     if node.running and node.primary == primary and not node.frozen:
-                        watcher.replicas.setdefault(host, Known(ok_at=self.now))
-        if watcher.primary_is_down(self.now) or watcher.failover:
+                        sentinel.replicas.setdefault(host, Known(ok_at=self.now))
+        if sentinel.primary_is_down(self.now) or sentinel.failover:
             period_s = min(period_s, 1.0)
-        for host, known in watcher.replicas.items():
-            if not self.reaches(watcher.host, self.redises, host):
-                known.linked = known.linked and not watcher.is_down(known.ok_at, self.now)
+        for host, known in sentinel.replicas.items():
+            if not self.reaches(sentinel.host, self.redises, host):
+                known.linked = known.linked and not sentinel.is_down(known.ok_at, self.now)
                 continue
             known.ok_at = self.now
             if self.now - known.info_at < period_s:
@@ -247,105 +242,105 @@ class Processes:
             known.info_at = self.now
             node = self.redises[host]
             known.priority, known.linked = node.priority, node.linked
-            failover = watcher.failover
+            failover = sentinel.failover
             if failover and host == failover.target and failover.promoted and not failover.seen:
                 failover.seen = self.now
-                watcher.epoch = 1 + max(s.epoch for s in self.sentinels.values())
-                self._on_switch(watcher, primary, host)
-            self._correct(watcher, host, known, node)
+                sentinel.epoch = 1 + max(s.epoch for s in self.sentinels.values())
+                self._on_switch(sentinel, primary, host)
+            self._reconfigure_replica(sentinel, host, known, node)
 
-    def _correct(self, watcher: FakeSentinel, host: str, known: Known, node: FakeRedis) -> None:
-        """After ten seconds a Sentinel makes a known node follow the primary it names."""
-        if watcher.failover or node.primary == watcher.primary:
+    def _reconfigure_replica(self, sentinel: FakeSentinel, host: str, known: Known, node: FakeRedis) -> None:
+        """Point a misconfigured node at the primary after ``CONVERT_S``, as Sentinel does."""
+        if sentinel.failover or node.primary == sentinel.primary:
             known.wrong_since = None
         elif known.wrong_since is None:
             known.wrong_since = self.now
-        elif self.now - known.wrong_since > CONVERT_S and not watcher.primary_is_down(self.now):
-            node.primary, node.linked = watcher.primary, False
+        elif self.now - known.wrong_since > CONVERT_S and not sentinel.primary_is_down(self.now):
+            node.primary, node.linked = sentinel.primary, False
 
-    def _listen(self, watcher: FakeSentinel, says_hello: bool) -> None:
+    def _receive_hellos(self, sentinel: FakeSentinel, is_hello_due: bool) -> None:
         for host, other in self.sentinels.items():
-            if host == watcher.host or not other.primary:
+            if host == sentinel.host or not other.primary:
                 continue
-            # Hellos travel through the Redis nodes that both know.
-            heard = self.reaches(watcher.host, self.sentinels, host) and any(
+            # Hello messages travel through Pub/Sub on the Redis nodes.
+            heard = self.reaches(sentinel.host, self.sentinels, host) and any(
                 self.reaches(host, self.redises, node) for node in (other.primary, *other.replicas)
             )
             if not heard:
                 continue
-            if says_hello or host in watcher.others:
-                watcher.others[host] = self.now
-            if other.epoch > watcher.epoch and watcher.failover is None:
-                watcher.epoch = other.epoch
-                old, new = str(watcher.primary), str(other.advertised)
+            if is_hello_due or host in sentinel.others:
+                sentinel.others[host] = self.now
+            if other.epoch > sentinel.epoch and sentinel.failover is None:
+                sentinel.epoch = other.epoch
+                old, new = str(sentinel.primary), str(other.advertised)
                 if old != new:
-                    self._switch(watcher, old, new)
-                    self._on_switch(watcher, old, new)
+                    self._switch(sentinel, old, new)
+                    self._on_switch(sentinel, old, new)
 
-    def _switch(self, watcher: FakeSentinel, old: str, new: str) -> None:
-        watcher.replicas.pop(new, None)
-        watcher.replicas[old] = Known(ok_at=self.now)
-        watcher.primary, watcher.ok_at, watcher.info_at = new, self.now, self.now
-        watcher.next_try = 0.0
+    def _switch(self, sentinel: FakeSentinel, old: str, new: str) -> None:
+        sentinel.replicas.pop(new, None)
+        sentinel.replicas[old] = Known(ok_at=self.now)
+        sentinel.primary, sentinel.ok_at, sentinel.info_at = new, self.now, self.now
+        sentinel.next_try = 0.0
 
-    def _on_switch(self, watcher: FakeSentinel, old: str, new: str) -> None:
-        """Do what the script of the same name does on the host of a Sentinel."""
+    def _on_switch(self, sentinel: FakeSentinel, old: str, new: str) -> None:
+        """Demote the local old primary, as Sentinel's client-reconfig-script does."""
         node = self.redises.get(old)
-        if watcher.host == old and node and node.running and not node.frozen:
+        if sentinel.host == old and node and node.running and not node.frozen:
             node.primary, node.linked, node.paused_until = new, False, 0.0
 
-    def _go_on_with_failover(self, watcher: FakeSentinel) -> None:
-        failover = watcher.failover
+    def _advance_failover(self, sentinel: FakeSentinel) -> None:
+        failover = sentinel.failover
         if failover is None:
             return
         target = self.redises.get(failover.target)
-        if target is None or not self.reaches(watcher.host, self.redises, failover.target):
-            if self.now - failover.started > int(watcher.options["failover-timeout"]) / 1000:
-                watcher.failover = None
+        if target is None or not self.reaches(sentinel.host, self.redises, failover.target):
+            if self.now - failover.started > int(sentinel.options["failover-timeout"]) / 1000:
+                sentinel.failover = None
             return
         if failover.promoted is None:
             if self.now - failover.started >= PROMOTION_S:
                 failover.promoted = self.now
                 target.primary, target.linked = None, False
         elif failover.seen is not None and self.now - failover.seen >= RECONFIGURE_S:
-            old, watcher.failover = str(watcher.primary), None
-            self._switch(watcher, old, failover.target)
-            for host in watcher.replicas:
-                if host != old and self.reaches(watcher.host, self.redises, host):
+            old, sentinel.failover = str(sentinel.primary), None
+            self._switch(sentinel, old, failover.target)
+            for host in sentinel.replicas:
+                if host != old and self.reaches(sentinel.host, self.redises, host):
                     self.redises[host].primary = failover.target
 
-    def _elect(self, watcher: FakeSentinel) -> None:
-        if not watcher.primary_is_down(self.now) or watcher.failover or watcher.tilt:
+    def _elect(self, sentinel: FakeSentinel) -> None:
+        if not sentinel.primary_is_down(self.now) or sentinel.failover or sentinel.tilt:
             return
-        if self.now < watcher.next_try:
+        if self.now < sentinel.next_try:
             return
-        awake = [
+        reachable = [
             self.sentinels[h]
-            for h in watcher.others
-            if self.reaches(watcher.host, self.sentinels, h)
+            for h in sentinel.others
+            if self.reaches(sentinel.host, self.sentinels, h)
         ]
         agree = 1 + sum(
-            o.primary == watcher.primary and o.primary_is_down(self.now) for o in awake
+            o.primary == sentinel.primary and o.primary_is_down(self.now) for o in reachable
         )
-        majority = (1 + len(watcher.others)) // 2 + 1
-        if agree < watcher.quorum or 1 + len(awake) < max(majority, watcher.quorum):
+        majority = (1 + len(sentinel.others)) // 2 + 1
+        if agree < sentinel.quorum or 1 + len(reachable) < max(majority, sentinel.quorum):
             return
-        again = self.now + 2 * int(watcher.options["failover-timeout"]) / 1000
-        for each in (watcher, *awake):
+        again = self.now + 2 * int(sentinel.options["failover-timeout"]) / 1000
+        for each in (sentinel, *reachable):
             each.next_try = again
-        self._start_failover(watcher, forced=False)
+        self._start_failover(sentinel, forced=False)
 
-    def _start_failover(self, watcher: FakeSentinel, forced: bool) -> bool:
-        """Begin a failover, if a replica is fit for it."""
-        fit = [
+    def _start_failover(self, sentinel: FakeSentinel, forced: bool) -> bool:
+        """Start a failover if there is an eligible replica; return whether it started."""
+        candidates = [
             h
-            for h, known in watcher.replicas.items()
+            for h, known in sentinel.replicas.items()
             if known.priority
-            and not watcher.is_down(known.ok_at, self.now)
-            and self.reaches(watcher.host, self.redises, h)
+            and not sentinel.is_down(known.ok_at, self.now)
+            and self.reaches(sentinel.host, self.redises, h)
         ]
-        if not watcher.running or watcher.failover or not fit:
+        if not sentinel.running or sentinel.failover or not candidates:
             return False
-        target = min(fit, key=lambda h: (watcher.replicas[h].priority, -self.redises[h].offset, h))
-        watcher.failover = Failover(target, self.now, forced)
+        target = min(candidates, key=lambda h: (sentinel.replicas[h].priority, -self.redises[h].offset, h))
+        sentinel.failover = Failover(target, self.now, forced)
         return True

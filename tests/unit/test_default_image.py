@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The image that ``metadata.yaml`` names, in the documents and in the lab."""
+"""The default image in ``metadata.yaml``, the manual and the lab."""
 
 from __future__ import annotations
 
@@ -22,16 +22,16 @@ PAGES = (
 )
 
 
-def test_it_is_an_official_image_by_its_exact_version():
+def test_default_image_is_official_and_pinned():
     assert re.fullmatch(r"redis:\d+\.\d+\.\d+", DEFAULT)
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_the_commands_of_the_documents_name_it(page: str):
+def test_documented_commands_use_default_image(page: str):
     assert set(re.findall(r"redis-image=(redis:[\w.-]+)", (ROOT / page).read_text())) == {DEFAULT}
 
 
-def test_the_lab_makes_its_stand_in_of_debian_packages_alone():
+def test_lab_builds_default_image_from_debian_packages():
     name = images.standing_for(DEFAULT)
     assert name is not None
     assert images.recipe(name).conda == ()

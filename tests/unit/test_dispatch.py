@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What starts the charm: for which events, with which packages, on which Python."""
+"""The ``dispatch`` script: skipped events, PYTHONPATH and the Python version check."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ TRACED_PATH = f"{PATH}:venv/tracing.zip"
 
 @pytest.fixture
 def packed(tmp_path: Path) -> Path:
-    """A packed charm that says on which path it was started; hook tools write down their calls."""
+    """A stub charm that prints its PYTHONPATH, with hook tools that log their calls."""
     (tmp_path / "src").mkdir()
     shutil.copy2(ROOT / "dispatch", tmp_path)
     for name in ("wrong-python", "wrong-python.yaml"):
@@ -43,8 +43,8 @@ def packed(tmp_path: Path) -> Path:
     return tmp_path
 
 
-def started(packed: Path, path: str, **env: str) -> str:
-    """Dispatch an event; return the path on which the charm looks for packages, or nothing."""
+def dispatch(packed: Path, path: str, **env: str) -> str:
+    """Dispatch an event; return the charm's PYTHONPATH, or "" if it was not started."""
     tools = f"{packed}/tools:/usr/bin:/bin"
     done = subprocess.run(
         ["./dispatch"],
@@ -63,34 +63,34 @@ def calls(packed: Path) -> list[str]:
     return file.read_text().splitlines() if file.exists() else []
 
 
-def test_events_that_another_one_follows_do_not_start_the_charm(packed: Path):
+def test_redundant_events_are_skipped(packed: Path):
     for name in ("start", "remove", "redis-peers-relation-joined"):
-        assert started(packed, f"hooks/{name}") == ""
-    assert started(packed, "hooks/database-storage-attached") == ""
+        assert dispatch(packed, f"hooks/{name}") == ""
+    assert dispatch(packed, "hooks/database-storage-attached") == ""
     for name in ("stop", "config-changed", "redis-peers-relation-changed", "redis-pebble-ready"):
-        assert started(packed, f"hooks/{name}") == PATH
-    assert started(packed, "actions/status") == PATH
+        assert dispatch(packed, f"hooks/{name}") == PATH
+    assert dispatch(packed, "actions/status") == PATH
 
 
-def test_what_the_charm_does_not_observe_does_not_start_it(packed: Path):
+def test_unobserved_events_are_skipped(packed: Path):
     joined = (f"{name}-relation-joined" for name in (c.CLIENT_RELATION, c.VALKEY_RELATION))
     checks = (f"{c.REDIS}-pebble-check-{word}" for word in ("failed", "recovered"))
     for name in (*joined, *checks, "leader-settings-changed"):
-        assert started(packed, f"hooks/{name}") == ""
+        assert dispatch(packed, f"hooks/{name}") == ""
 
 
-def test_a_changed_secret_starts_the_charm_unless_it_is_that_of_its_passwords(packed: Path):
-    assert started(packed, "hooks/secret-changed", JUJU_SECRET_LABEL=c.SECRET_LABEL) == ""
-    assert started(packed, "hooks/secret-changed", JUJU_SECRET_LABEL="") == PATH
-    assert started(packed, "hooks/secret-remove", JUJU_SECRET_LABEL=c.SECRET_LABEL) == PATH
+def test_secret_changed_is_skipped_for_own_credentials(packed: Path):
+    assert dispatch(packed, "hooks/secret-changed", JUJU_SECRET_LABEL=c.SECRET_LABEL) == ""
+    assert dispatch(packed, "hooks/secret-changed", JUJU_SECRET_LABEL="") == PATH
+    assert dispatch(packed, "hooks/secret-remove", JUJU_SECRET_LABEL=c.SECRET_LABEL) == PATH
 
 
-def test_the_packages_for_traces_are_there_while_somebody_takes_them(packed: Path):
-    # A new pod learns in `start` where traces go.
-    assert started(packed, "hooks/start", TRACED="yes") == TRACED_PATH
+def test_tracing_packages_are_loaded_with_tracing_relation(packed: Path):
+    # A new pod reads the tracing endpoint in the start hook.
+    assert dispatch(packed, "hooks/start", TRACED="yes") == TRACED_PATH
     for relation in ("charm-tracing", "receive-ca-cert"):
         hook = f"hooks/{relation}-relation-broken"
-        assert started(packed, hook, JUJU_RELATION=relation) == TRACED_PATH
+        assert dispatch(packed, hook, JUJU_RELATION=relation) == TRACED_PATH
 
 
 @pytest.mark.parametrize(
@@ -101,7 +101,7 @@ def test_the_packages_for_traces_are_there_while_somebody_takes_them(packed: Pat
         ("3.8", "there is a charm for ubuntu@22.04 and ubuntu@24.04 only"),
     ],
 )
-def test_on_another_python_a_hook_ends_well_and_says_what_to_do(
+def test_wrong_python_blocks_unit_with_remedy(
     packed: Path, running: str, do: str
 ):
     (packed / "venv/_m.cpython-399-x86_64-linux-gnu.so").touch()
@@ -109,39 +109,39 @@ def test_on_another_python_a_hook_ends_well_and_says_what_to_do(
     python.unlink()
     python.write_text(f"#!/bin/sh\necho Python {running}.1\n")
     python.chmod(0o755)
-    assert started(packed, "hooks/upgrade-charm") == ""
+    assert dispatch(packed, "hooks/upgrade-charm") == ""
     text = messages.OTHER_PYTHON.format(packed="3.99", running=running, do=do)
     assert calls(packed) == [f"status-set blocked -- {text}"]
 
 
-def test_on_another_python_an_action_fails_with_the_reason(packed: Path):
+def test_wrong_python_fails_action(packed: Path):
     (packed / "venv/_m.cpython-399-x86_64-linux-gnu.so").touch()
-    assert started(packed, "actions/switchover", JUJU_ACTION_NAME="switchover") == ""
+    assert dispatch(packed, "actions/switchover", JUJU_ACTION_NAME="switchover") == ""
     (call,) = calls(packed)
     assert call.startswith("action-fail -- Packed for Python 3.99")
 
 
-def test_on_the_right_python_the_charm_starts(packed: Path):
+def test_matching_python_starts_charm(packed: Path):
     (packed / f"venv/_m.{TAG}-x86_64-linux-gnu.so").touch()
-    assert started(packed, "hooks/config-changed") == PATH
+    assert dispatch(packed, "hooks/config-changed") == PATH
     assert calls(packed) == []
 
 
-def test_on_arm64_the_hint_names_the_charm_for_arm64(packed: Path):
+def test_remedy_names_arm64_charm_on_arm64(packed: Path):
     (packed / "venv/_m.cpython-399-aarch64-linux-gnu.so").touch()
     python = packed / "tools/python3"
     python.unlink()
     python.write_text("#!/bin/sh\necho Python 3.12.3\n")
     python.chmod(0o755)
-    started(packed, "hooks/upgrade-charm")
+    dispatch(packed, "hooks/upgrade-charm")
     assert calls(packed)[0].endswith("redis-k8s_ubuntu@24.04-arm64.charm")
 
 
 @pytest.mark.parametrize("in_hook", [True, False])
-def test_only_a_hook_searches_for_garbage_less_often(in_hook: bool):
+def test_gc_threshold_is_raised_only_in_hooks(in_hook: bool):
     env = {"PYTHONPATH": str(ROOT / "src")}
     if in_hook:
         env["JUJU_DISPATCH_PATH"] = "hooks/stop"
     code = "import gc; print(gc.isenabled(), gc.get_threshold()[0] > 100_000)"
-    said = subprocess.check_output([sys.executable, "-c", code], env=env, text=True)
-    assert said == f"True {in_hook}\n"
+    output = subprocess.check_output([sys.executable, "-c", code], env=env, text=True)
+    assert output == f"True {in_hook}\n"

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What released charms have stored, taken over by this one; ``tests/golden`` has it."""
+"""Refresh from the state that released charms stored, recorded in ``tests/golden``."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ SERVICE = f"{APP}.{MODEL}.svc.cluster.local"
 MODEL_UUID = "00000000-0000-4000-8000-000000000001"
 KEY = "a-key"
 ROUNDS = 4
-"""After so many hooks of each unit there is nothing left to do."""
+"""Hooks per unit that a refresh needs to converge."""
 SEALED = "a chosen password is combined with the application's seal, so that no other one has it"
 MORE_RIGHTS = "clients may SORT; with all keys also KEYS, FLUSHDB and CLIENT LIST"
 REASONS = {
@@ -51,12 +51,12 @@ REASONS = {
     "07fed81/chosen-passwords/redis.conf/masterauth": SEALED,
     "07fed81/chosen-passwords/*serial": "the passwords have changed",
 }
-"""What differs from what was recorded, and why: patterns of ``RELEASE/SCENARIO/FACT``."""
+"""Expected differences from the recordings, as ``RELEASE/SCENARIO/FACT`` patterns with reasons."""
 
 
 @dataclass
 class Stored(Related):
-    """A relation of any endpoint."""
+    """A recorded relation on any endpoint."""
 
     name: str = ""
 
@@ -66,7 +66,7 @@ class Stored(Related):
 
 
 def databags(bags: Mapping[str, Any]) -> Iterator[tuple[int, Stored]]:
-    """Yield each relation but that of the peers, with its number."""
+    """Yield each non-peer relation with its ID."""
     for name, bag in bags.items():
         if name.startswith(PEERS):
             continue
@@ -82,12 +82,10 @@ def databags(bags: Mapping[str, Any]) -> Iterator[tuple[int, Stored]]:
 
 
 def peer_bags(golden: Mapping[str, Any]) -> Mapping[str, Mapping[str, str]]:
-    """Return the databags of the peer relation."""
     return next(bags for name, bags in golden["databags"].items() if name.startswith(PEERS))
 
 
 def secrets(golden: Mapping[str, Any]) -> Iterator[testing.Secret]:
-    """Yield each secret as Juju has it."""
     for ident, secret in golden["secrets"].items():
         owner = {APP: "app", "the user": None}.get(secret["owner"], "unit")
         yield testing.Secret(
@@ -100,7 +98,7 @@ def secrets(golden: Mapping[str, Any]) -> Iterator[testing.Secret]:
 
 
 class Refreshed:
-    """An application whose pods have all come with this charm, and with what was stored."""
+    """An application loaded from a recording and refreshed to the current charm."""
 
     def __init__(
         self,
@@ -122,18 +120,18 @@ class Refreshed:
         found = {secret.label: secret for secret in secrets(golden)}
         juju.secret = found.pop(CREDENTIALS)
         juju.client_secrets = tuple(found.values())
-        self._move(juju.app_data["leader-host"])
+        self._fail_over_to(juju.app_data["leader-host"])
         nodes = Nodes(juju, monkeypatch)
         acl = list(users(golden["settings"]["users.acl"]))
         for number in range(self.size):
-            # A second digest marks the rights that the charm has given to a user.
+            # A user's second digest is a marker for the ACL rules that the charm applied.
             known = {user: set(passwords_in(" ".join(rest).split())) for user, *rest in acl}
             nodes.known[host(number), "redis"] = known
             conf = golden["volumes"][f"{APP}/{number}"]["sentinel/sentinel.conf"]
             for user, rules in re.findall(r"^user (\S+) (.*)", conf, re.MULTILINE):
                 digests = set(passwords_in(rules.split()))
                 nodes.known[host(number), "sentinel"].setdefault(user, digests)
-            # The lab gave them no memory limit.
+            # The recorded pods had no memory limit.
             execs = image_of(memory_bytes=None)
             juju.set_container(number, "redis", execs=execs)
             for name, text in golden["volumes"][f"{APP}/{number}"].items():
@@ -149,8 +147,8 @@ class Refreshed:
             for number in reversed(range(self.size)):
                 self._run(number)
 
-    def _move(self, primary: str) -> None:
-        """Have the Sentinels promote who was the primary."""
+    def _fail_over_to(self, primary: str) -> None:
+        """Fail over to the recorded primary."""
         cluster = self.juju.cluster
         if (first := cluster.primary) == primary:
             return
@@ -171,7 +169,7 @@ class Refreshed:
             resources=self._resources,
             model=testing.Model(name=MODEL, uuid=MODEL_UUID),
         )
-        # The nodes know one password, whichever the charm has given them.
+        # The fake cluster has a single operator password; keep it in sync with the secret.
         assert self.juju.secret
         self.juju.cluster.password = content(self.juju.secret)["operator-password"]
 
@@ -193,13 +191,13 @@ def refreshed(
 
 
 def settings(text: str) -> dict[str, str]:
-    """Return what a configuration sets; of two lines for one setting the last one counts."""
+    """Parse a redis.conf; the last line for a setting wins."""
     lines = (line.partition(" ") for line in text.splitlines() if line and line[0] != "#")
     return {name: value for name, _, value in lines}
 
 
 def users(text: str) -> Iterator[tuple[str, str, str]]:
-    """Yield name, digest of the password, and rights of each user of an ACL file."""
+    """Yield the name, password digest and rules of each user in an ACL file."""
     for line in text.splitlines():
         _, name, _, password, rights = line.split(" ", 4)
         yield name, password, rights
@@ -212,13 +210,13 @@ def facts(
     related: Mapping[int, Related],
     secrets: Iterable[testing.Secret],
 ) -> dict[str, str]:
-    """Return all that is to stay as it was, by names such as ``redis.conf/databases``."""
+    """Return the values that a refresh must preserve, keyed like ``redis.conf/databases``."""
     found = {
         "redis.conf": settings(conf),
         "users.acl": {name: password for name, password, _ in users(acl)},
         "rights": {name: rights for name, _, rights in users(acl)},
         "peers": {key: text for key, text in peers.items() if key != "options"},
-        # One by one, since a later release records more of them.
+        # Compare options individually, since newer releases record more of them.
         "options": json.loads(peers.get("options", "{}")),
         **{str(secret.label): content(secret) for secret in secrets},
     }
@@ -228,7 +226,7 @@ def facts(
     return {f"{of}/{name}": text for of, each in found.items() for name, text in each.items()}
 
 
-def test_this_charm_keeps_what_a_release_has_stored(name: str, refreshed: Refreshed):
+def test_refresh_preserves_stored_state(name: str, refreshed: Refreshed):
     golden, juju = refreshed.golden, refreshed.juju
     bags = golden["databags"]
     before = facts(
@@ -238,11 +236,11 @@ def test_this_charm_keeps_what_a_release_has_stored(name: str, refreshed: Refres
     assert juju.secret
     now = facts(*files, juju.app_data, juju.related, (juju.secret, *juju.client_secrets))
     for fact, text in before.items():
-        # Without a Service clients are given the host of the primary.
+        # Without a Service, clients get the primary's hostname.
         if now.get(fact) != text.replace(SERVICE, juju.cluster.primary):
             what = f"{name}/{fact}" if fact in now else f"{name}/{fact} is gone"
             assert any(fnmatchcase(what, each) for each in REASONS), (what, text, now.get(fact))
-    # No unit has lost its data, or waits for anything.
+    # Every unit keeps its data and becomes active.
     cluster = juju.cluster
     cluster.eventually(cluster.is_at_rest, "at rest")
     assert [cluster.keys(each) for each in cluster.hosts] == [{KEY}] * refreshed.size
@@ -252,15 +250,15 @@ def test_this_charm_keeps_what_a_release_has_stored(name: str, refreshed: Refres
 
 
 @pytest.mark.parametrize("name", [each for each in RECORDS if each.endswith("/failover-quorum")])
-def test_the_quorum_records_on_the_volumes_stay_valid(refreshed: Refreshed):
-    """The pod agent deletes the record of another activation."""
+def test_refresh_keeps_quorum_records_valid(refreshed: Refreshed):
+    """The pod agent deletes a quorum record whose activation number differs."""
     for number, volume in enumerate(refreshed.golden["volumes"].values()):
         stored = json.loads(volume["quorum.json"])["Activation"]
         assert refreshed.juju.known(number, c.REDIS)["failoverQuorum"] == stored
 
 
 @pytest.mark.parametrize("release", STANDBYS)
-def test_a_standby_keeps_its_term_its_order_and_its_source(
+def test_refresh_preserves_standby_state(
     release: str, deploy: Callable[[int], Juju], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ):
     golden = yaml.load(STANDBYS[release].read_text(), yaml.CSafeLoader)
@@ -271,7 +269,7 @@ def test_a_standby_keeps_its_term_its_order_and_its_source(
     refreshed = Refreshed(golden, deploy, monkeypatch, tmp_path)
     juju = refreshed.juju
     assert juju.app_data[c.TERM_KEY] == stored["term"]
-    # The confirmation was for the first sync, which is over.
+    # The confirmation is cleared after the first sync.
     order = json.loads(stored["follow"]) | {"confirmed": ""}
     assert order.items() <= json.loads(juju.app_data[c.ORDER_KEY]).items()
     expected = {
@@ -279,7 +277,7 @@ def test_a_standby_keeps_its_term_its_order_and_its_source(
         "user": login["username"],
         "password": login["password"],
         "replicas": login["replicas"].split(","),
-        # With another ID or term the report on the volume would be about another source.
+        # A different ID or term would invalidate the report on the volume.
         "id": report["id"],
         "term": report["term"],
     }

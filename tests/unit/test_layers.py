@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Who may import what in ``src/``, directly and through other modules."""
+"""Import rules for ``src/``, direct and transitive."""
 
 import ast
 from functools import cache
@@ -36,7 +36,7 @@ PURE_IMPORTS = {
     *("cronsim", "datetime", "hashlib", "hmac", "ipaddress", "json", "re", "unicodedata"),
     *("base64", "math", "urllib.parse"),
 }
-"""All that pure modules may reach outside ``src/``: no ops, no redis, no file, no clock."""
+"""The only external imports allowed in pure modules; none does I/O."""
 IMPURE_CALLS = {"open", "now", "utcnow", "today"}
 
 OWNERS = {
@@ -48,7 +48,7 @@ OWNERS = {
     "obstore": {"backups.store.azure_gcs"},
     "object_storage": {"relations.object_stores"},
 }
-"""By foreign package: the modules that use it."""
+"""The modules allowed to import each third-party package."""
 
 
 @cache
@@ -57,7 +57,7 @@ def nodes(name: str) -> list[ast.AST]:
 
 
 def imports(name: str) -> set[str]:
-    """Return what a module imports anywhere: ours by full name, others by their package."""
+    """Return a module's imports: project modules by full name, others by package."""
     found = set()
     for node in nodes(name):
         if isinstance(node, ast.Import):
@@ -70,8 +70,8 @@ def imports(name: str) -> set[str]:
     return {each if each in whole else each.partition(".")[0] for each in found}
 
 
-def reaches(name: str) -> set[str]:
-    """Return what a module imports, directly or through other modules of ours."""
+def transitive_imports(name: str) -> set[str]:
+    """Return a module's transitive imports."""
     found: set[str] = set()
     waiting = [name]
     while waiting:
@@ -87,28 +87,28 @@ def layer(name: str) -> int:
 
 
 @pytest.mark.parametrize("name", MODULES)
-def test_a_module_imports_no_later_layer(name: str):
+def test_module_imports_no_higher_layer(name: str):
     assert [each for each in imports(name) & MODULES.keys() if layer(each) > layer(name)] == []
 
 
 @pytest.mark.parametrize("name", PURE)
-def test_values_and_decisions_reach_no_ops_redis_file_or_clock(name: str):
-    # New passwords are random; no other module reaches this one.
+def test_pure_module_does_no_io(name: str):
+    # Password generation needs randomness; no other pure module imports it.
     allowed = PURE_IMPORTS | {"secrets"} if name == "core.passwords" else PURE_IMPORTS
-    assert reaches(name) - MODULES.keys() <= allowed
+    assert transitive_imports(name) - MODULES.keys() <= allowed
     called = {ast.unparse(node.func) for node in nodes(name) if isinstance(node, ast.Call)}
     assert {each.rpartition(".")[2] for each in called}.isdisjoint(IMPURE_CALLS)
 
 
-def test_the_processes_beside_the_hooks_use_no_model_of_juju():
-    beside = [name for name in MODULES if name.partition(".")[0] == "backups"]
-    assert [name for name in beside if "ops" in imports(name)] == []
+def test_background_processes_do_not_import_ops():
+    background = [name for name in MODULES if name.partition(".")[0] == "backups"]
+    assert [name for name in background if "ops" in imports(name)] == []
 
 
-def test_imports_are_followed_through_other_modules():
-    assert "redis" in reaches("charm") - imports("charm")
+def test_imports_are_followed_transitively():
+    assert "redis" in transitive_imports("charm") - imports("charm")
 
 
 @pytest.mark.parametrize("package", OWNERS)
-def test_a_foreign_package_is_used_by_its_owners_only(package: str):
+def test_third_party_package_is_imported_only_by_owners(package: str):
     assert {name for name in MODULES if package in imports(name)} == OWNERS[package]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The library that other charms use, with a provider of now and one of before."""
+"""The ``redis`` charm library, against current and legacy providers."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ from tests.unit.support.client_charm import META, Client
 HOST = "redis-k8s.demo.svc.cluster.local"
 USER = {"username": "relation-1", "password": "p@ss/wörd", "version": "4"}
 LOGIN = "relation-1:p%40ss%2Fw%C3%B6rd"
-UNIT_BEFORE = {"hostname": HOST, "port": "6379"}
-UNIT = {**UNIT_BEFORE, "user-secrets": "1"}
+LEGACY_UNIT = {"hostname": HOST, "port": "6379"}
+UNIT = {**LEGACY_UNIT, "user-secrets": "1"}
 APP = {"leader-host": HOST, "user-secrets": "1", "tls": "false"}
 JUJU_WITHOUT_SECRETS = "2.9.50"
 
@@ -42,7 +42,7 @@ def related(
     units: Mapping[int, Mapping[str, str]] = MappingProxyType({0: UNIT}),
     own: Mapping[str, str] | None = None,
 ) -> testing.Relation:
-    """Return the relation as the provider has filled it in."""
+    """Return a relation with the provider's databags filled in."""
     return testing.Relation(
         "redis",
         remote_app_name="redis-k8s",
@@ -53,7 +53,7 @@ def related(
 
 
 def ready(app: Mapping[str, str] | None = None) -> tuple[testing.Relation, testing.Secret]:
-    """Return a relation with its user."""
+    """Return a relation and the secret with its credentials."""
     user = secret()
     return related({**APP, "user-secret": user.id, **(app or {})}), user
 
@@ -64,21 +64,21 @@ def run(
     *relations: testing.Relation,
     secrets: tuple[testing.Secret, ...] = (),
 ) -> tuple[list[str | None], Client, testing.State]:
-    """Return what the charm read at the library's events, the charm, and the state after."""
+    """Run an event; return the URLs seen by the handler, the charm and the output state."""
     state = testing.State(relations=set(relations), secrets=set(secrets))
     with ctx(event(ctx.on), state) as manager:
         after = manager.run()
         return manager.charm.seen, manager.charm, after
 
 
-def said(state: testing.State) -> dict[str, str]:
-    """Return what the library has written into the databag of its unit."""
+def published(state: testing.State) -> dict[str, str]:
+    """Return the library's keys in the local unit databag."""
     (relation,) = state.get_relations("redis")
     data = dict(relation.local_unit_data)
     return {key: text for key, text in data.items() if key.startswith("user-")}
 
 
-# The requirer, with a provider of now.
+# Requirer with a current provider
 
 
 @pytest.mark.parametrize(
@@ -92,13 +92,13 @@ def said(state: testing.State) -> dict[str, str]:
     ],
     ids=["created", "joined", "changed", "upgrade", "config"],
 )
-def test_every_unit_says_that_it_can_take_a_user(ctx, event):
+def test_unit_announces_secret_support(ctx, event):
     relation = related({})
     _, _, after = run(ctx, lambda on: event(on, relation), relation)
-    assert said(after) == {"user-secrets": "1"}
+    assert published(after) == {"user-secrets": "1"}
 
 
-def test_the_url_has_the_user_and_what_it_is_made_of_can_be_read(ctx):
+def test_url_and_properties_expose_credentials(ctx):
     relation, user = ready({"sentinels": "h-0:26379,h-1:26379", "sentinel-name": "redis-k8s"})
     seen, charm, after = run(
         ctx, lambda on: on.relation_changed(relation, remote_unit=0), relation, secrets=(user,)
@@ -109,35 +109,35 @@ def test_the_url_has_the_user_and_what_it_is_made_of_can_be_read(ctx):
     assert charm.redis.sentinels == [("h-0", 26379), ("h-1", 26379)]
     assert charm.redis.sentinel_name == "redis-k8s"
     assert (charm.redis.tls, charm.redis.tls_ca) == (False, None)
-    assert said(after) == {"user-secrets": "1", "user-version": "4"}
+    assert published(after) == {"user-secrets": "1", "user-version": "4"}
 
 
-def test_with_tls_the_url_says_so_and_the_authorities_can_be_read(ctx):
+def test_tls_gives_rediss_url_and_ca(ctx):
     relation, user = ready({"tls": "true", "tls-ca": "-----BEGIN CERTIFICATE-----"})
     seen, charm, _ = run(ctx, lambda on: on.relation_changed(relation), relation, secrets=(user,))
     assert seen == [f"rediss://{LOGIN}@{HOST}:6379"]
     assert (charm.redis.tls, charm.redis.tls_ca) == (True, "-----BEGIN CERTIFICATE-----")
 
 
-def test_there_is_no_url_without_user_before_the_user_is_there(ctx):
-    # A unit speaks before the application does.
+def test_url_is_none_until_user_exists(ctx):
+    # A provider unit may publish before the leader does.
     for app in ({}, APP):
         seen, charm, after = run(ctx, lambda on: on.relation_changed(r), r := related(app))
         assert (seen, charm.redis.host) == ([None], HOST)
-        assert said(after) == {"user-secrets": "1"}
+        assert published(after) == {"user-secrets": "1"}
 
 
-def test_a_secret_that_cannot_be_read_yet_is_read_once_it_can(ctx):
+def test_unreadable_secret_is_read_later(ctx):
     relation, user = ready()
     seen, _, after = run(ctx, lambda on: on.relation_changed(relation), relation)
     assert seen == [None]
-    assert said(after) == {"user-secrets": "1"}
+    assert published(after) == {"user-secrets": "1"}
     seen, _, after = run(ctx, lambda on: on.relation_changed(relation), relation, secrets=(user,))
     assert seen == [f"redis://{LOGIN}@{HOST}:6379"]
 
 
 @pytest.mark.parametrize("error", [ops.ModelError("permission denied"), ops.SecretNotFoundError()])
-def test_a_secret_that_is_no_longer_granted_is_no_error(ctx, monkeypatch, error):
+def test_revoked_secret_is_no_error(ctx, monkeypatch, error):
     def refuse(*_: Any, **__: Any) -> ops.Secret:
         raise error
 
@@ -147,31 +147,31 @@ def test_a_secret_that_is_no_longer_granted_is_no_error(ctx, monkeypatch, error)
     assert seen == [None]
 
 
-def test_a_new_password_comes_with_the_secret_and_is_told_of_afterwards(ctx):
+def test_secret_changed_delivers_and_confirms_new_password(ctx):
     user = secret(USER, latest_content={**USER, "password": "new", "version": "5"})
     relation = related({**APP, "user-secret": user.id}, own={"user-version": "4"})
     seen, _, after = run(ctx, lambda on: on.secret_changed(user), relation, secrets=(user,))
     assert seen == [f"redis://relation-1:new@{HOST}:6379"]
-    assert said(after)["user-version"] == "5"
+    assert published(after)["user-version"] == "5"
 
 
-def test_another_password_is_asked_for_by_the_version_that_is_not_wanted(ctx):
+def test_replace_password_publishes_unwanted_version(ctx):
     user = secret(USER)
     relation = related({**APP, "user-secret": user.id})
     state = testing.State(relations={relation}, secrets={user})
     with ctx(ctx.on.update_status(), state) as manager:
         manager.charm.redis.replace_password()
         after = manager.run()
-    assert said(after)["user-unwanted"] == USER["version"]
+    assert published(after)["user-unwanted"] == USER["version"]
 
 
-def test_before_its_event_the_password_stays_the_one_that_the_application_has(ctx):
+def test_password_stays_until_secret_changed(ctx):
     user = secret(USER, latest_content={**USER, "password": "new", "version": "5"})
     relation = related({**APP, "user-secret": user.id}, own={"user-version": "4"})
     _, charm, after = run(ctx, lambda on: on.update_status(), relation, secrets=(user,))
     seen, _, after = run(ctx, lambda on: on.relation_changed(relation), relation, secrets=(user,))
     assert seen == [f"redis://{LOGIN}@{HOST}:6379"]
-    assert said(after)["user-version"] == "4"
+    assert published(after)["user-version"] == "4"
 
 
 @pytest.mark.parametrize(
@@ -183,23 +183,23 @@ def test_before_its_event_the_password_stays_the_one_that_the_application_has(ct
     ],
     ids=["changed", "upgrade", "config"],
 )
-def test_a_password_that_came_while_the_unit_was_down_is_taken(ctx, event):
-    """Juju tells of no revision that is older than the agent's start."""
+def test_password_rotated_while_unit_was_down_is_picked_up(ctx, event):
+    """Juju sends no secret-changed for a revision created before the unit agent started."""
     user = secret(USER, latest_content={**USER, "password": "new", "version": "5"})
     app = {**APP, "user-secret": user.id, "user-version": "5"}
     relation = related(app, own={"user-version": "4"})
     seen, _, after = run(ctx, lambda on: event(on, relation), relation, secrets=(user,))
     assert seen == [f"redis://relation-1:new@{HOST}:6379"]
-    assert said(after)["user-version"] == "5"
-    # Once: at each other start there is nothing to tell.
-    again = related(app, own=said(after))
+    assert published(after)["user-version"] == "5"
+    # The event is not emitted again.
+    again = related(app, own=published(after))
     seen, _, _ = run(ctx, lambda on: on.config_changed(), again, secrets=(user,))
     assert seen == []
 
 
-def test_where_one_redis_takes_the_place_of_another_the_new_one_counts(ctx):
+def test_newest_relation_wins(ctx):
     old, user = ready()
-    new = dataclasses.replace(related({}, {0: UNIT_BEFORE | {"hostname": "new"}}), id=old.id + 1)
+    new = dataclasses.replace(related({}, {0: LEGACY_UNIT | {"hostname": "new"}}), id=old.id + 1)
     for event in (
         lambda on: on.relation_changed(new),
         lambda on: on.relation_changed(old),
@@ -209,7 +209,7 @@ def test_where_one_redis_takes_the_place_of_another_the_new_one_counts(ctx):
         assert seen == ["redis://new:6379"]
 
 
-def test_a_unit_whose_handler_fails_has_not_taken_the_password(ctx, monkeypatch):
+def test_failed_handler_does_not_confirm_password(ctx, monkeypatch):
     monkeypatch.setattr(Client, "fails", True)
     words: list[str] = []
     monkeypatch.setattr(redis.RedisRequires, "_say", lambda *given: words.extend(given[2:]))
@@ -219,7 +219,7 @@ def test_a_unit_whose_handler_fails_has_not_taken_the_password(ctx, monkeypatch)
     assert words == []
 
 
-def test_secrets_of_others_are_none_of_its_business(ctx):
+def test_unrelated_secret_is_ignored(ctx):
     relation, user = ready()
     other = secret({"key": "value"})
     seen, _, _ = run(ctx, lambda on: on.secret_changed(other), relation, secrets=(user, other))
@@ -230,7 +230,7 @@ def test_secrets_of_others_are_none_of_its_business(ctx):
 
 @pytest.mark.parametrize("event_id", ["secret:abc", "secret://5d2f/abc", "abc"])
 @pytest.mark.parametrize("bag_id", ["secret:abc", "secret://5d2f/abc", "abc"])
-def test_a_secret_is_known_by_every_form_of_its_id(event_id, bag_id):
+def test_secret_id_matches_in_every_form(event_id, bag_id):
     class Known:
         id = event_id
 
@@ -239,7 +239,7 @@ def test_a_secret_is_known_by_every_form_of_its_id(event_id, bag_id):
     assert not redis.RedisRequires._is_same(Known, None)  # type: ignore[arg-type]
 
 
-def test_a_change_of_the_application_alone_is_heard(ctx):
+def test_app_databag_change_emits_event(ctx):
     relation, user = ready({"leader-host": "elsewhere"})
     seen, _, _ = run(ctx, lambda on: on.relation_changed(relation), relation, secrets=(user,))
     assert seen == [f"redis://{LOGIN}@elsewhere:6379"]
@@ -255,25 +255,25 @@ def test_a_change_of_the_application_alone_is_heard(ctx):
         (("", "", ""), "leader"),
     ],
 )
-def test_the_host_is_what_the_first_unit_says_that_has_heard_of_a_failover(ctx, says, leads_to):
-    """Their leader may be gone with the primary before."""
+def test_host_with_highest_epoch_wins(ctx, says, leads_to):
+    """The provider's leader may have gone down with the old primary."""
     pairs = {n: text.split() for n, text in enumerate(says)}
     units = {n: {**UNIT, "hostname": p[0], "epoch": p[1]} if p else {} for n, p in pairs.items()}
     user = secret()
-    told = {**APP, "leader-host": "leader", "port": "6379", "epoch": "3"}
-    relation = related({**told, "user-secret": user.id}, units)
+    app_data = {**APP, "leader-host": "leader", "port": "6379", "epoch": "3"}
+    relation = related({**app_data, "user-secret": user.id}, units)
     seen, _, _ = run(ctx, lambda on: on.relation_changed(relation), relation, secrets=(user,))
     assert seen == [f"redis://{LOGIN}@{leads_to}:6379"]
 
 
-def test_a_unit_that_is_down_since_one_host_is_for_all_primaries_leads_nowhere(ctx):
+def test_service_name_overrides_stale_unit_host(ctx):
     units = {0: {**UNIT, "hostname": "gone", "epoch": "5"}, 1: UNIT}
     relation = related(APP, units)
     _, charm, _ = run(ctx, lambda on: on.relation_changed(relation), relation)
     assert charm.redis.host == HOST
 
 
-def test_without_a_unit_there_is_no_url(ctx):
+def test_url_is_none_without_provider_unit(ctx):
     user = secret()
     alone = related({**APP, "port": "6379", "user-secret": user.id}, {})
     _, charm, _ = run(ctx, lambda on: on.update_status(), alone, secrets=(user,))
@@ -283,7 +283,7 @@ def test_without_a_unit_there_is_no_url(ctx):
     assert seen == [f"redis://{LOGIN}@{HOST}:6379"]
 
 
-def test_when_the_relation_ends_there_is_nothing_left(ctx):
+def test_relation_broken_clears_properties(ctx):
     relation, user = ready()
     seen, charm, _ = run(ctx, lambda on: on.relation_broken(relation), relation, secrets=(user,))
     assert seen == [None]
@@ -291,55 +291,55 @@ def test_when_the_relation_ends_there_is_nothing_left(ctx):
     assert (charm.redis.sentinels, charm.redis.tls) == ([], False)
 
 
-def test_without_a_relation_there_is_nothing(ctx):
+def test_properties_are_none_without_relation(ctx):
     _, charm, _ = run(ctx, lambda on: on.update_status())
     assert charm.redis.relation_data is None
     assert charm.redis.app_data is None
     assert charm.redis.url is None
 
 
-# With a provider of before.
+# Requirer with a legacy provider
 
 
-def test_with_a_provider_of_before_the_url_is_as_it_was(ctx):
-    relation = related({"leader-host": "primary"}, {0: UNIT_BEFORE})
+def test_legacy_provider_gives_url_without_credentials(ctx):
+    relation = related({"leader-host": "primary"}, {0: LEGACY_UNIT})
     seen, charm, after = run(
         ctx, lambda on: on.relation_changed(relation, remote_unit=0), relation
     )
     assert seen == ["redis://primary:6379"]
     assert dict(charm.redis.app_data or {}) == {"leader-host": "primary"}
     assert (charm.redis.relation_data or {})["hostname"] == HOST
-    assert said(after) == {"user-secrets": "1"}
-    # Its units say it when they happen to look, its leader at once.
-    relation = related({"leader-host": "primary"}, {0: UNIT_BEFORE, 1: UNIT_BEFORE})
+    assert published(after) == {"user-secrets": "1"}
+    # The app databag wins because legacy units update their own only occasionally.
+    relation = related({"leader-host": "primary"}, {0: LEGACY_UNIT, 1: LEGACY_UNIT})
     seen, _, _ = run(ctx, lambda on: on.relation_changed(relation), relation)
     assert seen == ["redis://primary:6379"]
-    relation = related({}, {0: UNIT_BEFORE})
+    relation = related({}, {0: LEGACY_UNIT})
     seen, _, _ = run(ctx, lambda on: on.relation_joined(relation, remote_unit=0), relation)
     assert seen == [f"redis://{HOST}:6379"]
 
 
-def test_there_is_no_url_before_there_is_a_host(ctx):
+def test_url_is_none_without_host(ctx):
     relation = related({}, {0: {}})
     seen, _, _ = run(ctx, lambda on: on.relation_joined(relation, remote_unit=0), relation)
     assert seen == [None]
-    relation = related({}, {0: {}, 1: UNIT_BEFORE})
+    relation = related({}, {0: {}, 1: LEGACY_UNIT})
     seen, _, _ = run(ctx, lambda on: on.relation_changed(relation, remote_unit=1), relation)
     assert seen == [f"redis://{HOST}:6379"]
 
 
-# With an older Juju, and with an older ops.
+# Older Juju and ops
 
 
-def test_with_a_juju_without_secrets_it_says_that_it_can_take_no_user():
+def test_juju_without_secrets_announces_no_support():
     ctx = testing.Context(Client, meta=META, juju_version=JUJU_WITHOUT_SECRETS)
     relation = related({**APP, "user-secret": "secret:abc"})
     seen, _, after = run(ctx, lambda on: on.relation_changed(relation), relation)
     assert seen == [f"redis://{HOST}:6379"]
-    assert said(after) == {}
+    assert published(after) == {}
 
 
-def test_it_needs_nothing_but_ops_and_the_python_of_an_old_base():
+def test_library_needs_only_ops_and_python_3_8():
     source = Path(redis.__file__).read_text()
     tree = ast.parse(source, feature_version=(3, 8))
     imported = {
@@ -348,7 +348,7 @@ def test_it_needs_nothing_but_ops_and_the_python_of_an_old_base():
         if isinstance(node, ast.ImportFrom)
     } | {a.name for node in ast.walk(tree) if isinstance(node, ast.Import) for a in node.names}
     assert imported == {"__future__", "collections", "logging", "typing", "urllib", "ops"}
-    # Names of ops that any release has; the top of ops has them since 2.0 only.
+    # Import from submodules: the top-level names exist only since ops 2.0.
     modules = {
         node.module
         for node in ast.walk(tree)
@@ -357,16 +357,16 @@ def test_it_needs_nothing_but_ops_and_the_python_of_an_old_base():
     assert modules == {"ops.charm", "ops.framework", "ops.jujuversion", "ops.model"}
 
 
-def test_it_is_what_charmhub_knows_by_this_name():
+def test_library_id_and_version_match_charmhub():
     assert (redis.LIBID, redis.LIBAPI) == ("fe18a608cec5465fa5153e419abcad7b", 0)
     assert redis.LIBPATCH == 8
 
 
-# The provider's side.
+# Provider
 
 
 class Provider(ops.CharmBase):
-    """Offers what it is told to."""
+    """A minimal provider that publishes ``current_master``."""
 
     current_master: str | None = HOST
 
@@ -381,12 +381,12 @@ def provider() -> testing.Context[Provider]:
     return testing.Context(Provider, meta=meta)
 
 
-def test_a_provider_without_users_tells_where_its_primary_is(provider, monkeypatch):
+def test_provider_publishes_primary_address(provider, monkeypatch):
     relation = testing.Relation("redis")
     for event in (provider.on.relation_created, provider.on.relation_changed):
         after = provider.run(event(relation), testing.State(relations={relation}))
         (found,) = after.get_relations("redis")
-        assert UNIT_BEFORE.items() <= found.local_unit_data.items()
+        assert LEGACY_UNIT.items() <= found.local_unit_data.items()
     monkeypatch.setattr(Provider, "current_master", None)
     state = testing.State(relations={relation})
     after = provider.run(provider.on.relation_created(relation), state)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What Charmhub's review for a public listing asks of the repository."""
+"""Requirements of Charmhub's review for a public listing."""
 
 import re
 import sys
@@ -35,12 +35,12 @@ def lock() -> dict[str, Any]:
 
 @pytest.fixture(scope="module")
 def project(lock: dict[str, Any]) -> dict[str, Any]:
-    """The entry of the charm itself in the lock file."""
+    """The project's own entry in the lock file."""
     return next(each for each in lock["package"] if each["name"] == PYPROJECT["project"]["name"])
 
 
 def pins(lock: dict[str, Any], dependencies: Iterable[dict[str, Any]]) -> set[str]:
-    """Return ``NAME==VERSION`` of some dependencies, and of all that they need."""
+    """Return ``NAME==VERSION`` for the dependencies and their transitive dependencies."""
     found: set[str] = set()
     seen: list[dict[str, Any]] = []
     waiting = list(dependencies)
@@ -49,7 +49,7 @@ def pins(lock: dict[str, Any], dependencies: Iterable[dict[str, Any]]) -> set[st
         if wanted in seen:
             continue
         seen.append(wanted)
-        # A dependency has a version only where the lock file has several.
+        # uv gives a dependency's version only if several versions are locked.
         (package,) = [
             each
             for each in lock["package"]
@@ -66,9 +66,9 @@ def listed(file: str) -> set[str]:
     return set(re.findall(r"^[\w-]+==\S+", (ROOT / file).read_text(), re.MULTILINE))
 
 
-def test_lock_file_follows_pyproject(lock: dict[str, Any], project: dict[str, Any]):
+def test_lock_file_matches_pyproject(lock: dict[str, Any], project: dict[str, Any]):
     def declared(lines: list[str]) -> set[Requirement]:
-        # Without markers, which uv writes in other words.
+        # Ignore markers, which uv rewrites.
         return {Requirement(line.partition(";")[0]) for line in lines}
 
     def locked(entries: list[dict[str, Any]]) -> set[Requirement]:
@@ -84,14 +84,14 @@ def test_lock_file_follows_pyproject(lock: dict[str, Any], project: dict[str, An
     assert locked(asked["requires-dev"]["dev"]) == development, STALE
 
 
-def test_requirements_follow_the_lock_file(lock: dict[str, Any], project: dict[str, Any]):
-    carried, development = project["dependencies"], project["dev-dependencies"]["dev"]
-    assert listed("requirements.txt") == pins(lock, carried), STALE
-    assert listed("requirements-dev.txt") == pins(lock, carried + development), STALE
+def test_requirements_match_lock_file(lock: dict[str, Any], project: dict[str, Any]):
+    runtime, development = project["dependencies"], project["dev-dependencies"]["dev"]
+    assert listed("requirements.txt") == pins(lock, runtime), STALE
+    assert listed("requirements-dev.txt") == pins(lock, runtime + development), STALE
 
 
 def test_lock_file_names_no_mirror():
-    """It gets the index of whoever runs uv, which others may not reach."""
+    """uv records the index it ran against, and others may not reach a private mirror."""
     hosts = set(re.findall(r'"\w+://([^/"]*)', (ROOT / "uv.lock").read_text()))
     assert hosts == {"pypi.org", "files.pythonhosted.org"}
 
@@ -106,12 +106,12 @@ def test_workflow_runs_only_make_targets(workflow: Path):
     assert [command for command in commands if not re.fullmatch(only_make, command)] == []
 
 
-def test_dependency_updates_name_folders_with_modules():
+def test_dependabot_covers_all_go_modules():
     (go,) = [e for e in read(".github/dependabot.yml")["updates"] if "directories" in e]
     assert set(go["directories"]) == {f"/{path.parent.name}" for path in ROOT.glob("*/go.mod")}
 
 
-def test_every_endpoint_says_whether_it_is_optional():
+def test_every_endpoint_declares_optional():
     metadata = read("metadata.yaml")
     endpoints = metadata["provides"] | metadata["requires"]
     assert [name for name, endpoint in endpoints.items() if "optional" not in endpoint] == []

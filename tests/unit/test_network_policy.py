@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The NetworkPolicy of the manual has the ports of the code."""
+"""The manual's NetworkPolicy must match the ports in the code."""
 
 import re
 from pathlib import Path
@@ -18,16 +18,16 @@ def ports(rules: list[dict]) -> set[int]:
     return {each["port"] for rule in rules for each in rule["ports"]}
 
 
-def test_units_reach_each_other_at_every_port_that_is_not_for_loopback():
+def test_units_reach_all_non_loopback_ports():
     contract = (ROOT / "agent/internal/config/contract.go").read_text()
     numbers = map(int, re.findall(r"\wPort\s*= (\d+)$", contract, re.MULTILINE))
-    # Larger ones are only announced to Sentinel.
+    # Values above 65535 are only announced to Sentinel; nothing listens on them.
     of_agent = {each for each in numbers if each < 1 << 16}
     needed = (of_agent | set(c.NODE_PORTS.values())) - {c.RELAY_PORT, c.EXPORTER_PORT}
     assert ports([rule for rule in POLICY["ingress"] if "from" in rule]) == needed
     assert ports([rule for rule in POLICY["egress"] if "to" in rule]) == needed
 
 
-def test_others_reach_only_redis_sentinel_and_the_exporter():
+def test_others_reach_only_redis_sentinel_and_exporter():
     open_to_all = [rule for rule in POLICY["ingress"] if "from" not in rule]
     assert ports(open_to_all) == {*c.NODE_PORTS.values(), c.EXPORTER_PORT}

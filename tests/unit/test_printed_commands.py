@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The commands in the documents, parsed as Juju's client does and checked as the charm does."""
+"""The manual's juju commands must pass Juju's parsing and the charm's validation."""
 
 import re
 import shlex
@@ -20,11 +20,11 @@ ROOT = Path(__file__).parents[2]
 META = read_meta(ROOT)
 DEFAULTS = {name: option.get("default") for name, option in META.config.items()}
 OURS = re.compile(r"(\./)?redis-k8s.*|(APP|main|standby|copy)(/.*)?")
-"""What the documents call this charm, its applications and their units."""
+"""The names that the manual uses for this charm, its applications and their units."""
 
 
 def commands(*verbs: str) -> Iterator[list[str]]:
-    """Yield the words after ``juju VERB`` of each command that has a ``key=value``."""
+    """Yield the arguments of each documented ``juju VERB`` command with a ``key=value``."""
     for page in (*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")):
         text = page.read_text().replace("\\\n", " ")
         pattern = rf"(?:^ *|`)juju (?:{'|'.join(verbs)}) ((?:'[^'`]*'|[^`\n])+)"
@@ -33,7 +33,7 @@ def commands(*verbs: str) -> Iterator[list[str]]:
                 yield shlex.split(command, comments=True)
 
 
-def test_printed_options_are_accepted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+def test_documented_options_are_valid(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.chdir(tmp_path)
     Path("extra.conf").write_text("hz 20\n")
     found = [(app, values.config_arguments(rest)) for app, *rest in commands("config")]
@@ -50,7 +50,7 @@ def test_printed_options_are_accepted(tmp_path: Path, monkeypatch: pytest.Monkey
         redis_conf.request(accepted["modules"], accepted["redis-conf"], strictest)
 
 
-def test_printed_action_parameters_have_the_declared_types():
+def test_documented_action_parameters_are_valid():
     ours = [rest for unit, *rest in commands("run") if OURS.fullmatch(unit)]
     assert ours
     for action, *words in ours:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What `make release` asks of charmcraft, with a script in the place of that."""
+"""`make release`, against a fake charmcraft."""
 
 import os
 from pathlib import Path
@@ -23,7 +23,7 @@ esac
 
 @pytest.fixture
 def calls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """The file with a line for each call."""
+    """Install the fake charmcraft, and return the file that logs its calls."""
     (tmp_path / "charmcraft").write_text(CHARMCRAFT)
     (tmp_path / "charmcraft").chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path}:{os.environ['PATH']}")
@@ -39,12 +39,12 @@ def test_charm_is_released_with_every_resource(calls: Path):
     )
 
 
-def test_library_is_published_after_the_charm(calls: Path):
+def test_library_is_published_after_charm(calls: Path):
     release([Path("a.charm")], "latest/edge")
     assert calls.read_text().splitlines()[-1] == "publish-lib charms.redis_k8s.v0.redis"
 
 
-def test_workflow_releases_once_where_skopeo_is_new_enough():
+def test_workflow_releases_once_on_runner_with_recent_skopeo():
     workflow = Path(__file__).parents[2] / ".github/workflows/release.yaml"
     jobs = yaml.safe_load(workflow.read_text())["jobs"].values()
     (job,) = [each for each in jobs if "make release" in str(each)]
@@ -59,7 +59,7 @@ def test_workflow_releases_once_where_skopeo_is_new_enough():
         ("UPLOAD_EXIT", "1", "charmcraft upload a.charm --format=json failed"),
     ],
 )
-def test_nothing_is_released_after_a_failure(
+def test_failure_prevents_release(
     calls: Path, monkeypatch: pytest.MonkeyPatch, variable: str, value: str, text: str
 ):
     monkeypatch.setenv(variable, value)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The Terraform module and its example against the standard CC008 and the charm's own files."""
+"""The Terraform module and example, checked against the CC008 standard and charm metadata."""
 
 import re
 from pathlib import Path
@@ -20,7 +20,7 @@ PLAIN = hcl2.SerializationOptions(
     strip_string_quotes=True, explicit_blocks=False, with_comments=False
 )
 VALUES = {"boolean": "true|false", "int": r"-?\d+", "secret": "secret:.+", "string": ".*"}
-"""What Juju takes for an option of each type."""
+"""Valid values for each Juju option type."""
 
 
 def blocks(folder: Path, kind: str) -> list[dict[str, Any]]:
@@ -29,7 +29,7 @@ def blocks(folder: Path, kind: str) -> list[dict[str, Any]]:
 
 
 def named(folder: Path, kind: str) -> dict[str, Any]:
-    """Return the blocks of a kind by their first label, in the order of their file."""
+    """Return the blocks of a kind by their first label, in file order."""
     return {name: body for block in blocks(folder, kind) for name, body in block.items()}
 
 
@@ -39,16 +39,16 @@ def resources(folder: Path, kind: str) -> list[dict[str, Any]]:
 
 @pytest.fixture(scope="module")
 def call() -> dict[str, Any]:
-    """The arguments that the example gives the module."""
+    """The arguments that the example passes to the module."""
     return named(EXAMPLE, "module")["redis"]
 
 
-def test_module_has_the_files_of_the_standard():
+def test_module_has_standard_files():
     wanted = {"README.md", "terraform.tf", "main.tf", "variables.tf", "outputs.tf"}
     assert wanted <= {path.name for path in MODULE.iterdir()}
 
 
-def test_variables_have_the_defaults_of_the_standard():
+def test_variables_have_standard_defaults():
     variables = named(MODULE, "variable")
     wanted = {"app_name": METADATA["name"], "config": {}, "units": 1}
     wanted |= dict.fromkeys(("base", "constraints", "revision"))
@@ -66,7 +66,7 @@ def test_variables_and_outputs_are_sorted_and_described(kind: str):
 
 
 @pytest.mark.parametrize("folder", [MODULE, EXAMPLE], ids=["module", "example"])
-def test_declared_variables_are_those_in_use(folder: Path):
+def test_declared_variables_match_used_ones(folder: Path):
     users = str([blocks(folder, kind) for kind in ("resource", "module", "output")])
     assert set(re.findall(r"\bvar\.(\w+)", users)) == set(named(folder, "variable"))
 
@@ -84,7 +84,7 @@ def test_module_deploys_this_charm():
 
 
 @pytest.mark.parametrize("name", ["constraints", "storage_directives"])
-def test_a_change_that_would_destroy_the_data_is_ignored_with_a_warning(name: str):
+def test_destructive_change_is_ignored_with_warning(name: str):
     (application,) = resources(MODULE, "juju_application")
     assert application[name] == f"${{var.{name}}}"
     assert name in application["lifecycle"][0]["ignore_changes"]
@@ -99,24 +99,24 @@ def test_outputs_have_every_endpoint(role: str):
     assert f"for endpoint in local.{role} " in named(MODULE, "output")[role]["value"]
 
 
-def test_example_sets_variables_of_the_module(call: dict[str, Any]):
+def test_example_sets_only_declared_variables(call: dict[str, Any]):
     assert (EXAMPLE / call["source"]).resolve() == MODULE.resolve()
     assert call.keys() - {"source"} <= named(MODULE, "variable").keys()
 
 
-def test_example_sets_options_of_the_charm(call: dict[str, Any]):
+def test_example_sets_valid_options(call: dict[str, Any]):
     assert call["config"].keys() <= OPTIONS.keys()
     for name, value in call["config"].items():
         assert re.fullmatch(VALUES[OPTIONS[name]["type"]], value), name
 
 
-def test_example_names_the_image_and_the_storage_of_the_charm(call: dict[str, Any]):
+def test_example_matches_charm_image_and_storage(call: dict[str, Any]):
     image = METADATA["resources"]["redis-image"]["upstream-source"]
     assert call["resources"] == {"redis-image": image}
     assert call["storage_directives"].keys() == METADATA["storage"].keys()
 
 
-def test_example_integrates_endpoints_of_the_charm():
+def test_example_integrates_existing_endpoints():
     ends = [end for each in resources(EXAMPLE, "juju_integration") for end in each["application"]]
     used = set(re.findall(r'module\.redis\.(\w+)\["([\w-]+)"\]', str(ends)))
     assert [name for role, name in used if name not in METADATA[role]] == []

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm with integrators of object stores: what it asks for, shows and orders."""
+"""Backup and restore actions, schedules and statuses, with a fake job process."""
 
 from __future__ import annotations
 
@@ -48,33 +48,33 @@ def app_status(juju: Juju) -> Any:
     return juju.update_status(0).app_status
 
 
-def test_the_charm_asks_an_integrator_for_keys(juju: Juju):
+def test_charm_requests_keys_from_integrator(juju: Juju):
     relate(juju)
     juju.client(0, "created", STORE)
     asked = json.loads(juju.related[STORE].told["requested-secrets"])
     assert {"access-key", "secret-key"} <= set(asked)
 
 
-def test_without_an_integrator_or_with_one_that_is_ready_nothing_is_wrong(juju: Juju):
+def test_app_is_active_without_integrator_or_with_ready_one(juju: Juju):
     assert app_status(juju) == testing.ActiveStatus()
     relate(juju, **S3, **KEYS)
     assert app_status(juju) == testing.ActiveStatus()
 
 
-def test_missing_keys_and_two_integrators_are_shown(juju: Juju):
+def test_missing_keys_or_two_integrators_block_app(juju: Juju):
     relate(juju, **S3)
     assert app_status(juju) == testing.BlockedStatus(messages.BAD_STORE)
     relate(juju, "gcs-credentials", STORE + 1, bucket="b", **KEYS)
     assert app_status(juju) == testing.BlockedStatus(messages.MANY_STORES)
 
 
-def test_an_integrator_that_has_not_answered_is_waited_for(juju: Juju):
+def test_app_waits_for_integrator_data(juju: Juju):
     relate(juju)
     after = juju.client(0, "created", STORE)
     assert after.app_status == testing.WaitingStatus(messages.STORE_AWAITED)
 
 
-def test_without_a_store_or_a_schedule_their_packages_are_not_imported():
+def test_backup_packages_are_imported_lazily():
     lines = "import sys, charm; print({'object_storage', 'obstore', 'cronsim'} & {*sys.modules})"
     printed = subprocess.check_output([sys.executable, "-c", lines], cwd=Path(c.__file__).parent)
     assert printed == b"set()\n"
@@ -87,7 +87,7 @@ def jobs(monkeypatch: pytest.MonkeyPatch) -> Jobs:
 
 @pytest.fixture
 def logged(caplog: pytest.LogCaptureFixture):
-    """Return what lists the level and the text of each line on jobs."""
+    """Return a function that lists the backup log records as (level, message)."""
     caplog.set_level(logging.INFO)
     return lambda: [
         (r.levelname, r.message) for r in caplog.records if r.name == "loop.backup_steps"
@@ -103,7 +103,7 @@ NAME = name_at(NOW_S)
 TRACEBACK = "Traceback (most recent call last):\nMemoryError"
 
 
-def test_a_backup_is_made_beside_the_hooks(stored: Juju, jobs: Jobs, monkeypatch: Any, logged):
+def test_create_backup_runs_background_job(stored: Juju, jobs: Jobs, monkeypatch: Any, logged):
     monkeypatch.setenv("JUJU_CHARM_HTTP_PROXY", "http://proxy:3128")
     assert stored.action(1, "create-backup") == {"backup-id": NAME, "backup-status": "finished"}
     (request,) = jobs.started
@@ -117,7 +117,7 @@ def test_a_backup_is_made_beside_the_hooks(stored: Juju, jobs: Jobs, monkeypatch
     assert alarm_in_s(stored, jobs, 1) is None
 
 
-def test_a_backup_that_goes_on_is_shown_and_watched(stored: Juju, jobs: Jobs):
+def test_running_backup_shows_progress_and_is_polled(stored: Juju, jobs: Jobs):
     jobs.ends = None
     after = stored.run(1, lambda on, _: on.action("create-backup"))
     assert stored.context(1).action_results["backup-status"] == "running"
@@ -131,7 +131,7 @@ def test_a_backup_that_goes_on_is_shown_and_watched(stored: Juju, jobs: Jobs):
     assert alarm_in_s(stored, jobs, 1) == 60
 
 
-def test_a_failure_fails_the_action_and_is_logged_once(stored: Juju, jobs: Jobs, logged):
+def test_failed_backup_fails_action_and_is_logged_once(stored: Juju, jobs: Jobs, logged):
     jobs.ends = lambda report: failed(report, "no such bucket")
     text = f"Backup {NAME} failed: no such bucket"
     with pytest.raises(testing.ActionFailed, match=text) as refusal:
@@ -141,7 +141,7 @@ def test_a_failure_fails_the_action_and_is_logged_once(stored: Juju, jobs: Jobs,
     assert logged()[1:] == [("WARNING", text)]
 
 
-def test_a_process_that_has_died_is_logged_once_with_its_output(stored: Juju, jobs: Jobs, logged):
+def test_crashed_job_is_logged_once_with_output(stored: Juju, jobs: Jobs, logged):
     save_report(Report(Work.SCHEDULE, NAME, NOW_S))
     (backup_process.FOLDER / "job.log").write_text(TRACEBACK)
     text = f"Backup {NAME} failed: {messages.JOB_DIED}"
@@ -150,15 +150,15 @@ def test_a_process_that_has_died_is_logged_once_with_its_output(stored: Juju, jo
     assert logged() == [("ERROR", f"{text}\n{TRACEBACK}")]
 
 
-def test_a_backup_that_was_lost_with_its_pod_is_logged_by_the_next(stored, jobs, logged):
+def test_backup_lost_with_pod_is_logged_by_new_pod(stored, jobs, logged):
     stored.path(1, c.REDIS, c.BACKUP_STATE).write_text(NAME)
     stored.update_status(1)
-    new_pod()
+    recreate_pod()
     stored.update_status(1)
     assert logged() == [("WARNING", f"Backup {NAME} failed: it did not finish")]
 
 
-def new_pod() -> None:
+def recreate_pod() -> None:
     for file in backup_process.FOLDER.iterdir():
         file.unlink()
 
@@ -168,28 +168,28 @@ NO_PEBBLE = RESTORE.failed("no Pebble", NOW_S)
 RESTORED = "Backup a.rdb was restored"
 
 
-def noted(phase: str, began_s: int = NOW_S, **more: str) -> str:
-    """Return a status as the pod agent writes it."""
+def restore_status(phase: str, began_s: int = NOW_S, **more: str) -> str:
+    """Return a restore status in the pod agent's format."""
     return json.dumps({"name": "a.rdb", "began-s": began_s, "phase": phase, **more})
 
 
 @pytest.mark.parametrize(
     ("process", "status", "shown"),
     [
-        (None, noted("fetching"), "Backup a.rdb was not restored: it did not finish"),
-        (None, noted("restored"), RESTORED),
-        (None, noted("loading"), messages.RESTORE_LOADS),
-        (None, noted("restored", NOW_S - 25 * 3600), ""),
-        (RESTORE, noted("loading"), messages.RESTORE_LOADS),
-        (RESTORE, noted("failed", cause="no memory"), "Backup a.rdb was not restored: no memory"),
+        (None, restore_status("fetching"), "Backup a.rdb was not restored: it did not finish"),
+        (None, restore_status("restored"), RESTORED),
+        (None, restore_status("loading"), messages.RESTORE_LOADS),
+        (None, restore_status("restored", NOW_S - 25 * 3600), ""),
+        (RESTORE, restore_status("loading"), messages.RESTORE_LOADS),
+        (RESTORE, restore_status("failed", cause="no memory"), "Backup a.rdb was not restored: no memory"),
         (RESTORE, "", f"Backup a.rdb was not restored: {messages.JOB_DIED}"),
-        (NO_PEBBLE, noted("fetching"), NO_PEBBLE.text),
-        (NO_PEBBLE, noted("restored"), RESTORED),
+        (NO_PEBBLE, restore_status("fetching"), NO_PEBBLE.text),
+        (NO_PEBBLE, restore_status("restored"), RESTORED),
         # An earlier restore of the same backup.
-        (NO_PEBBLE, noted("restored", NOW_S - 3600), NO_PEBBLE.text),
+        (NO_PEBBLE, restore_status("restored", NOW_S - 3600), NO_PEBBLE.text),
     ],
 )
-def test_a_restore_that_lost_its_process_shows_which_data_serve(
+def test_restore_outcome_is_shown_after_job_process_dies(
     stored: Juju, jobs: Jobs, process, status, shown
 ):
     if process:
@@ -200,9 +200,9 @@ def test_a_restore_that_lost_its_process_shows_which_data_serve(
 
 
 @pytest.mark.parametrize("then", ["time passes", "new pod", "later failure"])
-def test_that_a_backup_was_restored_is_shown_only_while_it_is_news(stored, jobs, then):
+def test_restored_status_is_temporary(stored, jobs, then):
     save_report(done(RESTORE))
-    stored.path(0, c.REDIS, c.RESTORE_STATE).write_text(noted("restored"))
+    stored.path(0, c.REDIS, c.RESTORE_STATE).write_text(restore_status("restored"))
     assert stored.update_status(0).unit_status.message == RESTORED
     if then == "later failure":
         jobs.ends = lambda report: failed(report, "it is damaged")
@@ -211,14 +211,14 @@ def test_that_a_backup_was_restored_is_shown_only_while_it_is_news(stored, jobs,
         assert refusal.value.state.unit_status.message == refusal.value.message
         return
     if then == "new pod":
-        new_pod()
+        recreate_pod()
     else:
         jobs.now_s += alarm_in_s(stored, jobs)
     assert stored.update_status(0).unit_status == testing.ActiveStatus()
     assert alarm_in_s(stored, jobs) is None
 
 
-def test_all_units_show_that_redis_loads_a_backup(stored: Juju, jobs: Jobs):
+def test_all_units_show_restore_loading_status(stored: Juju, jobs: Jobs):
     loads = testing.MaintenanceStatus(messages.RESTORE_LOADS)
     save_report(replace(RESTORE, state=JobState.LOADS))
     jobs.runs = True
@@ -229,12 +229,12 @@ def test_all_units_show_that_redis_loads_a_backup(stored: Juju, jobs: Jobs):
         other_pod.setattr(backup_process, "FOLDER", backup_process.FOLDER / "other")
         assert stored.changed(1, by=0).unit_status == loads
     assert stored.update_status(0).app_status == testing.ActiveStatus()
-    new_pod()
+    recreate_pod()
     assert stored.changed(1, by=0).unit_status == testing.ActiveStatus()
 
 
 @pytest.mark.parametrize("action", ["create-backup", "list-backups"])
-def test_without_a_store_the_actions_say_what_to_do(juju: Juju, jobs: Jobs, action: str):
+def test_actions_fail_without_valid_store(juju: Juju, jobs: Jobs, action: str):
     with pytest.raises(testing.ActionFailed, match="integrate s3-integrator"):
         juju.action(0, action)
     relate(juju, **S3)
@@ -244,17 +244,17 @@ def test_without_a_store_the_actions_say_what_to_do(juju: Juju, jobs: Jobs, acti
 
 
 @pytest.fixture
-def at_two(stored: Juju, jobs: Jobs) -> Juju:
+def scheduled(stored: Juju, jobs: Jobs) -> Juju:
     """Return the application with a schedule that was due three minutes ago."""
     stored.config["backup-schedule"] = "0 2 * * *"
     return stored
 
 
-def test_the_leader_starts_a_backup_that_is_due_in_any_hook(at_two: Juju, jobs: Jobs):
-    at_two.config["backup-retention"] = "7, 30d"
-    at_two.update_status(1)
-    assert (jobs.started, alarm_in_s(at_two, jobs, 1)) == ([], None)
-    after = at_two.changed(0, by=1)
+def test_leader_starts_due_backup_in_any_hook(scheduled: Juju, jobs: Jobs):
+    scheduled.config["backup-retention"] = "7, 30d"
+    scheduled.update_status(1)
+    assert (jobs.started, alarm_in_s(scheduled, jobs, 1)) == ([], None)
+    after = scheduled.changed(0, by=1)
     assert after.unit_status == testing.MaintenanceStatus(messages.BACKUP_BEGINS)
     (request,) = jobs.started
     assert (request.work, request.name) == (Work.SCHEDULE, NAME)
@@ -271,34 +271,34 @@ def test_the_leader_starts_a_backup_that_is_due_in_any_hook(at_two: Juju, jobs: 
         ("*/2 * * * *", True, "2026-07-20T02:04:00Z"),
     ],
 )
-def test_the_alarm_is_set_for_the_next_backup(at_two: Juju, jobs: Jobs, cron, fails, again):
-    at_two.config["backup-schedule"] = cron
-    at_two.update_status(0)
+def test_alarm_is_set_for_next_backup(scheduled: Juju, jobs: Jobs, cron, fails, again):
+    scheduled.config["backup-schedule"] = cron
+    scheduled.update_status(0)
     jobs.end((lambda report: failed(report, "no")) if fails else None)
-    at_two.update_status(0)
-    jobs.now_s += alarm_in_s(at_two, jobs) - 1
-    at_two.update_status(0)
+    scheduled.update_status(0)
+    jobs.now_s += alarm_in_s(scheduled, jobs) - 1
+    scheduled.update_status(0)
     jobs.now_s += 1
-    at_two.update_status(0)
+    scheduled.update_status(0)
     assert [request.name for request in jobs.started] == [NAME, again]
 
 
-def test_a_unit_that_is_leader_no_more_has_no_alarm(at_two: Juju, jobs: Jobs):
-    at_two.update_status(0)
+def test_former_leader_clears_alarm(scheduled: Juju, jobs: Jobs):
+    scheduled.update_status(0)
     jobs.end()
-    at_two.leader = 1
-    at_two.update_status(0)
-    assert alarm_in_s(at_two, jobs) is None
+    scheduled.leader = 1
+    scheduled.update_status(0)
+    assert alarm_in_s(scheduled, jobs) is None
 
 
-def test_a_due_backup_waits_for_a_redis_to_copy(at_two: Juju, jobs: Jobs):
+def test_due_backup_waits_for_running_redis(scheduled: Juju, jobs: Jobs):
     for number in range(3):
-        at_two.cluster.kill(host(number), c.REDIS)
-    at_two.update_status(0)
-    assert (jobs.started, alarm_in_s(at_two, jobs)) == ([], 26)
+        scheduled.cluster.kill(host(number), c.REDIS)
+    scheduled.update_status(0)
+    assert (jobs.started, alarm_in_s(scheduled, jobs)) == ([], 26)
 
 
-def test_a_schedule_without_a_store_is_logged_once_and_made_up_for(juju, jobs, logged):
+def test_backup_missed_without_store_is_logged_once_and_caught_up(juju, jobs, logged):
     juju.config["backup-schedule"] = "0 2 * * *"
     for _ in range(2):
         assert app_status(juju) == testing.BlockedStatus(messages.NO_STORE)
@@ -314,58 +314,58 @@ def test_a_schedule_without_a_store_is_logged_once_and_made_up_for(juju, jobs, l
 COLLECTOR = 41
 
 
-def facts(juju: Juju) -> dict[str, str]:
-    """Return what the leader has Prometheus record of backups."""
+def backup_metrics(juju: Juju) -> dict[str, str]:
+    """Return the backup metrics that the leader publishes as recording rules."""
     juju.update_status(juju.leader)
     rules = json.loads(juju.related[COLLECTOR].told["alert_rules"])["groups"][-1]["rules"]
     return {r["record"]: r["expr"][7:-1] for r in rules if "backup" in r["record"]}
 
 
-def test_the_metrics_of_backups_outlive_pods_units_and_leaders(stored: Juju, jobs: Jobs):
+def test_backup_metrics_survive_pod_and_leader_changes(stored: Juju, jobs: Jobs):
     relate(stored, c.METRICS_RELATION, COLLECTOR)
-    assert facts(stored) == {"redis_last_backup_failed": "0"}
+    assert backup_metrics(stored) == {"redis_last_backup_failed": "0"}
     stored.action(1, "create-backup")
-    new_pod()
+    recreate_pod()
     good = {
         "redis_last_backup_failed": "0",
         "redis_last_backup_timestamp_seconds": str(NOW_S),
         "redis_last_backup_size_bytes": "7",
     }
-    assert facts(stored) == good
+    assert backup_metrics(stored) == good
     jobs.now_s += 60
     jobs.ends = lambda report: failed(report, "no")
     with pytest.raises(testing.ActionFailed):
         stored.action(0, "create-backup")
     stored.update_status(0)
-    new_pod()
+    recreate_pod()
     stored.unit_data[1], stored.leader = {}, 2
-    assert facts(stored) == {**good, "redis_last_backup_failed": "1"}
+    assert backup_metrics(stored) == {**good, "redis_last_backup_failed": "1"}
     stored.config["backup-schedule"] = "@daily"
-    due = facts(stored)["redis_next_backup_timestamp_seconds"]
+    due = backup_metrics(stored)["redis_next_backup_timestamp_seconds"]
     assert name_at(int(due)) == "2026-07-21T00:00:00Z"
     later = name_at(jobs.now_s + 1)
     jobs.end(lambda report: done(replace(report, stored=later)))
-    assert facts(stored)["redis_last_backup_failed"] == "0"
+    assert backup_metrics(stored)["redis_last_backup_failed"] == "0"
 
 
 RETIRED, *AGE_KEYS = ["AGE-SECRET-KEY-1" + letter * 58 for letter in "RAB"]
 
 
-def give_key(juju: Juju, content: str, **grants: Any) -> None:
+def set_backup_key(juju: Juju, content: str, **grants: Any) -> None:
     secret = testing.Secret({"key": content}, **grants)
     juju.client_secrets = (secret,)
     juju.config["backup-key"] = secret.id
 
 
-def test_the_keys_of_the_operator_go_to_the_process(stored: Juju, jobs: Jobs):
+def test_backup_keys_are_passed_to_job(stored: Juju, jobs: Jobs):
     stored.action(1, "create-backup")
-    give_key(stored, "# created: today\n# {}\n{}\n{}\n".format(RETIRED, *AGE_KEYS))
+    set_backup_key(stored, "# created: today\n# {}\n{}\n{}\n".format(RETIRED, *AGE_KEYS))
     stored.action(1, "create-backup")
     assert [request.keys for request in jobs.started] == ["", "\n".join(AGE_KEYS)]
 
 
-def test_without_its_key_nothing_is_stored(stored: Juju, jobs: Jobs):
-    give_key(stored, "a password")
+def test_invalid_or_missing_backup_key_prevents_backup(stored: Juju, jobs: Jobs):
+    set_backup_key(stored, "a password")
     assert app_status(stored) == testing.BlockedStatus(messages.NO_KEY)
     with pytest.raises(testing.ActionFailed, match=messages.NO_KEY):
         stored.action(1, "create-backup")
@@ -377,7 +377,7 @@ def test_without_its_key_nothing_is_stored(stored: Juju, jobs: Jobs):
     assert jobs.started == []
 
 
-def test_nothing_is_cancelled_where_nothing_runs(juju: Juju):
+def test_cancel_fails_without_running_job(juju: Juju):
     with pytest.raises(testing.ActionFailed, match=messages.NO_JOB):
         juju.action(0, "cancel-backup")
 
@@ -386,13 +386,13 @@ def test_nothing_is_cancelled_where_nothing_runs(juju: Juju):
     ("state", "is_late"),
     [
         (JobState.CANCELLED, False),
-        # It waits for the store.
+        # The job is blocked on the object store.
         (JobState.RUNS, False),
         (JobState.LOADS, True),
         (JobState.DONE, True),
     ],
 )
-def test_a_cancellation_ends_the_process_or_fails(stored, jobs, monkeypatch, state, is_late):
+def test_cancel_kills_job_unless_too_late(stored, jobs, monkeypatch, state, is_late):
     sent = []
     monkeypatch.setattr(JOB, "signal", lambda by: sent.append(by) or True)
     jobs.ends = None
@@ -403,7 +403,7 @@ def test_a_cancellation_ends_the_process_or_fails(stored, jobs, monkeypatch, sta
     assert (latest_report(Work.RESTORE).state is JobState.CANCELLED) != is_late
 
 
-def test_what_looks_like_a_number_stays_text(juju: Juju, jobs: Jobs):
+def test_numeric_store_settings_stay_strings(juju: Juju, jobs: Jobs):
     info = {"bucket": "2026", "path": "1.10", "access-key": "true", "secret-key": "12345678"}
     relate(juju, **info)
     juju.action(0, "create-backup")
@@ -413,16 +413,16 @@ def test_what_looks_like_a_number_stays_text(juju: Juju, jobs: Jobs):
 OWN = Manifest("redis-k8s", MODEL, backup_id=NAMES[0], bytes=48_200_000, keys=120433)
 
 
-def store_has(monkeypatch: pytest.MonkeyPatch, *manifests: Manifest, periods=()) -> None:
+def stub_listing(monkeypatch: pytest.MonkeyPatch, *manifests: Manifest, periods=()) -> None:
     printed = (
         f"{json.dumps([each.encode() for each in manifests])}\n{History.of(periods).encode()}"
     )
     monkeypatch.setattr(JOB, "ask", lambda *_: (printed, []))
 
 
-def test_the_list_is_a_table_or_json(stored: Juju, monkeypatch: Any):
+def test_list_backups_prints_table_or_json(stored: Juju, monkeypatch: Any):
     other = Manifest("shop", "prod", backup_id=NAMES[1], bytes=90, keys=0)
-    store_has(monkeypatch, OWN, other, Manifest(backup_id="damaged"))
+    stub_listing(monkeypatch, OWN, other, Manifest(backup_id="damaged"))
     assert stored.action(2, "list-backups")["backups"].splitlines() == [
         "backup-id            | backup-status | application | size    | keys",
         "-------------------------------------------------------------------",
@@ -437,14 +437,14 @@ def test_the_list_is_a_table_or_json(stored: Juju, monkeypatch: Any):
         {"backup-id": NAMES[1], "application": "shop", "model": "prod", "size": 90, "keys": 0},
         {"backup-id": "damaged"},
     ]
-    store_has(monkeypatch)
+    stub_listing(monkeypatch)
     assert stored.action(2, "list-backups") == {"backups": "No backups found."}
 
 
 @pytest.mark.parametrize("output", ["table", "json"])
 @pytest.mark.parametrize("count", [1000, 1900, 9000])
-def test_a_long_list_fits_the_result_of_an_action(stored, monkeypatch, output, count):
-    store_has(monkeypatch, *[OWN] * count)
+def test_long_backup_list_fits_action_result(stored, monkeypatch, output, count):
+    stub_listing(monkeypatch, *[OWN] * count)
     results = stored.action(2, "list-backups", output=output)
     text = results["backups"]
     assert len(text) <= RESULT_LIMIT_BYTES
@@ -461,9 +461,9 @@ def period(name: str, from_s: int, until_s: int, *flushes: Flush, model: str = M
 FLUSH = Flush("FLUSHALL", 1, NOW_S * 1000 + 1250)
 
 
-def test_the_list_has_periods_holes_and_flushes(stored: Juju, jobs: Jobs, monkeypatch: Any):
+def test_list_backups_shows_windows_gaps_and_flushes(stored: Juju, jobs: Jobs, monkeypatch: Any):
     periods = [period("one", 0, 2, FLUSH), period("two", 4, 5), period("far", 1, 3, model="prod")]
-    store_has(monkeypatch, OWN, periods=periods)
+    stub_listing(monkeypatch, OWN, periods=periods)
     results = stored.action(2, "list-backups")
     assert results["periods"].splitlines()[2:] == [
         "2026-07-20T02:03:08.000Z | 2026-07-20T02:03:09.000Z | two      | redis-k8s",
@@ -484,8 +484,8 @@ def test_the_list_has_periods_holes_and_flushes(stored: Juju, jobs: Jobs, monkey
     assert parse_ms(jobs.started[0].to_time) == FLUSH.time_ms
 
 
-def test_many_flushes_fit_the_result_of_an_action(stored: Juju, monkeypatch: Any):
-    store_has(monkeypatch, periods=[period("t" * 100, 0, 2, *[FLUSH] * 1000, model="m" * 63)])
+def test_long_flush_list_is_truncated(stored: Juju, monkeypatch: Any):
+    stub_listing(monkeypatch, periods=[period("t" * 100, 0, 2, *[FLUSH] * 1000, model="m" * 63)])
     results = stored.action(2, "list-backups", output="json")
     assert len(results["flushes"]) <= RESULT_LIMIT_BYTES
     assert results["warning"] == "only 300 of 1000 flushes are listed"
@@ -495,7 +495,7 @@ def test_many_flushes_fit_the_result_of_an_action(stored: Juju, monkeypatch: Any
     ("typed", "meant"),
     [("2026-07-20 14:30:00+02", "2026-07-20T12:30:00.000Z"), (" Latest\n", "latest")],
 )
-def test_a_restore_takes_a_time(stored: Juju, jobs: Jobs, typed: str, meant: str):
+def test_restore_accepts_target_time(stored: Juju, jobs: Jobs, typed: str, meant: str):
     results = stored.action(0, "restore", **{"restore-to-time": typed, "timeline": " one "})
     (request,) = jobs.started
     assert (request.to_time, request.timeline, request.restores) == (meant, "one", "")
@@ -514,20 +514,20 @@ def test_a_restore_takes_a_time(stored: Juju, jobs: Jobs, typed: str, meant: str
         ({"timeline": "one", "backup-id": NAMES[0]}, messages.TIMELINE_ALONE),
     ],
 )
-def test_a_restore_does_not_guess_what_is_meant(stored: Juju, jobs: Jobs, params, text):
+def test_restore_rejects_missing_or_ambiguous_target(stored: Juju, jobs: Jobs, params, text):
     with pytest.raises(testing.ActionFailed) as refusal:
         stored.action(0, "restore", **params)
     assert (refusal.value.message, jobs.started) == (text, [])
 
 
-def test_a_restore_of_another_application_says_so(stored: Juju, jobs: Jobs, logged):
+def test_restore_warns_about_backup_of_other_application(stored: Juju, jobs: Jobs, logged):
     jobs.ends = lambda report: done(replace(report, warning="it is of shop"))
     assert stored.action(0, "restore", **{"backup-id": "a.rdb"})["warning"] == "it is of shop"
     assert stored.update_status(0).unit_status.message == f"{RESTORED}; it is of shop"
     assert logged()[-1] == ("WARNING", f"{RESTORED}; it is of shop")
 
 
-def test_a_list_that_cannot_be_had_fails(stored: Juju, monkeypatch: Any):
+def test_list_backups_fails_on_store_error(stored: Juju, monkeypatch: Any):
     def fail(*_: object) -> None:
         raise JobError("http://store:9000: AccessDenied")
 
@@ -536,7 +536,7 @@ def test_a_list_that_cannot_be_had_fails(stored: Juju, monkeypatch: Any):
         stored.action(0, "list-backups")
 
 
-def test_a_restore_runs_on_the_leader_and_leaves_the_primary_where_it_is(stored: Juju, jobs: Jobs):
+def test_restore_runs_on_leader_and_keeps_primary(stored: Juju, jobs: Jobs):
     with pytest.raises(testing.ActionFailed, match=messages.NOT_ON_LEADER):
         stored.action(1, "restore", **{"backup-id": NAMES[0]})
     results = stored.action(0, "restore", **{"backup-id": NAMES[0]})
@@ -546,19 +546,19 @@ def test_a_restore_runs_on_the_leader_and_leaves_the_primary_where_it_is(stored:
     assert stored.cluster.primary == host(0)
 
 
-def test_one_alone_restores_as_the_primary(deploy: Deploy, jobs: Jobs):
+def test_single_unit_can_restore(deploy: Deploy, jobs: Jobs):
     juju = deploy(1).form()
     relate(juju, **S3, **KEYS)
     juju.action(0, "restore", **{"backup-id": NAMES[0]})
     assert len(jobs.started) == 1
 
 
-def test_a_restore_may_leave_the_present_data_unsaved(stored: Juju, jobs: Jobs):
+def test_skip_backup_omits_pre_restore_backup(stored: Juju, jobs: Jobs):
     results = stored.action(0, "restore", **{"backup-id": NAMES[0], "skip-backup": True})
     assert (results["saved-as"], jobs.started[0].saves) == ("none", False)
 
 
-def test_nothing_is_restored_during_a_refresh(stored: Juju, jobs: Jobs):
+def test_restore_is_rejected_during_refresh(stored: Juju, jobs: Jobs):
     stored.charms[0] = "newer"
     stored.update_status(0)
     with pytest.raises(testing.ActionFailed, match="not restored: a refresh is in progress"):
@@ -566,7 +566,7 @@ def test_nothing_is_restored_during_a_refresh(stored: Juju, jobs: Jobs):
     assert jobs.started == []
 
 
-def test_a_dry_run_reports_keys_size_and_duration_and_saves_nothing(stored: Juju, jobs: Jobs):
+def test_dry_run_reports_figures_and_saves_nothing(stored: Juju, jobs: Jobs):
     jobs.ends = lambda report: replace(report, keys=12, data_bytes=3400).done(NOW_S + 2.5)
 
     results = stored.action(0, "restore", **{"backup-id": "a.rdb", "dry-run": True})
@@ -578,7 +578,7 @@ def test_a_dry_run_reports_keys_size_and_duration_and_saves_nothing(stored: Juju
     assert stored.update_status(0).unit_status == testing.ActiveStatus(shown)
 
 
-def test_a_dry_run_that_is_not_over_claims_no_result(stored: Juju, jobs: Jobs):
+def test_running_dry_run_reports_no_result(stored: Juju, jobs: Jobs):
     jobs.ends = None
 
     results = stored.action(0, "restore", **{"backup-id": "a.rdb", "dry-run": True})
@@ -587,10 +587,10 @@ def test_a_dry_run_that_is_not_over_claims_no_result(stored: Juju, jobs: Jobs):
     assert stored.update_status(0).unit_status.message.startswith("Dry run, no data changes")
 
 
-def test_an_accident_is_listed_among_routine_flushes(stored: Juju, monkeypatch: Any):
+def test_rare_flush_is_listed_among_routine_flushes(stored: Juju, monkeypatch: Any):
     routine = [Flush("FLUSHDB", 2, FLUSH.time_ms + n, database=5) for n in range(1, 700)]
     accident = replace(FLUSH, command="FLUSHDB", database=0)
-    store_has(monkeypatch, periods=[period("t", 0, 2, accident, *routine)])
+    stub_listing(monkeypatch, periods=[period("t", 0, 2, accident, *routine)])
 
     table = stored.action(2, "list-backups")["flushes"].splitlines()
 
@@ -598,13 +598,13 @@ def test_an_accident_is_listed_among_routine_flushes(stored: Juju, monkeypatch: 
     assert table[-1] == "2026-07-20T02:03:05.250Z | FLUSHDB | t        | redis-k8s   | 0"
 
 
-def test_a_note_that_cannot_be_removed_stops_no_scheduled_backup(at_two, jobs, monkeypatch):
+def test_undeletable_state_file_does_not_stop_scheduled_backup(scheduled, jobs, monkeypatch):
     def read_only(*_: object) -> None:
         raise WorkloadError("read-only file system")
 
-    at_two.path(0, c.REDIS, c.BACKUP_STATE).write_text(NAMES[1])
+    scheduled.path(0, c.REDIS, c.BACKUP_STATE).write_text(NAMES[1])
     monkeypatch.setattr(Workload, "remove", read_only)
 
-    at_two.update_status(0)
+    scheduled.update_status(0)
 
     assert [each.work for each in jobs.started] == [Work.SCHEDULE]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What hooks do for continuous backup."""
+"""How hooks manage the archiver process of continuous backup."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ from workload.backup_process import ARCHIVER
 
 
 @pytest.fixture
-def started(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[subprocess.Popen]]:
-    """Turn the option on; yield the archivers, which are processes that only wait."""
+def archivers(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[subprocess.Popen]]:
+    """Enable continuous backup, and yield the started archivers, which are idle stubs."""
     processes: list[subprocess.Popen] = []
 
     def start(_: list[str], **options) -> subprocess.Popen:
@@ -33,8 +33,8 @@ def started(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[subpro
         processes.append(subprocess.Popen([sys.executable, "-Sc", code], **options))
         return processes[-1]
 
-    stand_in = SimpleNamespace(Popen=start, PIPE=subprocess.PIPE)
-    monkeypatch.setattr(backup_process, "subprocess", stand_in)
+    stub = SimpleNamespace(Popen=start, PIPE=subprocess.PIPE)
+    monkeypatch.setattr(backup_process, "subprocess", stub)
     juju.config["continuous-backup"] = True
     relate(juju, **S3, **KEYS)
     yield processes
@@ -43,7 +43,7 @@ def started(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Iterator[list[subpro
         process.wait()
 
 
-def test_the_archiver_gets_new_credentials_once_and_is_not_restarted(juju, started, monkeypatch):
+def test_archiver_gets_new_credentials_without_restart(juju, archivers, monkeypatch):
     sent = []
     monkeypatch.setattr(ARCHIVER, "send", sent.append)
     juju.update_status(0)
@@ -55,19 +55,19 @@ def test_the_archiver_gets_new_credentials_once_and_is_not_restarted(juju, start
     for _ in range(2):
         juju.update_status(0)
     assert [json.loads(each)["store"]["info"]["secret-key"] for each in sent] == ["another"]
-    assert [each.poll() for each in started] == [None]
+    assert [each.poll() for each in archivers] == [None]
 
 
-def test_a_dead_archiver_is_replaced(juju: Juju, started):
+def test_dead_archiver_is_restarted(juju: Juju, archivers):
     juju.update_status(0)
-    started[0].kill()
-    started[0].wait()
+    archivers[0].kill()
+    archivers[0].wait()
     juju.update_status(0)
-    assert started[1].poll() is None
+    assert archivers[1].poll() is None
 
 
 @pytest.mark.parametrize("change", ["option", "leader"])
-def test_the_archiver_and_its_metric_end_with_the_option_or_the_lead(juju: Juju, started, change):
+def test_archiver_stops_when_disabled_or_leadership_is_lost(juju: Juju, archivers, change):
     juju.update_status(0)
     assert json.loads(juju.path(0, c.REDIS, c.CLUSTER_JSON).read_text())["continuousBackup"]
     assert juju.path(0, c.REDIS, c.ARCHIVE_PROGRESS).exists()
@@ -78,11 +78,11 @@ def test_the_archiver_and_its_metric_end_with_the_option_or_the_lead(juju: Juju,
 
     juju.update_status(0)
 
-    assert [each.wait(30) < 0 for each in started] == [True]
+    assert [each.wait(30) < 0 for each in archivers] == [True]
     assert not juju.path(0, c.REDIS, c.ARCHIVE_PROGRESS).exists()
 
 
-def test_without_a_store_the_option_blocks_and_the_metric_ends_with_it(juju: Juju):
+def test_missing_store_blocks_and_lag_metric_follows_option(juju: Juju):
     juju.config["continuous-backup"] = True
     assert juju.update_status(0).app_status == testing.BlockedStatus(messages.NO_STORE)
     assert juju.path(0, c.REDIS, c.ARCHIVE_PROGRESS).exists()
@@ -92,10 +92,10 @@ def test_without_a_store_the_option_blocks_and_the_metric_ends_with_it(juju: Juj
     assert not juju.path(0, c.REDIS, c.ARCHIVE_PROGRESS).exists()
 
 
-def test_one_base_is_made_for_each_time_that_the_archiver_has_looked(juju, started, monkeypatch):
+def test_base_backup_starts_once_per_archiver_request(juju, archivers, monkeypatch):
     jobs = Jobs(monkeypatch)
     juju.update_status(0)
-    assert jobs.started == []
+    assert jobs.archivers == []
 
     backup_process.save_archiver_report(ArchiverReport(lacks_base_s=jobs.now_s - 1))
     juju.update_status(0)
@@ -104,15 +104,15 @@ def test_one_base_is_made_for_each_time_that_the_archiver_has_looked(juju, start
         jobs.now_s += passed_s
         backup_process.save_archiver_report(ArchiverReport(lacks_base_s=jobs.now_s))
         juju.update_status(0)
-        assert [each.work for each in jobs.started] == [Work.BASE] * count
+        assert [each.work for each in jobs.archivers] == [Work.BASE] * count
 
     jobs.now_s += 5
     jobs.end()
     assert "ackup" not in juju.update_status(0).unit_status.message
-    assert len(jobs.started) == 2
+    assert len(jobs.archivers) == 2
 
 
-def test_a_gap_is_shown_for_an_hour(juju: Juju, started, monkeypatch):
+def test_gap_status_expires(juju: Juju, archivers, monkeypatch):
     jobs = Jobs(monkeypatch)
     juju.update_status(0)
     backup_process.save_archiver_report(ArchiverReport(gap_ms=jobs.now_s * 1000))
@@ -134,7 +134,7 @@ def test_a_gap_is_shown_for_an_hour(juju: Juju, started, monkeypatch):
         (9, {"backup-schedule": "@daily", "backup-retention": "30d"}, ""),
     ],
 )
-def test_a_stream_that_nothing_limits_is_shown(juju, started, monkeypatch, days, options, advice):
+def test_unbounded_archive_suggests_schedule_and_retention(juju, archivers, monkeypatch, days, options, advice):
     jobs = Jobs(monkeypatch)
     juju.config.update(options)
     juju.update_status(0)

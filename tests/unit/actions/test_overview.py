@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""All units in one table."""
+"""The table of the ``status`` action."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def column(state: ClusterState, name: str) -> list[object]:
     return [row[name] for row in overview.status_rows(state)]
 
 
-def test_at_rest_all_is_right():
+def test_healthy_cluster_shows_no_problems():
     state = at_rest()
     assert column(state, "role") == ["primary", "replica", "replica"]
     assert column(state, "link") == ["-", "up", "up"]
@@ -36,7 +36,7 @@ def test_at_rest_all_is_right():
     assert column(state, "sentinel-primary") == ["redis-k8s/0"] * 3
 
 
-def test_how_far_a_replica_is_behind_is_told():
+def test_replication_lag_is_shown():
     state = with_redis(
         at_rest(),
         h0=primary(offset_bytes=1000),
@@ -47,7 +47,7 @@ def test_how_far_a_replica_is_behind_is_told():
     assert column(with_redis(state, h0=None), "behind") == [None, None, None]
 
 
-def test_what_is_wrong_shows():
+def test_unhealthy_nodes_are_shown():
     state = with_redis(at_rest(), h0=None, h1=replica(H0, link_up=False), h2=None)
     state = replace(state, redis_refusals={H2: ErrorKind.LOADING})
     assert column(state, "role") == ["no answer", "replica", "loading"]
@@ -62,12 +62,12 @@ def test_what_is_wrong_shows():
     assert column(state, "sentinel") == ["no answer", "no majority", "settling"]
 
 
-def test_a_primary_that_refuses_writes_says_so():
+def test_primary_rejecting_writes_is_shown():
     fenced = with_redis(at_rest(), h0=primary(connected_replicas=0))
     assert column(fenced, "link")[0] == "refuses writes"
 
 
-def test_the_day_on_which_a_certificate_ends_is_told_where_one_is_served():
+def test_certificate_expiry_is_shown_only_for_tls_units():
     records = {
         H0: TlsRecord(redis=ServedCertificate("cert", "ca"), expires=1_803_859_200.0),
         H1: TlsRecord(redis=PLAIN, expires=1_803_859_200.0),
@@ -77,12 +77,12 @@ def test_the_day_on_which_a_certificate_ends_is_told_where_one_is_served():
     assert column(state, "certificate-end") == ["2027-03-01", None, None]
 
 
-def test_a_unit_that_leaves_is_shown_last():
+def test_departing_unit_is_listed_last():
     state = replace(at_rest(), leaving=frozenset({H3}))
     assert column(state, "unit")[-1] == "redis-k8s/3"
 
 
-def test_the_table_has_a_line_for_each_and_names_above():
+def test_table_has_header_and_one_row_per_unit():
     views = {"h0": primary(memory_bytes=1000), "h1": replica(H0, memory_bytes=2000), "h2": None}
     rows = overview.status_rows(with_redis(at_rest(), **views))
     lines = overview.status_table(rows).splitlines()

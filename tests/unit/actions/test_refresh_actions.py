@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the whole charm makes of the pod agent's report on nodes and refreshes."""
+"""Statuses and actions based on the pod agent's report on refreshes and pod placement."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def config_dir(juju: Juju, number: int) -> Path:
 
 
 def report(juju: Juju, **fields: Any) -> None:
-    """Have the agent of each pod report this, in its file and when it is asked."""
+    """Stub every pod agent's maintenance report, as a file and as ``show-refresh`` output."""
     text = json.dumps({"forbidden": False, "refresh": None, "sharedNode": None, **fields})
     for number in range(juju.size):
         (config_dir(juju, number) / Path(c.MAINTENANCE_REPORT).name).write_text(text)
@@ -49,7 +49,7 @@ def refresh(phase: str, refreshed: tuple[int, ...] = (2,), image: str = "") -> d
 
 @pytest.fixture
 def released(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
-    """For each pod that is released: whether that ends the pause."""
+    """Record the ``ends_pause`` argument of each ``release_pod`` call."""
     found: list[bool] = []
 
     def release(_: PodAgent, ends_pause: bool) -> str:
@@ -60,7 +60,7 @@ def released(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
     return found
 
 
-def test_a_pause_names_the_commands_that_go_on_and_back(juju: Juju):
+def test_paused_refresh_shows_resume_and_rollback_commands(juju: Juju):
     report(juju, refresh=refresh("paused", image="redis:7.2.16"))
     Path(juju.context(0).charm_root, ".juju-charm").write_text("ch:amd64/redis-k8s-57\n")
     text = (
@@ -73,30 +73,30 @@ def test_a_pause_names_the_commands_that_go_on_and_back(juju: Juju):
     assert juju.update_status(1).unit_status == testing.ActiveStatus()
 
 
-def test_a_refreshed_leader_leaves_the_way_back_to_the_lowest_unit(juju: Juju):
+def test_refreshed_leader_points_to_lowest_unit_for_rollback(juju: Juju):
     report(juju, refresh=refresh("copying"))
     juju.leader = 2
-    stands = f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet. "
-    assert juju.update_status(2).app_status.message == f"{stands}{ELSEWHERE} {APP}/0"
+    progress = f"Refresh, 1 of 3 pods: {APP}/2 does not have the data yet. "
+    assert juju.update_status(2).app_status.message == f"{progress}{ELSEWHERE} {APP}/0"
     shown = juju.update_status(0).unit_status.message
-    assert shown == f"{stands}To roll back: juju refresh {APP} --path OLD_FILE"
+    assert shown == f"{progress}To roll back: juju refresh {APP} --path OLD_FILE"
 
 
-def test_a_recreated_lowest_unit_leaves_the_rollback_to_the_next(juju: Juju):
+def test_next_unit_shows_rollback_if_lowest_refreshed_early(juju: Juju):
     early = {"pod": f"{APP}-1", "ahead": [f"{APP}-0"]}
     report(juju, refresh=refresh("paused", (0, 2)) | early)
-    stands = (
+    progress = (
         f"Refresh paused, 2 of 3 pods. To continue: juju run {APP}/2 resume-refresh. "
         f"Refreshed out of order: {APP}/0. "
     )
     after = juju.update_status(0)
-    assert after.app_status == testing.BlockedStatus(f"{stands}{ELSEWHERE} {APP}/1")
+    assert after.app_status == testing.BlockedStatus(f"{progress}{ELSEWHERE} {APP}/1")
     assert after.unit_status == testing.ActiveStatus()
     shown = juju.update_status(1).unit_status.message
-    assert shown == f"{stands}To roll back: juju refresh {APP} --path OLD_FILE"
+    assert shown == f"{progress}To roll back: juju refresh {APP} --path OLD_FILE"
 
 
-def test_the_highest_unit_names_those_without_hooks(juju: Juju):
+def test_highest_unit_lists_units_without_hooks(juju: Juju):
     report(juju, refresh=refresh("paused"))
     assert juju.update_status(2).unit_status == testing.ActiveStatus()
     report(juju, refresh=refresh("paused") | {"withoutHooks": [f"{APP}-0", f"{APP}-1"]})
@@ -104,7 +104,7 @@ def test_the_highest_unit_names_those_without_hooks(juju: Juju):
     assert f"Juju runs no hooks or actions on {APP}/0, {APP}/1 until" in shown
 
 
-def test_a_broken_image_blocks_the_application_until_the_unit_runs(juju: Juju):
+def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
     report(juju, refresh=refresh("starting", image="redis:7.2.16"))
     ended = juju.path(2, c.SENTINEL, c.SENTINEL_ENDED)
     ended.parent.mkdir(exist_ok=True)
@@ -120,7 +120,7 @@ def test_a_broken_image_blocks_the_application_until_the_unit_runs(juju: Juju):
     assert juju.changed(0, by=2).app_status.name == "active"
 
 
-def test_only_a_pause_needs_trust(juju: Juju):
+def test_only_refresh_pause_needs_trust(juju: Juju):
     report(juju, forbidden=True)
     assert juju.update_status(0).app_status == testing.ActiveStatus()
     juju.config = {PAUSE: " First"}
@@ -129,7 +129,7 @@ def test_only_a_pause_needs_trust(juju: Juju):
     assert json.loads((config_dir(juju, 0) / "cluster.json").read_text())["pauseAfter"] == "first"
 
 
-def test_the_pod_agent_is_told_when_trust_may_have_changed(juju: Juju):
+def test_config_changed_signals_possible_trust_change_to_agent(juju: Juju):
     signal = config_dir(juju, 1) / Path(c.TRUST_SIGNAL).name
     juju.update_status(1)
     assert not signal.exists()
@@ -138,7 +138,7 @@ def test_the_pod_agent_is_told_when_trust_may_have_changed(juju: Juju):
 
 
 @pytest.mark.parametrize("is_only_node", [False, True])
-def test_a_shared_node_is_a_warning_only_if_there_is_another(juju: Juju, is_only_node: bool):
+def test_shared_node_warns_only_on_multi_node_cluster(juju: Juju, is_only_node: bool):
     pods = [f"{APP}-0", f"{APP}-2"]
     report(juju, sharedNode={"name": "worker-1", "pods": pods, "isOnlyNode": is_only_node})
     note = juju.action(1, "status")["nodes"]
@@ -146,7 +146,7 @@ def test_a_shared_node_is_a_warning_only_if_there_is_another(juju: Juju, is_only
     assert juju.update_status(0).app_status == testing.ActiveStatus("" if is_only_node else note)
 
 
-def test_the_remedy_for_a_shared_node_keeps_other_constraints_and_applies_them(juju: Juju):
+def test_anti_affinity_command_keeps_existing_constraints(juju: Juju):
     pods = [f"{APP}-0", f"{APP}-2"]
     report(juju, sharedNode={"name": "worker-1", "pods": pods, "isOnlyNode": False})
     _, commands = juju.update_status(0).app_status.message.split("replaces all pods: ")
@@ -167,7 +167,7 @@ def test_the_remedy_for_a_shared_node_keeps_other_constraints_and_applies_them(j
         ("force-refresh-start", NO_DATA | NO_WORKLOAD, "starting"),
     ],
 )
-def test_an_action_releases_the_next_pod(
+def test_refresh_action_releases_next_pod(
     juju: Juju, released: list[bool], action: str, params: dict[str, bool], phase: str
 ):
     report(juju, refresh=refresh(phase))
@@ -189,7 +189,7 @@ def test_an_action_releases_the_next_pod(
         ("force-refresh-start", NO_DATA, {"refresh": refresh("copying", (1, 2))}, "past its"),
     ],
 )
-def test_an_action_says_why_it_releases_nothing(
+def test_rejected_refresh_action_gives_reason(
     juju: Juju,
     released: list[bool],
     action: str,
@@ -204,7 +204,7 @@ def test_an_action_says_why_it_releases_nothing(
     assert released == []
 
 
-def test_a_forced_start_asks_for_the_other_units(juju: Juju, released: list[bool]):
+def test_force_refresh_start_checks_other_units(juju: Juju, released: list[bool]):
     report(juju, refresh=refresh("copying"))
     juju.cluster.redises[host(1)].frozen = True
     with pytest.raises(testing.ActionFailed, match=f"{APP}/1.*run-pre-refresh-checks=false"):

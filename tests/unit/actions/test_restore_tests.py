@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When hooks start and stop scheduled restore tests, and how they show the results."""
+"""Scheduling of restore tests and reporting of their results."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def jobs(monkeypatch: pytest.MonkeyPatch) -> Jobs:
 
 @pytest.fixture
 def tester(juju: Juju, jobs: Jobs, monkeypatch: pytest.MonkeyPatch) -> FakeTester:
-    """Turn the option on, which starts the first test."""
+    """Set the schedule, which starts the first restore test."""
     made = FakeTester(monkeypatch)
     relate(juju, **S3, **KEYS)
     juju.config[OPTION] = "0 1 * * *"
@@ -61,7 +61,7 @@ def tester(juju: Juju, jobs: Jobs, monkeypatch: pytest.MonkeyPatch) -> FakeTeste
     return made
 
 
-def facts(juju: Juju) -> dict[str, float]:
+def restore_metrics(juju: Juju) -> dict[str, float]:
     relate(juju, c.METRICS_RELATION, COLLECTOR)
     juju.update_status(juju.leader)
     rules = json.loads(juju.related[COLLECTOR].told["alert_rules"])["groups"][-1]["rules"]
@@ -69,7 +69,7 @@ def facts(juju: Juju) -> dict[str, float]:
 
 
 @pytest.mark.parametrize("outcome", Outcome)
-def test_alarm_starts_the_next_test_or_a_retry(juju, jobs, tester, outcome):
+def test_alarm_starts_next_restore_test_or_retry(juju, jobs, tester, outcome):
     tester.end(outcome)
     juju.update_status(0)
     alarm_s = int(juju.path(0, c.REDIS, c.ALARM).read_text())
@@ -80,12 +80,12 @@ def test_alarm_starts_the_next_test_or_a_retry(juju, jobs, tester, outcome):
     assert [each.began_s for each in tester.started] == [NOW_S, alarm_s]
 
 
-def test_result_outlives_the_leader_until_the_option_is_cleared(juju, tester):
-    assert facts(juju) == {"redis_next_restore_test_timestamp_seconds": NOW_S}
+def test_result_survives_leader_change_until_option_is_cleared(juju, tester):
+    assert restore_metrics(juju) == {"redis_next_restore_test_timestamp_seconds": NOW_S}
     tester.end(Outcome.PASSED)
     assert juju.update_status(0).app_status.message == ""
     juju.leader = 1
-    assert facts(juju) == {
+    assert restore_metrics(juju) == {
         "redis_next_restore_test_timestamp_seconds": time_of(NEXT),
         "redis_last_restore_test_passed": 1,
         "redis_last_restore_test_timestamp_seconds": NOW_S,
@@ -94,16 +94,16 @@ def test_result_outlives_the_leader_until_the_option_is_cleared(juju, tester):
     shown = juju.action(2, "status")["restore-test"]
     assert shown == f"Restore test passed at {name_at(NOW_S)}: {DETAILS}"
     juju.config[OPTION] = ""
-    assert facts(juju) == {}
+    assert restore_metrics(juju) == {}
     assert len(tester.started) == 1
 
 
 @pytest.mark.parametrize("outcome", [Outcome.FAILED, Outcome.SKIPPED])
-def test_problem_is_shown_and_retried_after_a_backup(juju, jobs, tester, caplog, outcome):
+def test_failure_is_shown_and_retried_after_backup(juju, jobs, tester, caplog, outcome):
     tester.end(outcome, "why")
     text = f"Restore test {outcome.value} at {name_at(NOW_S)}: backup {BACKUP}: why"
     assert juju.update_status(0).app_status.message == text
-    assert facts(juju)["redis_last_restore_test_passed"] == 0
+    assert restore_metrics(juju)["redis_last_restore_test_passed"] == 0
     assert [r.levelname for r in caplog.records if r.message == text] == ["WARNING"]
     jobs.now_s += 60
     juju.action(0, "create-backup")
@@ -113,14 +113,14 @@ def test_problem_is_shown_and_retried_after_a_backup(juju, jobs, tester, caplog,
     assert not tester.runs
 
 
-def test_killed_process_is_a_failure(juju, tester):
+def test_killed_process_counts_as_failure(juju, tester):
     assert int(juju.path(0, c.REDIS, c.ALARM).read_text()) <= NOW_S + 60
     tester.runs = False
     assert messages.JOB_DIED in juju.update_status(0).app_status.message
 
 
 @pytest.mark.parametrize("job", ["schedule", "create-backup", "restore"])
-def test_job_stops_the_test_which_restarts_afterwards(juju, jobs, tester, job):
+def test_backup_job_preempts_restore_test(juju, jobs, tester, job):
     ends, jobs.ends = jobs.ends, None
     if job == "schedule":
         juju.config["backup-schedule"] = "0 2 * * *"
@@ -134,13 +134,13 @@ def test_job_stops_the_test_which_restarts_afterwards(juju, jobs, tester, job):
 
 
 @pytest.mark.parametrize(("leader", "cron"), [(1, "0 1 * * *"), (0, "")])
-def test_loss_of_leadership_or_schedule_stops_the_test(juju, tester, leader, cron):
+def test_losing_leadership_or_schedule_stops_restore_test(juju, tester, leader, cron):
     juju.leader, juju.config[OPTION] = leader, cron
     juju.update_status(0)
     assert (tester.runs, backup_process.restore_test()) == (False, None)
 
 
-def test_list_backups_shows_the_stored_results(juju: Juju, monkeypatch):
+def test_list_backups_shows_restore_test_results(juju: Juju, monkeypatch):
     relate(juju, **S3, **KEYS)
     printed = f"[]\n{History().encode()}\n{PASSED.encode()}"
     monkeypatch.setattr(JOB, "ask", lambda *_: (printed, []))

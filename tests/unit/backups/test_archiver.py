@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the archiver stores; tests/functional/test_archiver.py runs it with Redis."""
+"""Archiver uploads; tests/functional/test_archiver.py runs the archiver against Redis."""
 
 import threading
 from dataclasses import replace
@@ -27,7 +27,7 @@ from tests.unit.support.archives import (
 )
 
 
-def test_a_full_buffer_takes_no_more_until_a_segment_is_stored():
+def test_full_buffer_blocks_until_segment_is_uploaded():
     buffer, segments = Buffer(2), [Pending(cut(hour), "") for hour in range(3)]
     adding = threading.Thread(target=lambda: [*map(buffer.add, segments)], daemon=True)
     adding.start()
@@ -40,7 +40,7 @@ def test_a_full_buffer_takes_no_more_until_a_segment_is_stored():
     assert not adding.is_alive()
 
 
-def test_an_archiver_continues_where_its_own_application_has_stopped():
+def test_archiver_resumes_own_timeline():
     store = Store()
     record(store, range(3))
     record(store, range(5), B, replace(ORIGIN, deployment="other"))
@@ -48,7 +48,7 @@ def test_an_archiver_continues_where_its_own_application_has_stopped():
     assert Uploader(store, ORIGIN).found == [cut(2).segment]
 
 
-def test_gaps_are_counted_across_archivers():
+def test_gap_count_survives_archiver_restarts():
     store = Store()
     for hours, history in ((range(2), A), (range(2, 4), A), (range(5, 6), B), (range(7, 8), C)):
         record(store, hours, history)
@@ -56,7 +56,7 @@ def test_gaps_are_counted_across_archivers():
     assert [each.gaps for each in archive.read_timelines(store)] == [0, 1, 2]
 
 
-def test_a_segment_that_is_sent_again_notes_its_flush_once():
+def test_retried_upload_records_flush_once():
     store, flush = Store(), Flush("FLUSHALL", 150, 1)
     uploader = record(store, range(1))
     store.changes = 1
@@ -69,7 +69,7 @@ def test_a_segment_that_is_sent_again_notes_its_flush_once():
     assert archive.read_timelines(store)[0].flushes == (flush,)
 
 
-def test_a_routine_flush_does_not_push_out_an_accident():
+def test_routine_flushes_do_not_evict_rare_ones():
     store = Store()
     accidents = (Flush("FLUSHDB", 1, 1, database=0), Flush("FLUSHALL", 2, 2))
     routine = [Flush("FLUSHDB", 150, n, database=5) for n in range(2 * MOST_FLUSHES)]
@@ -84,7 +84,7 @@ def test_a_routine_flush_does_not_push_out_an_accident():
 @pytest.mark.parametrize(
     "changes", [{"history": B}, {"deployment": "a standby"}], ids=["stream", "application"]
 )
-def test_only_a_backup_of_its_own_stream_and_application_is_a_base(changes):
+def test_base_backup_must_match_stream_and_application(changes):
     store = Store()
     timeline = record(store, range(3)).timeline
     back_up(store, 1, Work.BACKUP, **changes)
@@ -96,7 +96,7 @@ def test_only_a_backup_of_its_own_stream_and_application_is_a_base(changes):
 
 @pytest.mark.parametrize("key_id", ["", "old", "new"])
 @pytest.mark.parametrize("of_backup", ["", "old", None], ids=["plain", "old key", "unknown key"])
-def test_a_base_has_the_key_of_the_new_segments(of_backup, key_id):
+def test_base_backup_must_match_segment_key(of_backup, key_id):
     store = Store()
     timeline = record(store, range(3)).timeline
     back_up(store, 1, Work.BASE, key_id=of_backup or "", encrypted=of_backup != "")
@@ -104,7 +104,7 @@ def test_a_base_has_the_key_of_the_new_segments(of_backup, key_id):
     assert (find_base(store, ORIGIN, timeline, key_id) is not None) == (of_backup == key_id)
 
 
-def test_a_long_timeline_is_listed_by_as_few_requests_as_a_short_one():
+def test_listing_long_timeline_takes_two_requests():
     store = Store()
     record(store, range(500))
     back_up(store, 0, Work.BASE)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What ``backup-retention`` keeps of backups and of continuous backup."""
+"""``backup-retention`` applied to backups and archived segments."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def retain(store: Store, hour: float, kept: Retention) -> str:
 
 
 @pytest.mark.parametrize("made", range(len(DAYS) + 1))
-def test_the_newest_backups_within_both_limits_are_kept(made: int):
+def test_newest_backups_within_both_limits_are_kept(made: int):
     names = DAYS[:made]
     now_s = time_of(DAYS[0]) + 24 * 3600
     for number, days in itertools.product((None, 1, 3, 9, 10), (None, *range(1, 10))):
@@ -53,7 +53,7 @@ def test_the_newest_backups_within_both_limits_are_kept(made: int):
         assert bool(kept) == bool(names)
         assert len(kept) <= (number or made)
         assert all(name >= (since or "") for name in kept[1:])
-        # And no more goes than has to.
+        # Only backups beyond a limit are deleted.
         assert all(names.index(n) >= (number or made) or n < (since or "") for n in gone)
 
 
@@ -67,7 +67,7 @@ def test_the_newest_backups_within_both_limits_are_kept(made: int):
         (1, Retention(number=2, days=5)),
     ],
 )
-def test_an_age_is_the_recovery_window_and_limits_the_stream(every_days: int, kept: Retention):
+def test_age_limit_keeps_recovery_window_and_bounds_archive(every_days: int, kept: Retention):
     store, every, window = Store(), 24 * every_days, 24 * kept.days
     for hour in range(0, 3 * (window + every), every):
         record(store, range(max(0, hour - every + 2), hour + 2))
@@ -76,7 +76,7 @@ def test_an_age_is_the_recovery_window_and_limits_the_stream(every_days: int, ke
         assert retain(store, hour + 0.5, kept) == ""
 
         ((first, _),) = restorable_hours(store)
-        # The backup of exactly that age was copied a second too late.
+        # A backup of exactly the maximum age is a second too new to cover the window.
         assert first == 0 or first < hour - window
         assert store.segment_count <= 2 * window + every + 2
         assert len(archive.listed(store)) <= (kept.number or window // every + 1) + 2
@@ -90,7 +90,7 @@ def scheduled_store() -> tuple[Store, list[str]]:
 
 
 @pytest.mark.parametrize("kept", [Retention(number=2), Retention(days=1)])
-def test_segments_go_with_the_backups_and_one_of_the_operator_keeps_none(kept):
+def test_segments_expire_with_scheduled_backups_despite_manual_backup(kept):
     store, names = scheduled_store()
 
     assert retain(store, 80, kept) == ""
@@ -101,7 +101,7 @@ def test_segments_go_with_the_backups_and_one_of_the_operator_keeps_none(kept):
 
 
 @pytest.mark.parametrize("changes", [0, 1, 20, 49, 50, 51, 52])
-def test_an_interrupted_cleanup_lists_no_broken_window_and_the_next_one_finishes(changes):
+def test_interrupted_cleanup_keeps_windows_valid_and_resumes(changes):
     store, _ = scheduled_store()
     store.changes = changes
     assert "it is away" in retain(store, 80, Retention(number=2))
@@ -119,7 +119,7 @@ def two_timelines(work: Work, second: int, **of_second) -> tuple[Store, list[str
     return store, [back_up(store, 0, work), back_up(store, second, work, B, **of_second)]
 
 
-def test_a_timeline_expires_when_the_next_one_covers_the_window():
+def test_timeline_expires_when_successor_covers_window():
     store, names = two_timelines(Work.SCHEDULE, 61)
 
     retain(store, 85, Retention(days=1))
@@ -131,7 +131,7 @@ def test_a_timeline_expires_when_the_next_one_covers_the_window():
 
 
 @pytest.mark.parametrize("kept", [Retention(number=1), Retention(days=1)])
-def test_a_restart_after_a_long_outage_keeps_the_timeline_before_it(kept):
+def test_timeline_before_long_outage_is_kept(kept):
     store, _ = two_timelines(Work.BASE, 500)
 
     retain(store, 501, kept)
@@ -139,7 +139,7 @@ def test_a_restart_after_a_long_outage_keeps_the_timeline_before_it(kept):
     assert restorable_hours(store) == [(0, 60), (500, 530)]
 
 
-def test_restarts_do_not_count_as_scheduled_backups():
+def test_base_backups_do_not_count_towards_limit():
     store, _ = two_timelines(Work.SCHEDULE, 61)
     record(store, range(92, 95), C)
     back_up(store, 92, Work.BASE, C)
@@ -149,7 +149,7 @@ def test_restarts_do_not_count_as_scheduled_backups():
     assert restorable_hours(store) == [(0, 60), (61, 91), (92, 95)]
 
 
-def test_empty_backups_do_not_push_out_the_last_timeline_with_data():
+def test_empty_backups_do_not_evict_last_timeline_with_data():
     store, _ = two_timelines(Work.SCHEDULE, 61, keys=0)
 
     retain(store, 62, Retention(number=1))
@@ -157,7 +157,7 @@ def test_empty_backups_do_not_push_out_the_last_timeline_with_data():
     assert restorable_hours(store) == [(0, 60), (61, 91)]
 
 
-def test_the_last_timeline_expires_after_continuous_backup_is_turned_off():
+def test_last_timeline_expires_after_continuous_backup_is_disabled():
     store = Store()
     record(store, range(5))
     back_up(store, 0, Work.BASE)
@@ -168,7 +168,7 @@ def test_the_last_timeline_expires_after_continuous_backup_is_turned_off():
     assert (archive.listed(store), store.segment_count) == ([last], 0)
 
 
-def test_retention_leaves_other_applications_alone_and_the_archiver_does_not_undo_it():
+def test_cleanup_spares_other_applications_and_survives_next_upload():
     store, _ = scheduled_store()
     record(store, range(3), B, replace(ORIGIN, deployment="other"))
     uploader = record(store, range(0))
@@ -181,7 +181,7 @@ def test_retention_leaves_other_applications_alone_and_the_archiver_does_not_und
 
 
 class BusyStore(Store):
-    """Has a segment for each two seconds of some hours, and keeps none of them in memory."""
+    """A store that lists one segment per two seconds, generated on demand."""
 
     def __init__(self, hours: int):
         super().__init__()
@@ -209,7 +209,7 @@ class BusyStore(Store):
 
 @pytest.mark.parametrize("hours", [8, pytest.param(30 * 24, marks=pytest.mark.long)])
 @pytest.mark.timeout(3600)
-def test_deleting_segments_takes_the_memory_of_one_hour(hours: int):
+def test_segment_deletion_uses_bounded_memory(hours: int):
     store = BusyStore(hours)
     before = store.changes
     tracemalloc.start()
@@ -222,7 +222,7 @@ def test_deleting_segments_takes_the_memory_of_one_hour(hours: int):
     assert not store.busy and peak_mib < 12
 
 
-def test_nothing_is_deleted_while_a_manifest_cannot_be_read(monkeypatch):
+def test_unreadable_manifest_prevents_deletion(monkeypatch):
     store, names = scheduled_store()
     read = store.read
 
@@ -237,7 +237,7 @@ def test_nothing_is_deleted_while_a_manifest_cannot_be_read(monkeypatch):
     assert store.segment_count == 80
 
 
-def test_the_only_backup_with_keys_stays_whoever_has_made_it():
+def test_last_non_empty_backup_is_kept():
     store = Store()
     record(store, range(80))
     with_keys = back_up(store, 0, Work.BASE)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The settings of a store; tests/functional/test_backup_store.py sends requests."""
+"""Parsing of object store settings; tests/functional/test_backup_store.py tests requests."""
 
 import base64
 import json
@@ -46,7 +46,7 @@ def in_base64(text):
 
 @pytest.mark.parametrize("kind", CLEAN)
 @pytest.mark.parametrize("form", ["{}\n", " {} ", "\t{}\r\n"])
-def test_blanks_around_any_value_do_not_count(kind, form):
+def test_surrounding_whitespace_is_ignored(kind, form):
     typed = {name: form.format(value) for name, value in CLEAN[kind].items()}
     assert parsed(kind, typed) == parsed(kind, {})
 
@@ -82,7 +82,7 @@ def test_blanks_around_any_value_do_not_count(kind, form):
     ],
     ids=lambda value: str(value)[:24],
 )
-def test_a_value_as_typed_means_the_clean_one(kind, setting, typed):
+def test_setting_is_normalised(kind, setting, typed):
     assert parsed(kind, {setting: typed}) == parsed(kind, {})
 
 
@@ -117,7 +117,7 @@ def test_a_value_as_typed_means_the_clean_one(kind, setting, typed):
     ],
     ids=lambda value: str(value)[:24],
 )
-def test_a_value_that_cannot_be_used_is_named_and_not_shown(kind, setting, typed):
+def test_invalid_setting_is_named_without_its_value(kind, setting, typed):
     with pytest.raises(StoreError, match=f"^{setting}: ") as raised:
         Store(kind, CLEAN[kind] | {setting: typed}, {})
     assert "hidden" not in str(raised.value)
@@ -132,7 +132,7 @@ def test_a_value_that_cannot_be_used_is_named_and_not_shown(kind, setting, typed
         ("store:9000", "host", "https://backups.store:9000"),
     ],
 )
-def test_the_bucket_is_in_the_host_only_where_that_is_a_name(endpoint, style, url):
+def test_virtual_host_style_needs_dns_endpoint(endpoint, style, url):
     assert str(parsed("s3", {"endpoint": endpoint, "s3-uri-style": style}).route.url) == url
 
 
@@ -146,7 +146,7 @@ def test_the_bucket_is_in_the_host_only_where_that_is_a_name(endpoint, style, ur
         ("https://backups.s3.eu-west-1.amazonaws.com/", ""),
     ],
 )
-def test_the_region_and_the_endpoint_of_aws_follow_from_each_other(endpoint, region):
+def test_aws_region_and_endpoint_are_derived_from_each_other(endpoint, region):
     found = parsed("s3", {"endpoint": endpoint, "region": region})
     assert str(found.route.url) == "https://backups.s3.eu-west-1.amazonaws.com"
     assert found.region == "eu-west-1"
@@ -159,7 +159,7 @@ def test_the_region_and_the_endpoint_of_aws_follow_from_each_other(endpoint, reg
         ("http://store:10000/shop/backups", "http://store:10000/shop"),
     ],
 )
-def test_an_endpoint_of_azure_keeps_its_protocol_and_its_account(endpoint, url):
+def test_azure_endpoint_keeps_scheme_and_account(endpoint, url):
     assert str(parsed("azure", {"endpoint": endpoint}).route.url) == url
 
 
@@ -176,25 +176,25 @@ def test_an_endpoint_of_azure_keeps_its_protocol_and_its_account(endpoint, url):
         ("[::1]:9000", "127.0.0.1,::1", True),
     ],
 )
-def test_the_proxy_is_used_but_for_its_exceptions(host, exceptions, is_direct):
+def test_proxy_honours_no_proxy_list(host, exceptions, is_direct):
     found = parsed("s3", {"endpoint": host}, {"https": "squid:3128", "no": exceptions})
     assert (found.route.proxy is None) == is_direct
 
 
 @pytest.mark.parametrize("kind", CLEAN)
-def test_printed_settings_show_no_key(kind):
+def test_repr_hides_secrets(kind):
     text = repr(parsed(kind, {}, {"https": "http://me:hidden@squid"}))
     assert "squid" in text
     assert [word for word in ("hidden", "secret", "access") if word in text] == []
 
 
 @pytest.mark.parametrize("size", [0, 10**9, 10**11, 10**12])
-def test_any_size_fits_into_the_parts_that_s3_takes(size):
+def test_part_size_fits_s3_limits(size):
     assert part_bytes(size) >= 5 * 2**20
     assert part_bytes(size) * 10_000 > size
 
 
 @pytest.mark.parametrize("size", [10**9, 5 * 2**30, 30 * 2**30])
-def test_up_to_30_gib_fit_twice_into_the_parts_that_scaleway_and_swift_take(size):
+def test_part_size_fits_1000_part_limit_with_margin(size):
     assert part_bytes(size) * 1000 > 2 * size
     assert part_bytes(size) <= 64 * 2**20

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the process beside the hooks decides; tests/functional/test_backups.py has a store."""
+"""The backup job process; tests/functional/test_backups.py runs it against a real store."""
 
 from __future__ import annotations
 
@@ -42,19 +42,19 @@ STORED_BY_328AF6A = {
 }
 
 
-def test_a_manifest_is_read_and_written_as_released():
+def test_manifest_format_is_backward_compatible():
     later = json.dumps({**STORED_BY_328AF6A, "of-a-later-release": 1})
     no_place = {"key-id": "", "history": "", "offset": None, "database": None, "copied": None}
     assert json.loads(Manifest.decode(later).encode()) == {**STORED_BY_328AF6A, **no_place}
     assert Manifest.decode('{"bytes": "many", "keys": true, "model": 7}') == Manifest()
 
 
-def test_a_request_reaches_the_process_and_shows_no_key():
+def test_request_round_trips_and_repr_hides_keys():
     assert Request.decode(REQUEST.encode()) == REQUEST
     assert "the-secret" not in repr(REQUEST)
 
 
-def test_a_transfer_tells_its_size_and_rate(monkeypatch: pytest.MonkeyPatch):
+def test_transfer_reports_size_and_rate(monkeypatch: pytest.MonkeyPatch):
     shown = []
     times = itertools.count(step=4.0)
     monkeypatch.setattr(job.time, "monotonic", lambda: next(times))
@@ -62,7 +62,7 @@ def test_a_transfer_tells_its_size_and_rate(monkeypatch: pytest.MonkeyPatch):
     assert shown == [(8_000_000, 2), (16_000_000, 2)]
 
 
-def test_progress_is_a_figure_that_redis_has_given_and_fails_no_backup():
+def test_progress_comes_from_redis_and_tolerates_errors():
     reporter, shown = job.Reporter(REQUEST), []
     for percent in (0, 7, None, 100):
 
@@ -78,7 +78,7 @@ def test_progress_is_a_figure_that_redis_has_given_and_fails_no_backup():
     assert shown == ["", "7%, 2 MB/s", "7%, 2 MB/s", "99%, 2 MB/s"]
 
 
-def test_a_crash_is_reported_with_its_traceback_and_without_keys(monkeypatch, caplog):
+def test_crash_is_reported_with_traceback_and_without_keys(monkeypatch, caplog):
     class Panic(BaseException): ...
 
     def crash(_, info, *__):
@@ -98,7 +98,7 @@ def test_a_crash_is_reported_with_its_traceback_and_without_keys(monkeypatch, ca
     assert not any(key in caplog.text + report.text for key in ("who-it-is", "the-secret"))
 
 
-def test_manifests_that_the_store_withholds_leave_the_others_readable(caplog):
+def test_unreadable_manifests_do_not_hide_others(caplog):
     answers = threading.Event()
 
     def read(name: str) -> bytes:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm, when an operator sets options, runs actions or refreshes it."""
+"""Config changes, actions and refresh checks, on the whole charm."""
 
 from __future__ import annotations
 
@@ -33,18 +33,18 @@ from tests.unit.support.whole_charm import (
 # Configuration
 
 
-def test_a_changed_option_reaches_the_sentinels_and_redis(juju: Juju):
+def test_down_after_is_applied_to_sentinel_and_redis(juju: Juju):
     juju.config = {"down-after": 5000}
     for number in range(3):
         juju.run(number, lambda on, _: on.config_changed())
     wanted = sentinel_options(ClusterState("redis-k8s", host(0), config=Config(5000)))
-    for watcher in juju.cluster.sentinels.values():
-        assert watcher.options["down-after-milliseconds"] == "5000"
-        assert watcher.options | watcher.periods_ms == wanted
+    for sentinel in juju.cluster.sentinels.values():
+        assert sentinel.options["down-after-milliseconds"] == "5000"
+        assert sentinel.options | sentinel.periods_ms == wanted
     assert juju.cluster.redises[host(1)].settings["min-replicas-max-lag"] == "3"
 
 
-def test_options_of_redis_reach_each_unit_and_its_next_start(juju: Juju):
+def test_options_are_applied_live_and_written_to_redis_conf(juju: Juju):
     juju.config = {"maxmemory": "64M", "maxmemory-policy": "allkeys-lru"}
     for number in range(3):
         juju.run(number, lambda on, _: on.config_changed())
@@ -56,7 +56,7 @@ def test_options_of_redis_reach_each_unit_and_its_next_start(juju: Juju):
     assert is_quiet(juju)
 
 
-def test_sentinels_know_the_primary_by_the_name_that_was_chosen_first(deploy: Deploy):
+def test_primary_name_is_fixed_after_first_start(deploy: Deploy):
     juju = deploy(3)
     juju.config = {"primary-name": "my primary"}
     assert juju.update_status(0).unit_status.message.startswith(
@@ -83,42 +83,42 @@ def test_sentinels_know_the_primary_by_the_name_that_was_chosen_first(deploy: De
     assert names() == {"primary"}
 
 
-def changed(juju: Juju, **config: Any) -> list[dict[str, str]]:
-    """Change options, and return the settings of each Redis then."""
+def configure(juju: Juju, **config: Any) -> list[dict[str, str]]:
+    """Apply a config change on all units, and return the settings of each Redis."""
     juju.config = {name.replace("_", "-"): value for name, value in config.items()}
     for number in range(3):
         juju.run(number, lambda on, _: on.config_changed())
     return [juju.cluster.redises[host(number)].settings for number in range(3)]
 
 
-def test_the_memory_for_data_is_a_share_of_what_the_container_may_take(juju: Juju):
+def test_maxmemory_percentage_is_relative_to_container_limit(juju: Juju):
     percent = MEMORY_BYTES // 100
     assert juju.cluster.redises[host(0)].settings["maxmemory"] == str(MEMORY_BYTES * 60 // 100)
-    for settings in changed(juju, maxmemory="25%"):
+    for settings in configure(juju, maxmemory="25%"):
         assert int(settings["maxmemory"]) // percent == 25
     assert is_quiet(juju)
 
 
-def test_without_a_memory_limit_a_share_is_none_which_shows_where_somebody_chose_it(juju: Juju):
+def test_percentage_without_memory_limit_warns_only_if_explicit(juju: Juju):
     for number in range(3):
         for name in (c.REDIS, c.SENTINEL):
             juju.set_container(number, name, execs=image_of(memory_bytes=None))
-    assert {s["maxmemory"] for s in changed(juju, timeout=1)} == {"0"}
+    assert {s["maxmemory"] for s in configure(juju, timeout=1)} == {"0"}
     assert juju.update_status(0).app_status == ACTIVE
-    assert {s["maxmemory"] for s in changed(juju, maxmemory="25%")} == {"0"}
+    assert {s["maxmemory"] for s in configure(juju, maxmemory="25%")} == {"0"}
     assert juju.update_status(0).app_status == testing.ActiveStatus(messages.NO_LIMIT)
-    changed(juju, maxmemory="0")
+    configure(juju, maxmemory="0")
     assert is_quiet(juju)
 
 
-def test_a_part_of_a_setting_with_classes_leaves_the_others(juju: Juju):
-    for settings in changed(juju, client_output_buffer_limit_pubsub="64M 0 0"):
+def test_pubsub_buffer_limit_keeps_other_classes(juju: Juju):
+    for settings in configure(juju, client_output_buffer_limit_pubsub="64M 0 0"):
         shown = settings["client-output-buffer-limit"]
         assert shown == "normal 0 0 0 slave 9 8 60 pubsub 67108864 0 0"
     assert is_quiet(juju)
 
 
-def test_what_was_set_by_hand_stays_until_the_option_changes_and_shows(juju: Juju):
+def test_manual_setting_is_reported_and_kept_until_option_changes(juju: Juju):
     juju.remembers = True
     juju.update_status(1)
     own = juju.cluster.redises[host(1)].settings
@@ -127,11 +127,11 @@ def test_what_was_set_by_hand_stays_until_the_option_changes_and_shows(juju: Juj
         shown = juju.run(1, lambda on, _: on.config_changed()).unit_status
         assert shown == testing.ActiveStatus(messages.BY_HAND.format(settings="timeout 77"))
         assert own["timeout"] == "77"
-    assert changed(juju, timeout=5)[1]["timeout"] == "5"
+    assert configure(juju, timeout=5)[1]["timeout"] == "5"
     assert juju.run(1, lambda on, _: on.config_changed()).unit_status == ACTIVE
 
 
-def test_an_option_that_redis_refuses_blocks_with_its_reason(juju: Juju):
+def test_option_rejected_by_redis_blocks_unit(juju: Juju):
     refuse(juju, "CONFIG SET", "not so many clients")
     juju.config = {"maxclients": 10**6}
     shown = juju.run(1, lambda on, _: on.config_changed()).unit_status
@@ -140,7 +140,7 @@ def test_an_option_that_redis_refuses_blocks_with_its_reason(juju: Juju):
     assert "not so many clients" in shown.message
 
 
-def test_databases_are_added_by_one_redis_after_the_other_and_the_primary_is_the_last(juju: Juju):
+def test_more_databases_cause_rolling_restart_with_primary_last(juju: Juju):
     assert "databases 16" in juju.file(0, c.REDIS, c.REDIS_CONF).splitlines()
     juju.config = {"databases": 32}
     shown = juju.run(0, lambda on, _: on.config_changed()).app_status
@@ -162,7 +162,7 @@ def test_databases_are_added_by_one_redis_after_the_other_and_the_primary_is_the
     assert is_quiet(juju)
 
 
-def test_there_are_never_fewer_databases(juju: Juju):
+def test_reducing_databases_blocks_unit(juju: Juju):
     juju.config = {"databases": 8}
     shown = juju.run(0, lambda on, _: on.config_changed()).unit_status
     assert isinstance(shown, testing.BlockedStatus)
@@ -171,8 +171,8 @@ def test_there_are_never_fewer_databases(juju: Juju):
     assert is_quiet(juju)
 
 
-def test_the_last_good_value_stays_where_the_next_is_refused(juju: Juju):
-    """On every unit, in the file for its next start, and whoever leads then."""
+def test_invalid_option_keeps_last_valid_value(juju: Juju):
+    """The value is kept on every unit, in redis.conf, and across a leader change."""
     good = {"maxmemory": "64M", "maxmemory-policy": "allkeys-lru", "persistence": "none"}
     juju.config = good
     for number in range(3):
@@ -193,7 +193,7 @@ def test_the_last_good_value_stays_where_the_next_is_refused(juju: Juju):
     assert is_quiet(juju)
 
 
-def test_a_new_application_starts_with_the_default_of_a_wrong_option(
+def test_new_application_uses_default_for_invalid_option(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ):
     juju = Juju(monkeypatch, tmp_path, 1)
@@ -205,7 +205,7 @@ def test_a_new_application_starts_with_the_default_of_a_wrong_option(
 
 
 @pytest.mark.parametrize("value", [-1, 0, 5, 10**9])
-def test_a_value_out_of_bounds_blocks_and_changes_nothing(juju: Juju, value):
+def test_out_of_range_value_blocks_and_changes_nothing(juju: Juju, value):
     before = {h: dict(s.options) for h, s in juju.cluster.sentinels.items()}
     files = juju.file(0, c.REDIS, c.REDIS_CONF)
     juju.config = {"down-after": value}
@@ -217,7 +217,7 @@ def test_a_value_out_of_bounds_blocks_and_changes_nothing(juju: Juju, value):
     assert juju.file(0, c.REDIS, c.REDIS_CONF) == files
 
 
-def test_a_value_set_right_again_is_active_again(juju: Juju):
+def test_corrected_option_unblocks_unit(juju: Juju):
     juju.config = {"down-after": 5}
     juju.update_status(0)
     juju.config = {}
@@ -227,7 +227,7 @@ def test_a_value_set_right_again_is_active_again(juju: Juju):
 # Actions
 
 
-def test_check_service_on_the_primary(juju: Juju):
+def test_check_service_reports_primary(juju: Juju):
     assert juju.action(0, "check-service") == {
         "result": "Service is running",
         "role": "primary",
@@ -243,27 +243,27 @@ def test_check_service_on_the_primary(juju: Juju):
     }
 
 
-def test_check_service_on_a_replica(juju: Juju):
+def test_check_service_reports_replica(juju: Juju):
     results = juju.action(1, "check-service")
     assert results["result"] == "Service is running"
     assert (results["role"], results["primary"], results["link"]) == ("replica", host(0), "up")
     assert results["primary-unit"] == results["sentinel-primary-unit"] == "redis-k8s/0"
 
 
-def test_check_service_says_when_a_replica_is_not_in_sync(juju: Juju):
+def test_check_service_reports_replica_out_of_sync(juju: Juju):
     juju.cluster.kill(host(0), "redis")
     juju.cluster.advance(0.1)
     results = juju.action(1, "check-service")
     assert (results["result"], results["link"]) == ("Service is not running", "down")
 
 
-def test_check_service_with_nothing_running(juju: Juju):
+def test_check_service_reports_stopped_services(juju: Juju):
     juju.cluster.kill(host(1))
     results = juju.action(1, "check-service")
     assert results == {"result": "Service is not running", "sentinel": "no answer"}
 
 
-def test_check_service_changes_nothing(juju: Juju):
+def test_check_service_is_read_only(juju: Juju):
     juju.cluster.sentinels[host(0)].quorum = 1
     juju.cluster.asked.clear()
     juju.action(0, "check-service")
@@ -271,7 +271,7 @@ def test_check_service_changes_nothing(juju: Juju):
 
 
 @pytest.mark.parametrize("number", [0, 1], ids=["leader", "another"])
-def test_status_shows_all_units_on_any(juju: Juju, number: int):
+def test_status_action_lists_all_units_from_any_unit(juju: Juju, number: int):
     juju.cluster.kill(host(2))
     juju.cluster.asked.clear()
     results = juju.action(number, "status")
@@ -294,7 +294,7 @@ def test_status_shows_all_units_on_any(juju: Juju, number: int):
 
 
 @pytest.mark.parametrize("number", [0, 1])
-def test_every_unit_returns_the_passwords(juju: Juju, number):
+def test_any_unit_returns_passwords(juju: Juju, number):
     results = juju.action(number, "get-initial-admin-password")
     assert results == {"redis-password": "admin-pw", "username": "default"}
     assert juju.action(number, "get-sentinel-password") == {
@@ -302,12 +302,12 @@ def test_every_unit_returns_the_passwords(juju: Juju, number):
     }
 
 
-def test_before_there_are_passwords_the_actions_say_so(deploy: Deploy):
+def test_password_action_fails_before_bootstrap(deploy: Deploy):
     with pytest.raises(testing.ActionFailed, match="has not created the passwords yet"):
         deploy(1).action(0, "get-initial-admin-password")
 
 
-def test_a_switchover_moves_the_primary_and_loses_nothing(juju: Juju):
+def test_switchover_moves_primary_without_losing_writes(juju: Juju):
     with juju.cluster.writer() as writer:
         assert juju.action(0, "switchover", unit="redis-k8s/2") == {"primary": "redis-k8s/2"}
         settle(juju)
@@ -317,7 +317,7 @@ def test_a_switchover_moves_the_primary_and_loses_nothing(juju: Juju):
     assert juju.app_data["leader-host"] == host(2)
 
 
-def test_a_switchover_without_a_unit_chooses_one(juju: Juju):
+def test_switchover_without_target_picks_replica(juju: Juju):
     chosen = juju.action(0, "switchover")["primary"]
     assert chosen in ("redis-k8s/1", "redis-k8s/2")
     settle(juju)
@@ -327,7 +327,7 @@ def test_a_switchover_without_a_unit_chooses_one(juju: Juju):
 @pytest.mark.parametrize(
     "typed", ["redis-k8s/0", "\u00a0redis\u2011k8s/0\n", "\u201credis-k8s/0\u201d"]
 )
-def test_a_switchover_to_the_primary_is_done_already(juju: Juju, typed: str):
+def test_switchover_to_current_primary_succeeds(juju: Juju, typed: str):
     assert juju.action(0, "switchover", unit=typed) == {"primary": "redis-k8s/0"}
 
 
@@ -339,20 +339,20 @@ def test_a_switchover_to_the_primary_is_done_already(juju: Juju, typed: str):
         (0, "nonsense", "nonsense is not a unit of this application"),
     ],
 )
-def test_a_switchover_that_cannot_be_says_why(juju: Juju, number, unit, reason):
+def test_invalid_switchover_fails_with_reason(juju: Juju, number, unit, reason):
     with pytest.raises(testing.ActionFailed, match=reason):
         juju.action(number, "switchover", unit=unit)
     assert juju.cluster.primaries == [host(0)]
 
 
-def test_a_switchover_with_nobody_in_sync_fails_and_says_why(juju: Juju):
+def test_switchover_to_stopped_replica_fails(juju: Juju):
     juju.cluster.kill(host(2), "redis")
     with pytest.raises(testing.ActionFailed, match="no replica can take over"):
         juju.action(0, "switchover", unit="redis-k8s/2")
     assert juju.cluster.primaries == [host(0)]
 
 
-def test_a_switchover_that_sentinel_refuses_fails_and_says_why(juju: Juju):
+def test_switchover_rejected_by_sentinel_fails(juju: Juju):
     refuse(juju, "SENTINEL FAILOVER", "NOGOODSLAVE No suitable replica to promote")
     with pytest.raises(testing.ActionFailed, match="NOGOODSLAVE"):
         juju.action(0, "switchover", unit="redis-k8s/2")
@@ -362,7 +362,7 @@ def test_a_switchover_that_sentinel_refuses_fails_and_says_why(juju: Juju):
 # Refresh
 
 
-def test_the_check_before_a_refresh_moves_the_primary_to_the_unit_that_goes_last(juju: Juju):
+def test_pre_refresh_check_moves_primary_to_lowest_unit(juju: Juju):
     juju.action(0, "switchover", unit="redis-k8s/2")
     settle(juju)
     with juju.cluster.writer() as writer:
@@ -379,7 +379,7 @@ def test_the_check_before_a_refresh_moves_the_primary_to_the_unit_that_goes_last
     assert found["rollback-possible-until"].startswith("the handover from redis-k8s/0, ")
 
 
-def test_the_check_before_a_refresh_says_what_is_in_the_way_and_moves_nothing(juju: Juju):
+def test_failed_pre_refresh_check_keeps_primary(juju: Juju):
     with pytest.raises(testing.ActionFailed, match="Run this action on the leader"):
         juju.action(1, "pre-refresh-check")
     juju.cluster.kill(host(1), "redis")
@@ -388,7 +388,7 @@ def test_the_check_before_a_refresh_says_what_is_in_the_way_and_moves_nothing(ju
     assert juju.cluster.primaries == [host(0)]
 
 
-def test_the_leader_says_how_long_there_is_a_way_back(juju: Juju):
+def test_app_status_shows_whether_rollback_is_possible(juju: Juju):
     for number in (1, 2):
         redis = juju.cluster.redises[host(number)]
         redis.version, redis.format = "8.0.2", 12

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm with users of chosen rights: of the option ``users``, and of requests."""
+"""Users with custom ACL rules, from the ``users`` option and from relation requests."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Nodes:
     return Nodes(juju, monkeypatch)
 
 
-def choose(juju: Juju, rules: str, name: str = "reports") -> testing.State:
+def set_users_option(juju: Juju, rules: str, name: str = "reports") -> testing.State:
     line = f"user {name} on >{PASSWORD} {rules}"
     juju.client_secrets = (testing.Secret({"acl": line}, id=SECRET_ID),)
     juju.config["users"] = SECRET_ID
@@ -42,7 +42,7 @@ def choose(juju: Juju, rules: str, name: str = "reports") -> testing.State:
 
 
 def request(*entries: list[str]) -> dict[str, str]:
-    """Return a request as data-integrator makes it."""
+    """Return a request in data-integrator's format."""
     permissions = [
         {"resource_name": "r", "resource_type": "acl", "privileges": p} for p in entries
     ]
@@ -50,7 +50,7 @@ def request(*entries: list[str]) -> dict[str, str]:
     return {"version": "v1", "requests": json.dumps([asked | {"entity-permissions": permissions}])}
 
 
-def ask(juju: Juju, *entries: list[str]) -> testing.State:
+def send_request(juju: Juju, *entries: list[str]) -> testing.State:
     if 21 not in juju.related:
         juju.related[21] = Related("shop", {0: {}}, asks={})
         juju.client(0, "created", 21)
@@ -59,20 +59,20 @@ def ask(juju: Juju, *entries: list[str]) -> testing.State:
     return settle(juju)
 
 
-def on_redis(nodes: Nodes, user: str) -> set[str]:
+def redis_rules(nodes: Nodes, user: str) -> set[str]:
     return {nodes.rights[host(number), c.REDIS][user] for number in range(3)}
 
 
-def test_users_of_the_option_are_made_changed_and_removed(juju: Juju, nodes: Nodes):
+def test_custom_users_are_created_updated_and_removed(juju: Juju, nodes: Nodes):
     nodes.known[host(1), c.REDIS]["by-hand"] = {acl.digest("any")}
-    assert choose(juju, "~* +@read").app_status == testing.ActiveStatus()
+    assert set_users_option(juju, "~* +@read").app_status == testing.ActiveStatus()
     assert nodes.having("reports") == EVERYWHERE
     assert PASSWORD not in repr((juju.secret, juju.app_data, juju.file(1, c.REDIS, c.USERS_ACL)))
-    choose(juju, "~* +get")
-    assert on_redis(nodes, "reports") == {rights.on_nodes("~* +get")[c.REDIS]}
+    set_users_option(juju, "~* +get")
+    assert redis_rules(nodes, "reports") == {rights.on_nodes("~* +get")[c.REDIS]}
 
     why = messages.WHY_UNKNOWN_COMMAND.format(rule="+gett")
-    after = choose(juju, "~* +gett", "other")
+    after = set_users_option(juju, "~* +gett", "other")
     assert after.app_status == testing.BlockedStatus(f"users: user other: {why}")
     assert nodes.having("reports") == EVERYWHERE and not nodes.having("other")
 
@@ -81,43 +81,43 @@ def test_users_of_the_option_are_made_changed_and_removed(juju: Juju, nodes: Nod
     assert not nodes.having("reports") and nodes.having("by-hand")
 
 
-def test_commands_of_modules_come_back_after_a_restart(juju: Juju, nodes: Nodes):
-    choose(juju, "~* +get +json.get")
+def test_module_permissions_are_restored_after_restart(juju: Juju, nodes: Nodes):
+    set_users_option(juju, "~* +get +json.get")
     assert "json.get" not in juju.file(1, c.REDIS, c.USERS_ACL)
     assert juju.secret
     from_file = passwords.parse(content(juju.secret)).acl_file()
     nodes.set_users(host(1), c.REDIS, from_file, None)
     assert juju.update_status(1).unit_status == testing.ActiveStatus()
-    assert on_redis(nodes, "reports") == {rights.on_nodes("~* +get +json.get")[c.REDIS]}
+    assert redis_rules(nodes, "reports") == {rights.on_nodes("~* +get +json.get")[c.REDIS]}
 
 
-def test_rights_of_a_request_change_and_its_password_stays(juju: Juju, nodes: Nodes):
-    assert ask(juju).app_status == testing.ActiveStatus()
-    assert on_redis(nodes, USER) == {acl.rules("shop:*")[c.REDIS]}
+def test_changed_request_updates_acl_and_keeps_password(juju: Juju, nodes: Nodes):
+    assert send_request(juju).app_status == testing.ActiveStatus()
+    assert redis_rules(nodes, USER) == {acl.rules("shop:*")[c.REDIS]}
     given = {each.label: content(each) for each in juju.client_secrets}
     read_only = {rights.on_nodes("+@read ~shop:* &shop:*")[c.REDIS]}
-    ask(juju, ["+@read", "~*"])
-    assert on_redis(nodes, USER) == read_only
-    after = ask(juju, ["+@all", "+gett"])
+    send_request(juju, ["+@read", "~*"])
+    assert redis_rules(nodes, USER) == read_only
+    after = send_request(juju, ["+@all", "+gett"])
     assert after.app_status.name == "active" and "+gett" in after.app_status.message
-    assert on_redis(nodes, USER) == read_only
-    ask(juju)
-    assert on_redis(nodes, USER) == {acl.rules("shop:*")[c.REDIS]}
+    assert redis_rules(nodes, USER) == read_only
+    send_request(juju)
+    assert redis_rules(nodes, USER) == {acl.rules("shop:*")[c.REDIS]}
     assert {each.label: content(each) for each in juju.client_secrets} == given
 
 
-def test_a_command_of_a_module_that_reaches_other_keys_is_refused(juju: Juju, nodes: Nodes):
+def test_module_command_that_bypasses_key_patterns_is_rejected(juju: Juju, nodes: Nodes):
     why = messages.WHY_NOT_REVIEWED.format(rule="+json.mget")
-    assert why in ask(juju, ["+json.mget"]).app_status.message
+    assert why in send_request(juju, ["+json.mget"]).app_status.message
     assert not nodes.having(USER)
-    after = choose(juju, "~a:* +json.mget")
+    after = set_users_option(juju, "~a:* +json.mget")
     assert after.app_status == testing.BlockedStatus(f"users: user reports: {why}")
-    choose(juju, "%R~* +json.mget")
+    set_users_option(juju, "%R~* +json.mget")
     assert nodes.having("reports") == EVERYWHERE
 
 
-def test_a_request_with_an_unknown_command_gets_no_user(juju: Juju, nodes: Nodes):
-    ask(juju, ["+gett"])
+def test_request_with_unknown_command_gets_no_user(juju: Juju, nodes: Nodes):
+    send_request(juju, ["+gett"])
     assert not nodes.having(USER) and not juju.client_secrets
 
 
@@ -135,13 +135,13 @@ def test_a_request_with_an_unknown_command_gets_no_user(juju: Juju, nodes: Nodes
         ([[]], rights.NOTHING, messages.WHY_BAD_PERMISSIONS),
     ],
 )
-def test_permissions_stay_within_the_prefix(entries: list[list[str]], rules: str, problem: str):
+def test_permissions_are_limited_to_key_prefix(entries: list[list[str]], rules: str, problem: str):
     (found,), _ = valkey_client.parse_requests(request(*entries))
     assert (found.rules, found.problem) == (rules, problem)
 
 
-def test_earlier_revisions_see_no_user_with_chosen_rights():
-    """They would give it all rights, and fail over a previous password of an unknown user."""
+def test_custom_acl_users_are_hidden_from_older_revisions():
+    """An older revision would grant them full access, or fail on their previous password."""
     plain = passwords.generate({})
     user = rights.of_request(USER, "shop:*", "+get ~shop:*", version=1)
     with_user = password_rotation.with_relation_users(plain, {user: "old"}, gone=())

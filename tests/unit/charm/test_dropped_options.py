@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The whole charm during a rollback on Juju 4, which shows it the options of an older revision."""
+"""Rollback on Juju 4, where the running charm sees only the older revision's options."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ ROOT = Path(__file__).parents[3]
 OPTIONS = DECLARED["config"]["options"]
 DEFAULTS = {name: option.get("default") for name, option in OPTIONS.items()}
 SECRETS = {name for name, option in OPTIONS.items() if option["type"] == "secret"}
-CHOSEN = {
+NON_DEFAULTS = {
     **{name: not value for name, value in DEFAULTS.items() if type(value) is bool},
     **{name: value + 1 for name, value in DEFAULTS.items() if type(value) is int},
     **dict.fromkeys(SECRETS, "secret:d0gq3nvmp25c77uv4k7g"),
@@ -50,7 +50,7 @@ CHOSEN = {
     "applications-without-password": "none",
     "certificate-extra-sans": "redis.example.com",
 }
-"""A value for every option that is not its default."""
+"""A non-default value for every option."""
 PARAMS = {"start-empty": {"application": APP}, "repair-data": {"bytes": 1}}
 
 
@@ -61,7 +61,7 @@ class Rollback:
     read: list[Options] = field(default_factory=list)
 
     def options_in_use(self) -> Mapping[str, str]:
-        """Run a hook on the leader, and return the values that it has used."""
+        """Run a hook on the leader, and return the effective option values."""
         self.juju.update_status(0)
         return self.read[-1].accepted
 
@@ -88,21 +88,21 @@ def rollback(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Rollback:
 def chosen(juju: Juju, rollback: Rollback) -> Mapping[str, str]:
     """Set every option, and return the values in use."""
     defaults = rollback.options_in_use()
-    juju.config = dict(CHOSEN)
-    juju.app_data[c.SETUP_KEY] = Setup(request(CHOSEN["modules"], CHOSEN["redis-conf"])).encode()
+    juju.config = dict(NON_DEFAULTS)
+    juju.app_data[c.SETUP_KEY] = Setup(request(NON_DEFAULTS["modules"], NON_DEFAULTS["redis-conf"])).encode()
     found = rollback.options_in_use()
     assert [name for name in OPTIONS if found[name] == defaults[name]] == []
     return found
 
 
-def test_every_dropped_option_keeps_its_value(rollback: Rollback, chosen: Mapping[str, str]):
+def test_dropped_option_keeps_its_value(rollback: Rollback, chosen: Mapping[str, str]):
     for dropped in (*({name} for name in OPTIONS.keys() - SECRETS), set(OPTIONS)):
         rollback.dropped = dropped
         assert rollback.options_in_use() == chosen, dropped
 
 
-def test_options_survive_a_leader_of_each_release(rollback: Rollback, chosen: Mapping[str, str]):
-    """Fails also if a release lacks only secrets, which would count as reset in a rollback."""
+def test_options_survive_leader_of_each_release(rollback: Rollback, chosen: Mapping[str, str]):
+    """Also fails if a release lacks only secret options: a rollback would look like a reset."""
     releases, data = sorted(ROOT.glob("tests/golden/*/charm.tar.xz")), rollback.juju.app_data
     assert releases
     for release in releases:
@@ -114,12 +114,12 @@ def test_options_survive_a_leader_of_each_release(rollback: Rollback, chosen: Ma
         assert rollback.options_in_use() == chosen, release
 
 
-def test_a_secret_that_is_reset_is_not_kept(rollback: Rollback, chosen: Mapping[str, str]):
+def test_reset_secret_option_is_not_kept(rollback: Rollback, chosen: Mapping[str, str]):
     rollback.dropped = SECRETS
     assert rollback.options_in_use() == {**chosen, **dict.fromkeys(SECRETS, "")}
 
 
-def test_protections_stay_if_only_an_older_leader_has_recorded(juju: Juju, rollback: Rollback):
+def test_safety_options_are_recovered_from_older_records(juju: Juju, rollback: Rollback):
     del juju.app_data[c.ALL_OPTIONS_KEY]
     juju.app_data |= {
         c.QUORUM_KEY: Activation(1, True).encode(),
@@ -131,26 +131,26 @@ def test_protections_stay_if_only_an_older_leader_has_recorded(juju: Juju, rollb
     assert kept.items() <= rollback.options_in_use().items()
 
 
-def test_the_options_of_a_later_revision_stay_recorded(juju: Juju):
+def test_options_of_newer_revision_stay_recorded(juju: Juju):
     juju.app_data[c.ALL_OPTIONS_KEY] = '{"later": "true"}'
     juju.update_status(0)
     assert json.loads(juju.app_data[c.ALL_OPTIONS_KEY]).keys() > {"later", "enable-tls"}
 
 
-def test_a_refused_redis_conf_is_not_recorded(juju: Juju):
+def test_rejected_redis_conf_is_not_recorded(juju: Juju):
     juju.config = {"redis-conf": "requirepass my-password"}
     assert juju.update_status(0).app_status.name == "blocked"
     assert "my-password" not in repr(juju.app_data)
 
 
-def test_the_recorded_redis_conf_is_read_as_the_same_lines():
+def test_recorded_redis_conf_round_trips():
     lines = ["proc-title-template 'a \"b\" #c'", r"syslog-ident a\b", 'locale-collate ""']
     asked = request("", "\n".join([*lines, "client-output-buffer-limit normal 1mb 1mb 9"]))
     assert request("", asked.conf) == asked
 
 
 @pytest.mark.parametrize("number", [0, 1])
-def test_hooks_without_any_option_change_nothing(juju: Juju, rollback: Rollback, number: int):
+def test_hooks_change_nothing_when_all_options_are_dropped(juju: Juju, rollback: Rollback, number: int):
     before = dict(juju.app_data)
     rollback.dropped = set(OPTIONS)
     for name in ("config_changed", "upgrade_charm", "update_status"):
@@ -162,7 +162,7 @@ def test_hooks_without_any_option_change_nothing(juju: Juju, rollback: Rollback,
 
 
 @pytest.mark.parametrize("action", DECLARED["actions"])
-def test_an_action_without_any_option_ends_as_usual(juju: Juju, rollback: Rollback, action: str):
+def test_actions_are_unaffected_by_dropped_options(juju: Juju, rollback: Rollback, action: str):
     declared = DECLARED["actions"][action].get("params", {})
     params = {name: each["default"] for name, each in declared.items() if "default" in each}
     before = dict(juju.app_data), juju.secret
@@ -181,7 +181,7 @@ def test_an_action_without_any_option_ends_as_usual(juju: Juju, rollback: Rollba
     assert failure() == usual
 
 
-def test_a_refresh_ignores_the_quorum_record_that_a_rollback_left(juju: Juju):
+def test_refresh_ignores_quorum_record_left_by_rollback(juju: Juju):
     juju.app_data[c.QUORUM_KEY] = Activation(1, True).encode()
 
     def is_enforced() -> bool:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The whole charm with options that widen access, alone and beside an invalid one."""
+"""Options that widen access, alone and combined with an invalid option."""
 
 from __future__ import annotations
 
@@ -30,14 +30,14 @@ OPTIONS = DECLARED["config"]["options"]
 INVALID = {
     name: {"string": "?!", "int": -2, "secret": SECRET_ID}[option["type"]]
     for name, option in OPTIONS.items()
-    # Without a valid backup-key nothing is stored, whatever the other options say.
+    # An invalid backup-key only stops backups; it does not affect other options.
     if option["type"] != "boolean" and name != "backup-key"
 }
 
 
 @pytest.fixture
-def asked(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[dict]:
-    """All that the leader writes for its pod agent about the Services, also within a hook."""
+def specs(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[dict]:
+    """Record each distinct external Service spec that the leader writes for its pod agent."""
     found: list[dict] = []
     render = pod_files.sentinel_files
 
@@ -57,7 +57,7 @@ def asked(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> list[dict]:
 def configure(juju: Juju, options: dict) -> testing.State:
     juju.config = options
     juju.update_status(0)
-    # The pod agent is told only what an earlier hook has recorded.
+    # The pod agent receives only a spec that an earlier hook has committed.
     return juju.update_status(0)
 
 
@@ -70,32 +70,32 @@ def record(juju: Juju) -> dict:
     return json.loads(juju.app_data.get(c.EXPOSURE_KEY, "{}"))
 
 
-def test_no_invalid_option_lets_a_service_be_created(juju: Juju, asked: list[dict]):
+def test_invalid_option_prevents_service_creation(juju: Juju, specs: list[dict]):
     for name, value in INVALID.items():
         juju.config = {**EXPOSED, name: value}
         status = juju.update_status(0).app_status
         assert (status.name, record(juju)) == ("blocked", {}), name
         assert name in status.message
     configure(juju, EXPOSED)
-    assert [services(each) for each in asked] == [("LoadBalancer", INTERNAL, INTERNAL)]
+    assert [services(each) for each in specs] == [("LoadBalancer", INTERNAL, INTERNAL)]
 
 
-def test_no_invalid_option_lets_a_service_be_changed(juju: Juju, asked: list[dict]):
+def test_invalid_option_prevents_service_change(juju: Juju, specs: list[dict]):
     configure(juju, {**EXPOSED, "expose-replicas": False})
     for name, value in INVALID.items():
         juju.config = {"expose-external": "loadbalancer", name: value}
         assert juju.update_status(0).app_status.name == "blocked", name
-    assert [services(each) for each in asked] == [("LoadBalancer", INTERNAL, None)]
+    assert [services(each) for each in specs] == [("LoadBalancer", INTERNAL, None)]
     configure(juju, {"expose-external": "loadbalancer"})
-    assert services(asked[-1]) == ("LoadBalancer", {}, {})
+    assert services(specs[-1]) == ("LoadBalancer", {}, {})
 
 
-def test_tls_without_a_certificate_lets_no_service_be_created(juju: Juju, asked: list[dict]):
+def test_missing_certificate_prevents_service_creation(juju: Juju, specs: list[dict]):
     assert configure(juju, {**EXPOSED, "enable-tls": True}).app_status.name == "blocked"
-    assert asked == [] and record(juju) == {}
+    assert specs == [] and record(juju) == {}
 
 
-def test_services_are_created_once_every_unit_has_the_new_users(
+def test_services_wait_until_all_units_have_new_users(
     juju: Juju, monkeypatch: pytest.MonkeyPatch
 ):
     juju.remembers = True
@@ -110,24 +110,24 @@ def test_services_are_created_once_every_unit_has_the_new_users(
     assert record(juju)["type"] == "LoadBalancer"
 
 
-def test_closing_does_not_wait_for_an_invalid_option(juju: Juju, asked: list[dict]):
+def test_invalid_option_does_not_delay_closing(juju: Juju, specs: list[dict]):
     configure(juju, EXPOSED)
     configure(juju, {**EXPOSED, SHARED: "?!", "expose-replicas": False})
-    assert services(asked[-1]) == ("LoadBalancer", INTERNAL, None)
+    assert services(specs[-1]) == ("LoadBalancer", INTERNAL, None)
     configure(juju, {SHARED: "?!"})
-    assert asked[-1]["type"] == ""
+    assert specs[-1]["type"] == ""
 
 
-def test_resetting_all_options_does_not_make_a_load_balancer_public(juju: Juju, asked: list[dict]):
+def test_resetting_options_does_not_make_load_balancer_public(juju: Juju, specs: list[dict]):
     configure(juju, EXPOSED)
     configure(juju, {})
-    assert [services(each) for each in asked] == [
+    assert [services(each) for each in specs] == [
         ("LoadBalancer", INTERNAL, INTERNAL),
         ("", {}, {}),
     ]
 
 
-def test_each_load_balancer_gets_the_shared_annotations_and_its_own(juju: Juju, asked: list[dict]):
+def test_load_balancer_merges_shared_and_own_annotations(juju: Juju, specs: list[dict]):
     options = {
         "expose-external": "loadbalancer",
         SHARED: "a.io/internal=true,name=both",
@@ -136,11 +136,11 @@ def test_each_load_balancer_gets_the_shared_annotations_and_its_own(juju: Juju, 
     }
     configure(juju, options)
     primary, replicas = {"name": "primary"}, {"name": "both", "ip": "10.0.0.7"}
-    assert services(asked[-1]) == ("LoadBalancer", INTERNAL | primary, INTERNAL | replicas)
+    assert services(specs[-1]) == ("LoadBalancer", INTERNAL | primary, INTERNAL | replicas)
 
 
 def store_as_released(juju: Juju) -> dict:
-    """Put into the databag what the first release with ``expose-external`` has stored."""
+    """Write the peer data stored by the first release that had ``expose-external``."""
     stored = {
         "is_closing": False,
         "names": ["203.0.113.1", "203.0.113.2"],
@@ -157,25 +157,25 @@ def store_as_released(juju: Juju) -> dict:
     [EXPOSED, {**EXPOSED, SHARED: "?!"}, {"expose-external": "flase"}],  # codespell:ignore
     ids=["valid", "invalid annotations", "invalid type"],
 )
-def test_a_refresh_keeps_the_load_balancers_of_a_release(
-    juju: Juju, asked: list[dict], options: dict
+def test_refresh_keeps_existing_load_balancers(
+    juju: Juju, specs: list[dict], options: dict
 ):
     stored = store_as_released(juju)
     configure(juju, options)
-    assert [services(each) for each in asked] == [("LoadBalancer", INTERNAL, INTERNAL)]
+    assert [services(each) for each in specs] == [("LoadBalancer", INTERNAL, INTERNAL)]
     assert record(juju).items() >= stored.items()
 
 
 @pytest.mark.parametrize("option", ["false", "off?"])
-def test_every_unit_keeps_tls_while_the_record_needs_it(
-    juju: Juju, asked: list[dict], option: str, monkeypatch: pytest.MonkeyPatch
+def test_units_keep_tls_while_exposed_services_need_it(
+    juju: Juju, specs: list[dict], option: str, monkeypatch: pytest.MonkeyPatch
 ):
-    # A leader without a certificate could never report on the Services, and does not wait.
+    # A leader without a certificate would skip waiting for the Services.
     monkeypatch.setattr(tls_rollout, "lacks_certificate", lambda _: False)
     configure(juju, EXPOSED)
     assert not wants_tls(juju, 1)
     juju.app_data[c.EXPOSURE_KEY] = json.dumps(record(juju) | {"needs_tls": True})
-    juju.service = ServiceView(external=ExternalReport(asked[-1]["id"]))
+    juju.service = ServiceView(external=ExternalReport(specs[-1]["id"]))
     configure(juju, {**EXPOSED, "expose-external": option, "enable-tls": False})
     assert wants_tls(juju, 0) and wants_tls(juju, 1)
 
@@ -187,7 +187,7 @@ def wants_tls(juju: Juju, number: int) -> bool:
         return collect(manager.charm._hook).tls.wanted
 
 
-def test_an_invalid_option_neither_opens_nor_closes_redis_without_a_password(
+def test_invalid_option_does_not_change_passwordless_access(
     juju: Juju, monkeypatch: pytest.MonkeyPatch
 ):
     def is_open(options: dict) -> bool:
@@ -205,7 +205,7 @@ def test_an_invalid_option_neither_opens_nor_closes_redis_without_a_password(
     assert is_open({option: "old", "maxmemory": "?!"})
 
 
-def test_the_guides_say_where_data_integrator_finds_the_address_and_annotate_first():
+def test_manual_sets_annotations_before_exposing():
     guides = Path(__file__).parents[3] / "docs/how-to"
     section = (guides / "add-users.md").read_text().split("## With data-integrator")[1]
     assert "`external-endpoints`" in section.split("\n## ")[0]

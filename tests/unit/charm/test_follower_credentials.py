@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The actions that give out and revoke the login of followers."""
+"""The actions that issue and revoke credentials for standbys."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def accepting(nodes: Nodes, password: str) -> set[tuple[str, str]]:
     return {each for each in places if acl.digest(password) in nodes.known[each][c.FOLLOWER_USER]}
 
 
-def test_the_user_is_made_on_first_use_and_can_be_rotated_and_revoked(juju: Juju, nodes: Nodes):
+def test_standby_user_is_created_rotated_and_revoked(juju: Juju, nodes: Nodes):
     each_redis = {(host(number), c.REDIS) for number in range(3)}
     assert juju.action(0, REVOKE) == {"revoked": "none"}
     settle(juju)
@@ -53,14 +53,14 @@ def test_the_user_is_made_on_first_use_and_can_be_rotated_and_revoked(juju: Juju
     assert juju.secret and "follower-password" not in content(juju.secret)
 
 
-def test_the_results_are_a_secret_for_the_option(juju: Juju):
+def test_results_are_valid_replicate_from_secret(juju: Juju):
     found = source.parse(juju.action(0, GET))
     domain = host(0).split(".", 2)[2]
     assert (found.address, found.user) == (f"redis-k8s.{domain}:6379", c.FOLLOWER_USER)
     assert found.replicas == tuple(f"{host(number)}:6379" for number in range(3))
 
 
-def test_an_exposed_application_gives_its_external_addresses_too(juju: Juju):
+def test_exposed_application_returns_external_addresses(juju: Juju):
     record = ExposureRecord("NodePort", primary=("a:1", "b:1"), replicas=("a:2", "b:2"))
     juju.app_data[c.EXPOSURE_KEY] = record.encode()
     results = juju.action(0, GET)
@@ -68,12 +68,12 @@ def test_an_exposed_application_gives_its_external_addresses_too(juju: Juju):
 
 
 @pytest.mark.parametrize("name", [GET, REVOKE])
-def test_only_the_leader_runs_them(juju: Juju, name: str):
+def test_actions_require_leader(juju: Juju, name: str):
     with pytest.raises(testing.ActionFailed, match=messages.NOT_ON_LEADER):
         juju.action(1, name)
 
 
-def test_the_password_outlives_a_rotation_of_the_others():
+def test_standby_password_survives_rotation_of_other_users():
     given = password_rotation.set_follower_password(passwords.generate({}), "of-followers")
     rotating = password_rotation.begin(given.credentials, {c.OPERATOR_USER: "new"}).credentials
     assert passwords.parse(passwords.content(rotating)).follower_password == "of-followers"
@@ -86,6 +86,6 @@ def test_the_password_outlives_a_rotation_of_the_others():
         f"user reports on >a-long-password +subscribe &{c.YIELD_CHANNEL}",
     ],
 )
-def test_no_chosen_user_gets_the_name_or_the_channel(line: str):
+def test_custom_user_cannot_use_reserved_name_or_channel(line: str):
     with pytest.raises(rights.RulesError, match="is reserved"):
         operator_users.parse({"acl": line})

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The option ``replicate-from``, and the actions ``follow`` and ``promote-to-primary``."""
+"""The ``replicate-from`` option and the ``follow`` and ``promote-to-primary`` actions."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ URL = {"url": "redis://:of-the-source@old:6379"}
 
 @dataclass
 class Agent:
-    """Answers for the leader's pod agent, about the source in its ``cluster.json``."""
+    """A fake pod agent of the leader that reports on the source in its ``cluster.json``."""
 
     juju: Juju
     found: dict[str, Any] = field(default_factory=dict)
@@ -56,12 +56,12 @@ def agent(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Agent:
     return agent
 
 
-def follows(juju: Juju) -> None:
+def make_standby(juju: Juju) -> None:
     order = Order(1, SECRET_ID, "run", is_ready=True)
     juju.app_data |= {c.TERM_KEY: "1", c.ORDER_KEY: order.encode()}
 
 
-def test_data_are_replaced_only_after_a_check_and_a_confirmation(juju: Juju, agent: Agent):
+def test_replacing_data_needs_source_check_and_confirmation(juju: Juju, agent: Agent):
     juju.cluster.write(host(0), "precious")
     agent.found = {"problem": "it refuses"}
     with pytest.raises(testing.ActionFailed, match="Cannot replicate from old:6379: it refuses"):
@@ -76,8 +76,8 @@ def test_data_are_replaced_only_after_a_check_and_a_confirmation(juju: Juju, age
     assert "of-the-source" not in repr(juju.app_data)
 
 
-def test_a_refused_follow_does_not_end_the_watch_on_the_former_source(juju: Juju, agent: Agent):
-    follows(juju)
+def test_rejected_follow_keeps_monitoring_former_source(juju: Juju, agent: Agent):
+    make_standby(juju)
     juju.app_data[c.TERM_KEY] = "2"
     juju.cluster.write(host(0), "precious")
     with pytest.raises(testing.ActionFailed, match=messages.NEEDS_CONSENT):
@@ -86,22 +86,22 @@ def test_a_refused_follow_does_not_end_the_watch_on_the_former_source(juju: Juju
     assert agent.source["isFormer"]
 
 
-def test_a_wrong_revision_of_the_secret_blocks_and_keeps_the_link(juju: Juju, agent: Agent):
-    follows(juju)
+def test_invalid_secret_revision_blocks_and_keeps_replicating(juju: Juju, agent: Agent):
+    make_standby(juju)
     juju.client_secrets = (testing.Secret(URL, latest_content={"uri": "x"}, id=SECRET_ID),)
     assert "unknown key uri" in juju.update_status(0).app_status.message
     assert (agent.source["address"], agent.source["term"]) == ("old:6379", 1)
 
 
-def test_a_refused_promotion_changes_nothing(juju: Juju, agent: Agent):
-    follows(juju)
+def test_rejected_promotion_changes_nothing(juju: Juju, agent: Agent):
+    make_standby(juju)
     with pytest.raises(testing.ActionFailed, match="Not promoted: the link to the source is down"):
         juju.action(0, "promote-to-primary")
     assert (juju.app_data[c.TERM_KEY], agent.source["term"]) == ("1", 1)
 
 
-def test_a_forced_promotion_says_how_old_the_last_write_is(juju: Juju, agent: Agent):
-    follows(juju)
+def test_forced_promotion_reports_age_of_last_write(juju: Juju, agent: Agent):
+    make_standby(juju)
     agent.found = {"in_sync_s": int(time.time()) - 3600}
     agent.promotion = Promotion(2, Hold.NONE, "it does not answer", serves=True)
     results = juju.action(0, "promote-to-primary", force=True)
@@ -120,15 +120,15 @@ def test_a_forced_promotion_says_how_old_the_last_write_is(juju: Juju, agent: Ag
         (Hold.GUARDED, "no link", {"in_sync_s": 9, "failure": "select"}, "not known, since a rep"),
     ],
 )
-def test_only_a_verified_fence_and_last_byte_lose_nothing(
+def test_promotion_is_lossless_only_if_fenced_and_caught_up(
     juju: Juju, agent: Agent, hold: Hold, skipped: str, found: dict, lost: str
 ):
-    follows(juju)
+    make_standby(juju)
     agent.found, agent.promotion = found, Promotion(2, hold, skipped, True, checked_s=60)
     assert juju.action(0, "promote-to-primary", force=True)["lost"].startswith(lost)
 
 
-def test_an_application_that_only_holds_its_writes_needs_force_and_takes_no_restore(juju: Juju):
+def test_fenced_application_needs_force_and_rejects_restore(juju: Juju):
     juju.app_data[c.TERM_KEY] = "1"
     with pytest.raises(testing.ActionFailed, match="add force=true"):
         juju.action(0, "promote-to-primary")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the charm does where Juju gives no answer; any other hook tool that fails ends the hook."""
+"""Hook tool failures that the charm tolerates; any other failure fails the hook."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ Deploy = Callable[..., Juju]
 
 
 def failure(tool: str, text: str = "ERROR connection is shut down") -> ops.ModelError:
-    """Return what ops raises when a tool failed."""
+    """Return the error that ops raises when a hook tool fails."""
     error = ops.ModelError(text)
     error.__cause__ = hookcmds.Error(returncode=1, cmd=[tool], stderr=text)
     return error
@@ -40,24 +40,24 @@ def fails(tool: str) -> Any:
     return call
 
 
-def test_a_leader_that_does_not_know_the_units_takes_what_is_recorded(deploy: Deploy, monkeypatch):
+def test_leader_uses_recorded_units_if_goal_state_fails(deploy: Deploy, monkeypatch):
     juju = deploy(3).form()
     before = dict(juju.app_data)
     monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
     juju.cluster.kill(host(2))
-    # One that is gone for good would be forgotten, and the quorum would follow.
+    # If this unit counted as removed, the leader would drop it and change the quorum.
     after = juju.update_status(0)
     assert juju.app_data == before
     assert after.unit_status != testing.UnknownStatus()
 
 
-def test_goal_state_is_asked_again_when_a_unit_went_meanwhile(juju: Juju, monkeypatch):
+def test_goal_state_is_retried(juju: Juju, monkeypatch):
     answers = [fails("goal-state"), hookcmds.goal_state]
     monkeypatch.setattr(hookcmds, "goal_state", lambda: answers.pop(0)())
     assert len(peers.planned_units().staying) == 3
 
 
-def test_a_unit_that_leaves_knows_that_without_goal_state(deploy: Deploy, monkeypatch):
+def test_departing_primary_hands_over_without_goal_state(deploy: Deploy, monkeypatch):
     juju = deploy(3).form()
     monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
     with juju.cluster.writer() as writer:
@@ -67,7 +67,7 @@ def test_a_unit_that_leaves_knows_that_without_goal_state(deploy: Deploy, monkey
     assert writer.acknowledged <= juju.cluster.keys(successor)
 
 
-def test_without_record_and_goal_state_nothing_begins(deploy: Deploy, monkeypatch):
+def test_bootstrap_waits_for_goal_state(deploy: Deploy, monkeypatch):
     juju = deploy(1)
     monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
     after = juju.run(0, lambda on, _: on.config_changed())
@@ -76,7 +76,7 @@ def test_without_record_and_goal_state_nothing_begins(deploy: Deploy, monkeypatc
 
 
 @pytest.mark.parametrize("number", [0, 1])
-def test_passwords_that_juju_does_not_give_are_not_made_again(deploy: Deploy, monkeypatch, number):
+def test_unreadable_secret_is_not_regenerated(deploy: Deploy, monkeypatch, number):
     juju = deploy(3).form()
     secret = juju.secret
     monkeypatch.setattr(ops.Model, "get_secret", fails("secret-get"))
@@ -85,7 +85,7 @@ def test_passwords_that_juju_does_not_give_are_not_made_again(deploy: Deploy, mo
     assert after.unit_status == ops.WaitingStatus(messages.NO_PASSWORDS)
 
 
-def test_passwords_that_are_not_found_are_not_made_again(deploy: Deploy, monkeypatch):
+def test_missing_secret_is_not_regenerated(deploy: Deploy, monkeypatch):
     juju = deploy(3).form()
 
     def missing(*_: Any, **__: Any) -> Any:
@@ -102,7 +102,7 @@ def test_passwords_that_are_not_found_are_not_made_again(deploy: Deploy, monkeyp
     "error",
     [failure("secret-remove"), ops.SecretNotFoundError("not found")],
 )
-def test_a_revision_that_cannot_be_removed_fails_no_hook(deploy: Deploy, monkeypatch, error):
+def test_failed_revision_removal_does_not_fail_hook(deploy: Deploy, monkeypatch, error):
     juju = deploy(1).form()
     secret = juju.secret
     assert secret is not None
@@ -114,7 +114,7 @@ def test_a_revision_that_cannot_be_removed_fails_no_hook(deploy: Deploy, monkeyp
     juju.run(0, lambda on, _: on.secret_remove(secret, revision=1))
 
 
-def test_a_revision_is_removed_once_though_juju_repeats_the_hook(deploy: Deploy, monkeypatch):
+def test_repeated_secret_remove_removes_revision_once(deploy: Deploy, monkeypatch):
     juju = deploy(1).form()
     secret = juju.secret
     assert secret is not None
@@ -128,14 +128,14 @@ def test_a_revision_is_removed_once_though_juju_repeats_the_hook(deploy: Deploy,
     assert removed == [1]
 
 
-def test_a_unit_that_is_not_in_the_record_asks_whether_it_leaves(deploy: Deploy):
+def test_unrecorded_unit_checks_whether_it_is_departing(deploy: Deploy):
     juju = deploy(3).form()
     juju.app_data["units"] = f"{host(0)} {host(1)}"
     juju.dying = {2}
     assert juju.update_status(2).unit_status == ops.MaintenanceStatus(messages.LEAVING)
 
 
-def test_nothing_irreversible_is_planned_without_the_units():
+def test_no_irreversible_step_while_units_are_unknown():
     cluster_state = replace(at_rest(), units_known=False, planned=at_rest().planned[:2])
     steps = plan.next_steps(replace(cluster_state, leaving=frozenset({H2})))
     assert cluster_state.host == H0

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm with ops.testing, on the in-memory cluster: from its birth to rest."""
+"""The whole charm from bootstrap to steady state."""
 
 from __future__ import annotations
 
@@ -15,23 +15,23 @@ import messages
 from tests.unit.support.juju import PASSWORDS, Juju, host
 from tests.unit.support.whole_charm import ACTIVE, READS, Deploy, commands, is_quiet, settle
 
-# Birth
+# Bootstrap
 
 
-def born(juju: Juju) -> Juju:
-    """Run Juju's first events on all units until they are at rest."""
+def bootstrapped(juju: Juju) -> Juju:
+    """Run hooks on all units until they are active."""
     settle(juju)
     return juju
 
 
-def test_before_the_peer_relation_there_is_nothing_to_do(deploy: Deploy):
+def test_unit_waits_for_peer_relation(deploy: Deploy):
     juju = deploy(1)
     after = juju.run(0, lambda on, _: on.config_changed(), relations=set())
     assert after.unit_status == testing.WaitingStatus(messages.NO_PEERS)
 
 
 @pytest.mark.parametrize("event", [lambda on, _: on.install(), lambda on, _: on.upgrade_charm()])
-def test_the_service_gets_its_ports_in_the_first_hook(deploy: Deploy, event):
+def test_install_and_upgrade_open_ports(deploy: Deploy, event):
     juju = deploy(1)
     juju.begin(0)
     after = juju.run(0, event)
@@ -39,19 +39,19 @@ def test_the_service_gets_its_ports_in_the_first_hook(deploy: Deploy, event):
     assert after.opened_ports == {testing.TCPPort(port) for port in wanted}
 
 
-def test_the_leader_first_makes_the_passwords_and_names_itself(deploy: Deploy):
+def test_first_leader_hook_creates_passwords_and_records_primary(deploy: Deploy):
     juju = deploy(3)
     juju.begin(0)
     assert juju.app_data["leader-host"] == host(0)
     assert juju.secret is not None
     content = juju.secret.latest_content or juju.secret.tracked_content
     assert set(content) == {*PASSWORDS, "seal", "serial", "next", "previous"}
-    # Nothing runs on what a failing hook could take back.
+    # No service starts before Juju has committed the secret and the databag.
     assert juju.services(0, c.REDIS) == set()
     assert juju.asked_again is False
 
 
-def test_the_next_event_starts_everything_on_the_leader(deploy: Deploy):
+def test_second_leader_hook_starts_services(deploy: Deploy):
     juju = deploy(3)
     juju.begin(0)
     juju.begin(0)
@@ -60,7 +60,7 @@ def test_the_next_event_starts_everything_on_the_leader(deploy: Deploy):
     assert juju.path(0, c.REDIS, c.EMPTY_PRIMARY_PERMIT).exists()
 
 
-def test_another_unit_waits_for_the_leader(deploy: Deploy):
+def test_non_leader_waits_for_primary(deploy: Deploy):
     juju = deploy(3)
     assert juju.begin(1).unit_status == testing.WaitingStatus(messages.NO_PRIMARY)
     assert juju.services(1, c.REDIS) == set()
@@ -68,21 +68,21 @@ def test_another_unit_waits_for_the_leader(deploy: Deploy):
 
 @pytest.mark.parametrize("size", [1, 2, 3, 5])
 def test_units_form_one_cluster(deploy: Deploy, size):
-    juju = born(deploy(size))
+    juju = bootstrapped(deploy(size))
     assert juju.cluster.primaries == [host(0)]
     assert juju.cluster.is_at_rest()
     assert juju.app_data["initialised"] == "true"
-    quorums = {watcher.quorum for watcher in juju.cluster.sentinels.values()}
+    quorums = {sentinel.quorum for sentinel in juju.cluster.sentinels.values()}
     assert quorums == {size // 2 + 1}
 
 
-def test_only_the_first_primary_may_start_empty(deploy: Deploy):
-    juju = born(deploy(3))
+def test_only_first_primary_may_start_empty(deploy: Deploy):
+    juju = bootstrapped(deploy(3))
     assert not juju.path(1, c.REDIS, c.EMPTY_PRIMARY_PERMIT).exists()
     assert not juju.path(2, c.REDIS, c.EMPTY_PRIMARY_PERMIT).exists()
 
 
-def test_passwords_of_the_earlier_revision_keep_their_values_and_leave_the_databag(deploy: Deploy):
+def test_legacy_passwords_move_from_databag_to_secret(deploy: Deploy):
     juju = deploy(1)
     juju.app_data = {
         "redis-password": "old-admin",
@@ -90,7 +90,7 @@ def test_passwords_of_the_earlier_revision_keep_their_values_and_leave_the_datab
         "leader-host": host(0),
     }
     juju.begin(0)
-    # A unit of that revision would make others if it found none.
+    # A unit on the legacy charm would generate new passwords if the databag had none.
     assert juju.app_data["redis-password"] == "old-admin"
     juju.unit_data[0]["credentials-serial"] = "1"
     juju.begin(0)
@@ -101,7 +101,7 @@ def test_passwords_of_the_earlier_revision_keep_their_values_and_leave_the_datab
     assert juju.action(0, "get-sentinel-password") == {"sentinel-password": "old-sentinel"}
 
 
-def test_a_refresh_to_a_revision_with_another_user_needs_no_other_secret(juju: Juju):
+def test_units_derive_same_password_for_new_system_user(juju: Juju):
     assert juju.secret is not None
     content = dict(juju.secret.tracked_content)
     del content["exporter-password"]
@@ -113,7 +113,7 @@ def test_a_refresh_to_a_revision_with_another_user_needs_no_other_secret(juju: J
     assert len(found) == 1
 
 
-def test_without_pebble_the_unit_says_so_and_nothing_fails(deploy: Deploy):
+def test_unit_waits_for_pebble(deploy: Deploy):
     juju = deploy(1)
     juju.set_container(0, c.REDIS, can_connect=False)
     juju.set_container(0, c.SENTINEL, can_connect=False)
@@ -123,7 +123,7 @@ def test_without_pebble_the_unit_says_so_and_nothing_fails(deploy: Deploy):
     )
 
 
-def test_redis_starts_before_juju_lists_the_storage(deploy: Deploy):
+def test_redis_starts_before_juju_lists_storage(deploy: Deploy):
     """Kubernetes starts no container before its volume is mounted."""
     juju = deploy(1)
     juju.begin(0)
@@ -131,10 +131,10 @@ def test_redis_starts_before_juju_lists_the_storage(deploy: Deploy):
     assert c.REDIS in juju.services(0, c.REDIS)
 
 
-# At rest
+# Steady state
 
 
-def test_at_rest_all_units_are_active_and_a_hook_changes_nothing(juju: Juju):
+def test_steady_state_hooks_change_nothing(juju: Juju):
     assert is_quiet(juju)
     juju.cluster.asked.clear()
     before = dict(juju.app_data)
@@ -145,17 +145,17 @@ def test_at_rest_all_units_are_active_and_a_hook_changes_nothing(juju: Juju):
     assert juju.app_data == before
 
 
-def test_juju_shows_the_version_of_redis(juju: Juju):
+def test_workload_version_is_redis_version(juju: Juju):
     assert juju.update_status(0).workload_version == juju.cluster.redis(host(0)).view().version
 
 
-def test_a_unit_that_does_not_lead_asks_only_itself_and_the_primary(juju: Juju):
+def test_non_leader_queries_only_itself_and_primary(juju: Juju):
     juju.cluster.asked.clear()
     juju.update_status(2)
     assert {asked for asked, _, _ in juju.cluster.asked} == {host(0), host(2)}
 
 
-def test_the_leader_asks_all(juju: Juju):
+def test_leader_queries_all_units(juju: Juju):
     juju.cluster.asked.clear()
     juju.update_status(0)
     assert {asked for asked, _, _ in juju.cluster.asked} == {host(n) for n in range(3)}
@@ -164,9 +164,9 @@ def test_the_leader_asks_all(juju: Juju):
 # Secrets
 
 
-def test_no_password_is_in_a_databag_a_plan_a_status_or_a_log(deploy: Deploy, caplog):
+def test_passwords_do_not_leak_to_databags_layers_statuses_or_logs(deploy: Deploy, caplog):
     caplog.set_level(logging.DEBUG)
-    juju = born(deploy(3))
+    juju = bootstrapped(deploy(3))
     assert juju.secret is not None
     content = juju.secret.latest_content or juju.secret.tracked_content
     assert content is not None
@@ -183,13 +183,13 @@ def test_no_password_is_in_a_databag_a_plan_a_status_or_a_log(deploy: Deploy, ca
         assert not any(password in place for place in places)
 
 
-def test_files_with_passwords_are_for_their_user_only(deploy: Deploy):
-    juju = born(deploy(1))
+def test_files_with_passwords_are_not_world_readable(deploy: Deploy):
+    juju = bootstrapped(deploy(1))
     for container, path in (
         (c.REDIS, c.REDIS_CONF),
         (c.REDIS, c.USERS_ACL),
         (c.REDIS, c.CLUSTER_JSON),
         (c.SENTINEL, c.CLUSTER_JSON),
     ):
-        # The group is that of the user.
+        # Group read is safe: the group is the Redis user's own.
         assert juju.path(0, container, path).stat().st_mode & 0o777 == 0o640

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm, when units change and others leave."""
+"""Peer relation events and unit removal, on the whole charm."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ from tests.unit.support.juju import DOWN_AFTER_MS, Juju, host
 from tests.unit.support.whole_charm import ACTIVE, Deploy, is_quiet, refuse, settle
 from workload.agent import PodAgent
 
-# redis-peers-relation-changed, as specified
+# redis-peers-relation-changed
 
 
-def failed_over(juju: Juju) -> str:
-    """Let the Sentinels replace the primary; return the new one."""
+def fail_over(juju: Juju) -> str:
+    """Trigger a Sentinel failover, and return the new primary."""
     cluster = juju.cluster
     old = cluster.primary
     cluster.kill(old, "redis")
@@ -35,26 +35,26 @@ def failed_over(juju: Juju) -> str:
     return cluster.primary
 
 
-def test_a_recorded_primary_that_is_one_stays(juju: Juju):
+def test_healthy_primary_stays_recorded(juju: Juju):
     juju.changed(0, by=1)
     assert juju.app_data["leader-host"] == host(0)
 
 
-def test_the_leader_records_whom_the_sentinels_name(juju: Juju):
-    new = failed_over(juju)
+def test_leader_records_primary_after_failover(juju: Juju):
+    new = fail_over(juju)
     assert new != host(0)
     juju.changed(0, by=1)
     assert juju.app_data["leader-host"] == new
 
 
-def test_a_unit_that_does_not_lead_records_nothing(juju: Juju):
-    failed_over(juju)
+def test_non_leader_does_not_record_primary(juju: Juju):
+    fail_over(juju)
     juju.changed(1, by=2)
     assert juju.app_data["leader-host"] == host(0)
 
 
-def test_without_an_answer_the_record_stays(juju: Juju):
-    failed_over(juju)
+def test_recorded_primary_stays_while_sentinels_are_down(juju: Juju):
+    fail_over(juju)
     for number in range(3):
         juju.cluster.kill(host(number), "sentinel")
     after = juju.changed(0, by=1)
@@ -68,18 +68,18 @@ def lose_the_majority(juju: Juju) -> None:
     juju.cluster.advance(3 * DOWN_AFTER_MS / 1000)
 
 
-def test_without_a_majority_the_unit_waits_and_comes_back_to_it(juju: Juju):
+def test_lost_majority_sets_waiting_and_requeues(juju: Juju):
     lose_the_majority(juju)
     after = juju.changed(0, by=1)
-    few = testing.WaitingStatus(
+    no_majority = testing.WaitingStatus(
         "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed; "
         "no answer from redis-k8s/1, redis-k8s/2"
     )
-    assert after.unit_status == after.app_status == few
+    assert after.unit_status == after.app_status == no_majority
     assert juju.asked_again
 
 
-def test_with_the_majority_back_the_unit_is_active_again(juju: Juju):
+def test_units_are_active_when_majority_returns(juju: Juju):
     lose_the_majority(juju)
     juju.changed(0, by=1)
     for number in (1, 2):
@@ -88,17 +88,17 @@ def test_with_the_majority_back_the_unit_is_active_again(juju: Juju):
     assert is_quiet(juju)
 
 
-def test_the_quorum_goes_to_every_sentinel(juju: Juju):
-    for watcher in juju.cluster.sentinels.values():
-        watcher.quorum = 1
+def test_quorum_is_set_on_every_sentinel(juju: Juju):
+    for sentinel in juju.cluster.sentinels.values():
+        sentinel.quorum = 1
     assert juju.changed(0, by=1).unit_status == ACTIVE
     assert [s.quorum for s in juju.cluster.sentinels.values()] == [2, 2, 2]
 
 
-def test_a_silent_sentinel_does_not_stop_the_others(juju: Juju, caplog):
+def test_unreachable_sentinel_does_not_block_quorum_update(juju: Juju, caplog):
     caplog.set_level(logging.DEBUG)
-    for watcher in juju.cluster.sentinels.values():
-        watcher.quorum = 1
+    for sentinel in juju.cluster.sentinels.values():
+        sentinel.quorum = 1
     juju.cluster.kill(host(2), "sentinel")
     juju.changed(0, by=1)
     assert [s.quorum for s in juju.cluster.sentinels.values()] == [2, 2, 1]
@@ -109,7 +109,7 @@ def test_a_silent_sentinel_does_not_stop_the_others(juju: Juju, caplog):
 
 
 def remove(juju: Juju, *numbers: int) -> None:
-    """Run Juju's hooks of a removal: each unit's own, the leader's, its end."""
+    """Run the departed and stop hooks of a scale-down, and remove the units' nodes."""
     juju.dying |= set(numbers)
     for number in numbers:
         for _ in range(3):
@@ -126,12 +126,12 @@ def remove(juju: Juju, *numbers: int) -> None:
 def known_hosts(juju: Juju) -> set[str]:
     return {
         known
-        for watcher in juju.cluster.sentinels.values()
-        for known in (*watcher.replicas, *watcher.others)
+        for sentinel in juju.cluster.sentinels.values()
+        for known in (*sentinel.replicas, *sentinel.others)
     }
 
 
-def test_a_replica_that_left_is_forgotten_and_the_quorum_follows(deploy: Deploy):
+def test_replica_removal_resets_sentinels_and_lowers_quorum(deploy: Deploy):
     juju = deploy(4).form()
     remove(juju, 3)
     settle(juju)
@@ -140,7 +140,7 @@ def test_a_replica_that_left_is_forgotten_and_the_quorum_follows(deploy: Deploy)
 
 
 @pytest.mark.parametrize("leader", [0, 1])
-def test_a_primary_that_leaves_hands_over_and_no_write_is_lost(deploy: Deploy, leader):
+def test_departing_primary_hands_over_without_losing_writes(deploy: Deploy, leader):
     juju = deploy(3).form()
     juju.leader = leader
     with juju.cluster.writer() as writer:
@@ -159,7 +159,7 @@ def test_a_primary_that_leaves_hands_over_and_no_write_is_lost(deploy: Deploy, l
     assert host(0) not in known_hosts(juju)
 
 
-def test_several_leave_with_the_primary_and_the_leader(deploy: Deploy):
+def test_removing_several_units_with_primary_loses_no_writes(deploy: Deploy):
     juju = deploy(5).form()
     with juju.cluster.writer() as writer:
         juju.leader = 3
@@ -171,7 +171,7 @@ def test_several_leave_with_the_primary_and_the_leader(deploy: Deploy):
     assert {s.quorum for s in juju.cluster.sentinels.values()} == {2}
 
 
-def test_the_stop_hook_ends_both_processes_and_leaves_no_sentinel_state(deploy: Deploy):
+def test_removal_stops_services_and_deletes_sentinel_state(deploy: Deploy):
     juju = deploy(3).form()
     juju.dying = {2}
     juju.departed(2, 2)
@@ -181,8 +181,8 @@ def test_the_stop_hook_ends_both_processes_and_leaves_no_sentinel_state(deploy: 
     assert not juju.path(2, c.SENTINEL, c.SENTINEL_CONF).exists()
 
 
-def leaves_alone(deploy: Deploy) -> Juju:
-    """Return two units at rest of which the primary leaves, and the other has just died."""
+def departing_without_replica(deploy: Deploy) -> Juju:
+    """Return a two-unit application whose primary is departing and whose replica is down."""
     juju = deploy(2).form()
     juju.leader = 1
     juju.dying = {0}
@@ -190,34 +190,34 @@ def leaves_alone(deploy: Deploy) -> Juju:
     return juju
 
 
-def later(juju: Juju, seconds: float, do: Callable[[], None]) -> None:
-    """Have something happen while a hook runs."""
+def call_later(juju: Juju, seconds: float, callback: Callable[[], None]) -> None:
+    """Schedule a callback on the simulated clock, to run during a hook."""
     due = juju.cluster.now + seconds
 
-    def look() -> None:
+    def on_tick() -> None:
         if juju.cluster.now >= due:
-            juju.cluster.hooks.remove(look)
-            do()
+            juju.cluster.hooks.remove(on_tick)
+            callback()
 
-    juju.cluster.hooks.append(look)
+    juju.cluster.hooks.append(on_tick)
 
 
 @pytest.mark.parametrize("goes", [Juju.stop, Juju.ended])
-def test_a_primary_does_not_leave_before_another_has_its_data(
+def test_departing_primary_waits_for_replica_to_sync(
     deploy: Deploy, monkeypatch: pytest.MonkeyPatch, goes: Callable[[Juju, int], testing.State]
 ):
-    juju = leaves_alone(deploy)
+    juju = departing_without_replica(deploy)
     shown = []
     waiting_to_leave = status.waiting_to_leave
     monkeypatch.setattr(
         status, "waiting_to_leave", lambda why: shown.append(waiting_to_leave(why)) or shown[-1]
     )
 
-    def back() -> None:
+    def restart_replica() -> None:
         juju.cluster.start_sentinel(host(1), host(0), 1)
         juju.cluster.start_redis(host(1))
 
-    later(juju, 100, back)
+    call_later(juju, 100, restart_replica)
     began = juju.cluster.now
     with juju.cluster.writer() as writer:
         goes(juju, 0)
@@ -233,40 +233,40 @@ def test_a_primary_does_not_leave_before_another_has_its_data(
 
 
 @pytest.mark.long
-def test_a_primary_that_waits_in_vain_leaves_in_the_end(deploy: Deploy):
-    juju = leaves_alone(deploy)
+def test_departing_primary_gives_up_after_timeout(deploy: Deploy):
+    juju = departing_without_replica(deploy)
     began = juju.cluster.now
     juju.stop(0)
     assert not juju.cluster.redises[host(0)].running
     assert LEAVE_PATIENCE_S < juju.cluster.now - began < LEAVE_PATIENCE_S + 20
 
 
-def test_a_primary_that_waits_goes_when_all_go(deploy: Deploy):
-    juju = leaves_alone(deploy)
-    later(juju, 30, lambda: juju.dying.add(1))
+def test_departing_primary_stops_waiting_on_scale_to_zero(deploy: Deploy):
+    juju = departing_without_replica(deploy)
+    call_later(juju, 30, lambda: juju.dying.add(1))
     began = juju.cluster.now
     juju.stop(0)
     assert not juju.cluster.redises[host(0)].running
-    # As for any application that may come back from its volumes.
+    # Sentinel's state is kept because the application may be scaled up again.
     assert juju.path(0, c.SENTINEL, c.SENTINEL_CONF).exists()
     assert juju.cluster.now - began < 40
 
 
-def test_while_it_waits_juju_may_give_no_answer(deploy: Deploy, monkeypatch):
-    juju = leaves_alone(deploy)
-    asked = hookcmds.goal_state
+def test_departing_primary_tolerates_goal_state_failure(deploy: Deploy, monkeypatch):
+    juju = departing_without_replica(deploy)
+    original = hookcmds.goal_state
 
-    def away() -> hookcmds.GoalState:
+    def fail() -> hookcmds.GoalState:
         raise hookcmds.Error(returncode=1, cmd=["goal-state"], stderr="connection is shut down")
 
-    later(juju, 10, lambda: monkeypatch.setattr(hookcmds, "goal_state", away))
-    later(juju, 30, lambda: monkeypatch.setattr(hookcmds, "goal_state", asked))
-    later(juju, 30, lambda: juju.dying.add(1))
+    call_later(juju, 10, lambda: monkeypatch.setattr(hookcmds, "goal_state", fail))
+    call_later(juju, 30, lambda: monkeypatch.setattr(hookcmds, "goal_state", original))
+    call_later(juju, 30, lambda: juju.dying.add(1))
     juju.stop(0)
     assert not juju.cluster.redises[host(0)].running
 
 
-def test_the_last_unit_keeps_its_sentinel_state_for_when_it_comes_back(deploy: Deploy):
+def test_last_unit_keeps_sentinel_state(deploy: Deploy):
     juju = deploy(1).form()
     juju.dying = {0}
     juju.stop(0)
@@ -274,7 +274,7 @@ def test_the_last_unit_keeps_its_sentinel_state_for_when_it_comes_back(deploy: D
     assert juju.path(0, c.SENTINEL, c.SENTINEL_CONF).exists()
 
 
-def test_a_hook_in_a_stopping_pod_starts_no_service(juju: Juju):
+def test_hook_in_stopping_pod_starts_no_service(juju: Juju):
     stopped = {c.WAKE_SERVICE: ServiceStatus.INACTIVE}
     before = juju.container(1, c.REDIS).service_statuses
     juju.set_container(1, c.REDIS, service_statuses={**before, **stopped})
@@ -284,7 +284,7 @@ def test_a_hook_in_a_stopping_pod_starts_no_service(juju: Juju):
     assert stopped.items() <= after.get_container(c.REDIS).service_statuses.items()
 
 
-def test_a_leader_in_a_stopping_pod_leaves_the_status_of_the_application(juju: Juju):
+def test_leader_in_stopping_pod_keeps_app_status(juju: Juju):
     before = juju.container(0, c.REDIS).service_statuses
     stopped = {**before, c.WAKE_SERVICE: ServiceStatus.INACTIVE}
     juju.set_container(0, c.REDIS, service_statuses=stopped)
@@ -294,17 +294,17 @@ def test_a_leader_in_a_stopping_pod_leaves_the_status_of_the_application(juju: J
     assert juju.update_status(0).app_status == shown
 
 
-def test_the_stop_hook_of_a_pod_that_comes_back_ends_nothing_for_good(juju: Juju):
+def test_stop_on_pod_restart_keeps_sentinel_state(juju: Juju):
     juju.stop(2)
     assert juju.path(2, c.SENTINEL, c.SENTINEL_CONF).exists()
     assert juju.cluster.sentinels[host(2)].primary == host(0)
 
 
-def test_during_a_failover_the_unit_waits_and_comes_back_to_it(juju: Juju):
+def test_failover_in_progress_sets_waiting_and_requeues(juju: Juju):
     juju.cluster.redises[host(1)].frozen = True
-    watcher = juju.cluster.sentinels[host(0)]
+    sentinel = juju.cluster.sentinels[host(0)]
     juju.cluster.sentinel(host(0)).force_failover()
-    assert watcher.failover
+    assert sentinel.failover
     juju.dying = {2}
     after = juju.departed(0, 2)
     assert after.unit_status == testing.WaitingStatus(
@@ -313,7 +313,7 @@ def test_during_a_failover_the_unit_waits_and_comes_back_to_it(juju: Juju):
     assert juju.asked_again
 
 
-def test_a_handover_that_redis_refuses_blocks_with_the_reason(juju: Juju):
+def test_rejected_handover_blocks_with_reason(juju: Juju):
     juju.dying = {0}
     refuse(juju, "SENTINEL FAILOVER", "NOGOODSLAVE No suitable replica to promote")
     after = juju.departed(0, 0)
@@ -323,7 +323,7 @@ def test_a_handover_that_redis_refuses_blocks_with_the_reason(juju: Juju):
     assert juju.cluster.primaries == [host(0)]
 
 
-def test_the_cause_of_a_failed_handover_is_in_the_log(juju: Juju):
+def test_handover_failure_is_logged(juju: Juju):
     juju.dying = {0}
     refuse(juju, "SENTINEL FAILOVER", "NOGOODSLAVE No suitable replica to promote")
     juju.departed(0, 0)
@@ -331,7 +331,7 @@ def test_the_cause_of_a_failed_handover_is_in_the_log(juju: Juju):
     assert ("WARNING", "Handover failed: NOGOODSLAVE No suitable replica to promote") in logged
 
 
-def test_a_handover_with_an_open_outcome_blocks_nothing_once_the_primary_has_moved(
+def test_uncertain_handover_does_not_block_if_primary_moved(
     juju: Juju, monkeypatch: pytest.MonkeyPatch
 ):
     def hand_over(_: PodAgent, source: str, target: str) -> None:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Juju does not keep a secret: the status says why, and the next hook tries again."""
+"""When Juju rejects a secret, the status gives the reason and the next hook retries."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def refuse(*_: Any, **__: Any) -> None:
     raise ops.ModelError(f"ERROR {TOO_LARGE}\n")
 
 
-def test_a_secret_that_is_too_large_is_shown_until_juju_takes_it(
+def test_oversized_secret_blocks_until_accepted(
     juju: Juju, monkeypatch: pytest.MonkeyPatch
 ):
     juju.remembers = True
@@ -40,7 +40,7 @@ def test_a_secret_that_is_too_large_is_shown_until_juju_takes_it(
     assert after.unit_status == ops.ActiveStatus()
 
 
-def test_passwords_are_not_changed_where_juju_does_not_keep_them(
+def test_rotation_fails_if_juju_rejects_secret(
     juju: Juju, monkeypatch: pytest.MonkeyPatch
 ):
     before = juju.secret

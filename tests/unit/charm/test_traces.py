@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What of the charm is in the traces that ops makes."""
+"""The charm's tracing spans."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from pathlib import Path
 ROOT = Path(__file__).parents[3]
 
 
-def test_spans_say_what_a_hook_looked_at_planned_and_did_and_no_password():
-    """In a Python of its own, since ops is imported without tracing in this one."""
+def test_spans_cover_reconcile_phases_without_passwords():
+    """Runs in a subprocess because the test process imports ops without tracing."""
     code = f"""
 import json, pathlib, sys, tempfile
 sys.path[:0] = {[str(ROOT / "src"), str(ROOT)]!r}
@@ -41,9 +41,9 @@ with pytest.MonkeyPatch.context() as patch, tempfile.TemporaryDirectory() as fol
 """
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
-    said = json.loads(done.stdout)
-    assert said["told"] == {"receivers": '["otlp_http"]'}
-    names = {name: said["ids"].get(str(parent)) for name, parent in said["spans"].items()}
+    output = json.loads(done.stdout)
+    assert output["told"] == {"receivers": '["otlp_http"]'}
+    names = {name: output["ids"].get(str(parent)) for name, parent in output["spans"].items()}
     assert {"look", "plan", "apply"} <= names.keys()
     assert names["SetQuorum"] == "apply"
-    assert said["secrets"] == []
+    assert output["secrets"] == []

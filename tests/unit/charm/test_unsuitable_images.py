@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Images that lack something, and whatever else of an image is in the way."""
+"""Images that lack required programs or bring conflicting services."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ from workload.agent import PodAgent
 NEW = ContainerView(ready=True)
 
 
-def newborn() -> ClusterState:
-    """Return what a unit sees whose containers have just come up."""
+def fresh_pod() -> ClusterState:
+    """Return the state of a unit whose containers have just started."""
     return replace(at_rest(), redis={}, sentinels={}).with_pod(redis=NEW, sentinel=NEW)
 
 
@@ -45,9 +45,9 @@ def with_container(state: ClusterState, name: str, **changes: Any) -> ClusterSta
 
 
 @pytest.mark.parametrize("container", ["redis", "sentinel"])
-def test_nothing_is_written_or_started_from_an_image_that_lacks_something(container: str):
+def test_unsuitable_image_gets_no_files_or_services(container: str):
     image = Image(missing=("redis-cli or valkey-cli",))
-    state = with_container(newborn(), container, current=False, running=frozenset(), image=image)
+    state = with_container(fresh_pod(), container, current=False, running=frozenset(), image=image)
     of_container = [
         step
         for step in next_steps(state)
@@ -59,21 +59,21 @@ def test_nothing_is_written_or_started_from_an_image_that_lacks_something(contai
 
 
 @pytest.mark.parametrize("container", ["redis", "sentinel"])
-def test_a_container_without_the_pod_agent_gets_nothing_but_that(container: str):
-    state = with_container(newborn(), container, lacks_agent=True)
+def test_agent_is_installed_before_other_steps(container: str):
+    state = with_container(fresh_pod(), container, lacks_agent=True)
     steps = [step for step in next_steps(state) if getattr(step, "container", "") == container]
     assert steps == [InstallAgent(container)]
 
 
 @pytest.mark.parametrize("container", ["redis", "sentinel"])
-def test_services_of_the_image_are_stopped_first(container: str):
-    for state in (at_rest(), newborn()):
+def test_image_services_are_stopped_first(container: str):
+    for state in (at_rest(), fresh_pod()):
         state = with_container(state, container, foreign=frozenset({"redis", "agent"}))
         stops = (StopService(container, "agent"), StopService(container, "redis"))
         assert next_steps(state)[:2] == stops
 
 
-def test_who_answers_while_our_redis_does_not_run_gets_no_password():
+def test_foreign_server_on_redis_port_gets_no_passwords():
     state = replace(with_redis(at_rest(), h0=None), redis_refusals={H0: ErrorKind.LOGIN})
     assert RestoreUsers("redis") in next_steps(state)
     ended = with_container(state, "redis", running=frozenset())
@@ -83,7 +83,7 @@ def test_who_answers_while_our_redis_does_not_run_gets_no_password():
 # Statuses
 
 
-def test_what_an_image_lacks_is_told_with_its_container():
+def test_status_names_missing_programs_and_container():
     lacking = ContainerView(ready=True, image=Image(missing=("awk", "redis-cli or valkey-cli")))
     shown = of_unit(at_rest().with_pod(redis=lacking))
     assert shown == ops.BlockedStatus(
@@ -92,7 +92,7 @@ def test_what_an_image_lacks_is_told_with_its_container():
     )
 
 
-# The charm
+# The whole charm
 
 
 Deploy = Callable[..., Juju]
@@ -110,7 +110,7 @@ def with_image(juju: Juju, **image: Any) -> Juju:
     return juju
 
 
-def test_an_image_without_a_server_blocks_the_unit_until_another_is_there(deploy: Deploy):
+def test_image_without_server_blocks_until_replaced(deploy: Deploy):
     juju = with_image(deploy(1), server="", missing=("redis-server or valkey-server",))
     after = run(juju)
     assert after.unit_status == ops.BlockedStatus(
@@ -122,7 +122,7 @@ def test_an_image_without_a_server_blocks_the_unit_until_another_is_there(deploy
     assert after.unit_status == ops.ActiveStatus()
 
 
-def test_an_image_of_valkey_is_used_by_its_own_names(deploy: Deploy):
+def test_valkey_image_uses_valkey_binary_and_user(deploy: Deploy):
     juju = with_image(deploy(1), server="valkey-server", user="valkey")
     after = run(juju)
     assert after.unit_status == ops.ActiveStatus()
@@ -134,26 +134,26 @@ def test_an_image_of_valkey_is_used_by_its_own_names(deploy: Deploy):
         assert set(users.values()) == {("valkey", "valkey")}
 
 
-def test_an_image_is_looked_at_when_files_are_written_and_no_more(
+def test_image_is_inspected_only_when_writing_files(
     deploy: Deploy, monkeypatch: pytest.MonkeyPatch
 ):
     juju = deploy(1)
-    looks: list[str] = []
-    look = PodAgent.image
+    inspected: list[str] = []
+    inspect = PodAgent.image
 
     def counted(container: PodAgent) -> Image:
-        looks.append(container.name)
-        return look(container)
+        inspected.append(container.name)
+        return inspect(container)
 
     monkeypatch.setattr(PodAgent, "image", counted)
     before = run(juju)
-    assert {c.REDIS, c.SENTINEL} == set(looks)
-    looks.clear()
+    assert {c.REDIS, c.SENTINEL} == set(inspected)
+    inspected.clear()
     juju.run(0, lambda on, _: on.update_status(), stored_states=before.stored_states)
-    assert looks == []
+    assert inspected == []
 
 
-def test_a_service_of_the_image_that_runs_under_our_name_gives_way(deploy: Deploy):
+def test_image_service_with_same_name_is_replaced(deploy: Deploy):
     juju = deploy(1)
     layer = pebble.Layer(
         {"services": {"redis": {"override": "replace", "command": "redis-server"}}}

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm, when something around it fails."""
+"""The whole charm when Redis, Sentinel, Pebble or the volume fails."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from tests.unit.support.whole_charm import ACTIVE, refuse, settle
 from workload.container import Workload
 
 
-def test_a_pod_that_lost_its_files_gets_them_again(juju: Juju):
+def test_recreated_pod_gets_its_files_back(juju: Juju):
     before = juju.file(1, c.REDIS, c.REDIS_CONF)
     juju.cluster.kill(host(1))
     juju.set_container(1, c.REDIS, layers={}, service_statuses={}, check_infos=frozenset())
@@ -27,13 +27,13 @@ def test_a_pod_that_lost_its_files_gets_them_again(juju: Juju):
     conf.write_text(kept)
     juju.update_status(1)
     assert juju.file(1, c.REDIS, c.REDIS_CONF) == before
-    # The Sentinel is the same one as before.
+    # Sentinel keeps its ID.
     assert "sentinel myid 0123" in conf.read_text()
     settle(juju)
     assert juju.cluster.redises[host(1)].primary == host(0)
 
 
-def test_a_sentinel_conf_of_another_application_is_not_used(juju: Juju):
+def test_sentinel_conf_of_other_application_is_replaced(juju: Juju):
     juju.cluster.kill(host(1))
     juju.set_container(1, c.REDIS, layers={}, service_statuses={}, check_infos=frozenset())
     juju.set_container(1, c.SENTINEL, layers={}, service_statuses={})
@@ -59,7 +59,7 @@ def test_a_sentinel_conf_of_another_application_is_not_used(juju: Juju):
     ],
     ids=["dead", "frozen", "cut off", "no such name", "wrong password", "loading"],
 )
-def test_a_peer_in_trouble_fails_no_hook_and_the_leader_goes_on(juju: Juju, harm):
+def test_faulty_peer_does_not_fail_hooks(juju: Juju, harm):
     harm(juju.cluster)
     for number in range(3):
         juju.update_status(number)
@@ -68,7 +68,7 @@ def test_a_peer_in_trouble_fails_no_hook_and_the_leader_goes_on(juju: Juju, harm
     assert juju.app_data["leader-host"] == host(0)
 
 
-def test_all_nodes_silent_fails_no_hook(juju: Juju):
+def test_frozen_cluster_does_not_fail_hooks(juju: Juju):
     for number in range(3):
         juju.cluster.freeze(host(number))
     for number in range(3):
@@ -76,9 +76,9 @@ def test_all_nodes_silent_fails_no_hook(juju: Juju):
         assert shown == testing.WaitingStatus("Waiting for Sentinel to answer on port 26379")
 
 
-def test_an_adapter_error_in_a_step_leaves_the_others_their_chance(juju: Juju, caplog):
-    for watcher in juju.cluster.sentinels.values():
-        watcher.quorum = 1
+def test_failed_step_does_not_skip_later_steps(juju: Juju, caplog):
+    for sentinel in juju.cluster.sentinels.values():
+        sentinel.quorum = 1
     refuse(juju, "CONFIG SET", "no")
     juju.cluster.redises[host(0)].settings["min-replicas-max-lag"] = "9"
     juju.update_status(0)
@@ -86,7 +86,7 @@ def test_an_adapter_error_in_a_step_leaves_the_others_their_chance(juju: Juju, c
     assert "SetRedis failed" in caplog.text
 
 
-def test_a_pebble_that_goes_away_in_the_middle_fails_no_hook(juju: Juju):
+def test_lost_pebble_connection_does_not_fail_hook(juju: Juju):
     juju.set_container(1, c.REDIS, can_connect=False)
     juju.set_container(1, c.SENTINEL, can_connect=False)
     assert juju.update_status(1).unit_status == testing.WaitingStatus(
@@ -94,14 +94,14 @@ def test_a_pebble_that_goes_away_in_the_middle_fails_no_hook(juju: Juju):
     )
 
 
-def test_a_changed_password_of_the_charms_user_is_given_back(juju: Juju):
+def test_changed_operator_password_is_restored(juju: Juju):
     juju.cluster.passwords["redis", host(1)] = "changed by hand"
     after = juju.update_status(1)
     assert ("redis", host(1)) not in juju.cluster.passwords
     assert after.unit_status == ACTIVE
 
 
-def test_a_login_that_cannot_be_mended_blocks_and_says_what_to_do(juju: Juju):
+def test_unrecoverable_login_blocks_with_remedy(juju: Juju):
     juju.cluster.passwords["redis", host(1)] = "changed by hand"
     juju.cluster.admin_passwords["redis", host(1)] = "changed too"
     assert juju.update_status(1).unit_status == testing.BlockedStatus(
@@ -110,14 +110,14 @@ def test_a_login_that_cannot_be_mended_blocks_and_says_what_to_do(juju: Juju):
     )
 
 
-def test_redis_that_cannot_persist_blocks(juju: Juju):
+def test_persistence_failure_blocks_unit(juju: Juju):
     juju.cluster.redises[host(1)].persists = False
     assert juju.update_status(1).unit_status == testing.BlockedStatus(
         "Redis cannot write to its volume: see kubectl logs redis-k8s-1 -c redis"
     )
 
 
-def test_a_full_volume_blocks(juju: Juju, monkeypatch):
+def test_full_volume_blocks_unit(juju: Juju, monkeypatch):
     usage = (1, 1, c.MIN_FREE_BYTES - 1)
     shown = type("Usage", (), dict(zip(("total", "used", "free"), usage, strict=True)))
     monkeypatch.setattr("shutil.disk_usage", lambda path: shown)
@@ -126,16 +126,16 @@ def test_a_full_volume_blocks(juju: Juju, monkeypatch):
     )
 
 
-def test_redis_that_loads_its_data_is_no_service_yet(juju: Juju):
+def test_loading_redis_is_reported_as_not_running(juju: Juju):
     juju.cluster.redises[host(1)].loading = True
     assert juju.update_status(1).unit_status == testing.MaintenanceStatus(messages.LOADING)
     assert juju.action(1, "check-service")["result"] == "Service is not running"
 
 
-def test_a_hook_that_could_not_write_its_files_is_followed_by_another(
+def test_failed_file_write_requeues_through_pebble_notice(
     juju: Juju, monkeypatch: pytest.MonkeyPatch
 ):
-    """The service that wakes the charm comes with them."""
+    """The wake service cannot be used, since it is installed with the files."""
     done: list[str] = []
     monkeypatch.setattr(Workload, "notify", lambda each: done.append(each.name))
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""One table of users: the secret, the ACLs and the documents follow from it."""
+"""System users and their storage in the credentials secret."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ KEYS = {
 }
 
 
-def test_the_keys_in_the_secret_are_those_of_the_releases_before():
+def test_secret_keys_are_backward_compatible():
     credentials = passwords.generate({"redis-password": "kept", "sentinel-password": "too"})
     content = passwords.content(credentials)
     assert set(content) == KEYS
@@ -42,7 +42,7 @@ def test_the_keys_in_the_secret_are_those_of_the_releases_before():
     assert passwords.parse(content) == credentials
 
 
-def test_a_rotation_that_an_earlier_release_began_goes_on():
+def test_rotation_started_by_older_release_is_parsed():
     content = {
         **passwords.content(CREDENTIALS),
         "next": '{"admin": "a", "sentinel_admin": "b"}',
@@ -54,14 +54,14 @@ def test_a_rotation_that_an_earlier_release_began_goes_on():
     assert passwords.content(credentials) == content
 
 
-def test_a_secret_from_before_passwords_could_change_has_the_seal_of_its_time():
+def test_secret_without_seal_falls_back_to_operator_password():
     content = {key: f"{key}-text" for key in KEYS if key.endswith("-password")}
     credentials = passwords.parse(content)
     assert credentials.seal == "operator-password-text"
     assert (credentials.serial, credentials.next, credentials.previous) == (1, {}, {})
 
 
-def test_a_user_that_a_relation_brings_travels_in_the_secret():
+def test_relation_user_round_trips_through_secret():
     credentials = password_rotation.with_relation_users(
         CREDENTIALS, {RELATION_USER: "client-pw"}, gone=()
     )
@@ -73,8 +73,8 @@ def test_a_user_that_a_relation_brings_travels_in_the_secret():
     assert entry.digests == (acl.digest("client-pw"),)
 
 
-def test_a_user_of_an_earlier_release_has_the_rights_of_this_one():
-    """The rights that 07fed81 wrote into the secret."""
+def test_stored_user_gets_current_acl_rules():
+    """The stored rules are those written by release 07fed81."""
     before = "&* +@all -@admin -@dangerous +info +role -function"
     row = {"name": "relation-7", "by": "an application", "since": 2, "version": 1}
     for resource in ("*", "shop:*"):
@@ -91,24 +91,24 @@ def test_a_user_of_an_earlier_release_has_the_rights_of_this_one():
         assert passwords.parse(content | closed).anonymous == acl.AnonymousAccess("", since=4)
 
 
-def test_each_kind_of_node_has_one_administrator_and_one_user_of_a_name():
+def test_user_names_are_unique_and_include_admin():
     for kind in (c.REDIS, c.SENTINEL):
         names = [entry.name for entry in CREDENTIALS.acl(kind)]
         assert len(set(names)) == len(names)
         assert acl.ADMINS[kind] in acl.NAMES
 
 
-def test_passwords_are_long_and_never_the_same():
+def test_passwords_are_long_and_unique():
     made = {passwords.new_password() for _ in range(100)}
     assert len(made) == 100
     assert all(len(password) >= 32 and password.isalnum() for password in made)
 
 
-def test_no_password_is_shown():
+def test_repr_hides_passwords():
     assert "-pw" not in repr(CREDENTIALS)
 
 
-def test_the_document_has_the_table():
+def test_manual_lists_every_system_user():
     page = (ROOT / "docs/explanation/users.md").read_text()
     rows = re.findall(r"^\| `([a-z-]+)` \| ([A-Za-z, ]+) \| (.*) \|$", page, re.MULTILINE)
     kinds = {c.REDIS: "Redis", c.SENTINEL: "Sentinel"}
@@ -118,19 +118,19 @@ def test_the_document_has_the_table():
     ]
 
 
-def test_the_action_names_the_users():
+def test_rotate_action_lists_every_system_user():
     action = yaml.safe_load((ROOT / "actions.yaml").read_text())["rotate-passwords"]
     assert f"One of {', '.join(acl.NAMES)}." in action["params"]["user"]["description"]
 
 
-def test_a_secret_from_before_a_user_came_into_the_table_has_a_password_for_it():
+def test_missing_password_is_derived_from_seal():
     whole = passwords.content(CREDENTIALS)
     before = {key: text for key, text in whole.items() if key != "exporter-password"}
     found = passwords.parse(before)
-    # All units find the same, which nobody knows who does not know the seal.
+    # All units derive the same password, and it depends on the secret seal.
     assert found[c.EXPORTER_USER] == passwords.parse(before)[c.EXPORTER_USER]
     other = passwords.parse({**before, "seal": "another"})
     assert found[c.EXPORTER_USER] not in {other[c.EXPORTER_USER], *whole.values()}
     assert not passwords.problem({c.EXPORTER_USER: found[c.EXPORTER_USER]})
-    # The next state that is written has it, and nothing else is other than it was.
+    # Writing the secret back adds that password and changes nothing else.
     assert {**passwords.content(found), "exporter-password": whole["exporter-password"]} == whole

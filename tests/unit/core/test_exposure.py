@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The options for access from outside, as people type them."""
+"""Parsing of the external access options."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ from core.options import plain
         ("clusterip", None),
     ],
 )
-def test_the_type_is_taken_as_meant(typed: str, taken: str | None):
+def test_service_type_is_normalised(typed: str, taken: str | None):
     assert exposure.parse_type(plain(typed)) == taken
 
 
-def test_annotations_become_texts_and_stay_the_same_when_read_again():
+def test_annotation_values_become_strings_and_round_trip():
     typed = '\ufeff\'{\r\n  "a.io/Internal": true,\r\n  "idle": 60, "b": "x=1,y=2"\r\n}\'\r\n'
     taken = exposure.parse_annotations(plain(typed))
     assert taken and json.loads(taken) == {"a.io/Internal": "true", "idle": "60", "b": "x=1,y=2"}
@@ -49,12 +49,12 @@ def test_annotations_become_texts_and_stay_the_same_when_read_again():
         "b=x,a.io/internal=`true`",
     ],
 )
-def test_a_list_means_the_same_as_json(typed: str):
+def test_key_value_list_equals_json(typed: str):
     assert exposure.parse_annotations(plain(typed)) == '{"a.io/internal":"true","b":"x"}'
 
 
 @pytest.mark.parametrize("value", ["", "team=shop", "10.0.0.0/8", "*.a.io", '{"ingress":true}'])
-def test_a_value_of_a_list_is_all_after_the_first_equals_sign(value: str):
+def test_list_entry_splits_at_first_equals_sign(value: str):
     for typed in (f"a={value},b=1", f"b=1,a={value}"):
         assert json.loads(exposure.parse_annotations(plain(typed)) or "") == {"a": value, "b": "1"}
 
@@ -91,5 +91,5 @@ def test_a_value_of_a_list_is_all_after_the_first_equals_sign(value: str):
     ],
     ids=lambda typed: typed[:20],
 )
-def test_other_annotations_are_refused(typed: str):
+def test_invalid_annotations_are_rejected(typed: str):
     assert exposure.parse_annotations(plain(typed)) is None

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Times as people write them."""
+"""Parsing of timestamps."""
 
 import pytest
 
@@ -33,13 +33,13 @@ NOON = "2026-07-20T12:30:00.000Z"
         ("2026-07-20 14:30:00.999999999+02:00", "2026-07-20T12:30:00.999Z"),
     ],
 )
-def test_a_time_is_understood_as_people_write_it(typed: str, meant: str):
+def test_common_formats_are_parsed(typed: str, meant: str):
     time_ms = parse_ms(plain(typed))
     assert text_of(time_ms) == meant
     assert parse_ms(meant) == time_ms
 
 
-def test_a_time_counts_milliseconds_since_1970():
+def test_result_is_epoch_milliseconds():
     assert parse_ms("1970-01-01 00:00:01.5") == 1500
 
 
@@ -61,5 +61,5 @@ def test_a_time_counts_milliseconds_since_1970():
         "0001-01-01 00:00:00+02:00",
     ],
 )
-def test_what_could_mean_several_times_or_none_is_refused(typed: str):
+def test_ambiguous_or_invalid_time_is_rejected(typed: str):
     assert parse_ms(typed) is None

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The secret of the option ``users``, as people type and save it."""
+"""Parsing of the ACL file in the ``users`` secret."""
 
 import pytest
 
@@ -20,7 +20,7 @@ def refusal(text: str) -> str:
     return str(raised.value)
 
 
-def test_each_line_is_a_user():
+def test_each_line_defines_one_user():
     users = operator_users.parse({"acl": CLEAN + f"user former off >{PASSWORD} +get"})
     assert [(user.name, user.digests, user.rules) for user in users] == [
         ("reports", (acl.digest(PASSWORD),), "~* +@read"),
@@ -46,7 +46,7 @@ def test_each_line_is_a_user():
         (f">{PASSWORD}", f"sanitize-payload #{acl.digest(PASSWORD).upper()}"),
     ],
 )
-def test_other_spellings_give_the_same_users(clean: str, typed: str):
+def test_equivalent_spellings_give_same_users(clean: str, typed: str):
     users = operator_users.parse({"acl": CLEAN.replace(clean, typed)})
     assert users == operator_users.parse({"acl": CLEAN})
 
@@ -86,12 +86,12 @@ def test_other_spellings_give_the_same_users(clean: str, typed: str):
     ],
     ids=lambda text: text[:30],
 )
-def test_a_wrong_rule_is_refused_with_its_line(rules: str, why: str):
+def test_invalid_rule_is_rejected_with_line_number(rules: str, why: str):
     assert refusal(f"{CLEAN}user third on >{PASSWORD} {rules}") == f"users: line 3 of acl: {why}"
 
 
 @pytest.mark.parametrize("name", [*acl.NAMES, "Operator", "admin", "relation-7"])
-def test_the_names_of_the_charms_users_are_refused(name: str):
+def test_reserved_names_are_rejected(name: str):
     assert refusal(f"user {name} >{PASSWORD} +get").endswith(
         messages.WHY_RESERVED.format(rule=name)
     )
@@ -101,16 +101,16 @@ def test_the_names_of_the_charms_users_are_refused(name: str):
     "words",
     ["off", "", "reset", "on off", "off nopass ~* &* +@all +config", "off >short", "on resetpass"],
 )
-def test_a_user_that_cannot_log_in_is_removed_whatever_else_its_line_says(words: str):
+def test_disabled_user_is_dropped_regardless_of_rules(words: str):
     users = operator_users.parse({"acl": f"{CLEAN}user former {words}"})
     assert users == operator_users.parse({"acl": CLEAN})
 
 
-def test_a_line_without_on_neither_creates_nor_removes_a_user():
+def test_line_without_on_is_rejected():
     assert refusal(f"user shop >{PASSWORD} +get").endswith(messages.WHY_NOT_ON)
 
 
-def test_other_faults_of_a_file_are_named():
+def test_malformed_file_is_rejected_with_reason():
     assert refusal(f"user on >{PASSWORD} +get").endswith(messages.WHY_NO_USER_LINE)
     assert refusal("user open on nopass +get").endswith(messages.WHY_NO_PASSWORD)
     assert refusal(CLEAN * 2).endswith("another line for reports")

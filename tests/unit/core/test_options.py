@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Options: what is taken, and as what."""
+"""Validation and normalisation of config options."""
 
 from __future__ import annotations
 
@@ -38,13 +38,13 @@ def config(**changed: Any) -> Config:
     return options.config(accepted, None)
 
 
-def test_a_value_far_past_its_limit_gets_a_short_refusal():
+def test_oversized_value_gets_short_error():
     huge = {"loadbalancer-extra-annotations": '{"a": "%s"}' % ("b" * 10**5)}
     _, problem = options.accept({**DEFAULTS, **huge}, DEFAULTS)
     assert problem and len(problem) < 500 and "up to 8000 characters" in problem
 
 
-def test_the_defaults_are_those_of_redis_but_for_the_memory():
+def test_defaults_give_expected_redis_settings():
     found = config()
     assert dict(found.settings) == REDIS
     assert (found.memory_percent, found.persistence, found.databases) == (60, "fast", 16)
@@ -52,11 +52,11 @@ def test_the_defaults_are_those_of_redis_but_for_the_memory():
     assert found.problem is None
 
 
-def test_without_options_the_charm_goes_by_the_same_down_after():
+def test_down_after_default_matches_config_yaml():
     assert DEFAULTS["down-after"] == Config().down_after_ms
 
 
-def test_every_option_is_checked_by_juju_or_here():
+def test_every_option_is_validated():
     by_juju = {name for name, option in OPTIONS.items() if option["type"] in ("boolean", "secret")}
     by_server = {"modules", "redis-conf"}
     assert options.OPTIONS.keys() == OPTIONS.keys()
@@ -106,7 +106,7 @@ def test_every_option_is_checked_by_juju_or_here():
         ("certificate-extra-sans", "[2001:DB8:0::1]", "2001:db8::1"),
     ],
 )
-def test_what_people_type_means_what_they_mean(option: str, typed: str, taken: str):
+def test_value_is_normalised(option: str, typed: str, taken: str):
     accepted, problem = options.accept({**DEFAULTS, option: typed})
     assert (accepted[option], problem) == (taken, None)
     assert options.accept(accepted)[0] == accepted, "what is recorded is read again"
@@ -127,7 +127,7 @@ def test_what_people_type_means_what_they_mean(option: str, typed: str, taken: s
         ),
     ],
 )
-def test_an_option_becomes_a_setting_of_redis(option: str, value: str, setting: str, taken: str):
+def test_option_maps_to_redis_setting(option: str, value: str, setting: str, taken: str):
     assert dict(config(**{option: value}).settings) == {**REDIS, setting: taken}
 
 
@@ -180,7 +180,7 @@ WRONG = [
 
 
 @pytest.mark.parametrize(("option", "value"), WRONG)
-def test_a_wrong_value_is_quoted_and_the_last_good_one_holds(option: str, value: Any):
+def test_invalid_value_is_reported_and_last_valid_one_kept(option: str, value: Any):
     good = {**DEFAULTS, "maxmemory": "3G", "maxmemory-policy": "allkeys-lru", "timeout": 7}
     record, _ = options.accept(good)
     accepted, problem = options.accept({**good, "maxclients": 500, option: value}, record)
@@ -190,14 +190,14 @@ def test_a_wrong_value_is_quoted_and_the_last_good_one_holds(option: str, value:
     assert problem.startswith(f"{option} cannot be {shown}: set it to ")
 
 
-def test_with_no_record_the_default_takes_the_place_of_a_wrong_value():
+def test_invalid_value_without_record_falls_back_to_default():
     wrong = {**DEFAULTS, "maxmemory": "lots", "persistence": "nonne"}
     accepted, problem = options.accept(wrong, {}, DEFAULTS)
     assert accepted == options.accept(DEFAULTS)[0]
     assert problem is not None
 
 
-def test_the_name_of_the_primary_is_chosen_once():
+def test_primary_name_is_immutable():
     def named(option: str, kept: str | None) -> tuple[str | None, str | None]:
         return options.primary_name({"primary-name": option}, "cache", kept)
 
@@ -209,14 +209,14 @@ def test_the_name_of_the_primary_is_chosen_once():
         assert problem and problem.startswith(
             f'primary-name cannot be "{wrong}": set it to letters'
         )
-    # From the first start on it stays, also where an earlier release has begun.
+    # The name is fixed after the first start, even if an older release recorded none.
     assert named("primary", "primary") == named("", "primary") == ("primary", None)
     assert named("cache", "") == named("", "") == ("", None)
     for option, kept, name in (("other", "primary", "primary"), ("primary", "", "cache")):
         assert named(option, kept) == (kept, messages.NAME_STAYS.format(name=name))
 
 
-def test_the_number_of_databases_can_be_raised_and_not_lowered():
+def test_databases_can_only_increase():
     accepted, _ = options.accept({**DEFAULTS, "databases": 32})
     assert options.config(accepted, None).databases == 32
     found = options.config(accepted, 16)

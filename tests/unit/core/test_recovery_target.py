@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Which timeline and which full backup a time means."""
+"""Choice of the timeline and base backup for a point-in-time restore."""
 
 from dataclasses import replace
 
@@ -14,7 +14,7 @@ from core.timelines import Base, Flush, Period, Segment, Timeline
 
 
 def period(name: str, *times_ms: int, application: str = "app", flushes=()) -> Period:
-    """Return one with a backup at each time but the last, which is its end. Offsets are times."""
+    """Return a recovery window: the last time is its end, the others are base backups."""
     *bases_ms, end_ms = times_ms
     timeline = Timeline(name, application, "prod", name, 0, 0, 0, flushes=tuple(flushes))
     bases = tuple(Base(f"{name}-{each}", "id", each, each, name) for each in bases_ms)
@@ -45,7 +45,7 @@ def chosen(periods, time_ms, **wished) -> tuple[str, int]:
         (250, {"base": "shop-50"}, ("shop-50", 250)),
     ],
 )
-def test_a_time_is_restored_from_the_newest_backup_before_it(time_ms, wished, expected):
+def test_newest_base_before_target_is_chosen(time_ms, wished, expected):
     assert chosen(ALL, time_ms, **wished) == expected
 
 
@@ -61,7 +61,7 @@ def test_a_time_is_restored_from_the_newest_backup_before_it(time_ms, wished, ex
         (120, {"timeline": "other"}, messages.NO_SUCH_TIMELINE),
     ],
 )
-def test_a_time_outside_the_periods_is_refused_though_another_application_has_it(
+def test_target_outside_own_windows_is_rejected(
     time_ms, wished, reason
 ):
     with pytest.raises(NoPointError) as refused:
@@ -69,7 +69,7 @@ def test_a_time_outside_the_periods_is_refused_though_another_application_has_it
     assert str(refused.value) == reason
 
 
-def test_an_application_without_periods_takes_those_of_the_only_other_one():
+def test_new_application_uses_only_other_archive():
     assert chosen([SHOP], None) == ("shop-50", 900)
     with pytest.raises(NoPointError, match=messages.MANY_SOURCES):
         chosen([SHOP, period("blog", 1, 2, application="blog")], None)
@@ -77,14 +77,14 @@ def test_an_application_without_periods_takes_those_of_the_only_other_one():
         chosen([], None)
 
 
-def test_after_the_loss_of_all_data_latest_means_the_lost_data_until_they_are_restored():
+def test_latest_means_lost_timeline_until_it_is_restored():
     assert chosen([OLD], None, lost_ms=250) == ("old-150", 200)
     assert chosen([OLD, NEW], None, lost_ms=250) == ("old-150", 200)
     assert chosen([OLD, NEW, period("restored", 500, 600)], None, lost_ms=250)[1] == 600
     assert chosen([OLD, NEW], None, lost_ms=250, timeline="new")[1] == 400
 
 
-def test_the_time_of_a_flush_never_gives_a_backup_from_after_it():
+def test_restore_to_flush_time_never_uses_later_base():
     flushed = period("old", 100, 150, 200, flushes=[Flush("FLUSHALL", 140, 160)])
     assert chosen([flushed, period("twin", 155, 170)], 160) == ("old-100", 160)
     with pytest.raises(NoPointError, match="is newer than that time"):

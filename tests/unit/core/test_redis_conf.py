@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The options modules and redis-conf, as people type and paste them."""
+"""Parsing of the ``modules`` and ``redis-conf`` options."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def refusal(conf: str = "", modules: str = "") -> str:
         f"hz 5\n{CLEAN}",
     ],
 )
-def test_lines_are_the_same_however_they_were_saved(text: str):
+def test_formatting_differences_are_ignored(text: str):
     assert redis_conf.request("", text).lines == LINES
 
 
@@ -73,7 +73,7 @@ def test_lines_are_the_same_however_they_were_saved(text: str):
     ],
     ids=lambda text: ascii(text[:30]),
 )
-def test_a_refusal_names_the_cause(text: str, words: str):
+def test_invalid_conf_is_rejected_with_reason(text: str, words: str):
     assert words in refusal(text)
 
 
@@ -91,7 +91,7 @@ def test_a_refusal_names_the_cause(text: str, words: str):
 )
 @pytest.mark.parametrize("persistence", ["durable", "fast", "none"])
 @pytest.mark.parametrize("quorum", [False, True])
-def test_a_value_that_voids_a_guarantee_is_refused_and_not_used(
+def test_setting_that_breaks_guarantee_is_rejected_and_reset(
     line: str, default: str, refused_with: str, persistence: str, quorum: bool
 ):
     guarantees = redis_conf.Guarantees(persistence, quorum)
@@ -108,12 +108,12 @@ def test_a_value_that_voids_a_guarantee_is_refused_and_not_used(
         assert used == ["20", value]
 
 
-def test_no_refusal_shows_a_value():
+def test_error_hides_values():
     text = refusal("requirepass hunter2\nldap.bind_passwd hunter2\nmasterauth 'hunter2\nhunter2")
     assert "requirepass" in text and "ldap.bind_passwd" in text and "hunter2" not in text
 
 
-def test_every_setting_of_the_charm_is_refused_by_name():
+def test_charm_managed_settings_are_rejected():
     state = replace(at_rest(), config=replace(at_rest().config, memory_percent=60))
     files = {file.path: file.text for file in pod_files.redis_files(state, IMAGE)}
     written = [line.split()[0] for line in files[c.REDIS_CONF].splitlines() if line[0] != "#"]
@@ -127,22 +127,22 @@ def test_every_setting_of_the_charm_is_refused_by_name():
 @pytest.mark.parametrize(
     "text", ["json,search", " Search  JSON\r\n", '["json", "search"]', "ReJSON; redisearch.so"]
 )
-def test_modules_are_the_same_however_they_were_typed(text: str):
+def test_module_list_is_normalised(text: str):
     assert redis_conf.request(text, "").modules == "json,search"
 
 
 @pytest.mark.parametrize("text", ["all, json", "/tmp/own.so", "j" * 1001])
-def test_modules_are_names(text: str):
+def test_invalid_module_list_is_rejected(text: str):
     assert refusal(modules=text).startswith("modules is not applied: ")
 
 
-def test_a_module_has_one_name_on_redis_and_valkey():
+def test_module_names_match_across_redis_and_valkey():
     redis = ["redisbloom.so", "rejson.so", "redisearch.so", "redistimeseries.so"]
     valkey = ["libvalkey_bloom.so", "libjson.so", "libsearch.so"]
     assert [*map(module_name, redis)] == ["bloom", "json", "search", "timeseries"]
     assert [*map(module_name, valkey)] == ["bloom", "json", "search"]
 
 
-def test_the_record_is_read_as_it_was_written():
+def test_setup_record_round_trips():
     setup = Setup(Request("all", LINES), ("json",), (Setting("hz", "10", is_removed=True),))
     assert Setup.decode(setup.encode()) == setup

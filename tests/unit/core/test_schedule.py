@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Cron and retention."""
+"""Parsing of backup schedules and retention."""
 
 from __future__ import annotations
 
@@ -30,15 +30,15 @@ from core.schedule import Retention
     ],
 )
 @pytest.mark.parametrize("second", ["00", "59"])
-def test_a_schedule_has_a_last_and_a_next_time(text: str, last: str, coming: str, second: str):
+def test_last_and_next_due_times_are_computed(text: str, last: str, coming: str, second: str):
     now_s, fields = time_of(f"2026-07-20T12:30:{second}Z") + 0.7, schedule.parse(text)
     assert name_at(schedule.last_due_s(fields, now_s)) == f"{last}:00Z"
     assert name_at(schedule.next_due_s(fields, now_s)) == f"{coming}:00Z"
 
 
 @pytest.mark.parametrize("word", "hourly Daily midnight WEEKLY monthly yearly annually".split())
-def test_a_nickname_needs_no_at_sign_and_becomes_cron(word: str):
-    """Earlier revisions read the recorded value after a rollback."""
+def test_nickname_without_at_sign_expands_to_cron(word: str):
+    """Older revisions must be able to read the recorded value after a rollback."""
     fields = schedule.parse(word)
     assert fields == schedule.parse(f"@{word}")
     assert fields and len(fields.split()) == 5
@@ -55,5 +55,5 @@ def test_a_nickname_needs_no_at_sign_and_becomes_cron(word: str):
         ("1w 2d", None),
     ],
 )
-def test_a_retention_is_a_number_and_an_age(text: str, retention: Retention | None):
+def test_retention_parses_count_and_age(text: str, retention: Retention | None):
     assert schedule.parse_retention(text) == retention

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The secret of the option ``replicate-from``, as people fill it in."""
+"""Parsing of the ``replicate-from`` secret."""
 
 import base64
 import traceback
@@ -54,17 +54,17 @@ KEY = CERTIFICATE.replace("CERTIFICATE", "EC PRIVATE KEY")
     ],
 )
 @pytest.mark.parametrize("key", ["url", "address"])
-def test_a_url_is_read_as_people_copy_it(key: str, url: str, expected: Source):
+def test_pasted_url_is_parsed(key: str, url: str, expected: Source):
     assert source.parse({key: url}) == expected
 
 
 @pytest.mark.parametrize("password", ["a@b", "a#b", "a/b?c=d", "a:b", "50%", "a+b ", "x://y", "Ü"])
-def test_a_password_needs_no_encoding(password: str):
+def test_password_needs_no_percent_encoding(password: str):
     expected = Source("old:6379", user="copy", password=password)
     assert source.parse({"url": f"redis://copy:{password}@old/0"}) == expected
 
 
-def test_an_at_sign_in_the_query_does_not_make_a_host_of_the_password():
+def test_at_sign_in_query_stays_in_password():
     assert source.parse({"url": "redis://old?password=a@b"}) == Source("old:6379", password="a@b")
 
 
@@ -76,7 +76,7 @@ def test_an_at_sign_in_the_query_does_not_make_a_host_of_the_password():
         {"url": "redis://copy:s3cret@old.example:6380", "tls": "true", "replicas": ""},
     ],
 )
-def test_other_keys_add_to_the_address(content: dict[str, str]):
+def test_separate_keys_combine_with_address(content: dict[str, str]):
     assert source.parse({**content, "password": "s3cret\r\n"}) == SECURE
 
 
@@ -84,15 +84,15 @@ def test_other_keys_add_to_the_address(content: dict[str, str]):
     ("more", "has_tls"),
     [({"tls": "false"}, False), ({"tls": "true"}, True), ({"tls-ca": CERTIFICATE}, True)],
 )
-def test_other_keys_decide_where_a_url_only_mentions_tls(more: dict[str, str], has_tls: bool):
+def test_tls_keys_resolve_ambiguous_url(more: dict[str, str], has_tls: bool):
     assert source.parse({"url": "redis://old?ssl_cert_reqs=none", **more}).tls is has_tls
 
 
-def test_the_key_password_is_not_decoded():
+def test_password_key_is_not_decoded():
     assert source.parse({"address": "old", "password": '"%41"'}).password == '"%41"'
 
 
-def test_sentinels_and_replicas_are_lists():
+def test_sentinel_and_replica_lists_are_parsed():
     found = source.parse(
         {
             "sentinels": "A, b:5000;\r\n[fd00::1] a:26379,",
@@ -112,7 +112,7 @@ def test_sentinels_and_replicas_are_lists():
     assert found.name == "MyMaster at a:26379"
 
 
-def test_a_host_may_have_tls_in_its_name():
+def test_tls_in_hostname_does_not_enable_tls():
     found = source.parse({**SENTINELS, "sentinels": "tls-0, redis-ssl tls.example"})
     assert (found.sentinels, found.tls) == (
         ("tls-0:26379", "redis-ssl:26379", "tls.example:26379"),
@@ -131,12 +131,12 @@ def test_a_host_may_have_tls_in_its_name():
         base64.encodebytes(CERTIFICATE.encode()).decode(),
     ],
 )
-def test_an_authority_is_read_in_any_form_and_turns_tls_on(text: str):
+def test_ca_is_normalised_and_enables_tls(text: str):
     expected = Source("old:6379", tls=True, authorities=CERTIFICATE)
     assert source.parse({"address": "old", "tls-ca": text}) == expected
 
 
-def test_neither_the_name_nor_the_value_shows_a_secret():
+def test_name_and_repr_hide_secrets():
     both = CERTIFICATE + KEY
     found = source.parse({"url": "redis://:s3cret@old", "tls-cert": both, "tls-key": both})
     assert (found.name, found.cert, found.key) == ("old:6379", CERTIFICATE, KEY)
@@ -216,7 +216,7 @@ def test_neither_the_name_nor_the_value_shows_a_secret():
     ],
     ids=lambda each: each if isinstance(each, str) else "",
 )
-def test_a_refusal_names_its_cause_and_no_password(content: dict[str, str], cause: str):
+def test_error_gives_reason_without_password(content: dict[str, str], cause: str):
     with pytest.raises(SecretError, match=cause) as refusal:
         source.parse(content)
     assert reference.has("blocked", str(refusal.value))

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Seeded combinations of what surrounds a pasted URL: it is read as meant, or refused."""
+"""Seeded fuzzing of pasted URLs: each is either parsed correctly or rejected."""
 
 import random
 import string
@@ -17,7 +17,7 @@ from tests.unit.support import reference
 
 CASES = 4000
 MARK = "s3cret"
-"""Is in every password, and in no message."""
+"""Part of every generated password; it must not appear in an error message."""
 HOSTS = ("old", "old.example", "10.1.2.3", "[fd00::1]", "tls.example", "redis-ssl")
 USERS = ("", "default", "redis", "app-tls", "me@example.com")
 PLAIN_FORMS = (
@@ -61,7 +61,7 @@ ODD_TLS_FORMS = (
     "redis://{user}:{password}@{address} rediss://{user}:{password}@{address}",
     "redis://{user}:{password}@{address},rediss://{user}:{password}@{address}",
 )
-"""Each asks for TLS in a way that the charm need not understand."""
+"""Unusual ways to request TLS, which the charm may reject but must not read as plain text."""
 KNOWN_WRAPPERS = (
     *("{}", " {}\r\n", '"{}"', "`{}`", "<{}>", "\u201c{}\u201d", "\ufeff{}"),
     *("URL={}", "export  URL='{}'", 'REDIS_URL: "{}"', '"url": "{}",', "redis.url = {}"),
@@ -78,31 +78,31 @@ OTHER_WRAPPERS = (
 def cases(
     seed: int, forms: tuple[str, ...], wrappers: tuple[str, ...]
 ) -> Iterator[tuple[str, Source]]:
-    """Yield a pasted text, and the source that it means."""
-    pick = random.Random(seed)
+    """Yield pasted texts, each with the expected source."""
+    rng = random.Random(seed)
     letters = string.ascii_letters + string.digits + string.punctuation.replace("%", "") + " Ü"
     for _ in range(CASES):
-        form, user = pick.choice(forms), pick.choice(USERS)
-        address = f"{pick.choice(HOSTS)}:{pick.choice((6379, 6380))}"
-        before, after = ("".join(pick.choices(letters, k=pick.randrange(8))) for _ in range(2))
+        form, user = rng.choice(forms), rng.choice(USERS)
+        address = f"{rng.choice(HOSTS)}:{rng.choice((6379, 6380))}"
+        before, after = ("".join(rng.choices(letters, k=rng.randrange(8))) for _ in range(2))
         password = before + MARK + after
-        typed = pick.choice((password, quote(password, safe="")))
+        typed = rng.choice((password, quote(password, safe="")))
         url = form.format(user=user, password=typed, address=address)
-        meant = Source(address, user=user, password=password, tls=form not in PLAIN_FORMS)
-        yield pick.choice(wrappers).format(url), meant
+        expected = Source(address, user=user, password=password, tls=form not in PLAIN_FORMS)
+        yield rng.choice(wrappers).format(url), expected
 
 
-def test_a_url_in_a_known_wrapper_is_read_with_a_random_password():
-    for text, meant in cases(1, PLAIN_FORMS + TLS_FORMS, KNOWN_WRAPPERS):
-        assert source.parse({"url": text}) == meant, text
+def test_url_in_known_wrapper_is_parsed():
+    for text, expected in cases(1, PLAIN_FORMS + TLS_FORMS, KNOWN_WRAPPERS):
+        assert source.parse({"url": text}) == expected, text
 
 
-def test_any_other_text_is_read_as_meant_or_refused():
+def test_unusual_text_is_parsed_correctly_or_rejected():
     forms = PLAIN_FORMS + TLS_FORMS + ODD_TLS_FORMS
     refusals = set()
-    for text, meant in cases(2, forms, KNOWN_WRAPPERS + OTHER_WRAPPERS):
+    for text, expected in cases(2, forms, KNOWN_WRAPPERS + OTHER_WRAPPERS):
         try:
-            assert source.parse({"url": text}) == meant, text
+            assert source.parse({"url": text}) == expected, text
         except SecretError as refusal:
             refusals.add(str(refusal))
     assert refusals
@@ -111,7 +111,7 @@ def test_any_other_text_is_read_as_meant_or_refused():
         assert reference.has("blocked", refusal)
 
 
-def test_a_url_among_the_sentinels_or_replicas_is_refused():
+def test_url_in_sentinels_or_replicas_is_rejected():
     others = {"sentinels": {"primary-name": "main"}, "replicas": {"address": "old"}}
     for text, _ in cases(3, TLS_FORMS + ODD_TLS_FORMS, KNOWN_WRAPPERS + OTHER_WRAPPERS):
         for key, content in others.items():

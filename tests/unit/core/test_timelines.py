@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The stored format of continuous backup, and what follows from a listing."""
+"""The storage format of continuous backup, and the recovery windows derived from it."""
 
 from dataclasses import replace
 
@@ -18,7 +18,7 @@ def segment(first: int, last: int, history: str = A) -> Segment:
     return Segment("t", first, last, 10 * last, history)
 
 
-def test_names_and_descriptions_stay_as_they_are_stored():
+def test_stored_format_is_stable():
     path = f"continuous/t/1970-01-01T00/0000000000000100-0000000000000200-2000-{A}"
     stored = (
         '{"format": 1, "name": "t", "application": "redis", "model": "prod", '
@@ -34,7 +34,7 @@ def test_names_and_descriptions_stay_as_they_are_stored():
 
 
 @pytest.mark.parametrize("text", ["", "[]", "{}", LINE.encode().replace(": 1,", ": 2,", 1)])
-def test_a_damaged_or_later_description_is_not_used(text):
+def test_corrupt_or_newer_timeline_is_ignored(text):
     assert Timeline.decode(text) is None
 
 
@@ -42,11 +42,11 @@ def test_a_damaged_or_later_description_is_not_used(text):
     ("history", "offset", "is_base"),
     [(A, 99, False), (A, 100, True), (A, 301, False), (B, 301, True), ("c" * 40, 200, False)],
 )
-def test_a_base_lies_on_the_stream_of_its_timeline(history, offset, is_base):
+def test_base_must_lie_on_timeline_stream(history, offset, is_base):
     assert LINE.has(Base("name", history, offset, 0, LINE.deployment)) is is_base
 
 
-def test_a_segment_that_goes_back_undoes_what_was_noted_after_it():
+def test_rewinding_segment_drops_later_history_and_flushes():
     line = replace(LINE, flushes=(Flush("FLUSHDB", 150, 1500), Flush("FLUSHALL", 250, 2500)))
 
     after = line.with_segment(segment(200, 400, "c" * 40))
@@ -55,7 +55,7 @@ def test_a_segment_that_goes_back_undoes_what_was_noted_after_it():
     assert after.flushes == line.flushes[:1]
 
 
-def test_periods_begin_at_a_base_and_holes_lie_between_those_of_one_application():
+def test_windows_start_at_base_and_gaps_are_per_application():
     places = [("1", A, 150, 1500), ("2", A, 250, 2500), ("3", B, 600, 6000)]
     bases = [Base(*each, LINE.deployment) for each in places]
     first = timelines.period_of(LINE, segment(300, 400), bases)
@@ -69,7 +69,7 @@ def test_periods_begin_at_a_base_and_holes_lie_between_those_of_one_application(
     assert timelines.period_of(LINE, segment(100, 140), bases) is None
 
 
-def test_a_chain_passes_over_segments_that_lead_nowhere_and_names_a_gap():
+def test_chain_skips_dead_ends_and_reports_gaps():
     whole = [segment(100, 200), segment(200, 300), segment(300, 400), segment(400, 500)]
 
     assert timelines.chain([*whole, segment(200, 320, B)], 250, 3500) == whole[1:3]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When all data count as lost, and how the application begins anew."""
+"""Detecting the loss of all data, and starting empty afterwards."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ from tests.unit.support.states import H0, H1, H2, H3, at_rest, lost_all, replica
 
 LOST = lost_all(at_rest())
 IN_MEMORY = replica(H0, link_up=False, has_keys=True)
-"""As without persistence, when its primary has gone."""
+"""A replica without persistence that still has its data in memory."""
 UNREAD = replica(H0, link_up=False, has_log=False)
-"""It has not loaded what is on its volume, and copies its primary."""
+"""A replica that skipped loading its AOF because it expects a full sync."""
 
 
-def test_all_is_lost_when_each_unit_has_said_that_it_has_nothing():
+def test_data_is_lost_when_every_unit_reports_empty():
     assert has_lost_all(LOST)
     assert has_lost_all(replace(LOST, redis={H1: replica(H0, link_up=False)}))
     assert START_EMPTY not in next_steps(LOST)
@@ -70,20 +70,20 @@ def test_all_is_lost_when_each_unit_has_said_that_it_has_nothing():
         "others not asked",
     ],
 )
-def test_as_long_as_there_may_be_data_nothing_begins_anew(state: ClusterState, reason: str):
+def test_no_empty_start_while_data_may_exist(state: ClusterState, reason: str):
     asked = replace(state, config=Config(start_empty=True))
     assert not has_lost_all(asked)
     assert START_EMPTY not in next_steps(asked)
     assert reason in what_is_left(asked)
 
 
-def test_a_cache_begins_anew_by_itself():
+def test_leader_starts_empty_if_configured():
     assert START_EMPTY in next_steps(replace(LOST, config=Config(start_empty=True)))
     others = replace(LOST, config=Config(start_empty=True), is_leader=False)
     assert START_EMPTY not in next_steps(others)
 
 
-def test_without_persistence_a_unit_is_empty_when_its_memory_is():
+def test_memory_decides_emptiness_without_persistence():
     container = ContainerView(ready=True, running=frozenset({"redis"}))
     state = replace(at_rest(host=H1), data_times={H1: 7.0}, config=Config()).with_pod(
         redis=container
@@ -96,22 +96,22 @@ def test_without_persistence_a_unit_is_empty_when_its_memory_is():
     assert not may_be_empty(replace(without, redis={H1: IN_MEMORY}))
 
 
-def test_a_unit_that_has_not_loaded_its_data_is_not_empty():
-    """Its volume had none when its container came up, but it has copied some since."""
+def test_unit_with_unloaded_aof_is_not_empty():
+    """The volume was empty when the container started, but the unit has synced since."""
     container = ContainerView(ready=True, running=frozenset({"redis"}))
     state = replace(at_rest(host=H1), data_times={}).with_pod(redis=container)
     assert may_be_empty(replace(state, redis={H1: replica(H0, link_up=False)}))
     assert not may_be_empty(replace(state, redis={H1: UNREAD}))
 
 
-def test_the_recorded_primary_and_no_other_may_begin_empty():
+def test_only_recorded_primary_may_start_empty():
     begun = replace(LOST, initialised=False)
     assert AllowEmptyPrimary() in next_steps(begun)
     assert AllowEmptyPrimary() not in next_steps(replace(begun, recorded_primary=H1))
     assert AllowEmptyPrimary() not in next_steps(LOST)
 
 
-def test_a_unit_says_that_it_has_nothing_once_and_takes_it_back_when_it_has():
+def test_empty_flag_is_published_once_and_cleared():
     state = replace(at_rest(), redis={}).with_volume(is_empty=True)
     assert SetUnitData(c.EMPTY_KEY, "true") in next_steps(state)
     assert SetUnitData(c.EMPTY_KEY, "true") not in next_steps(
@@ -121,8 +121,8 @@ def test_a_unit_says_that_it_has_nothing_once_and_takes_it_back_when_it_has():
     assert next_steps(at_rest()) == ()
 
 
-def test_where_the_sentinels_name_a_unit_that_is_gone_the_first_takes_over():
-    """As after scaling to zero and back to one, when another one had been primary."""
+def test_first_unit_is_promoted_if_sentinels_report_removed_unit():
+    """This happens after scaling to zero and back to one, if another unit was the primary."""
     state = replace(
         at_rest(1, of=H1),
         initialised=False,

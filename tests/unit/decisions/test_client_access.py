@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Applications that use Redis: who is let in, what they are told, whatever is cut in between."""
+"""Users and databags of the ``redis`` relation, also with failing hooks."""
 
 from __future__ import annotations
 
@@ -39,13 +39,13 @@ from tests.unit.support.states import (
 )
 
 NAME = APP
-"""Hosts of these worlds have no domain, so their Service has none either."""
+"""The primary Service's name; like the test hosts, it has no domain."""
 RELATION_USER = User("relation-1", by="an application", rights=acl.RULES)
 WITH_RELATION_USER = password_rotation.with_relation_users(
     CREDENTIALS, {RELATION_USER: "client-pw"}, gone=()
 )
-SAID = {redis_interface.HOST: NAME, redis_interface.PORT: "6379", redis_interface.CAN: "1"}
-TOLD = {
+UNIT_DATA = {redis_interface.HOST: NAME, redis_interface.PORT: "6379", redis_interface.CAN: "1"}
+APP_DATA = {
     redis_interface.LEADER_HOST: NAME,
     redis_interface.PORT: "6379",
     redis_interface.CAN: "1",
@@ -58,10 +58,10 @@ SERVED = Client(
     "shop",
     can={"shop/0": True},
     taken={"shop/0": "1"},
-    unit_data=SAID,
-    app_data={**TOLD, redis_interface.USER: "secret:abc", redis_interface.TAKEN: "1"},
+    unit_data=UNIT_DATA,
+    app_data={**APP_DATA, redis_interface.USER: "secret:abc", redis_interface.TAKEN: "1"},
 )
-OLD = Client(2, "old", can={"old/0": False}, unit_data=SAID, app_data=TOLD)
+OLD = Client(2, "old", can={"old/0": False}, unit_data=UNIT_DATA, app_data=APP_DATA)
 
 
 def related(
@@ -74,7 +74,7 @@ def related(
     name: str = NAME,
     **changes: object,
 ) -> ClusterState:
-    """Return a world at rest with clients."""
+    """Return a stable state with related clients."""
     reached = dict.fromkeys(HOSTS, credentials.serial)
     view = ClientsView(clients, name=name, open_to=open_to)
     state = replace(
@@ -94,25 +94,25 @@ def publish_unit(relation: int, values: dict[str, str]) -> PublishUnitData:
     return PublishUnitData("redis", relation, tuple(sorted(values.items())))
 
 
-# Where the primary is.
+# The primary's address
 
 
-def test_with_a_client_that_is_served_nothing_is_left_to_do():
+def test_served_client_needs_no_steps():
     for is_leader in (True, False):
         assert plan.next_steps(related(SERVED, is_leader=is_leader)) == ()
 
 
 @pytest.mark.parametrize("is_leader", [True, False])
-def test_every_unit_says_where_the_primary_is(is_leader: bool):
+def test_every_unit_publishes_primary_address(is_leader: bool):
     new = Client(1, "shop")
     state = related(new, credentials=CREDENTIALS, is_leader=is_leader, host=H1)
-    assert publish_unit(1, SAID) in plan.next_steps(state)
+    assert publish_unit(1, UNIT_DATA) in plan.next_steps(state)
 
 
-def test_without_a_service_that_leads_there_it_is_the_primarys_own_host_and_moves_with_it():
-    said = replace(SERVED, unit_data={**SAID, redis_interface.HOST: H0})
+def test_primary_host_is_published_without_service():
+    client = replace(SERVED, unit_data={**UNIT_DATA, redis_interface.HOST: H0})
     moved = replace(
-        related(said, is_leader=False, host=H2, name=""),
+        related(client, is_leader=False, host=H2, name=""),
         **{k: getattr(at_rest(host=H2, of=H1), k) for k in ("redis", "sentinels")},
     )
     assert list(client_access.unit_steps(moved)) == [
@@ -120,14 +120,14 @@ def test_without_a_service_that_leads_there_it_is_the_primarys_own_host_and_move
     ]
 
 
-def test_while_nobody_is_sure_who_is_primary_what_was_said_stays():
-    said = replace(SERVED, unit_data={**SAID, redis_interface.HOST: H0})
-    state = related(said, name="")
+def test_published_address_stays_while_primary_is_unknown():
+    client = replace(SERVED, unit_data={**UNIT_DATA, redis_interface.HOST: H0})
+    state = related(client, name="")
     assert list(client_access.unit_steps(with_redis(state, h0=None))) == []
     assert list(client_access.leader_steps(with_redis(state, h0=None))) == []
 
 
-def test_a_unit_that_leaves_or_stops_says_nothing():
+def test_departing_unit_publishes_nothing():
     client = Client(1, "shop")
     state = related(client, leaving=frozenset({H0}), planned=(H1, H2))
     assert list(client_access.unit_steps(state)) == []
@@ -142,24 +142,24 @@ def test_a_unit_that_leaves_or_stops_says_nothing():
         (ServiceView(H1, "timeout"), NAME, (SetAppData(c.NAME_KEY, ""),)),
         (ServiceView("", "403", forbidden=True), NAME, (SetAppData(c.NAME_KEY, ""),)),
         (ServiceView(H1, "timeout"), "", ()),
-        # A leader that does not know takes nothing back.
+        # An inconclusive report does not withdraw the Service name.
         (ServiceView(H1), NAME, ()),
         (ServiceView("", "timeout"), NAME, ()),
         (ServiceView(), NAME, ()),
     ],
 )
-def test_the_leader_records_whether_the_service_leads_to_the_primary(report, name, steps):
+def test_leader_records_whether_service_routes_to_primary(report, name, steps):
     host, since = (NAME, {}) if name else (H0, {redis_interface.EPOCH: "1"})
     client = replace(
         SERVED,
-        unit_data={**SAID, redis_interface.HOST: host, **since},
+        unit_data={**UNIT_DATA, redis_interface.HOST: host, **since},
         app_data={**SERVED.app_data, redis_interface.LEADER_HOST: host, **since},
     )
     state = related(client, name=name, service=report)
     assert tuple(client_access.leader_steps(state)) == steps
 
 
-def test_the_name_has_the_domain_of_the_hosts():
+def test_service_name_uses_domain_of_hosts():
     host = "redis-k8s-0.redis-k8s-endpoints.demo.svc.cluster.local"
     assert (
         primary_service.service_host(ClusterState(app=APP, host=host))
@@ -167,16 +167,16 @@ def test_the_name_has_the_domain_of_the_hosts():
     )
 
 
-# Users.
+# Users
 
 
-def test_a_client_that_can_take_a_user_gets_one_and_another_does_not():
-    able = replace(SERVED, app_data=TOLD, taken={})
+def test_only_client_with_secret_support_gets_user():
+    able = replace(SERVED, app_data=APP_DATA, taken={})
     state = related(able, OLD, credentials=CREDENTIALS)
     assert list(client_access.leader_steps(state)) == [ChangeRelationUsers((RELATION_USER,))]
 
 
-def test_with_the_first_all_get_a_user_whose_units_are_still_to_come():
+def test_users_are_created_early_for_relations_without_units():
     new = Client(1, "shop")
     able, old = Client(3, "able", can={"able/0": True}), Client(4, "old", can={"old/0": False})
     steps = client_access.leader_steps(related(new, old, credentials=CREDENTIALS))
@@ -193,25 +193,25 @@ def test_with_the_first_all_get_a_user_whose_units_are_still_to_come():
     assert ShareCredentials(1, RELATION_USER.name, 1) in steps
 
 
-def test_one_unit_that_can_is_enough():
-    mixed = Client(1, "shop", can={"shop/0": False, "shop/1": True}, unit_data=SAID, app_data=TOLD)
+def test_one_unit_with_secret_support_is_enough():
+    mixed = Client(1, "shop", can={"shop/0": False, "shop/1": True}, unit_data=UNIT_DATA, app_data=APP_DATA)
     assert list(client_access.leader_steps(related(mixed, credentials=CREDENTIALS))) == [
         ChangeRelationUsers((RELATION_USER,))
     ]
 
 
-def test_ten_that_come_and_go_are_one_change():
-    clients = [Client(n, f"app{n}", can={f"app{n}/0": True}, unit_data=SAID) for n in range(2, 12)]
+def test_user_changes_are_batched():
+    clients = [Client(n, f"app{n}", can={f"app{n}/0": True}, unit_data=UNIT_DATA) for n in range(2, 12)]
     steps = list(client_access.leader_steps(related(*clients)))
     (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
     assert [user.name for user in change.new] == [f"relation-{n}" for n in range(2, 12)]
     assert change.gone == ("relation-1",)
-    # Who removes the user forgets the secret, so that goes first.
+    # Revoke first: once the user is removed, nothing refers to its secret.
     assert steps.index(RevokeSecret("relation-1")) < steps.index(change)
 
 
-def test_relation_1_and_relation_10_are_not_mixed():
-    ten = replace(SERVED, id=10, app_data=TOLD)
+def test_relation_1_and_relation_10_are_distinct():
+    ten = replace(SERVED, id=10, app_data=APP_DATA)
     state = related(SERVED, ten)
     (change,) = [
         s for s in client_access.leader_steps(state) if isinstance(s, ChangeRelationUsers)
@@ -227,13 +227,13 @@ def test_relation_1_and_relation_10_are_not_mixed():
         {"passwords": PasswordsView(are_committed=False)},
         {"units_known": False},
         {"is_leader": False},
-        # A unit that is removed is in no relation any more, though the application is.
+        # A departing unit sees no relations, although the application still has them.
         {"leaving": frozenset({H0}), "planned": (H1, H2)},
     ],
     ids=lambda changes: next(iter(changes)),
 )
-def test_nobody_is_let_in_or_shut_out_where_the_picture_is_not_whole(changes):
-    able = replace(SERVED, id=5, app_data=TOLD)
+def test_users_do_not_change_on_incomplete_state(changes):
+    able = replace(SERVED, id=5, app_data=APP_DATA)
     state = replace(related(able), **changes)
     assert not [
         s
@@ -242,48 +242,48 @@ def test_nobody_is_let_in_or_shut_out_where_the_picture_is_not_whole(changes):
     ]
 
 
-def test_one_change_of_the_secret_in_a_hook():
+def test_secret_changes_once_per_hook():
     credentials = replace(WITH_RELATION_USER, next={"default": "next-pw"})
-    state = related(replace(SERVED, id=5, app_data=TOLD), credentials=credentials)
+    state = related(replace(SERVED, id=5, app_data=APP_DATA), credentials=credentials)
     assert list(password_rotation.leader_steps(state)) != []
     assert not [s for s in client_access.leader_steps(state) if isinstance(s, ChangeRelationUsers)]
 
 
-def test_a_client_is_told_once_all_nodes_know_it():
+def test_credentials_are_shared_after_all_nodes_have_user():
     new = replace(SERVED, app_data={}, taken={})
-    # Its own unit has reached the state, and the others' hooks have yet to run.
+    # Only the leader has applied the new secret revision so far.
     state = related(new, serials={H0: WITH_RELATION_USER.serial})
     steps = list(client_access.leader_steps(state))
     assert steps == [
         CreateUsersOnPeers(("relation-1",), (H1, H2), (H1, H2)),
         ShareCredentials(1, "relation-1", 1),
-        publish(1, TOLD),
+        publish(1, APP_DATA),
     ]
     reached = related(new)
     assert list(client_access.leader_steps(reached)) == steps[1:]
     assert steps[0].aborts_plan
 
 
-def test_a_unit_that_is_down_is_not_waited_for():
+def test_user_creation_skips_unit_that_is_down():
     new = replace(SERVED, app_data={}, taken={})
     state = with_sentinels(with_redis(related(new, serials={H0: 2}), h2=None), h2=None)
     first, *_ = client_access.leader_steps(state)
     assert first == CreateUsersOnPeers(("relation-1",), (H1,), (H1,))
 
 
-def test_nobody_is_told_while_nobody_is_primary():
+def test_nothing_is_published_without_primary():
     new = replace(SERVED, app_data={}, taken={})
     assert list(client_access.leader_steps(with_redis(related(new), h0=None))) == []
 
 
-def test_what_is_told_follows_tls():
+def test_published_data_follows_tls_state():
     serves = ServedCertificate("cert", "ca")
     record = TlsRecord(Mode.TLS, ("-----CA-----",), redis=serves, sentinel=serves)
     view = TlsView(active=True, records=dict.fromkeys((H1, H2), record))
     state = related(SERVED, tls=replace(view, records={**view.records, H0: record}))
     (step,) = client_access.leader_steps(state)
     assert step == publish(1, {redis_interface.TLS: "true", redis_interface.CA: "-----CA-----\n"})
-    # Until the primary's Redis has gone over, clients speak as before.
+    # Clients keep using plain text until the primary serves TLS.
     plain = replace(record, redis=PLAIN)
     late = related(SERVED, tls=replace(view, records={**view.records, H0: plain}))
     assert list(client_access.leader_steps(late)) == []
@@ -294,26 +294,26 @@ def test_what_is_told_follows_tls():
     assert step == publish(1, {redis_interface.TLS: "false", redis_interface.CA: ""})
 
 
-def test_a_relation_that_an_earlier_release_serves_goes_on_until_it_has_its_user():
+def test_existing_relation_announces_secret_support_after_user_exists():
     served = {redis_interface.LEADER_HOST: H0}
-    before = Client(1, "shop", can={"shop/0": True}, unit_data=SAID, app_data=served)
-    (tell,) = [
+    before = Client(1, "shop", can={"shop/0": True}, unit_data=UNIT_DATA, app_data=served)
+    (step,) = [
         s for s in client_access.leader_steps(related(before)) if isinstance(s, PublishAppData)
     ]
-    assert redis_interface.CAN not in dict(tell.values)
+    assert redis_interface.CAN not in dict(step.values)
     after = replace(
         before, app_data={**served, redis_interface.USER: "secret:abc", redis_interface.TAKEN: "1"}
     )
-    (tell,) = [
+    (step,) = [
         s for s in client_access.leader_steps(related(after)) if isinstance(s, PublishAppData)
     ]
-    assert dict(tell.values)[redis_interface.CAN] == "1"
+    assert dict(step.values)[redis_interface.CAN] == "1"
 
 
-# Those that cannot take a user.
+# Clients without password support
 
 
-def test_without_an_order_nobody_comes_in_without_a_password():
+def test_passwordless_client_is_rejected_by_default():
     state = related(SERVED, OLD)
     assert list(client_access.leader_steps(state)) == []
     assert client_access.refused(state) == ("old",) and client_access.let_in(state) == ()
@@ -324,7 +324,7 @@ def test_without_an_order_nobody_comes_in_without_a_password():
 ALLOWED = frozenset({"old"})
 
 
-def test_a_client_hears_the_name_that_was_chosen_for_the_primary():
+def test_custom_primary_name_is_published():
     state = related(SERVED)
     state = replace(state, config=replace(state.config, primary_name="primary"))
     assert list(client_access.leader_steps(state)) == [
@@ -332,21 +332,21 @@ def test_a_client_hears_the_name_that_was_chosen_for_the_primary():
     ]
 
 
-def test_by_an_order_default_is_opened_with_narrowed_rights():
+def test_allow_list_opens_default_user_with_restricted_acl():
     old = replace(OLD, app_data={}, unit_data={})
     state = related(old, credentials=CREDENTIALS, open_to=ALLOWED)
     (change,) = client_access.leader_steps(state)
     assert change == ChangeRelationUsers(anonymous=AnonymousAccess(acl.ON_REDIS, since=0))
-    # It hears of it when the door is open.
+    # The address is published only after passwordless access is enabled.
     assert list(client_access.unit_steps(state)) == []
     opened = password_rotation.with_relation_users(
         CREDENTIALS, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
     )
     state = related(old, credentials=opened, open_to=ALLOWED, serials={H0: 2})
-    assert list(client_access.unit_steps(state)) == [publish_unit(2, SAID)]
+    assert list(client_access.unit_steps(state)) == [publish_unit(2, UNIT_DATA)]
     assert list(client_access.leader_steps(state)) == [
         CreateUsersOnPeers((ADMIN_APART, "default"), (H1, H2), (H1, H2)),
-        publish(2, TOLD),
+        publish(2, APP_DATA),
     ]
     state = related(OLD, credentials=opened, open_to=ALLOWED)
     (shown,) = status.app_statuses(state)
@@ -356,14 +356,14 @@ def test_by_an_order_default_is_opened_with_narrowed_rights():
 @pytest.mark.parametrize(
     ("clients", "open_to"),
     [
-        # The relation has ended; the order was taken back; its units have another library.
+        # The relation ended, the option was reset, or the client's library was upgraded.
         ((SERVED,), ALLOWED),
         ((SERVED, OLD), frozenset()),
         ((SERVED, replace(OLD, can={"old/0": True})), ALLOWED),
         ((), ALLOWED),
     ],
 )
-def test_it_is_closed_when_nobody_needs_it_any_more(clients, open_to):
+def test_passwordless_access_closes_when_unneeded(clients, open_to):
     opened = password_rotation.with_relation_users(
         WITH_RELATION_USER, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
     )
@@ -375,16 +375,16 @@ def test_it_is_closed_when_nobody_needs_it_any_more(clients, open_to):
 
 
 def before(*clients: Client, was_open: bool = True, kept: tuple[int, ...] = (), **changes):
-    """Return a world that comes from the earlier charm, which had opened Redis to everybody."""
+    """Return the state after a refresh from the legacy charm with passwords disabled."""
     state = related(*clients, credentials=changes.pop("credentials", CREDENTIALS), **changes)
     view = replace(state.clients, was_open=was_open, kept_open=frozenset(kept))
     return replace(state, clients=view)
 
 
-def test_whom_the_earlier_charm_let_in_stays_in():
+def test_legacy_clients_keep_passwordless_access():
     opens = ChangeRelationUsers(anonymous=AnonymousAccess(acl.ON_REDIS, since=0))
     state = before(OLD).with_passwords(are_in_databag=True)
-    # What is written there is for units of that charm too.
+    # The peer data stays unchanged while units of the legacy charm may read it.
     assert list(client_access.leader_steps(state)) == [opens]
     assert list(client_access.leader_steps(before(OLD))) == [
         SetAppData(c.OPEN_KEY, "2"),
@@ -401,7 +401,7 @@ def test_whom_the_earlier_charm_let_in_stays_in():
     assert (shown.name, shown.message) == ("active", messages.OPEN_STILL.format(apps="old"))
 
 
-def test_a_relation_that_is_made_later_does_not():
+def test_new_relation_does_not_inherit_passwordless_access():
     later = replace(OLD, id=3, app="later")
     state = before(OLD, later, was_open=False, kept=(2,))
     assert client_access.let_in(state) == ("old",) and client_access.refused(state) == ("later",)
@@ -409,27 +409,27 @@ def test_a_relation_that_is_made_later_does_not():
 
 @pytest.mark.parametrize("was_open", [True, False])
 @pytest.mark.parametrize(("chosen", "let_in"), [("old", ("old",)), ("none", ())])
-def test_until_the_operator_decides(chosen: str, let_in: tuple[str, ...], was_open: bool):
+def test_option_overrides_legacy_passwordless_access(chosen: str, let_in: tuple[str, ...], was_open: bool):
     state = before(OLD, was_open=was_open, kept=(2,), open_to=frozenset({chosen}))
     assert client_access.let_in(state) == let_in
     assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(state)
 
 
-def test_a_relation_that_ends_is_forgotten():
+def test_ended_relation_is_dropped_from_open_list():
     assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(
         before(was_open=False, kept=(2,))
     )
     assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(before())
 
 
-def test_with_tls_nothing_is_opened_since_it_could_not_connect():
+def test_passwordless_client_is_rejected_with_tls():
     base = related(OLD, credentials=CREDENTIALS, open_to=ALLOWED)
     state = replace(base, config=replace(base.config, tls=True))
     assert not [s for s in client_access.leader_steps(state) if isinstance(s, ChangeRelationUsers)]
     assert client_access.refused_clients(state) == messages.OLD_LIBRARY_TLS.format(apps="old")
 
 
-def test_the_administrator_has_a_name_of_his_own_from_then_on():
+def test_admin_user_stays_separate_once_default_was_opened():
     assert CREDENTIALS.administrator(c.REDIS) == "default"
     opened = password_rotation.with_relation_users(
         CREDENTIALS, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
@@ -442,21 +442,21 @@ def test_the_administrator_has_a_name_of_his_own_from_then_on():
         assert entries[ADMIN_APART].digests == (digest("admin-pw"),)
         assert entries[ADMIN_APART].rights == "~* &* +@all"
         assert ADMIN_APART not in {entry.name for entry in credentials.acl(c.SENTINEL)}
-    (door,) = [entry for entry in opened.acl(c.REDIS) if entry.name == "default"]
-    assert door.rights.split()[0] == NO_PASSWORD and "-@admin" in door.rights
-    (shut,) = [entry for entry in closed.acl(c.REDIS) if entry.name == "default"]
-    assert shut == [e for e in CREDENTIALS.acl(c.REDIS) if e.name == "default"][0]
+    (open_rule,) = [entry for entry in opened.acl(c.REDIS) if entry.name == "default"]
+    assert open_rule.rights.split()[0] == NO_PASSWORD and "-@admin" in open_rule.rights
+    (closed_rule,) = [entry for entry in closed.acl(c.REDIS) if entry.name == "default"]
+    assert closed_rule == [e for e in CREDENTIALS.acl(c.REDIS) if e.name == "default"][0]
 
 
-# Whole lives.
+# Simulations with random hook order and failures
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_ten_come_and_go_at_once_whoever_dies_in_between(seed: int):
-    order = random.Random(seed)
+def test_ten_relations_are_added_and_removed_despite_hook_failures(seed: int):
+    rng = random.Random(seed)
     app = Application()
     numbers = [app.relate(f"app{n}") for n in range(10)]
-    go_on(app, order, cuts=0.4)
+    go_on(app, rng, cuts=0.4)
     assert all(told(app, n)[redis_interface.USER] for n in numbers)
     assert set(app.kept.handed) == {f"relation-{n}" for n in numbers}
     for number in numbers:
@@ -464,33 +464,33 @@ def test_ten_come_and_go_at_once_whoever_dies_in_between(seed: int):
     assert len(set(app.in_use.values())) == 10
     for number in numbers:
         app.part(number)
-        if order.random() < 0.5:
-            app.hook(order.choice(HOSTS), order.randrange(6))
-    go_on(app, order, cuts=0.4)
+        if rng.random() < 0.5:
+            app.hook(rng.choice(HOSTS), rng.randrange(6))
+    go_on(app, rng, cuts=0.4)
     assert app.relation_users() == {host: set() for host in HOSTS}
     assert app.kept.handed == {} and app.kept.secret.relation_users == ()
     assert app.kept.secret.passwords.keys() == CREDENTIALS.passwords.keys()
 
 
-def with_two_served(order: random.Random) -> Application:
-    """Return an application with two clients that have taken their users."""
+def with_two_served(rng: random.Random) -> Application:
+    """Return an application with two clients that have read their credentials."""
     app = Application()
     numbers = [app.relate("one"), app.relate("two")]
-    go_on(app, order)
+    go_on(app, rng)
     for number in numbers:
         app.client_hook(number)
     return app
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_a_password_changes_and_the_one_that_a_client_has_is_always_right(seed: int):
-    order = random.Random(seed)
-    app = with_two_served(order)
+def test_client_password_stays_valid_during_rotation(seed: int):
+    rng = random.Random(seed)
+    app = with_two_served(rng)
     before = dict(app.in_use)
     new = {"relation-1": "second", "default": "another-admin-pw"}
     app.kept.secret = password_rotation.begin(app.kept.secret, new).credentials
-    go_on(app, order, cuts=0.3)
-    # Nothing but the client itself ends the old one.
+    go_on(app, rng, cuts=0.3)
+    # The old password stays valid until this client confirms the new one.
     for _ in range(5):
         app.client_hook(2)
         for host in HOSTS:
@@ -499,7 +499,7 @@ def test_a_password_changes_and_the_one_that_a_client_has_is_always_right(seed: 
         assert "relation-1" in app.kept.secret.previous
         assert "default" not in app.kept.secret.previous
     app.client_hook(1)
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     assert app.kept.secret.previous == {} and app.kept.secret.next == {}
     assert app.in_use == {1: "second", 2: before[2]}
     wanted = {digest("second")}
@@ -507,20 +507,20 @@ def test_a_password_changes_and_the_one_that_a_client_has_is_always_right(seed: 
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_a_client_gets_another_password_once_for_each_that_it_does_not_want(seed: int):
-    order = random.Random(seed)
-    app = with_two_served(order)
+def test_requested_password_change_happens_once(seed: int):
+    rng = random.Random(seed)
+    app = with_two_served(rng)
     before = dict(app.in_use)
     app.kept.relations[1].unwanted = frozenset({"1"})
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     app.client_hook(1)
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     assert (told(app, 1)[redis_interface.TAKEN], told(app, 2)[redis_interface.TAKEN]) == ("2", "1")
     assert app.in_use[1] != before[1] and app.in_use[2] == before[2]
     assert app.kept.secret.previous == {} and app.kept.secret.next == {}
 
 
-def test_a_client_that_does_not_take_its_password_holds_up_no_other_rotation():
+def test_slow_client_does_not_block_other_rotations():
     app = Application()
     app.relate("slow")
     go_on(app, random.Random(0))
@@ -540,59 +540,59 @@ def test_a_client_that_does_not_take_its_password_holds_up_no_other_rotation():
     assert app.kept.secret.previous == {"relation-1": app.in_use[1]}
 
 
-def test_a_client_that_goes_while_its_password_changes_leaves_nothing():
+def test_relation_removed_during_rotation_is_cleaned_up():
     for hooks in range(8):
-        order = random.Random(hooks)
+        rng = random.Random(hooks)
         app = Application()
         number = app.relate("one")
-        go_on(app, order)
+        go_on(app, rng)
         app.client_hook(number)
         app.kept.secret = password_rotation.begin(
             app.kept.secret, {"relation-1": "second"}
         ).credentials
         for _ in range(hooks):
-            app.hook(order.choice(HOSTS))
+            app.hook(rng.choice(HOSTS))
         app.part(number)
-        go_on(app, order)
+        go_on(app, rng)
         assert app.relation_users() == {host: set() for host in HOSTS}
         assert (app.kept.handed, app.kept.secret.previous, app.kept.secret.next) == ({}, {}, {})
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_a_unit_that_was_down_has_the_users_when_it_starts(seed: int):
-    order = random.Random(seed)
+def test_restarted_unit_gets_users_created_while_down(seed: int):
+    rng = random.Random(seed)
     app = Application()
     app.stop_pod(H2)
     number = app.relate("one")
     for _ in range(40):
-        app.hook(order.choice([H0, H1]), order.randrange(8) if order.random() < 0.3 else None)
+        app.hook(rng.choice([H0, H1]), rng.randrange(8) if rng.random() < 0.3 else None)
     assert redis_interface.USER in told(app, number)
     app.client_hook(number)
     app.start_pod(H2)
     app.check()
-    go_on(app, order)
+    go_on(app, rng)
     assert app.relation_users() == {host: {"relation-1"} for host in HOSTS}
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_the_door_is_open_only_while_somebody_needs_it(seed: int):
-    order = random.Random(seed)
+def test_passwordless_access_lasts_only_while_needed(seed: int):
+    rng = random.Random(seed)
     app = Application(open_to=frozenset({"old"}))
     new = app.relate("new")
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     assert app.open_accounts() == set() and app.kept.secret.anonymous is None
     old = app.relate("old", old_0=False)
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     assert all(app.is_open(host) for host in HOSTS)
     assert (
         redis_interface.USER not in told(app, old) and told(app, old)[redis_interface.LEADER_HOST]
     )
     assert told(app, new)[redis_interface.USER]
     app.kept.relations[old].can["old/1"] = True
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     assert all(app.is_open(host) for host in HOSTS) and redis_interface.USER in told(app, old)
     app.kept.relations[old].can["old/0"] = True
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     assert app.open_accounts() == set()
     for nodes in app.nodes.values():
         known = nodes[c.REDIS].accepted

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When a change of tls-auth-clients or tls-client-ca is recorded, and when it has been applied."""
+"""Rollout of changes to tls-auth-clients and tls-client-ca."""
 
 from dataclasses import replace
 
@@ -35,7 +35,7 @@ def is_recorded(state: ClusterState, before: ClientPolicy, chosen: ClientPolicy)
 
 
 @pytest.mark.parametrize(("before", "chosen", "widens"), CHANGES)
-def test_only_a_change_that_admits_more_clients_waits(before, chosen, widens: bool):
+def test_only_relaxing_policy_is_deferred(before, chosen, widens: bool):
     invalid = replace(at_rest(), config=replace(at_rest().config, problem="wrong"))
     for state in (invalid, exposed(), reported(exposed("false")), exposed("false", CLOSING)):
         assert is_recorded(state, before, chosen) is not widens
@@ -43,7 +43,7 @@ def test_only_a_change_that_admits_more_clients_waits(before, chosen, widens: bo
         assert is_recorded(state, before, chosen)
 
 
-def test_a_removed_ca_is_shown_until_the_last_sentinel_has_dropped_it():
+def test_ca_removal_is_pending_until_last_sentinel_applies_it():
     clients = MutualTlsView(ONE, ONE, internal=InternalCertificate("cert", "key"))
     now = ServedCertificate("a", digest(f"ca\ncert{FIRST}"), ClientAuth.REQUIRES)
     done = TlsRecord(Mode.TLS, ("ca",), redis=now, sentinel=now)

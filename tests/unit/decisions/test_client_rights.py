@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When a unit sets a client's user again although its passwords are right."""
+"""Reapplying the ACL rules of a client user whose password is unchanged."""
 
 from __future__ import annotations
 
@@ -38,24 +38,24 @@ def state(modules: set[str], fitted: set[str], **digests: set[str]) -> ClusterSt
     [
         (state(set(), set()), []),
         (state({"search"}, {TENANT, "jobs"}), []),
-        # A leader of an earlier revision has created them.
+        # A leader on an older revision created these users.
         (state({"search"}, {"jobs"}), [TENANT]),
         (state(set(), set(), jobs={acl.digest("another"), "0" * 32 + "a" * 32}), ["jobs"]),
     ],
 )
-def test_a_user_with_other_rights_is_set_again(found: ClusterState, users: list[str]):
+def test_user_with_outdated_acl_is_updated(found: ClusterState, users: list[str]):
     assert [*password_rotation.unit_steps(found)] == [SetUser(c.REDIS, name) for name in users]
     assert password_rotation.by_hand(found) is None
 
 
-def test_a_password_that_was_changed_by_hand_is_reported_and_stays():
+def test_manually_changed_password_is_reported_and_kept():
     found = state({"search"}, {TENANT}, jobs={acl.digest("by hand")})
     assert [*password_rotation.unit_steps(found)] == []
     assert "jobs" in str(password_rotation.by_hand(found))
 
 
-def test_stored_users_with_chosen_rights_get_the_rights_of_this_revision():
-    """The rows are those that 210abee writes."""
+def test_stored_custom_users_get_current_acl_rules():
+    """The stored rows are those written by release 210abee."""
     digest = acl.digest("another")
     stored = passwords.content(CREDENTIALS) | {
         "operator-users": f'[{{"digests": ["{digest}"], "name": "jobs", "rules": "~* &* +@all"}}]',

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When the end of an append-only file may be cut off."""
+"""When a corrupt AOF may be truncated."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from core.pod import AofDamage
 from decisions.recovery import damaged, why_no_repair
 from tests.unit.support.states import at_rest
 
-LOG = ("appendonly.aof.1.incr.aof", "Bad file format")
-END, WHOLE = AofDamage(512, 4096, *LOG), AofDamage(4096, 4096, *LOG)
+AOF = ("appendonly.aof.1.incr.aof", "Bad file format")
+END, WHOLE = AofDamage(512, 4096, *AOF), AofDamage(4096, 4096, *AOF)
 
 
-def test_nothing_is_said_of_a_sound_file():
+def test_intact_aof_has_no_status():
     assert damaged(at_rest()) is None
 
 
@@ -29,11 +29,11 @@ def test_nothing_is_said_of_a_sound_file():
     ],
     ids=["sound", "another number", "all", "nothing to save"],
 )
-def test_no_other_bytes_go_than_the_operator_has_confirmed(
+def test_repair_needs_exact_byte_count_and_salvageable_data(
     found: AofDamage | None, confirmed: int, reason: str
 ):
     assert reason in str(why_no_repair(at_rest().with_volume(damage=found), confirmed))
 
 
-def test_what_is_confirmed_is_cut_off():
+def test_confirmed_repair_is_allowed():
     assert why_no_repair(at_rest().with_volume(damage=END), 512) is None

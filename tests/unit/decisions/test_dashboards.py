@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The dashboards, and what those who show them are told."""
+"""The Grafana dashboards and their relation data."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ NUMBER = 41
 FILES = {path.stem: path.read_text() for path in sorted(DASHBOARDS_FOLDER.glob("*.json"))}
 
 
-def seen(published: str = "") -> ClusterState:
+def make_state(published: str = "") -> ClusterState:
     related = RelationView(NUMBER, app_data={DASHBOARDS: published})
     state = at_rest(host=H0, is_leader=True)
     return replace(
@@ -45,36 +45,36 @@ def panels(stem: str) -> Iterator[dict[str, Any]]:
     yield from json.loads(FILES[stem])["panels"]
 
 
-def test_there_is_one_for_the_application_and_one_for_a_node():
+def test_application_and_node_dashboards_exist():
     assert set(FILES) == {"redis", "redis-node"}
 
 
 @pytest.mark.parametrize("stem", FILES)
-def test_grafana_knows_all_that_a_dashboard_says(stem: str):
-    """What its own models do not know is lost when they read a dashboard and write it again."""
+def test_dashboard_uses_only_known_grafana_fields(stem: str):
+    """A round trip through Grafana's SDK drops any field that Grafana does not know."""
     pytest.importorskip("grafana_foundation_sdk", reason="it needs Python 3.11")
     from grafana_foundation_sdk.cog.encoder import JSONEncoder
     from grafana_foundation_sdk.models.dashboard import Dashboard
 
     ours = json.loads(FILES[stem])
     theirs = json.loads(JSONEncoder().encode(Dashboard.from_json(ours)))
-    assert list(unknown(ours, theirs)) == []
+    assert list(differences(ours, theirs)) == []
 
 
-def unknown(ours: Any, theirs: Any, path: str = "") -> Iterator[str]:
-    """Yield where one value says what another does not say, or says otherwise."""
+def differences(ours: Any, theirs: Any, path: str = "") -> Iterator[str]:
+    """Yield the paths in ``ours`` that are missing or different in ``theirs``."""
     if isinstance(ours, dict) and isinstance(theirs, dict):
         for key, value in ours.items():
-            yield from unknown(value, theirs.get(key, "absent"), f"{path}/{key}")
+            yield from differences(value, theirs.get(key, "absent"), f"{path}/{key}")
     elif isinstance(ours, list) and isinstance(theirs, list) and len(ours) == len(theirs):
         for number, (one, other) in enumerate(zip(ours, theirs, strict=True)):
-            yield from unknown(one, other, f"{path}/{number}")
+            yield from differences(one, other, f"{path}/{number}")
     elif ours != theirs:
         yield f"{path}: {ours!r}"
 
 
-def test_each_is_offered_as_the_library_of_grafana_reads_it():
-    offered = json.loads(logs_and_dashboards.dashboards(seen()))
+def test_dashboards_are_published_in_grafana_library_format():
+    offered = json.loads(logs_and_dashboards.dashboards(make_state()))
     assert set(offered) == {"templates", "uuid"}
     for stem, text in FILES.items():
         each = offered["templates"][f"file:{stem}"]
@@ -91,18 +91,18 @@ def test_each_is_offered_as_the_library_of_grafana_reads_it():
         assert each["dashboard_alt_uid"] == uid
 
 
-def test_it_is_published_once_and_again_when_it_differs():
-    offered = logs_and_dashboards.dashboards(seen())
+def test_dashboards_are_republished_only_on_change():
+    offered = logs_and_dashboards.dashboards(make_state())
     step = PublishAppData(c.DASHBOARDS_RELATION, NUMBER, ((DASHBOARDS, offered),))
     for text in ("", "{", "{}", offered.replace("redis", "other")):
-        assert list(logs_and_dashboards.leader_steps(seen(text))) == [step]
-        follower = replace(seen(text), is_leader=False)
-        assert list(logs_and_dashboards.leader_steps(follower)) == []
-    assert list(logs_and_dashboards.leader_steps(seen(offered))) == []
+        assert list(logs_and_dashboards.leader_steps(make_state(text))) == [step]
+        non_leader = replace(make_state(text), is_leader=False)
+        assert list(logs_and_dashboards.leader_steps(non_leader)) == []
+    assert list(logs_and_dashboards.leader_steps(make_state(offered))) == []
 
 
 @pytest.mark.parametrize("stem", FILES)
-def test_a_dashboard_is_whole(stem: str):
+def test_panels_have_required_fields(stem: str):
     board = json.loads(FILES[stem])
     ids = [panel["id"] for panel in panels(stem)]
     assert len(ids) == len(set(ids))
@@ -118,7 +118,7 @@ def test_a_dashboard_is_whole(stem: str):
 
 
 @pytest.mark.parametrize("stem", FILES)
-def test_no_two_panels_lie_on_each_other(stem: str):
+def test_panels_do_not_overlap(stem: str):
     taken: set[tuple[int, int]] = set()
     for panel in panels(stem):
         at = panel["gridPos"]
@@ -132,7 +132,7 @@ def test_no_two_panels_lie_on_each_other(stem: str):
         taken |= cells
 
 
-def test_the_databag_has_them(juju: Juju):
+def test_relation_created_publishes_dashboards(juju: Juju):
     viewer = testing.Relation(c.DASHBOARDS_RELATION, id=NUMBER, remote_app_name="grafana")
 
     def created(on: Any, state: testing.State) -> Any:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""More databases: who starts anew, and when."""
+"""The rolling restart that raises the number of databases."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from decisions import restarts, server_setup, upgrade
 from errors import ErrorKind
 from tests.unit.support.states import H0, H1, H2, SETTINGS, at_rest, replica
 
-AGAIN = Requeue("Redis is being restarted to apply databases")
+REQUEUE = Requeue("Redis is being restarted to apply databases")
 READY = {"propagation-error-behavior": "panic-on-replicas"}
 
 
@@ -28,7 +28,7 @@ def leader_steps(state: ClusterState) -> list:
 def state(
     *has: int, host: str = H0, to: int = 32, restarting: str = "", ready: bool = False
 ) -> ClusterState:
-    """Return an application that is to have so many, and whose units have these."""
+    """Return a state with a target of ``to`` databases and each unit's current count."""
     rest = at_rest(host=host, is_leader=host == H0)
     views = {
         h: replace(
@@ -40,54 +40,54 @@ def state(
     return replace(rest, redis=views, config=config, restarting=restarting, initialised=True)
 
 
-def test_the_leader_records_the_number_once():
+def test_leader_records_database_count_once():
     rest = state(16, 16, 16, to=16)
     assert leader_steps(rest) == []
     more = Config(databases=16, more_databases=32)
-    assert leader_steps(replace(rest, config=more)) == [AGAIN], "see below"
+    assert leader_steps(replace(rest, config=more)) == [REQUEUE], "see below"
     asked = replace(state(16, 16, 16, to=16, ready=True), config=more)
-    assert leader_steps(asked) == [AGAIN, SetAppData(c.DATABASES_KEY, "32")]
+    assert leader_steps(asked) == [REQUEUE, SetAppData(c.DATABASES_KEY, "32")]
     recorded = replace(asked.config, is_recorded=True)
-    assert leader_steps(replace(asked, config=recorded)) == [AGAIN]
+    assert leader_steps(replace(asked, config=recorded)) == [REQUEUE]
     disturbed = replace(asked, redis={**asked.redis, H1: replica(H0, link_up=False)})
-    assert leader_steps(disturbed) == [AGAIN]
+    assert leader_steps(disturbed) == [REQUEUE]
 
 
-def test_where_no_redis_can_start_the_number_is_recorded_at_once():
+def test_count_is_recorded_immediately_if_no_redis_can_start():
     more = Config(databases=16, more_databases=32)
     none = replace(state(16, 16, 16, to=16), redis={}, config=more)
-    assert leader_steps(none) == [AGAIN, SetAppData(c.DATABASES_KEY, "32")]
+    assert leader_steps(none) == [REQUEUE, SetAppData(c.DATABASES_KEY, "32")]
     recorded = replace(none, config=replace(more, is_recorded=True))
-    assert leader_steps(recorded) == [AGAIN]
+    assert leader_steps(recorded) == [REQUEUE]
     cut_off = replace(none, sentinels={H0: none.sentinels[H0]})
-    assert leader_steps(cut_off) == [AGAIN]
+    assert leader_steps(cut_off) == [REQUEUE]
     loading = replace(none, redis_refusals={H0: ErrorKind.LOADING})
-    assert leader_steps(loading) == [AGAIN]
+    assert leader_steps(loading) == [REQUEUE]
 
 
-def test_nobody_begins_before_all_would_rather_end_than_write_into_another_database():
+def test_restart_waits_until_replicas_panic_on_propagation_errors():
     for host in (H0, H1, H2):
         (first, *_) = restarts.unit_steps(state(16, 16, 16, host=host, restarting=host))
         assert first == SetRedis(host, "propagation-error-behavior", "panic-on-replicas")
-    assert leader_steps(state(16, 16, 16)) == [AGAIN]
+    assert leader_steps(state(16, 16, 16)) == [REQUEUE]
 
 
 @pytest.mark.parametrize(
     ("has", "turn"), [((16, 16, 16), H1), ((16, 32, 16), H2), ((16, 32, 32), H0)]
 )
-def test_the_primary_is_the_last(has: tuple[int, int, int], turn: str):
+def test_primary_restarts_last(has: tuple[int, int, int], turn: str):
     assert leader_steps(state(*has, ready=True)) == [
-        AGAIN,
+        REQUEUE,
         SetAppData(c.REDIS_RESTART_KEY, turn),
     ]
-    assert leader_steps(state(*has, restarting=turn, ready=True)) == [AGAIN]
+    assert leader_steps(state(*has, restarting=turn, ready=True)) == [REQUEUE]
     own = state(*has, host=turn, restarting=turn, ready=True)
     assert [*restarts.unit_steps(own)] == [RestartRedis()]
     other = next(h for h in (H0, H1, H2) if h != turn)
     assert [*restarts.unit_steps(state(*has, host=other, restarting=turn, ready=True))] == []
 
 
-def test_the_only_copy_in_memory_is_not_lost_for_it():
+def test_single_unit_without_persistence_does_not_restart():
     config = Config(more_databases=32, persistence="none")
     alone = replace(at_rest(1), config=config, initialised=True)
     assert leader_steps(alone) == []
@@ -99,7 +99,7 @@ def test_the_only_copy_in_memory_is_not_lost_for_it():
     assert leader_steps(behind) == []
 
 
-def test_whoever_has_an_order_looks_whether_it_may_end_by_now():
+def test_lock_holder_restarts_only_when_safe():
     own = state(16, 32, 32, restarting=H0, ready=True)
     alone = replace(own.redis[H0], connected_replicas=0)
     for other in (
@@ -108,22 +108,22 @@ def test_whoever_has_an_order_looks_whether_it_may_end_by_now():
         replace(own, redis={**own.redis, H0: alone}),
         replace(own, redis={**own.redis, H0: replace(alone, handover_claims=1)}),
     ):
-        assert [*restarts.unit_steps(other)] == [AGAIN]
+        assert [*restarts.unit_steps(other)] == [REQUEUE]
 
 
-def test_a_single_unit_has_all_in_its_file_before():
+def test_single_unit_waits_for_aof_rewrite():
     view = {"databases": "16", **READY, **SETTINGS}
     rest = replace(at_rest(1), config=Config(databases=32), initialised=True, restarting=H0)
     for is_rewritten in (False, True):
         redis = replace(rest.redis[H0], settings=view, rewrites_log=not is_rewritten)
-        wanted = [RestartRedis()] if is_rewritten else [AGAIN]
+        wanted = [RestartRedis()] if is_rewritten else [REQUEUE]
         assert [*restarts.unit_steps(replace(rest, redis={H0: redis}))] == wanted
 
 
-def test_it_is_over_when_all_have_them():
+def test_lock_is_released_when_all_units_have_restarted():
     assert leader_steps(state(32, 32, 32, restarting=H0)) == [SetAppData(c.REDIS_RESTART_KEY, "")]
     assert restarts.status(state(32, 32, 32)) is None
 
 
-def test_no_refresh_begins_meanwhile():
-    assert upgrade.why_not_now(state(32, 16, 16)) == AGAIN.reason
+def test_pending_restart_prevents_refresh():
+    assert upgrade.why_not_now(state(32, 16, 16)) == REQUEUE.reason

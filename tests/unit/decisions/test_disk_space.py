@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When a volume is too small."""
+"""Warnings about a volume that is too small."""
 
 from dataclasses import replace
 
@@ -27,22 +27,22 @@ def state(free: int, **redis) -> ClusterState:
         (300, 300, False),
         (300, 600, False),
         (400, 400, True),
-        # Data that compresses well, and a small file at the point of its rewrite.
+        # Highly compressible data, and a small dataset whose AOF is about to be rewritten.
         (900, 100, False),
         (1, 700, False),
     ],
 )
-def test_the_status_warns_before_a_rewrite_would_fail(data: int, file: int, warns: bool):
+def test_status_warns_before_rewrite_would_fail(data: int, file: int, warns: bool):
     seen = state(1024 - file, dataset_bytes=data * MIB, aof_bytes=file * MIB)
     assert bool(disk_space.too_small_for_data(seen)) == warns
 
 
-def test_the_new_file_of_a_rewrite_causes_no_warning():
+def test_running_rewrite_causes_no_warning():
     seen = state(150, dataset_bytes=300 * MIB, aof_bytes=600 * MIB, rewrites_log=True)
     assert disk_space.too_small_for_data(seen) is None
 
 
-def test_the_default_volume_is_too_small_for_a_container_of_4_gib():
+def test_default_volume_is_too_small_for_4_gib_container():
     seen = state(1024, settings={"maxmemory": str(4096 * MIB * 60 // 100)})
     assert "1024 MiB" in (text := str(disk_space.too_small_for_maxmemory(seen))) and "9830" in text
     cache = replace(seen, config=Config(persistence="none"))
@@ -50,7 +50,7 @@ def test_the_default_volume_is_too_small_for_a_container_of_4_gib():
         assert disk_space.too_small_for_maxmemory(other) is None
 
 
-def test_a_primary_with_a_full_volume_is_not_called_down():
-    said = health.why_primary_is_down(state(0, persists=False), H0, replicas=())
-    assert said.startswith("The primary redis-k8s/0 cannot write to its volume")
-    assert reference.has("waiting", said)
+def test_primary_with_full_volume_is_not_reported_down():
+    message = health.why_primary_is_down(state(0, persists=False), H0, replicas=())
+    assert message.startswith("The primary redis-k8s/0 cannot write to its volume")
+    assert reference.has("waiting", message)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When the application is exposed, with which addresses, and when it is closed again."""
+"""Creation, addresses and removal of the external Services."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ CLOSED = password_rotation.with_relation_users(OPENED, {}, (), AnonymousAccess("
 
 
 def recorded(state: ClusterState) -> ExposureRecord:
-    """Return the record after the leader's steps."""
+    """Return the exposure record after the leader's steps."""
     for step in external_access.leader_steps(state):
         assert isinstance(step, SetAppData) and step.key == c.EXPOSURE_KEY
         return ExposureRecord.decode(step.text)
@@ -61,13 +61,13 @@ def for_agent(state: ClusterState) -> dict | None:
     return json.loads(cluster_json.text).get("external")
 
 
-def test_without_the_option_nothing_is_recorded_or_asked_of_the_pod_agent():
+def test_unexposed_application_needs_no_steps():
     state = exposed("false", NONE, keepers=())
     assert plan.next_steps(state) == ()
     assert for_agent(state) is None and external_access.action_results(state) == {}
 
 
-def test_the_leader_records_the_type_and_only_its_pod_agent_keeps_the_services():
+def test_only_leader_agent_manages_services():
     assert recorded(exposed(record=NONE, keepers=())) == ASKED
     state = exposed(record=ASKED, keepers=())
     assert plan.next_steps(state) == (SetUnitData(c.EXPOSURE_KEY, "keeper"),)
@@ -77,7 +77,7 @@ def test_the_leader_records_the_type_and_only_its_pod_agent_keeps_the_services()
     assert pod_files.fingerprint(other) != pod_files.fingerprint(state)
 
 
-def test_no_service_is_made_by_a_record_that_a_failing_hook_takes_back():
+def test_uncommitted_record_creates_no_service():
     state = exposed(record=ASKED, keepers=())
     state = replace(state, exposure=replace(state.exposure, is_committed=False))
     assert for_agent(state) is None
@@ -87,7 +87,7 @@ def test_no_service_is_made_by_a_record_that_a_failing_hook_takes_back():
 @pytest.mark.parametrize(
     ("kind", "expected"), [("LoadBalancer", {"a.b/c_d": "1"}), ("NodePort", {})]
 )
-def test_annotations_are_for_load_balancers_alone(kind: str, expected: dict[str, str]):
+def test_annotations_apply_only_to_load_balancers(kind: str, expected: dict[str, str]):
     state = exposed(kind.lower(), ExposureRecord(kind))
     accepted = {**state.config.accepted, "loadbalancer-extra-annotations": '{"a.b/c_d": "1"}'}
     state = replace(state, config=replace(state.config, accepted=accepted))
@@ -96,7 +96,7 @@ def test_annotations_are_for_load_balancers_alone(kind: str, expected: dict[str,
 
 
 def with_tls(state: ClusterState, *plain: str) -> ClusterState:
-    """Return a state with ``enable-tls``, in which all hosts but these serve TLS."""
+    """Return a state with ``enable-tls``, in which all hosts except ``plain`` serve TLS."""
     served = {h: PLAIN if h in plain else ServedCertificate("a", "b") for h in state.planned}
     records = {h: TlsRecord(Mode.TLS, redis=each, sentinel=each) for h, each in served.items()}
     own = served[state.host]
@@ -137,7 +137,7 @@ PENDING = {
 
 @pytest.mark.parametrize("before", [NONE, ExposureRecord("NodePort")], ids=["closed", "open"])
 @pytest.mark.parametrize("what", PENDING)
-def test_services_wait_for_what_protects_redis(what: str, before: ExposureRecord):
+def test_services_wait_for_pending_security_changes(what: str, before: ExposureRecord):
     option, pending = PENDING[what]
     state = pending(exposed(record=before))
     assert recorded(state) == before
@@ -145,7 +145,7 @@ def test_services_wait_for_what_protects_redis(what: str, before: ExposureRecord
     assert recorded(pending(exposed("false"))) == CLOSING
 
 
-def test_services_that_open_behind_tls_keep_it_on_until_they_are_gone():
+def test_tls_stays_on_until_services_are_deleted():
     assert recorded(with_tls(exposed(record=NONE))) == replace(ASKED, needs_tls=True)
     assert recorded(with_tls(exposed(), H2)) == OPEN
     closing = recorded(with_tls(exposed("false", replace(OPEN, needs_tls=True))))
@@ -153,7 +153,7 @@ def test_services_that_open_behind_tls_keep_it_on_until_they_are_gone():
     assert recorded(reported(with_tls(exposed("false", closing)), is_closed=True)) == NONE
 
 
-def test_tls_goes_off_behind_open_services_once_they_are_as_asked():
+def test_disabling_tls_waits_for_services_to_match_spec():
     def kept(option: str) -> ClusterState:
         state = with_tls(exposed(option, replace(OPEN, needs_tls=True)))
         return replace(state, config=replace(state.config, is_tls_kept=True))
@@ -170,7 +170,7 @@ def test_tls_goes_off_behind_open_services_once_they_are_as_asked():
 
 
 @pytest.mark.parametrize(("option", "after"), [("loadbalancer", OPEN), ("false", CLOSING)])
-def test_tls_goes_off_without_a_report_if_the_leader_has_no_certificate_to_start_with(
+def test_leader_without_certificate_disables_tls_without_report(
     option: str, after: ExposureRecord
 ):
     state = with_tls(exposed(option, replace(after, needs_tls=True)))
@@ -181,7 +181,7 @@ def test_tls_goes_off_without_a_report_if_the_leader_has_no_certificate_to_start
     assert recorded(replace(state, config=replace(state.config, problem="invalid"))).needs_tls
 
 
-def test_services_that_an_earlier_application_has_left_are_closed_or_taken_over():
+def test_leftover_services_are_deleted_or_adopted():
     def with_leftover(state: ClusterState) -> ClusterState:
         return replace(state, service=replace(state.service, has_external=True))
 
@@ -191,7 +191,7 @@ def test_services_that_an_earlier_application_has_left_are_closed_or_taken_over(
     assert recorded(with_leftover(exposed())) == OPEN
 
 
-def test_reported_addresses_are_recorded_and_shown_by_any_unit():
+def test_reported_addresses_are_recorded_and_shown():
     assert recorded(reported(exposed(record=ASKED), primary=PRIMARY, replicas=REPLICAS)) == OPEN
     assert external_access.action_results(replace(exposed(), is_leader=False)) == {
         "external-endpoints": "203.0.113.1:6379",
@@ -199,12 +199,12 @@ def test_reported_addresses_are_recorded_and_shown_by_any_unit():
     }
 
 
-def test_addresses_stay_while_kubernetes_or_the_pod_agent_says_nothing():
+def test_addresses_stay_without_report():
     assert recorded(exposed()) == OPEN
     assert recorded(reported(exposed(), is_known=False, error="timeout")) == OPEN
 
 
-def test_certificates_keep_the_names_of_some_former_nodes():
+def test_certificate_keeps_limited_number_of_former_node_addresses():
     record = ExposureRecord("NodePort")
     for number in range(40):
         addresses = ("[2001:db8::1]:30001", f"10.2.0.{number}:30001")
@@ -215,7 +215,7 @@ def test_certificates_keep_the_names_of_some_former_nodes():
     assert fewer.names == record.names
 
 
-def test_it_is_closed_once_the_pod_agent_finds_no_service():
+def test_closing_ends_when_agent_finds_no_service():
     assert recorded(exposed("false")) == CLOSING
     state = exposed("false", CLOSING)
     assert (for_agent(state) or {})["type"] == ""
@@ -224,10 +224,10 @@ def test_it_is_closed_once_the_pod_agent_finds_no_service():
     assert recorded(reported(state, is_closed=True)) == NONE
 
 
-def test_a_former_leader_has_to_let_go_before_it_counts_as_closed():
+def test_closing_waits_for_former_leader():
     state = reported(exposed("false", CLOSING, keepers=(H1,)), is_closed=True)
     assert recorded(state) == CLOSING
-    # Its pod agent may have made a Service since that report.
+    # The former leader's pod agent may have created a Service since the report.
     assert recorded(exposed("false", CLOSING, keepers=(), base=state)) == CLOSING
     former = exposed(keepers=(H1,), base=at_rest(host=H1, is_leader=False))
     assert list(external_access.unit_steps(former)) == [SetUnitData(c.EXPOSURE_KEY, "")]
@@ -235,18 +235,18 @@ def test_a_former_leader_has_to_let_go_before_it_counts_as_closed():
     assert list(external_access.unit_steps(outdated)) == []
 
 
-def test_exposing_is_refused_while_clients_without_a_password_are_admitted():
+def test_passwordless_access_prevents_exposure():
     state = replace(with_old_client(exposed(record=NONE, keepers=())), credentials=OPENED)
     assert recorded(state) == NONE and for_agent(state) is None
     assert shown(state) == ("blocked", messages.EXPOSE_WHILE_OPEN.format(apps="old"))
 
 
-def test_asked_for_both_at_once_it_is_not_exposed():
+def test_passwordless_access_wins_if_requested_with_exposure():
     state = with_old_client(exposed(record=NONE, keepers=()))
     assert opens_redis(state) and recorded(state) == NONE
 
 
-def test_exposing_waits_until_every_unit_asks_for_a_password_again():
+def test_exposure_waits_until_all_units_require_password():
     state = exposed(record=NONE, keepers=())
     assert recorded(replace(state, credentials=OPENED)) == NONE
     assert recorded(replace(state, clients=ClientsView(was_open=True))) == NONE
@@ -255,7 +255,7 @@ def test_exposing_waits_until_every_unit_asks_for_a_password_again():
     assert recorded(state.with_passwords(serials={**serials, H2: CLOSED.serial})) == ASKED
 
 
-def test_nobody_is_admitted_without_a_password_until_the_services_are_gone():
+def test_passwordless_access_waits_until_services_are_deleted():
     state = with_old_client(exposed())
     assert not opens_redis(state) and client_access.refused(state) == ("old",)
     assert shown(state) == ("blocked", messages.OLD_LIBRARY_EXPOSED.format(apps="old"))
@@ -266,7 +266,7 @@ def test_nobody_is_admitted_without_a_password_until_the_services_are_gone():
     assert opens_redis(with_old_client(exposed("false", NONE)))
 
 
-def test_exposing_without_tls_is_said():
+def test_exposure_without_tls_is_shown_in_status():
     state = exposed()
     assert shown(state) == ("active", messages.EXPOSED_PLAIN)
     assert external_access.plain_text_note(with_tls(state)) is None
@@ -279,6 +279,6 @@ def test_exposing_without_tls_is_said():
         ({"error": "quota", "is_known": False}, "waiting", messages.EXPOSE_FAILED),
     ],
 )
-def test_a_failure_is_shown_with_its_cause(report: dict, severity: str, text: str):
+def test_service_failure_is_shown_with_reason(report: dict, severity: str, text: str):
     state = reported(exposed(record=ASKED), **report)
     assert shown(state) == (severity, text.format(reason="quota"))

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Another primary in the place of one that is gone, and by order."""
+"""Failovers and switchovers that the leader initiates."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ from tests.unit.support.states import (
     with_sentinels,
 )
 
-# Revival after all were down
+# Recovery after a full outage
 
 
-def all_were_down(down_ms: int, priority: int = 0) -> ClusterState:
-    """Return a world whose primary did not come back, its replicas never in sync since."""
+def after_outage(down_ms: int, priority: int = 0) -> ClusterState:
+    """Return a state after a full outage: the primary is down and no replica has synced."""
     state = with_redis(at_rest(host=H1), h0=None)
     views = {
         h: replica(H0, link_up=False, priority=priority, settings=low(priority)) for h in (H1, H2)
@@ -45,49 +45,49 @@ def all_were_down(down_ms: int, priority: int = 0) -> ClusterState:
     return all_sentinels(with_sentinels(state, h0=None), primary_down_ms=down_ms)
 
 
-def test_the_old_primary_is_waited_for_first():
-    state = all_were_down(REVIVE_AFTER_MS - 1)
+def test_recovery_waits_for_old_primary_first():
+    state = after_outage(REVIVE_AFTER_MS - 1)
     assert "waiting for the primary to come back, since no replica was in sync" in reasons(state)
     assert acting_steps(state) == ()
 
 
-def test_then_the_newest_data_goes_on():
-    assert acting_steps(all_were_down(REVIVE_AFTER_MS)) == (AllowPromotion(H2),)
+def test_newest_data_is_promoted_after_timeout():
+    assert acting_steps(after_outage(REVIVE_AFTER_MS)) == (AllowPromotion(H2),)
 
 
-def test_of_equally_new_data_that_of_the_first_unit_goes_on():
-    state = replace(all_were_down(REVIVE_AFTER_MS), data_times={H1: 10.0, H2: 10.0})
+def test_lowest_unit_wins_tie():
+    state = replace(after_outage(REVIVE_AFTER_MS), data_times={H1: 10.0, H2: 10.0})
     assert acting_steps(state) == (AllowPromotion(H1),)
 
 
-def test_without_persistence_the_one_with_most_in_its_memory_goes_on():
-    """Whatever their volumes had before."""
-    state = replace(all_were_down(REVIVE_AFTER_MS), config=Config(persistence="none"))
+def test_data_in_memory_wins_without_persistence():
+    """Data on the volumes is ignored."""
+    state = replace(after_outage(REVIVE_AFTER_MS), config=Config(persistence="none"))
     old = replica(H0, link_up=False, priority=0, settings=low(0), has_keys=True)
     assert acting_steps(with_redis(state, h1=old)) == (AllowPromotion(H1),)
 
 
-def test_an_empty_unit_is_never_freed():
-    state = replace(all_were_down(REVIVE_AFTER_MS), data_times={})
+def test_empty_unit_is_never_promoted():
+    state = replace(after_outage(REVIVE_AFTER_MS), data_times={})
     assert acting_steps(state) == ()
-    # They followed the primary to its end, or began anew; there is nothing in them.
-    assert acting_steps(ran_on(state, h1=("a", 0), h2=("a", 0), has_keys=False)) == ()
+    # Replicas with a replication ID but no keys count as empty too.
+    assert acting_steps(with_offsets(state, h1=("a", 0), h2=("a", 0), has_keys=False)) == ()
 
 
-def test_nobody_is_freed_before_each_has_loaded_what_it_has():
-    """Where much data would be copied anyway the guarded start leaves that at first."""
+def test_promotion_waits_until_all_units_load_their_data():
+    """The pod agent defers loading a large AOF when it expects a full sync."""
     unread = replica(H0, link_up=False, priority=0, settings=low(0), has_log=False)
     for each in ("h1", "h2"):
-        state = with_redis(all_were_down(REVIVE_AFTER_MS), **{each: unread})
+        state = with_redis(after_outage(REVIVE_AFTER_MS), **{each: unread})
         assert acting_steps(state) == ()
         assert reasons(state)
-    loads = with_redis(all_were_down(REVIVE_AFTER_MS), h2=None)
+    loads = with_redis(after_outage(REVIVE_AFTER_MS), h2=None)
     assert acting_steps(loads) == (AllowPromotion(H1),)
     assert acting_steps(replace(loads, redis_refusals={H2: ErrorKind.LOADING})) == ()
 
 
-def ran_on(state: ClusterState, has_keys: bool = True, **streams: tuple[str, int]) -> ClusterState:
-    """Return the world with replicas that are so far in a stream of a primary that is gone."""
+def with_offsets(state: ClusterState, has_keys: bool = True, **streams: tuple[str, int]) -> ClusterState:
+    """Give replicas a (replication ID, offset) in the stream of the lost primary."""
     views = {
         h: replica(
             H0,
@@ -104,50 +104,50 @@ def ran_on(state: ClusterState, has_keys: bool = True, **streams: tuple[str, int
 
 
 @pytest.mark.parametrize("times", [{}, {H2: 20.0}])
-def test_of_those_that_never_restarted_the_one_that_is_furthest_goes_on(times):
-    """What was on a volume when its Redis started says nothing of what that has copied since."""
-    state = replace(all_were_down(REVIVE_AFTER_MS), data_times=times)
-    freed = acting_steps(ran_on(state, h1=("a", 101), h2=("a", 100)))
-    assert freed == (AllowPromotion(H1),)
+def test_highest_offset_wins_among_running_replicas(times):
+    """The volume's timestamp is from the start of Redis, and ignores later replication."""
+    state = replace(after_outage(REVIVE_AFTER_MS), data_times=times)
+    promotable = acting_steps(with_offsets(state, h1=("a", 101), h2=("a", 100)))
+    assert promotable == (AllowPromotion(H1),)
 
 
-def test_offsets_of_different_streams_are_not_compared():
-    """One that has not copied the last primary may count further, and lacks what that took."""
-    state = all_were_down(REVIVE_AFTER_MS)
-    freed = (AllowPromotion(H2),)
-    assert acting_steps(ran_on(state, h1=("a", 101), h2=("b", 1))) == freed
-    silent = ran_on(replace(state, data_times={}), h1=("a", 101))
+def test_offsets_of_different_replication_ids_are_not_compared():
+    """A replica of an earlier primary may have a higher offset but lack the latest writes."""
+    state = after_outage(REVIVE_AFTER_MS)
+    promotable = (AllowPromotion(H2),)
+    assert acting_steps(with_offsets(state, h1=("a", 101), h2=("b", 1))) == promotable
+    silent = with_offsets(replace(state, data_times={}), h1=("a", 101))
     assert acting_steps(with_redis(silent, h2=None)) == ()
 
 
-def test_who_was_freed_takes_over():
-    state = all_were_down(REVIVE_AFTER_MS)
-    freed = replica(H0, link_up=False, priority=100)
-    assert acting_steps(with_redis(state, h2=freed)) == (ForceFailover(H2),)
+def test_failover_is_forced_once_replica_is_eligible():
+    state = after_outage(REVIVE_AFTER_MS)
+    promotable = replica(H0, link_up=False, priority=100)
+    assert acting_steps(with_redis(state, h2=promotable)) == (ForceFailover(H2),)
 
 
-def test_a_unit_that_is_alone_may_be_the_one_that_is_cut_off():
-    state = all_were_down(REVIVE_AFTER_MS)
+def test_promotion_needs_majority_and_primary_down():
+    state = after_outage(REVIVE_AFTER_MS)
     for changes in ({"has_majority": False}, {"primary_down_ms": 0}):
         assert acting_steps(all_sentinels(state, **changes)) == ()
 
 
-# Replacing a primary that is not to stay, by the leader
+# The leader replaces a departing or removed primary
 
 
-def test_the_leader_lets_a_leaving_primary_hand_over_by_itself():
+def test_leader_lets_departing_primary_hand_over():
     state = leaving(at_rest(4, host=H1), H0)
     assert not any(isinstance(s, Handover) for s in acting_steps(state))
     assert "redis-k8s/0 is being removed and runs its own switchover" in reasons(state)
 
 
-def test_told_of_its_departure_the_leader_hands_over():
+def test_leader_hands_over_on_departed_event():
     state = replace(leaving(at_rest(4, host=H1), H0), trigger=Departure(H0))
     assert Handover(H0, H1) in acting_steps(state)
 
 
-def gone(state: ClusterState, *hosts: str) -> ClusterState:
-    """Return the world in which units are gone without a word; the primary was among them."""
+def without_units(state: ClusterState, *hosts: str) -> ClusterState:
+    """Return the state after ``hosts``, including the primary, vanish without running hooks."""
     state = replace(
         state,
         planned=tuple(h for h in state.planned if h not in hosts),
@@ -157,8 +157,8 @@ def gone(state: ClusterState, *hosts: str) -> ClusterState:
     return all_sentinels(state, primary_down_ms=6000, has_majority=False)
 
 
-def test_a_primary_that_is_gone_for_good_is_replaced_by_the_best_replica():
-    state = gone(at_rest(5, host=H3), H0, H1, H2)
+def test_removed_primary_is_replaced_by_best_replica():
+    state = without_units(at_rest(5, host=H3), H0, H1, H2)
     assert acting_steps(with_redis(state, h4=replica(H0, offset_bytes=101)))[-1] == ForceFailover(
         H4
     )
@@ -166,72 +166,72 @@ def test_a_primary_that_is_gone_for_good_is_replaced_by_the_best_replica():
 
 
 @pytest.mark.parametrize("leaves", [False, True])
-def test_two_that_follow_each_other_are_untied_in_favour_of_the_target(leaves: bool):
+def test_replication_cycle_is_resolved_to_handover_target(leaves: bool):
     """The target of a handover died before a Sentinel had seen its promotion."""
     state = leaving(at_rest(2, host=H1), H0) if leaves else at_rest(2, host=H1)
     state = all_sentinels(state, primary_down_ms=2000)
-    tied = with_redis(
+    cycle = with_redis(
         state,
         h0=replica(H1, link_up=False, has_keys=True),
         h1=replica(H0, link_up=False, priority=0, has_keys=True),
     )
-    assert AllowPromotion(H1) in acting_steps(tied)
-    freed = with_redis(tied, h1=replica(H0, link_up=False, priority=100, has_keys=True))
-    assert ForceFailover(H1) in acting_steps(freed)
+    assert AllowPromotion(H1) in acting_steps(cycle)
+    promotable = with_redis(cycle, h1=replica(H0, link_up=False, priority=100, has_keys=True))
+    assert ForceFailover(H1) in acting_steps(promotable)
     for other in (
-        all_sentinels(freed, failing_over=True),
-        # It came back empty.
-        with_redis(freed, h1=replica(H0, link_up=False)),
-        with_redis(freed, h1=primary()),
-        with_redis(freed, h1=None),
+        all_sentinels(promotable, failing_over=True),
+        # The target restarted without data.
+        with_redis(promotable, h1=replica(H0, link_up=False)),
+        with_redis(promotable, h1=primary()),
+        with_redis(promotable, h1=None),
     ):
         assert ForceFailover(H1) not in acting_steps(other)
 
 
-def test_data_that_is_on_its_way_out_is_waited_for_before_older_data_go_on():
-    state = replace(gone(at_rest(2, host=H1), H0), data_times={H1: 10.0})
+def test_departing_primary_is_awaited_before_promoting_older_data():
+    state = replace(without_units(at_rest(2, host=H1), H0), data_times={H1: 10.0})
     state = with_redis(state, h1=replica(H0, link_up=False, priority=0))
-    freed = AllowPromotion(H1)
-    assert freed in acting_steps(state)
-    # The unit of the old primary is there yet; only its pod is not.
+    promotable = AllowPromotion(H1)
+    assert promotable in acting_steps(state)
+    # The old primary's unit still exists, although its pod is down.
     leaves = replace(state, leaving=frozenset({H0}))
-    assert freed not in acting_steps(leaves)
+    assert promotable not in acting_steps(leaves)
     assert messages.WHY_NO_OTHER in reasons(leaves)
-    assert freed in acting_steps(all_sentinels(leaves, primary_down_ms=REVIVE_AFTER_MS))
+    assert promotable in acting_steps(all_sentinels(leaves, primary_down_ms=REVIVE_AFTER_MS))
 
 
-def test_the_last_unit_that_took_over_unheard_is_named_by_its_sentinel():
-    state = with_redis(gone(at_rest(2, host=H1), H0), h1=primary())
+def test_failover_is_forced_if_sentinel_missed_promotion():
+    state = with_redis(without_units(at_rest(2, host=H1), H0), h1=primary())
     assert acting_steps(state)[-1] == ForceFailover(H1)
-    awake = with_sentinels(state, h1=replace(state.sentinels[H1], primary_down_ms=0))
-    assert not any(isinstance(s, ForceFailover) for s in acting_steps(awake))
+    unaware = with_sentinels(state, h1=replace(state.sentinels[H1], primary_down_ms=0))
+    assert not any(isinstance(s, ForceFailover) for s in acting_steps(unaware))
 
 
-def test_nobody_is_forced_whose_sentinel_has_lost_its_state():
-    state = gone(at_rest(5, host=H3), H0, H1, H2)
+def test_forced_failover_skips_sentinel_that_lost_its_state():
+    state = without_units(at_rest(5, host=H3), H0, H1, H2)
     blank = replace(state.sentinels[H3], config_epoch=0)
     assert acting_steps(with_sentinels(state, h3=blank))[-1] == ForceFailover(H4)
 
 
-def test_the_quorum_is_lowered_before():
-    steps = acting_steps(gone(at_rest(5, host=H3), H0, H1, H2))
+def test_quorum_is_lowered_before_forced_failover():
+    steps = acting_steps(without_units(at_rest(5, host=H3), H0, H1, H2))
     assert steps.index(SetQuorum(H3, 2)) < steps.index(ForceFailover(H3))
 
 
-def test_nothing_is_forced_before_every_sentinel_that_stays_thinks_it_down():
-    state = gone(at_rest(5, host=H3), H0, H1, H2)
-    awake = with_sentinels(state, h4=replace(state.sentinels[H4], primary_down_ms=0))
+def test_forced_failover_waits_for_all_sentinels_to_report_down():
+    state = without_units(at_rest(5, host=H3), H0, H1, H2)
+    unaware = with_sentinels(state, h4=replace(state.sentinels[H4], primary_down_ms=0))
     assert (
         "some Sentinels have not noticed yet that the primary is down: redis-k8s/4"
-    ) in reasons(awake)
-    assert not any(isinstance(s, ForceFailover) for s in acting_steps(awake))
+    ) in reasons(unaware)
+    assert not any(isinstance(s, ForceFailover) for s in acting_steps(unaware))
     assert not any(
         isinstance(s, ForceFailover) for s in acting_steps(with_sentinels(state, h4=None))
     )
 
 
-def test_nobody_who_is_not_eligible_is_forced():
-    state = gone(at_rest(5, host=H3), H0, H1, H2)
+def test_ineligible_replica_is_not_forced():
+    state = without_units(at_rest(5, host=H3), H0, H1, H2)
     unfit = replica(H0, link_up=False, priority=0, settings=low(0))
     state = with_redis(state, h3=unfit, h4=unfit)
     state = replace(state, data_times={H3: 5.0, H4: 4.0})
@@ -239,8 +239,8 @@ def test_nobody_who_is_not_eligible_is_forced():
     assert AllowPromotion(H3) in acting_steps(state)
 
 
-def test_nobody_is_freed_before_every_unit_has_said_what_it_has():
-    state = gone(at_rest(5, host=H3), H0, H1, H2)
+def test_promotion_waits_for_data_reports_of_all_units():
+    state = without_units(at_rest(5, host=H3), H0, H1, H2)
     unfit = replica(H0, link_up=False, priority=0, settings=low(0))
     state = replace(with_redis(state, h3=unfit, h4=None), data_times={H3: 5.0})
     text = "waiting for all units to report their data: no answer from redis-k8s/4"
@@ -248,7 +248,7 @@ def test_nobody_is_freed_before_every_unit_has_said_what_it_has():
     assert AllowPromotion(H3) not in acting_steps(state)
 
 
-def test_an_old_primary_that_follows_already_needs_no_handover():
+def test_demoted_primary_needs_no_handover():
     state = leaving(at_rest(4, host=H1), H0)
     state = with_redis(state, h0=replica(H1), h1=primary())
     assert not any(isinstance(s, ForceFailover | Handover) for s in acting_steps(state))
@@ -258,15 +258,15 @@ def test_an_old_primary_that_follows_already_needs_no_handover():
 # Switchover
 
 
-def test_a_switchover_makes_the_unit_primary_that_was_asked_for():
+def test_switchover_hands_over_to_requested_unit():
     assert acting_steps(replace(at_rest(), trigger=Switchover(H2))) == (Handover(H0, H2),)
 
 
-def test_a_switchover_to_whichever_takes_the_first_that_is_fit():
+def test_switchover_without_target_picks_first_candidate():
     assert acting_steps(replace(at_rest(), trigger=Switchover(None))) == (Handover(H0, H1),)
 
 
-def test_a_switchover_to_a_unit_that_is_not_in_sync_waits():
+def test_switchover_waits_for_target_to_sync():
     state = replace(at_rest(), trigger=Switchover(H2))
     state = with_redis(state, h2=replica(H0, link_up=False))
     assert acting_steps(state) == ()
@@ -288,13 +288,13 @@ def test_a_switchover_to_a_unit_that_is_not_in_sync_waits():
         ),
     ],
 )
-def test_why_a_unit_cannot_take_over_is_told(changed, unfit):
+def test_unsuitable_target_is_reported_with_reason(changed, unfit):
     state = with_redis(replace(at_rest(), trigger=Switchover(H2)), **changed)
     assert messages.WHY_NOBODY_FIT.format(units=unfit) in reasons(state)
     assert reference.has("reason", unfit)
 
 
-def test_why_a_unit_that_starts_cannot_take_over_is_told():
+def test_loading_target_is_reported():
     state = with_redis(replace(at_rest(), trigger=Switchover(H2)), h2=None)
     loads = replace(state, redis_refusals={H2: ErrorKind.LOADING})
     assert messages.WHY_NOBODY_FIT.format(units="redis-k8s/2 is loading its data") in reasons(
@@ -312,21 +312,21 @@ def test_why_a_unit_that_starts_cannot_take_over_is_told():
         ),
     ],
 )
-def test_what_sentinel_lacks_to_have_its_unit_take_over_is_told(view, unfit):
+def test_unsuitable_target_sentinel_is_reported(view, unfit):
     state = with_sentinels(replace(at_rest(), trigger=Switchover(H2)), h2=view)
     assert messages.WHY_NOBODY_FIT.format(units=unfit) in reasons(state)
     assert reference.has("reason", unfit)
 
 
-def test_where_nobody_else_stays_that_is_told():
+def test_single_unit_switchover_reports_no_candidate():
     state = replace(at_rest(1), trigger=Switchover(None))
     assert reasons(state) == [messages.WHY_NOBODY_FIT.format(units=messages.UNFIT_NOBODY)]
 
 
-def test_a_switchover_to_the_primary_is_done():
+def test_switchover_to_current_primary_does_nothing():
     assert acting_steps(replace(at_rest(), trigger=Switchover(H0))) == ()
 
 
-def test_a_switchover_is_the_leaders():
+def test_switchover_requires_leader():
     state = replace(at_rest(host=H1, is_leader=False), trigger=Switchover(H1))
     assert acting_steps(state) == ()

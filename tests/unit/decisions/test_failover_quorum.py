@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""When the option failover-quorum applies, and what is said about it."""
+"""Activation and statuses of the ``failover-quorum`` option."""
 
 from dataclasses import replace
 
@@ -30,21 +30,21 @@ def recorded(seen: ClusterState) -> Activation:
     return Activation.decode(step.text)
 
 
-def test_nothing_is_recorded_or_said_without_the_option():
+def test_disabled_option_has_no_steps_or_status():
     assert list(failover_quorum.leader_steps(at_rest())) == []
     assert failover_quorum.note(at_rest()) is None
     assert failover_quorum.action_results(at_rest()) == {}
 
 
-def test_each_activation_has_a_new_number():
+def test_each_activation_gets_new_number():
     assert recorded(state(recorded=Activation())) == ON
     off = recorded(state(is_wanted=False))
     assert off == Activation(1, False)
     assert recorded(state(recorded=off)) == Activation(2, True)
 
 
-def test_only_the_leader_ends_an_activation():
-    # A unit that dropped its record alone would count as one that has lost its volume.
+def test_activation_lasts_until_leader_ends_it():
+    # A unit that dropped its record early would look as if it had lost its volume.
     assert state(is_wanted=False).failover_quorum.activation == 1
     assert state(recorded=Activation(1, False)).failover_quorum.activation == 0
 
@@ -57,7 +57,7 @@ def test_only_the_leader_ends_an_activation():
         (replace(state(), following=FollowingView(term=1)), "read-only"),
     ],
 )
-def test_the_status_says_when_it_cannot_apply(seen: ClusterState, reason: str):
+def test_status_explains_unmet_precondition(seen: ClusterState, reason: str):
     assert not recorded(seen).is_on
     assert reason in str(failover_quorum.note(seen))
 
@@ -72,14 +72,14 @@ def test_the_status_says_when_it_cannot_apply(seen: ClusterState, reason: str):
         (QuorumReport(H0, members=(H0,)), "does not see three"),
     ],
 )
-def test_it_is_in_effect_only_when_the_primary_says_so(report: QuorumReport | None, words: str):
+def test_quorum_is_in_effect_only_after_primary_confirms(report: QuorumReport | None, words: str):
     assert words in failover_quorum.action_results(state(report))["failover-quorum"]
     assert [type(step) for step in failover_quorum.leader_steps(state(report))] == [Requeue]
     assert "WAIT 1 " in failover_quorum.action_results(state())["failover-quorum"]
     assert list(failover_quorum.leader_steps(state())) == []
 
 
-def test_the_application_is_blocked_only_when_waiting_cannot_help():
+def test_app_blocks_only_when_waiting_cannot_help():
     waiting = QuorumReport(H0, is_waiting=True)
     assert failover_quorum.blocked_status(state(waiting))
     for report, words in (
@@ -92,7 +92,7 @@ def test_the_application_is_blocked_only_when_waiting_cannot_help():
     assert failover_quorum.waiting_status(state(replace(IN_EFFECT, silent=(H2,)))) is None
 
 
-def test_only_a_unit_with_data_can_be_forced_on_a_waiting_primary():
+def test_force_failover_needs_waiting_primary_and_target_with_data():
     assert failover_quorum.why_not_force(state(), H1)
     seen = state(QuorumReport(H0, is_waiting=True))
     full, empty = (replace(seen.redis[H1], has_keys=has) for has in (True, False))
@@ -102,9 +102,9 @@ def test_only_a_unit_with_data_can_be_forced_on_a_waiting_primary():
     assert "has no data" in str(failover_quorum.why_not_force(seen, H2))
 
 
-def test_the_number_for_wait_counts_units_that_have_yet_to_join():
-    said = failover_quorum.action_results(state(size=5))["failover-quorum"]
-    assert said == (
+def test_wait_count_includes_joining_units():
+    result = failover_quorum.action_results(state(size=5))["failover-quorum"]
+    assert result == (
         "in effect: WAIT 2 confirms a write on a majority of 5 units; "
         "redis-k8s/3, redis-k8s/4 cannot confirm writes yet"
     )

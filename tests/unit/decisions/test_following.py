@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The way of an application into following a source and out of it, and what it shows."""
+"""Becoming a standby, promotion, and the statuses on the way."""
 
 from __future__ import annotations
 
@@ -55,13 +55,13 @@ def backed_up(state: JobState, began_s: float = 101.0) -> ClusterState:
     return replace(held(SAVES), backups=BackupsView(reports=(report,)))
 
 
-def test_an_empty_application_begins_once_the_source_has_passed_its_check():
+def test_empty_application_starts_after_source_check():
     assert plan.next_steps(asked()) == ()
     assert plan.next_steps(reported(asked(), problem="it refuses")) == ()
     assert plan.next_steps(reported(asked())) == (SetAppData(c.TERM_KEY, "1"), records(ORDER))
 
 
-def test_an_application_with_data_never_begins_by_itself():
+def test_application_with_data_needs_confirmation():
     assert plan.next_steps(reported(asked(has_keys=True))) == ()
     assert plan.next_steps(reported(held(ORDER))) == (), "a write came just before the hold"
     state = reported(asked())
@@ -70,23 +70,23 @@ def test_an_application_with_data_never_begins_by_itself():
     )
 
 
-def test_a_confirmation_ends_with_the_first_sync():
+def test_confirmation_expires_after_first_sync():
     assert plan.next_steps(following()) == ()
     spent = replace(ORDER, confirmed="", is_ready=True)
     assert plan.next_steps(following(in_sync_s=100)) == (records(spent),)
 
 
-def test_a_report_on_other_content_of_the_secret_does_not_count():
+def test_report_on_old_secret_content_is_ignored():
     state = with_view(reported(asked()), source=replace(SOURCE, password="another"))
     assert plan.next_steps(state) == ()
 
 
-def test_it_does_not_begin_while_a_unit_has_another_revision():
+def test_replication_does_not_start_during_refresh():
     state = replace(reported(asked()), rollout=RolloutView("new", "old", {H2: "new"}))
     assert not any(isinstance(step, SetAppData) for step in plan.next_steps(state))
 
 
-def test_the_pod_agent_follows_only_when_writes_and_failovers_are_held():
+def test_replication_waits_until_writes_and_failovers_are_fenced():
     ready, waits = held(ORDER, has_keys=False), Requeue(messages.WHY_NOT_HELD)
     assert agent_source(ready).term == 0
     assert plan.next_steps(ready) == (records(replace(ORDER, is_ready=True)),)
@@ -96,7 +96,7 @@ def test_the_pod_agent_follows_only_when_writes_and_failovers_are_held():
     assert (agent_source(following()).term, agent_source(following()).confirmed) == (1, "run")
 
 
-def test_data_are_saved_after_the_hold_and_before_they_are_replaced():
+def test_backup_runs_between_fencing_and_sync():
     first = replace(held(replace(SAVES, held_s=0.0)), backups=BackupsView(now_s=100.0))
     assert plan.next_steps(first) == (records(SAVES),)
     assert plan.next_steps(held(SAVES)) == (StartBackup(),)
@@ -108,18 +108,18 @@ def test_data_are_saved_after_the_hold_and_before_they_are_replaced():
 
 @pytest.mark.parametrize("state", [following(), held()], ids=["follows", "holds"])
 @pytest.mark.parametrize("host", [H0, H1])
-def test_no_unit_of_a_held_application_waits_for_writes(state: ClusterState, host: str):
+def test_fenced_units_are_active(state: ClusterState, host: str):
     state = replace(state, host=host, is_leader=host == H0)
     assert plan.next_steps(state) == ()
     assert list(status.unit_statuses(state)) == [ops.ActiveStatus()]
 
 
-def test_the_leader_records_a_term_that_a_pod_agent_has_begun():
+def test_leader_records_term_started_by_agent():
     assert SetAppData(c.TERM_KEY, "1") in plan.next_steps(in_term(at_rest(), 1))
     assert SetAppData(c.TERM_KEY, "2") in plan.next_steps(in_term(following(), 2))
 
 
-def test_after_a_promotion_the_source_is_only_watched_and_sentinels_fail_over_again():
+def test_promotion_stops_replication_and_restores_failover():
     state = with_view(in_term(replace(following(), redis=at_rest().redis), 2), term=2)
     assert (agent_source(state).is_former, agent_source(state).term) == (True, 0)
     assert agent_source(replace(state, is_leader=False)) is None
@@ -130,37 +130,37 @@ def test_after_a_promotion_the_source_is_only_watched_and_sentinels_fail_over_ag
     assert list(status.app_statuses(state)) == [ops.ActiveStatus()]
 
 
-def test_a_report_on_a_former_source_does_not_pass_for_a_check():
+def test_report_on_former_source_does_not_count_as_check():
     state = with_view(with_keys(reported(promoted()), False), order=None)
     assert plan.next_steps(state) == ()
 
 
-def test_a_failed_command_is_shown_with_the_remedy_that_is_known():
+def test_replication_failure_is_shown_with_remedy():
     failed = {"failure": "hsetex: unknown", "link": Link.DOWN, "warning": "use the image X"}
     assert "(hsetex: unknown; use the image X)" in blocked_status(following(**failed))
     assert "; raise it)" in blocked_status(following(**failed, problem="raise it"))
     assert "image X" in next(status.app_statuses(following(warning="use the image X"))).message
 
 
-def test_without_the_option_or_with_another_secret_writes_stay_held():
+def test_writes_stay_fenced_if_option_is_reset_or_changed():
     reset = with_view(following(), secret="", source=None)
     assert plan.next_steps(reset) == (SetAppData(c.ORDER_KEY, ""),)
     assert agent_source(with_view(following(), secret="secret:another")).term == 0
 
 
-def test_the_leader_replaces_a_silent_primary_since_no_sentinel_does():
+def test_leader_fails_over_standby_primary():
     state = with_redis(replace(following(), host=H1), h0=None)
     assert any(isinstance(step, Requeue) for step in plan.next_steps(state))
     assert ForceFailover(H1) in plan.next_steps(all_sentinels(state, primary_down_ms=1))
 
 
-def test_the_files_change_with_the_source_and_the_report_does_not_give_it_away():
+def test_source_changes_fingerprint_and_repr_hides_password():
     other = with_view(following(), source=replace(SOURCE, password="another"))
     assert len({pod_files.fingerprint(each) for each in (at_rest(), following(), other)}) == 3
     assert SOURCE.password not in repr(following())
 
 
-def test_an_order_of_a_later_revision_is_read():
+def test_unknown_fields_in_standby_record_are_ignored():
     assert Order.decode(ORDER.encode().replace("{", '{"later": 1, ')) == ORDER
 
 
@@ -194,7 +194,7 @@ def test_an_order_of_a_later_revision_is_read():
         (following(), "active", "follows old:6379"),
     ],
 )
-def test_the_status_says_whether_writes_are_accepted(
+def test_app_status_reflects_standby_state(
     state: ClusterState, severity: str, begins: str
 ):
     shown = next(status.app_statuses(state))
@@ -202,7 +202,7 @@ def test_the_status_says_whether_writes_are_accepted(
     assert reference.has(severity, shown.message)
 
 
-def test_the_action_status_has_source_link_and_lag():
+def test_status_action_reports_source_link_and_lag():
     assert action_results(at_rest(), 0) == {}
     assert action_results(held(), 0) == {"writes": "held"}
     assert action_results(following(lag_bytes=7, in_sync_s=98), 100.5) == {

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the leader plans for all units."""
+"""The leader's steps for the whole application."""
 
 from __future__ import annotations
 
@@ -31,50 +31,50 @@ from tests.unit.support.states import (
     with_sentinels,
 )
 
-# The record
+# Peer data
 
 
-def test_the_leader_wakes_the_others_by_its_record_of_the_units():
+def test_leader_records_planned_units():
     changed = replace(at_rest(), recorded_units=(H0, H1))
     assert acting_steps(changed) == (SetAppData(c.UNITS_KEY, f"{H0} {H1} {H2}"),)
     assert acting_steps(replace(changed, is_leader=False)) == ()
 
 
-def test_the_record_follows_the_majority():
+def test_recorded_primary_follows_sentinel_majority():
     assert acting_steps(replace(at_rest(of=H1), recorded_primary=H0)) == (
         SetAppData(c.PRIMARY_KEY, H1),
     )
 
 
-def test_without_a_majority_the_record_stays():
+def test_recorded_primary_stays_without_majority():
     state = with_sentinels(replace(at_rest(of=H1), recorded_primary=H0), h1=None, h2=None)
     assert not written(next_steps(state), c.PRIMARY_KEY)
 
 
-def test_one_sentinel_with_another_opinion_changes_nothing():
+def test_one_dissenting_sentinel_is_ignored():
     other = sentinel(H2, (H0, H1, H2), of=H1)
     state = with_sentinels(at_rest(), h2=other)
     assert not written(next_steps(state), c.PRIMARY_KEY)
 
 
-def test_a_recorded_primary_that_lives_stays_until_the_new_one_says_that_it_is_primary():
+def test_live_primary_stays_recorded_until_successor_is_promoted():
     state = replace(at_rest(of=H1), recorded_primary=H0)
     both = with_redis(state, h0=primary(), h1=replica(H0))
     assert not written(next_steps(both), c.PRIMARY_KEY)
 
 
-def test_only_the_leader_keeps_the_record():
+def test_only_leader_records_primary():
     state = replace(at_rest(of=H1, host=H1, is_leader=False), recorded_primary=H0)
     assert acting_steps(state) == ()
 
 
-def test_the_first_primary_that_is_up_makes_the_application_initialised():
+def test_first_running_primary_initialises_application():
     assert acting_steps(replace(at_rest(), initialised=False)) == (
         SetAppData(c.INITIALISED_KEY, "true"),
     )
 
 
-def test_a_recorded_primary_that_is_silent_initialises_nothing():
+def test_unreachable_primary_does_not_initialise_application():
     state = with_redis(replace(at_rest(), initialised=False), h0=None)
     assert not written(next_steps(state), c.INITIALISED_KEY)
 
@@ -85,23 +85,23 @@ def test_a_recorded_primary_that_is_silent_initialises_nothing():
 @pytest.mark.parametrize(
     ("units", "quorum"), [(1, 1), (2, 2), (3, 2), (4, 3), (5, 3), (9, 5), (0, 1)]
 )
-def test_the_quorum_follows_the_planned_units(units, quorum):
+def test_quorum_is_majority_of_planned_units(units, quorum):
     state = replace(at_rest(), planned=tuple(f"redis-k8s-{n}" for n in range(units)))
     assert state.quorum == quorum
 
 
 @pytest.mark.parametrize("quorum", [1, 99])
-def test_a_sentinel_that_disagrees_gets_the_quorum(quorum):
+def test_wrong_quorum_is_corrected(quorum):
     state = with_sentinels(at_rest(), h1=sentinel(H1, (H0, H1, H2), quorum=quorum))
     assert acting_steps(state) == (SetQuorum(H1, 2),)
 
 
-def test_a_silent_sentinel_does_not_stop_the_others():
+def test_unreachable_sentinel_does_not_block_quorum_update():
     state = with_sentinels(all_sentinels(at_rest(), quorum=1), h1=None)
     assert acting_steps(state) == (SetQuorum(H0, 2), SetQuorum(H2, 2))
 
 
-def test_a_lower_quorum_goes_out_without_a_majority_and_a_higher_one_does_not():
+def test_quorum_is_only_lowered_without_majority():
     lost = all_sentinels(at_rest(), has_majority=False)
     assert acting_steps(all_sentinels(lost, quorum=3)) == tuple(
         SetQuorum(h, 2) for h in (H0, H1, H2)
@@ -110,19 +110,19 @@ def test_a_lower_quorum_goes_out_without_a_majority_and_a_higher_one_does_not():
     assert "the Sentinels have no majority" in reasons(lost)
 
 
-def test_a_sentinel_that_watches_nothing_gets_no_quorum():
+def test_unconfigured_sentinel_gets_no_quorum():
     blank = replace(sentinel(H1, (H0, H1, H2)), primary_host=None, quorum=0)
     state = with_sentinels(at_rest(), h1=blank)
     assert not any(isinstance(s, SetQuorum) for s in next_steps(state))
 
 
-def test_a_partial_view_is_no_majority():
+def test_one_of_three_sentinels_is_no_majority():
     state = with_sentinels(at_rest(), h1=None, h2=None)
     assert state.agreed_primary is None
     assert "the Sentinels have no majority" in reasons(state)
 
 
-def test_the_sentinels_of_units_that_leave_have_no_say():
+def test_departing_sentinels_are_not_counted():
     five = at_rest(5, of=H4)
     state = leaving(five, H3, H4)
     stale = {h: sentinel(h, five.planned, of=H0) for h in (H3, H4)}
@@ -130,50 +130,50 @@ def test_the_sentinels_of_units_that_leave_have_no_say():
     assert state.agreed_primary == H4
 
 
-def test_a_leader_that_could_not_ask_all_decides_nothing():
+def test_leader_does_nothing_on_partial_view():
     state = all_sentinels(replace(at_rest(), asked_all=False), quorum=99)
     assert acting_steps(state) == ()
 
 
-# Failover by the Sentinels
+# Sentinel failover
 
 
-def test_while_a_sentinel_fails_over_the_leader_waits():
+def test_leader_waits_during_failover():
     moving = replace(at_rest().sentinels[H1], failing_over=True)
     state = with_sentinels(at_rest(), h1=moving)
     assert acting_steps(state) == ()
     assert "a failover is in progress" in reasons(state)
 
 
-def test_a_primary_that_is_down_is_left_to_the_sentinels():
+def test_leader_leaves_failed_primary_to_sentinel():
     state = all_sentinels(with_redis(at_rest(host=H1), h0=None), primary_down_ms=9000)
     assert acting_steps(state) == ()
 
 
-# Forgetting
+# SENTINEL RESET after a scale-down
 
 
-def haunted(state: ClusterState, *ghosts: str, by: tuple[str, ...] = (H0, H1, H2)) -> ClusterState:
-    """Return the world in which Sentinels still count units that left."""
-    extra = tuple(KnownReplica(g, priority=100, link_up=False, down=True) for g in ghosts)
+def with_stale_entries(state: ClusterState, *removed: str, by: tuple[str, ...] = (H0, H1, H2)) -> ClusterState:
+    """Return a state in which the Sentinels ``by`` still list removed units."""
+    extra = tuple(KnownReplica(g, priority=100, link_up=False, down=True) for g in removed)
     views = {
-        h: replace(v, replicas=v.replicas + extra, others=v.others | set(ghosts)) if h in by else v
+        h: replace(v, replicas=v.replicas + extra, others=v.others | set(removed)) if h in by else v
         for h, v in state.sentinels.items()
     }
     return replace(state, sentinels=views)
 
 
-def test_one_sentinel_at_a_time_forgets_what_left():
-    state = haunted(at_rest(), H3)
+def test_sentinels_are_reset_one_at_a_time():
+    state = with_stale_entries(at_rest(), H3)
     assert acting_steps(state) == (ResetSentinel(H0, replicas=2, others=2),)
     assert "Sentinels still list removed units: redis-k8s/3" in reasons(state)
-    assert acting_steps(haunted(at_rest(), H3, by=(H2,))) == (
+    assert acting_steps(with_stale_entries(at_rest(), H3, by=(H2,))) == (
         ResetSentinel(H2, replicas=2, others=2),
     )
-    assert reasons(haunted(at_rest(), H3, by=(H2,))) == []
+    assert reasons(with_stale_entries(at_rest(), H3, by=(H2,))) == []
 
 
-def test_a_ghost_among_the_sentinels_only_is_one_too():
+def test_stale_sentinel_entry_also_triggers_reset():
     state = at_rest()
     own = replace(state.sentinels[H1], others=state.sentinels[H1].others | {H4})
     assert acting_steps(with_sentinels(state, h1=own)) == (
@@ -208,30 +208,30 @@ def test_a_ghost_among_the_sentinels_only_is_one_too():
         "its Sentinel still runs",
     ],
 )
-def test_nothing_is_forgotten_before_all_is_calm(trouble):
-    state = trouble(haunted(at_rest(), H3))
+def test_reset_waits_for_healthy_cluster(trouble):
+    state = trouble(with_stale_entries(at_rest(), H3))
     assert not any(isinstance(s, ResetSentinel) for s in next_steps(state))
     assert "Sentinels still list removed units: redis-k8s/3" in reasons(state)
 
 
-def test_a_departed_majority_is_forgotten_although_no_majority_is_reached():
-    """After 5 → 2 without a word the ghosts are the majority that is missed."""
+def test_reset_proceeds_if_removed_units_were_majority():
+    """After an abrupt scale-down from 5 to 2, only a reset can restore the majority."""
     two = replace(at_rest(2), planned=(H0, H1))
-    state = all_sentinels(haunted(two, H2, H3, H4, by=(H0, H1)), has_majority=False)
+    state = all_sentinels(with_stale_entries(two, H2, H3, H4, by=(H0, H1)), has_majority=False)
     assert acting_steps(state) == (ResetSentinel(H0, replicas=1, others=1),)
 
 
-def test_without_a_majority_nothing_is_forgotten_while_a_unit_that_stays_is_silent():
-    state = all_sentinels(haunted(at_rest(), H3, H4), has_majority=False)
+def test_reset_without_majority_needs_all_remaining_units():
+    state = all_sentinels(with_stale_entries(at_rest(), H3, H4), has_majority=False)
     assert not any(
         isinstance(s, ResetSentinel) for s in next_steps(with_sentinels(state, h2=None))
     )
 
 
-# Helpers of other rooms
+# Helpers
 
 
-def test_a_sentinel_is_right_when_it_knows_exactly_the_planned_units():
+def test_sentinel_must_list_exactly_planned_units():
     state = at_rest()
     right = state.sentinels[H1]
     assert sentinel_is_right(state, right, H1)
@@ -245,6 +245,6 @@ def test_a_sentinel_is_right_when_it_knows_exactly_the_planned_units():
         assert not sentinel_is_right(state, wrong, H1)
 
 
-def test_no_password_is_in_the_text_of_a_world_or_a_step():
+def test_state_and_step_reprs_hide_passwords():
     text = repr(at_rest()) + repr(next_steps(newborn()))
     assert "-pw" not in text

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Where logs go, and what those who keep them are told."""
+"""Log forwarding to Loki."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ OTHER = "http://loki-1.loki:3100/loki/api/v1/push"
 NOTHING: dict[str, dict[str, str]] = {c.REDIS: {}, c.SENTINEL: {}}
 
 
-def seen(urls: Mapping[str, str], targets: Any = NOTHING) -> ClusterState:
+def make_state(urls: Mapping[str, str], targets: Any = NOTHING) -> ClusterState:
     view = LogsView((RelationView(NUMBER),), urls)
     state = at_rest(host=H0, is_leader=True)
     containers = {
@@ -45,19 +45,19 @@ def seen(urls: Mapping[str, str], targets: Any = NOTHING) -> ClusterState:
 
 
 def wanted(state: ClusterState) -> dict[str, dict[str, str]]:
-    """Return the targets of each container that differ from what they should be."""
+    """Return the planned log targets, by container."""
     steps = logs_and_dashboards.unit_steps(state)
     return {step.container: dict(step.targets) for step in steps if isinstance(step, SendLogs)}
 
 
-def test_logs_are_not_forwarded_before_the_public_cas_are_installed():
-    state = seen({"loki/0": URL})
+def test_forwarding_waits_for_public_cas():
+    state = make_state({"loki/0": URL})
     pod = replace(state.pod, redis=replace(state.pod.redis, lacks_agent=True))
     assert set(wanted(replace(state, pod=pod))) == {c.SENTINEL}
 
 
-def test_both_containers_send_to_every_unit_that_keeps_logs():
-    cluster_state = seen({"loki/0": URL, "loki/1": OTHER})
+def test_both_containers_forward_to_every_loki_unit():
+    cluster_state = make_state({"loki/0": URL, "loki/1": OTHER})
     steps = list(logs_and_dashboards.unit_steps(cluster_state))
     assert [step.container for step in steps if isinstance(step, SendLogs)] == [
         c.REDIS,
@@ -68,11 +68,11 @@ def test_both_containers_send_to_every_unit_that_keeps_logs():
         targets = pod_files.log_layer(cluster_state, step)["log-targets"]
         assert sorted(t["location"] for t in targets.values()) == [URL, OTHER]
         assert all(t["services"] == ["all"] for t in targets.values())
-    assert wanted(seen({"loki/0": URL, "loki/1": OTHER}, wanted(cluster_state))) == {}
+    assert wanted(make_state({"loki/0": URL, "loki/1": OTHER}, wanted(cluster_state))) == {}
 
 
-def test_a_line_says_whose_it_is():
-    cluster_state = seen({"loki/0": URL})
+def test_logs_carry_juju_topology_labels():
+    cluster_state = make_state({"loki/0": URL})
     step = next(iter(logs_and_dashboards.unit_steps(cluster_state)))
     assert isinstance(step, SendLogs)
     (target,) = pod_files.log_layer(cluster_state, step)["log-targets"].values()
@@ -88,8 +88,8 @@ def test_a_line_says_whose_it_is():
     }
 
 
-def test_another_url_has_another_name_and_the_old_one_is_sent_nothing():
-    cluster_state = seen({"loki/0": OTHER}, wanted(seen({"loki/0": URL})))
+def test_changed_url_disables_old_target():
+    cluster_state = make_state({"loki/0": OTHER}, wanted(make_state({"loki/0": URL})))
     step = next(iter(logs_and_dashboards.unit_steps(cluster_state)))
     assert isinstance(step, SendLogs)
     targets = pod_files.log_layer(cluster_state, step)["log-targets"]
@@ -99,8 +99,8 @@ def test_another_url_has_another_name_and_the_old_one_is_sent_nothing():
     }
 
 
-def test_when_nobody_keeps_them_any_more_nothing_is_sent():
-    cluster_state = seen({}, wanted(seen({"loki/0": URL})))
+def test_forwarding_stops_without_endpoints():
+    cluster_state = make_state({}, wanted(make_state({"loki/0": URL})))
     steps = list(logs_and_dashboards.unit_steps(cluster_state))
     assert steps == [SendLogs(c.REDIS, ()), SendLogs(c.SENTINEL, ())]
     for step in steps:
@@ -109,8 +109,8 @@ def test_when_nobody_keeps_them_any_more_nothing_is_sent():
         assert target["services"] == ["-all"]
 
 
-def test_the_leader_says_whose_logs_they_are_once():
-    cluster_state = seen({})
+def test_leader_publishes_metadata_once():
+    cluster_state = make_state({})
     (step,) = logs_and_dashboards.leader_steps(cluster_state)
     assert isinstance(step, PublishAppData)
     assert json.loads(dict(step.values)["metadata"]) == {
@@ -120,17 +120,17 @@ def test_the_leader_says_whose_logs_they_are_once():
         "charm_name": c.CHARM,
     }
     related = RelationView(NUMBER, app_data=dict(step.values))
-    there = replace(cluster_state, logs=LogsView((related,)))
-    assert list(logs_and_dashboards.leader_steps(there)) == []
-    follower = replace(cluster_state, is_leader=False)
-    assert list(logs_and_dashboards.leader_steps(follower)) == []
+    published = replace(cluster_state, logs=LogsView((related,)))
+    assert list(logs_and_dashboards.leader_steps(published)) == []
+    non_leader = replace(cluster_state, is_leader=False)
+    assert list(logs_and_dashboards.leader_steps(non_leader)) == []
 
 
-# With the whole charm
+# The whole charm
 
 
 @pytest.fixture
-def kept(juju: Juju) -> Juju:
+def stateful(juju: Juju) -> Juju:
     juju.remembers = True
     return juju
 
@@ -152,21 +152,21 @@ def broken(on: Any, state: testing.State) -> Any:
     return on.relation_broken(found)
 
 
-def run(juju: Juju, event: Any, keeper: testing.Relation) -> testing.State:
-    relations = {*juju.state(0).relations, keeper}
+def run(juju: Juju, event: Any, loki: testing.Relation) -> testing.State:
+    relations = {*juju.state(0).relations, loki}
     return juju.run(0, event, relations=relations)
 
 
 def targets(state: testing.State) -> dict[str, dict[str, list[str]]]:
-    """Return, by container, what is sent where."""
+    """Return the forwarded services, by container and URL."""
     return {
         each.name: {t.location: t.services for t in each.plan.log_targets.values()}
         for each in state.containers
     }
 
 
-def test_pebble_is_told_and_the_databag_is_written(kept: Juju):
-    state = run(kept, changed, relation(json.dumps({"url": URL})))
+def test_relation_configures_pebble_and_publishes_metadata(stateful: Juju):
+    state = run(stateful, changed, relation(json.dumps({"url": URL})))
     assert targets(state) == {c.REDIS: {URL: ["all"]}, c.SENTINEL: {URL: ["all"]}}
     (found,) = state.get_relations(c.LOGS_RELATION)
     metadata = json.loads(found.local_app_data["metadata"])
@@ -174,12 +174,12 @@ def test_pebble_is_told_and_the_databag_is_written(kept: Juju):
 
 
 @pytest.mark.parametrize("text", [None, "", "{", "[]", "{}", '{"url": 3}', '{"url": "file:///x"}'])
-def test_a_place_that_makes_no_sense_is_none(kept: Juju, text: str | None):
-    assert targets(run(kept, changed, relation(text))) == {c.REDIS: {}, c.SENTINEL: {}}
+def test_invalid_endpoint_is_ignored(stateful: Juju, text: str | None):
+    assert targets(run(stateful, changed, relation(text))) == {c.REDIS: {}, c.SENTINEL: {}}
 
 
-def test_a_layer_is_one_that_pebble_takes():
-    cluster_state = seen({"loki/0": URL})
+def test_log_layer_is_valid_pebble_layer():
+    cluster_state = make_state({"loki/0": URL})
     step = next(iter(logs_and_dashboards.unit_steps(cluster_state)))
     assert isinstance(step, SendLogs)
     layer = pebble.Layer(yaml.safe_dump(pod_files.log_layer(cluster_state, step)))
@@ -187,22 +187,22 @@ def test_a_layer_is_one_that_pebble_takes():
     assert (target.type, target.override, target.location) == ("loki", "replace", URL)
 
 
-def test_a_pebble_that_gave_no_answer_is_told_by_the_next_hook(
-    kept: Juju, monkeypatch: pytest.MonkeyPatch
+def test_unreachable_pebble_is_updated_by_next_hook(
+    stateful: Juju, monkeypatch: pytest.MonkeyPatch
 ):
-    place = relation(json.dumps({"url": URL}))
-    ask = Workload.view
+    loki = relation(json.dumps({"url": URL}))
+    original = Workload.view
 
     def fail(container: Workload, fingerprint: str) -> ContainerView:
-        return ContainerView() if container.name == c.SENTINEL else ask(container, fingerprint)
+        return ContainerView() if container.name == c.SENTINEL else original(container, fingerprint)
 
     with monkeypatch.context() as patch:
         patch.setattr(Workload, "view", fail)
-        assert targets(run(kept, changed, place)) == {c.REDIS: {URL: ["all"]}, c.SENTINEL: {}}
-    after = run(kept, lambda on, _: on.update_status(), place)
+        assert targets(run(stateful, changed, loki)) == {c.REDIS: {URL: ["all"]}, c.SENTINEL: {}}
+    after = run(stateful, lambda on, _: on.update_status(), loki)
     assert targets(after) == {c.REDIS: {URL: ["all"]}, c.SENTINEL: {URL: ["all"]}}
     with monkeypatch.context() as patch:
         patch.setattr(Workload, "view", fail)
-        run(kept, broken, place)
-    ended = kept.update_status(0)
+        run(stateful, broken, loki)
+    ended = stateful.update_status(0)
     assert targets(ended) == {c.REDIS: {URL: ["-all"]}, c.SENTINEL: {URL: ["-all"]}}

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What those who collect metrics are told, against what the libraries of COS make and read."""
+"""Scrape jobs and alert rules, checked against the COS libraries."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ ROOT = Path(__file__).parents[3]
 COLLECTOR = 21
 NEW = RelationView(COLLECTOR)
 VIEW = MetricsView((NEW,), observability.read_rules())
-WORLD = replace(at_rest(host=H0, is_leader=True), model="de-mo", model_uuid=UUID, metrics=VIEW)
+STATE = replace(at_rest(host=H0, is_leader=True), model="de-mo", model_uuid=UUID, metrics=VIEW)
 ADDRESS = {
     "prometheus_scrape_unit_address": H0,
     "prometheus_scrape_unit_name": "redis-k8s/0",
@@ -62,11 +62,11 @@ ALLOWED = {
     "tls_config",
     "authorization",
 }
-"""What a job may say; the other side drops all else."""
+"""The scrape job keys that the prometheus_scrape library keeps."""
 
 
-def published(state: ClusterState = WORLD) -> ClusterState:
-    """Return the same state after what it plans has been published."""
+def published(state: ClusterState = STATE) -> ClusterState:
+    """Return the state after its planned relation data has been published."""
     (step,) = metrics.unit_steps(state)
     assert isinstance(step, PublishUnitData)
     app_data = metrics.application_data(state, NEW)
@@ -74,47 +74,47 @@ def published(state: ClusterState = WORLD) -> ClusterState:
     return replace(state, metrics=replace(state.metrics, collectors=(each,)))
 
 
-def test_every_unit_says_where_it_is_and_the_leader_what_there_is():
-    assert list(metrics.unit_steps(WORLD)) == [
+def test_units_publish_address_and_leader_publishes_jobs():
+    assert list(metrics.unit_steps(STATE)) == [
         PublishUnitData(c.METRICS_RELATION, COLLECTOR, tuple(sorted(ADDRESS.items())))
     ]
-    values = tuple(sorted(metrics.application_data(WORLD, NEW).items()))
-    assert list(metrics.leader_steps(WORLD)) == [
+    values = tuple(sorted(metrics.application_data(STATE, NEW).items()))
+    assert list(metrics.leader_steps(STATE)) == [
         PublishAppData(c.METRICS_RELATION, COLLECTOR, values)
     ]
-    assert list(metrics.leader_steps(replace(WORLD, is_leader=False))) == []
+    assert list(metrics.leader_steps(replace(STATE, is_leader=False))) == []
 
 
-def test_nothing_is_said_twice():
+def test_published_data_is_not_rewritten():
     assert [*metrics.unit_steps(published()), *metrics.leader_steps(published())] == []
 
 
-def test_a_new_leader_says_who_it_is():
+def test_new_leader_updates_scrape_metadata():
     other = replace(published(), host="redis-k8s-1")
     (step,) = metrics.leader_steps(other)
     assert isinstance(step, PublishAppData)
     assert [key for key, _ in step.values] == ["scrape_metadata"]
 
 
-def test_a_unit_that_leaves_says_nothing_more():
-    leaving = replace(WORLD, leaving=frozenset({H0}))
+def test_departing_unit_publishes_nothing():
+    leaving = replace(STATE, leaving=frozenset({H0}))
     assert [*metrics.unit_steps(leaving), *metrics.leader_steps(leaving)] == []
 
 
-def test_the_topology_is_that_of_cosl():
+def test_topology_matches_cosl():
     assert yaml.safe_load((ROOT / "metadata.yaml").read_text())["name"] == c.CHARM
     topology = JujuTopology("de-mo", UUID, APP, f"{APP}/0", c.CHARM)
-    assert json.loads(metrics.application_data(WORLD, NEW)["scrape_metadata"]) == dict(
+    assert json.loads(metrics.application_data(STATE, NEW)["scrape_metadata"]) == dict(
         topology.as_dict()
     )
 
 
-def test_the_groups_of_rules_are_those_that_cosl_makes(tmp_path: Path):
+def test_rule_groups_match_cosl(tmp_path: Path):
     topology = JujuTopology("de-mo", UUID, APP, f"{APP}/0", c.CHARM)
     theirs = AlertRules(query_type="promql", topology=topology)
     theirs.add_path(observability.RULES_FOLDER)
     made = {group["name"]: group["rules"] for group in theirs.as_dict()["groups"]}
-    ours = {group["name"]: group["rules"] for group in metrics.alert_groups(WORLD)}
+    ours = {group["name"]: group["rules"] for group in metrics.alert_groups(STATE)}
     assert {n: [r["labels"] for r in rs] for n, rs in ours.items()} == {
         n: [r["labels"] for r in rs] for n, rs in made.items()
     }
@@ -122,56 +122,56 @@ def test_the_groups_of_rules_are_those_that_cosl_makes(tmp_path: Path):
 
 
 def constants(cluster_state: ClusterState) -> dict[tuple[str, str | None], str]:
-    """Return what a world has Prometheus record, by name and unit."""
+    """Return the expressions of the recording rules, by metric and unit."""
     found = metrics.recorded_facts(cluster_state)["rules"]
     return {(r["record"], r["labels"].get("juju_unit")): r["expr"] for r in found}
 
 
-def test_what_no_exporter_can_tell_is_recorded(tmp_path: Path):
-    assert constants(WORLD) == {("redis_planned_units", None): "vector(3)"}
+def test_planned_units_and_certificate_expiry_are_recorded(tmp_path: Path):
+    assert constants(STATE) == {("redis_planned_units", None): "vector(3)"}
     cluster_state = with_tls(names_hosts=True)
     record = TlsRecord(redis=ServedCertificate("m1", "a1"), expires=1797786020.5)
     cluster_state = replace(cluster_state, tls=replace(cluster_state.tls, records={H0: record}))
     name = "redis_certificate_expiry_timestamp_seconds"
     assert constants(cluster_state)[name, "redis-k8s/0"] == "vector(1797786020)"
-    # Whoever evaluates the rules reads all of them.
+    # Alert and recording rules must be valid together.
     path = tmp_path / "all.rules"
     path.write_text(metrics.application_data(cluster_state, NEW)["alert_rules"])
     assert prometheus.promtool("check", "rules", path) == ""
 
 
-def test_the_latest_failover_of_all_units_is_recorded():
+def test_latest_failover_across_units_is_recorded():
     first, last = "1797786020 2400", "1797786900 610"
     view = replace(published().metrics, led=last, failovers=(first,), last_failover=first)
-    # The unit whose Sentinel has led it says so, once.
-    assert list(metrics.unit_steps(replace(WORLD, metrics=view))) == [
+    # The unit whose Sentinel led the failover publishes it once.
+    assert list(metrics.unit_steps(replace(STATE, metrics=view))) == [
         SetUnitData(c.FAILOVER_KEY, last)
     ]
     view = replace(view, failovers=(first, last))
-    assert list(metrics.unit_steps(replace(WORLD, metrics=view))) == []
-    assert SetAppData(c.FAILOVER_KEY, last) in metrics.leader_steps(replace(WORLD, metrics=view))
+    assert list(metrics.unit_steps(replace(STATE, metrics=view))) == []
+    assert SetAppData(c.FAILOVER_KEY, last) in metrics.leader_steps(replace(STATE, metrics=view))
     view = replace(view, last_failover=last)
     assert (
-        constants(replace(WORLD, metrics=view))["redis_last_failover_seconds", None]
+        constants(replace(STATE, metrics=view))["redis_last_failover_seconds", None]
         == "vector(0.61)"
     )
-    # Where the databags of the others were not read, what is recorded stays.
+    # An older failover does not replace the recorded one.
     view = replace(view, failovers=(first,))
-    assert not written(metrics.leader_steps(replace(WORLD, metrics=view)), c.FAILOVER_KEY)
+    assert not written(metrics.leader_steps(replace(STATE, metrics=view)), c.FAILOVER_KEY)
 
 
-def test_a_failover_is_noted_for_prometheus_alone():
-    """Without one, the databags are not read, so each hook would write the same again."""
+def test_failover_is_published_only_with_metrics_relation():
+    """Without the relation the peer databags are not read, so every hook would rewrite it."""
     agent = SimpleNamespace(led_failover=lambda: "1797786020 2400")
     hook: Any = SimpleNamespace(sentinel_agent=agent)
-    alone = replace(WORLD, metrics=MetricsView(), redis={})
+    alone = replace(STATE, metrics=MetricsView(), redis={})
     assert not list(metrics.unit_steps(collect._with_reports(hook, alone)))
     related = replace(alone, metrics=VIEW)
     noted = SetUnitData(c.FAILOVER_KEY, "1797786020 2400")
     assert noted in metrics.unit_steps(collect._with_reports(hook, related))
 
 
-def test_the_alert_on_many_clients_goes_by_the_option():
+def test_connection_alert_follows_maxclients():
     def condition(cluster_state: ClusterState) -> str:
         (found,) = [
             rule["expr"]
@@ -181,23 +181,23 @@ def test_the_alert_on_many_clients_goes_by_the_option():
         ]
         return found.partition(" or ")[0]
 
-    fewer = replace(WORLD, config=replace(WORLD.config, settings=(("maxclients", "1500"),)))
-    assert condition(WORLD) == 'redis_connected_clients{kind="redis"} > 9000'
+    fewer = replace(STATE, config=replace(STATE.config, settings=(("maxclients", "1500"),)))
+    assert condition(STATE) == 'redis_connected_clients{kind="redis"} > 9000'
     assert condition(fewer) == 'redis_connected_clients{kind="redis"} > 450'
 
 
 @pytest.mark.parametrize(("policy", "warned"), [("allkeys-lru", False), ("volatile-lru", True)])
-def test_a_cache_that_is_full_is_no_alert(policy: str, warned: bool):
+def test_allkeys_eviction_drops_memory_alerts(policy: str, warned: bool):
     settings = (("maxmemory-policy", policy),)
-    cluster_state = replace(WORLD, config=replace(WORLD.config, settings=settings))
+    cluster_state = replace(STATE, config=replace(STATE.config, settings=settings))
     ours, all_ = (
         {rule["alert"] for group in metrics.alert_groups(each) for rule in group["rules"]}
-        for each in (cluster_state, WORLD)
+        for each in (cluster_state, STATE)
     )
     assert all_ - ours == (set() if warned else {"RedisMemoryNearlyFull", "RedisEvictsKeys"})
 
 
-def test_the_rules_on_hosts_are_those_that_every_charm_has():
+def test_host_rules_match_generic_cos_rules():
     ours = {rule["alert"]: rule for group in observability.read_rules() for rule in group["rules"]}
     generic: Any = generic_alert_groups.application_rules
     for group in generic["groups"]:
@@ -207,7 +207,7 @@ def test_the_rules_on_hosts_are_those_that_every_charm_has():
 
 
 def test_one_exporter_serves_two_jobs():
-    redis, sentinel = metrics.jobs(WORLD, NEW)
+    redis, sentinel = metrics.jobs(STATE, NEW)
     assert redis["static_configs"] == [{"targets": ["*:9121"], "labels": {"kind": "redis"}}]
     assert redis["metrics_path"] == "/metrics"
     assert sentinel["metrics_path"] == "/scrape"
@@ -217,14 +217,14 @@ def test_one_exporter_serves_two_jobs():
 
 
 def with_tls(names_hosts: bool) -> ClusterState:
-    """Return a world whose nodes all serve TLS."""
+    """Return a state in which all nodes serve TLS."""
     material = Material("cert", "key", "ca", "m1", 0.0, names_hosts, "redis.test")
     serves = ServedCertificate("m1", "a1")
-    view = replace(WORLD.tls, wanted=True, active=True, material=material)
-    return replace(WORLD, tls=replace(view, redis=serves, sentinel=serves))
+    view = replace(STATE.tls, wanted=True, active=True, material=material)
+    return replace(STATE, tls=replace(view, redis=serves, sentinel=serves))
 
 
-def test_with_certificates_of_the_units_their_names_are_compared():
+def test_per_unit_certificates_are_verified_by_hostname():
     cluster_state = with_tls(names_hosts=True)
     redis, sentinel = metrics.jobs(cluster_state, NEW)
     assert redis["scheme"] == sentinel["scheme"] == "https"
@@ -234,7 +234,7 @@ def test_with_certificates_of_the_units_their_names_are_compared():
     assert {*redis, *sentinel} <= ALLOWED
 
 
-def test_certificate_from_files_can_be_verified_by_a_collector_that_insists():
+def test_attached_certificate_job_includes_ca_and_server_name():
     state = with_tls(names_hosts=False)
     redis, sentinel = metrics.jobs(state, NEW)
     assert redis["tls_config"] == {
@@ -254,14 +254,14 @@ def test_certificate_from_files_can_be_verified_by_a_collector_that_insists():
         ((), ""),
     ],
 )
-def test_server_name_is_one_that_the_certificate_is_valid_for(names: tuple[str], expected: str):
+def test_server_name_matches_certificate(names: tuple[str], expected: str):
     issued = Authority("ca").issue(*names)
     material = certificate_checks.check(issued.cert, issued.key, issued.ca, ("a", "b", "c"), False)
     assert material.server_name == expected
 
 
 @pytest.mark.parametrize("names_hosts", [True, False])
-def test_collector_that_rejects_the_ca_key_gets_and_keeps_jobs_without_it(names_hosts: bool):
+def test_collector_that_rejects_ca_key_keeps_jobs_without_it(names_hosts: bool):
     state = with_tls(names_hosts)
     rejected = replace(state, metrics=replace(VIEW, rejected_by=frozenset({COLLECTOR})))
     jobs = metrics.jobs(rejected, NEW)
@@ -271,18 +271,18 @@ def test_collector_that_rejects_the_ca_key_gets_and_keeps_jobs_without_it(names_
     assert "ca" in metrics.jobs(rejected, RelationView(COLLECTOR + 1))[0]["tls_config"]
 
 
-@pytest.mark.parametrize("before", [WORLD, with_tls(True), with_tls(False)])
-def test_collector_that_accepts_the_jobs_gets_the_ca_key(before: ClusterState):
+@pytest.mark.parametrize("before", [STATE, with_tls(True), with_tls(False)])
+def test_accepting_collector_gets_ca_key(before: ClusterState):
     collector = replace(NEW, app_data=metrics.application_data(before, NEW))
     assert "ca" in metrics.jobs(with_tls(True), collector)[0]["tls_config"]
 
 
-@pytest.mark.parametrize("state", [WORLD, with_tls(True), with_tls(False)])
-def test_databag_has_nothing_that_the_opentelemetry_collector_expands(state: ClusterState):
+@pytest.mark.parametrize("state", [STATE, with_tls(True), with_tls(False)])
+def test_databag_has_no_opentelemetry_variable_syntax(state: ClusterState):
     assert not re.search(r"\$[{$]", "".join(metrics.application_data(state, NEW).values()))
 
 
-def test_the_exporter_has_the_password_for_what_the_jobs_name():
+def test_exporter_config_covers_scrape_targets():
     for names_hosts, host_ in ((True, H0), (False, "127.0.0.1")):
         files = pod_files.redis_files(with_tls(names_hosts), IMAGE)
         (text,) = [file.text for file in files if file.path == c.CLUSTER_JSON]
@@ -291,8 +291,8 @@ def test_the_exporter_has_the_password_for_what_the_jobs_name():
         assert targets == {given["address"], *given["sentinels"]}
 
 
-def test_no_rule_mixes_the_two_jobs():
-    # redis_up, for one, is of both.
+def test_every_rule_selects_redis_or_sentinel_job():
+    # Both jobs export metrics such as redis_up.
     for group in observability.read_rules():
         for rule in group["rules"]:
             if group["name"] != "HostHealth":
@@ -300,7 +300,7 @@ def test_no_rule_mixes_the_two_jobs():
                 assert rule["expr"].count("{kind=") == names, rule["alert"]
 
 
-# With the whole charm
+# The whole charm
 
 
 @pytest.fixture
@@ -310,7 +310,7 @@ def collected(juju: Juju) -> Juju:
 
 
 def hook(juju: Juju, number: int, relation: testing.Relation, event: Any) -> testing.Relation:
-    """Run a hook on a unit that is related; return the relation as it is then."""
+    """Run a hook with the metrics relation, and return the updated relation."""
     relations = {*juju.state(number).relations, relation}
     after = juju.run(number, event, relations=relations)
     (found,) = after.get_relations(c.METRICS_RELATION)
@@ -326,13 +326,13 @@ def created(on: Any, state: testing.State) -> Any:
 RELATION = testing.Relation(c.METRICS_RELATION, id=COLLECTOR, remote_app_name="prometheus")
 
 
-def test_the_databags_have_what_the_interface_asks_for(collected: Juju):
+def test_databags_follow_prometheus_scrape_interface(collected: Juju):
     for number in range(3):
         found = hook(collected, number, RELATION, created)
         unit = found.local_unit_data
         assert unit["prometheus_scrape_unit_name"] == f"{APP}/{number}"
         assert unit["prometheus_scrape_unit_fqdn"] == host(number)
-        # Juju may know an address that the pod had before, and nothing tells of the new one.
+        # Use the hostname: Juju's IP address may be stale, and no event reports a change.
         assert unit["prometheus_scrape_unit_address"] == host(number)
         keys = {"scrape_metadata", "scrape_jobs", "alert_rules"} if number == 0 else set()
         assert set(found.local_app_data) == keys
@@ -351,7 +351,7 @@ def test_the_databags_have_what_the_interface_asks_for(collected: Juju):
         ("no JSON", False),
     ],
 )
-def test_leader_reads_whether_a_collector_rejected_the_jobs(
+def test_leader_detects_rejected_jobs(
     collected: Juju, event: str, is_rejected: bool
 ):
     with mock.patch.object(metrics, "jobs", wraps=metrics.jobs) as jobs:

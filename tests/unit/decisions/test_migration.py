@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Who becomes primary of what the earlier charm has left."""
+"""Choice of the primary after a refresh from the legacy charm."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ from tests.unit.support.states import APP, CREDENTIALS, H0, H1, H2
 NOTHING = LegacyData()
 
 
-def left(**legacy_data: LegacyData) -> ClusterState:
-    """Return what the leader sees after a refresh from the earlier charm, by unit: ``h0``."""
+def after_refresh(**legacy_data: LegacyData) -> ClusterState:
+    """Return the leader's state after the refresh, with each unit's data given as ``h0=...``."""
     hosts = {"h0": H0, "h1": H1, "h2": H2}
     ready = ContainerView(ready=True)
     return ClusterState(
@@ -48,7 +48,7 @@ def chosen(*legacy_data: LegacyData) -> str | None:
     return migration.newest_data(dict(zip(hosts, legacy_data, strict=True)), hosts)
 
 
-def test_the_one_with_most_of_one_history_is_chosen_whatever_the_clocks():
+def test_highest_offset_wins_within_one_replication_id():
     assert (
         chosen(LegacyData(2000, "a", 10), LegacyData(1500, "a", 30), LegacyData(1600, "a", 20))
         == H1
@@ -59,8 +59,8 @@ def test_the_one_with_most_of_one_history_is_chosen_whatever_the_clocks():
     )
 
 
-def test_after_a_failover_while_pods_were_replaced_the_last_history_counts():
-    """The pod of unit 2 was replaced first; it was primary, and its clock is ahead."""
+def test_latest_replication_id_wins_after_failover():
+    """Unit 2 was the primary, its pod was replaced first, and its clock is ahead."""
     assert (
         chosen(LegacyData(1000, "b", 50), LegacyData(990, "b", 40), LegacyData(1100, "a", 30))
         == H0
@@ -71,8 +71,8 @@ def test_after_a_failover_while_pods_were_replaced_the_last_history_counts():
     )
 
 
-def test_one_that_does_not_say_how_much_it_had_makes_it_a_question_of_time():
-    """Its Redis was killed."""
+def test_timestamps_decide_if_offset_is_unknown():
+    """A Redis that was killed leaves no offset."""
     assert (
         chosen(LegacyData(1000, "a", 10), LegacyData(1500, "", 0), LegacyData(900, "a", 20)) == H1
     )
@@ -81,15 +81,15 @@ def test_one_that_does_not_say_how_much_it_had_makes_it_a_question_of_time():
     )
 
 
-def test_then_the_last_primary_that_anybody_saw_goes_before_time():
-    """Unit 1 was the last to ask unit 0. The clock of unit 2 is ahead."""
+def test_last_seen_primary_outranks_timestamps():
+    """Unit 1 has the latest view of who was primary. The clock of unit 2 is ahead."""
     one, two = LegacyData(1000, primary=H1), LegacyData(1500, "a", 20, primary=H2)
     assert chosen(LegacyData(990, "b", 10), one, two) == H1
     assert chosen(LegacyData(990, "b", 10), replace(one, primary=""), two) == H2
     assert chosen(LegacyData(990), replace(one, time_s=0.0), two) == H2
 
 
-def test_data_that_are_older_for_certain_are_out_of_the_question():
+def test_data_older_than_clock_skew_is_excluded():
     old = 5000 - SKEW_S - 1
     assert (
         chosen(LegacyData(old, "x", 99), LegacyData(5000, "a", 10), LegacyData(4990, "a", 11))
@@ -101,13 +101,13 @@ def test_data_that_are_older_for_certain_are_out_of_the_question():
 
 
 @pytest.mark.parametrize("nothing", [NOTHING, LegacyData(0.0)], ids=["no file", "an empty log"])
-def test_one_without_data_is_never_chosen(nothing: LegacyData):
+def test_empty_unit_is_never_chosen(nothing: LegacyData):
     assert chosen(nothing, LegacyData(1500), nothing) == H1
     assert chosen(nothing, nothing, nothing) is None
 
 
-def test_nobody_is_chosen_and_nothing_starts_before_all_have_spoken():
-    state = left(h0=LegacyData(2000), h1=LegacyData(1500))
+def test_choice_waits_for_all_units_to_report():
+    state = after_refresh(h0=LegacyData(2000), h1=LegacyData(1500))
     steps = next_steps(state)
     assert not written(steps, c.PRIMARY_KEY) + written(steps, c.INITIALISED_KEY)
     assert not any(isinstance(s, StartService) for s in steps)
@@ -115,23 +115,23 @@ def test_nobody_is_chosen_and_nothing_starts_before_all_have_spoken():
     assert shown[0] == messages.NO_FIND.format(units="redis-k8s/2")
 
 
-def test_the_leader_records_who_has_the_newest_and_that_there_are_data():
-    steps = next_steps(left(h0=LegacyData(2000), h1=LegacyData(1500), h2=LegacyData(1000)))
+def test_leader_records_newest_unit_as_primary():
+    steps = next_steps(after_refresh(h0=LegacyData(2000), h1=LegacyData(1500), h2=LegacyData(1000)))
     assert written(steps, c.PRIMARY_KEY) == [H0]
     assert written(steps, c.INITIALISED_KEY) == ["true"]
     assert not any(isinstance(step, StartService) for step in steps)
 
 
-def test_an_application_that_never_had_data_begins_as_a_new_one():
-    state = left(h0=NOTHING, h1=NOTHING, h2=NOTHING)
+def test_application_without_data_bootstraps_normally():
+    state = after_refresh(h0=NOTHING, h1=NOTHING, h2=NOTHING)
     assert not state.migration_pending
     steps = next_steps(state.with_passwords(serials={H0: 1, H1: 1, H2: 1}))
     assert not written(steps, c.INITIALISED_KEY)
 
 
-def test_each_unit_says_what_it_has_without_passwords_and_takes_it_back():
+def test_unit_publishes_and_later_clears_legacy_data_report():
     found = LegacyData(1500, "a", 20)
-    state = replace(left(), host=H1, is_leader=False, credentials=None).with_volume(
+    state = replace(after_refresh(), host=H1, is_leader=False, credentials=None).with_volume(
         legacy_data=found
     )
     text = '{"history": "a", "offset": 20, "primary": "", "time_s": 1500}'
@@ -141,10 +141,10 @@ def test_each_unit_says_what_it_has_without_passwords_and_takes_it_back():
     assert next_steps(over) == (SetUnitData(c.LEGACY_DATA_KEY, ""),)
 
 
-def test_the_passwords_of_the_earlier_charm_stay_until_somebody_is_chosen():
+def test_legacy_passwords_stay_until_primary_is_chosen():
     serials = {H0: 1, H1: 1, H2: 1}
     state = replace(
-        left(h0=LegacyData(2000), h1=LegacyData(1)), record_committed=True
+        after_refresh(h0=LegacyData(2000), h1=LegacyData(1)), record_committed=True
     ).with_passwords(serials=serials)
     assert not written(next_steps(state), c.PLAIN_PASSWORD_KEYS[0])
     assert written(next_steps(replace(state, initialised=True)), c.PLAIN_PASSWORD_KEYS[0]) == [""]

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the application's status says of units that do not answer."""
+"""The application status when units are unreachable."""
 
 from dataclasses import replace
 
@@ -43,22 +43,22 @@ def lose(size: int, *numbers: int, is_noticed: bool = True) -> ClusterState:
         (5, [2, 4], messages.NO_REDUNDANCY),
     ],
 )
-def test_missing_units_are_named_with_what_is_left(size: int, numbers: list[int], text: str):
+def test_status_names_missing_units_and_remaining_redundancy(size: int, numbers: list[int], text: str):
     units = ", ".join(f"{APP}/{number}" for number in numbers)
     shown = list(status.app_statuses(lose(size, *numbers)))
     assert shown == [ops.ActiveStatus(text.format(units=units))]
 
 
-def test_a_unit_is_not_named_before_sentinel_reports_it_since_no_hook_would_follow():
+def test_unit_is_not_missing_until_sentinel_reports_it():
     assert missing_units.note(lose(3, 2, is_noticed=False)) is None
 
 
-def test_a_unit_that_answers_is_not_missing():
+def test_reachable_unit_is_not_missing():
     assert missing_units.note(replace(lose(3, 2), redis=at_rest().redis)) is None
     assert missing_units.note(replace(lose(3, 2), redis_refusals={H2: ErrorKind.LOADING})) is None
 
 
-def test_a_unit_that_has_never_started_is_named():
+def test_unit_that_never_started_is_missing():
     known = tuple(each for each in at_rest().own_sentinel.replicas if each.host == H1)
     state = all_sentinels(with_redis(at_rest(), h2=None), replicas=known)
     assert f"{APP}/2" in missing_units.note(state)
@@ -66,6 +66,6 @@ def test_a_unit_that_has_never_started_is_named():
     assert f"{APP}/2" in missing_units.note(replace(state, not_joined=frozenset({H2})))
 
 
-def test_a_leader_in_whose_pod_nothing_runs_yet_names_itself():
+def test_leader_in_new_pod_reports_itself_missing():
     new_pod = replace(lose(3), pod=PodView(), asked_all=False, redis={}, sentinels={})
     assert missing_units.note(new_pod) == "Degraded: no answer from redis-k8s/0"

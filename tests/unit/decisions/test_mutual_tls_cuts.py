@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""tls-auth-clients is turned on and off, cut after every step."""
+"""Enabling and disabling tls-auth-clients, interrupted after every step."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def stages(app: Application) -> set[ClientAuth]:
     return {each.client_auth for each in served(app)}
 
 
-def turn(monkeypatch: pytest.MonkeyPatch, cut: Cut, before: Application, to: ClientAuth) -> None:
+def check_transition(monkeypatch: pytest.MonkeyPatch, cut: Cut, before: Application, to: ClientAuth) -> None:
     def prepare() -> Application:
         app = again(monkeypatch, before)
         app.wants_client_auth = to is ClientAuth.REQUIRES
@@ -30,7 +30,7 @@ def turn(monkeypatch: pytest.MonkeyPatch, cut: Cut, before: Application, to: Cli
     cut_everywhere(monkeypatch, cut, prepare, check=check, numbers=some(cut))
 
 
-def requiring(monkeypatch: pytest.MonkeyPatch) -> Application:
+def with_client_auth(monkeypatch: pytest.MonkeyPatch) -> Application:
     app = on(monkeypatch)
     app.wants_client_auth = True
     app.settle()
@@ -40,18 +40,18 @@ def requiring(monkeypatch: pytest.MonkeyPatch) -> Application:
 
 @pytest.mark.long
 @every_cut
-def test_turning_on(monkeypatch, cut: Cut):
-    turn(monkeypatch, cut, on(monkeypatch), ClientAuth.REQUIRES)
+def test_enabling_client_auth_survives_interruption(monkeypatch, cut: Cut):
+    check_transition(monkeypatch, cut, on(monkeypatch), ClientAuth.REQUIRES)
 
 
 @pytest.mark.long
 @every_cut
-def test_turning_off(monkeypatch, cut: Cut):
-    turn(monkeypatch, cut, requiring(monkeypatch), ClientAuth.OFF)
+def test_disabling_client_auth_survives_interruption(monkeypatch, cut: Cut):
+    check_transition(monkeypatch, cut, with_client_auth(monkeypatch), ClientAuth.OFF)
 
 
-def test_no_unit_is_refused_while_it_goes_on_and_off(monkeypatch):
-    app = requiring(monkeypatch)
+def test_toggling_client_auth_rejects_no_unit(monkeypatch):
+    app = with_client_auth(monkeypatch)
     assert stages(app) == {ClientAuth.REQUIRES}
     app.wants_client_auth = False
     app.settle()
@@ -59,7 +59,7 @@ def test_no_unit_is_refused_while_it_goes_on_and_off(monkeypatch):
     assert app.cluster.distrusted == []
 
 
-def test_it_goes_on_and_off_together_with_tls(monkeypatch):
+def test_client_auth_toggles_together_with_tls(monkeypatch):
     app = settled(monkeypatch, 3)
     attach(app, 1, "ca-1")
     for is_on, stage in ((True, ClientAuth.REQUIRES), (False, ClientAuth.OFF)):
@@ -69,8 +69,8 @@ def test_it_goes_on_and_off_together_with_tls(monkeypatch):
     assert app.cluster.distrusted == []
 
 
-def test_a_new_ca_changes_nothing_about_it(monkeypatch):
-    app = requiring(monkeypatch)
+def test_ca_rotation_keeps_client_auth_required(monkeypatch):
+    app = with_client_auth(monkeypatch)
     attach(app, 2, "ca-2")
     app.settle()
 

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A Redis that is no unit: as a replica, as the primary, and as the target of REPLICAOF."""
+"""An external Redis as a replica, as the primary, and as the target of REPLICAOF."""
 
 from __future__ import annotations
 
@@ -23,15 +23,15 @@ from tests.unit.support.states import H0, H1, H2, all_sentinels, at_rest, replic
 OUTSIDE = "10.0.0.9"
 
 
-def known(state: ClusterState) -> ClusterState:
+def with_external_replica(state: ClusterState) -> ClusterState:
     extra = KnownReplica(OUTSIDE, priority=100, link_up=True, down=False)
     views = {h: replace(v, replicas=(*v.replicas, extra)) for h, v in state.sentinels.items()}
     return replace(state, sentinels=views)
 
 
 def promoted(priority: int, has_keys: bool = True) -> ClusterState:
-    follower = replica(OUTSIDE, link_up=False, priority=priority, has_keys=has_keys)
-    state = with_redis(at_rest(of=H1), h0=follower, h1=follower, h2=follower)
+    view = replica(OUTSIDE, link_up=False, priority=priority, has_keys=has_keys)
+    state = with_redis(at_rest(of=H1), h0=view, h1=view, h2=view)
     return all_sentinels(state, primary_host=OUTSIDE)
 
 
@@ -48,13 +48,13 @@ def actions(state: ClusterState) -> list[object]:
         (OUTSIDE, False),
     ],
 )
-def test_a_unit_is_known_by_its_host(host: str, is_unit: bool):
+def test_unit_is_recognised_by_hostname(host: str, is_unit: bool):
     state = ClusterState("cache", "cache-0.cache-endpoints.shop.svc.cluster.local")
     assert state.is_unit(host) == is_unit
 
 
-def test_an_outside_replica_is_named_and_changes_nothing():
-    state = known(at_rest())
+def test_external_replica_is_only_reported():
+    state = with_external_replica(at_rest())
     state = with_redis(state, h0=replace(state.redis[H0], replicas=frozenset({H1, H2, OUTSIDE})))
     assert plan.next_steps(state) == ()
     assert list(status.unit_statuses(state)) == [ops.ActiveStatus()]
@@ -65,31 +65,31 @@ def test_an_outside_replica_is_named_and_changes_nothing():
     )
 
 
-def test_the_sentinels_forget_an_outside_replica_that_has_gone():
-    assert actions(known(at_rest())) == [ResetSentinel(H0, replicas=2, others=2)]
+def test_disconnected_external_replica_triggers_sentinel_reset():
+    assert actions(with_external_replica(at_rest())) == [ResetSentinel(H0, replicas=2, others=2)]
 
 
-def test_a_promoted_outsider_is_not_recorded_and_is_left_to_an_eligible_unit():
+def test_promoted_external_replica_is_reported_not_recorded():
     state = promoted(c.ELIGIBLE)
     assert actions(state) == []
     for statuses in (status.unit_statuses(state), status.app_statuses(state)):
         assert f"promoted {OUTSIDE}, which is not a unit" in next(statuses).message
 
 
-def test_without_an_eligible_unit_the_last_primary_takes_over_from_an_outsider():
+def test_last_primary_replaces_external_primary_if_none_is_eligible():
     state = promoted(c.NOT_ELIGIBLE)
     assert actions(state) == [AllowPromotion(H1)]
     assert actions(with_redis(state, h1=None)) == []
 
 
-def test_a_last_primary_that_has_lost_its_data_does_not_take_over_from_an_outsider():
+def test_empty_last_primary_does_not_replace_external_primary():
     state = promoted(c.NOT_ELIGIBLE)
     state = with_redis(state, h1=replace(state.redis[H1], has_keys=False))
     assert actions(replace(state, data_times={H0: 1.0, H2: 2.0})) == [AllowPromotion(H2)]
 
 
 @pytest.mark.parametrize(("copied", "words"), [(True, "replaced all data"), (False, "no data")])
-def test_the_status_tells_of_replicaof_by_hand(copied: bool, words: str):
+def test_status_reports_manual_replicaof(copied: bool, words: str):
     undone = UndoneReplicaOf(datetime(2026, 7, 20, 1), f"{OUTSIDE}:6379", copied)
     (shown,) = status.unit_statuses(at_rest().with_pod(undone_replicaof=undone))
     assert f"REPLICAOF {OUTSIDE}:6379" in shown.message

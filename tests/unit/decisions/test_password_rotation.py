@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Passwords change: whatever the order of hooks and cuts, a password in use is accepted."""
+"""Password rotation: passwords in use stay valid for any order and failure of hooks."""
 
 from __future__ import annotations
 
@@ -104,24 +104,24 @@ class Application:
         )
 
 
-def rotate(app: Application, order: random.Random, cuts: float) -> None:
+def rotate(app: Application, rng: random.Random, cuts: float) -> None:
     app.secret = password_rotation.begin(app.secret, NEW).credentials
-    go_on(app, order, cuts)
+    go_on(app, rng, cuts)
 
 
-def go_on(app: Application, order: random.Random, cuts: float) -> None:
+def go_on(app: Application, rng: random.Random, cuts: float) -> None:
     for _ in range(500):
         if app.over():
             return
-        cut = order.randrange(12) if order.random() < cuts else None
-        app.hook(order.choice(HOSTS), cut)
-        if order.random() < cuts:
-            app.leader = order.choice(HOSTS)
+        cut = rng.randrange(12) if rng.random() < cuts else None
+        app.hook(rng.choice(HOSTS), cut)
+        if rng.random() < cuts:
+            app.leader = rng.choice(HOSTS)
     raise AssertionError(f"it does not end: {app.serials}")
 
 
 @pytest.mark.parametrize("seed", range(60))
-def test_no_order_of_hooks_cuts_and_leaders_refuses_a_login(seed: int):
+def test_rotation_never_rejects_login(seed: int):
     app = Application()
     rotate(app, random.Random(seed), cuts=0.3)
     for host in HOSTS:
@@ -132,7 +132,7 @@ def test_no_order_of_hooks_cuts_and_leaders_refuses_a_login(seed: int):
                     assert now == {acl.digest(NEW[user.name])}
 
 
-def test_a_hook_changes_the_secret_once():
+def test_secret_changes_once_per_hook():
     app = Application()
     app.secret = password_rotation.begin(FIRST, {"default": "a-new-password"}).credentials
     app.leader = HOSTS[2]
@@ -143,31 +143,31 @@ def test_a_hook_changes_the_secret_once():
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_a_user_that_comes_with_a_relation_is_on_all_nodes_until_it_goes(seed: int):
-    order = random.Random(seed)
+def test_relation_user_is_created_rotated_and_removed_on_all_nodes(seed: int):
+    rng = random.Random(seed)
     user = acl.User("relation-7", by="a client", rights={c.REDIS: "~app:* +@read"})
     app = Application()
     app.secret = password_rotation.with_relation_users(FIRST, {user: "client-pw"}, gone=())
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     for host in HOSTS:
         assert app.nodes[host][c.REDIS].accepted["relation-7"] == {acl.digest("client-pw")}
         assert "relation-7" not in app.nodes[host][c.SENTINEL].accepted
-        # Somebody else's users are nobody's affair.
+        # Users that the charm did not create must be left alone.
         app.nodes[host][c.REDIS].accepted["by-hand"] = {"digest"}
 
     app.secret = password_rotation.begin(app.secret, {"relation-7": "another-pw"}).credentials
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     for host in HOSTS:
         assert app.nodes[host][c.REDIS].accepted["relation-7"] == {acl.digest("another-pw")}
 
     app.secret = password_rotation.with_relation_users(app.secret, {}, gone=["relation-7"])
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     for host in HOSTS:
         assert "relation-7" not in app.nodes[host][c.REDIS].accepted
         assert "by-hand" in app.nodes[host][c.REDIS].accepted
 
 
-def test_what_the_operator_chooses_begins_a_rotation_once_all_are_settled():
+def test_configured_password_waits_for_running_rotation():
     app = Application(wanted={"default": "chosen-password", "peers": FIRST["peers"]})
     app.hook(HOSTS[0])
     assert app.secret.next == {"default": "chosen-password"}
@@ -177,7 +177,7 @@ def test_what_the_operator_chooses_begins_a_rotation_once_all_are_settled():
     assert app.secret is before
 
 
-def test_a_unit_that_leaves_is_waited_for():
+def test_rotation_waits_for_departing_unit():
     credentials = password_rotation.begin(FIRST, {"default": "a-new-password"}).credentials
     state = ClusterState(
         app="redis-k8s",
@@ -194,8 +194,8 @@ def test_a_unit_that_leaves_is_waited_for():
     assert not list(password_rotation.waiting_steps(state))
 
 
-def test_a_node_that_does_not_say_whom_it_accepts_is_asked_again():
-    """It answers else, so nothing but this brings another look."""
+def test_unreadable_acl_requeues():
+    """The node is otherwise healthy, so nothing else would requeue."""
     rested = at_rest()
     assert rested.credentials
     behind = replace(rested, credentials=replace(rested.credentials, serial=2))
@@ -203,7 +203,7 @@ def test_a_node_that_does_not_say_whom_it_accepts_is_asked_again():
     assert not list(password_rotation.unit_steps(replace(behind, redis={}, sentinels={})))
 
 
-def test_plain_passwords_go_when_no_unit_of_the_earlier_charm_is_left():
+def test_databag_passwords_are_removed_after_last_legacy_unit():
     state = ClusterState(
         app="redis-k8s",
         host=HOSTS[0],
@@ -230,7 +230,7 @@ def test_plain_passwords_go_when_no_unit_of_the_earlier_charm_is_left():
         ({"default": "ümlauts-are-none"}, "printable ASCII"),
     ],
 )
-def test_wrong_passwords_are_named_and_never_shown(chosen: dict[str, str], words: str):
+def test_invalid_password_is_reported_but_not_shown(chosen: dict[str, str], words: str):
     (password,) = chosen.values()
     found = problem(chosen)
     assert found is not None
@@ -238,22 +238,22 @@ def test_wrong_passwords_are_named_and_never_shown(chosen: dict[str, str], words
     assert not password or password not in found
 
 
-def test_right_passwords_are_taken():
+def test_punctuation_is_allowed_in_passwords():
     assert problem({"default": "with-#!$%&()*+,-./:;<=>?@[]^_`{|}~"}) is None
 
 
-def test_two_applications_with_the_same_chosen_passwords_refuse_each_other():
+def test_internal_passwords_differ_between_applications():
     chosen = {name: f"chosen-for-{name}" for name in acl.NAMES}
     east, west = sealed(chosen, "seal-1"), sealed(chosen, "seal-2")
     assert east == sealed(chosen, "seal-1")
-    # What people and programs of theirs log in with is what the operator wrote.
+    # Passwords for people and external programs are used exactly as configured.
     same = {"default", "sentinel-default", "exporter"}
     assert {name for name in chosen if east[name] == west[name]} == same
     assert {name: east[name] for name in same} == {name: chosen[name] for name in same}
     assert len(set(east.values())) == len(chosen)
 
 
-def test_no_step_shows_a_password():
+def test_step_repr_hides_passwords():
     step = password_rotation.begin(FIRST, NEW)
     assert "second-" not in repr(step)
     assert "first-" not in repr(step.credentials)

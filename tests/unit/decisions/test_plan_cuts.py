@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Every plan of several steps, cut after each of them in each of the ways a hook may end.
+"""Multi-step plans, interrupted after each step in each way that a hook can end.
 
-In the longest plans the steps take turns in how their hook ends.
+To save time, the longest plans try only one kind of interruption per step.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from tests.unit.support.simulation import Application, Cut
 
 @every_cut
 @pytest.mark.parametrize("size", [1, 3])
-def test_birth(monkeypatch, cut: Cut, size: int):
+def test_bootstrap_survives_interruption(monkeypatch, cut: Cut, size: int):
     def prepare() -> Application:
         return Application(monkeypatch, size)
 
@@ -31,7 +31,7 @@ def test_birth(monkeypatch, cut: Cut, size: int):
 
 
 @every_cut
-def test_start_of_a_workload_whose_pod_is_new(monkeypatch, cut: Cut):
+def test_replica_pod_restart_survives_interruption(monkeypatch, cut: Cut):
     def prepare() -> Application:
         app = settled(monkeypatch, 3)
         app.kill_pod(app.cluster.replicas[0])
@@ -43,7 +43,7 @@ def test_start_of_a_workload_whose_pod_is_new(monkeypatch, cut: Cut):
 
 
 @every_cut
-def test_start_of_the_primary_whose_pod_is_new(monkeypatch, cut: Cut):
+def test_primary_pod_restart_survives_interruption(monkeypatch, cut: Cut):
     def prepare() -> Application:
         app = settled(monkeypatch, 3)
         app.kill_pod(app.cluster.primary)
@@ -53,7 +53,7 @@ def test_start_of_the_primary_whose_pod_is_new(monkeypatch, cut: Cut):
 
 
 @every_cut
-def test_start_of_all_when_all_pods_are_new(monkeypatch, cut: Cut):
+def test_restart_of_all_pods_survives_interruption(monkeypatch, cut: Cut):
     def prepare() -> Application:
         app = settled(monkeypatch, 3)
         for host in app.planned:
@@ -72,7 +72,7 @@ def test_start_of_all_when_all_pods_are_new(monkeypatch, cut: Cut):
         pytest.param(3, 5, marks=pytest.mark.long),
     ],
 )
-def test_growth(monkeypatch, cut: Cut, before: int, after: int):
+def test_scale_up_rejects_no_writes(monkeypatch, cut: Cut, before: int, after: int):
     def prepare() -> Application:
         return settled(monkeypatch, before)
 
@@ -84,7 +84,7 @@ def test_growth(monkeypatch, cut: Cut, before: int, after: int):
 
 
 @every_cut
-def test_forgetting_a_replica_that_left(monkeypatch, cut: Cut):
+def test_replica_removal_resets_each_sentinel(monkeypatch, cut: Cut):
     def prepare() -> Application:
         return settled(monkeypatch, 4)
 
@@ -101,7 +101,7 @@ def test_forgetting_a_replica_that_left(monkeypatch, cut: Cut):
 @pytest.mark.parametrize(
     "leads", [True, pytest.param(False, marks=pytest.mark.long)], ids=["and leader", "not leader"]
 )
-def test_handover_of_a_primary_that_leaves(monkeypatch, cut: Cut, tells: str, leads: bool):
+def test_departing_primary_hands_over(monkeypatch, cut: Cut, tells: str, leads: bool):
     def prepare() -> Application:
         app = settled(monkeypatch, 3)
         app.leader = app.cluster.primary if leads else app.cluster.replicas[0]
@@ -128,7 +128,7 @@ def test_handover_of_a_primary_that_leaves(monkeypatch, cut: Cut, tells: str, le
         (2, [1], "never"),
     ],
 )
-def test_several_leave_with_the_primary_and_the_leader(
+def test_scale_down_survives_removal_of_primary_and_leader(
     monkeypatch, cut: Cut, before: int, stay: list[int], tells: str
 ):
     def prepare() -> Application:
@@ -145,7 +145,7 @@ def test_several_leave_with_the_primary_and_the_leader(
 
 @every_cut
 @pytest.mark.parametrize("size", [2, 3, 5])
-def test_forced_failover_when_all_others_are_gone_at_once(monkeypatch, cut: Cut, size: int):
+def test_last_remaining_unit_forces_failover(monkeypatch, cut: Cut, size: int):
     def prepare() -> Application:
         app = settled(monkeypatch, size)
         for host in list(app.planned)[:-1]:
@@ -157,12 +157,12 @@ def test_forced_failover_when_all_others_are_gone_at_once(monkeypatch, cut: Cut,
 
 
 @every_cut
-def test_switchover(monkeypatch, cut: Cut):
+def test_switchover_survives_interruption(monkeypatch, cut: Cut):
     def prepare() -> Application:
         return settled(monkeypatch, 3)
 
     def play(app: Application) -> None:
-        # An action is not run again when it fails.
+        # Juju does not retry a failed action.
         app.turn(app.leader, Switchover(app.planned[2]))
 
     app = cut_everywhere(monkeypatch, cut, prepare, play)
@@ -170,7 +170,7 @@ def test_switchover(monkeypatch, cut: Cut):
 
 
 @every_cut
-def test_rotation_of_all_passwords(monkeypatch, cut: Cut):
+def test_password_rotation_rejects_no_writes(monkeypatch, cut: Cut):
     new = {name: f"new-{name}" for name in acl.NAMES}
 
     def prepare() -> Application:
@@ -190,7 +190,7 @@ def test_rotation_of_all_passwords(monkeypatch, cut: Cut):
     assert [type(step) for step in app.taken].count(password_rotation.ChangeSecret) == 2
 
 
-def test_down_to_zero_and_back_keeps_all_data(monkeypatch):
+def test_scale_to_zero_and_back_keeps_data(monkeypatch):
     app = settled(monkeypatch, 3)
     assert app.writer
     app.cluster.hooks.clear()

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the charm makes of the pod agent's report on the primary Service."""
+"""Handling of the pod agent's report on the primary Service."""
 
 from __future__ import annotations
 
@@ -41,22 +41,22 @@ NAME = f"{APP}.demo.svc.cluster.local"
     ],
     ids=["no majority", "silent", "a replica", "one Sentinel", "no Sentinel"],
 )
-def test_no_primary_is_known_without_a_majority_and_its_answer(state: ClusterState):
+def test_primary_is_unknown_without_majority_and_confirmation(state: ClusterState):
     assert primary_of(state) is None
 
 
 @pytest.mark.parametrize("size", [1, 2, 5])
-def test_a_primary_is_known_with_any_number_of_units(size):
+def test_primary_is_known_for_any_cluster_size(size):
     assert primary_of(at_rest(size=size)) == H0
 
 
-def test_by_its_own_nodes_alone_a_unit_knows_that_it_is_primary():
+def test_primary_recognises_itself_from_local_nodes():
     state = at_rest(host=H1, of=H1)
     own = {"redis": {H1: state.redis[H1]}, "sentinels": {H1: state.sentinels[H1]}}
     assert primary_of(replace(state, asked_all=False, **own)) == H1
 
 
-def test_the_leader_looks_again_until_the_service_leads_to_the_primary(juju: Juju):
+def test_leader_requeues_until_service_routes_to_primary(juju: Juju):
     juju.service = ServiceView()
     juju.update_status(1)
     assert not juju.asked_again
@@ -67,13 +67,13 @@ def test_the_leader_looks_again_until_the_service_leads_to_the_primary(juju: Juj
     assert not juju.asked_again and juju.app_data[c.NAME_KEY] == NAME
 
 
-def test_without_access_to_kubernetes_units_are_active_and_at_rest(juju: Juju):
+def test_units_are_active_without_kubernetes_access(juju: Juju):
     juju.service = ServiceView(error="403", forbidden=True)
     assert juju.update_status(0).unit_status == testing.ActiveStatus()
     assert not juju.asked_again and c.NAME_KEY not in juju.app_data
 
 
-def test_a_service_that_cannot_follow_is_shown_with_its_cause_and_not_published(juju: Juju):
+def test_stale_service_is_reported_and_not_published(juju: Juju):
     juju.app_data[c.NAME_KEY] = NAME
     juju.service = ServiceView(leads_to=host(1), error="connection refused")
     stale = messages.SERVICE_STALE.format(app=APP, reason="connection refused")

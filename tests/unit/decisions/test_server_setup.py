@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Modules and further settings: what the leader records, and who restarts."""
+"""Rollout of the ``modules`` and ``redis-conf`` options."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.unit.support.states import H0, H1, H2, IMAGE, at_rest, with_redis
 SHIPPED = ("/m/redisearch.so", "/m/rejson.so")
 JSON = Setup(Request("json"), ("json",))
 OFF = Setup(Request("none"))
-AGAIN = Requeue(messages.WHY_SETUP)
+REQUEUE = Requeue(messages.WHY_SETUP)
 
 
 def restarting(options: str) -> Requeue:
@@ -35,7 +35,7 @@ def state(
     host: str = H0,
     **view: Any,
 ) -> ClusterState:
-    """Return an application with a record, each Redis of which has some modules and settings."""
+    """Return a state with a recorded setup, in which each Redis has the modules ``has``."""
     rest = at_rest(host=host, is_leader=host == H0)
     more = {ON_ERROR: EXIT, **(settings or {})}
     redis = {
@@ -46,7 +46,7 @@ def state(
     return replace(rest, redis=redis, setup=SetupView(recorded=recorded, **view))
 
 
-def test_a_new_application_loads_all_modules_and_records_them():
+def test_new_application_loads_and_records_all_modules():
     new = state(None, has=("json", "search"), is_marked_new=True)
     assert server_setup.files_to_load(new, SHIPPED) == SHIPPED
     record = Setup(modules=("json", "search")).encode()
@@ -55,7 +55,7 @@ def test_a_new_application_loads_all_modules_and_records_them():
     assert [*server_setup.leader_steps(without)] == [SetAppData(c.SETUP_KEY, "")]
 
 
-def test_an_existing_application_gets_no_module_from_a_new_image():
+def test_new_image_adds_no_modules_to_existing_application():
     for old in (state(None), replace(state(None), initialised=False)):
         assert server_setup.files_to_load(old, SHIPPED) == ()
         assert server_setup.chosen_modules(old, Request(), SHIPPED) == ()
@@ -64,25 +64,25 @@ def test_an_existing_application_gets_no_module_from_a_new_image():
     assert server_setup.chosen_modules(had_all, Request("all"), SHIPPED) == ("json",)
 
 
-def test_an_image_without_a_module_in_use_is_unsuitable():
+def test_image_without_required_module_is_unsuitable():
     assert with_missing_modules(state(JSON), IMAGE).missing == ("module json",)
     assert with_missing_modules(state(JSON), replace(IMAGE, modules=SHIPPED)).missing == ()
 
 
-def test_no_module_comes_while_a_replica_would_skip_its_commands():
+def test_module_waits_until_replicas_panic_on_unknown_commands():
     ready = state(None, request=JSON.request, checked=JSON)
     assert [*server_setup.leader_steps(ready)] == [SetAppData(c.SETUP_KEY, JSON.encode())]
     early = with_redis(ready, h1=at_rest().redis[H1])
-    assert [*server_setup.leader_steps(early)] == [AGAIN]
+    assert [*server_setup.leader_steps(early)] == [REQUEUE]
     assert [*restarts.unit_steps(replace(early, host=H1))] == [SetRedis(H1, ON_ERROR, EXIT)]
 
 
-def test_nothing_is_recorded_unchecked_or_refused():
-    assert [*server_setup.leader_steps(state(None, request=JSON.request))] == [AGAIN]
+def test_unchecked_or_rejected_setup_is_not_recorded():
+    assert [*server_setup.leader_steps(state(None, request=JSON.request))] == [REQUEUE]
     assert [*server_setup.leader_steps(state(None, request=JSON.request, problem="no"))] == []
 
 
-def test_a_module_and_a_setting_of_the_start_restart_the_primary_last():
+def test_modules_and_static_settings_restart_primary_last():
     threads = Setup(settings=(Setting("io-threads", "4", is_live=False),))
     cases = {"modules": state(JSON), "redis-conf": state(threads, settings={"io-threads": "1"})}
     for option, behind in cases.items():
@@ -92,7 +92,7 @@ def test_a_module_and_a_setting_of_the_start_restart_the_primary_last():
         assert redis_config.due(behind) == {}
 
 
-def test_a_removed_line_returns_to_the_default_and_then_leaves_the_record():
+def test_removed_setting_is_reset_then_dropped_from_record():
     setup = Setup(settings=(Setting("hz", "10", is_removed=True),))
     before = state(setup, settings={"hz": "50"})
     assert (redis_config.due(before), pending_restart.hosts(before)) == ({"hz": "10"}, ())
@@ -102,22 +102,22 @@ def test_a_removed_line_returns_to_the_default_and_then_leaves_the_record():
     assert [*server_setup.leader_steps(with_redis(after, h2=None))] == []
 
 
-def test_the_record_stays_while_a_line_is_refused():
+def test_record_stays_while_setting_is_rejected():
     setup = Setup(settings=(Setting("hz", "10", is_removed=True),))
     refused = state(setup, settings={"hz": "10"}, request=None, problem="remove io-threads")
     assert [*server_setup.leader_steps(refused)] == []
 
 
-def test_the_data_are_checked_again_before_each_restart_without_a_module():
-    going = state(OFF, has=("json",))
-    assert server_setup.needs_check(going)
-    assert [*restarts.leader_steps(going)] == [restarting("modules")]
+def test_data_is_checked_before_each_restart_that_unloads_module():
+    unloading = state(OFF, has=("json",))
+    assert server_setup.needs_check(unloading)
+    assert [*restarts.leader_steps(unloading)] == [restarting("modules")]
     assert [*restarts.leader_steps(state(OFF, has=("json",), problem="keys"))] == []
     cleared = state(OFF, has=("json",), checked=OFF)
     assert SetAppData(c.REDIS_RESTART_KEY, H1) in restarts.leader_steps(cleared)
 
 
-def test_the_append_only_file_is_rewritten_before_a_module_goes():
+def test_aof_is_rewritten_before_unloading_module():
     own = replace(state(OFF, has=("json",), host=H1), restarting=H1)
     assert [*restarts.unit_steps(own)] == [RewriteLog(), RestartRedis()]
 

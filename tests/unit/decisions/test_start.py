@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the cluster plans from nothing to running processes, and at rest."""
+"""Plans for bootstrap, service start and steady state."""
 
 from __future__ import annotations
 
@@ -28,21 +28,21 @@ from decisions.plan import next_steps
 from tests.unit.support.plans import READY, RUNNING_REDIS, acting_steps, newborn, reasons, written
 from tests.unit.support.states import APP, H0, H1, H2, at_rest
 
-# At rest
+# Steady state
 
 
 @pytest.mark.parametrize("size", [1, 2, 3, 5])
 @pytest.mark.parametrize("is_leader", [True, False])
-def test_at_rest_there_is_nothing_to_do(size, is_leader):
+def test_stable_state_needs_no_steps(size, is_leader):
     for host in at_rest(size).planned:
         assert next_steps(at_rest(size, host=host, is_leader=is_leader)) == ()
 
 
-def test_a_primary_other_than_the_first_unit_is_no_reason_to_act():
+def test_any_unit_may_stay_primary():
     assert next_steps(at_rest(of=H2)) == ()
 
 
-def test_without_a_peer_relation_nothing_is_done():
+def test_no_steps_without_peer_relation():
     assert (
         next_steps(ClusterState(app=APP, host=H0, is_leader=True, has_peer_relation=False)) == ()
     )
@@ -57,14 +57,14 @@ def test_without_a_peer_relation_nothing_is_done():
         ({"is_leader": False, "trigger": Switchover(None)}, True),
     ],
 )
-def test_who_decides_on_others_asks_them_all(changes, asks_all):
+def test_leader_departure_and_switchover_query_all_hosts(changes, asks_all):
     assert needs_all_hosts(replace(at_rest(), **changes)) is asks_all
 
 
-# Birth
+# Bootstrap
 
 
-def test_the_leader_makes_the_passwords_and_names_itself_and_starts_nothing_yet():
+def test_leader_records_passwords_and_primary_before_starting():
     state = ClusterState(app=APP, host=H0, is_leader=True, planned=(H0,), record_committed=False)
     state = state.with_passwords(are_committed=False).with_pod(redis=READY, sentinel=READY)
     assert acting_steps(state) == (
@@ -76,7 +76,7 @@ def test_the_leader_makes_the_passwords_and_names_itself_and_starts_nothing_yet(
     assert reasons(state) == ["the leader is recording the first primary"]
 
 
-def test_the_leader_records_a_chosen_name_of_the_primary_with_the_first_one():
+def test_primary_name_is_recorded_with_first_primary():
     state = replace(at_rest(), recorded_primary=None, initialised=False, sentinels={})
     chosen = replace(state, config=Config(primary_name="primary"))
     assert acting_steps(chosen)[:2] == (
@@ -87,17 +87,17 @@ def test_the_leader_records_a_chosen_name_of_the_primary_with_the_first_one():
     assert not written(acting_steps(wrong), c.PRIMARY_KEY)
 
 
-def test_other_units_wait_for_the_leader():
+def test_non_leader_waits_for_leader():
     state = ClusterState(app=APP, host=H1, planned=(H0, H1), pod=PodView(redis=READY))
     assert next_steps(state) == ()
 
 
-def test_a_leader_that_leaves_names_nobody():
+def test_departing_leader_does_not_bootstrap():
     state = ClusterState(app=APP, host=H0, is_leader=True, leaving=frozenset({H0}))
     assert next_steps(state) == ()
 
 
-def test_a_lost_record_is_made_again_from_what_the_sentinels_say():
+def test_lost_primary_record_is_rebuilt_from_sentinels():
     state = replace(at_rest(of=H2), recorded_primary=None, record_committed=False)
     assert written(acting_steps(state), c.PRIMARY_KEY) == [H2]
 
@@ -105,7 +105,7 @@ def test_a_lost_record_is_made_again_from_what_the_sentinels_say():
 @pytest.mark.parametrize(
     "kept", [{"record_committed": False}, {"passwords": PasswordsView(are_committed=False)}]
 )
-def test_nothing_starts_on_what_a_failing_hook_could_take_back(kept):
+def test_no_start_on_uncommitted_state(kept):
     state = replace(newborn(), **kept)
     assert acting_steps(state) == ()
     assert reasons(state) == ["the leader is recording the first primary"]
@@ -114,7 +114,7 @@ def test_nothing_starts_on_what_a_failing_hook_could_take_back(kept):
 # Workloads
 
 
-def test_the_first_unit_starts_everything_with_a_permit():
+def test_first_primary_may_start_empty():
     assert acting_steps(newborn()) == (
         WriteFiles("sentinel"),
         StartService("sentinel", "names"),
@@ -126,13 +126,13 @@ def test_the_first_unit_starts_everything_with_a_permit():
     )
 
 
-def test_another_unit_starts_without_a_permit():
+def test_other_units_may_not_start_as_empty_primary():
     steps = acting_steps(newborn(host=H1, is_leader=False))
     assert AllowEmptyPrimary() not in steps
     assert StartService("redis", "redis") in steps
 
 
-def test_an_application_that_had_a_primary_gives_no_permit():
+def test_initialised_application_allows_no_empty_primary():
     assert AllowEmptyPrimary() not in acting_steps(newborn(initialised=True))
 
 
@@ -146,11 +146,11 @@ def test_an_application_that_had_a_primary_gives_no_permit():
     ],
     ids=lambda changes: next(iter(changes)),
 )
-def test_nothing_starts_before_all_is_there(changes):
+def test_no_start_before_prerequisites_are_met(changes):
     assert acting_steps(newborn(**changes)) == ()
 
 
-def test_stop_starts_the_services_of_a_new_pod_but_not_of_one_that_ends():
+def test_stop_hook_starts_services_only_in_new_pod():
     assert StartService(c.REDIS, c.REDIS) in acting_steps(newborn(trigger=Stop()))
     ended = replace(RUNNING_REDIS, running=frozenset())
     assert acting_steps(newborn(trigger=Stop()).with_pod(redis=ended)) == ()
@@ -158,7 +158,7 @@ def test_stop_starts_the_services_of_a_new_pod_but_not_of_one_that_ends():
     assert acting_steps(newborn(trigger=Stop()).with_pod(redis=gone, sentinel=ended)) == ()
 
 
-def test_one_container_does_not_wait_for_the_other():
+def test_containers_start_independently():
     assert StartService("redis", "redis") in acting_steps(
         newborn().with_pod(sentinel=ContainerView())
     )
@@ -166,27 +166,27 @@ def test_one_container_does_not_wait_for_the_other():
     assert StartService("sentinel", "sentinel") in steps
 
 
-def test_a_sentinel_with_state_from_before_keeps_it():
+def test_existing_sentinel_conf_is_kept():
     steps = acting_steps(newborn().with_volume(has_sentinel_conf=True))
     assert not any(isinstance(step, WriteSentinelConf) for step in steps)
     assert StartService("sentinel", "sentinel") in steps
 
 
-def test_changed_files_are_written_beside_a_running_service():
+def test_changed_files_are_written_without_restart():
     state = at_rest().with_pod(redis=replace(RUNNING_REDIS, current=False))
     assert next_steps(state) == (WriteFiles("redis"),)
     stale = replace(at_rest().pod.sentinel, current=False)
     assert next_steps(at_rest().with_pod(sentinel=stale)) == (WriteFiles("sentinel"),)
 
 
-def test_helpers_beside_redis_are_started():
+def test_auxiliary_services_are_started():
     services = frozenset({"redis", "redis_exporter", "wake"})
     state = at_rest().with_pod(redis=replace(RUNNING_REDIS, services=services))
     helpers = ("redis_exporter", "wake")
     assert next_steps(state) == tuple(StartService("redis", helper) for helper in helpers)
 
 
-def test_the_age_of_the_data_is_told_before_redis_starts():
+def test_data_timestamp_is_published_before_redis_starts():
     state = newborn(initialised=True).with_volume(data_time=7.0)
     steps = acting_steps(state)
     assert steps.index(SetUnitData(c.DATA_TIME_KEY, "7.0")) < steps.index(
@@ -200,11 +200,11 @@ def test_the_age_of_the_data_is_told_before_redis_starts():
     )
 
 
-def test_a_volume_that_has_become_empty_is_not_ranked_by_what_it_had():
+def test_data_timestamp_is_cleared_for_empty_volume():
     state = newborn(initialised=True).with_volume(data_time=None)
     assert SetUnitData(c.DATA_TIME_KEY, "") in acting_steps(replace(state, data_times={H0: 6.0}))
     assert SetUnitData(c.DATA_TIME_KEY, "") not in acting_steps(state)
 
 
-def test_the_age_of_the_data_does_not_change_while_redis_runs():
+def test_data_timestamp_stays_while_redis_runs():
     assert acting_steps(replace(at_rest(), data_times={H0: 6.0})) == ()

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Who can take over, by the cases with which the pod agent is tested too."""
+"""Choice of handover candidates, with test cases shared with the pod agent."""
 
 import json
 from pathlib import Path
@@ -41,7 +41,7 @@ def state_of(case: dict[str, Any]) -> ClusterState:
 
 
 @pytest.mark.parametrize("case", TABLE["cases"], ids=lambda case: case["name"])
-def test_the_charm_judges_as_the_pod_agent_does(case: dict[str, Any]):
+def test_verdict_matches_pod_agent(case: dict[str, Any]):
     state = state_of(case)
     assert take_over.verdict(state, SOURCE, HOST) is Verdict(case["verdict"])
     reason = take_over.why_others_cannot(state, SOURCE)
@@ -52,5 +52,5 @@ def test_the_charm_judges_as_the_pod_agent_does(case: dict[str, Any]):
         assert "host/1" in reason and reference.has("reason", reason)
 
 
-def test_the_cases_have_every_verdict():
+def test_cases_cover_every_verdict():
     assert {Verdict(case["verdict"]) for case in TABLE["cases"]} == set(Verdict)

@@ -1,9 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""TLS is turned on, its certificates change, and it is turned off again, cut after every step.
+"""Enabling TLS, replacing certificates and disabling TLS, interrupted after every step.
 
-The steps take turns in how their hook ends: all ways after each would take minutes.
+Each step gets only one kind of interruption, since all combinations would take minutes.
 """
 
 from __future__ import annotations
@@ -15,18 +15,17 @@ from tests.unit.support.cuts import again, cut_everywhere, every_cut, settled, s
 from tests.unit.support.simulation import Application, Cut
 
 _with_tls: list[Application] = []
-"""An application that serves TLS and is at rest."""
+"""Cache of a stable application that serves TLS."""
 
 
-def _name(host: str, number: int) -> str:
-    """Return the name of a certificate."""
+def _certificate_name(host: str, number: int) -> str:
     return f"{host.replace('-', '')}x{number}"
 
 
 def attach(app: Application, number: int, ca: str) -> None:
-    """Give every unit a certificate of an authority."""
+    """Give every unit a certificate issued by ``ca``."""
     for host, unit in app.units.items():
-        unit.certificate = Material("cert", "key", ca, _name(host, number), 4e9, True)
+        unit.certificate = Material("cert", "key", ca, _certificate_name(host, number), 4e9, True)
 
 
 def served(app: Application) -> set[ServedCertificate]:
@@ -34,7 +33,6 @@ def served(app: Application) -> set[ServedCertificate]:
 
 
 def on(monkeypatch: pytest.MonkeyPatch) -> Application:
-    """Return an application that serves TLS."""
     if not _with_tls:
         app = settled(monkeypatch, 3)
         attach(app, 1, "ca-1")
@@ -45,14 +43,14 @@ def on(monkeypatch: pytest.MonkeyPatch) -> Application:
     return again(monkeypatch, _with_tls[0])
 
 
-def all_serve(app: Application, number: int, ca: str) -> None:
+def assert_all_serve(app: Application, number: int, ca: str) -> None:
     assert served(app) == {
-        ServedCertificate(_name(host, number), digest(f"{ca}\n")) for host in app.planned
+        ServedCertificate(_certificate_name(host, number), digest(f"{ca}\n")) for host in app.planned
     }
 
 
 @every_cut
-def test_turning_on(monkeypatch, cut: Cut):
+def test_enabling_tls_survives_interruption(monkeypatch, cut: Cut):
     def prepare() -> Application:
         app = settled(monkeypatch, 3)
         attach(app, 1, "ca-1")
@@ -60,7 +58,7 @@ def test_turning_on(monkeypatch, cut: Cut):
         return app
 
     cut_everywhere(
-        monkeypatch, cut, prepare, check=lambda app: all_serve(app, 1, "ca-1"), numbers=some(cut)
+        monkeypatch, cut, prepare, check=lambda app: assert_all_serve(app, 1, "ca-1"), numbers=some(cut)
     )
 
 
@@ -68,19 +66,19 @@ def test_turning_on(monkeypatch, cut: Cut):
 @pytest.mark.parametrize(
     "ca", [pytest.param("ca-1", marks=pytest.mark.long), "ca-2"], ids=["renewed", "new authority"]
 )
-def test_other_certificates(monkeypatch, cut: Cut, ca: str):
+def test_certificate_replacement_survives_interruption(monkeypatch, cut: Cut, ca: str):
     def prepare() -> Application:
         app = on(monkeypatch)
         attach(app, 2, ca)
         return app
 
     cut_everywhere(
-        monkeypatch, cut, prepare, check=lambda app: all_serve(app, 2, ca), numbers=some(cut)
+        monkeypatch, cut, prepare, check=lambda app: assert_all_serve(app, 2, ca), numbers=some(cut)
     )
 
 
 @every_cut
-def test_turning_off(monkeypatch, cut: Cut):
+def test_disabling_tls_survives_interruption(monkeypatch, cut: Cut):
     def prepare() -> Application:
         app = on(monkeypatch)
         app.wants_tls = False

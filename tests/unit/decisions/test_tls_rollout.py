@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""TLS goes on, changes and goes off: whatever the order of hooks, nodes understand each other."""
+"""TLS rollout: nodes trust each other for any order of hooks."""
 
 from __future__ import annotations
 
@@ -32,13 +32,12 @@ HOSTS = ("redis-k8s-0", "redis-k8s-1", "redis-k8s-2")
 CREDENTIALS = Credentials({name: f"{name}-pw" for name in acl.NAMES})
 
 
-def name_of(host: str, number: int = 1) -> str:
-    """Return the name of a certificate."""
+def certificate_name(host: str, number: int = 1) -> str:
     return f"{host.replace('-', '')}x{number}"
 
 
 def material(host: str, ca: str = "ca-1", number: int = 1) -> Material:
-    return Material("cert", "key", ca, name_of(host, number), 4e9, True)
+    return Material("cert", "key", ca, certificate_name(host, number), 4e9, True)
 
 
 @dataclass
@@ -141,7 +140,7 @@ class Application:
             self.woken |= {*HOSTS} - {host}
         if turn != self.turn:
             self.turn = turn
-            # What the leader has written itself is not told to it (``said``).
+            # What the leader has written itself is not told to it (``known``).
             self.woken |= {*HOSTS} - {self.leader}
         return taken
 
@@ -166,30 +165,30 @@ class Application:
             unit.sentinel.cert,
         }
 
-    def run(self, order: random.Random) -> None:
+    def run(self, rng: random.Random) -> None:
         quiet = 0
         for turns in range(600):
-            host = order.choice(HOSTS)
+            host = rng.choice(HOSTS)
             quiet = 0 if self.hook(host) else quiet + 1
-            if order.random() < 0.05:
-                self.leader = order.choice(HOSTS)
-            host = order.choice(HOSTS)
-            if turns < 100 and order.random() < 0.05 and not self.lacks_trust(host):
+            if rng.random() < 0.05:
+                self.leader = rng.choice(HOSTS)
+            host = rng.choice(HOSTS)
+            if turns < 100 and rng.random() < 0.05 and not self.lacks_trust(host):
                 self.units[host].down, quiet = True, 0
             if quiet > 30:
                 return
         raise AssertionError("it does not end")
 
-    def run_woken(self, order: random.Random) -> None:
+    def run_woken(self, rng: random.Random) -> None:
         """Run only hooks that somebody has asked for; now and then the leader's pod is lost."""
         for turns in range(600):
             if not self.woken:
                 return
-            self.hook(order.choice(sorted(self.woken)))
-            if turns < 10 and order.random() < 0.1 and not self.lacks_trust(self.leader):
+            self.hook(rng.choice(sorted(self.woken)))
+            if turns < 10 and rng.random() < 0.1 and not self.lacks_trust(self.leader):
                 self.units[self.leader].down = True
                 self.woken.add(self.leader)
-                self.leader = order.choice(HOSTS)
+                self.leader = rng.choice(HOSTS)
                 self.woken.add(self.leader)
         raise AssertionError("it does not end")
 
@@ -199,54 +198,54 @@ class Application:
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_on_change_of_authority_and_off_in_any_order(seed: int):
-    order = random.Random(seed)
+def test_enable_rotate_ca_and_disable_in_any_hook_order(seed: int):
+    rng = random.Random(seed)
     app = Application()
-    app.run(order)
+    app.run(rng)
     assert app.records == {}
 
     app.wanted = True
     for host, unit in app.units.items():
         unit.material = material(host)
-    app.run(order)
-    assert {s.cert for s in app.serves()} == {name_of(host) for host in HOSTS}
+    app.run(rng)
+    assert {s.cert for s in app.serves()} == {certificate_name(host) for host in HOSTS}
 
-    # The new certificates come one by one.
-    for host in order.sample(HOSTS, 3):
+    # Units receive their new certificates one at a time.
+    for host in rng.sample(HOSTS, 3):
         app.units[host].material = material(host, "ca-2", 2)
-        for _ in range(order.randrange(6)):
-            app.hook(order.choice(HOSTS))
-    app.run(order)
-    assert {s.cert for s in app.serves()} == {name_of(host, 2) for host in HOSTS}
-    # The old authority is trusted by nobody any more.
+        for _ in range(rng.randrange(6)):
+            app.hook(rng.choice(HOSTS))
+    app.run(rng)
+    assert {s.cert for s in app.serves()} == {certificate_name(host, 2) for host in HOSTS}
+    # No node trusts the old CA any more.
     assert {s.authorities for s in app.serves()} == {digest("ca-2\n")}
 
     app.wanted = False
-    app.run(order)
+    app.run(rng)
     assert app.serves() == {PLAIN}
     assert {record.connections for record in app.records.values()} == {Mode.PLAIN}
 
 
-# Among them are orders in which the leader is the last whose Sentinel restarts.
+# These seeds include runs in which the leader's Sentinel restarts last.
 @pytest.mark.parametrize("seed", range(50, 80))
-def test_nobody_waits_for_a_hook_that_does_not_come(seed: int):
-    order = random.Random(seed)
-    app = Application(leader=order.choice(HOSTS), wanted=True)
+def test_rollout_completes_without_update_status(seed: int):
+    rng = random.Random(seed)
+    app = Application(leader=rng.choice(HOSTS), wanted=True)
     for number in (1, 2):
-        for host in order.sample(HOSTS, 3):
+        for host in rng.sample(HOSTS, 3):
             app.units[host].material = material(host, f"ca-{number}", number)
             app.woken.add(host)
-            if order.random() < 0.5:
-                app.hook(order.choice(sorted(app.woken)))
-        app.run_woken(order)
-        assert {s.cert for s in app.serves()} == {name_of(host, number) for host in HOSTS}
+            if rng.random() < 0.5:
+                app.hook(rng.choice(sorted(app.woken)))
+        app.run_woken(rng)
+        assert {s.cert for s in app.serves()} == {certificate_name(host, number) for host in HOSTS}
         assert {s.authorities for s in app.serves()} == {digest(f"ca-{number}\n")}
     app.wanted, app.woken = False, {*HOSTS}
-    app.run_woken(order)
+    app.run_woken(rng)
     assert app.serves() == {PLAIN}
 
 
-def test_one_unit_without_a_certificate_holds_the_others_in_plain_text():
+def test_tls_waits_until_every_unit_has_certificate():
     app = Application(wanted=True)
     for host in HOSTS[:2]:
         app.units[host].material = material(host)
@@ -257,7 +256,7 @@ def test_one_unit_without_a_certificate_holds_the_others_in_plain_text():
     assert PLAIN not in app.serves()
 
 
-def test_a_certificate_that_turns_bad_leaves_what_runs():
+def test_invalid_certificate_keeps_current_one_in_use():
     app = Application(wanted=True)
     for host in HOSTS:
         app.units[host].material = material(host)
@@ -268,40 +267,40 @@ def test_a_certificate_that_turns_bad_leaves_what_runs():
     assert app.serves() == before
 
 
-def test_turning_back_half_way_ends_in_plain_text():
+def test_aborted_rollout_ends_in_plain_text():
     for seed in range(20):
-        order = random.Random(seed)
+        rng = random.Random(seed)
         app = Application(wanted=True)
         for host in HOSTS:
             app.units[host].material = material(host)
-        for _ in range(order.randrange(25)):
-            app.hook(order.choice(HOSTS))
+        for _ in range(rng.randrange(25)):
+            app.hook(rng.choice(HOSTS))
         app.wanted = False
-        app.run(order)
+        app.run(rng)
         assert app.serves() == {PLAIN}
 
 
 @pytest.mark.parametrize("has_certificate", [True, False])
 @pytest.mark.parametrize("seed", range(20))
-def test_a_pod_made_anew_half_way_to_plain_text_comes_back(seed: int, has_certificate: bool):
-    """Also where the authority is gone, and with it the certificate."""
-    order = random.Random(seed)
+def test_pod_recreated_while_disabling_tls_recovers(seed: int, has_certificate: bool):
+    """This also holds if the certificate was removed along with its provider."""
+    rng = random.Random(seed)
     app = Application(wanted=True)
     for host in HOSTS:
         app.units[host].material = material(host)
-    app.run(order)
+    app.run(rng)
     app.wanted = False
-    for _ in range(order.randrange(12)):
-        app.hook(order.choice(HOSTS))
-    unit = app.units[order.choice(HOSTS)]
+    for _ in range(rng.randrange(12)):
+        app.hook(rng.choice(HOSTS))
+    unit = app.units[rng.choice(HOSTS)]
     unit.down = True
     if not has_certificate:
         unit.material = None
-    app.run(order)
+    app.run(rng)
     assert app.serves() == {PLAIN}
 
 
-def test_a_certificate_of_files_is_kept_before_anything_else():
+def test_attached_certificate_is_saved_first():
     state = ClusterState(
         app="redis-k8s",
         host=HOSTS[0],
@@ -315,8 +314,8 @@ def test_a_certificate_of_files_is_kept_before_anything_else():
 
 
 def after_a_failover(hears: bool) -> ClusterState:
-    """Return what a replica sees that came up in plain text and has gone to TLS after the rest."""
-    serves = [ServedCertificate(name_of(host), digest("ca-1\n")) for host in HOSTS]
+    """Return the state of a replica that started in plain text and switched to TLS last."""
+    serves = [ServedCertificate(certificate_name(host), digest("ca-1\n")) for host in HOSTS]
     records = {
         host: TlsRecord(Mode.TLS, ("ca-1",), (digest("ca-1"),), serves[number], PLAIN)
         for number, host in enumerate(HOSTS)
@@ -340,7 +339,7 @@ def after_a_failover(hears: bool) -> ClusterState:
     )
 
 
-def test_sentinels_that_take_a_living_primary_for_down_lose_the_replica_that_they_still_reach():
+def test_replica_disconnects_sentinels_that_cannot_reach_live_primary():
     steps = list(tls_rollout.unit_steps(after_a_failover(hears=False)))
     assert steps[0] == KillClients()
     assert isinstance(steps[1], SetUnitData)
@@ -348,10 +347,10 @@ def test_sentinels_that_take_a_living_primary_for_down_lose_the_replica_that_the
     assert KillClients() not in tls_rollout.unit_steps(after_a_failover(hears=True))
 
 
-def test_a_node_that_does_not_say_what_it_serves_is_asked_again():
-    """It answers else, so nothing but this brings another look."""
+def test_unknown_served_certificate_requeues():
+    """The node is otherwise healthy, so nothing else would requeue."""
     state = dataclasses.replace(at_rest(), tls=TlsView(wanted=True, active=True))
     assert Requeue(messages.WHY_NO_ANSWER) in tls_rollout.unit_steps(state)
     served = dataclasses.replace(state.tls, redis=PLAIN, sentinel=PLAIN)
-    said = dataclasses.replace(state, tls=served)
-    assert Requeue(messages.WHY_NO_ANSWER) not in tls_rollout.unit_steps(said)
+    known = dataclasses.replace(state, tls=served)
+    assert Requeue(messages.WHY_NO_ANSWER) not in tls_rollout.unit_steps(known)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Whose data a server reads, how long there is a way back, and when a refresh may begin."""
+"""RDB compatibility between versions, rollback limits and pre-refresh checks."""
 
 from __future__ import annotations
 
@@ -17,23 +17,23 @@ from decisions import upgrade, versions
 from tests.unit.support.states import H0, H1, H2, at_rest, primary, replica, sentinel
 
 FORMATS = {"7.0.15": 10, "valkey 8.1.1": 11, "8.0.2": 12, "valkey 9.1.2": 80}
-READ = {
+READERS = {
     "7.0.15": {"7.0.15", "valkey 8.1.1", "8.0.2", "valkey 9.1.2"},
     "valkey 8.1.1": {"valkey 8.1.1", "8.0.2", "valkey 9.1.2"},
     "8.0.2": {"8.0.2"},
     "valkey 9.1.2": {"valkey 9.1.2"},
 }
-"""Who reads the data of whom, as was measured."""
+"""For each version, the versions that can load its data, as measured."""
 
 
 @pytest.mark.parametrize("writer", FORMATS)
-def test_whose_data_a_server_reads(writer: str):
+def test_rdb_compatibility_matches_measurements(writer: str):
     written = FORMATS[writer]
-    assert {who for who, own in FORMATS.items() if versions.reads(own, written)} == READ[writer]
+    assert {reader for reader, own in FORMATS.items() if versions.reads(own, written)} == READERS[writer]
 
 
 def mixed(versions: tuple[str, str, str], of: str = H0, host: str = H0) -> ClusterState:
-    """Return an application whose units have these versions."""
+    """Return a state whose units run these versions."""
     by_host = dict(zip((H0, H1, H2), versions, strict=True))
     views = {
         h: primary(version=v) if h == of else replica(of, version=v) for h, v in by_host.items()
@@ -55,18 +55,18 @@ def mixed(versions: tuple[str, str, str], of: str = H0, host: str = H0) -> Clust
         (("valkey 8.1.1", "valkey 9.1.2", "valkey 9.1.2"), H0, "rollback to Valkey 8.1.1 is safe"),
     ],
 )
-def test_how_long_there_is_a_way_back(running, of, text):
+def test_rollback_status_depends_on_primary_version(running, of, text):
     found = versions.way_back(mixed(running, of))
     assert found == text if text is None else text in str(found)
 
 
-def test_versions_that_read_each_other_leave_every_way_open():
+def test_compatible_versions_have_no_rollback_warning():
     state = mixed(("7.0.15", "7.0.15", "7.0.15"))
     patched = replace(state.redis[H2], version="7.0.16")
     assert versions.way_back(replace(state, redis={**state.redis, H2: patched})) is None
 
 
-def test_a_replica_that_cannot_copy_a_newer_primary_says_so():
+def test_replica_reports_incompatible_primary():
     state = mixed(("8.0.2", "8.0.2", "7.0.15"), host=H2)
     assert versions.unsupported_data(state) is None, "what it has not missed it need not copy"
     down = replace(state.redis[H2], link_up=False)
@@ -78,7 +78,7 @@ def test_a_replica_that_cannot_copy_a_newer_primary_says_so():
     assert versions.unsupported_data(replace(state, formats=same)) is None
 
 
-def test_what_the_guarded_start_has_noted_is_told():
+def test_incompatibility_found_by_agent_is_reported():
     found = UnsupportedData(H1, "Valkey 9.1.2", "Redis 8.0.2")
     assert versions.unsupported_data(
         at_rest().with_volume(unsupported_data=found)
@@ -123,7 +123,7 @@ FEW = replace(REST.sentinels[H1], others=frozenset({H0}))
         (replace(REST, tls=TlsView(awaits_issue=True)), messages.WHY_ISSUE),
     ],
 )
-def test_when_a_refresh_may_begin(state: ClusterState, reason: str | None):
+def test_refresh_needs_healthy_cluster(state: ClusterState, reason: str | None):
     found = upgrade.why_not_now(state)
     assert found == reason if reason is None else reason in str(found)
 
@@ -137,13 +137,13 @@ def test_when_a_refresh_may_begin(state: ClusterState, reason: str | None):
         (None, "the data format is unknown"),
     ],
 )
-def test_what_is_known_of_a_refresh(written: int | None, readers: str):
+def test_outlook_lists_compatible_versions(written: int | None, readers: str):
     known = versions.outlook(REST, written)
     assert readers in known["compatible-with"]
     assert known["may-go-to"] == known["compatible-with"]
 
 
-def test_one_unit_has_nobody_to_copy_from():
+def test_single_unit_cannot_roll_back_after_refresh():
     assert upgrade.why_not_now(at_rest(1)) is None
     known = versions.outlook(at_rest(1), 10)
     assert known["rollback-possible-until"].startswith("the refresh itself, ")

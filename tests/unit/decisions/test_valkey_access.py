@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Requests for users: who is let in, what is answered, whatever is cut in between."""
+"""Users and responses of the ``valkey-client`` relation, also with failing hooks."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ from tests.unit.support.states import (
 )
 
 NAME = APP
-"""Hosts of these worlds have no domain, so their Service has none either."""
+"""The primary Service's name; like the test hosts, it has no domain."""
 ID = "0123456789abcdef"
 USER = f"relation-1-{ID}"
 REQUEST = Request(ID, "shop:*", "salt")
@@ -81,7 +81,7 @@ def related_to(
     name: str = NAME,
     **changes: object,
 ) -> ClusterState:
-    """Return the state of a cluster at rest with clients."""
+    """Return a stable state with related clients."""
     reached = dict.fromkeys(HOSTS, credentials.serial)
     base = at_rest(is_leader=is_leader)
     state = replace(
@@ -94,11 +94,11 @@ def related_to(
     return replace(state, **changes)  # type: ignore[arg-type]
 
 
-def test_with_a_request_that_is_served_nothing_is_left_to_do():
+def test_served_request_needs_no_steps():
     assert plan.next_steps(related_to(SERVED)) == ()
 
 
-def test_a_request_is_answered_once_all_nodes_know_its_user():
+def test_request_is_answered_after_all_nodes_have_user():
     (change,) = client_access.leader_steps(related_to(NEW, credentials=CREDENTIALS))
     assert change == ChangeRelationUsers((RELATION_USER,))
     reply = Reply(1, (ANSWER,), SECRETS)
@@ -107,12 +107,12 @@ def test_a_request_is_answered_once_all_nodes_know_its_user():
     assert steps == [CreateUsersOnPeers((USER,), (H1, H2), (H1, H2)), reply]
     assert steps[0].aborts_plan
     assert list(client_access.leader_steps(related_to(NEW))) == [reply]
-    # A unit that is down reads them when it starts.
+    # A unit that is down loads the users when it starts.
     down = with_sentinels(with_redis(behind, h2=None), h2=None)
     assert next(client_access.leader_steps(down)) == CreateUsersOnPeers((USER,), (H1,), (H1,))
 
 
-def test_where_the_service_does_not_lead_it_is_the_primarys_own_host():
+def test_primary_host_is_published_if_service_is_stale():
     (reply,) = client_access.leader_steps(
         related_to(SERVED, name="", service=ServiceView(H1, "timeout"))
     )
@@ -122,7 +122,7 @@ def test_where_the_service_does_not_lead_it_is_the_primarys_own_host():
     assert steps[0] == SetAppData(c.NAME_KEY, NAME)
 
 
-def test_only_a_client_that_asks_gets_the_external_addresses():
+def test_external_addresses_are_given_only_on_request():
     outside = replace(SERVED, requests=(replace(REQUEST, is_external=True),))
     assert plan.next_steps(related_to(outside)) == ()
     assert plan.next_steps(exposure.exposed(base=related_to(SERVED))) == ()
@@ -135,12 +135,12 @@ def test_only_a_client_that_asks_gets_the_external_addresses():
     }
     del values[valkey_interface.SENTINELS]
     assert reply == Reply(1, (replace(ANSWER, values=values),), ())
-    # A request that becomes invalid keeps them.
+    # A request that becomes invalid keeps its external addresses.
     broken = replace(SERVED, requests=(), problem="bad", answers={ID: reply.answers[0]})
     assert plan.next_steps(exposure.exposed(base=related_to(broken))) == ()
 
 
-def test_one_unit_alone_says_nothing_of_replicas():
+def test_single_unit_publishes_no_read_only_endpoints():
     state = related_to(SERVED, planned=(H0,))
     (reply,) = client_access.leader_steps(state)
     assert isinstance(reply, Reply)
@@ -164,7 +164,7 @@ def with_answer(state: ClusterState, answer: Answer) -> ClusterState:
     ],
     ids=lambda changes: next(iter(changes)),
 )
-def test_nobody_is_let_in_or_shut_out_where_the_picture_is_not_whole(changes):
+def test_users_do_not_change_on_incomplete_state(changes):
     state = replace(related_to(replace(NEW, id=5)), **changes)
     assert not [
         s
@@ -173,7 +173,7 @@ def test_nobody_is_let_in_or_shut_out_where_the_picture_is_not_whole(changes):
     ]
 
 
-def test_one_change_of_the_secret_in_a_hook():
+def test_secret_changes_once_per_hook():
     rotating = replace(WITH_RELATION_USER, next={"default": "next-pw"})
     state = related_to(SERVED, replace(NEW, id=5), credentials=rotating)
     assert list(password_rotation.leader_steps(state)) != []
@@ -190,11 +190,11 @@ def test_one_change_of_the_secret_in_a_hook():
     assert [user.name for user in change.new] == [f"relation-5-{ID}", "relation-9"]
 
 
-def test_nobody_is_told_while_nobody_is_primary():
+def test_nothing_is_published_without_primary():
     assert list(client_access.leader_steps(with_redis(related_to(NEW), h0=None))) == []
 
 
-def test_a_user_goes_after_its_answer_has():
+def test_user_is_removed_after_its_response():
     other = replace(REQUEST, id="other")
     gone = replace(SERVED, requests=(other,))
     both = password_rotation.with_relation_users(
@@ -205,11 +205,11 @@ def test_a_user_goes_after_its_answer_has():
     gone = replace(gone, answers={"other": replace(ANSWER, id="other")})
     steps = list(client_access.leader_steps(related_to(gone, credentials=both)))
     assert steps == REMOVED
-    # With the relation all of it goes at once.
+    # When the relation ends, the user and secrets are removed immediately.
     assert list(client_access.leader_steps(related_to())) == REMOVED
 
 
-def test_what_it_is_told_follows_tls():
+def test_response_follows_tls_state():
     serves = ServedCertificate("cert", "ca")
     record = TlsRecord(Mode.TLS, ("-----CA-----",), redis=serves, sentinel=serves)
     view = TlsView(active=True, records=dict.fromkeys(HOSTS, record))
@@ -224,7 +224,7 @@ def test_what_it_is_told_follows_tls():
     ]
 
 
-def test_a_prefix_that_changes_before_it_was_answered_brings_another_user():
+def test_prefix_change_before_response_recreates_user():
     changed = replace(NEW, requests=(replace(REQUEST, resource="other:*"),))
     steps = list(client_access.leader_steps(related_to(changed)))
     assert steps == REMOVED
@@ -233,7 +233,7 @@ def test_a_prefix_that_changes_before_it_was_answered_brings_another_user():
     assert "~other:*" in step.new[0].rights[c.REDIS]
 
 
-# Whole lives.
+# Simulations with random hook order and failures
 
 
 @dataclass
@@ -297,9 +297,9 @@ class Application(related_apps.Application):
             self.uses[number, identity] = revisions[-1]["password"]
             self.read[label] = len(revisions)
 
-    def other_hook(self, order: random.Random) -> None:
+    def other_hook(self, rng: random.Random) -> None:
         if self.kept.valkey:
-            self.valkey_hook(order.choice(list(self.kept.valkey)))
+            self.valkey_hook(rng.choice(list(self.kept.valkey)))
 
     def _free(self) -> list[tuple[str, int]]:
         """Return the revisions that nobody has, and of which the leader has not heard."""
@@ -395,8 +395,8 @@ class Application(related_apps.Application):
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_many_come_and_go_at_once_whoever_dies_in_between(seed: int):
-    order = random.Random(seed)
+def test_requests_are_added_and_removed_despite_hook_failures(seed: int):
+    rng = random.Random(seed)
     app = Application()
     numbers = [
         app.ask("one", "two", "three"),
@@ -404,7 +404,7 @@ def test_many_come_and_go_at_once_whoever_dies_in_between(seed: int):
         app.ask("v0", form="v0"),
     ]
     client = app.relate("client")
-    go_on(app, order, cuts=0.4)
+    go_on(app, rng, cuts=0.4)
     wanted = {"relation-101-one", "relation-101-two", "relation-101-three", "relation-102-one"}
     wanted |= {"relation-103-v0", "relation-1"}
     assert app.relation_users() == {host: wanted for host in HOSTS}
@@ -414,9 +414,9 @@ def test_many_come_and_go_at_once_whoever_dies_in_between(seed: int):
     app.ask("two", number=101)
     app.ask("new", number=103)
     app.part(102)
-    if order.random() < 0.5:
+    if rng.random() < 0.5:
         del app.kept.relations[client]
-    go_on(app, order, cuts=0.4)
+    go_on(app, rng, cuts=0.4)
     wanted = {
         "relation-101-two",
         "relation-103-new",
@@ -426,31 +426,31 @@ def test_many_come_and_go_at_once_whoever_dies_in_between(seed: int):
     for number in (101, 103):
         app.part(number)
     app.kept.relations.clear()
-    go_on(app, order, cuts=0.4)
+    go_on(app, rng, cuts=0.4)
     assert app.relation_users() == {host: set() for host in HOSTS}
     assert app.kept.given == {} and app.kept.secret.relation_users == ()
     assert app.kept.secret.passwords.keys() == CREDENTIALS.passwords.keys()
 
 
 @pytest.mark.parametrize("seed", range(40))
-def test_a_password_changes_and_the_one_that_a_client_has_is_always_right(seed: int):
-    order = random.Random(seed)
+def test_client_password_stays_valid_during_rotation(seed: int):
+    rng = random.Random(seed)
     app = Application()
     app.ask("one", "two")
-    go_on(app, order)
+    go_on(app, rng)
     app.valkey_hook(101)
     before = dict(app.uses)
     app.kept.secret = password_rotation.begin(
         app.kept.secret, {"relation-101-one": "second"}
     ).credentials
     for _ in range(60):
-        app.hook(order.choice(HOSTS), order.randrange(8) if order.random() < 0.3 else None)
-        if order.random() < 0.3:
-            app.leader = order.choice(HOSTS)
-    # Nothing but its reading ends the old one.
+        app.hook(rng.choice(HOSTS), rng.randrange(8) if rng.random() < 0.3 else None)
+        if rng.random() < 0.3:
+            app.leader = rng.choice(HOSTS)
+    # The old password stays valid until the client reads the new revision.
     assert "relation-101-one" in app.kept.secret.previous and app.uses == before
     app.valkey_hook(101)
-    go_on(app, order, cuts=0.3)
+    go_on(app, rng, cuts=0.3)
     for host in HOSTS * 4:
         app.hook(host)
     assert app.kept.secret.previous == {} and app.kept.secret.next == {}
@@ -460,16 +460,16 @@ def test_a_password_changes_and_the_one_that_a_client_has_is_always_right(seed: 
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_a_unit_that_was_down_has_the_users_when_it_starts(seed: int):
-    order = random.Random(seed)
+def test_restarted_unit_gets_users_created_while_down(seed: int):
+    rng = random.Random(seed)
     app = Application()
     app.stop_pod(H2)
     app.ask("one")
     for _ in range(40):
-        app.hook(order.choice([H0, H1]), order.randrange(8) if order.random() < 0.3 else None)
+        app.hook(rng.choice([H0, H1]), rng.randrange(8) if rng.random() < 0.3 else None)
     app.valkey_hook(101)
     assert app.uses
     app.start_pod(H2)
     app.check()
-    go_on(app, order)
+    go_on(app, rng)
     assert app.relation_users() == {host: {"relation-101-one"} for host in HOSTS}

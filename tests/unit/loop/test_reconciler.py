@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The loop as a value: what follows from what was seen so far, the purpose and the time."""
+"""The reconcile loop: when a hook acts, waits, requeues or ends."""
 
 from __future__ import annotations
 
@@ -31,52 +31,52 @@ from tests.unit.support.states import (
 )
 
 NOW_S = 1000.0
-BEGUN = reconciler.begin(NOW_S)
-GOING = replace(BEGUN, first=at_rest())
-"""After the first look."""
+INITIAL = reconciler.begin(NOW_S)
+RUNNING = replace(INITIAL, first=at_rest())
+"""The loop state after the first pass."""
 LATE_S = NOW_S + c.HOOK_BUDGET_S + 0.1
 SETTINGS = {**at_rest().redis[H0].settings, "min-replicas-max-lag": "9"}
-WRONG = with_redis(at_rest(), h0=replace(at_rest().redis[H0], settings=SETTINGS))
-RIGHT = SetRedis(H0, "min-replicas-max-lag", "2")
+DRIFTED = with_redis(at_rest(), h0=replace(at_rest().redis[H0], settings=SETTINGS))
+CORRECTION = SetRedis(H0, "min-replicas-max-lag", "2")
 QUORUM_WRONG = all_sentinels(at_rest(), quorum=3)
 OUT_OF_SYNC = replica(H0, link_up=False)
 
 
 def leaving_primary(trigger: Trigger, **views: object) -> ClusterState:
-    """Return what a leaving primary sees, whose replicas are as given."""
+    """Return the state of a departing primary with the given Redis views."""
     state = replace(at_rest(3, is_leader=False), planned=(H1, H2), leaving=frozenset({H0}))
     return with_redis(replace(state, trigger=trigger), **views)  # type: ignore[arg-type]
 
 
-def test_at_rest_a_hook_ends_and_asks_for_nothing():
-    decision = next_decision(BEGUN, at_rest(), NOW_S)
+def test_stable_state_ends_hook_without_requeue():
+    decision = next_decision(INITIAL, at_rest(), NOW_S)
     assert (decision.outcome, decision.act, decision.reasons) == (Outcome.END, (), ())
 
 
-def test_what_can_be_done_is_done_without_the_reasons_among_it():
-    decision = next_decision(BEGUN, QUORUM_WRONG, NOW_S)
+def test_executed_steps_exclude_requeues():
+    decision = next_decision(INITIAL, QUORUM_WRONG, NOW_S)
     assert decision.act == tuple(SetQuorum(h, 2) for h in (H0, H1, H2))
     assert decision.outcome is not Outcome.END and not any(
         isinstance(s, Requeue) for s in decision.act
     )
 
 
-def test_the_same_plan_twice_means_that_it_takes_no_effect():
-    first = next_decision(BEGUN, WRONG, NOW_S)
-    second = next_decision(first.loop, WRONG, NOW_S + 1)
+def test_repeated_plan_ends_hook_as_stuck():
+    first = next_decision(INITIAL, DRIFTED, NOW_S)
+    second = next_decision(first.loop, DRIFTED, NOW_S + 1)
     assert (second.outcome, second.act, second.reasons) == (Outcome.END, (), (messages.WHY_STUCK,))
 
 
-def test_another_plan_in_between_is_progress():
-    first = next_decision(BEGUN, WRONG, NOW_S)
+def test_different_plan_counts_as_progress():
+    first = next_decision(INITIAL, DRIFTED, NOW_S)
     other = replace(at_rest(), recorded_primary=H1)
     second = next_decision(first.loop, other, NOW_S + 1)
     assert second.act == (SetAppData(c.PRIMARY_KEY, H0),)
-    assert next_decision(second.loop, WRONG, NOW_S + 2).outcome is not Outcome.END
+    assert next_decision(second.loop, DRIFTED, NOW_S + 2).outcome is not Outcome.END
 
 
-def test_after_its_budget_a_hook_ends_and_another_event_goes_on():
-    decision = next_decision(GOING, WRONG, LATE_S)
+def test_exhausted_budget_ends_hook_and_requeues():
+    decision = next_decision(RUNNING, DRIFTED, LATE_S)
     assert (decision.outcome, decision.act, decision.reasons) == (
         Outcome.END,
         (),
@@ -84,50 +84,50 @@ def test_after_its_budget_a_hook_ends_and_another_event_goes_on():
     )
 
 
-def test_a_first_look_that_took_the_whole_budget_is_acted_on():
-    assert next_decision(BEGUN, WRONG, LATE_S).act == (RIGHT,)
+def test_first_pass_acts_even_after_budget():
+    assert next_decision(INITIAL, DRIFTED, LATE_S).act == (CORRECTION,)
 
 
-def test_after_its_budget_a_hook_with_nothing_left_asks_for_nothing():
-    assert next_decision(GOING, at_rest(), LATE_S).reasons == ()
+def test_no_requeue_after_budget_if_stable():
+    assert next_decision(RUNNING, at_rest(), LATE_S).reasons == ()
 
 
-def test_what_is_waited_for_is_told_before_the_budget():
+def test_wait_reason_precedes_timeout_reason():
     state = with_redis(at_rest(host=H1, is_leader=False), h1=OUT_OF_SYNC)
-    early, late = next_decision(BEGUN, state, NOW_S), next_decision(GOING, state, LATE_S)
+    early, late = next_decision(INITIAL, state, NOW_S), next_decision(RUNNING, state, LATE_S)
     assert early.reasons == ("Redis is not ready yet",)
     assert late.reasons == ("Redis is not ready yet",) + (messages.WHY_OUT_OF_TIME,)
 
 
-# A unit that leaves
+# Departing units
 
 
 @pytest.mark.parametrize("trigger", [Departure(H0), Stop()])
-def test_a_leaving_primary_looks_again_though_it_can_do_nothing(trigger: Trigger):
+def test_departing_primary_keeps_polling_without_steps(trigger: Trigger):
     state = leaving_primary(trigger, h1=OUT_OF_SYNC, h2=OUT_OF_SYNC)
     state = replace(state, redis={h: v for h, v in state.redis.items() if h == H0 or v})
     own = replace(state.redis[H0], settings={**state.redis[H0].settings, "replica-priority": "0"})
-    decision = next_decision(BEGUN, with_redis(state, h0=replace(own, priority=0)), NOW_S)
+    decision = next_decision(INITIAL, with_redis(state, h0=replace(own, priority=0)), NOW_S)
     assert decision.outcome is not Outcome.END
     unfit = "redis-k8s/1 is not in sync yet, redis-k8s/2 is not in sync yet"
     assert decision.reasons == (messages.WHY_NOBODY_FIT.format(units=unfit),)
 
 
-def test_in_an_earlier_hook_it_leaves_the_rest_to_the_last():
+def test_departed_hook_ends_at_budget():
     state = leaving_primary(Departure(H0), h1=OUT_OF_SYNC, h2=OUT_OF_SYNC)
-    assert next_decision(GOING, state, LATE_S).outcome is Outcome.END
+    assert next_decision(RUNNING, state, LATE_S).outcome is Outcome.END
 
 
-def test_its_last_hook_goes_on_past_the_budget_with_longer_pauses():
+def test_stop_hook_overruns_budget_with_longer_pauses():
     state = leaving_primary(Stop(), h1=OUT_OF_SYNC, h2=OUT_OF_SYNC)
-    decision = next_decision(GOING, state, LATE_S)
+    decision = next_decision(RUNNING, state, LATE_S)
     assert decision.outcome is Outcome.OVERRUN and decision.act == ()
     assert decision.loop.pause_s == c.LEAVE_PAUSE_S
     assert decision.loop.deadline_s == LATE_S + c.HOOK_BUDGET_S
 
 
-def test_it_gets_a_budget_of_its_own_to_leave_in_good_order():
-    needed = next_decision(BEGUN, leaving_primary(Stop(), h1=OUT_OF_SYNC), NOW_S)
+def test_shutdown_gets_fresh_budget():
+    needed = next_decision(INITIAL, leaving_primary(Stop(), h1=OUT_OF_SYNC), NOW_S)
     assert needed.loop.was_needed
     state = leaving_primary(Stop(), h0=replica(H1), h1=primary())
     replaced = all_sentinels(state, primary_host=H1)
@@ -136,7 +136,7 @@ def test_it_gets_a_budget_of_its_own_to_leave_in_good_order():
     assert decision.act[-1] == ShutDown()
 
 
-def test_hope_is_counted_from_the_last_look_that_gave_any():
+def test_timeout_counts_from_last_time_handover_was_possible():
     silent = leaving_primary(Stop(), h1=None, h2=None)
     loop = LoopState(deadline_s=NOW_S + 9000, handover_possible_s=NOW_S)
     assert next_decision(loop, silent, NOW_S + 100).state.waited_in_vain_s == 100
@@ -146,7 +146,7 @@ def test_hope_is_counted_from_the_last_look_that_gave_any():
     assert next_decision(after.loop, silent, NOW_S + 130).state.waited_in_vain_s == 30
 
 
-# A switchover
+# Switchover
 
 
 def moved_to(host: str, state: ClusterState) -> ClusterState:
@@ -157,31 +157,31 @@ def moved_to(host: str, state: ClusterState) -> ClusterState:
 
 
 @pytest.mark.parametrize("target", [H2, None])
-def test_an_order_is_done_once_the_majority_names_another(target: str | None):
+def test_switchover_completes_when_majority_reports_new_primary(target: str | None):
     ordered = replace(at_rest(), trigger=Switchover(target))
-    begun = next_decision(BEGUN, ordered, NOW_S)
+    begun = next_decision(INITIAL, ordered, NOW_S)
     assert begun.act and begun.state.ordered
     done = next_decision(begun.loop, moved_to(H2, ordered), NOW_S + 1)
     assert done.state.trigger == Routine()
 
 
-def test_an_order_for_one_unit_is_not_done_by_another():
+def test_switchover_is_incomplete_if_wrong_unit_is_promoted():
     ordered = replace(at_rest(), trigger=Switchover(H1))
-    begun = next_decision(BEGUN, ordered, NOW_S)
+    begun = next_decision(INITIAL, ordered, NOW_S)
     assert next_decision(begun.loop, moved_to(H2, ordered), NOW_S + 1).state.ordered
 
 
-def test_an_order_waits_for_a_failover_under_way():
+def test_switchover_waits_for_running_failover():
     ordered = replace(at_rest(), trigger=Switchover(H2))
     under_way = all_sentinels(moved_to(H2, ordered), failing_over=True)
-    loop = replace(BEGUN, first=ordered)
+    loop = replace(INITIAL, first=ordered)
     decision = next_decision(loop, under_way, NOW_S)
     assert "a failover is in progress" in decision.reasons
     assert next_decision(decision.loop, under_way, NOW_S + 1).outcome is not Outcome.END
 
 
-def told(host: str, **changes: object) -> ClusterState:
-    """Return a world in which an application has to hear that the primary is H0."""
+def with_stale_client(host: str, **changes: object) -> ClusterState:
+    """Return a state in which a client still has the old primary's address."""
     client = Client(
         1,
         "shop",
@@ -192,10 +192,10 @@ def told(host: str, **changes: object) -> ClusterState:
     return replace(base, clients=ClientsView((client,)), asked_all=True, **changes)  # type: ignore[arg-type]
 
 
-def test_a_hook_that_tells_who_is_primary_after_a_loss_ends_with_that():
-    """Juju tells nobody before, and each further look would wait for the unit that is lost."""
-    state = with_redis(told(H0), h1=None)
-    decision = next_decision(BEGUN, state, NOW_S)
+def test_hook_ends_after_publishing_new_primary():
+    """Juju publishes data only when the hook ends, and each pass waits for the lost unit."""
+    state = with_redis(with_stale_client(H0), h1=None)
+    decision = next_decision(INITIAL, state, NOW_S)
     assert any(
         dict(each.values)["hostname"] == H0
         for each in decision.act
@@ -205,41 +205,41 @@ def test_a_hook_that_tells_who_is_primary_after_a_loss_ends_with_that():
         Outcome.END_AFTER_STEPS,
         messages.WHY_OUT_OF_TIME,
     )
-    driver = Recorder(state)
+    driver = FakeDriver(state)
     run(driver)
     assert driver.calls == [decision.act]
 
 
 @pytest.mark.parametrize("trigger", [Stop(), Routine()])
-def test_where_a_look_costs_nothing_or_no_hook_follows_it_goes_on(trigger: Trigger):
-    state = told(H0, trigger=trigger)
+def test_hook_continues_if_all_units_respond_or_pod_is_stopping(trigger: Trigger):
+    state = with_stale_client(H0, trigger=trigger)
     lost = with_redis(state, h1=None)
     assert (
-        next_decision(BEGUN, state if trigger == Routine() else lost, NOW_S).outcome
+        next_decision(INITIAL, state if trigger == Routine() else lost, NOW_S).outcome
         is not Outcome.END_AFTER_STEPS
     )
 
 
-# The loop that obeys
+# Running the loop
 
 
-class Recorder:
-    """Hands that show the loop one world after the other, and note what it asks for."""
+class FakeDriver:
+    """A fake driver that replays states and records its calls."""
 
-    def __init__(self, *states: ClusterState, goes_on: bool = True):
-        self._worlds = list(states)
-        self._goes_on = goes_on
+    def __init__(self, *states: ClusterState, continues: bool = True):
+        self._states = list(states)
+        self._continues = continues
         self.calls: list[object] = []
 
     def now_s(self) -> float:
         return NOW_S
 
     def collect(self, trigger: Trigger) -> ClusterState:
-        return self._worlds.pop(0)
+        return self._states.pop(0)
 
     def apply(self, steps: tuple[Step, ...], state: ClusterState) -> bool:
         self.calls.append(steps)
-        return self._goes_on
+        return self._continues
 
     def overrun(self, reasons: tuple[str, ...]) -> None:
         self.calls.append("overrun")
@@ -248,30 +248,30 @@ class Recorder:
         self.calls.append(seconds)
 
 
-def run(driver: Recorder) -> Decision:
+def run(driver: FakeDriver) -> Decision:
     return reconciler.run(driver, Routine())
 
 
-def test_the_loop_acts_and_looks_again_until_nothing_is_left():
-    driver = Recorder(WRONG, at_rest())
+def test_loop_repeats_until_no_steps_remain():
+    driver = FakeDriver(DRIFTED, at_rest())
     assert run(driver).outcome is Outcome.END
-    assert driver.calls == [(RIGHT,)]
+    assert driver.calls == [(CORRECTION,)]
 
 
-def test_it_pauses_only_where_something_is_waited_for():
+def test_loop_pauses_while_waiting():
     waits = with_redis(QUORUM_WRONG, h1=OUT_OF_SYNC, h0=replace(primary(), connected_replicas=0))
-    driver = Recorder(waits, at_rest())
+    driver = FakeDriver(waits, at_rest())
     run(driver)
     assert driver.calls[-1] == c.PASS_PAUSE_S
 
 
-def test_nothing_comes_after_what_ends_the_unit():
-    driver = Recorder(QUORUM_WRONG, goes_on=False)
+def test_loop_ends_after_shutdown():
+    driver = FakeDriver(QUORUM_WRONG, continues=False)
     assert run(driver).outcome is not Outcome.END
     assert len(driver.calls) == 1
 
 
-def test_a_step_that_fails_leaves_the_later_ones_their_chance():
+def test_failed_step_does_not_skip_later_steps():
     taken, failed = [], []
 
     def take(step: Step) -> None:

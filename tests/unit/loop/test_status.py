@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Each text, the world that shows it, and which of several is shown."""
+"""Unit and application statuses: the state that causes each, and their precedence."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ SEVERITY = ("error", "blocked", "maintenance", "waiting", "active")
 
 
 def shown(statuses: list[ops.StatusBase]) -> ops.StatusBase:
-    """Return the status that ops shows: the most severe, among equals the first."""
+    """Return the status that ops picks: the first of the highest severity."""
     return min(statuses, key=lambda each: SEVERITY.index(each.name))
 
 
@@ -76,45 +76,45 @@ def own_sentinel(**changes: object) -> ClusterState:
 
 CERT = ServedCertificate("cert1", "ca1")
 REFUSED = replace(REPLICA, credentials=None).with_passwords(are_refused=True)
-LEAVES = replace(
+ALL_DEPARTING = replace(
     at_rest(),
     planned=(),
     leaving=frozenset(at_rest().planned),
     tls=TlsView(active=True, records={H0: TlsRecord(Mode.TLS, redis=CERT, sentinel=CERT)}),
 )
-"""The others, on their way out, have taken their databags with them."""
+"""All units are departing, and the peers' databags are already gone."""
 PAIR = at_rest(2, host=H1, is_leader=False)
-ALONE = replace(
+NO_SUCCESSOR = replace(
     at_rest(2, host=H0, is_leader=False),
     planned=(H1,),
     leaving=frozenset({H0}),
     redis={H0: primary()},
 )
-"""The primary leaves, and the one that stays gives no answer."""
+"""The primary is departing, and the remaining unit is unreachable."""
 BAD_REQUEST = replace(
     at_rest(),
     clients=ClientsView(valkey=(ValkeyClient(1, "shop", problem=messages.WHY_BAD_ID),)),
 )
-NOT_FIT = tuple(KnownReplica(h, priority=0, link_up=False, down=False) for h in (H1, H2))
-NAMES_BOTH = {h: replace(at_rest().sentinels[h], primary_host=h) for h in (H0, H1)}
-WRONG = "WRONGPASS invalid username-password pair or user is disabled."
+INELIGIBLE = tuple(KnownReplica(h, priority=0, link_up=False, down=False) for h in (H1, H2))
+DISAGREEING = {h: replace(at_rest().sentinels[h], primary_host=h) for h in (H0, H1)}
+WRONGPASS = "WRONGPASS invalid username-password pair or user is disabled."
 BUSY = "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
 RESTORE_USERS = (
     "restore the passwords and full permissions of the users default and "
     "operator (WRONGPASS invalid username-password pair or user is disabled)"
 )
 NO_CERTIFICATE = "Waiting for the certificate of redis-k8s/1 from the certificates relation"
-DEPARTS = replace(at_rest(), handover_problem="NOGOODSLAVE", trigger=Departure(H2))
-ROTATES = replace(at_rest(), credentials=replace(CREDENTIALS, serial=2, next={"admin": "next"}))
+HANDOVER_FAILED = replace(at_rest(), handover_problem="NOGOODSLAVE", trigger=Departure(H2))
+MID_ROTATION = replace(at_rest(), credentials=replace(CREDENTIALS, serial=2, next={"admin": "next"}))
 
 
-def lacks(state: ClusterState) -> ClusterState:
+def with_unsuitable_image(state: ClusterState) -> ClusterState:
     image = Image(missing=("awk", "redis-cli or valkey-cli"))
     return state.with_pod(redis=replace(state.pod.redis, image=image))
 
 
-def refuses(
-    state: ClusterState, refusal: ErrorKind = ErrorKind.LOGIN, reply: str = WRONG
+def with_redis_error(
+    state: ClusterState, refusal: ErrorKind = ErrorKind.LOGIN, reply: str = WRONGPASS
 ) -> ClusterState:
     silent = with_redis(state, **{f"h{state.host[-1]}": None})
     replies = {} if refusal is ErrorKind.LOADING else {("redis", state.host): reply}
@@ -129,7 +129,7 @@ def expiring(state: ClusterState, at: float) -> ClusterState:
 
 
 def logins_of(kind: str, **changed: str) -> Logins:
-    """Return what a node accepts on which somebody has changed passwords."""
+    """Return a node's logins with some passwords changed manually."""
     logins = password_rotation.expected(CREDENTIALS, kind)
     by_hand = {user: frozenset({digest(password)}) for user, password in changed.items()}
     return replace(logins, accepted={**logins.accepted, **by_hand})
@@ -144,7 +144,7 @@ def restoring(state: ClusterState) -> ClusterState:
 
 
 def switching(state: ClusterState) -> ClusterState:
-    """Return a state in which only the Sentinel of the last unit still speaks plain text."""
+    """Return a state in which only the last unit's Sentinel still uses plain text."""
     records = dict.fromkeys(state.planned, TlsRecord(Mode.TLS, redis=CERT, sentinel=CERT))
     records[H2] = TlsRecord(Mode.TLS, redis=CERT, sentinel=PLAIN)
     return replace(state, tls=TlsView(wanted=True, active=True, records=records))
@@ -219,7 +219,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         "blocked",
         "The image of container redis has no awk; no redis-cli or valkey-cli: "
         "attach a different redis-image",
-        lacks(REPLICA),
+        with_unsuitable_image(REPLICA),
     ),
     (
         "blocked",
@@ -300,15 +300,15 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
             ),
         ),
     ),
-    ("blocked", "Switchover failed: NOGOODSLAVE", DEPARTS),
-    ("blocked", f"Cannot authenticate to Redis: {RESTORE_USERS}", refuses(REPLICA)),
+    ("blocked", "Switchover failed: NOGOODSLAVE", HANDOVER_FAILED),
+    ("blocked", f"Cannot authenticate to Redis: {RESTORE_USERS}", with_redis_error(REPLICA)),
     (
         "blocked",
         f"Cannot authenticate to Sentinel: {RESTORE_USERS}",
         replace(
             with_sentinels(REPLICA, h1=None),
             sentinel_refusals={H1: ErrorKind.LOGIN},
-            replies={("sentinel", H1): WRONG},
+            replies={("sentinel", H1): WRONGPASS},
         ),
     ),
     (
@@ -317,13 +317,13 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
             "Cannot connect to Redis: close unused connections, or raise maxclients (max "
             "number of clients reached)"
         ),
-        refuses(REPLICA, ErrorKind.CLIENTS, "max number of clients reached"),
+        with_redis_error(REPLICA, ErrorKind.CLIENTS, "max number of clients reached"),
     ),
     (
         "blocked",
         "Redis returned an error: BUSY Redis is busy running a script. You can only call SCRIPT "
         "KILL or SHUTDOWN NOSAVE",
-        refuses(REPLICA, ErrorKind.OTHER, BUSY),
+        with_redis_error(REPLICA, ErrorKind.OTHER, BUSY),
     ),
     (
         "waiting",
@@ -498,7 +498,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
             "The primary redis-k8s/0 is down, and no replica can take over: waiting for it "
             "to come back"
         ),
-        own_sentinel(primary_down_ms=1, replicas=NOT_FIT),
+        own_sentinel(primary_down_ms=1, replicas=INELIGIBLE),
     ),
     (
         "waiting",
@@ -571,14 +571,14 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
         own_sentinel(replicas=()),
     ),
     ("waiting", "Sentinel of redis-k8s/1 has quorum 1, expected 2", own_sentinel(quorum=1)),
-    ("waiting", "Removing unit: no replica can take over: redis-k8s/1 does not answer", ALONE),
+    ("waiting", "Removing unit: no replica can take over: redis-k8s/1 does not answer", NO_SUCCESSOR),
     (
         "waiting",
         "Switchover failed: NOGOODSLAVE",
-        replace(ALONE, handover_problem="NOGOODSLAVE"),
+        replace(NO_SUCCESSOR, handover_problem="NOGOODSLAVE"),
     ),
     ("maintenance", "Removing unit", replace(REPLICA, leaving=frozenset({H1}))),
-    # It has been ended for good.
+    # Redis has already been shut down.
     (
         "maintenance",
         "Removing unit",
@@ -588,7 +588,7 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
             redis={},
         ),
     ),
-    ("maintenance", "Redis is loading its data", refuses(REPLICA, ErrorKind.LOADING)),
+    ("maintenance", "Redis is loading its data", with_redis_error(REPLICA, ErrorKind.LOADING)),
     (
         "active",
         (
@@ -616,16 +616,16 @@ UNIT_CASES: list[tuple[str, str, ClusterState]] = [
     ("active", "", at_rest()),
 ]
 RELATION_USER = User("relation-1", by="an application", rights=acl.RULES)
-TWICE = replace(
+TWO_PASSWORDS = replace(
     password_rotation.with_relation_users(CREDENTIALS, {RELATION_USER: "new-client-pw"}, gone=()),
     previous={"relation-1": "old-client-pw"},
 )
-NOT_TAKEN = replace(
-    at_rest(), credentials=TWICE, clients=ClientsView((Client(1, "shop", can={"shop/0": True}),))
-).with_passwords(serials=dict.fromkeys((H0, H1, H2), TWICE.serial))
+UNCONFIRMED = replace(
+    at_rest(), credentials=TWO_PASSWORDS, clients=ClientsView((Client(1, "shop", can={"shop/0": True}),))
+).with_passwords(serials=dict.fromkeys((H0, H1, H2), TWO_PASSWORDS.serial))
 FORUM = Client(2, "forum", can={"forum/0": False})
 OLD_CLIENT = replace(at_rest(), clients=ClientsView((FORUM,)))
-LET_IN = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"forum"})))
+PASSWORDLESS = replace(OLD_CLIENT, clients=ClientsView((FORUM,), open_to=frozenset({"forum"})))
 BROKEN = replace(with_redis(at_rest(), h2=None), start_failures={H2: "why"})
 APP_CASES: list[tuple[str, str, ClusterState]] = [
     AWAITS_EVIDENCE,
@@ -662,7 +662,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
             maintenance=MaintenanceView(refresh=Refresh(Phase.STARTING, H2, (H2,), 3, "redis:7")),
         ),
     ),
-    # The unit runs again, with a release that does not remove the key.
+    # The unit recovered on an older release, which does not clear the failure key.
     ("active", "", replace(at_rest(), start_failures={H2: "why"})),
     ("blocked", messages.HOLDS_WRITES.format(leader=f"{APP}/leader"), following.held()),
     (
@@ -724,13 +724,13 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         messages.STORE_AWAITED,
         replace(at_rest(), backups=BackupsView(is_store_awaited=True)),
     ),
-    ("maintenance", messages.RESTORE_LOADS, restoring(refuses(at_rest(), ErrorKind.LOADING))),
+    ("maintenance", messages.RESTORE_LOADS, restoring(with_redis_error(at_rest(), ErrorKind.LOADING))),
     (
         "waiting",
         "The Sentinels promoted 10.0.0.9, which is not a unit: waiting for a unit to take over",
         all_sentinels(at_rest(), primary_host="10.0.0.9"),
     ),
-    ("blocked", "Switchover failed: NOGOODSLAVE", DEPARTS),
+    ("blocked", "Switchover failed: NOGOODSLAVE", HANDOVER_FAILED),
     (
         "waiting",
         "Waiting for Juju to set up the peer relation",
@@ -760,7 +760,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         "Waiting for majority: the Sentinels disagree on the primary: redis-k8s/0, redis-k8s/1",
-        replace(at_rest(), sentinels=NAMES_BOTH),
+        replace(at_rest(), sentinels=DISAGREEING),
     ),
     (
         "waiting",
@@ -783,12 +783,12 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
             "The primary redis-k8s/0 is down, and no replica can take over: waiting for it "
             "to come back"
         ),
-        all_sentinels(with_redis(at_rest(), h0=None), replicas=NOT_FIT),
+        all_sentinels(with_redis(at_rest(), h0=None), replicas=INELIGIBLE),
     ),
     (
         "waiting",
         "The primary redis-k8s/0 is loading its data: waiting for it to answer",
-        refuses(at_rest(), ErrorKind.LOADING),
+        with_redis_error(at_rest(), ErrorKind.LOADING),
     ),
     (
         "waiting",
@@ -796,7 +796,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
             "Cannot authenticate to redis-k8s/0: see the unit status; another application may "
             "have taken over the address"
         ),
-        refuses(at_rest()),
+        with_redis_error(at_rest()),
     ),
     (
         "waiting",
@@ -804,7 +804,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
             "The primary redis-k8s/0 returned an error: see its unit status (max number of "
             "clients reached)"
         ),
-        refuses(at_rest(), ErrorKind.CLIENTS, "max number of clients reached"),
+        with_redis_error(at_rest(), ErrorKind.CLIENTS, "max number of clients reached"),
     ),
     (
         "waiting",
@@ -822,7 +822,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "waiting",
         "No units: add some with juju scale-application, unless the application is being removed",
-        LEAVES,
+        ALL_DEPARTING,
     ),
     (
         "waiting",
@@ -836,10 +836,10 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
     (
         "maintenance",
         "Rotating passwords: waiting for redis-k8s/1",
-        ROTATES.with_passwords(serials={H0: 2, H2: 2}),
+        MID_ROTATION.with_passwords(serials={H0: 2, H2: 2}),
     ),
-    ("maintenance", "Rotating passwords", ROTATES.with_passwords(serials={H0: 2, H1: 2, H2: 2})),
-    ("maintenance", "Rotating passwords: waiting for shop to use the new one", NOT_TAKEN),
+    ("maintenance", "Rotating passwords", MID_ROTATION.with_passwords(serials={H0: 2, H1: 2, H2: 2})),
+    ("maintenance", "Rotating passwords: waiting for shop to use the new one", UNCONFIRMED),
     (
         "blocked",
         (
@@ -868,8 +868,8 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         "Missing or invalid backup storage credentials",
         replace(at_rest(), backups=BackupsView(problem=messages.BAD_STORE)),
     ),
-    ("active", "Redis is open without a password for forum", LET_IN),
-    # What is wrong with Redis itself comes first.
+    ("active", "Redis is open without a password for forum", PASSWORDLESS),
+    # A Redis outage takes precedence over a client problem.
     (
         "waiting",
         "The primary redis-k8s/0 is down: waiting for the failover",
@@ -921,7 +921,7 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
         replace(at_rest(), initialised=True, rollout=RolloutView("old", "old", {H2: "new"})),
     ),
     ("active", "", at_rest()),
-    # One that leaves has nothing to change any more.
+    # A departing unit is not part of the TLS rollout.
     (
         "active",
         "",
@@ -940,13 +940,13 @@ APP_CASES: list[tuple[str, str, ClusterState]] = [
 
 
 @pytest.mark.parametrize(("severity", "text", "state"), UNIT_CASES)
-def test_a_unit_shows(severity: str, text: str, state: ClusterState):
+def test_unit_status_matches_state(severity: str, text: str, state: ClusterState):
     found = of_unit(state)
     assert (found.name, found.message) == (severity, text)
 
 
 @pytest.mark.parametrize(("severity", "text", "state"), APP_CASES)
-def test_the_application_shows(severity: str, text: str, state: ClusterState):
+def test_app_status_matches_state(severity: str, text: str, state: ClusterState):
     found = of_app(state)
     assert (found.name, found.message) == (severity, text)
 
@@ -960,7 +960,7 @@ def test_the_application_shows(severity: str, text: str, state: ClusterState):
     ],
     ids=["unit", "leaving unit", "application"],
 )
-def test_every_rule_is_the_first_to_hold_in_some_case(
+def test_every_rule_wins_in_some_case(
     rules: status.Rules, cases: list[ClusterState]
 ):
     of_all = [*status.COMMON, *status.OF_UNIT]
@@ -981,7 +981,7 @@ def test_what_is_shown_is_in_the_reference(severity: str, text: str):
     assert reference.has(severity, text)
 
 
-def kubernetes_starts_it(state: ClusterState) -> ClusterState:
+def container_not_ready(state: ClusterState) -> ClusterState:
     return state.with_pod(redis=ContainerView())
 
 
@@ -1001,34 +1001,34 @@ def silent(state: ClusterState) -> ClusterState:
     return with_sentinels(state, h1=None, h2=None)
 
 
-def not_met(state: ClusterState) -> ClusterState:
+def wrong_quorum(state: ClusterState) -> ClusterState:
     return all_sentinels(state, quorum=1)
 
 
 def rotating(state: ClusterState) -> ClusterState:
-    return replace(state, credentials=ROTATES.credentials)
+    return replace(state, credentials=MID_ROTATION.credentials)
 
 
-def turning(state: ClusterState) -> ClusterState:
+def enabling_tls(state: ClusterState) -> ClusterState:
     return replace(state, tls=TlsView(wanted=True, active=True))
 
 
 def loading(state: ClusterState) -> ClusterState:
-    return refuses(state, ErrorKind.LOADING)
+    return with_redis_error(state, ErrorKind.LOADING)
 
 
 @pytest.mark.parametrize(
     ("trouble", "words"),
     [
-        (kubernetes_starts_it, "Waiting for Kubernetes to start container redis"),
+        (container_not_ready, "Waiting for Kubernetes to start container redis"),
         (no_majority, "Waiting for majority: Sentinel of redis-k8s/1 lists 3"),
         (silent, "Waiting for Sentinel to answer on port 26379"),
         (fails_over, "Failover in progress: another unit is taking over from redis-k8s/0"),
         (down, "The primary redis-k8s/0 is down: waiting"),
-        (not_met, "Sentinel of redis-k8s/1 has quorum 1, expected 2"),
+        (wrong_quorum, "Sentinel of redis-k8s/1 has quorum 1, expected 2"),
     ],
 )
-def test_a_unit_that_loads_its_data_does_not_hide(
+def test_loading_status_does_not_hide_problem(
     trouble: Callable[[ClusterState], ClusterState], words: str
 ):
     found = of_unit(trouble(loading(REPLICA)))
@@ -1036,7 +1036,7 @@ def test_a_unit_that_loads_its_data_does_not_hide(
     assert of_unit(loading(REPLICA)).name == "maintenance"
 
 
-@pytest.mark.parametrize("progress", [rotating, turning])
+@pytest.mark.parametrize("progress", [rotating, enabling_tls])
 @pytest.mark.parametrize(
     ("trouble", "words"),
     [
@@ -1045,7 +1045,7 @@ def test_a_unit_that_loads_its_data_does_not_hide(
         (down, "The primary redis-k8s/0 is down: waiting"),
     ],
 )
-def test_a_change_that_goes_on_does_not_hide(
+def test_progress_status_does_not_hide_problem(
     trouble: Callable[[ClusterState], ClusterState],
     words: str,
     progress: Callable[[ClusterState], ClusterState],
@@ -1055,11 +1055,11 @@ def test_a_change_that_goes_on_does_not_hide(
     assert of_app(progress(at_rest())).name == "maintenance"
 
 
-def test_a_restore_explains_what_it_causes_but_not_a_lost_primary():
+def test_restore_status_hides_side_effects_but_not_lost_primary():
     behind = with_redis(own_sentinel(primary_down_ms=1), h1=replica(H0, link_up=False))
     assert of_unit(restoring(behind)).message == messages.RESTORE_LOADS
     assert "is down" in of_unit(restoring(down(REPLICA))).message
-    # The word of a unit that was removed, or is down, does not count.
+    # The restore flag of a unit that is removed or down is ignored.
     assert of_unit(restoring(PAIR)) == ops.ActiveStatus()
     replicas = tuple(
         replace(each, down=each.host == H2) for each in REPLICA.sentinels[H1].replicas
@@ -1067,30 +1067,30 @@ def test_a_restore_explains_what_it_causes_but_not_a_lost_primary():
     assert of_unit(restoring(own_sentinel(replicas=replicas))) == ops.ActiveStatus()
 
 
-def test_a_restore_is_not_shown_once_its_keys_are_gone():
+def test_restored_status_ends_when_keys_are_gone():
     restored = with_job(REPLICA, replace(RESTORE, restores_keys=True).done(0))
     assert "was restored" in of_unit(with_redis(restored, h1=replica(H0, has_keys=True))).message
     assert of_unit(with_redis(restored, h1=replica(H0, has_keys=False))) == ops.ActiveStatus()
 
 
-def test_a_change_of_tls_explains_what_it_causes_but_not_lost_units():
+def test_tls_status_hides_side_effects_but_not_lost_units():
     for effect in (with_sentinels(REPLICA, h1=None), own_sentinel(primary_down_ms=1)):
         assert of_unit(switching(effect)).message.startswith("Turning TLS on")
     assert of_unit(switching(REPLICA)) == ops.ActiveStatus()
     assert "Waiting for majority" in of_unit(switching(silent(no_majority(at_rest())))).message
     assert "is down" in of_unit(switching(down(REPLICA))).message
-    # A new application with TLS changes nothing.
-    assert "Waiting for majority" in of_unit(turning(no_majority(REPLICA))).message
+    # A new application that starts with TLS is not in a rollout.
+    assert "Waiting for majority" in of_unit(enabling_tls(no_majority(REPLICA))).message
 
 
-def test_a_removed_unit_does_not_wait_for_the_peer_relation_that_has_ended(juju: Juju):
+def test_removed_unit_does_not_wait_for_peer_relation(juju: Juju):
     juju.dying.add(0)
     after = juju.run(0, lambda on, _: on.update_status(), relations=set())
     assert after.unit_status == ops.MaintenanceStatus("Removing unit")
     assert after.app_status.message != messages.NO_PEERS
 
 
-def test_where_a_unit_leaves_only_that_is_told():
+def test_departing_unit_hides_waiting_statuses():
     leaving = frozenset({H1})
     gone = replace(REPLICA, leaving=leaving, redis={}, sentinels={})
     assert of_unit(gone) == ops.MaintenanceStatus("Removing unit")
@@ -1099,39 +1099,39 @@ def test_where_a_unit_leaves_only_that_is_told():
 
 
 @pytest.mark.parametrize("host", [H0, H1])
-def test_at_rest_all_are_active(host):
+def test_stable_state_is_active(host):
     assert of_unit(at_rest(host=host)) == ops.ActiveStatus()
     assert of_app(at_rest()) == ops.ActiveStatus()
 
 
-def test_a_look_at_a_part_says_nothing_of_the_majority():
+def test_partial_view_does_not_report_lost_majority():
     partial = with_sentinels(replace(at_rest(), asked_all=False), h1=None, h2=None)
     assert of_app(partial) == ops.ActiveStatus()
 
 
-def test_a_password_that_is_being_changed_is_not_changed_by_hand():
+def test_rotating_password_is_not_reported_as_manual_change():
     changed = REPLICA.with_passwords(redis_logins=logins_of("redis", default="next"))
     assert "password of default" in of_unit(changed).message
     rotates = replace(changed, credentials=replace(CREDENTIALS, serial=2))
     assert "password of default" not in of_unit(rotates).message
 
 
-def test_a_refusal_of_another_unit_is_not_this_ones():
+def test_login_error_of_other_unit_is_not_shown():
     assert of_unit(replace(REPLICA, redis_refusals={H0: ErrorKind.LOGIN})) == ops.ActiveStatus()
 
 
-def test_options_that_are_wrong_block_whatever_else_holds():
+def test_invalid_option_takes_precedence():
     state = replace(own_sentinel(has_majority=False), config=Config(problem="Set it right"))
     assert of_unit(state) == ops.BlockedStatus("Set it right")
     assert of_app(state) == ops.BlockedStatus("Set it right")
 
 
-def test_a_switchover_that_was_refused_fails_as_an_action_and_is_no_status():
+def test_rejected_switchover_action_sets_no_status():
     state = replace(at_rest(), handover_problem="NOGOODSLAVE", trigger=Switchover(H1))
     assert of_unit(state) == of_app(state) == ops.ActiveStatus()
 
 
-def test_a_reason_names_units_where_the_error_names_hosts():
+def test_hostnames_in_errors_become_unit_names():
     domain = "redis-k8s-endpoints.demo.svc.cluster.local"
     error = f"redis-k8s-10.{domain}:6379 does not answer: [Errno 111] to redis-k8s-1.{domain}."
     state = replace(REPLICA, handover_problem=error)
@@ -1140,13 +1140,13 @@ def test_a_reason_names_units_where_the_error_names_hosts():
     )
 
 
-def test_a_host_of_somebody_else_stays_as_it_is():
+def test_foreign_hostname_is_unchanged():
     state = at_rest()
     for host in ("10.1.2.3", "my-redis-k8s-1.demo", "redis-k8s-endpoints"):
         assert state.unit(host) == state.in_units(host) == host
 
 
-def test_of_two_problems_of_one_kind_the_cause_is_shown():
+def test_sentinel_outage_is_shown_before_redis_outage():
     state = with_redis(with_sentinels(REPLICA, h1=None), h1=None)
     assert of_unit(state).message == "Waiting for Sentinel to answer on port 26379"
 
@@ -1160,14 +1160,14 @@ def test_the_messages_that_users_know_are_kept():
 
 
 @pytest.mark.parametrize(("days", "told"), [(8, False), (6, True), (0.1, True)])
-def test_a_certificate_that_ends_within_a_week_is_told_of(days: float, told: bool):
+def test_certificate_expiry_warns_one_week_ahead(days: float, told: bool):
     at = time.time() + days * 24 * 3600
     date = time.strftime("%Y-%m-%d", time.gmtime(at))
     state = expiring(REPLICA, at)
     text = f"The certificate of redis-k8s/1 expires on {date}" if told else ""
     assert of_unit(state) == of_app(state) == ops.ActiveStatus(text)
     assert reference.has("active", text)
-    # What another unit serves is told by that one.
+    # A unit does not warn about another unit's certificate.
     records = {H0: state.tls.records[H0]}
     others = replace(state, tls=replace(state.tls, records=records))
     assert of_unit(others) == ops.ActiveStatus()

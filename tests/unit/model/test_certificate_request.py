@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The request on ``certificates`` through refreshes, refusals and renewals."""
+"""The CSR on the ``certificates`` relation across refreshes, rejections and renewals."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ CA = tls.Certificate.generate_self_signed_ca(
 
 
 class Released(ops.CharmBase):
-    """Asks as b74b3d3 does: for the name of the pod, with an ECDSA key."""
+    """Requests a certificate as release b74b3d3 does: for the pod name, with an ECDSA key."""
 
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
@@ -101,18 +101,18 @@ class Unit:
         self.state = replace(self.state, relations={replace(relation, remote_app_data=data)})
 
 
-def test_request_names_the_host_and_all_services():
+def test_request_covers_host_and_all_services():
     services = {f"{e}.{DOMAIN}" for e in ("db", "db-endpoints", "db-primary", "db-replicas")}
     assert Unit(Current).requests()[HOST].sans_dns == {HOST, *services}
 
 
-def test_long_common_name_is_shortened_to_a_parent_domain():
+def test_long_common_name_is_shortened_to_parent_domain():
     app = "a" * 40
     assert attributes(app, f"{app}-0.{app}-endpoints.{DOMAIN}", ()).common_name == DOMAIN
 
 
 @pytest.mark.parametrize(("reason", "shown"), [("no IP\n\tSANs", "no IP SANs"), (None, "Failed")])
-def test_refusal_is_shown_until_the_request_is_signed(reason: str | None, shown: str):
+def test_rejection_is_shown_until_request_is_signed(reason: str | None, shown: str):
     unit = Unit(Current)
     unit.refuse(HOST, reason)
     assert unit.run() == Found(None, f"The certificates provider refused the request: {shown}")
@@ -122,7 +122,7 @@ def test_refusal_is_shown_until_the_request_is_signed(reason: str | None, shown:
 
 
 @pytest.mark.parametrize("publishes_errors", [True, False])
-def test_refresh_replaces_an_ecdsa_key_that_was_never_signed(publishes_errors: bool):
+def test_refresh_replaces_unsigned_ecdsa_key(publishes_errors: bool):
     unit = Unit(Released)
     if publishes_errors:
         unit.refuse(OLD_NAME, "role requires keys of type rsa")
@@ -132,7 +132,7 @@ def test_refresh_replaces_an_ecdsa_key_that_was_never_signed(publishes_errors: b
     assert "RSA PRIVATE KEY" in unit.run().material.key
 
 
-def test_refresh_keeps_the_key_and_serves_the_old_certificate_until_the_new_one_is_signed():
+def test_refresh_keeps_key_and_old_certificate_until_new_one_is_signed():
     unit = Unit(Released)
     old = unit.sign(OLD_NAME)
     before = unit.run()
@@ -144,7 +144,7 @@ def test_refresh_keeps_the_key_and_serves_the_old_certificate_until_the_new_one_
     assert unit.requests().keys() == {HOST}
 
 
-def test_old_certificate_is_renewed_while_the_new_request_is_refused():
+def test_old_certificate_is_renewed_while_new_request_is_rejected():
     unit = Unit(Released)
     old = unit.sign(OLD_NAME)
     unit.run()
@@ -156,7 +156,7 @@ def test_old_certificate_is_renewed_while_the_new_request_is_refused():
     assert found.material.cert == renewed and found.problem.endswith("unknown name")
 
 
-def test_rollback_before_the_new_certificate_needs_no_signature():
+def test_early_rollback_reuses_old_request():
     unit = Unit(Released)
     unit.sign(OLD_NAME)
     before = unit.requests()
@@ -165,7 +165,7 @@ def test_rollback_before_the_new_certificate_needs_no_signature():
     assert unit.requests() == before
 
 
-def test_unit_waits_for_a_name_that_the_operator_adds(monkeypatch: pytest.MonkeyPatch):
+def test_extra_san_needs_new_certificate(monkeypatch: pytest.MonkeyPatch):
     unit = Unit(Current)
     old = unit.sign(HOST)
     monkeypatch.setattr(Current, "extra", "10.0.0.1,db.example.com")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The last usable certificate outlives files that are not, and a request for the next one."""
+"""Certificate validation, and fallback to the last valid certificate."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ from model import certificates
 from model.certificate_request import Answer
 from trials.authority import Authority, Issued
 
-AUTHORITY = Authority("the authority")
-GOOD = AUTHORITY.issue("redis")
-OTHER = AUTHORITY.issue("redis")
+ROOT_CA = Authority("the authority")
+GOOD = ROOT_CA.issue("redis")
+OTHER = ROOT_CA.issue("redis")
 META = {
     "name": "holder",
     "resources": {n: {"type": "file", "filename": n} for n in certificates.FILES},
@@ -33,13 +33,13 @@ META = {
 
 
 class Holder(ops.CharmBase):
-    """Looks for its certificate on every update-status, and keeps it where it is to be kept."""
+    """A charm that loads its certificate on update-status and saves it in a secret."""
 
     known = TlsRecord()
     keeps = True
     forgets = False
     answer: Answer | None = None
-    """None: there are files only."""
+    """The provider's response; None if there is no certificates relation."""
     found = certificates.Found(None)
 
     def __init__(self, framework: ops.Framework):
@@ -55,32 +55,32 @@ class Holder(ops.CharmBase):
 
 
 class Unit:
-    """One unit, whose secrets stay from one event to the next."""
+    """One unit whose secrets persist between events."""
 
     def __init__(self, folder: Path):
         self._folder = folder
         self.state = ops.testing.State()
         self.expires = 0.0
-        """What it says of the certificate that it found last."""
+        """Expiry time of the last certificate found."""
 
-    def looks(self, issued: Issued, served: str = "plain") -> tuple[Material | None, str]:
-        """Let it look, with these files; it says to have served that."""
+    def attach(self, issued: Issued, served: str = "plain") -> tuple[Material | None, str]:
+        """Run a hook with these files attached, while the unit serves ``served``."""
         Holder.answer = None
-        return self._looks(issued, served)
+        return self._run_hook(issued, served)
 
-    def asks(
+    def receive(
         self, issued: Issued | None, *above: Authority, served: str = "plain", ca_file: str = ""
     ) -> tuple[Material | None, str]:
-        """Let it look, related to an authority that has issued this; None: nothing yet."""
+        """Run a hook with a provider that has issued this certificate, or none yet."""
         ca = "".join(each.pem for each in above)
         Holder.answer = Answer(issued.cert, issued.key, issued.ca + ca) if issued else Answer()
-        return self._looks(Issued("", "", ca_file), served)
+        return self._run_hook(Issued("", "", ca_file), served)
 
-    def _looks(self, issued: Issued, served: str) -> tuple[Material | None, str]:
+    def _run_hook(self, issued: Issued, served: str) -> tuple[Material | None, str]:
         paths = issued.write(self._folder)
         resources = [ops.testing.Resource(name=n, path=p) for n, p in paths.items()]
         Holder.known = TlsRecord(
-            authorities=(AUTHORITY.pem,), redis=parse(served), expires=self.expires
+            authorities=(ROOT_CA.pem,), redis=parse(served), expires=self.expires
         )
         context = ops.testing.Context(Holder, meta=META)
         given = ops.testing.State(resources=resources, secrets=self.state.secrets)
@@ -92,7 +92,7 @@ class Unit:
 
 @dataclass(frozen=True)
 class Files(Issued):
-    """The same three in files that look otherwise."""
+    """Certificate files whose content is transformed by ``change``."""
 
     change: Callable[[str], bytes]
 
@@ -112,8 +112,8 @@ def wrong_key() -> Issued:
     return Issued(GOOD.cert, OTHER.key, GOOD.ca)
 
 
-def test_usable_files_are_served_and_kept_in_a_secret_of_the_unit(unit: Unit):
-    found, problem = unit.looks(GOOD)
+def test_valid_files_are_saved_in_unit_secret(unit: Unit):
+    found, problem = unit.attach(GOOD)
     assert found and problem == ""
     (secret,) = unit.state.secrets
     assert secret.owner == "unit"
@@ -124,7 +124,7 @@ def test_usable_files_are_served_and_kept_in_a_secret_of_the_unit(unit: Unit):
     }
 
 
-def test_files_that_juju_does_not_give_are_not_missing(
+def test_resource_download_error_fails_hook(
     unit: Unit, monkeypatch: pytest.MonkeyPatch
 ):
     def fail(*_: object) -> Path:
@@ -134,31 +134,31 @@ def test_files_that_juju_does_not_give_are_not_missing(
 
     monkeypatch.setattr(ops.model.Resources, "fetch", fail)
     with pytest.raises(ops.testing.errors.UncaughtCharmError, match="shut down"):
-        unit.looks(GOOD)
+        unit.attach(GOOD)
 
 
-def test_what_is_kept_is_forgotten_once_and_for_all(unit: Unit, monkeypatch: pytest.MonkeyPatch):
-    unit.looks(GOOD)
+def test_forgetting_certificate_is_idempotent(unit: Unit, monkeypatch: pytest.MonkeyPatch):
+    unit.attach(GOOD)
     monkeypatch.setattr(Holder, "forgets", True)
     for _ in range(2):
-        unit.looks(Issued("", "", ""))
+        unit.attach(Issued("", "", ""))
         assert list(unit.state.secrets) == []
 
 
-def test_a_look_alone_keeps_nothing(unit: Unit, monkeypatch: pytest.MonkeyPatch):
+def test_find_does_not_save_certificate(unit: Unit, monkeypatch: pytest.MonkeyPatch):
     monkeypatch.setattr(Holder, "keeps", False)
-    unit.looks(GOOD)
+    unit.attach(GOOD)
     assert not Holder.found.kept
     assert list(unit.state.secrets) == []
 
 
-def test_what_is_kept_or_served_need_not_be_kept(unit: Unit):
-    good, _ = unit.looks(GOOD)
+def test_saved_or_served_certificate_is_not_saved_again(unit: Unit):
+    good, _ = unit.attach(GOOD)
     assert good
-    unit.looks(GOOD)
+    unit.attach(GOOD)
     assert Holder.found.kept
     unit.state = ops.testing.State()
-    unit.looks(GOOD, served=f"{good.name}/authorities")
+    unit.attach(GOOD, served=f"{good.name}/authorities")
     assert Holder.found.kept
 
 
@@ -170,80 +170,80 @@ def test_what_is_kept_or_served_need_not_be_kept(unit: Unit):
     ],
     ids=["wrong", "missing"],
 )
-def test_unusable_files_are_told_of_and_what_is_served_goes_on(
+def test_invalid_files_are_reported_and_served_certificate_stays(
     unit: Unit, files: Issued, words: str
 ):
-    good, _ = unit.looks(GOOD)
+    good, _ = unit.attach(GOOD)
     assert good
-    found, problem = unit.looks(files, served=f"{good.name}/authorities")
+    found, problem = unit.attach(files, served=f"{good.name}/authorities")
     assert found and (found.name, found.key) == (good.name, good.key)
     assert words in problem
 
 
-def test_nothing_is_served_anew_from_what_was_kept(unit: Unit):
-    unit.looks(GOOD)
-    found, problem = unit.looks(wrong_key(), served="plain")
+def test_saved_certificate_does_not_enable_tls(unit: Unit):
+    unit.attach(GOOD)
+    found, problem = unit.attach(wrong_key(), served="plain")
     assert found is None and problem
 
 
-def test_unusable_files_with_nothing_kept(unit: Unit):
-    found, problem = unit.looks(wrong_key(), served="before/authorities")
+def test_invalid_files_without_fallback_give_no_certificate(unit: Unit):
+    found, problem = unit.attach(wrong_key(), served="before/authorities")
     assert found is None and problem
 
 
-def test_newer_files_are_kept_in_place_of_the_old(unit: Unit):
-    unit.looks(GOOD)
-    newer, problem = unit.looks(OTHER, served="before/authorities")
+def test_new_files_replace_saved_certificate(unit: Unit):
+    unit.attach(GOOD)
+    newer, problem = unit.attach(OTHER, served="before/authorities")
     assert newer and problem == ""
-    again, _ = unit.looks(wrong_key(), served=f"{newer.name}/authorities")
+    again, _ = unit.attach(wrong_key(), served=f"{newer.name}/authorities")
     assert again and again.key == OTHER.key
 
 
-def test_an_issued_certificate_goes_on_while_the_next_one_is_awaited(unit: Unit):
-    """Also in a pod made anew, which has nothing but Juju's secret."""
-    first, problem = unit.asks(GOOD)
+def test_issued_certificate_stays_during_renewal(unit: Unit):
+    """A recreated pod restores the certificate from the Juju secret."""
+    first, problem = unit.receive(GOOD)
     assert first and first.names_hosts and not problem
     assert not Holder.found.awaits_issue
-    again, problem = unit.asks(None, served=f"{first.name}/authorities")
+    again, problem = unit.receive(None, served=f"{first.name}/authorities")
     assert again == first and not problem
     assert Holder.found.awaits_issue and Holder.found.kept
 
 
-def test_nothing_is_served_before_the_first_certificate_is_issued(unit: Unit):
-    unit.looks(GOOD)
-    assert unit.asks(None) == (None, "")
+def test_no_certificate_before_first_issue(unit: Unit):
+    unit.attach(GOOD)
+    assert unit.receive(None) == (None, "")
     assert Holder.found.awaits_issue
 
 
-def test_what_was_kept_ends_when_it_expires(unit: Unit):
-    old = AUTHORITY.issue("redis", days=-0.5)
+def test_expired_saved_certificate_is_dropped(unit: Unit):
+    old = ROOT_CA.issue("redis", days=-0.5)
     name = digest(old.cert.strip(), old.key.strip())
     content = {"cert-file": old.cert, "key-file": old.key, "ca-cert-file": old.ca}
     secret = ops.testing.Secret(content, label="certificate-files", owner="unit")
     unit.state = ops.testing.State(secrets={secret})
     unit.expires = time.time() - 1
-    assert unit.asks(None, served=f"{name}/authorities") == (None, "")
+    assert unit.receive(None, served=f"{name}/authorities") == (None, "")
     assert Holder.found.awaits_issue
 
 
-def test_an_authority_below_another_one_is_trusted_together_with_that(unit: Unit):
-    below = Authority("below", AUTHORITY)
-    issued = below.issue("redis")
-    found, problem = unit.asks(issued, AUTHORITY)
+def test_intermediate_ca_is_trusted_with_its_root(unit: Unit):
+    intermediate = Authority("below", ROOT_CA)
+    issued = intermediate.issue("redis")
+    found, problem = unit.receive(issued, ROOT_CA)
     assert found and not problem
-    assert found.ca == below.pem + AUTHORITY.pem
-    assert found.cert == issued.cert + below.pem
+    assert found.ca == intermediate.pem + ROOT_CA.pem
+    assert found.cert == issued.cert + intermediate.pem
 
 
-def test_root_that_the_provider_omits_comes_from_the_ca_file(unit: Unit):
-    below, other = Authority("below", AUTHORITY), Authority("other")
-    issued = below.issue("redis")
+def test_missing_root_comes_from_ca_file(unit: Unit):
+    intermediate, other = Authority("below", ROOT_CA), Authority("other")
+    issued = intermediate.issue("redis")
     missing = "CN=the authority"
-    assert unit.asks(issued) == (None, messages.ATTACH_ROOT.format(missing=missing))
-    assert unit.asks(issued, ca_file="placeholder") == unit.asks(issued)
-    _, problem = unit.asks(issued, ca_file=other.pem)
+    assert unit.receive(issued) == (None, messages.ATTACH_ROOT.format(missing=missing))
+    assert unit.receive(issued, ca_file="placeholder") == unit.receive(issued)
+    _, problem = unit.receive(issued, ca_file=other.pem)
     assert problem == messages.NO_ROOT.format(authority="ca-cert-file", missing=missing)
-    assert unit.asks(issued, ca_file=other.pem + AUTHORITY.pem) == unit.asks(issued, AUTHORITY)
+    assert unit.receive(issued, ca_file=other.pem + ROOT_CA.pem) == unit.receive(issued, ROOT_CA)
 
 
 @pytest.mark.parametrize(
@@ -261,29 +261,29 @@ def test_root_that_the_provider_omits_comes_from_the_ca_file(unit: Unit):
     ],
     ids=["mark", "utf-8", "latin-1", "utf-16", "crlf", "indented", "json", "spaces", "with-key"],
 )
-def test_only_the_blocks_of_a_file_count(unit: Unit, change: Callable[[str], bytes]):
-    found, problem = unit.looks(Files(GOOD.cert, GOOD.key, GOOD.ca, change))
+def test_text_outside_pem_blocks_is_ignored(unit: Unit, change: Callable[[str], bytes]):
+    found, problem = unit.attach(Files(GOOD.cert, GOOD.key, GOOD.ca, change))
     assert problem == ""
     assert found and (found.cert, found.key, found.ca) == (GOOD.cert, GOOD.key, GOOD.ca)
 
 
-def test_what_is_wrong_with_a_file_is_named(unit: Unit):
+def test_invalid_file_is_reported_with_reason(unit: Unit):
     der = ssl.PEM_cert_to_DER_cert(GOOD.cert).decode("latin-1")
     not_pem = "cert-file is not in PEM format: convert it with openssl"
-    below = Authority("below", AUTHORITY)
-    own = below.issue("redis")
+    intermediate = Authority("below", ROOT_CA)
+    own = intermediate.issue("redis")
     not_first = "cert-file must start with the server certificate that matches key-file"
     for files, words in (
         (Issued(der, GOOD.key, GOOD.ca), not_pem),
         (Issued(GOOD.key, GOOD.cert, GOOD.ca), "cert-file is not a certificate in PEM format"),
-        (Issued(below.pem + own.cert, own.key, AUTHORITY.pem), not_first),
+        (Issued(intermediate.pem + own.cert, own.key, ROOT_CA.pem), not_first),
         (Issued(GOOD.ca, GOOD.key, GOOD.cert), not_first),
     ):
-        assert unit.looks(files) == (None, words)
+        assert unit.attach(files) == (None, words)
 
 
-def by_openssl(folder: Path, bits: int, root_digest: str) -> Issued:
-    """Return what the library of certificates refuses to make."""
+def issue_with_openssl(folder: Path, bits: int, root_digest: str) -> Issued:
+    """Use openssl to issue weak certificates that the cryptography library rejects."""
     for command in (
         f"req -x509 -newkey rsa:2048 -{root_digest} -nodes -subj /CN=root -keyout r.key -out r",
         f"req -newkey rsa:{bits} -nodes -subj /CN=redis -keyout key -out request",
@@ -293,11 +293,11 @@ def by_openssl(folder: Path, bits: int, root_digest: str) -> Issued:
     return Issued(*((folder / name).read_text() for name in ("cert", "key", "r")))
 
 
-def test_a_root_that_has_signed_itself_with_sha_1_is_a_root(unit: Unit, tmp_path: Path):
-    found, problem = unit.looks(by_openssl(tmp_path, 2048, "sha1"))
+def test_sha1_self_signed_root_is_accepted(unit: Unit, tmp_path: Path):
+    found, problem = unit.attach(issue_with_openssl(tmp_path, 2048, "sha1"))
     assert found and not problem
 
 
-def test_a_key_that_openssl_refuses_is_named(unit: Unit, tmp_path: Path):
+def test_short_rsa_key_is_rejected(unit: Unit, tmp_path: Path):
     words = "key-file is too short: use an RSA key of 2048 bits or more"
-    assert unit.looks(by_openssl(tmp_path, 1024, "sha256")) == (None, words)
+    assert unit.attach(issue_with_openssl(tmp_path, 1024, "sha256")) == (None, words)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The whole charm, related to an authority by the library of ``certificates``."""
+"""The whole charm with a ``certificates`` provider."""
 
 from __future__ import annotations
 
@@ -20,26 +20,26 @@ from core.exposure import ExposureRecord
 from model.certificates import FILES
 from tests.unit.support.juju import Juju, host
 
-AUTHORITY = testing.Relation(c.CERTIFICATES_RELATION, id=9, remote_app_name="ca")
+PROVIDER = testing.Relation(c.CERTIFICATES_RELATION, id=9, remote_app_name="ca")
 
 
 def run(juju: Juju, event: Any, **changes: Any) -> testing.State:
-    """Run a hook of the leader, which is related."""
-    relations = {*juju.state(0).relations, AUTHORITY}
+    """Run a hook on the leader with the certificates relation."""
+    relations = {*juju.state(0).relations, PROVIDER}
     return juju.run(0, event, relations=relations, **changes)
 
 
 def names(state: testing.State) -> set[str]:
-    """Return the names in the certificate that a unit has asked for; those of addresses too."""
-    told = state.get_relation(AUTHORITY.id).local_unit_data["certificate_signing_requests"]
-    (request,) = json.loads(told)
+    """Return the DNS and IP SANs in the unit's CSR."""
+    published = state.get_relation(PROVIDER.id).local_unit_data["certificate_signing_requests"]
+    (request,) = json.loads(published)
     csr = x509.load_pem_x509_csr(request["certificate_signing_request"].encode())
     found = csr.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     addresses = found.get_values_for_type(x509.IPAddress)
     return {*found.get_values_for_type(x509.DNSName), *(f"IP {each}" for each in addresses)}
 
 
-def test_names_and_addresses_of_the_operator_are_asked_for_until_others_are_accepted(juju: Juju):
+def test_invalid_extra_sans_keep_last_valid_ones(juju: Juju):
     extra = {"redis.example.com", "IP 10.0.0.1", "IP 2001:db8::1"}
     juju.config = {"certificate-extra-sans": "redis.example.com 10.0.0.1, 2001:db8::1"}
     after = run(juju, lambda on, _: on.config_changed())
@@ -51,7 +51,7 @@ def test_names_and_addresses_of_the_operator_are_asked_for_until_others_are_acce
     assert '"bücher.example.com"' in after.unit_status.message
 
 
-def test_external_addresses_are_asked_for_while_the_leader_records_them(juju: Juju):
+def test_csr_includes_recorded_external_addresses(juju: Juju):
     def peers_changed(on: Any, state: testing.State) -> Any:
         return on.relation_changed(state.get_relations(c.PEER_RELATION)[0], remote_unit=1)
 
@@ -64,10 +64,10 @@ def test_external_addresses_are_asked_for_while_the_leader_records_them(juju: Ju
     assert not external & names(run(juju, peers_changed))
 
 
-def test_an_old_revision_of_any_secret_is_removed_once_though_juju_repeats_the_hook(
+def test_repeated_secret_remove_removes_revision_once(
     juju: Juju, monkeypatch: pytest.MonkeyPatch
 ):
-    """Those of the unit's keys too, which the library would remove each time."""
+    """This includes unit secrets, which the TLS library would remove on every repeat."""
     removed: list[tuple[str | None, int]] = []
     monkeypatch.setattr(
         ops.Secret,
@@ -75,7 +75,7 @@ def test_an_old_revision_of_any_secret_is_removed_once_though_juju_repeats_the_h
         lambda secret, revision: removed.append((secret.label, revision)),
     )
     key = testing.Secret({"key-file": "key"}, label="certificate-files", owner="unit")
-    relations = {*juju.state(0).relations, AUTHORITY}
+    relations = {*juju.state(0).relations, PROVIDER}
     context, state = juju.context(0), juju.state(0, relations=relations)
     state = dataclasses.replace(state, secrets={*state.secrets, key})
     for _ in range(2):
@@ -83,7 +83,7 @@ def test_an_old_revision_of_any_secret_is_removed_once_though_juju_repeats_the_h
     assert removed == [("certificate-files", 1)]
 
 
-def test_the_end_of_the_relation_takes_the_key_out_of_juju_and_asks_for_files(
+def test_relation_broken_deletes_key_and_asks_for_files(
     juju: Juju, tmp_path: Path
 ):
     def keys() -> list[str]:
@@ -95,6 +95,6 @@ def test_the_end_of_the_relation_takes_the_key_out_of_juju_and_asks_for_files(
     juju.config = {"enable-tls": True}
     (tmp_path / "empty").touch()
     files = {testing.Resource(name=name, path=tmp_path / "empty") for name in FILES}
-    after = run(juju, lambda on, _: on.relation_broken(AUTHORITY), resources=files)
+    after = run(juju, lambda on, _: on.relation_broken(PROVIDER), resources=files)
     assert keys() == []
     assert after.unit_status.message.startswith("Not enough certificates found: attach cert-file")

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""By which names units are reached."""
+"""Hostnames of units."""
 
 from __future__ import annotations
 
@@ -25,11 +25,11 @@ from model import peers
         ("", None),
     ],
 )
-def test_the_namespace_and_the_clusters_domain_are_in_the_search_list(resolv_conf, domain):
+def test_domain_comes_from_dns_search_list(resolv_conf, domain):
     assert peers.services_domain(resolv_conf, "demo") == (domain or "demo.svc.cluster.local")
 
 
-def test_hosts_are_the_names_that_kubernetes_gives(monkeypatch, tmp_path):
+def test_hosts_are_statefulset_pod_names(monkeypatch, tmp_path):
     (tmp_path / "resolv.conf").write_text("search space.svc.k8s.example svc.k8s.example\n")
     monkeypatch.setattr(peers, "_RESOLV_CONF", tmp_path / "resolv.conf")
     found = peers.Hosts("redis-k8s", "demo")
@@ -37,12 +37,12 @@ def test_hosts_are_the_names_that_kubernetes_gives(monkeypatch, tmp_path):
     assert found.unit(found.of("redis-k8s/10")) == "redis-k8s/10"
 
 
-def test_without_a_resolv_conf_the_usual_domain_is_taken(monkeypatch, tmp_path):
+def test_default_domain_is_used_without_resolv_conf(monkeypatch, tmp_path):
     monkeypatch.setattr(peers, "_RESOLV_CONF", tmp_path / "missing")
     assert peers.Hosts("redis-k8s", "demo").of("redis-k8s/0").endswith(".svc.cluster.local")
 
 
 @pytest.mark.parametrize("app", ["redis-k8s", "cache", "my-redis-2"])
-def test_the_host_of_any_application_leads_back_to_its_unit(app):
+def test_host_maps_back_to_unit(app):
     found = peers.Hosts(app, "demo")
     assert found.unit(found.of(f"{app}/7")) == f"{app}/7"

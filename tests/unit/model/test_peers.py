@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Units by fate, and what the peer relation keeps."""
+"""Planned units, peer databags and user secrets."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ HOSTS = peers.Hosts("redis-k8s", "demo")
 NOW = datetime.datetime.now(datetime.timezone.utc)
 
 
-def test_units_are_told_apart_by_what_juju_wants_of_them(monkeypatch):
+def test_goal_state_separates_staying_and_departing_units(monkeypatch):
     statuses = {
         "redis-k8s/10": "active",
         "redis-k8s/9": "dying",
@@ -65,7 +65,7 @@ def test_units_are_told_apart_by_what_juju_wants_of_them(monkeypatch):
     ],
     ids=["unknown", "on the way"],
 )
-def test_what_a_unit_says_of_tls_reads_the_same_in_every_revision(record: TlsRecord, text: str):
+def test_tls_record_format_is_stable(record: TlsRecord, text: str):
     relation = testing.PeerRelation(PEER_RELATION, local_unit_data={TLS_KEY: text})
     context = testing.Context(ops.CharmBase, meta=META, app_name="redis-k8s")
     state = testing.State(relations={relation})
@@ -75,7 +75,7 @@ def test_what_a_unit_says_of_tls_reads_the_same_in_every_revision(record: TlsRec
     assert record.encode() == text
 
 
-def test_the_line_end_of_a_file_is_no_part_of_a_password():
+def test_trailing_newline_is_stripped_from_password():
     context = testing.Context(ops.CharmBase, meta=META, app_name="redis-k8s")
     secret = testing.Secret({"default": "a-chosen-password\r\n"})
     with context(context.on.update_status(), testing.State(secrets={secret})) as manager:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm with applications that use Redis: what Juju keeps then, and what they read in it."""
+"""The whole charm on the ``redis`` relation: users, secrets and databags."""
 
 from __future__ import annotations
 
@@ -31,8 +31,8 @@ def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Nodes:
     return Nodes(juju, monkeypatch)
 
 
-def part(juju: Juju, number: int = SHOP) -> None:
-    """Run the hooks of the end of a relation."""
+def remove_relation(juju: Juju, number: int = SHOP) -> None:
+    """Run the departed and broken hooks of a relation on all units."""
     for unit in (1, 2, 0):
         juju.client(unit, "departed", number, remote_unit=0)
     for unit in (1, 2, 0):
@@ -40,9 +40,9 @@ def part(juju: Juju, number: int = SHOP) -> None:
     del juju.related[number]
 
 
-def test_a_client_gets_a_user_that_every_node_knows(juju: Juju, nodes: Nodes):
+def test_client_gets_user_on_every_node(juju: Juju, nodes: Nodes):
     relate(juju)
-    # It is told in the hook that makes it, by which time the nodes know it.
+    # One hook creates the user on all nodes and publishes it.
     assert nodes.having("relation-11") == EVERYWHERE
     assert redis_interface.USER in juju.related[SHOP].told
     settle(juju)
@@ -55,12 +55,12 @@ def test_a_client_gets_a_user_that_every_node_knows(juju: Juju, nodes: Nodes):
     assert content(secret) == wanted
     for place in EVERYWHERE:
         assert nodes.known[place]["relation-11"] == {acl.digest(password)}
-    # Redis that starts reads them, and so does Sentinel.
+    # The ACL file has the user too, so it survives a restart.
     for unit in range(3):
         assert "user relation-11 on #" in juju.file(unit, c.REDIS, c.USERS_ACL)
 
 
-def test_an_application_that_asks_for_it_gets_another_password(juju: Juju, nodes: Nodes):
+def test_client_can_request_new_password(juju: Juju, nodes: Nodes):
     relate(juju)
     settle(juju)
     before = content(juju.client_secrets[0])
@@ -76,7 +76,7 @@ def test_an_application_that_asks_for_it_gets_another_password(juju: Juju, nodes
         assert nodes.known[place]["relation-11"] == both
 
 
-def test_a_hook_that_fails_leaves_no_client_with_a_password_that_juju_lost(
+def test_retry_after_failed_hook_replaces_uncommitted_password(
     juju: Juju, nodes: Nodes, monkeypatch
 ):
     juju.related[SHOP] = Related("shop", {0: dict(ABLE)})
@@ -84,7 +84,7 @@ def test_a_hook_that_fails_leaves_no_client_with_a_password_that_juju_lost(
         patch.setattr(app_secrets, "grant", _refuse)
         juju.client(0, "changed", SHOP, remote_unit=0)
     lost = dict(nodes.known[host(0), c.REDIS])["relation-11"]
-    # Of what the hook wrote Juju keeps nothing.
+    # Juju discards the writes of the failed hook.
     assert juju.secret and "relation-11-password" not in content(juju.secret)
     juju.client(0, "changed", SHOP, remote_unit=0)
     (secret,) = juju.client_secrets
@@ -102,12 +102,12 @@ def _ready(on: Any, state: testing.State) -> Any:
 
 
 @pytest.mark.parametrize("next_event", [_changed, _ready])
-def test_a_grant_that_juju_refused_is_not_repeated_at_once(
+def test_rejected_grant_is_not_retried_immediately(
     juju: Juju, nodes: Nodes, monkeypatch, next_event
 ):
-    """Juju refuses it after the hook, while the relation begins to end.
+    """Juju rejects a grant at commit time if the relation is being removed.
 
-    It repeats a hook of a relation, but goes on with others after a hook of Pebble.
+    It then retries a relation hook, but moves on after a Pebble hook.
     """
     juju.related[SHOP] = Related("shop", {0: dict(ABLE)})
     kept, databag = juju.secret, dict(juju.app_data)
@@ -118,14 +118,14 @@ def test_a_grant_that_juju_refused_is_not_repeated_at_once(
     for _ in range(3):
         juju.run(0, next_event)
         assert juju.client_secrets == () and redis_interface.USER not in juju.related[SHOP].told
-    # It was for another reason, and the relation goes on.
+    # The relation still exists after the back-off, so the grant is retried.
     monkeypatch.setattr(app_secrets, "HOLD_S", 0.0)
     juju.update_status(0)
     assert len(juju.client_secrets) == 1 and redis_interface.USER in juju.related[SHOP].told
 
 
-def test_no_two_states_of_the_passwords_have_one_serial(juju: Juju, nodes: Nodes):
-    """Of a hook whose end fails Juju keeps the secrets, and no databag."""
+def test_secret_serial_is_never_reused(juju: Juju, nodes: Nodes):
+    """If a hook's commit fails, Juju keeps its secret changes but not its databag changes."""
     juju.related[SHOP] = Related("shop", {0: dict(ABLE)})
     databag = dict(juju.app_data)
     juju.client(0, "changed", SHOP, remote_unit=0)
@@ -139,7 +139,7 @@ def _refuse(*_: Any, **__: Any) -> None:
     raise RuntimeError("the hook ends here")
 
 
-def test_the_library_reads_what_the_charm_writes(juju: Juju, nodes: Nodes):
+def test_library_reads_published_data(juju: Juju, nodes: Nodes):
     relate(juju)
     settle(juju)
     (secret,) = juju.client_secrets
@@ -160,7 +160,7 @@ def test_the_library_reads_what_the_charm_writes(juju: Juju, nodes: Nodes):
         assert shop.url == f"redis://relation-11:{password}@{host(0)}:6379"
         assert shop.sentinels == [(host(n), 26379) for n in range(3)]
         assert (shop.sentinel_name, shop.tls) == (APP, False)
-    # Nothing is written that the library does not know, and it knows nothing that is not.
+    # The charm writes exactly the keys that the library documents.
     table = {line.split("`")[1] for line in _rows()}
     written = set(related.told) | {k for bag in related.said.values() for k in bag}
     own = {"egress-subnets", "ingress-address", "private-address"}
@@ -176,7 +176,7 @@ def _rows() -> Iterator[str]:
                 yield "| | `port` |"
 
 
-def test_nothing_secret_is_in_a_databag(juju: Juju, nodes: Nodes):
+def test_databags_contain_no_password(juju: Juju, nodes: Nodes):
     relate(juju)
     settle(juju)
     password = juju_password(juju, "relation-11-password")
@@ -185,10 +185,10 @@ def test_nothing_secret_is_in_a_databag(juju: Juju, nodes: Nodes):
     assert not [bag for bag in bags if password in str(bag)]
 
 
-def test_when_the_relation_ends_the_user_and_the_secret_go(juju: Juju, nodes: Nodes):
+def test_relation_removal_deletes_user_and_secret(juju: Juju, nodes: Nodes):
     relate(juju)
     settle(juju)
-    part(juju)
+    remove_relation(juju)
     settle(juju)
     assert juju.client_secrets == ()
     assert nodes.having("relation-11") == set()
@@ -198,12 +198,12 @@ def test_when_the_relation_ends_the_user_and_the_secret_go(juju: Juju, nodes: No
         assert "relation-11" not in juju.file(unit, c.REDIS, c.USERS_ACL)
 
 
-def test_a_relation_that_was_suspended_has_a_user_again(juju: Juju, nodes: Nodes):
-    """Juju ends it for the charm, and keeps its number and its databags."""
+def test_resumed_relation_gets_user_again(juju: Juju, nodes: Nodes):
+    """A suspended relation is broken for the charm, but keeps its ID and databags."""
     relate(juju)
     settle(juju)
     kept = juju.related[SHOP]
-    part(juju)
+    remove_relation(juju)
     settle(juju)
     assert nodes.having("relation-11") == set() and juju.client_secrets == ()
     juju.related[SHOP] = kept
@@ -216,7 +216,7 @@ def test_a_relation_that_was_suspended_has_a_user_again(juju: Juju, nodes: Nodes
     assert juju.related[SHOP].told[redis_interface.USER] == secret.id
 
 
-def test_a_unit_that_is_removed_ends_no_relation(juju: Juju, nodes: Nodes):
+def test_unit_removal_keeps_relation_user(juju: Juju, nodes: Nodes):
     relate(juju)
     settle(juju)
     juju.dying = {0}
@@ -226,7 +226,7 @@ def test_a_unit_that_is_removed_ends_no_relation(juju: Juju, nodes: Nodes):
     assert nodes.having("relation-11") == EVERYWHERE
 
 
-def test_an_old_library_is_refused_and_the_status_says_what_to_do(juju: Juju, nodes: Nodes):
+def test_old_library_blocks_app_until_upgraded(juju: Juju, nodes: Nodes):
     relate(juju, app="forum", says={})
     after = settle(juju)
     assert after.app_status == testing.BlockedStatus(messages.OLD_LIBRARY.format(apps="forum"))
@@ -241,7 +241,7 @@ def test_an_old_library_is_refused_and_the_status_says_what_to_do(juju: Juju, no
     assert nodes.having("relation-11") == EVERYWHERE
 
 
-def test_by_the_option_it_comes_in_and_the_administrator_has_another_name(
+def test_allow_list_admits_old_library_and_renames_admin(
     juju: Juju, nodes: Nodes
 ):
     juju.config = {"applications-without-password": " other, forum"}
@@ -249,14 +249,14 @@ def test_by_the_option_it_comes_in_and_the_administrator_has_another_name(
     assert "hostname" not in juju.related[SHOP].said[1]
     after = settle(juju)
     assert after.app_status == testing.ActiveStatus(messages.OPEN.format(apps="forum"))
-    doors = {p for p, known in nodes.known.items() if NO_PASSWORD in known["default"]}
-    assert doors == {(host(n), c.REDIS) for n in range(3)}
+    passwordless = {p for p, known in nodes.known.items() if NO_PASSWORD in known["default"]}
+    assert passwordless == {(host(n), c.REDIS) for n in range(3)}
     assert "user default on nopass resetchannels ~*" in juju.file(1, c.REDIS, c.USERS_ACL)
     assert juju.related[SHOP].told["leader-host"] == host(0)
     assert juju.related[SHOP].said[1]["hostname"] == host(0)
     results = juju.action(1, "get-initial-admin-password")
     assert results == {"redis-password": "admin-pw", "username": "admin"}
-    part(juju)
+    remove_relation(juju)
     after = settle(juju)
     assert after.app_status == testing.ActiveStatus()
     assert not any(NO_PASSWORD in known["default"] for known in nodes.known.values())
@@ -264,7 +264,7 @@ def test_by_the_option_it_comes_in_and_the_administrator_has_another_name(
     assert results == {"redis-password": "admin-pw", "username": "admin"}
 
 
-def test_whom_the_earlier_charm_let_in_stays_in_until_the_operator_decides(
+def test_legacy_passwordless_access_stays_until_option_is_set(
     juju: Juju, nodes: Nodes
 ):
     juju.app_data["enable-password"] = "false"
@@ -281,12 +281,12 @@ def test_whom_the_earlier_charm_let_in_stays_in_until_the_operator_decides(
     assert not any(NO_PASSWORD in known["default"] for known in nodes.known.values())
 
 
-def test_without_such_a_client_the_administrator_is_default(juju: Juju):
+def test_admin_user_is_default_without_passwordless_clients(juju: Juju):
     results = juju.action(0, "get-initial-admin-password")
     assert results == {"redis-password": "admin-pw", "username": "default"}
 
 
-def test_the_user_of_a_relation_gets_another_password_by_the_action(juju: Juju, nodes: Nodes):
+def test_action_rotates_relation_password(juju: Juju, nodes: Nodes):
     relate(juju)
     settle(juju)
     juju.related[SHOP].units[0]["user-version"] = "1"
@@ -311,7 +311,7 @@ def test_the_user_of_a_relation_gets_another_password_by_the_action(juju: Juju, 
     assert after.app_status == testing.ActiveStatus()
 
 
-def test_a_new_password_is_given_when_all_accept_it_and_takes_two_revisions(
+def test_new_password_is_shared_after_all_nodes_accept_it(
     juju: Juju, nodes: Nodes
 ):
     relate(juju)
@@ -332,14 +332,14 @@ def test_a_new_password_is_given_when_all_accept_it_and_takes_two_revisions(
     assert int(juju_password(juju, "serial")) == serial + 2
 
 
-def test_there_must_be_such_a_relation(juju: Juju, nodes: Nodes):
+def test_rotating_unknown_relation_user_fails(juju: Juju, nodes: Nodes):
     with pytest.raises(testing.ActionFailed) as failed:
         juju.action(0, "rotate-passwords", user="relation-11")
     wanted = messages.NO_SUCH_RELATION.format(user="relation-11", users="none")
     assert failed.value.message == wanted
 
 
-def test_old_revisions_of_its_secret_leave_juju(juju: Juju, nodes: Nodes):
+def test_obsolete_secret_revision_is_removed(juju: Juju, nodes: Nodes):
     relate(juju)
     settle(juju)
     (secret,) = juju.client_secrets
@@ -350,7 +350,7 @@ def test_old_revisions_of_its_secret_leave_juju(juju: Juju, nodes: Nodes):
     assert [event.secret.label for event in seen] == ["relation-11"]
 
 
-# Hook tools that fail.
+# Hook tool failures
 
 
 def failed(tool: str) -> ops.ModelError:
@@ -359,18 +359,18 @@ def failed(tool: str) -> ops.ModelError:
     return error
 
 
-def test_after_a_switch_each_unit_says_so_in_its_own_hook(juju: Juju, nodes: Nodes):
+def test_each_unit_publishes_new_primary_in_own_hook(juju: Juju, nodes: Nodes):
     relate(juju)
     settle(juju)
     juju.cluster.kill(host(0), c.REDIS)
     juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "another is primary")
-    # A follower is woken by the notice, whatever the leader does meanwhile.
+    # A non-leader updates its databag independently of the leader.
     juju.update_status(2)
     assert juju.related[SHOP].said[2]["hostname"] == host(1)
     assert juju.related[SHOP].said[1]["hostname"] == host(0)
 
 
-def test_what_a_hook_said_that_juju_did_not_keep_is_said_by_the_next(juju: Juju, nodes: Nodes):
+def test_uncommitted_address_is_republished(juju: Juju, nodes: Nodes):
     relate(juju)
     settle(juju)
     juju.cluster.kill(host(0), c.REDIS)
@@ -384,23 +384,23 @@ def test_what_a_hook_said_that_juju_did_not_keep_is_said_by_the_next(juju: Juju,
     assert juju.related[SHOP].said[2]["hostname"] == host(1)
 
 
-def test_the_last_client_goes_though_juju_does_not_say_which_units_stay(
+def test_user_is_removed_after_goal_state_recovers(
     juju: Juju, nodes: Nodes, monkeypatch
 ):
     relate(juju)
     settle(juju)
     with monkeypatch.context() as patch:
         patch.setattr(hookcmds, "goal_state", mock.Mock(side_effect=GOAL_STATE_FAILED))
-        part(juju)
+        remove_relation(juju)
     assert nodes.having("relation-11") == EVERYWHERE
-    # A hook that tells nothing, as the ones that wait for something else bring it.
+    # Any later hook finishes the removal.
     for _ in range(4):
         for unit in range(juju.size):
             juju.update_status(unit)
     assert nodes.having("relation-11") == set() and juju.client_secrets == ()
 
 
-def test_a_client_that_came_while_no_password_could_be_read_is_served(
+def test_client_is_served_after_secret_get_recovers(
     juju: Juju, nodes: Nodes, monkeypatch
 ):
     with monkeypatch.context() as patch:
@@ -423,7 +423,7 @@ def _fails(tool: str) -> Callable[..., Any]:
     return fail
 
 
-def test_the_leader_reads_no_secret_that_it_gives_so_that_old_revisions_become_obsolete(
+def test_leader_does_not_track_shared_secrets(
     juju: Juju, nodes: Nodes, monkeypatch
 ):
     relate(juju)
@@ -438,6 +438,6 @@ def test_the_leader_reads_no_secret_that_it_gives_so_that_old_revisions_become_o
     monkeypatch.setattr(ops.Model, "get_secret", get)
     juju.action(0, "rotate-passwords", user="relation-11")
     settle(juju)
-    part(juju)
+    remove_relation(juju)
     settle(juju)
     assert juju.client_secrets == () and set(read) == {c.SECRET_LABEL}

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm with applications that ask for users, and what the library of these reads."""
+"""The whole charm on the ``valkey-client`` relation, read by the real requirer library."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from tests.unit.support.node_users import EVERYWHERE, Nodes, content, juju_passw
 from workload.container import Workload
 
 with warnings.catch_warnings():
-    # pydantic finds fault with the library's fields.
+    # pydantic warns about the library's fields.
     warnings.simplefilter("ignore")
     from dpcharmlibs import interfaces
 
@@ -45,19 +45,19 @@ def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Nodes:
 
 
 def relate(juju: Juju, asks: dict[str, str], number: int = SHOP, app: str = "shop") -> None:
-    """Run the hooks of a new relation that a unit does not sleep through."""
+    """Create a relation with this request, and run hooks until it is served."""
     juju.related[number] = Related(app, {0: {}}, asks={})
     juju.client(0, "created", number)
-    ask(juju, asks, number)
+    send_request(juju, asks, number)
 
 
-def ask(juju: Juju, asks: dict[str, str], number: int = SHOP) -> testing.State:
+def send_request(juju: Juju, asks: dict[str, str], number: int = SHOP) -> testing.State:
     juju.related[number].asks = dict(asks)
     juju.client(0, "changed", number)
     return settle(juju)
 
 
-def part(juju: Juju, number: int = SHOP) -> None:
+def remove_relation(juju: Juju, number: int = SHOP) -> None:
     juju.client(0, "broken", number)
     del juju.related[number]
     settle(juju)
@@ -75,7 +75,7 @@ def answers(juju: Juju) -> list[dict[str, str]]:
     return json.loads(juju.related[SHOP].told["requests"])
 
 
-def test_each_request_gets_a_user_that_every_node_knows(juju: Juju, nodes: Nodes):
+def test_each_request_gets_user_on_every_node(juju: Juju, nodes: Nodes):
     second = {**REQUEST, "request-id": OTHER, "resource": "*"}
     relate(juju, v1(REQUEST, second))
     other = f"relation-{SHOP}-{OTHER}"
@@ -101,20 +101,20 @@ def test_each_request_gets_a_user_that_every_node_knows(juju: Juju, nodes: Nodes
 
 
 @pytest.mark.parametrize("identity", ["main_db", "Main", "a--b", "-a", "_", "7"])
-def test_a_request_may_have_any_id_that_the_document_allows(
+def test_any_documented_request_id_works(
     juju: Juju, nodes: Nodes, identity: str
 ):
-    """Juju takes fewer signs in the keys of a secret, where each user's password stands."""
+    """The ID becomes part of a secret key, where Juju allows fewer characters."""
     relate(juju, v1({**REQUEST, "request-id": identity}))
     user = f"relation-{SHOP}-{identity}"
     assert nodes.having(user) == EVERYWHERE
     assert secrets(juju)[label("user", identity)]["username"] == user
-    part(juju)
+    remove_relation(juju)
     assert juju.client_secrets == () and nodes.having(user) == set()
 
 
 class Shop(ops.CharmBase):
-    """A charm with the library."""
+    """A requirer charm that uses dpcharmlibs."""
 
     def __init__(self, framework: ops.Framework):
         super().__init__(framework)
@@ -134,8 +134,8 @@ SEEN: list[Any] = []
 META = {"name": "shop", "requires": {"valkey": {"interface": "valkey_client"}}}
 
 
-def as_read(juju: Juju, event: str = "changed") -> list[Any]:
-    """Return what the library of the other side makes of what the charm wrote."""
+def read_as_requirer(juju: Juju, event: str = "changed") -> list[Any]:
+    """Return the responses that the requirer library parses from the charm's databag."""
     told = dict(juju.related[SHOP].told)
     theirs, ids = set(), {}
     for secret in juju.client_secrets:
@@ -160,18 +160,18 @@ def as_read(juju: Juju, event: str = "changed") -> list[Any]:
     return list(SEEN)
 
 
-def test_the_library_of_the_other_side_reads_what_the_charm_writes(juju: Juju, nodes: Nodes):
+def test_requirer_library_reads_response(juju: Juju, nodes: Nodes):
     relate(juju, v1(REQUEST))
-    (read,) = as_read(juju)
+    (read,) = read_as_requirer(juju)
     assert (read.request_id, read.resource, read.salt) == (ID, "shop:*", "salt")
     assert (read.username, read.tls) == (USER, False)
     assert read.password == juju_password(juju, f"{USER}-password")
-    # Whoever puts it into a URL puts all of it there.
+    # Clients put the whole field into a URL, so it must be a single endpoint.
     assert read.endpoints == PRIMARY
     assert read.read_only_endpoints == f"{host(1)}:6379,{host(2)}:6379"
     assert read.sentinel_endpoints == ",".join(f"{host(n)}:26379" for n in range(3))
     assert (read.mode, read.version) == ("sentinel", "7.0.15")
-    # It is as the library itself would have written it: nothing is lost on the way.
+    # The response survives a round trip through the library's model.
     form = interfaces.DataContractV1[interfaces.ValkeyResponseModel]
     told = {"requests": answers(juju), "version": juju.related[SHOP].told["version"]}
     parsed = form.model_validate(told).model_dump(mode="json", exclude_none=True)
@@ -180,7 +180,7 @@ def test_the_library_of_the_other_side_reads_what_the_charm_writes(juju: Juju, n
     assert all(answer.keys() <= known for answer in answers(juju))
 
 
-def test_the_form_v0_is_answered_flat(juju: Juju, nodes: Nodes):
+def test_v0_request_gets_flat_response(juju: Juju, nodes: Nodes):
     relate(juju, {"database": "shop", "requested-secrets": '["username", "password"]'})
     told = juju.related[SHOP].told
     user = f"relation-{SHOP}-v0"
@@ -201,13 +201,13 @@ def test_the_form_v0_is_answered_flat(juju: Juju, nodes: Nodes):
     assert {key: text for key, text in told.items() if key not in own} == wanted
     response = interfaces.DataContractV0.model_validate(told)
     assert (response.resource, response.endpoints) == ("shop", PRIMARY)
-    part(juju)
+    remove_relation(juju)
     assert juju.client_secrets == () and nodes.having(user) == set()
 
 
-def test_from_v0_to_v1_the_old_user_goes_when_the_new_one_is_told(juju: Juju, nodes: Nodes):
+def test_upgrade_from_v0_to_v1_replaces_user(juju: Juju, nodes: Nodes):
     relate(juju, {"database": "shop"})
-    ask(juju, v1(REQUEST))
+    send_request(juju, v1(REQUEST))
     settle(juju)
     told = juju.related[SHOP].told
     assert told["version"] == "v1" and not told.keys() & {"database", "endpoints", "secret-user"}
@@ -216,47 +216,47 @@ def test_from_v0_to_v1_the_old_user_goes_when_the_new_one_is_told(juju: Juju, no
     assert nodes.having(USER) == EVERYWHERE
 
 
-def test_a_request_that_goes_takes_its_user_along_and_no_other(juju: Juju, nodes: Nodes):
+def test_withdrawn_request_removes_only_its_user(juju: Juju, nodes: Nodes):
     second = {**REQUEST, "request-id": OTHER}
     relate(juju, v1(REQUEST, second))
-    ask(juju, v1(second))
+    send_request(juju, v1(second))
     settle(juju)
     assert set(secrets(juju)) == {label("user", OTHER), label("tls", OTHER)}
     assert nodes.having(USER) == set()
     assert set(nodes.killed) == {(host(n), USER) for n in range(3)}
     assert [answer["request-id"] for answer in answers(juju)] == [OTHER]
-    ask(juju, v1())
+    send_request(juju, v1())
     settle(juju)
     assert juju.client_secrets == () and answers(juju) == []
-    part(juju)
+    remove_relation(juju)
     assert "relation-" not in str(content(juju.secret))  # type: ignore[arg-type]
 
 
-def test_a_relation_that_was_suspended_has_its_users_again(juju: Juju, nodes: Nodes):
+def test_resumed_relation_gets_users_again(juju: Juju, nodes: Nodes):
     relate(juju, v1(REQUEST))
     kept = juju.related[SHOP]
-    part(juju)
+    remove_relation(juju)
     assert juju.client_secrets == ()
     juju.related[SHOP] = kept
     juju.client(0, "created", SHOP)
-    ask(juju, v1(REQUEST))
+    send_request(juju, v1(REQUEST))
     assert nodes.having(USER) == EVERYWHERE
     ids = {secret.label: secret.id for secret in juju.client_secrets}
     (answer,) = answers(juju)
     assert (answer["secret-user"], answer["secret-tls"]) == (ids[label("user")], ids[label("tls")])
 
 
-def test_both_interfaces_stand_side_by_side(juju: Juju, nodes: Nodes):
+def test_redis_and_valkey_relations_coexist(juju: Juju, nodes: Nodes):
     relate(juju, v1(REQUEST))
     juju.related[11] = Related("forum", {0: {"user-secrets": "1"}})
     for unit in range(3):
         juju.client(unit, "created", 11)
-    # One hook that has to change the secret for both changes it for one.
-    ask(juju, v1(REQUEST, {**REQUEST, "request-id": OTHER}))
+    # Both relations need a secret change in the same hook.
+    send_request(juju, v1(REQUEST, {**REQUEST, "request-id": OTHER}))
     settle(juju)
     assert nodes.having("relation-11") == nodes.having(USER) == EVERYWHERE
     assert nodes.having(f"relation-{SHOP}-{OTHER}") == EVERYWHERE
-    part(juju)
+    remove_relation(juju)
     assert nodes.having("relation-11") == EVERYWHERE and nodes.having(USER) == set()
     assert set(secrets(juju)) == {"relation-11"}
 
@@ -272,26 +272,26 @@ def test_both_interfaces_stand_side_by_side(juju: Juju, nodes: Nodes):
         ({"version": "v9"}, messages.WHY_BAD_VERSION),
     ],
 )
-def test_a_request_that_is_spoilt_is_named_and_goes_on_as_before(
+def test_request_that_becomes_invalid_is_reported_and_still_served(
     juju: Juju, nodes: Nodes, asks: dict[str, str], why: str
 ):
     relate(juju, v1(REQUEST))
     before, given = dict(juju.related[SHOP].told), secrets(juju)
-    after = ask(juju, asks)
+    after = send_request(juju, asks)
     noted = testing.ActiveStatus(messages.BAD_REQUEST.format(app="shop", why=why))
     assert after.app_status == noted and after.unit_status == testing.ActiveStatus()
     assert juju.update_status(0).app_status == noted
     assert (juju.related[SHOP].told, secrets(juju)) == (before, given)
     assert nodes.having(USER) == EVERYWHERE
-    # What moves goes on being told.
+    # Endpoints are still updated after a failover.
     juju.cluster.kill(host(0), c.REDIS)
     juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "another is primary")
     juju.update_status(0)
     assert answers(juju)[0]["endpoints"] == f"{host(1)}:6379"
-    assert ask(juju, v1(REQUEST)).app_status != noted
+    assert send_request(juju, v1(REQUEST)).app_status != noted
 
 
-def test_one_that_never_made_sense_is_named_and_gets_nothing(juju: Juju, nodes: Nodes):
+def test_invalid_request_is_reported_and_not_served(juju: Juju, nodes: Nodes):
     relate(juju, v1({**REQUEST, "resource": "a b"}))
     after = settle(juju)
     text = messages.BAD_REQUEST.format(app="shop", why=messages.WHY_BAD_PREFIX)
@@ -300,14 +300,14 @@ def test_one_that_never_made_sense_is_named_and_gets_nothing(juju: Juju, nodes: 
 
 
 def release(juju: Juju, revision: int, group: str = "user") -> None:
-    """Run the hook that tells that nobody has an old revision any more."""
+    """Run secret-remove, which signals that no client tracks a revision any more."""
     (secret,) = [s for s in juju.client_secrets if s.label == label(group)]
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(ops.SecretRemoveEvent, "remove_revision", lambda _: None)
         juju.run(0, lambda on, _: on.secret_remove(secret, revision=revision))
 
 
-def test_both_passwords_are_right_until_nobody_has_the_old_revision(juju: Juju, nodes: Nodes):
+def test_old_password_works_until_revision_is_obsolete(juju: Juju, nodes: Nodes):
     relate(juju, v1(REQUEST))
     before = juju_password(juju, f"{USER}-password")
     assert juju.action(0, "rotate-passwords", user=USER) == {"users": USER}
@@ -318,7 +318,7 @@ def test_both_passwords_are_right_until_nobody_has_the_old_revision(juju: Juju, 
     assert password != before and all(nodes.known[p][USER] == both for p in EVERYWHERE)
     waits = messages.ROTATING_CLIENT.format(apps="shop")
     assert after.app_status == testing.MaintenanceStatus(waits)
-    # That nobody has another secret's revision, or an older one, says nothing.
+    # Removal of another secret's revision, or of an unrelated revision, has no effect.
     release(juju, 1, "tls")
     release(juju, 7)
     settle(juju)
@@ -329,7 +329,7 @@ def test_both_passwords_are_right_until_nobody_has_the_old_revision(juju: Juju, 
     assert after.app_status == testing.ActiveStatus()
 
 
-def test_a_new_password_is_given_only_when_all_accept_it(juju: Juju, nodes: Nodes):
+def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: Nodes):
     relate(juju, v1(REQUEST))
     before = juju_password(juju, f"{USER}-password")
     juju.action(0, "rotate-passwords", user=USER)
@@ -341,7 +341,7 @@ def test_a_new_password_is_given_only_when_all_accept_it(juju: Juju, nodes: Node
     assert given != before and all(acl.digest(given) in nodes.known[p][USER] for p in EVERYWHERE)
 
 
-def test_the_next_rotation_ends_the_password_before_the_last(juju: Juju, nodes: Nodes):
+def test_second_rotation_revokes_oldest_password(juju: Juju, nodes: Nodes):
     relate(juju, v1(REQUEST))
     seen = [juju_password(juju, f"{USER}-password")]
     for _ in range(2):
@@ -352,7 +352,7 @@ def test_the_next_rotation_ends_the_password_before_the_last(juju: Juju, nodes: 
     assert len(set(seen)) == 3 and all(nodes.known[p][USER] == wanted for p in EVERYWHERE)
 
 
-def test_another_leader_goes_on_with_a_rotation(juju: Juju, nodes: Nodes):
+def test_new_leader_finishes_rotation(juju: Juju, nodes: Nodes):
     relate(juju, v1(REQUEST))
     juju.action(0, "rotate-passwords", user=USER)
     juju.leader = 1
@@ -373,7 +373,7 @@ def test_another_leader_goes_on_with_a_rotation(juju: Juju, nodes: Nodes):
     assert all(nodes.known[p][USER] == {acl.digest(password)} for p in EVERYWHERE)
 
 
-def test_old_revisions_of_all_its_secrets_leave_juju(juju: Juju, nodes: Nodes):
+def test_obsolete_secret_revisions_are_removed(juju: Juju, nodes: Nodes):
     relate(juju, v1(REQUEST))
     seen = []
     with pytest.MonkeyPatch.context() as patch:
@@ -383,8 +383,8 @@ def test_old_revisions_of_all_its_secrets_leave_juju(juju: Juju, nodes: Nodes):
     assert {event.secret.label for event in seen} == {label("user"), label("tls")}
 
 
-def test_the_leader_reads_no_secret_that_it_gives(juju: Juju, nodes: Nodes, monkeypatch):
-    """Else it tracked the old revision, and an old password never ended."""
+def test_leader_does_not_track_shared_secrets(juju: Juju, nodes: Nodes, monkeypatch):
+    """A revision that the leader tracked would never become obsolete, nor its password expire."""
     read: list[str | None] = []
     get_secret = ops.Model.get_secret
 
@@ -397,18 +397,18 @@ def test_the_leader_reads_no_secret_that_it_gives(juju: Juju, nodes: Nodes, monk
     juju.action(0, "rotate-passwords", user=USER)
     settle(juju)
     release(juju, 1)
-    part(juju)
+    remove_relation(juju)
     assert juju.client_secrets == () and set(read) == {c.SECRET_LABEL}
 
 
-def test_after_a_switch_the_leader_says_who_is_primary(juju: Juju, nodes: Nodes):
+def test_leader_publishes_new_primary_after_failover(juju: Juju, nodes: Nodes):
     relate(juju, v1(REQUEST))
     for unit in range(3):
         juju.update_status(unit)
     juju.cluster.kill(host(0), c.REDIS)
     juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "another is primary")
     juju.update_status(0)
-    (read,) = as_read(juju)
+    (read,) = read_as_requirer(juju)
     assert read.endpoints == f"{host(1)}:6379"
 
 
@@ -418,10 +418,10 @@ def failed(tool: str) -> ops.ModelError:
     return error
 
 
-def test_what_was_seen_and_not_told_is_told_by_the_next_hook(
+def test_missed_endpoint_update_is_published_by_next_hook(
     juju: Juju, nodes: Nodes, monkeypatch
 ):
-    """As after a switchover whose hook had no time left."""
+    """This happens when a switchover uses up the hook's time budget."""
     relate(juju, v1(REQUEST))
     juju.update_status(0)
     with pytest.MonkeyPatch.context() as patch:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What is read from databags, whatever stands in them."""
+"""Parsing of ``valkey-client`` requests, including malformed ones."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def v1(*requests: Any) -> dict[str, str]:
 GOOD = {"resource": "shop:*", "request-id": "0123456789abcdef", "salt": "salt"}
 
 
-def test_the_form_v1_has_requests_of_which_each_has_an_id():
+def test_v1_requests_are_parsed():
     other = {**GOOD, "request-id": "fedcba9876543210", "resource": "*"}
     found = valkey_client.parse_requests(v1(GOOD, other))
     requests = (
@@ -36,26 +36,26 @@ def test_the_form_v1_has_requests_of_which_each_has_an_id():
 
 
 @pytest.mark.parametrize("asks", [True, False])
-def test_a_request_of_either_version_may_ask_for_external_addresses(asks: bool):
+def test_both_versions_can_request_external_addresses(asks: bool):
     key = "external-node-connectivity"
     for bag in (v1({**GOOD, key: asks}), {"prefix": "shop:*", key: json.dumps(asks)}):
         (request,), _ = valkey_client.parse_requests(bag)
         assert request.is_external is asks
 
 
-def test_without_an_id_it_is_the_one_that_the_library_makes():
+def test_missing_id_is_derived_like_library():
     (request,), _ = valkey_client.parse_requests(v1({"resource": "shop:*", "salt": "salt"}))
     assert request.id == hashlib.sha256(b"shop:*:salt").hexdigest()[:16]
 
 
 @pytest.mark.parametrize("alias", ["database", "prefix", "topic", "resource"])
-def test_the_form_v0_has_one_request_by_one_of_several_names(alias: str):
+def test_v0_request_accepts_resource_aliases(alias: str):
     found = valkey_client.parse_requests({alias: "shop", "requested-secrets": '["username"]'})
     assert found == ((Request("", "shop", alias=alias),), "")
 
 
 @pytest.mark.parametrize("bag", [{}, {"requested-secrets": "[]"}, {"database": ""}])
-def test_who_has_not_asked_yet_has_no_problem(bag: dict[str, str]):
+def test_empty_databag_is_no_error(bag: dict[str, str]):
     assert valkey_client.parse_requests(bag) == ((), "")
 
 
@@ -77,7 +77,7 @@ def test_who_has_not_asked_yet_has_no_problem(bag: dict[str, str]):
         ),
     ],
 )
-def test_where_requests_cannot_be_told_from_each_other(bag: dict[str, str], problem: str):
+def test_malformed_request_list_is_reported(bag: dict[str, str], problem: str):
     requests, found = valkey_client.parse_requests(bag)
     assert found == problem and len(requests) <= valkey_client.MAX_REQUESTS
 
@@ -96,7 +96,7 @@ def test_where_requests_cannot_be_told_from_each_other(bag: dict[str, str], prob
         ({"entity-permissions": [{}]}, messages.WHY_BAD_PERMISSIONS),
     ],
 )
-def test_a_request_that_makes_no_sense_says_so_and_spoils_no_other(changes, problem):
+def test_invalid_request_does_not_affect_others(changes, problem):
     other = {**GOOD, "request-id": "other"}
     (bad, good), _ = valkey_client.parse_requests(v1({**GOOD, **changes}, other))
     assert (bad.problem, good.problem) == (problem, "")
@@ -105,23 +105,23 @@ def test_a_request_that_makes_no_sense_says_so_and_spoils_no_other(changes, prob
 @pytest.mark.parametrize(
     "text", ["[" * 100_000, r'[{"resource": "a", "salt": "\ud800"}]'], ids=["deep", "surrogate"]
 )
-def test_json_that_python_cannot_handle_fails_no_hook(text: str):
+def test_pathological_json_is_rejected(text: str):
     bag = {"version": "v1", "requests": text}
     assert valkey_client.parse_requests(bag) == ((), messages.WHY_NOT_A_LIST)
 
 
-def test_no_databag_at_all_raises_anything():
-    order = random.Random(7)
-    scraps = ["{", "[", "]", "null", "7", '"x"', "v0", "v1", "", "[[]]", '[{"salt": 1}]', "{}"]
+def test_random_databags_never_raise():
+    rng = random.Random(7)
+    fragments = ["{", "[", "]", "null", "7", '"x"', "v0", "v1", "", "[[]]", '[{"salt": 1}]', "{}"]
     names = ("version", "requests", *valkey_interface.ALIASES, "resource", "entity-type", "salt")
     for _ in range(5000):
-        bag = {name: order.choice(scraps) for name in names if order.random() < 0.5}
+        bag = {name: rng.choice(fragments) for name in names if rng.random() < 0.5}
         requests, _ = valkey_client.parse_requests(bag)
         for request in requests:
             assert request.problem or acl.rules(request.resource)
 
 
-# What the users may do.
+# ACL rules
 
 
 @pytest.mark.parametrize(
@@ -129,14 +129,14 @@ def test_no_databag_at_all_raises_anything():
     [
         ("shop:*", "~shop:* &shop:*"),
         ("shop", "~shop* &shop*"),
-        # The cluster's own channels are left out, whatever begins like them.
+        # Internal channels are excluded even if the prefix matches them.
         ("__s", "~__s*"),
         ("redis-k8s:handover", "~redis-k8s:handover*"),
         ("redis-k8s", "~redis-k8s* &redis-k8s &redis-k8s[^:]*"),
         ("_", "~_* &_ &_[^_]* &__ &__[^s]*"),
     ],
 )
-def test_keys_and_channels_are_those_with_the_prefix(resource: str, keys_and_channels: str):
+def test_acl_limits_keys_and_channels_to_prefix(resource: str, keys_and_channels: str):
     rules = acl.rules(resource)["redis"]
     words = [word for word in rules.split() if word[0] in "~&"]
     assert words == keys_and_channels.split()
@@ -145,5 +145,5 @@ def test_keys_and_channels_are_those_with_the_prefix(resource: str, keys_and_cha
     assert user.serves(resource) and not user.serves("another")
 
 
-def test_who_asks_for_all_keys_has_what_a_client_by_the_relation_redis_has():
+def test_wildcard_request_gets_redis_relation_acl():
     assert acl.rules("*") == acl.RULES and acl.resource_of(acl.ON_REDIS) == "*"

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A store in memory, and the segments and backups of continuous backup in it."""
+"""An in-memory object store, and helpers that fill it with segments and backups."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ BEGIN_S = 20_000 * DAY_S
 
 
 class Store:
-    """It refuses every change once ``changes`` are used up."""
+    """An in-memory object store that fails after ``changes`` writes and deletions."""
 
     def __init__(self):
         self.folders: dict[str, dict[str, bytes]] = collections.defaultdict(dict)
@@ -61,12 +61,12 @@ class Store:
 
 
 def timeline_of(history: str) -> str:
-    """Return a name that sorts as the history does."""
+    """Return a timeline name that sorts in the order of the replication IDs."""
     return f"{name_at(BEGIN_S + ord(history[0]))}-{history[0]}"
 
 
 def cut(hour: int, history: str = A, *flushes: Flush) -> CutSegment:
-    """Return the segment of an hour; the offset is 100 times the hour."""
+    """Return the segment for one hour; its start offset is 100 times the hour."""
     until_ms = (BEGIN_S + (hour + 1) * HOUR_S) * 1000
     segment = Segment(timeline_of(history), 100 * hour, 100 * hour + 100, until_ms, history)
     return CutSegment(segment, flushes, b"x")
@@ -80,7 +80,7 @@ def record(store: Store, hours: range, history: str = A, origin: Origin = ORIGIN
 
 
 def back_up(store: Store, hour: int, work: Work, history: str = A, **changes) -> str:
-    """Store a backup from the middle of an hour."""
+    """Store a backup taken in the middle of an hour, and return its name."""
     time_s = BEGIN_S + hour * HOUR_S + HOUR_S // 2
     name = name_at(time_s)
     place = {"history": history, "offset": 100 * hour + 50, "copied": time_s}
@@ -91,7 +91,7 @@ def back_up(store: Store, hour: int, work: Work, history: str = A, **changes) ->
 
 
 def restorable_hours(store: Store) -> list[tuple[int, int]]:
-    """Return the recovery windows, each of which has all that it needs."""
+    """Return the recovery windows in hours, asserting that none lacks a segment."""
     periods = archive.periods(store, archive.read_manifests(store, archive.listed(store)))
     for each in periods:
         assert not isinstance(archive.chain(store, each, each.bases[0], each.until_ms), Gap)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A container whose Pebble fails, in each way that it can."""
+"""A container stub for Pebble failures."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ FAILURES = [
 
 
 class Broken:
-    """A container of which everything that is asked fails."""
+    """A container whose every method raises the given error."""
 
     name = "redis"
 

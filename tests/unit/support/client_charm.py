@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A charm that uses the library, and its relation to Redis."""
+"""A requirer charm that uses the redis library."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SHOP = 11
 
 
 class Client(ops.CharmBase):
-    """Notes what it could read at each event of the library."""
+    """Records the URL at each ``redis_relation_updated`` event."""
 
     fails = False
     on = redis.RedisRelationCharmEvents()  # type: ignore[assignment]
@@ -35,10 +35,10 @@ class Client(ops.CharmBase):
             raise RuntimeError("not today")
 
 
-def relate(juju: Juju, number: int = SHOP, app: str = "shop", says: Any = ABLE) -> None:
+def relate(juju: Juju, number: int = SHOP, app: str = "shop", unit_data: Any = ABLE) -> None:
     """Run the hooks of a new relation on all units."""
     juju.related[number] = Related(app, {})
     for unit in range(juju.size):
         juju.client(unit, "created", number)
-    juju.related[number].units[0] = dict(says)
+    juju.related[number].units[0] = dict(unit_data)
     juju.client(0, "changed", number, remote_unit=0)

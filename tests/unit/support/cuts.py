@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Cuts what an application does after each of its steps: what comes next finishes it.
+"""Checks that a scenario converges wherever a hook is interrupted.
 
-It goes on uncut once, which counts the steps; then once for each step after which the hook may
-end. The end is always the same.
+The scenario runs once undisturbed to list its steps, then once per step with an interruption
+after that step.
 """
 
 from __future__ import annotations
@@ -16,19 +16,19 @@ import pytest
 
 from tests.unit.support.simulation import Application, Cut
 
-_at_rest: dict[int, Application] = {}
-"""By size: an application that has settled, from which each test begins with a copy."""
+_stable_apps: dict[int, Application] = {}
+"""Cache of stable applications by size; tests get copies."""
 
 
 def settled(monkeypatch: pytest.MonkeyPatch, size: int) -> Application:
-    """Return an application at rest, under a writer."""
-    if size not in _at_rest:
+    """Return a stable application with a client writing to it."""
+    if size not in _stable_apps:
         app = Application(monkeypatch, size)
         app.settle()
         app.write()
         app.taken.clear()
-        _at_rest[size] = app
-    return again(monkeypatch, _at_rest[size])
+        _stable_apps[size] = app
+    return again(monkeypatch, _stable_apps[size])
 
 
 def _copy(app: Application) -> Application:
@@ -37,20 +37,20 @@ def _copy(app: Application) -> Application:
 
 
 def again(monkeypatch: pytest.MonkeyPatch, app: Application) -> Application:
-    """Return a copy of an application, which goes on from where that one was."""
+    """Return a copy of an application, and point redis-py at it."""
     app = _copy(app)
     app.cluster.install(monkeypatch)
     return app
 
 
-def check_end(app: Application) -> None:
-    """Raise AssertionError when acknowledged writes are lost, or no more are taken."""
+def check_writes(app: Application) -> None:
+    """Assert that writes are accepted and no acknowledged write was lost."""
     if app.writer:
         app.writer.go_on()
         assert app.writer.lost() == set()
 
 
-def _nothing(_: Application) -> None:
+def _no_op(_: Application) -> None:
     pass
 
 
@@ -58,34 +58,29 @@ def cut_everywhere(
     monkeypatch: pytest.MonkeyPatch,
     cut: Cut,
     prepare: Callable[[], Application],
-    play: Callable[[Application], None] = _nothing,
-    check: Callable[[Application], None] = _nothing,
+    play: Callable[[Application], None] = _no_op,
+    check: Callable[[Application], None] = _no_op,
     numbers: slice = slice(None),
 ) -> Application:
-    """Let an application settle, uncut and then cut after each step.
+    """Run a scenario undisturbed, then interrupted after each step; return the first run.
 
     Args:
-        monkeypatch: of the test.
-        cut: how the hook ends.
-        prepare: makes the application; a step that it takes is not cut.
-        play: runs hooks in an order of their own, before all settle.
-        check: raises AssertionError when the end is not as it should be.
-        numbers: after which of the steps; all by default.
-
-    Returns:
-        The uncut one at its end.
+        prepare: creates the application; its steps are not interrupted.
+        play: runs the scenario's own hooks before the application settles.
+        check: asserts the final state.
+        numbers: selects the steps to interrupt.
     """
-    whole = prepare()
-    play(whole)
-    rounds: list[Application] = []
-    whole.settle(lambda: rounds.append(_copy(whole)))
-    check(whole)
-    check_end(whole)
-    steps = list(whole.taken)
+    baseline = prepare()
+    play(baseline)
+    snapshots: list[Application] = []
+    baseline.settle(lambda: snapshots.append(_copy(baseline)))
+    check(baseline)
+    check_writes(baseline)
+    steps = list(baseline.taken)
     assert steps, "the scenario tests nothing"
     for number, step in list(enumerate(steps, start=1))[numbers]:
-        # Up to the round in which it is cut all is as it was.
-        before = [app for app in rounds if len(app.taken) < number]
+        # Resume from the last snapshot before the interrupted step.
+        before = [app for app in snapshots if len(app.taken) < number]
         app = again(monkeypatch, before[-1]) if before else prepare()
         app.cut_after, app.cut = number, cut
         try:
@@ -94,24 +89,24 @@ def cut_everywhere(
             app.settle()
             assert app.was_cut, "the same world led to other steps"
             check(app)
-            check_end(app)
+            check_writes(app)
         except AssertionError as e:
             trace = "\n  ".join(map(str, app.taken))
             raise AssertionError(
                 f"cut after step {number} of {len(steps)}, {step} ({cut.value}): {e}\n  {trace}"
             ) from e
-    return whole
+    return baseline
 
 
 every_cut = pytest.mark.parametrize("cut", Cut, ids=lambda cut: cut.name.lower())
 
 
 def some(cut: Cut) -> slice:
-    """Return after which steps a hook ends in this way; the others end in the other ways."""
+    """Select every n-th step, so that the n kinds of interruption together cover all steps."""
     ways = list(Cut)
     return slice(ways.index(cut), None, len(ways))
 
 
 def kinds(app: Application) -> list[str]:
-    """Return the kinds of steps that were taken, each once, in the order of the first."""
+    """Return the distinct types of the executed steps, in order of first use."""
     return list(dict.fromkeys(type(step).__name__ for step in app.taken))

@@ -33,7 +33,7 @@ def exposed(
 
 
 def reported(state: ClusterState, **fields: Any) -> ClusterState:
-    """Return a state with the pod agent's answer to what is wanted in it."""
+    """Add the pod agent's report on the requested external Services to a state."""
     wanted = external_access.services(state)
     assert wanted
     report = ExternalReport(wanted.id, **fields)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Nodes in memory that speak plain text or TLS, and understand only those who speak alike."""
+"""The fake cluster with TLS: a connection needs matching protocols and a trusted CA."""
 
 from __future__ import annotations
 
@@ -18,62 +18,62 @@ from decisions import tls_rollout
 from tests.fakes import Cluster, FakeClient, FakeRedis, FakeSentinel
 
 _GUARD = "min-replicas-to-write"
-_DOUBT_S = 6.0
-"""``sdownGrace`` in agent/internal/supervisor/watch_primary.go."""
+_SDOWN_GRACE_S = 6.0
+"""How long the pod agent keeps a restarted primary fenced while a Sentinel reports it down."""
 Process = tuple[str, str]
-"""A kind of node, or ``script``, and its host."""
+"""A process name (``redis``, ``sentinel`` or ``agent``) and its host."""
 
 
 @dataclass
 class Files:
-    """What the files of one container say of TLS."""
+    """The TLS files of one container."""
 
     names: set[str] = field(default_factory=set)
-    """Of certificates and of bundles of authorities."""
+    """Names of the certificates and CA bundles."""
     serves: ServedCertificate = PLAIN
-    """What its node serves from the next start on."""
+    """The certificate that the node serves after its next start."""
     transport: Transport = Transport()
-    """How its scripts speak."""
+    """The pod agent's connection settings."""
 
 
 @dataclass
-class Start:
-    """What ``watch-sync`` knows of a primary that came back."""
+class FencedStart:
+    """A restarted primary that is still fenced."""
 
     guard: str
-    """What its write guard is to be once it takes writes."""
+    """The write guard to set when the fence is lifted."""
     heard_at: float | None = None
 
 
 class SpeakingCluster(Cluster):
-    """What is connected stays so, whatever the two serve to others, until one of them ends it.
+    """A fake cluster with TLS; established connections survive a change of TLS settings.
 
-    A primary that came back takes writes once most Sentinels understand it, as by ``watch-sync``.
+    A restarted primary stays fenced until a majority of Sentinels can connect to it.
     """
 
     def __init__(self, *args: Any, **kwargs: Any):
         super().__init__(*args, **kwargs)
         self.serves: dict[Process, ServedCertificate] = {}
-        """What each node that was started serves."""
+        """The certificate of each started node."""
         self.files: dict[Process, Files] = {}
         self.transport = Transport()
-        """How the charm speaks that runs now."""
+        """Connection settings of the running hook."""
         self.distrusted: list[str] = []
-        """Who met a certificate whose authority it does not trust."""
+        """Handshakes that failed on an untrusted CA or a missing client certificate."""
         self._issuers: dict[str, str] = {}
-        """By name of a certificate."""
+        """CA by certificate name."""
         self._bundles: dict[str, tuple[str, ...]] = {}
-        """By name: the authorities in a file."""
+        """CAs by bundle name."""
         self._links: set[tuple[Process, Process]] = set()
-        self._starts: dict[str, Start] = {}
-        """By host: each Redis that came back as a primary and refuses writes yet."""
-        self._began: dict[str, float] = {}
-        """By host: when its Redis began to serve."""
+        self._starts: dict[str, FencedStart] = {}
+        """Restarted primaries that are still fenced, by host."""
+        self._started_at: dict[str, float] = {}
+        """Start time of Redis, by host."""
 
-    # What the charm does
+    # Operations of the charm
 
     def write_files(self, name: str, cluster_state: ClusterState) -> None:
-        """Write what ``pod.render`` does of TLS in a container."""
+        """Simulate writing a container's TLS files."""
         files = self.files.setdefault((name, cluster_state.host), Files())
         authorities = tls_rollout.authorities(cluster_state)
         bundle = digest(tls_rollout.node_bundle(cluster_state))
@@ -92,19 +92,19 @@ class SpeakingCluster(Cluster):
         self._issuers[material.name] = material.ca
 
     def switch(self, host: str, serves: ServedCertificate) -> None:
-        """Have a Redis serve something else; what is connected stays."""
+        """Change the TLS settings of a running Redis; open connections stay."""
         files = self.files[c.REDIS, host]
         assert serves == PLAIN or {serves.cert, serves.authorities} <= files.names, serves
         self.serves[c.REDIS, host] = serves
 
     def restart_sentinel(self, host: str, serves: ServedCertificate) -> None:
-        watcher = self.sentinels[host]
+        sentinel = self.sentinels[host]
         self.kill(host, c.SENTINEL)
-        self.start_sentinel(host, str(watcher.primary), watcher.quorum)
+        self.start_sentinel(host, str(sentinel.primary), sentinel.quorum)
         assert self.serves[c.SENTINEL, host] == serves, "its files say something else"
 
     def cut_connections(self, host: str) -> None:
-        """End those of clients, Sentinels among them, and the one to the primary."""
+        """Close a Redis's client and Sentinel connections, and its link to the primary."""
         node = (c.REDIS, host)
         self._links = {
             (source, target)
@@ -112,7 +112,7 @@ class SpeakingCluster(Cluster):
             if source != node and (target != node or source[0] == c.REDIS)
         }
 
-    # What the nodes do
+    # Node behaviour
 
     def start_sentinel(self, host: str, primary: str, quorum: int) -> None:
         self._start((c.SENTINEL, host))
@@ -130,20 +130,20 @@ class SpeakingCluster(Cluster):
         for name in names or (c.REDIS, c.SENTINEL):
             self._links = {link for link in self._links if (name, host) not in link}
 
-    def _switch(self, watcher: FakeSentinel, old: str, new: str) -> None:
-        super()._switch(watcher, old, new)
-        self._connect_anew(watcher.host, c.REDIS)
+    def _switch(self, sentinel: FakeSentinel, old: str, new: str) -> None:
+        super()._switch(sentinel, old, new)
+        self._drop_sentinel_links(sentinel.host, c.REDIS)
 
-    def _connect_anew(self, host: str, *kinds: str) -> None:
-        """Have a Sentinel end its connections to nodes."""
+    def _drop_sentinel_links(self, host: str, *kinds: str) -> None:
+        """Close a Sentinel's connections to the given kinds of node."""
         own = (c.SENTINEL, host)
         self._links = {(s, t) for s, t in self._links if s != own or t[0] not in kinds}
 
     def _become(self, node: FakeRedis, primary: str | None) -> None:
         super()._become(node, primary)
-        self._began[node.host] = self.now
+        self._started_at[node.host] = self.now
         if primary is None and node.keys and len(node.peers) > 1:
-            self._starts[node.host] = Start(node.settings[_GUARD])
+            self._starts[node.host] = FencedStart(node.settings[_GUARD])
             node.settings[_GUARD] = c.START_GUARD
 
     def _step(self) -> None:
@@ -155,38 +155,38 @@ class SpeakingCluster(Cluster):
             elif node.primary is not None or self._may_write(node, start):
                 node.settings[_GUARD] = start.guard
 
-    def _may_write(self, node: FakeRedis, start: Start) -> bool:
-        """Whether the Sentinels have heard a primary that came back, and replicas have copied it.
+    def _may_write(self, node: FakeRedis, start: FencedStart) -> bool:
+        """Whether a majority of Sentinels reach a restarted primary and enough replicas synced.
 
-        Those that have not are not eligible until they have.
+        If so, the replicas that have not synced are made ineligible.
         """
         views = [
             self.sentinels[h]
             for h in node.peers
             if self.reaches(node.host, self.sentinels, h, by="script")
         ]
-        began = self._began[node.host]
+        began = self._started_at[node.host]
         heard = [v for v in views if v.primary == node.host and v.ok_at > began]
         if len(heard) <= len(node.peers) / 2:
             start.heard_at = None
             return False
         start.heard_at = start.heard_at or self.now
-        doubted = any(v.primary == node.host and v.primary_is_down(self.now) for v in views)
-        if doubted and self.now - start.heard_at < _DOUBT_S:
+        is_reported_down = any(v.primary == node.host and v.primary_is_down(self.now) for v in views)
+        if is_reported_down and self.now - start.heard_at < _SDOWN_GRACE_S:
             return False
         if any(v.failover or v.epoch > heard[0].epoch for v in views):
             return False
-        copied = self._in_step(node.host)
-        if len(copied) < int(start.guard):
+        synced = self._in_step(node.host)
+        if len(synced) < int(start.guard):
             return False
-        for host in {*node.peers} - {node.host, *copied}:
+        for host in {*node.peers} - {node.host, *synced}:
             if (other := self.redises.get(host)) is not None and other.running:
                 other.settings["replica-priority"] = str(c.NOT_ELIGIBLE)
                 other.synced_since_start = False
         return True
 
     def _info(self, node: FakeRedis) -> dict[str, Any]:
-        uptime_s = int(self.now - self._began.get(node.host, self.now))
+        uptime_s = int(self.now - self._started_at.get(node.host, self.now))
         return {**super()._info(node), "uptime_in_seconds": str(uptime_s)}
 
     def connects(self, source: Process, target: Process) -> bool:
@@ -195,18 +195,18 @@ class SpeakingCluster(Cluster):
         kind, host = source
         served = self.serves.get(target, PLAIN)
         if kind == "script":
-            speaks = self.files[c.REDIS, host].transport
-            return self._understands(
-                source, speaks.mode, speaks.authorities.split("\n"), served
-            ) and self._accepts(source, speaks.presents_to_all, served)
+            settings = self.files[c.REDIS, host].transport
+            return self._can_handshake(
+                source, settings.mode, settings.authorities.split("\n"), served
+            ) and self._accepts(source, settings.presents_to_all, served)
         own = self.serves.get(source, PLAIN)
         trusted = self._bundles[own.authorities] if own.mode is Mode.TLS else ()
-        if not self._understands(source, own.mode, trusted, served):
+        if not self._can_handshake(source, own.mode, trusted, served):
             return False
         if not self._accepts(source, own.client_auth is not ClientAuth.OFF, served):
             return False
         if kind == c.REDIS:
-            # It has one primary.
+            # A replica has only one replication link.
             self._links = {link for link in self._links if link[0] != source}
         self._links.add((source, target))
         return True
@@ -214,17 +214,17 @@ class SpeakingCluster(Cluster):
     def answer(self, client: FakeClient, command: tuple[Any, ...]) -> Any:
         kind = c.REDIS if client.port == c.REDIS_PORT else c.SENTINEL
         served = self.serves.get((kind, client.host), PLAIN)
-        speaks = self.transport
-        if not self._understands(
-            ("charm", str(self.asker)), speaks.mode, speaks.authorities.split("\n"), served
+        settings = self.transport
+        if not self._can_handshake(
+            ("charm", str(self.asker)), settings.mode, settings.authorities.split("\n"), served
         ):
             raise redis.ConnectionError("Connection closed by server.")
-        presents = speaks.presents_to_all or client.host == speaks.own_host
+        presents = settings.presents_to_all or client.host == settings.own_host
         if not self._accepts(("charm", str(self.asker)), presents, served):
             raise redis.ConnectionError("certificate required")
         answer = super().answer(client, command)
         if " ".join(map(str, command)).startswith("SENTINEL RESET"):
-            self._connect_anew(client.host, c.REDIS, c.SENTINEL)
+            self._drop_sentinel_links(client.host, c.REDIS, c.SENTINEL)
         return answer
 
     def _master_state(self, node: FakeSentinel) -> list[str]:
@@ -233,14 +233,14 @@ class SpeakingCluster(Cluster):
             state[state.index("flags") + 1] += ",disconnected"
         return state
 
-    def _accepts(self, who: Process, presents: bool, served: ServedCertificate) -> bool:
+    def _accepts(self, client: Process, presents: bool, served: ServedCertificate) -> bool:
         if presents or served.client_auth is not ClientAuth.REQUIRES:
             return True
-        self.distrusted.append(f"{who} has no client certificate for {served.cert}")
+        self.distrusted.append(f"{client} has no client certificate for {served.cert}")
         return False
 
-    def _understands(
-        self, who: Process, mode: Mode, trusted: Collection[str], served: ServedCertificate
+    def _can_handshake(
+        self, client: Process, mode: Mode, trusted: Collection[str], served: ServedCertificate
     ) -> bool:
         if served.mode is Mode.PLAIN:
             return mode is not Mode.TLS
@@ -248,5 +248,5 @@ class SpeakingCluster(Cluster):
             return False
         issuer = self._issuers[served.cert]
         if issuer not in trusted:
-            self.distrusted.append(f"{who} does not trust {issuer} of {served.cert}")
+            self.distrusted.append(f"{client} does not trust {issuer} of {served.cert}")
         return issuer in trusted

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""States of an application that checks a source, holds its writes, or follows."""
+"""Cluster states for each stage of becoming a standby."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ ORDER = Order(1, SECRET, confirmed="run")
 
 
 def reported(state: ClusterState, **changes: Any) -> ClusterState:
-    """Add the pod agent's answer to what the state asks of it."""
+    """Add the pod agent's report on the source to a state."""
     source = agent_source(state)
     report = SourceReport(source.id, source.term, **{"run_id": "run", **changes})
     return replace(state, following=replace(state.following, report=report))
@@ -32,13 +32,13 @@ def with_keys(state: ClusterState, has_keys: bool = True) -> ClusterState:
 
 
 def asked(has_keys: bool = False) -> ClusterState:
-    """The option has just been set."""
+    """Return the state just after ``replicate-from`` is set."""
     view = FollowingView(secret=SECRET, source=SOURCE)
     return with_keys(replace(at_rest(), following=view), has_keys)
 
 
 def in_term(state: ClusterState, term: int) -> ClusterState:
-    """Give each Redis a term, as its pod agent does."""
+    """Set the term on each Redis, as the pod agent does; odd terms are read-only."""
     settings = {c.TERM_SETTING: str(term)}
     if term % 2:
         settings["min-replicas-to-write"] = c.START_GUARD
@@ -47,7 +47,7 @@ def in_term(state: ClusterState, term: int) -> ClusterState:
 
 
 def held(order: Order | None = None, has_keys: bool = True) -> ClusterState:
-    """All hold their writes in term 1, for an order or for a promoted follower."""
+    """Return a fenced state in term 1: about to replicate, or fenced by a promoted standby."""
     view = FollowingView(1, order, SECRET, SOURCE) if order else FollowingView(1)
     state = in_term(replace(at_rest(), following=view), 1)
     return with_keys(all_sentinels(state, is_held=True), has_keys)

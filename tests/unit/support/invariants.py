@@ -1,10 +1,9 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What no plan may ever hold, whatever the world.
+"""Safety invariants, which ``conftest`` checks for every plan in every unit test.
 
-``conftest`` has each plan of each test checked. The rules restate what must always hold from the
-steps and the world alone: how the plan came to its steps does not matter here.
+Each rule looks only at the state and the steps, independently of the planner's logic.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ Rule = Callable[[ClusterState, tuple[Step, ...]], Iterator[str]]
 
 
 def check(state: ClusterState, steps: tuple[Step, ...]) -> None:
-    """Raise AssertionError when a plan breaks a rule, with the rule, the plan and the world."""
+    """Raise AssertionError if a plan violates an invariant."""
     for rule in RULES:
         for text in rule(state, steps):
             raise AssertionError(f"{text}\nplan: {steps}\nworld: {state}")
@@ -42,15 +41,15 @@ def _primary_by(state: ClusterState, executor: str) -> str | None:
 
 
 def leader_only(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
-    """The leader alone decides for the application."""
+    """Only the leader runs leader-only steps."""
     if not state.is_leader:
         yield from (f"not the leader's to do: {s}" for s in steps if s.leader_only)
 
 
-def no_forced_failover_from_a_living_primary(
+def no_forced_failover_from_live_primary(
     state: ClusterState, steps: tuple[Step, ...]
 ) -> Iterator[str]:
-    """SENTINEL FAILOVER on a primary that serves loses what it acknowledges for ten seconds."""
+    """SENTINEL FAILOVER on a live primary loses up to ten seconds of acknowledged writes."""
     for step in steps:
         if isinstance(step, ForceFailover):
             primary = _primary_by(state, step.host)
@@ -60,17 +59,17 @@ def no_forced_failover_from_a_living_primary(
                 yield f"forced into a failover: {step}"
 
 
-def one_forgets_at_a_time(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
-    """A Sentinel that has been reset cannot fail over until it knows all again."""
-    forgets = [step for step in steps if isinstance(step, ResetSentinel)]
-    if len(forgets) > 1:
+def one_sentinel_reset_at_a_time(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
+    """A reset Sentinel cannot fail over until it has rediscovered the other nodes."""
+    resets = [step for step in steps if isinstance(step, ResetSentinel)]
+    if len(resets) > 1:
         yield "more than one Sentinel forgets at once"
-    if forgets and (state.failing_over or not is_primary(state, state.agreed_primary)):
+    if resets and (state.failing_over or not is_primary(state, state.agreed_primary)):
         yield "a Sentinel forgets while the primary is in doubt"
 
 
 def handover_is_possible(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
-    """One at a time, from a primary to a replica that stays and has its data."""
+    """At most one handover runs, from a primary to an in-sync replica that is not departing."""
     handovers = [step for step in steps if isinstance(step, Handover)]
     if len(handovers) > 1:
         yield "two handovers in one plan"
@@ -87,13 +86,13 @@ def handover_is_possible(state: ClusterState, steps: tuple[Step, ...]) -> Iterat
 
 
 def promotion_is_the_last_resort(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
-    """One that has not been in sync may be promoted only where no primary serves."""
+    """A replica that never synced may be promoted only if no primary is up."""
     allowed = [step for step in steps if isinstance(step, AllowPromotion)]
     if len(allowed) > 1 or (allowed and is_primary(state, state.agreed_primary)):
         yield f"may be promoted beside another: {allowed}"
 
 
-def birth_is_first(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
+def empty_primary_only_at_bootstrap(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     """No empty unit becomes primary of an application that had data."""
     if any(isinstance(step, AllowEmptyPrimary) for step in steps) and (
         state.initialised or state.recorded_primary != state.host
@@ -101,17 +100,17 @@ def birth_is_first(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str
         yield "an empty primary of an application that had one"
 
 
-def nothing_starts_on_what_may_be_taken_back(
+def no_start_on_uncommitted_state(
     state: ClusterState, steps: tuple[Step, ...]
 ) -> Iterator[str]:
-    """A record and a secret that were made in this hook are void if it fails."""
+    """Juju discards the databag and secret changes of a hook that fails."""
     starts = [step for step in steps if isinstance(step, StartService)]
     if starts and not (state.record_committed and state.passwords.are_committed):
         yield "a service starts on a record or a secret that a failing hook takes back"
 
 
-def retires_in_its_last_hook(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
-    """A unit ends its processes for good only where Juju removes it, and at the end."""
+def shutdown_only_on_removal(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
+    """A unit shuts down permanently only in the stop hook of its removal."""
     if any(isinstance(step, ShutDown) for step in steps):
         if not (state.is_leaving and state.stopping):
             yield "a unit retires that stays, or too early"
@@ -119,28 +118,27 @@ def retires_in_its_last_hook(state: ClusterState, steps: tuple[Step, ...]) -> It
             yield "a unit retires that may have what nobody else has"
 
 
-def quorum_is_that_of_the_plan(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
-    """More than half of the units that are to stay."""
+def quorum_is_majority(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
+    """The quorum is a majority of the planned units."""
     for step in steps:
         if isinstance(step, SetQuorum) and step.quorum * 2 <= len(state.planned):
             yield f"two sides of a cut could each reach it: {step}"
 
 
-def each_step_once(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
-    """The same order twice in one plan is one too many."""
+def no_duplicate_steps(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     if len(set(steps)) != len(steps):
         yield "a step stands twice in a plan"
 
 
 RULES: tuple[Rule, ...] = (
     leader_only,
-    no_forced_failover_from_a_living_primary,
-    one_forgets_at_a_time,
+    no_forced_failover_from_live_primary,
+    one_sentinel_reset_at_a_time,
     handover_is_possible,
     promotion_is_the_last_resort,
-    birth_is_first,
-    nothing_starts_on_what_may_be_taken_back,
-    retires_in_its_last_hook,
-    quorum_is_that_of_the_plan,
-    each_step_once,
+    empty_primary_only_at_bootstrap,
+    no_start_on_uncommitted_state,
+    shutdown_only_on_removal,
+    quorum_is_majority,
+    no_duplicate_steps,
 )

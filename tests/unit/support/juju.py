@@ -1,10 +1,10 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What Juju and Pebble know of an application, around ``ops.testing``.
+"""A multi-unit harness that runs the whole charm with ``ops.testing``.
 
-One ``Context`` a unit. What a hook leaves behind (databags, the secret, services) is what the next
-one finds; Redis and Sentinel are those of the in-memory cluster.
+Each unit has its own ``Context``. Databags, secrets and services persist between hooks. Redis and
+Sentinel come from the fake cluster.
 """
 
 from __future__ import annotations
@@ -49,24 +49,24 @@ PASSWORDS = {
 }
 MEMORY_BYTES = 2**30
 CHARM = "0123456789ab"
-"""By which all units run."""
+"""The charm version that units run by default."""
 
 
-def _declared(name: str) -> dict[str, Any]:
-    """Return a file of the charm without its prose, which ops.testing would copy in each hook."""
+def _load_declaration(name: str) -> dict[str, Any]:
+    """Load a charm YAML file without its descriptions, which slow down every hook."""
 
-    def bare(found: Any) -> Any:
+    def strip(found: Any) -> Any:
         if not isinstance(found, dict):
             return found
-        return {key: bare(value) for key, value in found.items() if key != "description"}
+        return {key: strip(value) for key, value in found.items() if key != "description"}
 
-    return bare(yaml.safe_load((Path(charm.__file__).parents[1] / name).read_text()))
+    return strip(yaml.safe_load((Path(charm.__file__).parents[1] / name).read_text()))
 
 
 DECLARED = {
-    "meta": _declared("metadata.yaml"),
-    "config": _declared("config.yaml"),
-    "actions": _declared("actions.yaml"),
+    "meta": _load_declaration("metadata.yaml"),
+    "config": _load_declaration("config.yaml"),
+    "actions": _load_declaration("actions.yaml"),
 }
 
 
@@ -76,10 +76,10 @@ def image_of(
     memory_bytes: int | None = MEMORY_BYTES,
     missing: tuple[str, ...] = (),
 ) -> set[testing.Exec]:
-    """Return what the pod agent answers to the charm in a container of an image."""
+    """Return the pod agent's exec results for an image with these properties."""
     found = {"server": server, "user": user, "group": user, "missing": missing}
     text = json.dumps({**found, "memory": memory_bytes or 0})
-    # On the volume all belongs to the user.
+    # check-volume succeeds: the image's user owns all files.
     usable = testing.Exec([c.AGENT, "check-volume"])
     return {usable, testing.Exec([c.AGENT, "inspect"], stdout=text)}
 
@@ -90,31 +90,31 @@ def host(number: int) -> str:
 
 @dataclass
 class Related:
-    """A relation with an application that uses Redis."""
+    """A relation with a client application."""
 
     app: str
     units: dict[int, dict[str, str]]
-    """What its units say."""
+    """Remote unit databags."""
     told: dict[str, str] = field(default_factory=dict)
     said: dict[int, dict[str, str]] = field(default_factory=dict)
-    """By the number of a unit of ours."""
+    """Local unit databags, by unit number."""
     asks: dict[str, str] | None = None
-    """What its application asks for by ``valkey-client``; None: it is related by ``redis``."""
+    """Remote application databag for ``valkey-client``; None for the ``redis`` endpoint."""
 
     @property
     def endpoint(self) -> str:
         return c.CLIENT_RELATION if self.asks is None else c.VALKEY_RELATION
 
 
-class _Number(int):
-    """The number of a unit that leaves; ``ops.testing`` takes 0 for none."""
+class _TruthyInt(int):
+    """A unit number that is always truthy; ``ops.testing`` treats ``departing_unit=0`` as unset."""
 
     def __bool__(self) -> bool:
         return True
 
 
 class Juju:
-    """An application, from its first hook on."""
+    """A deployed application whose hooks the test runs one at a time."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, size: int):
         self.size = size
@@ -125,14 +125,14 @@ class Juju:
         self.unit_data: dict[int, dict[str, str]] = {n: {} for n in range(size)}
         self.secret: testing.Secret | None = None
         self.client_secrets: tuple[testing.Secret, ...] = ()
-        """What clients were given, by relation."""
+        """All secrets other than the application's credentials."""
         self.related: dict[int, Related] = {}
         self.remembers = False
-        """Units keep from one hook to the next what is lost with their pods."""
-        self._remembered: dict[int, Any] = {}
+        """Whether ``StoredState`` persists between hooks."""
+        self._stored_states: dict[int, Any] = {}
         self.config: dict[str, Any] = {}
         self.charms: dict[int, str] = {}
-        """By unit: by which it runs, if by another."""
+        """Charm version overrides, by unit number."""
         self.containers: dict[tuple[int, str], testing.Container] = {}
         self.cluster = Cluster([host(n) for n in range(size)], APP, down_after_ms=DOWN_AFTER_MS)
         self.cluster.install(monkeypatch)
@@ -141,12 +141,12 @@ class Juju:
         self._contexts: dict[int, testing.Context[Any]] = {}
         self._number = 0
         self.asked_again = False
-        """The last hook has asked for another one."""
+        """Whether the last hook requested a follow-up hook."""
         self._related: set[str] = set()
         for number in range(size):
             self.cluster.add(host(number))
         self.service = ServiceView(error="no service account", forbidden=True)
-        """What the pod agent reports of the primary Service."""
+        """The pod agent's report on the primary Service."""
         monkeypatch.setattr(PodAgent, "service_report", lambda _: self.service)
         monkeypatch.setattr(reconciler, "time", self.cluster)
         monkeypatch.setattr(peers, "_RESOLV_CONF", tmp_path / "resolv.conf")
@@ -161,7 +161,7 @@ class Juju:
         monkeypatch.setattr(PodAgent, "sentinel_conf", lambda _: self._sentinel_conf())
         self._secret_tools = SecretTools()
         monkeypatch.setattr(app_secrets, "hookcmds", self._secret_tools)
-        # ops.testing knows no goal-state.
+        # ops.testing does not mock goal-state.
         monkeypatch.setattr(hookcmds, "goal_state", self._goal_state)
         monkeypatch.setattr(Workload, "start", self._on_start(Workload.start))
         monkeypatch.setattr(Workload, "stop", self._on_stop(Workload.stop))
@@ -171,7 +171,7 @@ class Juju:
         self.containers[number, name] = replace(self.container(number, name), **changes)
 
     def form(self) -> Juju:
-        """Put the application at rest, as if it had been there for long."""
+        """Put the application in a stable state without running its bootstrap."""
         self.cluster.form()
         self.cluster.eventually(self.cluster.is_at_rest, "at rest")
         self.app_data = {
@@ -192,10 +192,10 @@ class Juju:
         return self.run(number, lambda on, _: on.update_status())
 
     def begin(self, number: int) -> testing.State:
-        """Run the first hook of a unit that the charm does not sleep through."""
-        leads = number == self.leader
+        """Run the first hook that the charm handles on a new unit."""
+        is_leader = number == self.leader
         return self.run(
-            number, lambda on, _: on.leader_elected() if leads else on.config_changed()
+            number, lambda on, _: on.leader_elected() if is_leader else on.config_changed()
         )
 
     def changed(self, number: int, by: int) -> testing.State:
@@ -204,20 +204,20 @@ class Juju:
 
         return self.run(number, event)
 
-    def departed(self, number: int, who: int, **changes: Any) -> testing.State:
-        # A unit that leaves sees each of its peers depart, and itself as the one that does.
-        seen = who if who != number else next(n for n in range(self.size) if n != number)
+    def departed(self, number: int, departing: int, **changes: Any) -> testing.State:
+        # On a departing unit, the remote unit is a peer and the departing unit is itself.
+        seen = departing if departing != number else next(n for n in range(self.size) if n != number)
 
         def event(on: Any, state: testing.State) -> Any:
-            leaver = _Number(who)
+            leaver = _TruthyInt(departing)
             return on.relation_departed(self.peers(state), remote_unit=seen, departing_unit=leaver)
 
         return self.run(number, event, **changes)
 
     def ended(self, number: int) -> testing.State:
-        """Run the last hook of the peers in a unit that leaves, and what Juju may make of it.
+        """Run a departing unit's last peer-departed hook, then ``stop`` without the relation.
 
-        Nobody is left in the relation, which ends before ``stop`` if the agent has started anew.
+        Juju ends the peer relation before ``stop`` if the unit agent has restarted.
         """
         (relation,) = self.state(number).get_relations(c.PEER_RELATION)
         alone = replace(relation, peers_data={})  # type: ignore[type-var]
@@ -225,7 +225,7 @@ class Juju:
         return self.run(number, lambda on, _: on.stop(), relations=self._clients(number))
 
     def client(self, number: int, kind: str, relation_id: int, **more: Any) -> testing.State:
-        """Run a hook of a relation with an application that uses Redis."""
+        """Run a hook of a client relation."""
 
         def event(on: Any, state: testing.State) -> Any:
             relation = state.get_relation(relation_id)
@@ -244,7 +244,7 @@ class Juju:
     def run(
         self, number: int, event: Callable[[Any, testing.State], Any], **changes: Any
     ) -> testing.State:
-        """Run one hook and keep what it leaves behind."""
+        """Run one hook and persist its output state."""
         context, state = self.context(number), self.state(number, **changes)
         (self._charm_dir(number) / "version").write_text(self.charms.get(number, CHARM))
         self._number = number
@@ -255,17 +255,17 @@ class Juju:
             self._secret_tools.model = manager.charm.model
             after = manager.run()
         self.cluster.asker = None
-        self._keep(number, after)
+        self._persist(number, after)
         return after
 
-    # Juju's side
+    # Juju state
 
     def context(self, number: int) -> testing.Context[Any]:
         if number not in self._contexts:
-            place = self._charm_dir(number)
-            place.mkdir(exist_ok=True)
+            root = self._charm_dir(number)
+            root.mkdir(exist_ok=True)
             self._contexts[number] = testing.Context(
-                charm.RedisK8sCharm, **DECLARED, app_name=APP, unit_id=number, charm_root=place
+                charm.RedisK8sCharm, **DECLARED, app_name=APP, unit_id=number, charm_root=root
             )
         return self._contexts[number]
 
@@ -281,7 +281,7 @@ class Juju:
             local_unit_data=self.unit_data[number],
             peers_data=others,  # type: ignore[arg-type]
         )
-        whole: dict[str, Any] = {
+        defaults: dict[str, Any] = {
             "leader": number == self.leader,
             "planned_units": self.size - len(self.gone | self.dying),
             "model": testing.Model(name=MODEL, uuid=MODEL_UUID),
@@ -290,9 +290,9 @@ class Juju:
             "storages": {testing.Storage(c.STORAGE, index=0)},
             "secrets": {*([self.secret] if self.secret else ()), *self.client_secrets},
             "config": self.config,
-            "stored_states": self._remembered.get(number, frozenset()),
+            "stored_states": self._stored_states.get(number, frozenset()),
         }
-        return testing.State(**{**whole, **changes})
+        return testing.State(**{**defaults, **changes})
 
     def _clients(self, number: int) -> list[testing.Relation]:
         return [
@@ -311,11 +311,11 @@ class Juju:
     def container(self, number: int, name: str) -> testing.Container:
         if (number, name) not in self.containers:
             mounts = {}
-            for label, location, whose in (
+            for label, location, owner in (
                 ("etc", c.CONFIG_DIR, name),
                 ("data", c.STORAGE_DIR, "both"),
             ):
-                source = self._directory / str(number) / whose / label
+                source = self._directory / str(number) / owner / label
                 source.mkdir(parents=True, exist_ok=True)
                 mounts[label] = testing.Mount(location=location, source=source)
             fresh = testing.Container(name, can_connect=True, execs=image_of(), mounts=mounts)
@@ -327,7 +327,7 @@ class Juju:
         (relation,) = state.get_relations(c.PEER_RELATION)
         return relation
 
-    def _keep(self, number: int, after: testing.State) -> None:
+    def _persist(self, number: int, after: testing.State) -> None:
         relations = after.get_relations(c.PEER_RELATION)
         if relations:
             self.unit_data[number] = dict(relations[0].local_unit_data)
@@ -338,7 +338,7 @@ class Juju:
             self.secret = secrets.pop(c.SECRET_LABEL, None)
             self.client_secrets = tuple(secrets.values())
         if self.remembers:
-            self._remembered[number] = after.stored_states
+            self._stored_states[number] = after.stored_states
         for relation in after.relations:
             if relation.id not in self.related:
                 continue
@@ -361,9 +361,9 @@ class Juju:
         }
         return hookcmds.GoalState(units=units, relations=dict.fromkeys(self._related, {}))
 
-    # Pebble's side
+    # Pebble state
 
-    # ops.testing runs no program, so what a process of the container's user would do is done here.
+    # ops.testing executes no commands, so the methods below simulate the pod agent.
 
     def _write(self, file: File) -> None:
         path = self.path(self._number, c.SENTINEL, file.path)
@@ -382,10 +382,10 @@ class Juju:
         return self.file(self._number, c.SENTINEL, c.SENTINEL_CONF)
 
     def _on_start(self, start: Callable[..., None]) -> Callable[..., None]:
-        def started(which: Workload, service: str) -> None:
-            start(which, service)
-            # In the cluster all have one password, which is the one in the files.
-            self.cluster.password = self.known(self._number, which.name)["password"]
+        def started(workload: Workload, service: str) -> None:
+            start(workload, service)
+            # The fake cluster has a single operator password; take it from the rendered files.
+            self.cluster.password = self.known(self._number, workload.name)["password"]
             if service == c.SENTINEL:
                 conf = self.file(self._number, c.SENTINEL, c.SENTINEL_CONF).split("\n")
                 words = next(line.split() for line in conf if "sentinel monitor" in line)
@@ -408,20 +408,20 @@ class Juju:
         return started
 
     def _on_stop(self, stop: Callable[..., None]) -> Callable[..., None]:
-        def stopped(which: Workload, *services: str) -> None:
-            stop(which, *services)
+        def stopped(workload: Workload, *services: str) -> None:
+            stop(workload, *services)
             self.cluster.kill(host(self._number), *services)
 
         return stopped
 
     @staticmethod
-    def _on_restart(which: Workload, *services: str, wait_s: float = 0) -> None:
-        if which.name == c.REDIS:
-            which.stop(*services)
-            which.start(c.REDIS)
+    def _on_restart(workload: Workload, *services: str, wait_s: float = 0) -> None:
+        if workload.name == c.REDIS:
+            workload.stop(*services)
+            workload.start(c.REDIS)
 
     def path(self, number: int, container: str, path: str) -> Path:
-        """Return where a file of a container lies."""
+        """Return the local path of a file in a container."""
         for mount in self.container(number, container).mounts.values():
             if path.startswith(str(mount.location)):
                 return Path(mount.source) / Path(path).relative_to(str(mount.location))
@@ -431,7 +431,7 @@ class Juju:
         return self.path(number, container, path).read_text()
 
     def known(self, number: int, container: str) -> dict[str, Any]:
-        """Return what the pod agent of a container knows of the application."""
+        """Return the pod agent's configuration (cluster.json) in a container."""
         return json.loads(self.file(number, container, c.CLUSTER_JSON))
 
     def services(self, number: int, container: str) -> set[str]:

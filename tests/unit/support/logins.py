@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What nodes accept and use while passwords change, in memory."""
+"""An in-memory model of the passwords that nodes accept and use."""
 
 from __future__ import annotations
 
@@ -17,17 +17,17 @@ from decisions.password_rotation import RemoveUser, SetUser, UsePassword, expect
 
 KINDS = (c.REDIS, c.SENTINEL)
 _LISTED = {user.listed for user in acl.TABLE}
-_TRIES = (
+_NODE_LOGINS = (
     (c.REDIS, "masterauth", c.REDIS, c.REPLICATION_USER),
     (c.SENTINEL, "auth-pass", c.REDIS, c.SENTINEL_USER),
     (c.SENTINEL, "sentinel-pass", c.SENTINEL, c.PEERS_USER),
 )
-"""Which kind of node logs in by which setting, on which kind, as whom."""
+"""Logins between nodes: (client, password setting, server, user)."""
 
 
 @dataclass
 class Node:
-    """One Redis or one Sentinel."""
+    """Password digests of one Redis or Sentinel: accepted by user, and used by setting."""
 
     accepted: dict[str, set[str]]
     used: dict[str, str]
@@ -38,20 +38,14 @@ class Node:
 
 
 def started(credentials: Credentials, kind: str) -> Node:
-    """Return a node with files that were written with these passwords."""
+    """Return a node that has just started with these credentials."""
     wanted = expected(credentials, kind)
     users = {user: set(digests) for user, digests in wanted.accepted.items()}
     return Node(users, dict(wanted.used))
 
 
 def take(step: Step, nodes: Mapping[str, Node], credentials: Credentials) -> None:
-    """Change one node of a unit.
-
-    Args:
-        step: one of those that change what a node accepts or uses.
-        nodes: of the unit, by kind.
-        credentials: as the unit knows them.
-    """
+    """Apply a user or password step to one unit's nodes."""
     match step:
         case SetUser(kind, user, disconnect):
             known, wanted = nodes[kind].accepted, expected(credentials, kind).accepted[user]
@@ -67,16 +61,16 @@ def take(step: Step, nodes: Mapping[str, Node], credentials: Credentials) -> Non
 
 
 def check(units: Mapping[str, Mapping[str, Node]], secret: Credentials) -> None:
-    """Raise AssertionError unless every node accepts each login that may be tried now.
+    """Assert that every running node accepts every password in use.
 
     Args:
-        units: by host, the nodes that run, by kind.
-        secret: as Juju gives it to whoever reads it now.
+        units: the running nodes, by host and container.
+        secret: the credentials currently stored in Juju.
     """
-    # Nobody is told of a user that comes with a relation before all nodes have it.
+    # Skip relation users: they are published only after all nodes have them.
     listed = {kind: [e for e in secret.acl(kind) if e.name in _LISTED] for kind in KINDS}
     for host, own in units.items():
-        for kind, setting, target, user in _TRIES:
+        for kind, setting, target, user in _NODE_LOGINS:
             if kind not in own:
                 continue
             password = own[kind].used[setting]

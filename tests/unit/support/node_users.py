@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The users of all nodes of an application, in memory, and what its leader gives to others."""
+"""Fake ACL users for tests of the whole charm."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ EVERYWHERE = {(host(n), kind) for n in range(3) for kind in (c.REDIS, c.SENTINEL
 
 
 class Nodes:
-    """The users of all nodes, by host and kind, in the place of ``workload.node_users``."""
+    """An in-memory replacement for ``workload.node_users``, keyed by (host, container)."""
 
     def __init__(self, juju: Juju, monkeypatch: pytest.MonkeyPatch):
         self.known: dict[tuple[str, str], dict[str, set[str]]] = defaultdict(dict)
@@ -67,12 +67,12 @@ def juju_password(juju: Juju, key: str) -> str:
 
 
 def settle(juju: Juju) -> testing.State:
-    """Run the hooks that a change of the secret brings; return the leader's last state."""
+    """Run the hooks that follow a secret change, and return the leader's last state."""
     after = juju.update_status(0)
     for _ in range(3):
         before = _shared(juju)
         for unit in (1, 2, 0):
-            # The databag tells of the secret before the event of the secret does.
+            # The peer databag announces a new secret revision before secret-changed fires.
             after = juju.run(unit, lambda on, state: on.relation_changed(juju.peers(state)))
         if _shared(juju) == before:
             break
@@ -80,7 +80,7 @@ def settle(juju: Juju) -> testing.State:
 
 
 def _shared(juju: Juju) -> str:
-    """Return what brings other units a hook when it changes."""
+    """Return a snapshot of all data whose change triggers a hook on other units."""
     return repr((juju.app_data, juju.unit_data, juju.secret, juju.client_secrets, juju.related))
 
 

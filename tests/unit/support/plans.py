@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the tests of plans share: a plan in its two parts, and worlds in trouble."""
+"""Helpers to inspect plans and to build states for planner tests."""
 
 from __future__ import annotations
 
@@ -22,22 +22,22 @@ RUNNING_REDIS = ContainerView(
 
 
 def acting_steps(state: ClusterState) -> tuple[Step, ...]:
-    """Return the steps that change something."""
+    """Return the planned steps other than Requeue."""
     return tuple(s for s in next_steps(state) if not isinstance(s, Requeue))
 
 
 def written(steps: Iterable[Step], key: str) -> list[str]:
-    """Return what steps write for a key of the peer relation."""
+    """Return the values that the steps write to a peer databag key."""
     return [s.text for s in steps if isinstance(s, SetAppData | SetUnitData) and s.key == key]
 
 
 def reasons(state: ClusterState) -> list[str]:
-    """Return why another turn is asked for."""
+    """Return the reasons of the planned Requeue steps."""
     return [s.reason for s in next_steps(state) if isinstance(s, Requeue)]
 
 
 def newborn(**changes: object) -> ClusterState:
-    """Return the first look after the leader has named itself."""
+    """Return the state just after the leader has recorded itself as the first primary."""
     state = ClusterState(
         app=APP,
         host=H0,
@@ -56,7 +56,7 @@ def low(priority: int) -> dict[str, str]:
 
 
 def leaving(state: ClusterState, *hosts: str) -> ClusterState:
-    """Return the world in which Juju removes hosts."""
+    """Return the state with ``hosts`` marked as departing."""
     planned = tuple(h for h in state.planned if h not in hosts)
     return replace(state, planned=planned, leaving=frozenset(hosts))
 

@@ -1,19 +1,19 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The hook tools for secrets on the model of ``ops.testing``, which does not mock ``hookcmds``."""
+"""Secret hook tools backed by the ``ops.testing`` model, which does not mock ``hookcmds``."""
 
 import ops
 from ops import hookcmds
 
 _get_secret = ops.Model.get_secret
-"""A test may replace it, to see what the charm itself reads."""
+"""The unpatched method; tests patch ``Model.get_secret`` to observe the charm's own reads."""
 
 
 class SecretTools:
     Error = hookcmds.Error
     model: ops.Model
-    """That of the running hook."""
+    """The model of the running hook."""
 
     def secret_info_get(self, label):
         try:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Worlds as plain values: an application at rest, from which a test changes what it is about."""
+"""Builders of ``ClusterState`` values; tests start from a stable state and change it."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ APP = "redis-k8s"
 H0, H1, H2, H3, H4 = (f"redis-k8s-{number}" for number in range(5))
 OPTIONS = sentinel_options(ClusterState(app=APP, host=H0))
 PAUSE_MS = 1500
-"""For which a handover may hold the writes with the default of ``down-after``."""
+"""The longest write pause of a handover at the default ``down-after``."""
 SETTINGS = {
     "min-replicas-to-write": "1",
     "min-replicas-max-lag": str(max_lag_s(ClusterState(app=APP, host=H0))),
@@ -43,7 +43,7 @@ SETTINGS = {
 
 
 def primary(**changes: Any) -> RedisView:
-    """Return a primary at rest, with its fence up."""
+    """Return the view of a healthy primary with its write guard set."""
     view = RedisView(
         role="primary",
         offset_bytes=100,
@@ -56,7 +56,7 @@ def primary(**changes: Any) -> RedisView:
 
 
 def replica(of: str, **changes: Any) -> RedisView:
-    """Return a replica at rest."""
+    """Return the view of an in-sync replica."""
     view = RedisView(
         role="replica",
         primary_host=of,
@@ -70,7 +70,7 @@ def replica(of: str, **changes: Any) -> RedisView:
 
 
 def sentinel(host: str, hosts: Iterable[str], of: str = H0, **changes: Any) -> SentinelView:
-    """Return the view of a Sentinel at rest that knows all hosts."""
+    """Return the view of a healthy Sentinel that has discovered all hosts."""
     hosts = tuple(hosts)
     view = SentinelView(
         primary_host=of,
@@ -87,12 +87,12 @@ def sentinel(host: str, hosts: Iterable[str], of: str = H0, **changes: Any) -> S
 
 
 def at_rest(size: int = 3, host: str = H0, is_leader: bool = True, of: str = H0) -> ClusterState:
-    """Return what a unit sees of an application in which nothing is left to do."""
+    """Return one unit's view of a stable application whose primary is ``of``."""
     hosts = (H0, H1, H2, H3, H4)[:size]
-    fence = {"min-replicas-to-write": write_guard_of(size)}
+    write_guard = {"min-replicas-to-write": write_guard_of(size)}
 
-    def fenced(view: RedisView) -> RedisView:
-        return replace(view, settings={**view.settings, **fence})
+    def with_guard(view: RedisView) -> RedisView:
+        return replace(view, settings={**view.settings, **write_guard})
 
     return ClusterState(
         app=APP,
@@ -104,7 +104,7 @@ def at_rest(size: int = 3, host: str = H0, is_leader: bool = True, of: str = H0)
         initialised=True,
         credentials=CREDENTIALS,
         config=Config(),
-        redis={h: fenced(primary() if h == of else replica(of)) for h in hosts},
+        redis={h: with_guard(primary() if h == of else replica(of)) for h in hosts},
         sentinels={h: sentinel(h, hosts, of) for h in hosts},
         asked_all=True,
         pod=PodView(
@@ -126,17 +126,17 @@ def at_rest(size: int = 3, host: str = H0, is_leader: bool = True, of: str = H0)
 
 
 def with_redis(state: ClusterState, **views: RedisView | None) -> ClusterState:
-    """Return the world with other views of some nodes: ``h1=None`` is silent."""
+    """Replace Redis views in a state; ``h1=None`` makes unit 1 unreachable."""
     return replace(state, redis=_merged(state.redis, views))
 
 
 def with_sentinels(state: ClusterState, **views: SentinelView | None) -> ClusterState:
-    """Return the world with other views of some Sentinels: ``h1=None`` is silent."""
+    """Replace Sentinel views in a state; ``h1=None`` makes unit 1 unreachable."""
     return replace(state, sentinels=_merged(state.sentinels, views))
 
 
 def all_sentinels(state: ClusterState, **changes: Any) -> ClusterState:
-    """Return the world with the same changes in the views of all Sentinels."""
+    """Apply the same changes to every Sentinel view in a state."""
     views = {h: replace(view, **changes) for h, view in state.sentinels.items()}
     return replace(state, sentinels=views)
 
@@ -147,5 +147,5 @@ def _merged(views: Mapping[str, Any], changes: Mapping[str, Any]) -> dict[str, A
 
 
 def lost_all(state: ClusterState) -> ClusterState:
-    """Return the world with no data on any volume, and no Redis that answers."""
+    """Return the state with all volumes empty and no Redis reachable."""
     return replace(state, empty=frozenset(state.planned), redis={}).with_volume(is_empty=True)

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""An integrator of an object store, and the jobs that a hook starts for it."""
+"""A fake object storage integrator and fake backup jobs."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from workload.backup_process import JOB
 
 S3 = {"bucket": "backups", "endpoint": "http://store:9000", "path": "redis"}
 KEYS = {"access-key": "who", "secret-key": "the key"}
-"""Integrators of the first version publish them with the rest."""
+"""Older integrators publish the keys in the databag instead of a secret."""
 STORE = 31
 NOW_S = time_of("2026-07-20T02:03:04Z")
 
@@ -28,9 +28,9 @@ class Integrator(Related):
     endpoint: str = ""  # type: ignore[assignment]
 
 
-def relate(juju: Juju, name: str = "s3-credentials", number: int = STORE, /, **says: str) -> None:
+def relate(juju: Juju, name: str = "s3-credentials", number: int = STORE, /, **app_data: str) -> None:
     units: dict[int, dict[str, str]] = {0: {}}
-    juju.related[number] = Integrator(f"store-{number}", units, asks=says, endpoint=name)
+    juju.related[number] = Integrator(f"store-{number}", units, asks=app_data, endpoint=name)
 
 
 def done(report: Report) -> Report:
@@ -42,13 +42,13 @@ def failed(report: Report, reason: str) -> Report:
 
 
 class Jobs:
-    """In place of processes and the clock, in one pod: what was started, and how it goes."""
+    """Replaces a pod's backup job process and clock, and records the started requests."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch):
         self.started: list[Request] = []
         self.runs = False
         self.ends = lambda report: done(replace(report, stored=report.name, stored_bytes=7))
-        """What becomes of a report while an action waits; None: the job goes on."""
+        """Finishes the job's report while an action waits; None leaves the job running."""
         self.now_s = NOW_S
         monkeypatch.setattr(collect_backups, "now_s", lambda: self.now_s)
         monkeypatch.setattr(JOB, "start", self._start)

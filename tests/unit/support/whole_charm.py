@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the tests of the whole charm share: its units brought to rest, and harm to their nodes."""
+"""Helpers for tests of the whole charm."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Deploy = Callable[..., Juju]
 
 
 def is_quiet(juju: Juju) -> bool:
-    """Whether a hook on each unit changes nothing any more."""
+    """Run update-status on each unit, and return whether all are active."""
     return all(juju.update_status(n).unit_status == ACTIVE for n in range(juju.size))
 
 
@@ -37,7 +37,7 @@ READS = {
 
 
 def commands(juju: Juju) -> set[str]:
-    """Return the kinds of commands that were sent."""
+    """Return the names of the commands sent to the cluster."""
     kinds = set()
     for _, _, words in juju.cluster.asked:
         kind = " ".join(words[:2])
@@ -50,7 +50,7 @@ def staying(juju: Juju) -> list[int]:
 
 
 def settle(juju: Juju) -> None:
-    """Give each unit a hook a second until all are active."""
+    """Run update-status on each unit every simulated second until all are active."""
     shown = []
     for _ in range(40):
         shown = [juju.update_status(n).unit_status for n in staying(juju)]
@@ -61,7 +61,7 @@ def settle(juju: Juju) -> None:
 
 
 def refuse(juju: Juju, command: str, reason: str) -> None:
-    """Have every node refuse a command."""
+    """Make every node reply to a command with an error."""
     import redis
 
     def check(_: str, words: tuple[object, ...]) -> None:

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The calls of the pod agent: their failures, and what of their output is logged."""
+"""Error handling and logging of calls to the pod agent."""
 
 import logging
 import traceback
@@ -60,7 +60,7 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
 
 @pytest.mark.parametrize("error", FAILURES, ids=lambda error: type(error).__name__)
 @pytest.mark.parametrize("name", CALLS)
-def test_every_failure_of_pebble_has_one_name(name, error):
+def test_pebble_errors_become_workload_error(name, error):
     with pytest.raises(WorkloadError, match="Pebble of redis"):
         CALLS[name](PodAgent(Broken(error)))  # type: ignore[arg-type]
 
@@ -69,8 +69,8 @@ def test_all_methods_are_in_the_test_above():
     assert {name for name in vars(PodAgent) if not name.startswith("_")} == set(CALLS)
 
 
-def printing(out: str, err: str = "", error: Exception | None = None) -> PodAgent:
-    """Return a pod agent whose commands all print the same, and end in the same way."""
+def stub_agent(out: str, err: str = "", error: Exception | None = None) -> PodAgent:
+    """Return a pod agent whose commands all give this output and error."""
 
     def start(_: list[str], stdout: Any, stderr: Any, **__: Any) -> MagicMock:
         stdout.write(out)
@@ -91,48 +91,48 @@ def _log_all(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.DEBUG)
 
 
-def test_the_lines_of_a_handover_are_logged(caplog: pytest.LogCaptureFixture):
-    printing(f"{LINES}\n").hand_over("a", "b")
+def test_handover_output_is_logged(caplog: pytest.LogCaptureFixture):
+    stub_agent(f"{LINES}\n").hand_over("a", "b")
     assert caplog.messages == [f"pod-agent hand-over: {LINES}"]
 
 
-def test_a_failed_handover_logs_its_lines_and_raises_its_cause(caplog: pytest.LogCaptureFixture):
+def test_failed_handover_logs_output_and_raises_reason(caplog: pytest.LogCaptureFixture):
     with pytest.raises(RefusedError, match="^b does not catch up$"):
-        printing(LINES, "b does not catch up\n", EXIT_1).hand_over("a", "b")
+        stub_agent(LINES, "b does not catch up\n", EXIT_1).hand_over("a", "b")
     assert caplog.messages == [f"pod-agent hand-over: {LINES}"]
 
 
-def test_a_handover_that_times_out_logs_how_far_it_came(caplog: pytest.LogCaptureFixture):
+def test_timed_out_handover_logs_partial_output(caplog: pytest.LogCaptureFixture):
     with pytest.raises(WorkloadError, match="too slow"):
-        printing(LINES, error=pebble.TimeoutError("too slow")).hand_over("a", "b")
+        stub_agent(LINES, error=pebble.TimeoutError("too slow")).hand_over("a", "b")
     assert caplog.messages == [f"pod-agent hand-over: {LINES}"]
 
 
 @pytest.mark.parametrize("name", ["force_failover", "promote"])
-def test_a_promotion_whose_agent_is_killed_is_not_called_refused(name: str):
+def test_killed_promotion_reports_unknown_outcome(name: str):
     with pytest.raises(RefusedError, match="^no$"):
-        CALLS[name](printing("", "no", EXIT_1))
+        CALLS[name](stub_agent("", "no", EXIT_1))
     with pytest.raises(WorkloadError, match="may have happened.* it exited with 137"):
-        CALLS[name](printing("", error=pebble.ExecError([c.AGENT], 137, None, None)))
+        CALLS[name](stub_agent("", error=pebble.ExecError([c.AGENT], 137, None, None)))
 
 
-def test_a_dry_run_whose_agent_is_killed_has_promoted_nothing():
-    agent = printing("", error=pebble.ExecError([c.AGENT], 137, None, None))
+def test_killed_dry_run_counts_as_refused():
+    agent = stub_agent("", error=pebble.ExecError([c.AGENT], 137, None, None))
     with pytest.raises(RefusedError, match="it exited with 137"):
         agent.force_failover("a", "b", is_confirmed=False)
 
 
-def test_a_command_that_fails_without_a_word_is_named_with_its_exit_code():
+def test_silent_failure_reports_exit_code():
     with pytest.raises(
         WorkloadError, match="allow-promotion in container redis: it exited with 1"
     ):
-        printing("", error=EXIT_1).allow_promotion("a")
+        stub_agent("", error=EXIT_1).allow_promotion("a")
 
 
-def test_a_result_is_neither_logged_nor_part_of_an_error(caplog: pytest.LogCaptureFixture):
+def test_command_result_stays_out_of_logs_and_errors(caplog: pytest.LogCaptureFixture):
     secret = "sentinel auth-pass watcher-pw"
-    assert printing(secret, "a warning").sentinel_conf() == secret
+    assert stub_agent(secret, "a warning").sentinel_conf() == secret
     assert caplog.messages == ["pod-agent read: a warning"]
     with pytest.raises(WorkloadError, match="cut off") as caught:
-        printing(secret, "cut off", EXIT_1).sentinel_conf()
+        stub_agent(secret, "cut off", EXIT_1).sentinel_conf()
     assert secret not in caplog.text + "".join(traceback.format_exception(caught.value))

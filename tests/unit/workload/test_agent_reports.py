@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The reports of the pod agent, as values."""
+"""Parsing of the pod agent's reports."""
 
 from __future__ import annotations
 
@@ -33,14 +33,14 @@ def unreadable(source: str, theirs: str, own: str) -> str:
         ),
     ],
 )
-def test_whose_data_the_guarded_start_waits_over(note: str, found: UnsupportedData | None):
+def test_unsupported_data_report_is_parsed(note: str, found: UnsupportedData | None):
     assert agent_reports.unsupported_data(note) == found
 
 
 @pytest.mark.parametrize(
     "note", ['{"source": "volume"', unreadable("volume", "Redis 8.0.2", "Redis <script>")]
 )
-def test_a_report_of_another_form_is_refused(note: str):
-    """Whoever runs Redis can write there."""
+def test_malformed_report_is_rejected(note: str):
+    """Reports are untrusted: the Redis user can write to them."""
     with pytest.raises(WorkloadError, match="A report of the pod agent"):
         agent_reports.unsupported_data(note)

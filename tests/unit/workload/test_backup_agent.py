@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The charm's end of the protocol of backups; the same file tests the pod agent's."""
+"""The charm's side of the backup protocol; the pod agent's tests read the same contract file."""
 
 import contextlib
 import json
@@ -20,7 +20,7 @@ SHARED = json.loads((Path(__file__).parents[2] / "contract/segments.json").read_
 SEGMENT = Segment.named("t", SHARED["path"].rpartition("/")[2])
 
 
-def test_frames_are_read_and_an_incomplete_one_is_dropped():
+def test_incomplete_frame_is_dropped():
     ours, theirs = socket.socketpair()
     frame = json.dumps({"segment": SHARED["frame"], "bytes": 3}).encode() + b"\n\n{\n"
 

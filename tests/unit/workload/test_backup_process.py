@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The supervisor of the processes beside the hooks, with real processes."""
+"""Supervision of background processes, tested with real ones."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from errors import JobError
 from workload import backup_process
 from workload.backup_process import LogEntry, Process
 
-BEGIN = """
+PRELUDE = """
 import json, logging, pathlib, signal, sys, time
 from core.backups import Work
 from workload import backup_process
@@ -39,11 +39,11 @@ Start = Callable[[str], None]
 
 @pytest.fixture
 def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
-    """Return what starts the lines of a program."""
+    """Return a function that runs Python code as the background process."""
     monkeypatch.syspath_prepend(tmp_path)
 
     def begin(lines: str) -> None:
-        (tmp_path / "the_work.py").write_text(BEGIN + lines)
+        (tmp_path / "the_work.py").write_text(PRELUDE + lines)
         backup_process.save_report(BEGUN)
         WORK.start(json.dumps({"folder": str(backup_process.FOLDER), "key": "secret"}))
 
@@ -52,7 +52,7 @@ def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
     WORK.wait(10)
 
 
-def ended() -> Report:
+def wait_for_report() -> Report:
     WORK.wait(30)
     assert not WORK.runs()
     return backup_process.latest_report(Work.BACKUP)
@@ -62,55 +62,55 @@ def process_id() -> int:
     return int((backup_process.FOLDER / "work.lock").read_text())
 
 
-def test_before_the_first_one_there_is_nothing_to_see():
+def test_no_reports_or_logs_before_first_job():
     assert (backup_process.reports(), WORK.take_log()) == ((), [])
     assert not WORK.signal(signal.SIGTERM)
 
 
-def test_it_says_how_it_has_ended(start: Start):
+def test_job_reports_outcome(start: Start):
     start(
         "while not (folder / 'go').exists(): time.sleep(0.01)\n"
         "save_report(report.failed('no space', 2))\n"
     )
     assert (WORK.runs(), backup_process.reports()) == (True, (BEGUN,))
     (backup_process.FOLDER / "go").touch()
-    assert (ended().state, ended().text) == (JobState.FAILED, "Backup first failed: no space")
+    assert (wait_for_report().state, wait_for_report().text) == (JobState.FAILED, "Backup first failed: no space")
 
 
-def test_there_is_one_at_a_time(start: Start):
+def test_only_one_job_runs_at_a_time(start: Start):
     start("time.sleep(30)")
     with pytest.raises(JobError, match=f"^{messages.JOB_RUNS}$"):
         start("pass")
     assert WORK.signal(signal.SIGTERM)
     WORK.wait(10)
     start("save_report(report.done(2))")
-    assert ended().state is JobState.DONE
+    assert wait_for_report().state is JobState.DONE
 
 
-def test_one_that_was_killed_delays_nothing(start: Start):
+def test_killed_job_releases_lock(start: Start):
     start("time.sleep(30)")
     os.kill(process_id(), signal.SIGKILL)
-    assert ended() == BEGUN
+    assert wait_for_report() == BEGUN
     start("save_report(report.done(2))")
-    assert ended().state is JobState.DONE
+    assert wait_for_report().state is JobState.DONE
 
 
-def test_its_log_is_taken_once_with_its_levels_and_a_crash_is_an_error(start: Start):
+def test_log_is_read_once_with_levels_and_crash_as_error(start: Start):
     start("logging.info('Traceback\\nis only a word')\nimport no_such_module")
-    ended()
+    wait_for_report()
     note, crash = WORK.take_log()
     assert note == LogEntry(logging.INFO, "Traceback\nis only a word")
     assert crash.level == logging.ERROR and "ModuleNotFoundError" in crash.text
     assert WORK.take_log() == []
 
 
-def test_only_the_end_of_a_long_log_is_taken(start: Start):
+def test_long_log_is_cut_to_its_tail(start: Start):
     start("for number in range(1000): logging.info('%100d', number)")
-    ended()
+    wait_for_report()
     assert [int(each.text) for each in WORK.take_log()] == [*range(800, 1000)]
 
 
-def test_it_takes_a_later_request(start: Start):
+def test_running_job_receives_request(start: Start):
     with pytest.raises(JobError, match="is starting"):
         WORK.send("early")
     start("logging.info(next(backup_process.Process('work', '').requests()).strip())")
@@ -122,12 +122,12 @@ def test_it_takes_a_later_request(start: Start):
     assert WORK.take_log() == [LogEntry(logging.INFO, "later")]
 
 
-def test_it_is_in_no_group_that_ends_with_the_hook(start: Start):
+def test_job_runs_in_own_session(start: Start):
     start("time.sleep(30)")
     assert os.getsid(process_id()) == process_id() != os.getsid(0)
 
 
-def test_no_file_and_no_argument_has_its_keys(start: Start):
+def test_keys_stay_out_of_files_arguments_and_environment(start: Start):
     start("time.sleep(30)")
     texts = [Path(f"/proc/{process_id()}/{name}").read_text() for name in ("cmdline", "environ")]
     texts += [path.read_text() for path in backup_process.FOLDER.iterdir()]
@@ -135,7 +135,7 @@ def test_no_file_and_no_argument_has_its_keys(start: Start):
     assert backup_process.FOLDER.stat().st_mode & 0o777 == 0o700
 
 
-def test_a_short_one_is_waited_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog):
+def test_synchronous_call_returns_output_or_raises(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog):
     monkeypatch.syspath_prepend(tmp_path)
     question = Process("question", "the_question")
     lines = "import json, sys, time\nfound = json.load(sys.stdin)\n"

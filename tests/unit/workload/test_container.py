@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""Pebble of one container: what the adapter sees, and that its failures have one name."""
+"""The Pebble adapter of one container."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ CALLS: dict[str, Callable[[Workload], Any]] = {
 
 @pytest.mark.parametrize("error", FAILURES, ids=lambda error: type(error).__name__)
 @pytest.mark.parametrize("name", CALLS)
-def test_every_failure_of_pebble_has_one_name(name, error):
+def test_pebble_errors_become_workload_error(name, error):
     with pytest.raises(WorkloadError, match="Pebble of redis"):
         CALLS[name](Workload(Broken(error)))  # type: ignore[arg-type]
 
@@ -49,12 +49,12 @@ def test_all_methods_are_in_the_test_above():
 
 
 @pytest.mark.parametrize("error", [FAILURES[0], FAILURES[1], FAILURES[4]])
-def test_a_pebble_that_does_not_answer_is_not_ready(error):
+def test_unreachable_pebble_is_not_ready(error):
     assert Workload(Broken(error)).view("print") == ContainerView()  # type: ignore[arg-type]
 
 
 def container(fingerprint: str, active: set[str], **commands: str) -> MagicMock:
-    """Return a container with the services redis and wake, or others by their commands."""
+    """Return a mock container with the services redis and wake, plus ``commands``."""
     known = {"redis": f"{c.AGENT} run-redis", "wake": f"{c.AGENT} wake-charm", **commands}
     services = {name: {"override": "replace", "command": known[name]} for name in known}
     services["wake"]["summary"] = fingerprint
@@ -74,7 +74,7 @@ def container(fingerprint: str, active: set[str], **commands: str) -> MagicMock:
     return fake
 
 
-def test_a_view_shows_what_runs_and_for_which_configuration():
+def test_view_lists_services_and_matches_fingerprint():
     view = Workload(container("print", {"redis"})).view("print")
     assert view == ContainerView(
         ready=True,
@@ -84,23 +84,23 @@ def test_a_view_shows_what_runs_and_for_which_configuration():
     )
 
 
-def test_services_of_the_image_do_not_count_even_under_our_names():
+def test_image_services_are_foreign_even_with_charm_names():
     fake = container("print", {"redis", "agent"}, redis="redis-server", agent="/usr/bin/agent")
     view = Workload(fake).view("print")
     assert (view.running, view.services) == (frozenset(), frozenset({"wake"}))
     assert view.foreign == {"redis", "agent"}
 
 
-def test_files_of_another_configuration_are_not_current():
+def test_other_fingerprint_is_not_current():
     assert not Workload(container("old", set())).view("new").current
 
 
-def test_without_a_wish_whatever_is_there_is_current():
+def test_view_without_fingerprint_is_current():
     assert Workload(container("old", set())).view(None).current
 
 
 class OnDisk:
-    """The files of a container, under a directory of this machine."""
+    """A container whose files are in a local directory."""
 
     name = "redis"
 
@@ -136,7 +136,7 @@ class OnDisk:
         ({"dump.rdb": (500, 7)}, 7.0),
         ({"temp-12.rdb": (500, 9)}, None),
         ({"appendonlydir/a.1.base.rdb": (500, 5), "appendonlydir/a.1.incr.aof": (9, 6)}, 6.0),
-        # Redis would load the older one.
+        # Redis loads the AOF even if the RDB file is newer.
         ({"dump.rdb": (500, 9), "appendonlydir/a.1.base.rdb": (500, 5)}, 5.0),
         ({"temp-12.rdb": (500, 9), "appendonlydir/a.1.base.rdb": (500, 5)}, 5.0),
         # A unit that was never in sync, and one with a single key.
@@ -144,7 +144,7 @@ class OnDisk:
         ({"appendonlydir/a.1.base.rdb": (99, 9), "appendonlydir/a.1.incr.aof": (0, 9)}, 9.0),
     ],
 )
-def test_data_is_as_new_as_what_redis_would_load(
+def test_data_time_is_that_of_files_redis_would_load(
     tmp_path: Path, files: dict[str, tuple[int, int]], time_s: float | None
 ):
     for name, (size, written_s) in files.items():

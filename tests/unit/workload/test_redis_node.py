@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""What the words of Redis mean, where a real one says them seldom."""
+"""Parsing of Redis replies that are hard to provoke on a real server."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ NOW_S = 1_800_000_000
         ("fork", 0, 0),
     ],
 )
-def test_a_slow_write_counts_for_some_minutes(name: str, ago_s: int, took_ms: int):
+def test_only_recent_aof_latency_counts_as_slow_write(name: str, ago_s: int, took_ms: int):
     latest = [["expire-cycle", NOW_S, 900, 900], [name, NOW_S - ago_s, 700, 2000]]
     assert _slow_write_ms(latest, NOW_S) == took_ms
 
@@ -37,7 +37,7 @@ def test_a_slow_write_counts_for_some_minutes(name: str, ago_s: int, took_ms: in
         ({"server_name": "other"}, "other 7.2.4"),
     ],
 )
-def test_a_server_that_is_not_redis_is_named_with_its_own_version(
+def test_fork_is_reported_with_own_name_and_version(
     more: dict[str, str], version: str
 ):
     assert _version({"redis_version": "7.2.4", **more}) == version

@@ -1,7 +1,7 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""A large segment waits for the store in a file."""
+"""Spooling of large segments to a file before upload."""
 
 import hashlib
 import io
@@ -14,7 +14,7 @@ import pytest
 from workload.spool import Spool
 
 
-def test_content_takes_fixed_memory():
+def test_memory_use_is_bounded():
     content, digest = os.urandom(20_000_001), hashlib.sha256()
     source = io.BytesIO(content)
     tracemalloc.start()
@@ -30,7 +30,7 @@ def test_content_takes_fixed_memory():
 
 
 @pytest.mark.parametrize("is_disk_full", [False, True])
-def test_content_can_be_read_again_for_a_retry(is_disk_full, monkeypatch, caplog):
+def test_content_can_be_reread_for_retry(is_disk_full, monkeypatch, caplog):
     if is_disk_full:
         monkeypatch.setattr(tempfile, "TemporaryFile", lambda **_: io.FileIO("/dev/full", "w"))
     content = os.urandom(3_000_000)
@@ -43,5 +43,5 @@ def test_content_can_be_read_again_for_a_retry(is_disk_full, monkeypatch, caplog
     assert ("No space left" in caplog.text) == is_disk_full
 
 
-def test_length_shows_that_the_source_ended_early():
+def test_length_reflects_truncated_source():
     assert len(Spool(io.BytesIO(b"abc"), 10)) == 3
