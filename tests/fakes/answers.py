@@ -12,7 +12,7 @@ import redis
 
 import constants as c
 from tests.fakes.clients import FakeClient
-from tests.fakes.nodes import FakeRedis, FakeSentinel, Known
+from tests.fakes.nodes import FakeRedis, FakeSentinel, MonitoredReplica
 from tests.fakes.processes import Processes
 
 NON_NUMERIC_SETTINGS = {
@@ -23,19 +23,21 @@ NON_NUMERIC_SETTINGS = {
 }
 
 
-class Answers(Processes):
+class CommandHandler(Processes):
     """Handles client commands for the simulated processes."""
 
     def _client(self, host: str, port: int, username: str, password: str, **_: Any) -> FakeClient:
         return FakeClient(self, host, port, username, password)
 
-    def _reached(self, nodes: dict[str, Any], host: str) -> Any:
+    def _connect(self, nodes: dict[str, Any], host: str) -> Any:
         if host in self.unresolvable or host not in nodes:
             raise redis.ConnectionError(
                 f"Error -2 connecting to {host}. Name or service not known."
             )
         node = nodes[host]
-        if node.frozen or (host != self.asker and self.cut & {host, self.asker}):
+        if node.frozen or (
+            host != self.client_host and self.partitioned & {host, self.client_host}
+        ):
             raise redis.TimeoutError("Timeout connecting to server")
         if not node.running:
             raise redis.ConnectionError(f"Error 111 connecting to {host}. Connection refused.")
@@ -46,10 +48,10 @@ class Answers(Processes):
         with self._lock:
             self.before_command(client.host, command)
             words = " ".join(str(word) for word in command).split()
-            self.asked.append((client.host, client.port, tuple(words)))
+            self.command_log.append((client.host, client.port, tuple(words)))
             is_redis = client.port == c.REDIS_PORT
             kind = "redis" if is_redis else "sentinel"
-            node = self._reached(self.redises if is_redis else self.sentinels, client.host)
+            node = self._connect(self.redises if is_redis else self.sentinels, client.host)
             if client.password != self._password_of(client.username, kind, client.host):
                 raise redis.AuthenticationError("WRONGPASS invalid username-password pair")
             if words[:3] == ["ACL", "SETUSER", c.OPERATOR_USER]:
@@ -111,7 +113,9 @@ class Answers(Processes):
                 node.paused_until = 0.0
                 return "OK"
             case ["PUBSUB", "NUMSUB", *channels]:
-                subscribed = [channel for host, channel, _ in self.subscriptions if host == client.host]
+                subscribed = [
+                    channel for host, channel, _ in self.subscriptions if host == client.host
+                ]
                 return [(channel, subscribed.count(channel)) for channel in channels]
             case ["CLIENT", "LIST", "TYPE", "pubsub"]:
                 began = [time for host, _, time in self.subscriptions if host == client.host]
@@ -125,7 +129,7 @@ class Answers(Processes):
         raise redis.ResponseError(f"unknown command {words}")
 
     def _info(self, node: FakeRedis) -> dict[str, Any]:
-        in_sync = len(self._in_step(node.host))
+        in_sync = len(self._synced_replicas(node.host))
         info: dict[str, Any] = {
             "redis_version": node.version,
             "uptime_in_seconds": "100",
@@ -137,7 +141,7 @@ class Answers(Processes):
             "master_repl_offset": node.offset,
             "used_memory": 1_000_000,
         }
-        for number, host in enumerate(self._in_step(node.host)):
+        for number, host in enumerate(self._synced_replicas(node.host)):
             info[f"slave{number}"] = {"ip": host, "port": 6379, "state": "online"}
         if node.keys:
             info["db0"] = {"keys": len(node.keys)}
@@ -245,7 +249,7 @@ class Answers(Processes):
         }
         return [text for pair in state.items() for text in pair]
 
-    def _replica_state(self, node: FakeSentinel, host: str, known: Known) -> list[str]:
+    def _replica_state(self, node: FakeSentinel, host: str, known: MonitoredReplica) -> list[str]:
         flags = "slave,s_down,disconnected" if node.is_down(known.ok_at, self.now) else "slave"
         state = {
             "ip": host,

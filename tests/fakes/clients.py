@@ -12,14 +12,16 @@ from typing import TYPE_CHECKING, Any
 import redis
 
 if TYPE_CHECKING:
-    from tests.fakes.answers import Answers
+    from tests.fakes.answers import CommandHandler
     from tests.fakes.cluster import Cluster
 
 
 class FakeClient:
     """Fake ``redis.Redis``."""
 
-    def __init__(self, cluster: Answers, host: str, port: int, username: str, password: str):
+    def __init__(
+        self, cluster: CommandHandler, host: str, port: int, username: str, password: str
+    ):
         self.host, self.port, self.username, self.password = host, port, username, password
         self.connection_pool = SimpleNamespace()
         """The charm sets the pool's connection class for TLS."""
@@ -127,7 +129,9 @@ class FakeWriter:
     def go_on(self, count: int = 20) -> None:
         """Advance the clock until ``count`` more writes are acknowledged."""
         target = len(self.acknowledged) + count
-        self._cluster.eventually(lambda: len(self.acknowledged) >= target, "the writer goes on")
+        self._cluster.eventually(
+            lambda: len(self.acknowledged) >= target, "writes are acknowledged"
+        )
 
     def lost(self) -> set[str]:
         """Return the acknowledged writes that the current primary lacks."""

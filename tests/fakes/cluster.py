@@ -19,14 +19,14 @@ from core.state import ClusterState
 from decisions.redis_config import sentinel_options
 from errors import RefusedError
 from sentinel import Sentinel
-from tests.fakes.answers import Answers
+from tests.fakes.answers import CommandHandler
 from tests.fakes.clients import FakeWriter
 from tests.fakes.nodes import FakeRedis, FakeSentinel, default_settings, write_guard_of
 from tests.fakes.processes import STEP_S
 from workload.redis_node import RedisNode
 
 
-class Cluster(Answers):
+class Cluster(CommandHandler):
     """All Redis and Sentinel nodes of one application, on a simulated clock."""
 
     # Set-up and faults
@@ -84,7 +84,7 @@ class Cluster(Answers):
         node = self.redises[host]
         if not node.running:
             node.starting = True
-            node.noticed = 0
+            node.down_ticks = 0
 
     def kill(self, host: str, *names: str) -> None:
         if not names or "redis" in names:
@@ -141,7 +141,7 @@ class Cluster(Answers):
 
     def leave_settings(self) -> None:
         """Stop the simulated pod agents from overwriting settings that a test changes."""
-        self.tends = False
+        self.manages_settings = False
 
     def _until(self, condition: Callable[[], bool]) -> None:
         end = self.now + 3.0
@@ -229,9 +229,11 @@ class Cluster(Answers):
                     node.settings["replica-priority"] = str(ELIGIBLE)
             return self.is_at_rest()
 
-        self.eventually(repair, "all nodes are at rest")
+        self.eventually(repair, "the cluster is stable")
 
-    def eventually(self, condition: Callable[[], bool], description: str, within_s: float = 60.0) -> None:
+    def eventually(
+        self, condition: Callable[[], bool], description: str, within_s: float = 60.0
+    ) -> None:
         deadline = self.now + within_s
         while not condition():
             if self.now > deadline:
@@ -242,12 +244,12 @@ class Cluster(Answers):
 
     def write(self, host: str, key: str) -> None:
         """Write a key; raises redis.RedisError if the node rejects it."""
-        node = self._reached(self.redises, host)
+        node = self._connect(self.redises, host)
         if node.primary is not None:
             raise redis.ReadOnlyError("READONLY You can't write against a read only replica.")
         if node.paused_until > self.now:
             raise redis.TimeoutError("Timeout reading from socket")
-        if len(self._in_step(host)) < int(node.settings["min-replicas-to-write"]):
+        if len(self._synced_replicas(host)) < int(node.settings["min-replicas-to-write"]):
             raise redis.ResponseError("NOREPLICAS Not enough good replicas to write.")
         node.keys.append(key)
 
@@ -255,9 +257,9 @@ class Cluster(Answers):
     def writer(self) -> Iterator[FakeWriter]:
         """Write to the primary on every clock tick while the context is open."""
         writer = FakeWriter(self)
-        self.hooks.append(writer.write)
+        self.tick_callbacks.append(writer.write)
         writer.go_on()
         try:
             yield writer
         finally:
-            self.hooks.remove(writer.write)
+            self.tick_callbacks.remove(writer.write)

@@ -23,8 +23,6 @@ class FakeRedis:
     keys: list[str] = field(default_factory=list)
     """Keys in write order; they survive a restart."""
     linked: bool = False
-    lagging: bool = False
-    """Connected to its primary, but applies no writes."""
     settings: dict[str, str] = field(default_factory=dict)
     file: dict[str, str] = field(default_factory=dict)
     """Settings in redis.conf, applied at start."""
@@ -34,8 +32,8 @@ class FakeRedis:
     peers: tuple[str, ...] = ()
     """The hosts whose Sentinels the pod agent queries before it starts Redis."""
     may_start_empty: bool = False
-    synced_since_start: bool = False
-    noticed: int = 0
+    down_ticks: int = 0
+    """Clock ticks for which a starting node has seen the primary reported down."""
     version: str = "7.0.15"
     format: int = 10
 
@@ -49,7 +47,7 @@ class FakeRedis:
 
 
 @dataclass
-class Known:
+class MonitoredReplica:
     """A Sentinel's view of a replica."""
 
     priority: int = ELIGIBLE
@@ -88,7 +86,7 @@ class FakeSentinel:
             "ping-period": "1000",
         }
     )
-    replicas: dict[str, Known] = field(default_factory=dict)
+    replicas: dict[str, MonitoredReplica] = field(default_factory=dict)
     others: dict[str, float] = field(default_factory=dict)
     """Time of the last hello message from each other Sentinel, by host."""
     info_at: float = -99.0

@@ -15,7 +15,7 @@ from tests.fakes.nodes import (
     Failover,
     FakeRedis,
     FakeSentinel,
-    Known,
+    MonitoredReplica,
     default_settings,
     write_guard_of,
 )
@@ -32,6 +32,10 @@ FAILOVER_WAIT_MS = 4000
 """How long a restarting primary that is reported down waits for a failover."""
 
 
+def _allow_command(host: str, command: tuple[Any, ...]) -> None:
+    pass
+
+
 class Processes:
     """The Redis, Sentinel and pod agent processes of one application, on a simulated clock."""
 
@@ -44,7 +48,6 @@ class Processes:
     ):
         self.app = app
         self.password = password
-        self.watcher_password = "watcher-pw"
         self.passwords: dict[tuple[str, str], str] = {}
         """Overrides of the operator user's password, by (container, host)."""
         self.admin_passwords: dict[tuple[str, str], str] = {}
@@ -55,26 +58,26 @@ class Processes:
         self.redises: dict[str, FakeRedis] = {}
         self.sentinels: dict[str, FakeSentinel] = {}
         self.unresolvable: set[str] = set()
-        self.cut: set[str] = set()
+        self.partitioned: set[str] = set()
         """Hosts isolated by a network partition."""
-        self.asker: str | None = None
+        self.client_host: str | None = None
         """The host that clients connect from; a partitioned host still reaches itself."""
         self.subscriptions: list[tuple[str, str, float]] = []
         """Host, channel and start time of each subscription."""
         self.open_clients = 0
-        self.asked: list[tuple[str, int, tuple[Any, ...]]] = []
+        self.command_log: list[tuple[str, int, tuple[Any, ...]]] = []
         """Host, port and arguments of every command received."""
-        self.hooks: list[Callable[[], None]] = []
+        self.tick_callbacks: list[Callable[[], None]] = []
         """Callbacks run on every clock tick."""
-        self.before_command: Callable[[str, tuple[Any, ...]], None] = lambda host, command: None
-        self.tends = False
+        self.before_command: Callable[[str, tuple[Any, ...]], None] = _allow_command
+        self.manages_settings = True
         """Whether pod agents manage ``replica-priority`` and ``min-replicas-to-write``."""
         self._next_hello = 0.0
         self._lock = threading.RLock()
 
     def __getstate__(self) -> dict[str, Any]:
-        """Leave out the lock, which cannot be copied."""
-        return {name: value for name, value in vars(self).items() if name != "_lock"}
+        """Leave out the lock, which cannot be pickled, and the long command log."""
+        return {**vars(self), "_lock": None, "command_log": []}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         vars(self).update(state)
@@ -92,7 +95,7 @@ class Processes:
                 step = min(seconds, STEP_S)
                 seconds -= step
                 self.now += step
-                for hook in list(self.hooks):
+                for hook in list(self.tick_callbacks):
                     hook()
                 self._step()
 
@@ -101,7 +104,7 @@ class Processes:
             if node.starting and not node.frozen:
                 self._guarded_start(node)
             self._replicate(node)
-            if self.tends and node.running and not node.frozen:
+            if self.manages_settings and node.running and not node.frozen:
                 self._manage_settings(node)
         is_hello_due = self.now >= self._next_hello
         if is_hello_due:
@@ -124,7 +127,7 @@ class Processes:
         node = nodes.get(host)
         if node is None or not node.running or node.frozen or host in self.unresolvable:
             return False
-        if source != host and {source, host} & self.cut:
+        if source != host and {source, host} & self.partitioned:
             return False
         kind = c.REDIS if nodes is self.redises else c.SENTINEL
         return source is None or self.connects((by, source), (kind, host))
@@ -133,7 +136,7 @@ class Processes:
         """Whether two (process, host) pairs have compatible TLS settings."""
         return True
 
-    def _in_step(self, primary: str) -> list[str]:
+    def _synced_replicas(self, primary: str) -> list[str]:
         return [
             h
             for h, node in self.redises.items()
@@ -149,12 +152,8 @@ class Processes:
             return
         # A chained replica is in sync only while its source is.
         node.linked = source.primary is None or source.linked
-        if node.linked and not node.lagging:
+        if node.linked:
             node.keys = list(source.keys)
-        if node.linked and not node.synced_since_start:
-            node.synced_since_start = True
-            # What watch-sync does.
-            node.settings["replica-priority"] = str(ELIGIBLE)
 
     def _manage_settings(self, node: FakeRedis) -> None:
         """Set the replica priority and the write guard as the pod agent does."""
@@ -163,13 +162,13 @@ class Processes:
             return
         if node.host not in node.peers:
             node.settings["replica-priority"] = str(NOT_ELIGIBLE)
-        elif node.primary is None or node.synced_since_start and node.linked:
+        elif node.primary is None or node.linked:
             node.settings["replica-priority"] = str(ELIGIBLE)
         guard, wanted = (
             int(node.settings["min-replicas-to-write"]),
             write_guard_of(len(node.peers)),
         )
-        enough = len(self._in_step(node.host)) >= int(wanted)
+        enough = len(self._synced_replicas(node.host)) >= int(wanted)
         if guard < int(c.START_GUARD):
             if node.primary is not None or guard > int(wanted) or enough:
                 node.settings["min-replicas-to-write"] = wanted
@@ -178,37 +177,36 @@ class Processes:
         views = [
             self.sentinels[h]
             for h in node.peers
-            if self.reaches(node.host, self.sentinels, h, by="script")
-            and self.sentinels[h].primary
+            if self.reaches(node.host, self.sentinels, h, by="agent") and self.sentinels[h].primary
         ]
         named = [v.primary for v in views]
         primary = next((p for p in named if named.count(p) > len(node.peers) / 2), None)
         is_failing_over = any(v.failover for v in views)
         is_reported_down = any(v.primary_is_down(self.now) for v in views)
-        node.noticed = node.noticed + 1 if is_reported_down else 0
+        node.down_ticks = node.down_ticks + 1 if is_reported_down else 0
         if primary not in (None, node.host):
-            self._become(node, primary)
+            self._start_as(node, primary)
         elif primary and is_failing_over:
             return
         elif primary and node.keys:
-            down_ms = 1000 * STEP_S * node.noticed
+            down_ms = 1000 * STEP_S * node.down_ticks
             replaceable = any(
                 known.priority and not v.is_down(known.ok_at, self.now)
                 for v in views
                 for known in v.replicas.values()
             )
-            if not node.noticed or not replaceable or down_ms > FAILOVER_WAIT_MS:
-                self._become(node, None)
+            if not node.down_ticks or not replaceable or down_ms > FAILOVER_WAIT_MS:
+                self._start_as(node, None)
         elif node.may_start_empty and not node.keys:
             node.may_start_empty = False
-            self._become(node, None)
-        elif primary and not node.noticed:
+            self._start_as(node, None)
+        elif primary and not node.down_ticks:
             for host in node.peers:
                 sentinel = self.sentinels.get(host)
                 if sentinel and host != node.host and self._start_failover(sentinel, forced=True):
                     return
 
-    def _become(self, node: FakeRedis, primary: str | None) -> None:
+    def _start_as(self, node: FakeRedis, primary: str | None) -> None:
         write_guard = write_guard_of(len(node.peers))
         node.settings = default_settings() | {
             "replica-priority": str(ELIGIBLE if primary is None else NOT_ELIGIBLE),
@@ -217,7 +215,7 @@ class Processes:
         }
         node.primary = primary
         node.running, node.starting = True, False
-        node.linked = node.synced_since_start = False
+        node.linked = False
 
     def _observe(self, sentinel: FakeSentinel) -> None:
         """Simulate a Sentinel's PING and INFO to the primary and each replica."""
@@ -229,7 +227,7 @@ class Processes:
                 sentinel.info_at = self.now
                 for host, node in self.redises.items():
                     if node.running and node.primary == primary and not node.frozen:
-                        sentinel.replicas.setdefault(host, Known(ok_at=self.now))
+                        sentinel.replicas.setdefault(host, MonitoredReplica(ok_at=self.now))
         if sentinel.primary_is_down(self.now) or sentinel.failover:
             period_s = min(period_s, 1.0)
         for host, known in sentinel.replicas.items():
@@ -249,7 +247,9 @@ class Processes:
                 self._on_switch(sentinel, primary, host)
             self._reconfigure_replica(sentinel, host, known, node)
 
-    def _reconfigure_replica(self, sentinel: FakeSentinel, host: str, known: Known, node: FakeRedis) -> None:
+    def _reconfigure_replica(
+        self, sentinel: FakeSentinel, host: str, known: MonitoredReplica, node: FakeRedis
+    ) -> None:
         """Point a misconfigured node at the primary after ``CONVERT_S``, as Sentinel does."""
         if sentinel.failover or node.primary == sentinel.primary:
             known.wrong_since = None
@@ -279,7 +279,7 @@ class Processes:
 
     def _switch(self, sentinel: FakeSentinel, old: str, new: str) -> None:
         sentinel.replicas.pop(new, None)
-        sentinel.replicas[old] = Known(ok_at=self.now)
+        sentinel.replicas[old] = MonitoredReplica(ok_at=self.now)
         sentinel.primary, sentinel.ok_at, sentinel.info_at = new, self.now, self.now
         sentinel.next_try = 0.0
 
@@ -341,6 +341,8 @@ class Processes:
         ]
         if not sentinel.running or sentinel.failover or not candidates:
             return False
-        target = min(candidates, key=lambda h: (sentinel.replicas[h].priority, -self.redises[h].offset, h))
+        target = min(
+            candidates, key=lambda h: (sentinel.replicas[h].priority, -self.redises[h].offset, h)
+        )
         sentinel.failover = Failover(target, self.now, forced)
         return True

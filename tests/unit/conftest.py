@@ -4,61 +4,69 @@
 from __future__ import annotations
 
 import functools
+import itertools
 import os
 import tempfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-import yaml
 
 from core.state import ClusterState
 from core.steps import Step
 from decisions import plan
-from tests.unit.support import invariants
+from tests.unit.support import invariants, speedups
 from tests.unit.support.juju import Juju
 from workload import backup_process
 
-# ops.testing writes YAML for each hook, by default with the half of PyYAML that is in Python.
-yaml.SafeDumper, yaml.SafeLoader = yaml.CSafeDumper, yaml.CSafeLoader  # type: ignore[misc]
+speedups.install()
+_test_numbers = itertools.count()
+
+
+@pytest.fixture(scope="session")
+def _scratch() -> Iterator[Path]:
+    """A directory in memory, if possible: each hook creates and deletes dozens of files."""
+    parent = "/dev/shm" if os.access("/dev/shm", os.W_OK) else None
+    with tempfile.TemporaryDirectory(dir=parent) as folder:
+        yield Path(folder)
 
 
 @pytest.fixture(autouse=True)
-def _directories_in_memory(monkeypatch: pytest.MonkeyPatch) -> None:
-    """ops.testing makes and removes a few for each hook, which takes long while a disk is busy."""
-    if os.access("/dev/shm", os.W_OK):
-        monkeypatch.setattr(tempfile, "tempdir", "/dev/shm")
-
-
-@pytest.fixture(autouse=True)
-def _own_job_folder(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    monkeypatch.setattr(backup_process, "FOLDER", tmp_path / "job")
+def _isolate_files(monkeypatch: pytest.MonkeyPatch, _scratch: Path) -> None:
+    # Avoid tmp_path here: creating one lists all earlier ones, which is slow for thousands.
+    monkeypatch.setattr(tempfile, "tempdir", str(_scratch))
+    monkeypatch.setattr(backup_process, "FOLDER", _scratch / f"job-{next(_test_numbers)}")
 
 
 @pytest.fixture
-def deploy(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Callable[..., Juju]]:
-    """Return a maker of an application of which no hook has run yet.
-
-    Every connection that a test opens must be closed in the end.
-    """
-    made: list[Juju] = []
+def deploy(monkeypatch: pytest.MonkeyPatch) -> Iterator[Callable[..., Juju]]:
+    """Return a factory of new applications; fail the test if it leaks a Redis connection."""
+    deployed: list[Juju] = []
 
     def make(size: int = 3) -> Juju:
-        made.append(Juju(monkeypatch, tmp_path, size))
-        return made[-1]
+        deployed.append(Juju(monkeypatch, Path(folder), size))
+        return deployed[-1]
 
-    yield make
-    for juju in made:
+    with tempfile.TemporaryDirectory() as folder:
+        yield make
+    for juju in deployed:
         assert juju.cluster.open_clients == 0
 
 
+@pytest.fixture(scope="session")
+def _template(_scratch: Path) -> Juju:
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(backup_process, "FOLDER", _scratch / "job")
+        return Juju(patch, Path(tempfile.mkdtemp(dir=_scratch)), 3).form()
+
+
 @pytest.fixture
-def juju(deploy: Callable[..., Juju]) -> Juju:
-    """Return three units at rest, the first one leader and primary."""
-    return deploy(3).form()
+def juju(deploy: Callable[..., Juju], _template: Juju) -> Juju:
+    """Return a stable three-unit application; unit 0 is the leader and the primary."""
+    return deploy(3).copy_from(_template)
 
 
-def _checked(decide: Callable[[ClusterState], tuple[Step, ...]]):
+def _with_invariants(decide: Callable[[ClusterState], tuple[Step, ...]]):
     @functools.wraps(decide)
     def next_steps(state: ClusterState) -> tuple[Step, ...]:
         steps = decide(state)
@@ -68,5 +76,5 @@ def _checked(decide: Callable[[ClusterState], tuple[Step, ...]]):
     return next_steps
 
 
-# Before any test module takes the name: each plan that any test asks for is checked.
-plan.next_steps = _checked(plan.next_steps)
+# Check the invariants of every plan. This must run before test modules import next_steps.
+plan.next_steps = _with_invariants(plan.next_steps)

@@ -8,27 +8,23 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-import pytest
 import yaml
 
 from lab import images
+from tests.unit.support import manual
 
 ROOT = Path(__file__).parents[2]
 METADATA = yaml.safe_load((ROOT / "metadata.yaml").read_text())
 DEFAULT = METADATA["resources"]["redis-image"]["upstream-source"]
-PAGES = (
-    "README.md",
-    *(f"docs/how-to/{name}.md" for name in ("deploy", "image", "storage", "use-tls")),
-)
 
 
 def test_default_image_is_official_and_pinned():
     assert re.fullmatch(r"redis:\d+\.\d+\.\d+", DEFAULT)
 
 
-@pytest.mark.parametrize("page", PAGES)
-def test_documented_commands_use_default_image(page: str):
-    assert set(re.findall(r"redis-image=(redis:[\w.-]+)", (ROOT / page).read_text())) == {DEFAULT}
+def test_documented_deploy_commands_use_default_image():
+    text = "\n".join(manual.PAGES).replace("\\\n", " ")
+    assert set(re.findall(r"juju deploy .*redis-image=(redis:[\w.-]+)", text)) == {DEFAULT}
 
 
 def test_lab_builds_default_image_from_debian_packages():

@@ -101,9 +101,7 @@ def test_tracing_packages_are_loaded_with_tracing_relation(packed: Path):
         ("3.8", "there is a charm for ubuntu@22.04 and ubuntu@24.04 only"),
     ],
 )
-def test_wrong_python_blocks_unit_with_remedy(
-    packed: Path, running: str, do: str
-):
+def test_wrong_python_blocks_unit_with_remedy(packed: Path, running: str, do: str):
     (packed / "venv/_m.cpython-399-x86_64-linux-gnu.so").touch()
     python = packed / "tools/python3"
     python.unlink()

@@ -20,7 +20,7 @@ from ops import testing
 import constants as c
 from core.acl import passwords_in
 from tests.unit.support.juju import APP, MODEL, Juju, Related, host, image_of
-from tests.unit.support.node_users import Nodes, content
+from tests.unit.support.node_users import FakeUsers, content
 
 GOLDEN = Path(__file__).parents[1] / "golden"
 RECORDS = {f"{path.parent.name}/{path.stem}": path for path in sorted(GOLDEN.glob("*/*.yaml"))}
@@ -32,18 +32,18 @@ MODEL_UUID = "00000000-0000-4000-8000-000000000001"
 KEY = "a-key"
 ROUNDS = 4
 """Hooks per unit that a refresh needs to converge."""
-SEALED = "a chosen password is combined with the application's seal, so that no other one has it"
+SEALED = "configured internal passwords are made unique with the application's seal"
 MORE_RIGHTS = "clients may SORT; with all keys also KEYS, FLUSHDB and CLIENT LIST"
 REASONS = {
-    "*/peers/charm": "it names the charm that all units run",
-    "07fed81/*/redis.conf/maxclients": "replicas, Sentinels and the charm have room of their own",
+    "*/peers/charm": "the recorded charm version changes",
+    "07fed81/*/redis.conf/maxclients": "replicas, Sentinels and the charm have reserved slots",
     "07fed81/*/rights/relation-*": MORE_RIGHTS,
     "07fed81/redis-relation/rights/default": MORE_RIGHTS,
     "210abee/*/rights/charmed-follower": "a promoted standby may probe its former source",
-    "*/dashboards": "they are those of this charm",
-    "*/alert_rules": "they are those of this charm",
+    "*/dashboards": "each revision publishes its own",
+    "*/alert_rules": "each revision publishes its own",
     "*/certificate_signing_requests": "a second request adds the primary and replica Services",
-    "*/peers/one-name is gone": "there is no Kubernetes here to ask for Services",
+    "*/peers/one-name is gone": "these tests have no Kubernetes API",
     "07fed81/chosen-passwords/credentials/operator-password": SEALED,
     "07fed81/chosen-passwords/credentials/replication-password": SEALED,
     "07fed81/chosen-passwords/users.acl/operator": SEALED,
@@ -77,8 +77,11 @@ def databags(bags: Mapping[str, Any]) -> Iterator[tuple[int, Stored]]:
         for unit, data in units.items():
             side, _, place = unit.partition("/")
             sides[side][int(place)] = data
-        told, asks = dict(bag[APP]), dict(bag[app])
-        yield int(number), Stored(app, sides[app], told, sides[APP], asks, endpoint)
+        local_app_data, remote_app_data = dict(bag[APP]), dict(bag[app])
+        yield (
+            int(number),
+            Stored(app, sides[app], local_app_data, sides[APP], remote_app_data, endpoint),
+        )
 
 
 def peer_bags(golden: Mapping[str, Any]) -> Mapping[str, Mapping[str, str]]:
@@ -111,7 +114,7 @@ class Refreshed:
         self.size = len(golden["volumes"])
         self.juju = juju = deploy(self.size)
         juju.cluster.form([KEY])
-        juju.remembers = True
+        juju.keeps_stored_state = True
         juju.config = golden["config"]
         peers = peer_bags(golden)
         juju.app_data = dict(peers[APP])
@@ -121,16 +124,16 @@ class Refreshed:
         juju.secret = found.pop(CREDENTIALS)
         juju.client_secrets = tuple(found.values())
         self._fail_over_to(juju.app_data["leader-host"])
-        nodes = Nodes(juju, monkeypatch)
+        nodes = FakeUsers(juju, monkeypatch)
         acl = list(users(golden["settings"]["users.acl"]))
         for number in range(self.size):
             # A user's second digest is a marker for the ACL rules that the charm applied.
             known = {user: set(passwords_in(" ".join(rest).split())) for user, *rest in acl}
-            nodes.known[host(number), "redis"] = known
+            nodes.users[host(number), "redis"] = known
             conf = golden["volumes"][f"{APP}/{number}"]["sentinel/sentinel.conf"]
             for user, rules in re.findall(r"^user (\S+) (.*)", conf, re.MULTILINE):
                 digests = set(passwords_in(rules.split()))
-                nodes.known[host(number), "sentinel"].setdefault(user, digests)
+                nodes.users[host(number), "sentinel"].setdefault(user, digests)
             # The recorded pods had no memory limit.
             execs = image_of(memory_bytes=None)
             juju.set_container(number, "redis", execs=execs)
@@ -221,8 +224,11 @@ def facts(
         **{str(secret.label): content(secret) for secret in secrets},
     }
     for number, each in related.items():
-        found[f"{each.endpoint}:{number}"] = each.told
-        found |= {f"{each.endpoint}:{number}/{unit}": said for unit, said in each.said.items()}
+        found[f"{each.endpoint}:{number}"] = each.local_app_data
+        found |= {
+            f"{each.endpoint}:{number}/{unit}": local_unit_data
+            for unit, local_unit_data in each.local_unit_data.items()
+        }
     return {f"{of}/{name}": text for of, each in found.items() for name, text in each.items()}
 
 
@@ -242,7 +248,7 @@ def test_refresh_preserves_stored_state(name: str, refreshed: Refreshed):
             assert any(fnmatchcase(what, each) for each in REASONS), (what, text, now.get(fact))
     # Every unit keeps its data and becomes active.
     cluster = juju.cluster
-    cluster.eventually(cluster.is_at_rest, "at rest")
+    cluster.eventually(cluster.is_at_rest, "the cluster is stable")
     assert [cluster.keys(each) for each in cluster.hosts] == [{KEY}] * refreshed.size
     for state in refreshed.states.values():
         assert state.unit_status == testing.ActiveStatus()
@@ -254,7 +260,7 @@ def test_refresh_keeps_quorum_records_valid(refreshed: Refreshed):
     """The pod agent deletes a quorum record whose activation number differs."""
     for number, volume in enumerate(refreshed.golden["volumes"].values()):
         stored = json.loads(volume["quorum.json"])["Activation"]
-        assert refreshed.juju.known(number, c.REDIS)["failoverQuorum"] == stored
+        assert refreshed.juju.agent_config(number, c.REDIS)["failoverQuorum"] == stored
 
 
 @pytest.mark.parametrize("release", STANDBYS)
@@ -281,7 +287,7 @@ def test_refresh_preserves_standby_state(
         "id": report["id"],
         "term": report["term"],
     }
-    source = juju.known(0, c.REDIS)["source"]
+    source = juju.agent_config(0, c.REDIS)["source"]
     assert {key: source[key] for key in expected} == expected
     status = refreshed.states[0].app_status
     assert status.name == "active"

@@ -56,6 +56,7 @@ def nodes(name: str) -> list[ast.AST]:
     return list(ast.walk(ast.parse(MODULES[name].read_text())))
 
 
+@cache
 def imports(name: str) -> set[str]:
     """Return a module's imports: project modules by full name, others by package."""
     found = set()

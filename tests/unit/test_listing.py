@@ -91,14 +91,15 @@ def test_requirements_match_lock_file(lock: dict[str, Any], project: dict[str, A
 
 
 def test_lock_file_names_no_mirror():
-    """uv records the index it ran against, and others may not reach a private mirror."""
+    """Uv records the index it ran against, and others may not reach a private mirror."""
     hosts = set(re.findall(r'"\w+://([^/"]*)', (ROOT / "uv.lock").read_text()))
     assert hosts == {"pypi.org", "files.pythonhosted.org"}
 
 
 @pytest.mark.parametrize("workflow", WORKFLOWS, ids=lambda path: path.name)
 def test_workflow_runs_only_make_targets(workflow: Path):
-    targets = re.findall(r"^([a-z]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
+    rules = re.findall(r"^([a-z][a-z -]*):(?!=)", (ROOT / "Makefile").read_text(), re.MULTILINE)
+    targets = " ".join(rules).split()
     steps = [step for job in read(workflow)["jobs"].values() for step in job.get("steps", [])]
     commands = [re.sub(r"\$\{\{.*?\}\}", "", step["run"]) for step in steps if "run" in step]
     only_make = rf"(sudo \S+ )?make( ({'|'.join(targets)}))+( [A-Z]+=[\w@/.]*)*"

@@ -11,7 +11,8 @@ import yaml
 import constants as c
 
 ROOT = Path(__file__).parents[2]
-POLICY = yaml.safe_load((ROOT / "docs/how-to/network-policy.yaml").read_text())["spec"]
+(POLICY_FILE,) = ROOT.glob("docs/**/network-policy.yaml")
+POLICY = yaml.safe_load(POLICY_FILE.read_text())["spec"]
 
 
 def ports(rules: list[dict]) -> set[int]:

@@ -15,6 +15,7 @@ from core import options, redis_conf
 from lab import values
 from lab.model.checks import checked_config, checked_params
 from lab.packing import read_meta
+from tests.unit.support import manual
 
 ROOT = Path(__file__).parents[2]
 META = read_meta(ROOT)
@@ -25,8 +26,8 @@ OURS = re.compile(r"(\./)?redis-k8s.*|(APP|main|standby|copy)(/.*)?")
 
 def commands(*verbs: str) -> Iterator[list[str]]:
     """Yield the arguments of each documented ``juju VERB`` command with a ``key=value``."""
-    for page in (*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md")):
-        text = page.read_text().replace("\\\n", " ")
+    for page in manual.PAGES:
+        text = page.replace("\\\n", " ")
         pattern = rf"(?:^ *|`)juju (?:{'|'.join(verbs)}) ((?:'[^'`]*'|[^`\n])+)"
         for command in re.findall(pattern, text, re.MULTILINE):
             if "=" in command and "OPTION=VALUE" not in command:

@@ -3,6 +3,7 @@
 
 """The Terraform module and example, checked against the CC008 standard and charm metadata."""
 
+import functools
 import re
 from pathlib import Path
 from typing import Any
@@ -23,9 +24,13 @@ VALUES = {"boolean": "true|false", "int": r"-?\d+", "secret": "secret:.+", "stri
 """Valid values for each Juju option type."""
 
 
+@functools.cache
+def parse_files(folder: Path) -> list[dict[str, Any]]:
+    return [hcl2.loads(p.read_text(), serialization_options=PLAIN) for p in folder.glob("*.tf")]
+
+
 def blocks(folder: Path, kind: str) -> list[dict[str, Any]]:
-    files = [hcl2.loads(p.read_text(), serialization_options=PLAIN) for p in folder.glob("*.tf")]
-    return [block for file in files for block in file.get(kind, [])]
+    return [block for file in parse_files(folder) for block in file.get(kind, [])]
 
 
 def named(folder: Path, kind: str) -> dict[str, Any]:

@@ -29,7 +29,7 @@ from core.schedule import Retention
 from core.timelines import Base, Flush, Period, Segment, Timeline
 from errors import JobError, WorkloadError
 from tests.unit.support.juju import CHARM, MODEL, Juju, host
-from tests.unit.support.stores import KEYS, NOW_S, S3, STORE, Jobs, done, failed, relate
+from tests.unit.support.stores import KEYS, NOW_S, S3, STORE, FakeJobs, done, failed, relate
 from tests.unit.support.whole_charm import Deploy
 from workload import backup_process
 from workload.backup_process import JOB, latest_report, save_report
@@ -50,8 +50,8 @@ def app_status(juju: Juju) -> Any:
 
 def test_charm_requests_keys_from_integrator(juju: Juju):
     relate(juju)
-    juju.client(0, "created", STORE)
-    asked = json.loads(juju.related[STORE].told["requested-secrets"])
+    juju.client_event(0, "created", STORE)
+    asked = json.loads(juju.related[STORE].local_app_data["requested-secrets"])
     assert {"access-key", "secret-key"} <= set(asked)
 
 
@@ -70,7 +70,7 @@ def test_missing_keys_or_two_integrators_block_app(juju: Juju):
 
 def test_app_waits_for_integrator_data(juju: Juju):
     relate(juju)
-    after = juju.client(0, "created", STORE)
+    after = juju.client_event(0, "created", STORE)
     assert after.app_status == testing.WaitingStatus(messages.STORE_AWAITED)
 
 
@@ -81,8 +81,8 @@ def test_backup_packages_are_imported_lazily():
 
 
 @pytest.fixture
-def jobs(monkeypatch: pytest.MonkeyPatch) -> Jobs:
-    return Jobs(monkeypatch)
+def jobs(monkeypatch: pytest.MonkeyPatch) -> FakeJobs:
+    return FakeJobs(monkeypatch)
 
 
 @pytest.fixture
@@ -94,7 +94,7 @@ def logged(caplog: pytest.LogCaptureFixture):
     ]
 
 
-def alarm_in_s(juju: Juju, jobs: Jobs, number: int = 0) -> int | None:
+def alarm_in_s(juju: Juju, jobs: FakeJobs, number: int = 0) -> int | None:
     file = juju.path(number, c.REDIS, c.ALARM)
     return int(file.read_text()) - jobs.now_s if file.exists() and file.read_text() else None
 
@@ -103,7 +103,7 @@ NAME = name_at(NOW_S)
 TRACEBACK = "Traceback (most recent call last):\nMemoryError"
 
 
-def test_create_backup_runs_background_job(stored: Juju, jobs: Jobs, monkeypatch: Any, logged):
+def test_create_backup_runs_background_job(stored: Juju, jobs: FakeJobs, monkeypatch: Any, logged):
     monkeypatch.setenv("JUJU_CHARM_HTTP_PROXY", "http://proxy:3128")
     assert stored.action(1, "create-backup") == {"backup-id": NAME, "backup-status": "finished"}
     (request,) = jobs.started
@@ -117,8 +117,8 @@ def test_create_backup_runs_background_job(stored: Juju, jobs: Jobs, monkeypatch
     assert alarm_in_s(stored, jobs, 1) is None
 
 
-def test_running_backup_shows_progress_and_is_polled(stored: Juju, jobs: Jobs):
-    jobs.ends = None
+def test_running_backup_shows_progress_and_is_polled(stored: Juju, jobs: FakeJobs):
+    jobs.finish = None
     after = stored.run(1, lambda on, _: on.action("create-backup"))
     assert stored.context(1).action_results["backup-status"] == "running"
     assert after.unit_status == testing.MaintenanceStatus("Creating database backup...")
@@ -131,8 +131,8 @@ def test_running_backup_shows_progress_and_is_polled(stored: Juju, jobs: Jobs):
     assert alarm_in_s(stored, jobs, 1) == 60
 
 
-def test_failed_backup_fails_action_and_is_logged_once(stored: Juju, jobs: Jobs, logged):
-    jobs.ends = lambda report: failed(report, "no such bucket")
+def test_failed_backup_fails_action_and_is_logged_once(stored: Juju, jobs: FakeJobs, logged):
+    jobs.finish = lambda report: failed(report, "no such bucket")
     text = f"Backup {NAME} failed: no such bucket"
     with pytest.raises(testing.ActionFailed, match=text) as refusal:
         stored.action(1, "create-backup")
@@ -141,7 +141,7 @@ def test_failed_backup_fails_action_and_is_logged_once(stored: Juju, jobs: Jobs,
     assert logged()[1:] == [("WARNING", text)]
 
 
-def test_crashed_job_is_logged_once_with_output(stored: Juju, jobs: Jobs, logged):
+def test_crashed_job_is_logged_once_with_output(stored: Juju, jobs: FakeJobs, logged):
     save_report(Report(Work.SCHEDULE, NAME, NOW_S))
     (backup_process.FOLDER / "job.log").write_text(TRACEBACK)
     text = f"Backup {NAME} failed: {messages.JOB_DIED}"
@@ -181,7 +181,11 @@ def restore_status(phase: str, began_s: int = NOW_S, **more: str) -> str:
         (None, restore_status("loading"), messages.RESTORE_LOADS),
         (None, restore_status("restored", NOW_S - 25 * 3600), ""),
         (RESTORE, restore_status("loading"), messages.RESTORE_LOADS),
-        (RESTORE, restore_status("failed", cause="no memory"), "Backup a.rdb was not restored: no memory"),
+        (
+            RESTORE,
+            restore_status("failed", cause="no memory"),
+            "Backup a.rdb was not restored: no memory",
+        ),
         (RESTORE, "", f"Backup a.rdb was not restored: {messages.JOB_DIED}"),
         (NO_PEBBLE, restore_status("fetching"), NO_PEBBLE.text),
         (NO_PEBBLE, restore_status("restored"), RESTORED),
@@ -190,7 +194,7 @@ def restore_status(phase: str, began_s: int = NOW_S, **more: str) -> str:
     ],
 )
 def test_restore_outcome_is_shown_after_job_process_dies(
-    stored: Juju, jobs: Jobs, process, status, shown
+    stored: Juju, jobs: FakeJobs, process, status, shown
 ):
     if process:
         save_report(replace(process, ended_s=NOW_S))
@@ -205,7 +209,7 @@ def test_restored_status_is_temporary(stored, jobs, then):
     stored.path(0, c.REDIS, c.RESTORE_STATE).write_text(restore_status("restored"))
     assert stored.update_status(0).unit_status.message == RESTORED
     if then == "later failure":
-        jobs.ends = lambda report: failed(report, "it is damaged")
+        jobs.finish = lambda report: failed(report, "it is damaged")
         with pytest.raises(testing.ActionFailed) as refusal:
             stored.action(0, "restore", **{"backup-id": "b.rdb"})
         assert refusal.value.state.unit_status.message == refusal.value.message
@@ -218,7 +222,7 @@ def test_restored_status_is_temporary(stored, jobs, then):
     assert alarm_in_s(stored, jobs) is None
 
 
-def test_all_units_show_restore_loading_status(stored: Juju, jobs: Jobs):
+def test_all_units_show_restore_loading_status(stored: Juju, jobs: FakeJobs):
     loads = testing.MaintenanceStatus(messages.RESTORE_LOADS)
     save_report(replace(RESTORE, state=JobState.LOADS))
     jobs.runs = True
@@ -227,14 +231,14 @@ def test_all_units_show_restore_loading_status(stored: Juju, jobs: Jobs):
     jobs.end(done)
     with pytest.MonkeyPatch.context() as other_pod:
         other_pod.setattr(backup_process, "FOLDER", backup_process.FOLDER / "other")
-        assert stored.changed(1, by=0).unit_status == loads
+        assert stored.peers_changed(1, by=0).unit_status == loads
     assert stored.update_status(0).app_status == testing.ActiveStatus()
     recreate_pod()
-    assert stored.changed(1, by=0).unit_status == testing.ActiveStatus()
+    assert stored.peers_changed(1, by=0).unit_status == testing.ActiveStatus()
 
 
 @pytest.mark.parametrize("action", ["create-backup", "list-backups"])
-def test_actions_fail_without_valid_store(juju: Juju, jobs: Jobs, action: str):
+def test_actions_fail_without_valid_store(juju: Juju, jobs: FakeJobs, action: str):
     with pytest.raises(testing.ActionFailed, match="integrate s3-integrator"):
         juju.action(0, action)
     relate(juju, **S3)
@@ -244,17 +248,17 @@ def test_actions_fail_without_valid_store(juju: Juju, jobs: Jobs, action: str):
 
 
 @pytest.fixture
-def scheduled(stored: Juju, jobs: Jobs) -> Juju:
+def scheduled(stored: Juju, jobs: FakeJobs) -> Juju:
     """Return the application with a schedule that was due three minutes ago."""
     stored.config["backup-schedule"] = "0 2 * * *"
     return stored
 
 
-def test_leader_starts_due_backup_in_any_hook(scheduled: Juju, jobs: Jobs):
+def test_leader_starts_due_backup_in_any_hook(scheduled: Juju, jobs: FakeJobs):
     scheduled.config["backup-retention"] = "7, 30d"
     scheduled.update_status(1)
     assert (jobs.started, alarm_in_s(scheduled, jobs, 1)) == ([], None)
-    after = scheduled.changed(0, by=1)
+    after = scheduled.peers_changed(0, by=1)
     assert after.unit_status == testing.MaintenanceStatus(messages.BACKUP_BEGINS)
     (request,) = jobs.started
     assert (request.work, request.name) == (Work.SCHEDULE, NAME)
@@ -271,7 +275,7 @@ def test_leader_starts_due_backup_in_any_hook(scheduled: Juju, jobs: Jobs):
         ("*/2 * * * *", True, "2026-07-20T02:04:00Z"),
     ],
 )
-def test_alarm_is_set_for_next_backup(scheduled: Juju, jobs: Jobs, cron, fails, again):
+def test_alarm_is_set_for_next_backup(scheduled: Juju, jobs: FakeJobs, cron, fails, again):
     scheduled.config["backup-schedule"] = cron
     scheduled.update_status(0)
     jobs.end((lambda report: failed(report, "no")) if fails else None)
@@ -283,7 +287,7 @@ def test_alarm_is_set_for_next_backup(scheduled: Juju, jobs: Jobs, cron, fails, 
     assert [request.name for request in jobs.started] == [NAME, again]
 
 
-def test_former_leader_clears_alarm(scheduled: Juju, jobs: Jobs):
+def test_former_leader_clears_alarm(scheduled: Juju, jobs: FakeJobs):
     scheduled.update_status(0)
     jobs.end()
     scheduled.leader = 1
@@ -291,7 +295,7 @@ def test_former_leader_clears_alarm(scheduled: Juju, jobs: Jobs):
     assert alarm_in_s(scheduled, jobs) is None
 
 
-def test_due_backup_waits_for_running_redis(scheduled: Juju, jobs: Jobs):
+def test_due_backup_waits_for_running_redis(scheduled: Juju, jobs: FakeJobs):
     for number in range(3):
         scheduled.cluster.kill(host(number), c.REDIS)
     scheduled.update_status(0)
@@ -317,11 +321,13 @@ COLLECTOR = 41
 def backup_metrics(juju: Juju) -> dict[str, str]:
     """Return the backup metrics that the leader publishes as recording rules."""
     juju.update_status(juju.leader)
-    rules = json.loads(juju.related[COLLECTOR].told["alert_rules"])["groups"][-1]["rules"]
+    rules = json.loads(juju.related[COLLECTOR].local_app_data["alert_rules"])["groups"][-1][
+        "rules"
+    ]
     return {r["record"]: r["expr"][7:-1] for r in rules if "backup" in r["record"]}
 
 
-def test_backup_metrics_survive_pod_and_leader_changes(stored: Juju, jobs: Jobs):
+def test_backup_metrics_survive_pod_and_leader_changes(stored: Juju, jobs: FakeJobs):
     relate(stored, c.METRICS_RELATION, COLLECTOR)
     assert backup_metrics(stored) == {"redis_last_backup_failed": "0"}
     stored.action(1, "create-backup")
@@ -333,7 +339,7 @@ def test_backup_metrics_survive_pod_and_leader_changes(stored: Juju, jobs: Jobs)
     }
     assert backup_metrics(stored) == good
     jobs.now_s += 60
-    jobs.ends = lambda report: failed(report, "no")
+    jobs.finish = lambda report: failed(report, "no")
     with pytest.raises(testing.ActionFailed):
         stored.action(0, "create-backup")
     stored.update_status(0)
@@ -357,14 +363,14 @@ def set_backup_key(juju: Juju, content: str, **grants: Any) -> None:
     juju.config["backup-key"] = secret.id
 
 
-def test_backup_keys_are_passed_to_job(stored: Juju, jobs: Jobs):
+def test_backup_keys_are_passed_to_job(stored: Juju, jobs: FakeJobs):
     stored.action(1, "create-backup")
     set_backup_key(stored, "# created: today\n# {}\n{}\n{}\n".format(RETIRED, *AGE_KEYS))
     stored.action(1, "create-backup")
     assert [request.keys for request in jobs.started] == ["", "\n".join(AGE_KEYS)]
 
 
-def test_invalid_or_missing_backup_key_prevents_backup(stored: Juju, jobs: Jobs):
+def test_invalid_or_missing_backup_key_prevents_backup(stored: Juju, jobs: FakeJobs):
     set_backup_key(stored, "a password")
     assert app_status(stored) == testing.BlockedStatus(messages.NO_KEY)
     with pytest.raises(testing.ActionFailed, match=messages.NO_KEY):
@@ -395,7 +401,7 @@ def test_cancel_fails_without_running_job(juju: Juju):
 def test_cancel_kills_job_unless_too_late(stored, jobs, monkeypatch, state, is_late):
     sent = []
     monkeypatch.setattr(JOB, "signal", lambda by: sent.append(by) or True)
-    jobs.ends = None
+    jobs.finish = None
     save_report(replace(RESTORE, state=state))
     with pytest.raises(testing.ActionFailed, match="Too late") if is_late else nullcontext():
         stored.action(0, "cancel-backup")
@@ -403,7 +409,7 @@ def test_cancel_kills_job_unless_too_late(stored, jobs, monkeypatch, state, is_l
     assert (latest_report(Work.RESTORE).state is JobState.CANCELLED) != is_late
 
 
-def test_numeric_store_settings_stay_strings(juju: Juju, jobs: Jobs):
+def test_numeric_store_settings_stay_strings(juju: Juju, jobs: FakeJobs):
     info = {"bucket": "2026", "path": "1.10", "access-key": "true", "secret-key": "12345678"}
     relate(juju, **info)
     juju.action(0, "create-backup")
@@ -461,7 +467,9 @@ def period(name: str, from_s: int, until_s: int, *flushes: Flush, model: str = M
 FLUSH = Flush("FLUSHALL", 1, NOW_S * 1000 + 1250)
 
 
-def test_list_backups_shows_windows_gaps_and_flushes(stored: Juju, jobs: Jobs, monkeypatch: Any):
+def test_list_backups_shows_windows_gaps_and_flushes(
+    stored: Juju, jobs: FakeJobs, monkeypatch: Any
+):
     periods = [period("one", 0, 2, FLUSH), period("two", 4, 5), period("far", 1, 3, model="prod")]
     stub_listing(monkeypatch, OWN, periods=periods)
     results = stored.action(2, "list-backups")
@@ -492,15 +500,15 @@ def test_long_flush_list_is_truncated(stored: Juju, monkeypatch: Any):
 
 
 @pytest.mark.parametrize(
-    ("typed", "meant"),
+    ("typed", "expected"),
     [("2026-07-20 14:30:00+02", "2026-07-20T12:30:00.000Z"), (" Latest\n", "latest")],
 )
-def test_restore_accepts_target_time(stored: Juju, jobs: Jobs, typed: str, meant: str):
+def test_restore_accepts_target_time(stored: Juju, jobs: FakeJobs, typed: str, expected: str):
     results = stored.action(0, "restore", **{"restore-to-time": typed, "timeline": " one "})
     (request,) = jobs.started
-    assert (request.to_time, request.timeline, request.restores) == (meant, "one", "")
-    assert results == {"restore": f"initiated for {meant}", "saved-as": NAME}
-    target = "The latest point in time" if meant == "latest" else f"Point in time {meant}"
+    assert (request.to_time, request.timeline, request.restores) == (expected, "one", "")
+    assert results == {"restore": f"initiated for {expected}", "saved-as": NAME}
+    target = "The latest point in time" if expected == "latest" else f"Point in time {expected}"
     assert stored.update_status(0).unit_status.message == f"{target} was restored"
 
 
@@ -514,14 +522,14 @@ def test_restore_accepts_target_time(stored: Juju, jobs: Jobs, typed: str, meant
         ({"timeline": "one", "backup-id": NAMES[0]}, messages.TIMELINE_ALONE),
     ],
 )
-def test_restore_rejects_missing_or_ambiguous_target(stored: Juju, jobs: Jobs, params, text):
+def test_restore_rejects_missing_or_ambiguous_target(stored: Juju, jobs: FakeJobs, params, text):
     with pytest.raises(testing.ActionFailed) as refusal:
         stored.action(0, "restore", **params)
     assert (refusal.value.message, jobs.started) == (text, [])
 
 
-def test_restore_warns_about_backup_of_other_application(stored: Juju, jobs: Jobs, logged):
-    jobs.ends = lambda report: done(replace(report, warning="it is of shop"))
+def test_restore_warns_about_backup_of_other_application(stored: Juju, jobs: FakeJobs, logged):
+    jobs.finish = lambda report: done(replace(report, warning="it is of shop"))
     assert stored.action(0, "restore", **{"backup-id": "a.rdb"})["warning"] == "it is of shop"
     assert stored.update_status(0).unit_status.message == f"{RESTORED}; it is of shop"
     assert logged()[-1] == ("WARNING", f"{RESTORED}; it is of shop")
@@ -536,7 +544,7 @@ def test_list_backups_fails_on_store_error(stored: Juju, monkeypatch: Any):
         stored.action(0, "list-backups")
 
 
-def test_restore_runs_on_leader_and_keeps_primary(stored: Juju, jobs: Jobs):
+def test_restore_runs_on_leader_and_keeps_primary(stored: Juju, jobs: FakeJobs):
     with pytest.raises(testing.ActionFailed, match=messages.NOT_ON_LEADER):
         stored.action(1, "restore", **{"backup-id": NAMES[0]})
     results = stored.action(0, "restore", **{"backup-id": NAMES[0]})
@@ -546,19 +554,19 @@ def test_restore_runs_on_leader_and_keeps_primary(stored: Juju, jobs: Jobs):
     assert stored.cluster.primary == host(0)
 
 
-def test_single_unit_can_restore(deploy: Deploy, jobs: Jobs):
+def test_single_unit_can_restore(deploy: Deploy, jobs: FakeJobs):
     juju = deploy(1).form()
     relate(juju, **S3, **KEYS)
     juju.action(0, "restore", **{"backup-id": NAMES[0]})
     assert len(jobs.started) == 1
 
 
-def test_skip_backup_omits_pre_restore_backup(stored: Juju, jobs: Jobs):
+def test_skip_backup_omits_pre_restore_backup(stored: Juju, jobs: FakeJobs):
     results = stored.action(0, "restore", **{"backup-id": NAMES[0], "skip-backup": True})
     assert (results["saved-as"], jobs.started[0].saves) == ("none", False)
 
 
-def test_restore_is_rejected_during_refresh(stored: Juju, jobs: Jobs):
+def test_restore_is_rejected_during_refresh(stored: Juju, jobs: FakeJobs):
     stored.charms[0] = "newer"
     stored.update_status(0)
     with pytest.raises(testing.ActionFailed, match="not restored: a refresh is in progress"):
@@ -566,8 +574,8 @@ def test_restore_is_rejected_during_refresh(stored: Juju, jobs: Jobs):
     assert jobs.started == []
 
 
-def test_dry_run_reports_figures_and_saves_nothing(stored: Juju, jobs: Jobs):
-    jobs.ends = lambda report: replace(report, keys=12, data_bytes=3400).done(NOW_S + 2.5)
+def test_dry_run_reports_figures_and_saves_nothing(stored: Juju, jobs: FakeJobs):
+    jobs.finish = lambda report: replace(report, keys=12, data_bytes=3400).done(NOW_S + 2.5)
 
     results = stored.action(0, "restore", **{"backup-id": "a.rdb", "dry-run": True})
 
@@ -578,8 +586,8 @@ def test_dry_run_reports_figures_and_saves_nothing(stored: Juju, jobs: Jobs):
     assert stored.update_status(0).unit_status == testing.ActiveStatus(shown)
 
 
-def test_running_dry_run_reports_no_result(stored: Juju, jobs: Jobs):
-    jobs.ends = None
+def test_running_dry_run_reports_no_result(stored: Juju, jobs: FakeJobs):
+    jobs.finish = None
 
     results = stored.action(0, "restore", **{"backup-id": "a.rdb", "dry-run": True})
 

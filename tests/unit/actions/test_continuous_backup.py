@@ -18,7 +18,7 @@ import constants as c
 import messages
 from core.backups import ArchiverReport, Work
 from tests.unit.support.juju import Juju
-from tests.unit.support.stores import KEYS, S3, Jobs, failed, relate
+from tests.unit.support.stores import KEYS, S3, FakeJobs, failed, relate
 from workload import backup_process
 from workload.backup_process import ARCHIVER
 
@@ -93,7 +93,7 @@ def test_missing_store_blocks_and_lag_metric_follows_option(juju: Juju):
 
 
 def test_base_backup_starts_once_per_archiver_request(juju, archivers, monkeypatch):
-    jobs = Jobs(monkeypatch)
+    jobs = FakeJobs(monkeypatch)
     juju.update_status(0)
     assert jobs.archivers == []
 
@@ -113,7 +113,7 @@ def test_base_backup_starts_once_per_archiver_request(juju, archivers, monkeypat
 
 
 def test_gap_status_expires(juju: Juju, archivers, monkeypatch):
-    jobs = Jobs(monkeypatch)
+    jobs = FakeJobs(monkeypatch)
     juju.update_status(0)
     backup_process.save_archiver_report(ArchiverReport(gap_ms=jobs.now_s * 1000))
 
@@ -134,8 +134,10 @@ def test_gap_status_expires(juju: Juju, archivers, monkeypatch):
         (9, {"backup-schedule": "@daily", "backup-retention": "30d"}, ""),
     ],
 )
-def test_unbounded_archive_suggests_schedule_and_retention(juju, archivers, monkeypatch, days, options, advice):
-    jobs = Jobs(monkeypatch)
+def test_unbounded_archive_suggests_schedule_and_retention(
+    juju, archivers, monkeypatch, days, options, advice
+):
+    jobs = FakeJobs(monkeypatch)
     juju.config.update(options)
     juju.update_status(0)
     oldest_ms = (jobs.now_s - days * 24 * 3600) * 1000

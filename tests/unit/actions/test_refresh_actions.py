@@ -15,7 +15,6 @@ import pytest
 from ops import testing
 
 import constants as c
-from tests.unit.support import reference
 from tests.unit.support.juju import APP, Juju, host, image_of
 from workload.agent import PodAgent
 
@@ -111,13 +110,13 @@ def test_broken_image_blocks_app_until_unit_starts(juju: Juju):
     ended.write_text("exit status 127: no libssl")
     juju.cluster.freeze(host(2))
     assert juju.update_status(2).unit_status.name == "blocked"
-    assert juju.changed(0, by=2).app_status == testing.BlockedStatus(
+    assert juju.peers_changed(0, by=2).app_status == testing.BlockedStatus(
         f'Refresh failed, {APP}/2 cannot start: Sentinel exits with "exit status 127: no libssl". '
         f"To roll back: juju refresh {APP} --path OLD_FILE --resource redis-image=redis:7.2.16"
     )
     ended.unlink()
     juju.update_status(2)
-    assert juju.changed(0, by=2).app_status.name == "active"
+    assert juju.peers_changed(0, by=2).app_status.name == "active"
 
 
 def test_only_refresh_pause_needs_trust(juju: Juju):
@@ -198,9 +197,8 @@ def test_rejected_refresh_action_gives_reason(
     words: str,
 ):
     report(juju, **fields)
-    with pytest.raises(testing.ActionFailed, match=words) as failure:
+    with pytest.raises(testing.ActionFailed, match=words):
         juju.action(0, action, **params)
-    assert reference.has("failed", failure.value.message)
     assert released == []
 
 

@@ -17,7 +17,7 @@ from backups.request import Request
 from core.backups import name_at, time_of
 from core.restore_tests import Outcome, RestoreTest
 from tests.unit.support.juju import MODEL, Juju
-from tests.unit.support.stores import KEYS, NOW_S, S3, Jobs, relate
+from tests.unit.support.stores import KEYS, NOW_S, S3, FakeJobs, relate
 from workload import backup_process
 from workload.backup_process import JOB, TESTER
 
@@ -46,12 +46,12 @@ class FakeTester:
 
 
 @pytest.fixture
-def jobs(monkeypatch: pytest.MonkeyPatch) -> Jobs:
-    return Jobs(monkeypatch)
+def jobs(monkeypatch: pytest.MonkeyPatch) -> FakeJobs:
+    return FakeJobs(monkeypatch)
 
 
 @pytest.fixture
-def tester(juju: Juju, jobs: Jobs, monkeypatch: pytest.MonkeyPatch) -> FakeTester:
+def tester(juju: Juju, jobs: FakeJobs, monkeypatch: pytest.MonkeyPatch) -> FakeTester:
     """Set the schedule, which starts the first restore test."""
     made = FakeTester(monkeypatch)
     relate(juju, **S3, **KEYS)
@@ -64,7 +64,9 @@ def tester(juju: Juju, jobs: Jobs, monkeypatch: pytest.MonkeyPatch) -> FakeTeste
 def restore_metrics(juju: Juju) -> dict[str, float]:
     relate(juju, c.METRICS_RELATION, COLLECTOR)
     juju.update_status(juju.leader)
-    rules = json.loads(juju.related[COLLECTOR].told["alert_rules"])["groups"][-1]["rules"]
+    rules = json.loads(juju.related[COLLECTOR].local_app_data["alert_rules"])["groups"][-1][
+        "rules"
+    ]
     return {r["record"]: float(r["expr"][7:-1]) for r in rules if "restore" in r["record"]}
 
 
@@ -121,7 +123,7 @@ def test_killed_process_counts_as_failure(juju, tester):
 
 @pytest.mark.parametrize("job", ["schedule", "create-backup", "restore"])
 def test_backup_job_preempts_restore_test(juju, jobs, tester, job):
-    ends, jobs.ends = jobs.ends, None
+    ends, jobs.finish = jobs.finish, None
     if job == "schedule":
         juju.config["backup-schedule"] = "0 2 * * *"
     else:

@@ -21,14 +21,14 @@ from tests.unit.support.archives import (
     C,
     Store,
     back_up,
-    cut,
+    hour_segment,
     record,
     restorable_hours,
 )
 
 
 def test_full_buffer_blocks_until_segment_is_uploaded():
-    buffer, segments = Buffer(2), [Pending(cut(hour), "") for hour in range(3)]
+    buffer, segments = Buffer(2), [Pending(hour_segment(hour), "") for hour in range(3)]
     adding = threading.Thread(target=lambda: [*map(buffer.add, segments)], daemon=True)
     adding.start()
     adding.join(0.2)
@@ -45,7 +45,7 @@ def test_archiver_resumes_own_timeline():
     record(store, range(3))
     record(store, range(5), B, replace(ORIGIN, deployment="other"))
 
-    assert Uploader(store, ORIGIN).found == [cut(2).segment]
+    assert Uploader(store, ORIGIN).found == [hour_segment(2).segment]
 
 
 def test_gap_count_survives_archiver_restarts():
@@ -59,12 +59,12 @@ def test_gap_count_survives_archiver_restarts():
 def test_retried_upload_records_flush_once():
     store, flush = Store(), Flush("FLUSHALL", 150, 1)
     uploader = record(store, range(1))
-    store.changes = 1
+    store.writes_left = 1
     with pytest.raises(StoreError):
-        uploader.upload(cut(1, A, flush))
-    store.changes = 9
+        uploader.upload(hour_segment(1, A, flush))
+    store.writes_left = 9
 
-    uploader.upload(cut(1, A, flush))
+    uploader.upload(hour_segment(1, A, flush))
 
     assert archive.read_timelines(store)[0].flushes == (flush,)
 
@@ -75,8 +75,8 @@ def test_routine_flushes_do_not_evict_rare_ones():
     routine = [Flush("FLUSHDB", 150, n, database=5) for n in range(2 * MOST_FLUSHES)]
     uploader = record(store, range(0))
 
-    uploader.upload(cut(0, A, *accidents))
-    uploader.upload(cut(1, A, *routine))
+    uploader.upload(hour_segment(0, A, *accidents))
+    uploader.upload(hour_segment(1, A, *routine))
 
     assert archive.read_timelines(store)[0].flushes == (*accidents, *routine[2 - MOST_FLUSHES :])
 

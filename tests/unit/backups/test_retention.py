@@ -27,7 +27,7 @@ from tests.unit.support.archives import (
     C,
     Store,
     back_up,
-    cut,
+    hour_segment,
     record,
     restorable_hours,
     timeline_of,
@@ -103,11 +103,11 @@ def test_segments_expire_with_scheduled_backups_despite_manual_backup(kept):
 @pytest.mark.parametrize("changes", [0, 1, 20, 49, 50, 51, 52])
 def test_interrupted_cleanup_keeps_windows_valid_and_resumes(changes):
     store, _ = scheduled_store()
-    store.changes = changes
-    assert "it is away" in retain(store, 80, Retention(number=2))
+    store.writes_left = changes
+    assert "store unavailable" in retain(store, 80, Retention(number=2))
     assert restorable_hours(store) in ([(0, 80)], [(48, 80)])
 
-    store.changes = 999
+    store.writes_left = 999
     retain(store, 80, Retention(number=2))
     assert store.segment_count == 32
 
@@ -174,7 +174,7 @@ def test_cleanup_spares_other_applications_and_survives_next_upload():
     uploader = record(store, range(0))
 
     retain(store, 80, Retention(number=2))
-    uploader.upload(cut(80))
+    uploader.upload(hour_segment(80))
 
     assert restorable_hours(store) == [(48, 81)]
     assert store.segment_count == 33 + 3
@@ -211,14 +211,14 @@ class BusyStore(Store):
 @pytest.mark.timeout(3600)
 def test_segment_deletion_uses_bounded_memory(hours: int):
     store = BusyStore(hours)
-    before = store.changes
+    before = store.writes_left
     tracemalloc.start()
     try:
         assert retain(store, hours + 2, Retention(number=1)) == ""
         peak_mib = tracemalloc.get_traced_memory()[1] / 2**20
     finally:
         tracemalloc.stop()
-    print(f"{peak_mib:.1f} MiB for {before - store.changes} deletions")
+    print(f"{peak_mib:.1f} MiB for {before - store.writes_left} deletions")
     assert not store.busy and peak_mib < 12
 
 

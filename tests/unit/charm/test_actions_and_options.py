@@ -24,8 +24,8 @@ from tests.unit.support.whole_charm import (
     ACTIVE,
     READS,
     Deploy,
+    all_active,
     commands,
-    is_quiet,
     refuse,
     settle,
 )
@@ -53,7 +53,7 @@ def test_options_are_applied_live_and_written_to_redis_conf(juju: Juju):
         assert settings["maxmemory-policy"] == "allkeys-lru"
         lines = juju.file(number, c.REDIS, c.REDIS_CONF).splitlines()
         assert {"maxmemory 67108864", "maxmemory-policy allkeys-lru"} <= set(lines)
-    assert is_quiet(juju)
+    assert all_active(juju)
 
 
 def test_primary_name_is_fixed_after_first_start(deploy: Deploy):
@@ -65,7 +65,7 @@ def test_primary_name_is_fixed_after_first_start(deploy: Deploy):
     juju.config = {"primary-name": "primary"}
     juju.cluster.app = "primary"
     settle(juju)
-    assert is_quiet(juju)
+    assert all_active(juju)
 
     def names() -> set[str]:
         found = set()
@@ -73,7 +73,7 @@ def test_primary_name_is_fixed_after_first_start(deploy: Deploy):
             conf = juju.file(number, c.SENTINEL, c.SENTINEL_CONF)
             found |= set(re.findall(r"^sentinel monitor (\S+)", conf, re.MULTILINE))
             for container in (c.REDIS, c.SENTINEL):
-                found.add(juju.known(number, container)["masterName"])
+                found.add(juju.agent_config(number, container)["masterName"])
         return found
 
     assert names() == {"primary"}
@@ -96,7 +96,7 @@ def test_maxmemory_percentage_is_relative_to_container_limit(juju: Juju):
     assert juju.cluster.redises[host(0)].settings["maxmemory"] == str(MEMORY_BYTES * 60 // 100)
     for settings in configure(juju, maxmemory="25%"):
         assert int(settings["maxmemory"]) // percent == 25
-    assert is_quiet(juju)
+    assert all_active(juju)
 
 
 def test_percentage_without_memory_limit_warns_only_if_explicit(juju: Juju):
@@ -108,18 +108,18 @@ def test_percentage_without_memory_limit_warns_only_if_explicit(juju: Juju):
     assert {s["maxmemory"] for s in configure(juju, maxmemory="25%")} == {"0"}
     assert juju.update_status(0).app_status == testing.ActiveStatus(messages.NO_LIMIT)
     configure(juju, maxmemory="0")
-    assert is_quiet(juju)
+    assert all_active(juju)
 
 
 def test_pubsub_buffer_limit_keeps_other_classes(juju: Juju):
     for settings in configure(juju, client_output_buffer_limit_pubsub="64M 0 0"):
         shown = settings["client-output-buffer-limit"]
         assert shown == "normal 0 0 0 slave 9 8 60 pubsub 67108864 0 0"
-    assert is_quiet(juju)
+    assert all_active(juju)
 
 
 def test_manual_setting_is_reported_and_kept_until_option_changes(juju: Juju):
-    juju.remembers = True
+    juju.keeps_stored_state = True
     juju.update_status(1)
     own = juju.cluster.redises[host(1)].settings
     own["timeout"] = "77"
@@ -159,7 +159,7 @@ def test_more_databases_cause_rolling_restart_with_primary_last(juju: Juju):
             juju.cluster.advance(0.5)
     assert order == [1, 2, 0]
     assert juju.app_data["databases"] == "32" and not juju.app_data.get("restart")
-    assert is_quiet(juju)
+    assert all_active(juju)
 
 
 def test_reducing_databases_blocks_unit(juju: Juju):
@@ -168,7 +168,7 @@ def test_reducing_databases_blocks_unit(juju: Juju):
     assert isinstance(shown, testing.BlockedStatus)
     assert shown.message.startswith('databases cannot be "8": set it to 16 or more')
     juju.config = {}
-    assert is_quiet(juju)
+    assert all_active(juju)
 
 
 def test_invalid_option_keeps_last_valid_value(juju: Juju):
@@ -185,12 +185,12 @@ def test_invalid_option_keeps_last_valid_value(juju: Juju):
         assert shown.message.startswith('maxmemory cannot be "2X": set it to ')
         settings = juju.cluster.redises[host(number)].settings
         assert (settings["maxmemory"], settings["maxmemory-policy"]) == ("67108864", "allkeys-lru")
-        assert settings["timeout"] == "5", "the others are taken"
+        assert settings["timeout"] == "5", "valid options are still applied"
         lines = juju.file(number, c.REDIS, c.REDIS_CONF).splitlines()
         assert {"maxmemory 67108864", "maxmemory-policy allkeys-lru"} <= set(lines)
-        assert juju.known(number, c.REDIS)["persistence"] == "none"
+        assert juju.agent_config(number, c.REDIS)["persistence"] == "none"
     juju.config = good
-    assert is_quiet(juju)
+    assert all_active(juju)
 
 
 def test_new_application_uses_default_for_invalid_option(
@@ -201,7 +201,7 @@ def test_new_application_uses_default_for_invalid_option(
     juju.form()
     assert juju.cluster.redises[host(0)].settings["maxmemory-policy"] == "noeviction"
     juju.config = {}
-    assert is_quiet(juju)
+    assert all_active(juju)
 
 
 @pytest.mark.parametrize("value", [-1, 0, 5, 10**9])
@@ -221,7 +221,7 @@ def test_corrected_option_unblocks_unit(juju: Juju):
     juju.config = {"down-after": 5}
     juju.update_status(0)
     juju.config = {}
-    assert is_quiet(juju)
+    assert all_active(juju)
 
 
 # Actions
@@ -265,7 +265,7 @@ def test_check_service_reports_stopped_services(juju: Juju):
 
 def test_check_service_is_read_only(juju: Juju):
     juju.cluster.sentinels[host(0)].quorum = 1
-    juju.cluster.asked.clear()
+    juju.cluster.command_log.clear()
     juju.action(0, "check-service")
     assert commands(juju) <= READS
 
@@ -273,7 +273,7 @@ def test_check_service_is_read_only(juju: Juju):
 @pytest.mark.parametrize("number", [0, 1], ids=["leader", "another"])
 def test_status_action_lists_all_units_from_any_unit(juju: Juju, number: int):
     juju.cluster.kill(host(2))
-    juju.cluster.asked.clear()
+    juju.cluster.command_log.clear()
     results = juju.action(number, "status")
     assert results["primary"] == "redis-k8s/0"
     found = {row["unit"]: row for row in json.loads(results["json"])}

@@ -17,7 +17,7 @@ from core import acl, commands, passwords, rights
 from decisions import password_rotation
 from relations import valkey_client
 from tests.unit.support.juju import Juju, Related, host
-from tests.unit.support.node_users import EVERYWHERE, Nodes, content, settle
+from tests.unit.support.node_users import EVERYWHERE, FakeUsers, content, settle
 from workload import node_users
 
 PASSWORD = "a-long-password"
@@ -26,12 +26,12 @@ USER = "relation-21-a"
 
 
 @pytest.fixture
-def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Nodes:
-    juju.remembers = True
+def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
+    juju.keeps_stored_state = True
     json_module = commands.Module.of("ReJSON", 80000, ["json.get", "json.mget"])
     known = commands.Server(commands.EVERYWHERE | json_module.commands, (json_module,))
     monkeypatch.setattr(node_users, "known_commands", lambda *_: known)
-    return Nodes(juju, monkeypatch)
+    return FakeUsers(juju, monkeypatch)
 
 
 def set_users_option(juju: Juju, rules: str, name: str = "reports") -> testing.State:
@@ -52,21 +52,21 @@ def request(*entries: list[str]) -> dict[str, str]:
 
 def send_request(juju: Juju, *entries: list[str]) -> testing.State:
     if 21 not in juju.related:
-        juju.related[21] = Related("shop", {0: {}}, asks={})
-        juju.client(0, "created", 21)
-    juju.related[21].asks = request(*entries)
-    juju.client(0, "changed", 21)
+        juju.related[21] = Related("shop", {0: {}}, remote_app_data={})
+        juju.client_event(0, "created", 21)
+    juju.related[21].remote_app_data = request(*entries)
+    juju.client_event(0, "changed", 21)
     return settle(juju)
 
 
-def redis_rules(nodes: Nodes, user: str) -> set[str]:
+def redis_rules(nodes: FakeUsers, user: str) -> set[str]:
     return {nodes.rights[host(number), c.REDIS][user] for number in range(3)}
 
 
-def test_custom_users_are_created_updated_and_removed(juju: Juju, nodes: Nodes):
-    nodes.known[host(1), c.REDIS]["by-hand"] = {acl.digest("any")}
+def test_custom_users_are_created_updated_and_removed(juju: Juju, nodes: FakeUsers):
+    nodes.users[host(1), c.REDIS]["by-hand"] = {acl.digest("any")}
     assert set_users_option(juju, "~* +@read").app_status == testing.ActiveStatus()
-    assert nodes.having("reports") == EVERYWHERE
+    assert nodes.with_user("reports") == EVERYWHERE
     assert PASSWORD not in repr((juju.secret, juju.app_data, juju.file(1, c.REDIS, c.USERS_ACL)))
     set_users_option(juju, "~* +get")
     assert redis_rules(nodes, "reports") == {rights.on_nodes("~* +get")[c.REDIS]}
@@ -74,14 +74,14 @@ def test_custom_users_are_created_updated_and_removed(juju: Juju, nodes: Nodes):
     why = messages.WHY_UNKNOWN_COMMAND.format(rule="+gett")
     after = set_users_option(juju, "~* +gett", "other")
     assert after.app_status == testing.BlockedStatus(f"users: user other: {why}")
-    assert nodes.having("reports") == EVERYWHERE and not nodes.having("other")
+    assert nodes.with_user("reports") == EVERYWHERE and not nodes.with_user("other")
 
     del juju.config["users"]
     assert settle(juju).app_status == testing.ActiveStatus()
-    assert not nodes.having("reports") and nodes.having("by-hand")
+    assert not nodes.with_user("reports") and nodes.with_user("by-hand")
 
 
-def test_module_permissions_are_restored_after_restart(juju: Juju, nodes: Nodes):
+def test_module_permissions_are_restored_after_restart(juju: Juju, nodes: FakeUsers):
     set_users_option(juju, "~* +get +json.get")
     assert "json.get" not in juju.file(1, c.REDIS, c.USERS_ACL)
     assert juju.secret
@@ -91,7 +91,7 @@ def test_module_permissions_are_restored_after_restart(juju: Juju, nodes: Nodes)
     assert redis_rules(nodes, "reports") == {rights.on_nodes("~* +get +json.get")[c.REDIS]}
 
 
-def test_changed_request_updates_acl_and_keeps_password(juju: Juju, nodes: Nodes):
+def test_changed_request_updates_acl_and_keeps_password(juju: Juju, nodes: FakeUsers):
     assert send_request(juju).app_status == testing.ActiveStatus()
     assert redis_rules(nodes, USER) == {acl.rules("shop:*")[c.REDIS]}
     given = {each.label: content(each) for each in juju.client_secrets}
@@ -106,19 +106,19 @@ def test_changed_request_updates_acl_and_keeps_password(juju: Juju, nodes: Nodes
     assert {each.label: content(each) for each in juju.client_secrets} == given
 
 
-def test_module_command_that_bypasses_key_patterns_is_rejected(juju: Juju, nodes: Nodes):
+def test_module_command_that_bypasses_key_patterns_is_rejected(juju: Juju, nodes: FakeUsers):
     why = messages.WHY_NOT_REVIEWED.format(rule="+json.mget")
     assert why in send_request(juju, ["+json.mget"]).app_status.message
-    assert not nodes.having(USER)
+    assert not nodes.with_user(USER)
     after = set_users_option(juju, "~a:* +json.mget")
     assert after.app_status == testing.BlockedStatus(f"users: user reports: {why}")
     set_users_option(juju, "%R~* +json.mget")
-    assert nodes.having("reports") == EVERYWHERE
+    assert nodes.with_user("reports") == EVERYWHERE
 
 
-def test_request_with_unknown_command_gets_no_user(juju: Juju, nodes: Nodes):
+def test_request_with_unknown_command_gets_no_user(juju: Juju, nodes: FakeUsers):
     send_request(juju, ["+gett"])
-    assert not nodes.having(USER) and not juju.client_secrets
+    assert not nodes.with_user(USER) and not juju.client_secrets
 
 
 @pytest.mark.parametrize(

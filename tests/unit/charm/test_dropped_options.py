@@ -89,7 +89,9 @@ def chosen(juju: Juju, rollback: Rollback) -> Mapping[str, str]:
     """Set every option, and return the values in use."""
     defaults = rollback.options_in_use()
     juju.config = dict(NON_DEFAULTS)
-    juju.app_data[c.SETUP_KEY] = Setup(request(NON_DEFAULTS["modules"], NON_DEFAULTS["redis-conf"])).encode()
+    juju.app_data[c.SETUP_KEY] = Setup(
+        request(NON_DEFAULTS["modules"], NON_DEFAULTS["redis-conf"])
+    ).encode()
     found = rollback.options_in_use()
     assert [name for name in OPTIONS if found[name] == defaults[name]] == []
     return found
@@ -150,13 +152,15 @@ def test_recorded_redis_conf_round_trips():
 
 
 @pytest.mark.parametrize("number", [0, 1])
-def test_hooks_change_nothing_when_all_options_are_dropped(juju: Juju, rollback: Rollback, number: int):
+def test_hooks_change_nothing_when_all_options_are_dropped(
+    juju: Juju, rollback: Rollback, number: int
+):
     before = dict(juju.app_data)
     rollback.dropped = set(OPTIONS)
     for name in ("config_changed", "upgrade_charm", "update_status"):
         state = juju.run(number, lambda on, _, name=name: getattr(on, name)())
         assert state.unit_status.name == "active"
-    juju.changed(number, by=2)
+    juju.peers_changed(number, by=2)
     assert juju.app_data == before
     assert juju.stop(number).unit_status == testing.MaintenanceStatus("The pod is stopping")
 
@@ -186,9 +190,9 @@ def test_refresh_ignores_quorum_record_left_by_rollback(juju: Juju):
 
     def is_enforced() -> bool:
         juju.update_status(2)
-        return bool(juju.known(2, c.REDIS).get("failoverQuorum"))
+        return bool(juju.agent_config(2, c.REDIS).get("failoverQuorum"))
 
-    assert is_enforced(), "outside a refresh only the leader ends it"
+    assert is_enforced(), "outside a refresh, the recorded activation applies"
     juju.charms[2] = "a-later-one"
     assert not is_enforced()
     juju.config = {"failover-quorum": True}

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import json
-from pathlib import Path
 
 import pytest
 from ops import testing
@@ -18,8 +17,9 @@ from core.pod import ServiceView
 from decisions import tls_rollout
 from loop.collect import collect
 from model import certificates
+from tests.unit.support import manual
 from tests.unit.support.juju import DECLARED, Juju, Related
-from tests.unit.support.node_users import Nodes, content, settle
+from tests.unit.support.node_users import FakeUsers, content, settle
 from workload import node_users, pod_files
 
 SHARED = "loadbalancer-extra-annotations"
@@ -95,11 +95,9 @@ def test_missing_certificate_prevents_service_creation(juju: Juju, specs: list[d
     assert specs == [] and record(juju) == {}
 
 
-def test_services_wait_until_all_units_have_new_users(
-    juju: Juju, monkeypatch: pytest.MonkeyPatch
-):
-    juju.remembers = True
-    Nodes(juju, monkeypatch)
+def test_services_wait_until_all_units_have_new_users(juju: Juju, monkeypatch: pytest.MonkeyPatch):
+    juju.keeps_stored_state = True
+    FakeUsers(juju, monkeypatch)
     known = commands.Server(commands.EVERYWHERE, ())
     monkeypatch.setattr(node_users, "known_commands", lambda *_: known)
     line = "user reports on >a-long-password ~* +@read"
@@ -157,9 +155,7 @@ def store_as_released(juju: Juju) -> dict:
     [EXPOSED, {**EXPOSED, SHARED: "?!"}, {"expose-external": "flase"}],  # codespell:ignore
     ids=["valid", "invalid annotations", "invalid type"],
 )
-def test_refresh_keeps_existing_load_balancers(
-    juju: Juju, specs: list[dict], options: dict
-):
+def test_refresh_keeps_existing_load_balancers(juju: Juju, specs: list[dict], options: dict):
     stored = store_as_released(juju)
     configure(juju, options)
     assert [services(each) for each in specs] == [("LoadBalancer", INTERNAL, INTERNAL)]
@@ -196,7 +192,7 @@ def test_invalid_option_does_not_change_passwordless_access(
         assert juju.secret
         return passwords.parse(content(juju.secret)).is_open
 
-    Nodes(juju, monkeypatch)
+    FakeUsers(juju, monkeypatch)
     option = "applications-without-password"
     configure(juju, {option: "old"})
     juju.related[21] = Related("old", {0: {}})
@@ -206,8 +202,6 @@ def test_invalid_option_does_not_change_passwordless_access(
 
 
 def test_manual_sets_annotations_before_exposing():
-    guides = Path(__file__).parents[3] / "docs/how-to"
-    section = (guides / "add-users.md").read_text().split("## With data-integrator")[1]
-    assert "`external-endpoints`" in section.split("\n## ")[0]
-    guide = (guides / "expose.md").read_text()
-    assert guide.index(f"{SHARED}=") < guide.index("expose-external=loadbalancer")
+    annotate, expose = f"{SHARED}=", "expose-external=loadbalancer"
+    guides = [page for page in manual.PAGES if annotate in page and expose in page]
+    assert guides and all(page.index(annotate) < page.index(expose) for page in guides)

@@ -14,27 +14,27 @@ from core import acl, operator_users, passwords, rights, source
 from core.exposure import ExposureRecord
 from decisions import password_rotation
 from tests.unit.support.juju import Juju, host
-from tests.unit.support.node_users import Nodes, content, settle
+from tests.unit.support.node_users import FakeUsers, content, settle
 
 GET, REVOKE = "get-follower-credentials", "revoke-follower-credentials"
 
 
 @pytest.fixture
-def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Nodes:
-    juju.remembers = True
-    return Nodes(juju, monkeypatch)
+def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
+    juju.keeps_stored_state = True
+    return FakeUsers(juju, monkeypatch)
 
 
-def accepting(nodes: Nodes, password: str) -> set[tuple[str, str]]:
-    places = nodes.having(c.FOLLOWER_USER)
-    return {each for each in places if acl.digest(password) in nodes.known[each][c.FOLLOWER_USER]}
+def accepting(nodes: FakeUsers, password: str) -> set[tuple[str, str]]:
+    places = nodes.with_user(c.FOLLOWER_USER)
+    return {each for each in places if acl.digest(password) in nodes.users[each][c.FOLLOWER_USER]}
 
 
-def test_standby_user_is_created_rotated_and_revoked(juju: Juju, nodes: Nodes):
+def test_standby_user_is_created_rotated_and_revoked(juju: Juju, nodes: FakeUsers):
     each_redis = {(host(number), c.REDIS) for number in range(3)}
     assert juju.action(0, REVOKE) == {"revoked": "none"}
     settle(juju)
-    assert not nodes.having(c.FOLLOWER_USER)
+    assert not nodes.with_user(c.FOLLOWER_USER)
 
     first = dict(juju.action(0, GET))
     assert settle(juju).app_status == testing.ActiveStatus()
@@ -49,7 +49,7 @@ def test_standby_user_is_created_rotated_and_revoked(juju: Juju, nodes: Nodes):
 
     assert juju.action(0, REVOKE) == {"revoked": c.FOLLOWER_USER}
     assert settle(juju).app_status == testing.ActiveStatus()
-    assert not nodes.having(c.FOLLOWER_USER)
+    assert not nodes.with_user(c.FOLLOWER_USER)
     assert juju.secret and "follower-password" not in content(juju.secret)
 
 

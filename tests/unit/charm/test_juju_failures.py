@@ -40,8 +40,7 @@ def fails(tool: str) -> Any:
     return call
 
 
-def test_leader_uses_recorded_units_if_goal_state_fails(deploy: Deploy, monkeypatch):
-    juju = deploy(3).form()
+def test_leader_uses_recorded_units_if_goal_state_fails(juju: Juju, monkeypatch):
     before = dict(juju.app_data)
     monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
     juju.cluster.kill(host(2))
@@ -57,11 +56,10 @@ def test_goal_state_is_retried(juju: Juju, monkeypatch):
     assert len(peers.planned_units().staying) == 3
 
 
-def test_departing_primary_hands_over_without_goal_state(deploy: Deploy, monkeypatch):
-    juju = deploy(3).form()
+def test_departing_primary_hands_over_without_goal_state(juju: Juju, monkeypatch):
     monkeypatch.setattr(hookcmds, "goal_state", fails("goal-state"))
     with juju.cluster.writer() as writer:
-        juju.ended(0)
+        juju.depart_and_stop(0)
         assert not juju.cluster.redises[host(0)].running
     (successor,) = juju.cluster.primaries
     assert writer.acknowledged <= juju.cluster.keys(successor)
@@ -76,8 +74,7 @@ def test_bootstrap_waits_for_goal_state(deploy: Deploy, monkeypatch):
 
 
 @pytest.mark.parametrize("number", [0, 1])
-def test_unreadable_secret_is_not_regenerated(deploy: Deploy, monkeypatch, number):
-    juju = deploy(3).form()
+def test_unreadable_secret_is_not_regenerated(juju: Juju, monkeypatch, number):
     secret = juju.secret
     monkeypatch.setattr(ops.Model, "get_secret", fails("secret-get"))
     after = juju.update_status(number)
@@ -85,8 +82,7 @@ def test_unreadable_secret_is_not_regenerated(deploy: Deploy, monkeypatch, numbe
     assert after.unit_status == ops.WaitingStatus(messages.NO_PASSWORDS)
 
 
-def test_missing_secret_is_not_regenerated(deploy: Deploy, monkeypatch):
-    juju = deploy(3).form()
+def test_missing_secret_is_not_regenerated(juju: Juju, monkeypatch):
 
     def missing(*_: Any, **__: Any) -> Any:
         raise ops.SecretNotFoundError("not found") from failure("secret-get").__cause__
@@ -128,8 +124,7 @@ def test_repeated_secret_remove_removes_revision_once(deploy: Deploy, monkeypatc
     assert removed == [1]
 
 
-def test_unrecorded_unit_checks_whether_it_is_departing(deploy: Deploy):
-    juju = deploy(3).form()
+def test_unrecorded_unit_checks_whether_it_is_departing(juju: Juju):
     juju.app_data["units"] = f"{host(0)} {host(1)}"
     juju.dying = {2}
     assert juju.update_status(2).unit_status == ops.MaintenanceStatus(messages.LEAVING)

@@ -13,7 +13,7 @@ from ops import testing
 import constants as c
 import messages
 from tests.unit.support.juju import PASSWORDS, Juju, host
-from tests.unit.support.whole_charm import ACTIVE, READS, Deploy, commands, is_quiet, settle
+from tests.unit.support.whole_charm import ACTIVE, READS, Deploy, all_active, commands, settle
 
 # Bootstrap
 
@@ -33,7 +33,7 @@ def test_unit_waits_for_peer_relation(deploy: Deploy):
 @pytest.mark.parametrize("event", [lambda on, _: on.install(), lambda on, _: on.upgrade_charm()])
 def test_install_and_upgrade_open_ports(deploy: Deploy, event):
     juju = deploy(1)
-    juju.begin(0)
+    juju.first_hook(0)
     after = juju.run(0, event)
     wanted = {c.REDIS_PORT, c.SENTINEL_PORT, c.EXPORTER_PORT}
     assert after.opened_ports == {testing.TCPPort(port) for port in wanted}
@@ -41,20 +41,20 @@ def test_install_and_upgrade_open_ports(deploy: Deploy, event):
 
 def test_first_leader_hook_creates_passwords_and_records_primary(deploy: Deploy):
     juju = deploy(3)
-    juju.begin(0)
+    juju.first_hook(0)
     assert juju.app_data["leader-host"] == host(0)
     assert juju.secret is not None
     content = juju.secret.latest_content or juju.secret.tracked_content
     assert set(content) == {*PASSWORDS, "seal", "serial", "next", "previous"}
     # No service starts before Juju has committed the secret and the databag.
     assert juju.services(0, c.REDIS) == set()
-    assert juju.asked_again is False
+    assert juju.requeued is False
 
 
 def test_second_leader_hook_starts_services(deploy: Deploy):
     juju = deploy(3)
-    juju.begin(0)
-    juju.begin(0)
+    juju.first_hook(0)
+    juju.first_hook(0)
     assert c.REDIS in juju.services(0, c.REDIS)
     assert c.SENTINEL in juju.services(0, c.SENTINEL)
     assert juju.path(0, c.REDIS, c.EMPTY_PRIMARY_PERMIT).exists()
@@ -62,7 +62,7 @@ def test_second_leader_hook_starts_services(deploy: Deploy):
 
 def test_non_leader_waits_for_primary(deploy: Deploy):
     juju = deploy(3)
-    assert juju.begin(1).unit_status == testing.WaitingStatus(messages.NO_PRIMARY)
+    assert juju.first_hook(1).unit_status == testing.WaitingStatus(messages.NO_PRIMARY)
     assert juju.services(1, c.REDIS) == set()
 
 
@@ -89,11 +89,11 @@ def test_legacy_passwords_move_from_databag_to_secret(deploy: Deploy):
         "sentinel-password": "old-sentinel",
         "leader-host": host(0),
     }
-    juju.begin(0)
+    juju.first_hook(0)
     # A unit on the legacy charm would generate new passwords if the databag had none.
     assert juju.app_data["redis-password"] == "old-admin"
     juju.unit_data[0]["credentials-serial"] = "1"
-    juju.begin(0)
+    juju.first_hook(0)
     assert "redis-password" not in juju.app_data
     assert "sentinel-password" not in juju.app_data
     results = juju.action(0, "get-initial-admin-password")
@@ -107,7 +107,7 @@ def test_units_derive_same_password_for_new_system_user(juju: Juju):
     del content["exporter-password"]
     juju.secret = testing.Secret(content, label="credentials", owner="app")
     for unit in range(3):
-        juju.begin(unit)
+        juju.first_hook(unit)
     lines = [juju.file(unit, c.REDIS, c.USERS_ACL).splitlines() for unit in range(3)]
     found = {line for text in lines for line in text if line.startswith("user exporter on #")}
     assert len(found) == 1
@@ -117,8 +117,8 @@ def test_unit_waits_for_pebble(deploy: Deploy):
     juju = deploy(1)
     juju.set_container(0, c.REDIS, can_connect=False)
     juju.set_container(0, c.SENTINEL, can_connect=False)
-    juju.begin(0)
-    assert juju.begin(0).unit_status == testing.WaitingStatus(
+    juju.first_hook(0)
+    assert juju.first_hook(0).unit_status == testing.WaitingStatus(
         "Waiting for Kubernetes to start container redis and container sentinel"
     )
 
@@ -126,7 +126,7 @@ def test_unit_waits_for_pebble(deploy: Deploy):
 def test_redis_starts_before_juju_lists_storage(deploy: Deploy):
     """Kubernetes starts no container before its volume is mounted."""
     juju = deploy(1)
-    juju.begin(0)
+    juju.first_hook(0)
     juju.run(0, lambda on, _: on.update_status(), storages=set())
     assert c.REDIS in juju.services(0, c.REDIS)
 
@@ -135,8 +135,8 @@ def test_redis_starts_before_juju_lists_storage(deploy: Deploy):
 
 
 def test_steady_state_hooks_change_nothing(juju: Juju):
-    assert is_quiet(juju)
-    juju.cluster.asked.clear()
+    assert all_active(juju)
+    juju.cluster.command_log.clear()
     before = dict(juju.app_data)
     assert juju.update_status(0).app_status == ACTIVE
     for number in (1, 2):
@@ -150,15 +150,15 @@ def test_workload_version_is_redis_version(juju: Juju):
 
 
 def test_non_leader_queries_only_itself_and_primary(juju: Juju):
-    juju.cluster.asked.clear()
+    juju.cluster.command_log.clear()
     juju.update_status(2)
-    assert {asked for asked, _, _ in juju.cluster.asked} == {host(0), host(2)}
+    assert {asked for asked, _, _ in juju.cluster.command_log} == {host(0), host(2)}
 
 
 def test_leader_queries_all_units(juju: Juju):
-    juju.cluster.asked.clear()
+    juju.cluster.command_log.clear()
     juju.update_status(0)
-    assert {asked for asked, _, _ in juju.cluster.asked} == {host(n) for n in range(3)}
+    assert {asked for asked, _, _ in juju.cluster.command_log} == {host(n) for n in range(3)}
 
 
 # Secrets

@@ -18,7 +18,7 @@ from decisions.failover import LEAVE_PATIENCE_S
 from errors import RefusedError
 from loop import status
 from tests.unit.support.juju import DOWN_AFTER_MS, Juju, host
-from tests.unit.support.whole_charm import ACTIVE, Deploy, is_quiet, refuse, settle
+from tests.unit.support.whole_charm import ACTIVE, Deploy, all_active, refuse, settle
 from workload.agent import PodAgent
 
 # redis-peers-relation-changed
@@ -29,27 +29,27 @@ def fail_over(juju: Juju) -> str:
     cluster = juju.cluster
     old = cluster.primary
     cluster.kill(old, "redis")
-    cluster.eventually(lambda: old not in cluster.named, "the Sentinels name another")
+    cluster.eventually(lambda: old not in cluster.named, "the failover completes")
     cluster.start_redis(old)
     cluster.settle()
     return cluster.primary
 
 
 def test_healthy_primary_stays_recorded(juju: Juju):
-    juju.changed(0, by=1)
+    juju.peers_changed(0, by=1)
     assert juju.app_data["leader-host"] == host(0)
 
 
 def test_leader_records_primary_after_failover(juju: Juju):
     new = fail_over(juju)
     assert new != host(0)
-    juju.changed(0, by=1)
+    juju.peers_changed(0, by=1)
     assert juju.app_data["leader-host"] == new
 
 
 def test_non_leader_does_not_record_primary(juju: Juju):
     fail_over(juju)
-    juju.changed(1, by=2)
+    juju.peers_changed(1, by=2)
     assert juju.app_data["leader-host"] == host(0)
 
 
@@ -57,7 +57,7 @@ def test_recorded_primary_stays_while_sentinels_are_down(juju: Juju):
     fail_over(juju)
     for number in range(3):
         juju.cluster.kill(host(number), "sentinel")
-    after = juju.changed(0, by=1)
+    after = juju.peers_changed(0, by=1)
     assert juju.app_data["leader-host"] == host(0)
     assert after.unit_status != ACTIVE
 
@@ -70,28 +70,28 @@ def lose_the_majority(juju: Juju) -> None:
 
 def test_lost_majority_sets_waiting_and_requeues(juju: Juju):
     lose_the_majority(juju)
-    after = juju.changed(0, by=1)
+    after = juju.peers_changed(0, by=1)
     no_majority = testing.WaitingStatus(
         "Waiting for majority: 1 of 3 Sentinels answer, 2 are needed; "
         "no answer from redis-k8s/1, redis-k8s/2"
     )
     assert after.unit_status == after.app_status == no_majority
-    assert juju.asked_again
+    assert juju.requeued
 
 
 def test_units_are_active_when_majority_returns(juju: Juju):
     lose_the_majority(juju)
-    juju.changed(0, by=1)
+    juju.peers_changed(0, by=1)
     for number in (1, 2):
         juju.cluster.start(host(number))
     juju.cluster.settle()
-    assert is_quiet(juju)
+    assert all_active(juju)
 
 
 def test_quorum_is_set_on_every_sentinel(juju: Juju):
     for sentinel in juju.cluster.sentinels.values():
         sentinel.quorum = 1
-    assert juju.changed(0, by=1).unit_status == ACTIVE
+    assert juju.peers_changed(0, by=1).unit_status == ACTIVE
     assert [s.quorum for s in juju.cluster.sentinels.values()] == [2, 2, 2]
 
 
@@ -100,7 +100,7 @@ def test_unreachable_sentinel_does_not_block_quorum_update(juju: Juju, caplog):
     for sentinel in juju.cluster.sentinels.values():
         sentinel.quorum = 1
     juju.cluster.kill(host(2), "sentinel")
-    juju.changed(0, by=1)
+    juju.peers_changed(0, by=1)
     assert [s.quorum for s in juju.cluster.sentinels.values()] == [2, 2, 1]
     assert f"{host(2)}:26379 does not answer" in caplog.text
 
@@ -140,8 +140,7 @@ def test_replica_removal_resets_sentinels_and_lowers_quorum(deploy: Deploy):
 
 
 @pytest.mark.parametrize("leader", [0, 1])
-def test_departing_primary_hands_over_without_losing_writes(deploy: Deploy, leader):
-    juju = deploy(3).form()
+def test_departing_primary_hands_over_without_losing_writes(juju: Juju, leader):
     juju.leader = leader
     with juju.cluster.writer() as writer:
         juju.dying = {0}
@@ -171,8 +170,7 @@ def test_removing_several_units_with_primary_loses_no_writes(deploy: Deploy):
     assert {s.quorum for s in juju.cluster.sentinels.values()} == {2}
 
 
-def test_removal_stops_services_and_deletes_sentinel_state(deploy: Deploy):
-    juju = deploy(3).form()
+def test_removal_stops_services_and_deletes_sentinel_state(juju: Juju):
     juju.dying = {2}
     juju.departed(2, 2)
     juju.stop(2)
@@ -196,15 +194,17 @@ def call_later(juju: Juju, seconds: float, callback: Callable[[], None]) -> None
 
     def on_tick() -> None:
         if juju.cluster.now >= due:
-            juju.cluster.hooks.remove(on_tick)
+            juju.cluster.tick_callbacks.remove(on_tick)
             callback()
 
-    juju.cluster.hooks.append(on_tick)
+    juju.cluster.tick_callbacks.append(on_tick)
 
 
-@pytest.mark.parametrize("goes", [Juju.stop, Juju.ended])
+@pytest.mark.parametrize("remove_unit", [Juju.stop, Juju.depart_and_stop])
 def test_departing_primary_waits_for_replica_to_sync(
-    deploy: Deploy, monkeypatch: pytest.MonkeyPatch, goes: Callable[[Juju, int], testing.State]
+    deploy: Deploy,
+    monkeypatch: pytest.MonkeyPatch,
+    remove_unit: Callable[[Juju, int], testing.State],
 ):
     juju = departing_without_replica(deploy)
     shown = []
@@ -220,7 +220,7 @@ def test_departing_primary_waits_for_replica_to_sync(
     call_later(juju, 100, restart_replica)
     began = juju.cluster.now
     with juju.cluster.writer() as writer:
-        goes(juju, 0)
+        remove_unit(juju, 0)
         assert juju.cluster.redises[host(1)].primary is None
         juju.cluster.hosts = (host(1),)
         writer.go_on()
@@ -310,7 +310,7 @@ def test_failover_in_progress_sets_waiting_and_requeues(juju: Juju):
     assert after.unit_status == testing.WaitingStatus(
         "Failover in progress: another unit is taking over from redis-k8s/0"
     )
-    assert juju.asked_again
+    assert juju.requeued
 
 
 def test_rejected_handover_blocks_with_reason(juju: Juju):

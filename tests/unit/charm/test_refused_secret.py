@@ -13,7 +13,7 @@ from ops import testing
 
 from tests.unit.support.client_charm import relate
 from tests.unit.support.juju import Juju
-from tests.unit.support.node_users import EVERYWHERE, Nodes, settle
+from tests.unit.support.node_users import EVERYWHERE, FakeUsers, settle
 
 TOO_LARGE = 'secret content for key "seal" too large: 8196 bytes'
 SHOWN = ops.BlockedStatus(f"Juju rejected a secret: {TOO_LARGE}")
@@ -23,26 +23,22 @@ def refuse(*_: Any, **__: Any) -> None:
     raise ops.ModelError(f"ERROR {TOO_LARGE}\n")
 
 
-def test_oversized_secret_blocks_until_accepted(
-    juju: Juju, monkeypatch: pytest.MonkeyPatch
-):
-    juju.remembers = True
-    nodes = Nodes(juju, monkeypatch)
+def test_oversized_secret_blocks_until_accepted(juju: Juju, monkeypatch: pytest.MonkeyPatch):
+    juju.keeps_stored_state = True
+    nodes = FakeUsers(juju, monkeypatch)
     with monkeypatch.context() as patch:
         patch.setattr(ops.Secret, "set_content", refuse)
         relate(juju)
         after = juju.run(0, lambda on, _: on.config_changed())
         assert after.unit_status == SHOWN
-        assert nodes.having("relation-11") == set()
+        assert nodes.with_user("relation-11") == set()
     settle(juju)
-    assert nodes.having("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == EVERYWHERE
     after = juju.run(0, lambda on, _: on.config_changed())
     assert after.unit_status == ops.ActiveStatus()
 
 
-def test_rotation_fails_if_juju_rejects_secret(
-    juju: Juju, monkeypatch: pytest.MonkeyPatch
-):
+def test_rotation_fails_if_juju_rejects_secret(juju: Juju, monkeypatch: pytest.MonkeyPatch):
     before = juju.secret
     monkeypatch.setattr(ops.Secret, "set_content", refuse)
     with pytest.raises(testing.ActionFailed, match="rejected a secret"):

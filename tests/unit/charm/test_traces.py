@@ -27,13 +27,13 @@ with pytest.MonkeyPatch.context() as patch, tempfile.TemporaryDirectory() as fol
     def created(on, state):
         return on.relation_created(state.get_relation(77))
     after = juju.run(0, created, relations={{*juju.state(0).relations, relation}})
-    # Its quorum is wrong, so there is a step.
+    # A wrong quorum makes the hook execute a step.
     juju.cluster.sentinels[next(iter(juju.cluster.sentinels))].quorum = 3
     juju.run(0, lambda on, _: on.config_changed())
     spans = juju.context(0).trace_data
     text = " ".join(str(dict(span.attributes)) for span in spans)
     print(json.dumps({{
-        "told": dict(after.get_relation(77).local_app_data),
+        "databag": dict(after.get_relation(77).local_app_data),
         "spans": {{span.name: span.parent and span.parent.span_id for span in spans}},
         "ids": {{span.context.span_id: span.name for span in spans}},
         "secrets": [each for each in PASSWORDS.values() if each in text],
@@ -42,7 +42,7 @@ with pytest.MonkeyPatch.context() as patch, tempfile.TemporaryDirectory() as fol
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
     output = json.loads(done.stdout)
-    assert output["told"] == {"receivers": '["otlp_http"]'}
+    assert output["databag"] == {"receivers": '["otlp_http"]'}
     names = {name: output["ids"].get(str(parent)) for name, parent in output["spans"].items()}
     assert {"look", "plan", "apply"} <= names.keys()
     assert names["SetQuorum"] == "apply"

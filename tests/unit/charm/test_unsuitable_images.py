@@ -33,7 +33,7 @@ def fresh_pod() -> ClusterState:
     return replace(at_rest(), redis={}, sentinels={}).with_pod(redis=NEW, sentinel=NEW)
 
 
-def of_unit(state: ClusterState) -> ops.StatusBase:
+def unit_status(state: ClusterState) -> ops.StatusBase:
     return ops.StatusBase._get_highest_priority(list(status.unit_statuses(state)))
 
 
@@ -85,7 +85,7 @@ def test_foreign_server_on_redis_port_gets_no_passwords():
 
 def test_status_names_missing_programs_and_container():
     lacking = ContainerView(ready=True, image=Image(missing=("awk", "redis-cli or valkey-cli")))
-    shown = of_unit(at_rest().with_pod(redis=lacking))
+    shown = unit_status(at_rest().with_pod(redis=lacking))
     assert shown == ops.BlockedStatus(
         "The image of container redis has no awk; no redis-cli or valkey-cli:"
         " attach a different redis-image"
@@ -127,7 +127,7 @@ def test_valkey_image_uses_valkey_binary_and_user(deploy: Deploy):
     after = run(juju)
     assert after.unit_status == ops.ActiveStatus()
     for name in (c.REDIS, c.SENTINEL):
-        assert juju.known(0, name)["server"] == "valkey-server"
+        assert juju.agent_config(0, name)["server"] == "valkey-server"
         services = after.get_container(name).plan.services
         by_root = {c.NAMES_SERVICE, c.SERVICE_KEEPER, c.WAKE_SERVICE, c.LINGER_SERVICE}
         users = {n: (s.user, s.group) for n, s in services.items() if n not in by_root}

@@ -46,11 +46,11 @@ def test_sentinel_conf_of_other_application_is_replaced(juju: Juju):
 
 
 @pytest.mark.parametrize(
-    "harm",
+    "fault",
     [
         lambda cluster: cluster.kill(host(2)),
         lambda cluster: cluster.freeze(host(2)),
-        lambda cluster: cluster.cut.add(host(2)),
+        lambda cluster: cluster.partitioned.add(host(2)),
         lambda cluster: cluster.unresolvable.add(host(2)),
         lambda cluster: cluster.passwords.update(
             {("redis", host(2)): "changed", ("sentinel", host(2)): "changed"}
@@ -59,11 +59,11 @@ def test_sentinel_conf_of_other_application_is_replaced(juju: Juju):
     ],
     ids=["dead", "frozen", "cut off", "no such name", "wrong password", "loading"],
 )
-def test_faulty_peer_does_not_fail_hooks(juju: Juju, harm):
-    harm(juju.cluster)
+def test_faulty_peer_does_not_fail_hooks(juju: Juju, fault):
+    fault(juju.cluster)
     for number in range(3):
         juju.update_status(number)
-        juju.changed(number, by=(number + 1) % 3)
+        juju.peers_changed(number, by=(number + 1) % 3)
     assert juju.cluster.primaries == [host(0)]
     assert juju.app_data["leader-host"] == host(0)
 

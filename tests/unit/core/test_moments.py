@@ -12,7 +12,7 @@ NOON = "2026-07-20T12:30:00.000Z"
 
 
 @pytest.mark.parametrize(
-    ("typed", "meant"),
+    ("typed", "expected"),
     [
         ("2026-07-20 12:30:00", NOON),
         ("2026-07-20T12:30:00Z", NOON),
@@ -33,10 +33,10 @@ NOON = "2026-07-20T12:30:00.000Z"
         ("2026-07-20 14:30:00.999999999+02:00", "2026-07-20T12:30:00.999Z"),
     ],
 )
-def test_common_formats_are_parsed(typed: str, meant: str):
+def test_common_formats_are_parsed(typed: str, expected: str):
     time_ms = parse_ms(plain(typed))
-    assert text_of(time_ms) == meant
-    assert parse_ms(meant) == time_ms
+    assert text_of(time_ms) == expected
+    assert parse_ms(expected) == time_ms
 
 
 def test_result_is_epoch_milliseconds():

@@ -65,7 +65,7 @@ def test_every_option_is_validated():
 
 
 @pytest.mark.parametrize(
-    ("option", "typed", "taken"),
+    ("option", "typed", "expected"),
     [
         ("maxmemory", "0", "0"),
         ("maxmemory", "4M", "4194304"),
@@ -106,14 +106,14 @@ def test_every_option_is_validated():
         ("certificate-extra-sans", "[2001:DB8:0::1]", "2001:db8::1"),
     ],
 )
-def test_value_is_normalised(option: str, typed: str, taken: str):
+def test_value_is_normalised(option: str, typed: str, expected: str):
     accepted, problem = options.accept({**DEFAULTS, option: typed})
-    assert (accepted[option], problem) == (taken, None)
-    assert options.accept(accepted)[0] == accepted, "what is recorded is read again"
+    assert (accepted[option], problem) == (expected, None)
+    assert options.accept(accepted)[0] == accepted, "recorded values must parse unchanged"
 
 
 @pytest.mark.parametrize(
-    ("option", "value", "setting", "taken"),
+    ("option", "value", "setting", "expected"),
     [
         ("maxmemory", "2G", "maxmemory", "2147483648"),
         ("persistence", "durable", "appendfsync", "always"),
@@ -127,8 +127,8 @@ def test_value_is_normalised(option: str, typed: str, taken: str):
         ),
     ],
 )
-def test_option_maps_to_redis_setting(option: str, value: str, setting: str, taken: str):
-    assert dict(config(**{option: value}).settings) == {**REDIS, setting: taken}
+def test_option_maps_to_redis_setting(option: str, value: str, setting: str, expected: str):
+    assert dict(config(**{option: value}).settings) == {**REDIS, setting: expected}
 
 
 WRONG = [
@@ -204,7 +204,7 @@ def test_primary_name_is_immutable():
     assert named("", None) == ("", None)
     assert named("primary", None) == named(" primary ", None) == ("primary", None)
     for wrong in ("my primary", "größe", "a;b", ".a", "a" * 101):
-        assert named(wrong, None) == (None, None), "nothing starts by a name that cannot be mended"
+        assert named(wrong, None) == (None, None), "an invalid name must prevent bootstrap"
         problem = options.accept({**DEFAULTS, "primary-name": wrong}, DEFAULTS)[1]
         assert problem and problem.startswith(
             f'primary-name cannot be "{wrong}": set it to letters'

@@ -26,13 +26,13 @@ SHOP = period("shop", 50, 900, application="shop")
 ALL = [NEW, SHOP, OLD]
 
 
-def chosen(periods, time_ms, **wished) -> tuple[str, int]:
-    point = choose(periods, Target(time_ms, "app", "prod", **wished))
+def chosen(periods, time_ms, **selectors) -> tuple[str, int]:
+    point = choose(periods, Target(time_ms, "app", "prod", **selectors))
     return point.base.name, point.time_ms
 
 
 @pytest.mark.parametrize(
-    ("time_ms", "wished", "expected"),
+    ("time_ms", "selectors", "expected"),
     [
         (100, {}, ("old-100", 100)),
         (149, {}, ("old-100", 149)),
@@ -45,12 +45,12 @@ def chosen(periods, time_ms, **wished) -> tuple[str, int]:
         (250, {"base": "shop-50"}, ("shop-50", 250)),
     ],
 )
-def test_newest_base_before_target_is_chosen(time_ms, wished, expected):
-    assert chosen(ALL, time_ms, **wished) == expected
+def test_newest_base_before_target_is_chosen(time_ms, selectors, expected):
+    assert chosen(ALL, time_ms, **selectors) == expected
 
 
 @pytest.mark.parametrize(
-    ("time_ms", "wished", "reason"),
+    ("time_ms", "selectors", "reason"),
     [
         (99, {}, messages.BEFORE_PERIODS.format(first=text_of(100))),
         (201, {}, messages.IN_GAP.format(last=text_of(200), first=text_of(300))),
@@ -61,11 +61,9 @@ def test_newest_base_before_target_is_chosen(time_ms, wished, expected):
         (120, {"timeline": "other"}, messages.NO_SUCH_TIMELINE),
     ],
 )
-def test_target_outside_own_windows_is_rejected(
-    time_ms, wished, reason
-):
+def test_target_outside_own_windows_is_rejected(time_ms, selectors, reason):
     with pytest.raises(NoPointError) as refused:
-        chosen(ALL, time_ms, **wished)
+        chosen(ALL, time_ms, **selectors)
     assert str(refused.value) == reason
 
 

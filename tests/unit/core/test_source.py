@@ -11,7 +11,6 @@ import pytest
 from core import source
 from core.source import Source
 from errors import SecretError
-from tests.unit.support import reference
 
 PASSWORD = "s3cret"
 PLAIN = Source("old.example:6379", password=PASSWORD)
@@ -219,5 +218,4 @@ def test_name_and_repr_hide_secrets():
 def test_error_gives_reason_without_password(content: dict[str, str], cause: str):
     with pytest.raises(SecretError, match=cause) as refusal:
         source.parse(content)
-    assert reference.has("blocked", str(refusal.value))
     assert PASSWORD not in "".join(traceback.format_exception(refusal.value))

@@ -26,7 +26,7 @@ from decisions.client_access import (
 )
 from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from loop import status
-from tests.unit.support.related_apps import HOSTS, Application, go_on, told
+from tests.unit.support.application import HOSTS, Application
 from tests.unit.support.states import (
     APP,
     CREDENTIALS,
@@ -194,14 +194,18 @@ def test_users_are_created_early_for_relations_without_units():
 
 
 def test_one_unit_with_secret_support_is_enough():
-    mixed = Client(1, "shop", can={"shop/0": False, "shop/1": True}, unit_data=UNIT_DATA, app_data=APP_DATA)
+    mixed = Client(
+        1, "shop", can={"shop/0": False, "shop/1": True}, unit_data=UNIT_DATA, app_data=APP_DATA
+    )
     assert list(client_access.leader_steps(related(mixed, credentials=CREDENTIALS))) == [
         ChangeRelationUsers((RELATION_USER,))
     ]
 
 
 def test_user_changes_are_batched():
-    clients = [Client(n, f"app{n}", can={f"app{n}/0": True}, unit_data=UNIT_DATA) for n in range(2, 12)]
+    clients = [
+        Client(n, f"app{n}", can={f"app{n}/0": True}, unit_data=UNIT_DATA) for n in range(2, 12)
+    ]
     steps = list(client_access.leader_steps(related(*clients)))
     (change,) = [step for step in steps if isinstance(step, ChangeRelationUsers)]
     assert [user.name for user in change.new] == [f"relation-{n}" for n in range(2, 12)]
@@ -374,7 +378,7 @@ def test_passwordless_access_closes_when_unneeded(clients, open_to):
     assert change.anonymous == AnonymousAccess("", since=0)
 
 
-def before(*clients: Client, was_open: bool = True, kept: tuple[int, ...] = (), **changes):
+def from_legacy(*clients: Client, was_open: bool = True, kept: tuple[int, ...] = (), **changes):
     """Return the state after a refresh from the legacy charm with passwords disabled."""
     state = related(*clients, credentials=changes.pop("credentials", CREDENTIALS), **changes)
     view = replace(state.clients, was_open=was_open, kept_open=frozenset(kept))
@@ -383,19 +387,19 @@ def before(*clients: Client, was_open: bool = True, kept: tuple[int, ...] = (), 
 
 def test_legacy_clients_keep_passwordless_access():
     opens = ChangeRelationUsers(anonymous=AnonymousAccess(acl.ON_REDIS, since=0))
-    state = before(OLD).with_passwords(are_in_databag=True)
+    state = from_legacy(OLD).with_passwords(are_in_databag=True)
     # The peer data stays unchanged while units of the legacy charm may read it.
     assert list(client_access.leader_steps(state)) == [opens]
-    assert list(client_access.leader_steps(before(OLD))) == [
+    assert list(client_access.leader_steps(from_legacy(OLD))) == [
         SetAppData(c.OPEN_KEY, "2"),
         SetAppData(c.CLOSED_KEY, ""),
         opens,
     ]
-    assert list(client_access.leader_steps(before(OLD, was_open=False, kept=(2,)))) == [opens]
+    assert list(client_access.leader_steps(from_legacy(OLD, was_open=False, kept=(2,)))) == [opens]
     opened = password_rotation.with_relation_users(
         CREDENTIALS, {}, (), AnonymousAccess(acl.ON_REDIS, 0)
     )
-    state = before(OLD, was_open=False, kept=(2,), credentials=opened)
+    state = from_legacy(OLD, was_open=False, kept=(2,), credentials=opened)
     assert plan.next_steps(state) == ()
     (shown,) = status.app_statuses(state)
     assert (shown.name, shown.message) == ("active", messages.OPEN_STILL.format(apps="old"))
@@ -403,23 +407,25 @@ def test_legacy_clients_keep_passwordless_access():
 
 def test_new_relation_does_not_inherit_passwordless_access():
     later = replace(OLD, id=3, app="later")
-    state = before(OLD, later, was_open=False, kept=(2,))
+    state = from_legacy(OLD, later, was_open=False, kept=(2,))
     assert client_access.let_in(state) == ("old",) and client_access.refused(state) == ("later",)
 
 
 @pytest.mark.parametrize("was_open", [True, False])
 @pytest.mark.parametrize(("chosen", "let_in"), [("old", ("old",)), ("none", ())])
-def test_option_overrides_legacy_passwordless_access(chosen: str, let_in: tuple[str, ...], was_open: bool):
-    state = before(OLD, was_open=was_open, kept=(2,), open_to=frozenset({chosen}))
+def test_option_overrides_legacy_passwordless_access(
+    chosen: str, let_in: tuple[str, ...], was_open: bool
+):
+    state = from_legacy(OLD, was_open=was_open, kept=(2,), open_to=frozenset({chosen}))
     assert client_access.let_in(state) == let_in
     assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(state)
 
 
 def test_ended_relation_is_dropped_from_open_list():
     assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(
-        before(was_open=False, kept=(2,))
+        from_legacy(was_open=False, kept=(2,))
     )
-    assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(before())
+    assert SetAppData(c.OPEN_KEY, "") in client_access.leader_steps(from_legacy())
 
 
 def test_passwordless_client_is_rejected_with_tls():
@@ -451,34 +457,47 @@ def test_admin_user_stays_separate_once_default_was_opened():
 # Simulations with random hook order and failures
 
 
+def databag(app: Application, number: int) -> dict[str, str]:
+    return app.juju.redis_relations[number].app_data
+
+
+def passwords_in_use(app: Application) -> dict[int, str]:
+    relations = app.juju.redis_relations
+    return {n: each.password_in_use for n, each in relations.items() if each.password_in_use}
+
+
+def is_passwordless(app: Application, host: str) -> bool:
+    return NO_PASSWORD in app.units[host].nodes[c.REDIS].accepted["default"]
+
+
 @pytest.mark.parametrize("seed", range(40))
 def test_ten_relations_are_added_and_removed_despite_hook_failures(seed: int):
     rng = random.Random(seed)
-    app = Application()
-    numbers = [app.relate(f"app{n}") for n in range(10)]
-    go_on(app, rng, cuts=0.4)
-    assert all(told(app, n)[redis_interface.USER] for n in numbers)
-    assert set(app.kept.handed) == {f"relation-{n}" for n in numbers}
+    app = Application(password_rotation, client_access)
+    numbers = [app.juju.relate(f"app{n}") for n in range(10)]
+    app.run_random_hooks(rng, failure_rate=0.4)
+    assert all(databag(app, n)[redis_interface.USER] for n in numbers)
+    assert set(app.juju.client_secrets) == {f"relation-{n}" for n in numbers}
     for number in numbers:
-        app.client_hook(number)
-    assert len(set(app.in_use.values())) == 10
+        app.juju.run_client_hook(number)
+    assert len(set(passwords_in_use(app).values())) == 10
     for number in numbers:
-        app.part(number)
+        del app.juju.redis_relations[number]
         if rng.random() < 0.5:
-            app.hook(rng.choice(HOSTS), rng.randrange(6))
-    go_on(app, rng, cuts=0.4)
+            app.run_hook(rng.choice(HOSTS), rng.randrange(6))
+    app.run_random_hooks(rng, failure_rate=0.4)
     assert app.relation_users() == {host: set() for host in HOSTS}
-    assert app.kept.handed == {} and app.kept.secret.relation_users == ()
-    assert app.kept.secret.passwords.keys() == CREDENTIALS.passwords.keys()
+    assert app.juju.client_secrets == {} and app.juju.secret.relation_users == ()
+    assert app.juju.secret.passwords.keys() == CREDENTIALS.passwords.keys()
 
 
 def with_two_served(rng: random.Random) -> Application:
     """Return an application with two clients that have read their credentials."""
-    app = Application()
-    numbers = [app.relate("one"), app.relate("two")]
-    go_on(app, rng)
+    app = Application(password_rotation, client_access)
+    numbers = [app.juju.relate("one"), app.juju.relate("two")]
+    app.run_random_hooks(rng)
     for number in numbers:
-        app.client_hook(number)
+        app.juju.run_client_hook(number)
     return app
 
 
@@ -486,114 +505,123 @@ def with_two_served(rng: random.Random) -> Application:
 def test_client_password_stays_valid_during_rotation(seed: int):
     rng = random.Random(seed)
     app = with_two_served(rng)
-    before = dict(app.in_use)
+    before = passwords_in_use(app)
     new = {"relation-1": "second", "default": "another-admin-pw"}
-    app.kept.secret = password_rotation.begin(app.kept.secret, new).credentials
-    go_on(app, rng, cuts=0.3)
+    app.start_rotation(new)
+    app.run_random_hooks(rng, failure_rate=0.3)
     # The old password stays valid until this client confirms the new one.
     for _ in range(5):
-        app.client_hook(2)
+        app.juju.run_client_hook(2)
         for host in HOSTS:
-            app.hook(host)
-    if app.in_use[1] == before[1]:
-        assert "relation-1" in app.kept.secret.previous
-        assert "default" not in app.kept.secret.previous
-    app.client_hook(1)
-    go_on(app, rng, cuts=0.3)
-    assert app.kept.secret.previous == {} and app.kept.secret.next == {}
-    assert app.in_use == {1: "second", 2: before[2]}
+            app.run_hook(host)
+    if passwords_in_use(app)[1] == before[1]:
+        assert "relation-1" in app.juju.secret.previous
+        assert "default" not in app.juju.secret.previous
+    app.juju.run_client_hook(1)
+    app.run_random_hooks(rng, failure_rate=0.3)
+    assert app.juju.secret.previous == {} and app.juju.secret.next == {}
+    assert passwords_in_use(app) == {1: "second", 2: before[2]}
     wanted = {digest("second")}
-    assert all(nodes[c.REDIS].accepted["relation-1"] == wanted for nodes in app.nodes.values())
+    assert all(
+        nodes[c.REDIS].accepted["relation-1"] == wanted for nodes in app.running_nodes().values()
+    )
 
 
 @pytest.mark.parametrize("seed", range(20))
 def test_requested_password_change_happens_once(seed: int):
     rng = random.Random(seed)
     app = with_two_served(rng)
-    before = dict(app.in_use)
-    app.kept.relations[1].unwanted = frozenset({"1"})
-    go_on(app, rng, cuts=0.3)
-    app.client_hook(1)
-    go_on(app, rng, cuts=0.3)
-    assert (told(app, 1)[redis_interface.TAKEN], told(app, 2)[redis_interface.TAKEN]) == ("2", "1")
-    assert app.in_use[1] != before[1] and app.in_use[2] == before[2]
-    assert app.kept.secret.previous == {} and app.kept.secret.next == {}
+    before = passwords_in_use(app)
+    app.juju.redis_relations[1].unwanted_versions = frozenset({"1"})
+    app.run_random_hooks(rng, failure_rate=0.3)
+    app.juju.run_client_hook(1)
+    app.run_random_hooks(rng, failure_rate=0.3)
+    assert (databag(app, 1)[redis_interface.TAKEN], databag(app, 2)[redis_interface.TAKEN]) == (
+        "2",
+        "1",
+    )
+    assert passwords_in_use(app)[1] != before[1] and passwords_in_use(app)[2] == before[2]
+    assert app.juju.secret.previous == {} and app.juju.secret.next == {}
 
 
 def test_slow_client_does_not_block_other_rotations():
-    app = Application()
-    app.relate("slow")
-    go_on(app, random.Random(0))
-    app.client_hook(1)
-    app.kept.secret = password_rotation.begin(
-        app.kept.secret, {"relation-1": "second"}
-    ).credentials
+    app = Application(password_rotation, client_access)
+    app.juju.relate("slow")
+    app.run_random_hooks(random.Random(0))
+    app.juju.run_client_hook(1)
+    app.start_rotation({"relation-1": "second"})
     for host in HOSTS * 4:
-        app.hook(host)
-    state = app.state(H0, app.kept, app.kept.secret)
+        app.run_hook(host)
+    state = app.collect(H0)
     assert password_rotation.is_settled(state) and password_rotation.under_way(state)
     assert client_access.rotating(state) == messages.ROTATING_CLIENT.format(apps="slow")
-    app.kept.secret = password_rotation.begin(app.kept.secret, {"default": "third"}).credentials
+    app.start_rotation({"default": "third"})
     for host in HOSTS * 4:
-        app.hook(host)
-    assert app.kept.secret["default"] == "third"
-    assert app.kept.secret.previous == {"relation-1": app.in_use[1]}
+        app.run_hook(host)
+    assert app.juju.secret["default"] == "third"
+    assert app.juju.secret.previous == {"relation-1": passwords_in_use(app)[1]}
 
 
 def test_relation_removed_during_rotation_is_cleaned_up():
     for hooks in range(8):
         rng = random.Random(hooks)
-        app = Application()
-        number = app.relate("one")
-        go_on(app, rng)
-        app.client_hook(number)
-        app.kept.secret = password_rotation.begin(
-            app.kept.secret, {"relation-1": "second"}
-        ).credentials
+        app = Application(password_rotation, client_access)
+        number = app.juju.relate("one")
+        app.run_random_hooks(rng)
+        app.juju.run_client_hook(number)
+        app.start_rotation({"relation-1": "second"})
         for _ in range(hooks):
-            app.hook(rng.choice(HOSTS))
-        app.part(number)
-        go_on(app, rng)
+            app.run_hook(rng.choice(HOSTS))
+        del app.juju.redis_relations[number]
+        app.run_random_hooks(rng)
         assert app.relation_users() == {host: set() for host in HOSTS}
-        assert (app.kept.handed, app.kept.secret.previous, app.kept.secret.next) == ({}, {}, {})
+        assert (app.juju.client_secrets, app.juju.secret.previous, app.juju.secret.next) == (
+            {},
+            {},
+            {},
+        )
 
 
 @pytest.mark.parametrize("seed", range(20))
 def test_restarted_unit_gets_users_created_while_down(seed: int):
     rng = random.Random(seed)
-    app = Application()
+    app = Application(password_rotation, client_access)
     app.stop_pod(H2)
-    number = app.relate("one")
+    number = app.juju.relate("one")
     for _ in range(40):
-        app.hook(rng.choice([H0, H1]), rng.randrange(8) if rng.random() < 0.3 else None)
-    assert redis_interface.USER in told(app, number)
-    app.client_hook(number)
+        app.run_hook(rng.choice([H0, H1]), rng.randrange(8) if rng.random() < 0.3 else None)
+    assert redis_interface.USER in databag(app, number)
+    app.juju.run_client_hook(number)
     app.start_pod(H2)
     app.check()
-    go_on(app, rng)
+    app.run_random_hooks(rng)
     assert app.relation_users() == {host: {"relation-1"} for host in HOSTS}
 
 
 @pytest.mark.parametrize("seed", range(40))
 def test_passwordless_access_lasts_only_while_needed(seed: int):
     rng = random.Random(seed)
-    app = Application(open_to=frozenset({"old"}))
-    new = app.relate("new")
-    go_on(app, rng, cuts=0.3)
-    assert app.open_accounts() == set() and app.kept.secret.anonymous is None
-    old = app.relate("old", old_0=False)
-    go_on(app, rng, cuts=0.3)
-    assert all(app.is_open(host) for host in HOSTS)
+    app = Application(password_rotation, client_access)
+    app.passwordless_apps = frozenset({"old"})
+    new = app.juju.relate("new")
+    app.run_random_hooks(rng, failure_rate=0.3)
+    assert app.passwordless_users() == set() and app.juju.secret.anonymous is None
+    old = app.juju.relate("old", supports_secrets=False)
+    app.run_random_hooks(rng, failure_rate=0.3)
+    assert all(is_passwordless(app, host) for host in HOSTS)
     assert (
-        redis_interface.USER not in told(app, old) and told(app, old)[redis_interface.LEADER_HOST]
+        redis_interface.USER not in databag(app, old)
+        and databag(app, old)[redis_interface.LEADER_HOST]
     )
-    assert told(app, new)[redis_interface.USER]
-    app.kept.relations[old].can["old/1"] = True
-    go_on(app, rng, cuts=0.3)
-    assert all(app.is_open(host) for host in HOSTS) and redis_interface.USER in told(app, old)
-    app.kept.relations[old].can["old/0"] = True
-    go_on(app, rng, cuts=0.3)
-    assert app.open_accounts() == set()
-    for nodes in app.nodes.values():
+    assert databag(app, new)[redis_interface.USER]
+    app.juju.redis_relations[old].supports_secrets["old/1"] = True
+    app.run_random_hooks(rng, failure_rate=0.3)
+    assert all(is_passwordless(app, host) for host in HOSTS) and redis_interface.USER in databag(
+        app, old
+    )
+    app.juju.redis_relations[old].supports_secrets["old/0"] = True
+    app.run_random_hooks(rng, failure_rate=0.3)
+    assert app.passwordless_users() == set()
+    for nodes in app.running_nodes().values():
         known = nodes[c.REDIS].accepted
         assert known["default"] == known[ADMIN_APART] == {digest("admin-pw")}

@@ -107,7 +107,7 @@ def test_panels_have_required_fields(stem: str):
     ids = [panel["id"] for panel in panels(stem)]
     assert len(ids) == len(set(ids))
     assert board["title"]
-    assert board["templating"] == {"list": []}, "the other side adds the choice of a unit"
+    assert board["templating"] == {"list": []}, "Grafana adds the Juju topology variables"
     for panel in panels(stem):
         if panel["type"] == "row":
             continue

@@ -44,7 +44,9 @@ def test_leader_records_database_count_once():
     rest = state(16, 16, 16, to=16)
     assert leader_steps(rest) == []
     more = Config(databases=16, more_databases=32)
-    assert leader_steps(replace(rest, config=more)) == [REQUEUE], "see below"
+    assert leader_steps(replace(rest, config=more)) == [REQUEUE], (
+        "replicas must panic on errors first"
+    )
     asked = replace(state(16, 16, 16, to=16, ready=True), config=more)
     assert leader_steps(asked) == [REQUEUE, SetAppData(c.DATABASES_KEY, "32")]
     recorded = replace(asked.config, is_recorded=True)

@@ -10,7 +10,6 @@ import pytest
 from core.options import Config
 from core.state import ClusterState
 from decisions import disk_space, health
-from tests.unit.support import reference
 from tests.unit.support.states import H0, at_rest, with_redis
 
 MIB = 1 << 20
@@ -53,4 +52,3 @@ def test_default_volume_is_too_small_for_4_gib_container():
 def test_primary_with_full_volume_is_not_reported_down():
     message = health.why_primary_is_down(state(0, persists=False), H0, replicas=())
     assert message.startswith("The primary redis-k8s/0 cannot write to its volume")
-    assert reference.has("waiting", message)

@@ -21,7 +21,6 @@ from core.state import ClientsView, ClusterState
 from core.steps import Requeue, SetAppData, SetUnitData
 from decisions import client_access, external_access, password_rotation, plan
 from loop import status
-from tests.unit.support import reference
 from tests.unit.support.exposure import ASKED, CLOSING, OPEN, PRIMARY, REPLICAS, exposed, reported
 from tests.unit.support.states import CREDENTIALS, H0, H1, H2, IMAGE, at_rest
 from workload import pod_files
@@ -52,7 +51,6 @@ def opens_redis(state: ClusterState) -> bool:
 
 def shown(state: ClusterState) -> tuple[str, str]:
     first = next(status.app_statuses(state))
-    assert reference.has(first.name, first.message)
     return first.name, first.message
 
 

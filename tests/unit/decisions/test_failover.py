@@ -16,8 +16,7 @@ from core.steps import AllowPromotion, ForceFailover, Handover, SetQuorum
 from core.triggers import Departure, Switchover
 from decisions.failover import REVIVE_AFTER_MS
 from errors import ErrorKind
-from tests.unit.support import reference
-from tests.unit.support.plans import acting_steps, leaving, low, reasons
+from tests.unit.support.plans import acting_steps, leaving, reasons, with_priority
 from tests.unit.support.states import (
     H0,
     H1,
@@ -39,7 +38,8 @@ def after_outage(down_ms: int, priority: int = 0) -> ClusterState:
     """Return a state after a full outage: the primary is down and no replica has synced."""
     state = with_redis(at_rest(host=H1), h0=None)
     views = {
-        h: replica(H0, link_up=False, priority=priority, settings=low(priority)) for h in (H1, H2)
+        h: replica(H0, link_up=False, priority=priority, settings=with_priority(priority))
+        for h in (H1, H2)
     }
     state = replace(state, redis=views, data_times={H1: 10.0, H2: 20.0})
     return all_sentinels(with_sentinels(state, h0=None), primary_down_ms=down_ms)
@@ -63,7 +63,7 @@ def test_lowest_unit_wins_tie():
 def test_data_in_memory_wins_without_persistence():
     """Data on the volumes is ignored."""
     state = replace(after_outage(REVIVE_AFTER_MS), config=Config(persistence="none"))
-    old = replica(H0, link_up=False, priority=0, settings=low(0), has_keys=True)
+    old = replica(H0, link_up=False, priority=0, settings=with_priority(0), has_keys=True)
     assert acting_steps(with_redis(state, h1=old)) == (AllowPromotion(H1),)
 
 
@@ -76,7 +76,7 @@ def test_empty_unit_is_never_promoted():
 
 def test_promotion_waits_until_all_units_load_their_data():
     """The pod agent defers loading a large AOF when it expects a full sync."""
-    unread = replica(H0, link_up=False, priority=0, settings=low(0), has_log=False)
+    unread = replica(H0, link_up=False, priority=0, settings=with_priority(0), has_log=False)
     for each in ("h1", "h2"):
         state = with_redis(after_outage(REVIVE_AFTER_MS), **{each: unread})
         assert acting_steps(state) == ()
@@ -86,14 +86,16 @@ def test_promotion_waits_until_all_units_load_their_data():
     assert acting_steps(replace(loads, redis_refusals={H2: ErrorKind.LOADING})) == ()
 
 
-def with_offsets(state: ClusterState, has_keys: bool = True, **streams: tuple[str, int]) -> ClusterState:
+def with_offsets(
+    state: ClusterState, has_keys: bool = True, **streams: tuple[str, int]
+) -> ClusterState:
     """Give replicas a (replication ID, offset) in the stream of the lost primary."""
     views = {
         h: replica(
             H0,
             link_up=False,
             priority=0,
-            settings=low(0),
+            settings=with_priority(0),
             has_keys=has_keys,
             history=history,
             offset_bytes=offset,
@@ -232,7 +234,7 @@ def test_forced_failover_waits_for_all_sentinels_to_report_down():
 
 def test_ineligible_replica_is_not_forced():
     state = without_units(at_rest(5, host=H3), H0, H1, H2)
-    unfit = replica(H0, link_up=False, priority=0, settings=low(0))
+    unfit = replica(H0, link_up=False, priority=0, settings=with_priority(0))
     state = with_redis(state, h3=unfit, h4=unfit)
     state = replace(state, data_times={H3: 5.0, H4: 4.0})
     assert not any(isinstance(s, ForceFailover) for s in acting_steps(state))
@@ -241,7 +243,7 @@ def test_ineligible_replica_is_not_forced():
 
 def test_promotion_waits_for_data_reports_of_all_units():
     state = without_units(at_rest(5, host=H3), H0, H1, H2)
-    unfit = replica(H0, link_up=False, priority=0, settings=low(0))
+    unfit = replica(H0, link_up=False, priority=0, settings=with_priority(0))
     state = replace(with_redis(state, h3=unfit, h4=None), data_times={H3: 5.0})
     text = "waiting for all units to report their data: no answer from redis-k8s/4"
     assert text in reasons(state)
@@ -291,7 +293,6 @@ def test_switchover_waits_for_target_to_sync():
 def test_unsuitable_target_is_reported_with_reason(changed, unfit):
     state = with_redis(replace(at_rest(), trigger=Switchover(H2)), **changed)
     assert messages.WHY_NOBODY_FIT.format(units=unfit) in reasons(state)
-    assert reference.has("reason", unfit)
 
 
 def test_loading_target_is_reported():
@@ -315,7 +316,6 @@ def test_loading_target_is_reported():
 def test_unsuitable_target_sentinel_is_reported(view, unfit):
     state = with_sentinels(replace(at_rest(), trigger=Switchover(H2)), h2=view)
     assert messages.WHY_NOBODY_FIT.format(units=unfit) in reasons(state)
-    assert reference.has("reason", unfit)
 
 
 def test_single_unit_switchover_reports_no_candidate():

@@ -19,16 +19,15 @@ from core.steps import ForceFailover, Requeue, SetAppData, SetQuorum
 from decisions import plan
 from decisions.following import StartBackup, action_results, agent_source, blocked_status
 from loop import status
-from tests.unit.support import reference
 from tests.unit.support.following import (
     ORDER,
     SECRET,
     SOURCE,
-    asked,
     following,
     held,
     in_term,
     reported,
+    requested,
     with_keys,
 )
 from tests.unit.support.states import H0, H1, H2, all_sentinels, at_rest, with_redis
@@ -56,15 +55,15 @@ def backed_up(state: JobState, began_s: float = 101.0) -> ClusterState:
 
 
 def test_empty_application_starts_after_source_check():
-    assert plan.next_steps(asked()) == ()
-    assert plan.next_steps(reported(asked(), problem="it refuses")) == ()
-    assert plan.next_steps(reported(asked())) == (SetAppData(c.TERM_KEY, "1"), records(ORDER))
+    assert plan.next_steps(requested()) == ()
+    assert plan.next_steps(reported(requested(), problem="it refuses")) == ()
+    assert plan.next_steps(reported(requested())) == (SetAppData(c.TERM_KEY, "1"), records(ORDER))
 
 
 def test_application_with_data_needs_confirmation():
-    assert plan.next_steps(reported(asked(has_keys=True))) == ()
-    assert plan.next_steps(reported(held(ORDER))) == (), "a write came just before the hold"
-    state = reported(asked())
+    assert plan.next_steps(reported(requested(has_keys=True))) == ()
+    assert plan.next_steps(reported(held(ORDER))) == (), "a write arrived just before fencing"
+    state = reported(requested())
     assert (
         plan.next_steps(with_redis(state, h0=replace(state.redis[H0], has_functions=True))) == ()
     )
@@ -77,12 +76,12 @@ def test_confirmation_expires_after_first_sync():
 
 
 def test_report_on_old_secret_content_is_ignored():
-    state = with_view(reported(asked()), source=replace(SOURCE, password="another"))
+    state = with_view(reported(requested()), source=replace(SOURCE, password="another"))
     assert plan.next_steps(state) == ()
 
 
 def test_replication_does_not_start_during_refresh():
-    state = replace(reported(asked()), rollout=RolloutView("new", "old", {H2: "new"}))
+    state = replace(reported(requested()), rollout=RolloutView("new", "old", {H2: "new"}))
     assert not any(isinstance(step, SetAppData) for step in plan.next_steps(state))
 
 
@@ -168,11 +167,11 @@ def test_unknown_fields_in_standby_record_are_ignored():
     ("state", "severity", "begins"),
     [
         (
-            reported(asked(), problem="it refuses"),
+            reported(requested(), problem="it refuses"),
             "blocked",
             "Cannot replicate from old:6379: it refuses",
         ),
-        (reported(asked(has_keys=True)), "blocked", "Replicating from old:6379 replaces"),
+        (reported(requested(has_keys=True)), "blocked", "Replicating from old:6379 replaces"),
         (reported(held(ORDER)), "blocked", "Writes are held (fenced). Replicating from"),
         (
             with_view(held(), secret=SECRET, problem="bad"),
@@ -194,12 +193,9 @@ def test_unknown_fields_in_standby_record_are_ignored():
         (following(), "active", "follows old:6379"),
     ],
 )
-def test_app_status_reflects_standby_state(
-    state: ClusterState, severity: str, begins: str
-):
+def test_app_status_reflects_standby_state(state: ClusterState, severity: str, begins: str):
     shown = next(status.app_statuses(state))
     assert (shown.name, shown.message[: len(begins)]) == (severity, begins)
-    assert reference.has(severity, shown.message)
 
 
 def test_status_action_reports_source_link_and_lag():

@@ -15,7 +15,7 @@ from core.state import ClusterState
 from core.steps import ResetSentinel, SetAppData, SetQuorum
 from decisions.health import sentinel_is_right
 from decisions.plan import next_steps
-from tests.unit.support.plans import acting_steps, leaving, newborn, reasons, written
+from tests.unit.support.plans import acting_steps, bootstrapping, leaving, reasons, written
 from tests.unit.support.states import (
     H0,
     H1,
@@ -153,11 +153,15 @@ def test_leader_leaves_failed_primary_to_sentinel():
 # SENTINEL RESET after a scale-down
 
 
-def with_stale_entries(state: ClusterState, *removed: str, by: tuple[str, ...] = (H0, H1, H2)) -> ClusterState:
+def with_stale_entries(
+    state: ClusterState, *removed: str, by: tuple[str, ...] = (H0, H1, H2)
+) -> ClusterState:
     """Return a state in which the Sentinels ``by`` still list removed units."""
     extra = tuple(KnownReplica(g, priority=100, link_up=False, down=True) for g in removed)
     views = {
-        h: replace(v, replicas=v.replicas + extra, others=v.others | set(removed)) if h in by else v
+        h: replace(v, replicas=v.replicas + extra, others=v.others | set(removed))
+        if h in by
+        else v
         for h, v in state.sentinels.items()
     }
     return replace(state, sentinels=views)
@@ -182,7 +186,7 @@ def test_stale_sentinel_entry_also_triggers_reset():
 
 
 @pytest.mark.parametrize(
-    "trouble",
+    "fault",
     [
         lambda w: with_sentinels(w, h1=None),
         lambda w: with_redis(w, h1=None),
@@ -208,8 +212,8 @@ def test_stale_sentinel_entry_also_triggers_reset():
         "its Sentinel still runs",
     ],
 )
-def test_reset_waits_for_healthy_cluster(trouble):
-    state = trouble(with_stale_entries(at_rest(), H3))
+def test_reset_waits_for_healthy_cluster(fault):
+    state = fault(with_stale_entries(at_rest(), H3))
     assert not any(isinstance(s, ResetSentinel) for s in next_steps(state))
     assert "Sentinels still list removed units: redis-k8s/3" in reasons(state)
 
@@ -246,5 +250,5 @@ def test_sentinel_must_list_exactly_planned_units():
 
 
 def test_state_and_step_reprs_hide_passwords():
-    text = repr(at_rest()) + repr(next_steps(newborn()))
+    text = repr(at_rest()) + repr(next_steps(bootstrapping()))
     assert "-pw" not in text

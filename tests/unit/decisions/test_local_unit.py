@@ -146,9 +146,7 @@ def test_non_leader_does_not_requeue_for_stale_recorded_primary():
     ("not_joined", "has_majority", "waits"),
     [((), True, True), ((H2,), True, False), ((H2,), False, True), ((H0, H2), False, False)],
 )
-def test_no_requeue_for_unit_that_has_not_joined(
-    not_joined, has_majority, waits
-):
+def test_no_requeue_for_unit_that_has_not_joined(not_joined, has_majority, waits):
     state = replace(at_rest(host=H1, is_leader=False), not_joined=frozenset(not_joined))
     own = replace(state.sentinels[H1], others=frozenset({H0}), has_majority=has_majority)
     steps = next_steps(with_sentinels(state, h1=own))

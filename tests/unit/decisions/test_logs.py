@@ -131,7 +131,7 @@ def test_leader_publishes_metadata_once():
 
 @pytest.fixture
 def stateful(juju: Juju) -> Juju:
-    juju.remembers = True
+    juju.keeps_stored_state = True
     return juju
 
 
@@ -194,7 +194,9 @@ def test_unreachable_pebble_is_updated_by_next_hook(
     original = Workload.view
 
     def fail(container: Workload, fingerprint: str) -> ContainerView:
-        return ContainerView() if container.name == c.SENTINEL else original(container, fingerprint)
+        return (
+            ContainerView() if container.name == c.SENTINEL else original(container, fingerprint)
+        )
 
     with monkeypatch.context() as patch:
         patch.setattr(Workload, "view", fail)

@@ -305,7 +305,7 @@ def test_every_rule_selects_redis_or_sentinel_job():
 
 @pytest.fixture
 def collected(juju: Juju) -> Juju:
-    juju.remembers = True
+    juju.keeps_stored_state = True
     return juju
 
 
@@ -351,9 +351,7 @@ def test_databags_follow_prometheus_scrape_interface(collected: Juju):
         ("no JSON", False),
     ],
 )
-def test_leader_detects_rejected_jobs(
-    collected: Juju, event: str, is_rejected: bool
-):
+def test_leader_detects_rejected_jobs(collected: Juju, event: str, is_rejected: bool):
     with mock.patch.object(metrics, "jobs", wraps=metrics.jobs) as jobs:
         hook(collected, 0, replace(RELATION, remote_app_data={"event": event}), created)
     state, _ = jobs.call_args.args

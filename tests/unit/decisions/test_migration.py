@@ -116,7 +116,9 @@ def test_choice_waits_for_all_units_to_report():
 
 
 def test_leader_records_newest_unit_as_primary():
-    steps = next_steps(after_refresh(h0=LegacyData(2000), h1=LegacyData(1500), h2=LegacyData(1000)))
+    steps = next_steps(
+        after_refresh(h0=LegacyData(2000), h1=LegacyData(1500), h2=LegacyData(1000))
+    )
     assert written(steps, c.PRIMARY_KEY) == [H0]
     assert written(steps, c.INITIALISED_KEY) == ["true"]
     assert not any(isinstance(step, StartService) for step in steps)

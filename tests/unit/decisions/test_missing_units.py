@@ -43,7 +43,9 @@ def lose(size: int, *numbers: int, is_noticed: bool = True) -> ClusterState:
         (5, [2, 4], messages.NO_REDUNDANCY),
     ],
 )
-def test_status_names_missing_units_and_remaining_redundancy(size: int, numbers: list[int], text: str):
+def test_status_names_missing_units_and_remaining_redundancy(
+    size: int, numbers: list[int], text: str
+):
     units = ", ".join(f"{APP}/{number}" for number in numbers)
     shown = list(status.app_statuses(lose(size, *numbers)))
     assert shown == [ops.ActiveStatus(text.format(units=units))]

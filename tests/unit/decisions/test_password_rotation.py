@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import random
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 
 import pytest
 
@@ -15,16 +15,13 @@ import messages
 from core import acl
 from core.acl import Credentials
 from core.passwords import problem, sealed
-from core.pod import ContainerView, PodView
-from core.state import ClientsView, ClusterState, PasswordsView
-from core.steps import Requeue, SetUnitData
+from core.state import ClusterState, PasswordsView
+from core.steps import Requeue
 from decisions import password_rotation
-from decisions.password_rotation import ChangeSecret
-from tests.unit.support import logins
+from tests.unit.support.application import HOSTS, Application
 from tests.unit.support.plans import written
 from tests.unit.support.states import at_rest
 
-HOSTS = ("redis-k8s-0", "redis-k8s-1", "redis-k8s-2")
 FIRST = Credentials(
     passwords={
         "default": "first-admin",
@@ -37,144 +34,75 @@ FIRST = Credentials(
     }
 )
 NEW = {name: f"second-{name}" for name in acl.NAMES}
-READY = ContainerView(ready=True, current=True)
 
 
-@dataclass
-class Application:
-    """All nodes, and what Juju keeps."""
-
-    secret: Credentials = FIRST
-    serials: dict[str, int] = field(default_factory=dict)
-    nodes: dict[str, dict[str, logins.Node]] = field(default_factory=dict)
-    leader: str = HOSTS[0]
-    wanted: dict[str, str] = field(default_factory=dict)
-
-    def __post_init__(self) -> None:
-        for host in HOSTS:
-            self.nodes[host] = {kind: logins.started(self.secret, kind) for kind in logins.KINDS}
-
-    def hook(self, host: str, cut_after: int | None = None) -> int:
-        """Run one hook; a cut one keeps nothing in Juju. Returns how many steps it took."""
-        taken = 0
-        serial, secret = self.serials.get(host), self.secret
-        written = None
-        while True:
-            state = ClusterState(
-                app="redis-k8s",
-                host=host,
-                is_leader=host == self.leader,
-                planned=HOSTS,
-                credentials=secret,
-                # The application that has this user takes each new password at once.
-                clients=ClientsView(taken=frozenset({"relation-7"})),
-                passwords=PasswordsView(
-                    serials={**self.serials, **({host: serial} if serial else {})},
-                    written=written,
-                    wanted=self.wanted,
-                    redis_logins=self.nodes[host][c.REDIS].logins(),
-                    sentinel_logins=self.nodes[host][c.SENTINEL].logins(),
-                ),
-                pod=PodView(redis=READY, sentinel=READY),
-            )
-            steps = [*password_rotation.unit_steps(state), *password_rotation.leader_steps(state)]
-            if not steps:
-                break
-            for step in steps:
-                if taken == cut_after:
-                    return taken
-                taken += 1
-                match step:
-                    case SetUnitData(c.SERIAL_KEY, number):
-                        serial = int(number)
-                    case ChangeSecret(credentials):
-                        written = credentials
-                    case _:
-                        logins.take(step, self.nodes[host], secret)
-                logins.check(self.nodes, self.secret)
-        if serial:
-            self.serials[host] = serial
-        if written:
-            self.secret = written
-        return taken
-
-    def over(self) -> bool:
-        return not (self.secret.next or self.secret.previous) and all(
-            self.serials.get(host, 1) == self.secret.serial for host in HOSTS
-        )
-
-
-def rotate(app: Application, rng: random.Random, cuts: float) -> None:
-    app.secret = password_rotation.begin(app.secret, NEW).credentials
-    go_on(app, rng, cuts)
-
-
-def go_on(app: Application, rng: random.Random, cuts: float) -> None:
-    for _ in range(500):
-        if app.over():
-            return
-        cut = rng.randrange(12) if rng.random() < cuts else None
-        app.hook(rng.choice(HOSTS), cut)
-        if rng.random() < cuts:
-            app.leader = rng.choice(HOSTS)
-    raise AssertionError(f"it does not end: {app.serials}")
+def finish_rotation(app: Application, rng: random.Random) -> None:
+    app.run_random_hooks(rng, failure_rate=0.3)
+    secret = app.juju.secret
+    assert not secret.next and not secret.previous
+    assert app.juju.secret_serials() == dict.fromkeys(HOSTS, secret.serial)
 
 
 @pytest.mark.parametrize("seed", range(60))
 def test_rotation_never_rejects_login(seed: int):
-    app = Application()
-    rotate(app, random.Random(seed), cuts=0.3)
+    app = Application(password_rotation, secret=FIRST)
+    app.start_rotation(NEW)
+    finish_rotation(app, random.Random(seed))
     for host in HOSTS:
         for kind in (c.REDIS, c.SENTINEL):
             for user in acl.TABLE:
                 if kind in user.rights:
-                    now = app.nodes[host][kind].accepted[user.listed]
+                    now = app.units[host].nodes[kind].accepted[user.listed]
                     assert now == {acl.digest(NEW[user.name])}
 
 
 def test_secret_changes_once_per_hook():
-    app = Application()
-    app.secret = password_rotation.begin(FIRST, {"default": "a-new-password"}).credentials
+    app = Application(password_rotation, secret=FIRST)
+    app.start_rotation({"default": "a-new-password"})
     app.leader = HOSTS[2]
     for host in HOSTS:
-        app.hook(host)
-    assert app.secret.previous == {"default": "first-admin"}
-    assert app.secret["default"] == "a-new-password"
+        app.run_hook(host)
+    assert app.juju.secret.previous == {"default": "first-admin"}
+    assert app.juju.secret["default"] == "a-new-password"
 
 
 @pytest.mark.parametrize("seed", range(20))
 def test_relation_user_is_created_rotated_and_removed_on_all_nodes(seed: int):
     rng = random.Random(seed)
     user = acl.User("relation-7", by="a client", rights={c.REDIS: "~app:* +@read"})
-    app = Application()
-    app.secret = password_rotation.with_relation_users(FIRST, {user: "client-pw"}, gone=())
-    go_on(app, rng, cuts=0.3)
+    app = Application(password_rotation, secret=FIRST)
+    app.confirmed_users = frozenset({user.name})
+    app.juju.secret = password_rotation.with_relation_users(FIRST, {user: "client-pw"}, gone=())
+    finish_rotation(app, rng)
     for host in HOSTS:
-        assert app.nodes[host][c.REDIS].accepted["relation-7"] == {acl.digest("client-pw")}
-        assert "relation-7" not in app.nodes[host][c.SENTINEL].accepted
+        assert app.units[host].nodes[c.REDIS].accepted["relation-7"] == {acl.digest("client-pw")}
+        assert "relation-7" not in app.units[host].nodes[c.SENTINEL].accepted
         # Users that the charm did not create must be left alone.
-        app.nodes[host][c.REDIS].accepted["by-hand"] = {"digest"}
+        app.units[host].nodes[c.REDIS].accepted["by-hand"] = {"digest"}
 
-    app.secret = password_rotation.begin(app.secret, {"relation-7": "another-pw"}).credentials
-    go_on(app, rng, cuts=0.3)
+    app.start_rotation({"relation-7": "another-pw"})
+    finish_rotation(app, rng)
     for host in HOSTS:
-        assert app.nodes[host][c.REDIS].accepted["relation-7"] == {acl.digest("another-pw")}
+        assert app.units[host].nodes[c.REDIS].accepted["relation-7"] == {acl.digest("another-pw")}
 
-    app.secret = password_rotation.with_relation_users(app.secret, {}, gone=["relation-7"])
-    go_on(app, rng, cuts=0.3)
+    app.juju.secret = password_rotation.with_relation_users(
+        app.juju.secret, {}, gone=["relation-7"]
+    )
+    finish_rotation(app, rng)
     for host in HOSTS:
-        assert "relation-7" not in app.nodes[host][c.REDIS].accepted
-        assert "by-hand" in app.nodes[host][c.REDIS].accepted
+        assert "relation-7" not in app.units[host].nodes[c.REDIS].accepted
+        assert "by-hand" in app.units[host].nodes[c.REDIS].accepted
 
 
 def test_configured_password_waits_for_running_rotation():
-    app = Application(wanted={"default": "chosen-password", "peers": FIRST["peers"]})
-    app.hook(HOSTS[0])
-    assert app.secret.next == {"default": "chosen-password"}
-    before = app.secret
-    app.wanted = {"default": "another-password"}
-    app.hook(HOSTS[0])
-    assert app.secret is before
+    app = Application(password_rotation, secret=FIRST)
+    app.wanted_passwords = {"default": "chosen-password", "peers": FIRST["peers"]}
+    app.run_hook(HOSTS[0])
+    assert app.juju.secret.next == {"default": "chosen-password"}
+    before = app.juju.secret
+    app.wanted_passwords = {"default": "another-password"}
+    app.run_hook(HOSTS[0])
+    assert app.juju.secret is before
 
 
 def test_rotation_waits_for_departing_unit():

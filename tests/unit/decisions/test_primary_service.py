@@ -59,18 +59,18 @@ def test_primary_recognises_itself_from_local_nodes():
 def test_leader_requeues_until_service_routes_to_primary(juju: Juju):
     juju.service = ServiceView()
     juju.update_status(1)
-    assert not juju.asked_again
+    assert not juju.requeued
     juju.update_status(0)
-    assert juju.asked_again and c.NAME_KEY not in juju.app_data
+    assert juju.requeued and c.NAME_KEY not in juju.app_data
     juju.service = ServiceView(leads_to=host(0))
     juju.update_status(0)
-    assert not juju.asked_again and juju.app_data[c.NAME_KEY] == NAME
+    assert not juju.requeued and juju.app_data[c.NAME_KEY] == NAME
 
 
 def test_units_are_active_without_kubernetes_access(juju: Juju):
     juju.service = ServiceView(error="403", forbidden=True)
     assert juju.update_status(0).unit_status == testing.ActiveStatus()
-    assert not juju.asked_again and c.NAME_KEY not in juju.app_data
+    assert not juju.requeued and c.NAME_KEY not in juju.app_data
 
 
 def test_stale_service_is_reported_and_not_published(juju: Juju):

@@ -6,9 +6,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from pathlib import Path
 
-import pytest
 from ops import testing
 
 import constants as c
@@ -75,7 +73,9 @@ def test_new_application_records_version_immediately():
 def test_refresh_from_release_without_version_record_is_tracked():
     assert steps(make_state(NEW, recorded="", host=H2)) == [SetUnitData(c.CHARM_KEY, NEW)]
     assert upgrade.hosts_not_refreshed(make_state(NEW, recorded="", h0=NEW, h2=NEW)) == (H1,)
-    assert steps(make_state(NEW, recorded="", h0=NEW, h1=NEW, h2=NEW)) == [SetAppData(c.CHARM_KEY, NEW)]
+    assert steps(make_state(NEW, recorded="", h0=NEW, h1=NEW, h2=NEW)) == [
+        SetAppData(c.CHARM_KEY, NEW)
+    ]
 
 
 def test_unit_that_has_not_joined_is_not_awaited():
@@ -87,19 +87,13 @@ def test_departing_unit_publishes_no_version():
     assert steps(replace(make_state(NEW), leaving=frozenset({H0}))) == []
 
 
-@pytest.fixture
-def juju(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Juju:
-    made = Juju(monkeypatch, tmp_path, 3).form()
-    made.remembers = True
-    return made
-
-
 def test_app_status_shows_refresh_until_complete(juju: Juju):
+    juju.keeps_stored_state = True
     juju.charms[2] = NEW
     juju.run(2, lambda on, _: on.upgrade_charm())
     assert juju.unit_data[2]["charm"] == NEW and "charm" not in juju.unit_data[1]
     text = "Charm refresh in progress: waiting for redis-k8s/0, redis-k8s/1"
-    assert juju.changed(0, by=2).app_status == testing.ActiveStatus(text)
+    assert juju.peers_changed(0, by=2).app_status == testing.ActiveStatus(text)
     assert juju.update_status(0).app_status == testing.ActiveStatus(text)
     juju.charms = dict.fromkeys(range(3), NEW)
     juju.run(1, lambda on, _: on.upgrade_charm())

@@ -20,8 +20,16 @@ def rdb_string(text: str) -> bytes:
 
 
 def rdb_header(offset: bytes, magic: bytes = b"REDIS0010") -> bytes:
-    fields = [("redis-ver", rdb_string("7.2.5")), ("repl-id", rdb_string(HISTORY)), ("repl-offset", offset)]
-    return magic + b"".join(b"\xfa" + rdb_string(name) + value for name, value in fields) + b"\xfe\x00"
+    fields = [
+        ("redis-ver", rdb_string("7.2.5")),
+        ("repl-id", rdb_string(HISTORY)),
+        ("repl-offset", offset),
+    ]
+    return (
+        magic
+        + b"".join(b"\xfa" + rdb_string(name) + value for name, value in fields)
+        + b"\xfe\x00"
+    )
 
 
 @pytest.mark.parametrize(
@@ -54,7 +62,13 @@ def test_snapshot_older_than_last_write_is_ignored(tmp_path: Path):
 
 def test_unreadable_snapshot_is_ignored(tmp_path: Path):
     assert snapshot_position(tmp_path, 0.0) is None
-    for text in (b"", b"REDIS", b"REDIS0010\xfa\xc3", rdb_header(b"\xc3\x01\x02"), rdb_header(rdb_string("-1"))):
+    for text in (
+        b"",
+        b"REDIS",
+        b"REDIS0010\xfa\xc3",
+        rdb_header(b"\xc3\x01\x02"),
+        rdb_header(rdb_string("-1")),
+    ):
         (tmp_path / "dump.rdb").write_bytes(text)
         assert snapshot_position(tmp_path, 0.0) is None
     for length in range(9, len(rdb_header(b"\xc0\x07")) - 4):

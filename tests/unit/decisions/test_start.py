@@ -25,7 +25,14 @@ from core.triggers import Stop, Switchover
 from decisions.health import needs_all_hosts
 from decisions.password_rotation import CreateCredentials
 from decisions.plan import next_steps
-from tests.unit.support.plans import READY, RUNNING_REDIS, acting_steps, newborn, reasons, written
+from tests.unit.support.plans import (
+    READY,
+    RUNNING_REDIS,
+    acting_steps,
+    bootstrapping,
+    reasons,
+    written,
+)
 from tests.unit.support.states import APP, H0, H1, H2, at_rest
 
 # Steady state
@@ -106,7 +113,7 @@ def test_lost_primary_record_is_rebuilt_from_sentinels():
     "kept", [{"record_committed": False}, {"passwords": PasswordsView(are_committed=False)}]
 )
 def test_no_start_on_uncommitted_state(kept):
-    state = replace(newborn(), **kept)
+    state = replace(bootstrapping(), **kept)
     assert acting_steps(state) == ()
     assert reasons(state) == ["the leader is recording the first primary"]
 
@@ -115,7 +122,7 @@ def test_no_start_on_uncommitted_state(kept):
 
 
 def test_first_primary_may_start_empty():
-    assert acting_steps(newborn()) == (
+    assert acting_steps(bootstrapping()) == (
         WriteFiles("sentinel"),
         StartService("sentinel", "names"),
         WriteSentinelConf(H0),
@@ -127,13 +134,13 @@ def test_first_primary_may_start_empty():
 
 
 def test_other_units_may_not_start_as_empty_primary():
-    steps = acting_steps(newborn(host=H1, is_leader=False))
+    steps = acting_steps(bootstrapping(host=H1, is_leader=False))
     assert AllowEmptyPrimary() not in steps
     assert StartService("redis", "redis") in steps
 
 
 def test_initialised_application_allows_no_empty_primary():
-    assert AllowEmptyPrimary() not in acting_steps(newborn(initialised=True))
+    assert AllowEmptyPrimary() not in acting_steps(bootstrapping(initialised=True))
 
 
 @pytest.mark.parametrize(
@@ -147,27 +154,27 @@ def test_initialised_application_allows_no_empty_primary():
     ids=lambda changes: next(iter(changes)),
 )
 def test_no_start_before_prerequisites_are_met(changes):
-    assert acting_steps(newborn(**changes)) == ()
+    assert acting_steps(bootstrapping(**changes)) == ()
 
 
 def test_stop_hook_starts_services_only_in_new_pod():
-    assert StartService(c.REDIS, c.REDIS) in acting_steps(newborn(trigger=Stop()))
+    assert StartService(c.REDIS, c.REDIS) in acting_steps(bootstrapping(trigger=Stop()))
     ended = replace(RUNNING_REDIS, running=frozenset())
-    assert acting_steps(newborn(trigger=Stop()).with_pod(redis=ended)) == ()
+    assert acting_steps(bootstrapping(trigger=Stop()).with_pod(redis=ended)) == ()
     gone = ContainerView()
-    assert acting_steps(newborn(trigger=Stop()).with_pod(redis=gone, sentinel=ended)) == ()
+    assert acting_steps(bootstrapping(trigger=Stop()).with_pod(redis=gone, sentinel=ended)) == ()
 
 
 def test_containers_start_independently():
     assert StartService("redis", "redis") in acting_steps(
-        newborn().with_pod(sentinel=ContainerView())
+        bootstrapping().with_pod(sentinel=ContainerView())
     )
-    steps = acting_steps(newborn().with_pod(redis=ContainerView()))
+    steps = acting_steps(bootstrapping().with_pod(redis=ContainerView()))
     assert StartService("sentinel", "sentinel") in steps
 
 
 def test_existing_sentinel_conf_is_kept():
-    steps = acting_steps(newborn().with_volume(has_sentinel_conf=True))
+    steps = acting_steps(bootstrapping().with_volume(has_sentinel_conf=True))
     assert not any(isinstance(step, WriteSentinelConf) for step in steps)
     assert StartService("sentinel", "sentinel") in steps
 
@@ -187,7 +194,7 @@ def test_auxiliary_services_are_started():
 
 
 def test_data_timestamp_is_published_before_redis_starts():
-    state = newborn(initialised=True).with_volume(data_time=7.0)
+    state = bootstrapping(initialised=True).with_volume(data_time=7.0)
     steps = acting_steps(state)
     assert steps.index(SetUnitData(c.DATA_TIME_KEY, "7.0")) < steps.index(
         StartService("redis", "redis")
@@ -201,7 +208,7 @@ def test_data_timestamp_is_published_before_redis_starts():
 
 
 def test_data_timestamp_is_cleared_for_empty_volume():
-    state = newborn(initialised=True).with_volume(data_time=None)
+    state = bootstrapping(initialised=True).with_volume(data_time=None)
     assert SetUnitData(c.DATA_TIME_KEY, "") in acting_steps(replace(state, data_times={H0: 6.0}))
     assert SetUnitData(c.DATA_TIME_KEY, "") not in acting_steps(state)
 

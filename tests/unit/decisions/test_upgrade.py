@@ -29,7 +29,9 @@ READERS = {
 @pytest.mark.parametrize("writer", FORMATS)
 def test_rdb_compatibility_matches_measurements(writer: str):
     written = FORMATS[writer]
-    assert {reader for reader, own in FORMATS.items() if versions.reads(own, written)} == READERS[writer]
+    assert {reader for reader, own in FORMATS.items() if versions.reads(own, written)} == READERS[
+        writer
+    ]
 
 
 def mixed(versions: tuple[str, str, str], of: str = H0, host: str = H0) -> ClusterState:
@@ -68,7 +70,7 @@ def test_compatible_versions_have_no_rollback_warning():
 
 def test_replica_reports_incompatible_primary():
     state = mixed(("8.0.2", "8.0.2", "7.0.15"), host=H2)
-    assert versions.unsupported_data(state) is None, "what it has not missed it need not copy"
+    assert versions.unsupported_data(state) is None, "a connected replica needs no full sync"
     down = replace(state.redis[H2], link_up=False)
     state = replace(state, redis={**state.redis, H2: down})
     assert versions.unsupported_data(state) == messages.OTHER_PRIMARY.format(

@@ -5,14 +5,8 @@
 
 from __future__ import annotations
 
-import copy
-import itertools
-import json
 import random
-from dataclasses import dataclass, field, replace
-from types import SimpleNamespace
-from typing import Any
-from unittest import mock
+from dataclasses import replace
 
 import pytest
 
@@ -23,14 +17,13 @@ from core.acl import Credentials, User, digest
 from core.pod import ServiceView
 from core.redis_interface import Client
 from core.state import ClientsView, ClusterState, PasswordsView
-from core.steps import SetAppData, Step
+from core.steps import SetAppData
 from core.valkey_interface import Answer, Request, ValkeyClient
 from decisions import client_access, password_rotation, plan
 from decisions.client_access import Reply, RevokeSecret
 from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
-from relations import valkey_client
-from tests.unit.support import exposure, related_apps
-from tests.unit.support.related_apps import HOSTS, Kept, go_on
+from tests.unit.support import exposure
+from tests.unit.support.application import HOSTS, Application
 from tests.unit.support.states import (
     APP,
     CREDENTIALS,
@@ -236,240 +229,86 @@ def test_prefix_change_before_response_recreates_user():
 # Simulations with random hook order and failures
 
 
-@dataclass
-class Related:
-    """What stands in the databags of one relation."""
-
-    asks: dict[str, str]
-    bag: dict[str, str] = field(default_factory=dict)
-
-
-@dataclass
-class KeptMore(Kept):
-    valkey: dict[int, Related] = field(default_factory=dict)
-    given: dict[str, list[dict[str, str]]] = field(default_factory=dict)
-    """By label, the revisions of a secret."""
-
-
-SHOP = mock.Mock()
-SHOP.name = "shop"
-
-
-class Application(related_apps.Application):
-    """Three units, with clients by valkey-client."""
-
-    kept: KeptMore  # type: ignore[assignment]
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.kept = KeptMore()
-        self.uses: dict[tuple[int, str], str] = {}
-        """By relation and request: the password that its program logs in with."""
-        self.told: set[tuple[str, int]] = set()
-        """By label and revision: of which the leader has heard that nobody has it."""
-        self.read: dict[str, int] = {}
-        """By label: the revision that its client has."""
-        self.events: list[tuple[str, int]] = []
-        self.released: tuple[str, int] | None = None
-        self._relation = itertools.count(101)
-
-    def ask(self, *ids: str, number: int | None = None, form: str = "v1") -> int:
-        """Have a client ask for these, of a new relation or of one that is there."""
-        number = number or next(self._relation)
-        entries = [{"resource": f"{i}:*", "request-id": i, "salt": "s"} for i in ids]
-        asks = {"version": "v1", "requests": json.dumps(entries)}
-        if form == "v0":
-            asks = {"database": ids[0]} if ids else {}
-        self.kept.valkey.setdefault(number, Related({})).asks = asks
-        return number
-
-    def part(self, number: int) -> None:
-        del self.kept.valkey[number]
-        self.uses = {place: text for place, text in self.uses.items() if place[0] != number}
-
-    def valkey_hook(self, number: int) -> None:
-        """Let a client read its answers."""
-        answers = self.read_bags(number, self.kept).answers
-        self.uses = {place: text for place, text in self.uses.items() if place[0] != number}
-        for identity in answers:
-            label = valkey_interface.label(number, identity, valkey_interface.USER)
-            revisions = self.kept.given[label]
-            self.uses[number, identity] = revisions[-1]["password"]
-            self.read[label] = len(revisions)
-
-    def other_hook(self, rng: random.Random) -> None:
-        if self.kept.valkey:
-            self.valkey_hook(rng.choice(list(self.kept.valkey)))
-
-    def _free(self) -> list[tuple[str, int]]:
-        """Return the revisions that nobody has, and of which the leader has not heard."""
-        return [
-            (label, revision)
-            for label, revisions in self.kept.given.items()
-            for revision in range(1, len(revisions))
-            if label.split(".")[-2] == "user"
-            and self.read.get(label) != revision
-            and (label, revision) not in self.told
-        ]
-
-    def state(self, host: str, kept: Any, credentials: Credentials) -> ClusterState:
-        state = super().state(host, kept, credentials)
-        if not state.is_leader:
-            return state
-        clients = tuple(self.read_bags(number, kept) for number in kept.valkey)
-        versions = {user.name: user.version for user in credentials.relation_users}
-        taken = {
-            client.user(identity)
-            for client in clients
-            for identity, version in client.confirmed.items()
-            if version == versions.get(client.user(identity))
-        }
-        view = replace(state.clients, valkey=clients, taken=state.clients.taken | taken)
-        return replace(state, clients=view)
-
-    @staticmethod
-    def relation(number: int, kept: KeptMore) -> Any:
-        """Return the relation as ops has it."""
-        each = kept.valkey[number]
-        return SimpleNamespace(id=number, app=SHOP, data={SHOP: each.asks, APP: each.bag})
-
-    def read_bags(self, number: int, kept: KeptMore) -> ValkeyClient:
-        return valkey_client.read(self.relation(number, kept), APP)  # type: ignore[arg-type]
-
-    def hook(self, host: str, cut_after: int | None = None) -> int:
-        """Run one hook, of the leader perhaps that which tells of an old revision."""
-        before = copy.deepcopy(self.kept)
-        event = next(iter(self._free()), None) if host == self.leader else None
-        if event:
-            label, revision = event
-            info = SimpleNamespace(revision=len(self.kept.given[label]))
-            secret = SimpleNamespace(label=label, get_info=lambda: info)
-            relations = [self.relation(number, self.kept) for number in self.kept.valkey]
-            model = SimpleNamespace(app=APP, relations={c.VALKEY_RELATION: relations})
-            valkey_client.confirm_password(
-                model, SimpleNamespace(secret=secret, revision=revision)
-            )
-        noted = self.kept
-        taken = super().hook(host, cut_after)
-        if self.kept is noted:
-            # It was cut off, and Juju keeps nothing of it.
-            self.kept = before
-        elif event:
-            self.told.add(event)
-        return taken
-
-    def _take(self, host: str, step: Step, kept: Any, state: ClusterState) -> None:
-        if isinstance(step, Reply):
-            credentials = password_rotation.for_clients(state)
-            assert credentials
-            given = {}
-            for identity, key in step.secrets:
-                label = valkey_interface.label(step.relation, identity, key)
-                user = valkey_interface.user_of(step.relation, identity)
-                content = {"password": credentials[user]} if key == valkey_interface.USER else {}
-                kept.given.setdefault(label, []).append(content)
-                given[identity, key] = f"secret:{label}"
-            relation = self.relation(step.relation, kept)
-            valkey_client.reply(relation, APP, step.answers, given)  # type: ignore[arg-type]
-        elif isinstance(step, RevokeSecret) and step.label in kept.given:
-            del kept.given[step.label]
-        else:
-            super()._take(host, step, kept, state)
-
-    def check(self) -> None:
-        """Whoever was told of a user can log in everywhere, by the password that he has."""
-        super().check()
-        for number in self.kept.valkey:
-            for identity in self.read_bags(number, self.kept).answers:
-                label = valkey_interface.label(number, identity, valkey_interface.USER)
-                self._accepted(number, identity, self.kept.given[label][-1]["password"])
-                if (number, identity) in self.uses:
-                    self._accepted(number, identity, self.uses[number, identity])
-
-    def _accepted(self, number: int, identity: str, password: str) -> None:
-        user = f"relation-{number}-{identity or 'v0'}"
-        for host in HOSTS:
-            if host not in self.down:
-                for node in self.nodes[host].values():
-                    assert digest(password) in node.accepted[user], (user, host)
+def passwords_in_use(app: Application) -> dict[tuple[int, str], str]:
+    """Return the clients' current passwords, by relation and request ID."""
+    relations = app.juju.valkey_relations.values()
+    return {
+        (r.id, request): text for r in relations for request, text in r.passwords_in_use.items()
+    }
 
 
 @pytest.mark.parametrize("seed", range(40))
 def test_requests_are_added_and_removed_despite_hook_failures(seed: int):
     rng = random.Random(seed)
-    app = Application()
-    numbers = [
-        app.ask("one", "two", "three"),
-        app.ask("one"),
-        app.ask("v0", form="v0"),
-    ]
-    client = app.relate("client")
-    go_on(app, rng, cuts=0.4)
+    app = Application(password_rotation, client_access)
+    app.juju.request_users(101, "one", "two", "three")
+    app.juju.request_users(102, "one")
+    app.juju.request_users(103, "v0", version="v0")
+    client = app.juju.relate("client")
+    app.run_random_hooks(rng, failure_rate=0.4)
     wanted = {"relation-101-one", "relation-101-two", "relation-101-three", "relation-102-one"}
     wanted |= {"relation-103-v0", "relation-1"}
     assert app.relation_users() == {host: wanted for host in HOSTS}
-    for number in numbers:
-        app.valkey_hook(number)
-    assert len(set(app.uses.values())) == 5
-    app.ask("two", number=101)
-    app.ask("new", number=103)
-    app.part(102)
+    for number in (101, 102, 103):
+        app.juju.run_client_hook(number)
+    assert len(set(passwords_in_use(app).values())) == 5
+    app.juju.request_users(101, "two")
+    app.juju.request_users(103, "new")
+    del app.juju.valkey_relations[102]
     if rng.random() < 0.5:
-        del app.kept.relations[client]
-    go_on(app, rng, cuts=0.4)
+        del app.juju.redis_relations[client]
+    app.run_random_hooks(rng, failure_rate=0.4)
     wanted = {
         "relation-101-two",
         "relation-103-new",
-        *(f"relation-{n}" for n in app.kept.relations),
+        *(f"relation-{n}" for n in app.juju.redis_relations),
     }
     assert app.relation_users() == {host: wanted for host in HOSTS}
     for number in (101, 103):
-        app.part(number)
-    app.kept.relations.clear()
-    go_on(app, rng, cuts=0.4)
+        del app.juju.valkey_relations[number]
+    app.juju.redis_relations.clear()
+    app.run_random_hooks(rng, failure_rate=0.4)
     assert app.relation_users() == {host: set() for host in HOSTS}
-    assert app.kept.given == {} and app.kept.secret.relation_users == ()
-    assert app.kept.secret.passwords.keys() == CREDENTIALS.passwords.keys()
+    assert app.juju.client_secrets == {} and app.juju.secret.relation_users == ()
+    assert app.juju.secret.passwords.keys() == CREDENTIALS.passwords.keys()
 
 
 @pytest.mark.parametrize("seed", range(40))
 def test_client_password_stays_valid_during_rotation(seed: int):
     rng = random.Random(seed)
-    app = Application()
-    app.ask("one", "two")
-    go_on(app, rng)
-    app.valkey_hook(101)
-    before = dict(app.uses)
-    app.kept.secret = password_rotation.begin(
-        app.kept.secret, {"relation-101-one": "second"}
-    ).credentials
+    app = Application(password_rotation, client_access)
+    app.juju.request_users(101, "one", "two")
+    app.run_random_hooks(rng)
+    app.juju.run_client_hook(101)
+    before = passwords_in_use(app)
+    app.start_rotation({"relation-101-one": "second"})
     for _ in range(60):
-        app.hook(rng.choice(HOSTS), rng.randrange(8) if rng.random() < 0.3 else None)
+        app.run_hook(rng.choice(HOSTS), rng.randrange(8) if rng.random() < 0.3 else None)
         if rng.random() < 0.3:
             app.leader = rng.choice(HOSTS)
     # The old password stays valid until the client reads the new revision.
-    assert "relation-101-one" in app.kept.secret.previous and app.uses == before
-    app.valkey_hook(101)
-    go_on(app, rng, cuts=0.3)
+    assert "relation-101-one" in app.juju.secret.previous and passwords_in_use(app) == before
+    app.juju.run_client_hook(101)
+    app.run_random_hooks(rng, failure_rate=0.3)
     for host in HOSTS * 4:
-        app.hook(host)
-    assert app.kept.secret.previous == {} and app.kept.secret.next == {}
-    assert app.uses == {**before, (101, "one"): "second"}
-    nodes = [node for each in app.nodes.values() for node in each.values()]
+        app.run_hook(host)
+    assert app.juju.secret.previous == {} and app.juju.secret.next == {}
+    assert passwords_in_use(app) == {**before, (101, "one"): "second"}
+    nodes = [node for each in app.running_nodes().values() for node in each.values()]
     assert all(node.accepted["relation-101-one"] == {digest("second")} for node in nodes)
 
 
 @pytest.mark.parametrize("seed", range(20))
 def test_restarted_unit_gets_users_created_while_down(seed: int):
     rng = random.Random(seed)
-    app = Application()
+    app = Application(password_rotation, client_access)
     app.stop_pod(H2)
-    app.ask("one")
+    app.juju.request_users(101, "one")
     for _ in range(40):
-        app.hook(rng.choice([H0, H1]), rng.randrange(8) if rng.random() < 0.3 else None)
-    app.valkey_hook(101)
-    assert app.uses
+        app.run_hook(rng.choice([H0, H1]), rng.randrange(8) if rng.random() < 0.3 else None)
+    app.juju.run_client_hook(101)
+    assert passwords_in_use(app)
     app.start_pod(H2)
     app.check()
-    go_on(app, rng)
+    app.run_random_hooks(rng)
     assert app.relation_users() == {host: {"relation-101-one"} for host in HOSTS}

@@ -124,9 +124,7 @@ def test_valid_files_are_saved_in_unit_secret(unit: Unit):
     }
 
 
-def test_resource_download_error_fails_hook(
-    unit: Unit, monkeypatch: pytest.MonkeyPatch
-):
+def test_resource_download_error_fails_hook(unit: Unit, monkeypatch: pytest.MonkeyPatch):
     def fail(*_: object) -> Path:
         error = ops.ModelError("ERROR could not download resource: connection is shut down")
         error.__cause__ = hookcmds.Error(returncode=1, cmd=["resource-get"])

@@ -64,9 +64,7 @@ def test_csr_includes_recorded_external_addresses(juju: Juju):
     assert not external & names(run(juju, peers_changed))
 
 
-def test_repeated_secret_remove_removes_revision_once(
-    juju: Juju, monkeypatch: pytest.MonkeyPatch
-):
+def test_repeated_secret_remove_removes_revision_once(juju: Juju, monkeypatch: pytest.MonkeyPatch):
     """This includes unit secrets, which the TLS library would remove on every repeat."""
     removed: list[tuple[str | None, int]] = []
     monkeypatch.setattr(
@@ -83,9 +81,7 @@ def test_repeated_secret_remove_removes_revision_once(
     assert removed == [("certificate-files", 1)]
 
 
-def test_relation_broken_deletes_key_and_asks_for_files(
-    juju: Juju, tmp_path: Path
-):
+def test_relation_broken_deletes_key_and_asks_for_files(juju: Juju, tmp_path: Path):
     def keys() -> list[str]:
         labels = [str(secret.label) for secret in juju.client_secrets]
         return [label for label in labels if "private-key" in label]

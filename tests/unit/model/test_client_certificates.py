@@ -40,7 +40,9 @@ def test_ca_is_normalised(typed: str):
 
 
 def test_intermediate_ca_is_accepted_with_root():
-    assert client_authorities({"tls-ca": INTERMEDIATE.pem + ROOT.pem}) == INTERMEDIATE.pem + ROOT.pem
+    assert (
+        client_authorities({"tls-ca": INTERMEDIATE.pem + ROOT.pem}) == INTERMEDIATE.pem + ROOT.pem
+    )
 
 
 def test_cross_signed_cas_without_root_are_rejected():

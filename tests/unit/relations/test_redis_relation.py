@@ -19,34 +19,34 @@ from charms.redis_k8s.v0 import redis as library
 from core import acl, redis_interface
 from core.acl import NO_PASSWORD
 from model import app_secrets
-from tests.unit.support.client_charm import ABLE, META, SHOP, relate
+from tests.unit.support.client_charm import META, SHOP, SUPPORTS_SECRETS, relate
 from tests.unit.support.client_charm import Client as Shop
 from tests.unit.support.juju import APP, Juju, Related, host
-from tests.unit.support.node_users import EVERYWHERE, Nodes, content, juju_password, settle
+from tests.unit.support.node_users import EVERYWHERE, FakeUsers, content, juju_password, settle
 
 
 @pytest.fixture
-def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Nodes:
-    juju.remembers = True
-    return Nodes(juju, monkeypatch)
+def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
+    juju.keeps_stored_state = True
+    return FakeUsers(juju, monkeypatch)
 
 
 def remove_relation(juju: Juju, number: int = SHOP) -> None:
     """Run the departed and broken hooks of a relation on all units."""
     for unit in (1, 2, 0):
-        juju.client(unit, "departed", number, remote_unit=0)
+        juju.client_event(unit, "departed", number, remote_unit=0)
     for unit in (1, 2, 0):
-        juju.client(unit, "broken", number)
+        juju.client_event(unit, "broken", number)
     del juju.related[number]
 
 
-def test_client_gets_user_on_every_node(juju: Juju, nodes: Nodes):
+def test_client_gets_user_on_every_node(juju: Juju, nodes: FakeUsers):
     relate(juju)
     # One hook creates the user on all nodes and publishes it.
-    assert nodes.having("relation-11") == EVERYWHERE
-    assert redis_interface.USER in juju.related[SHOP].told
+    assert nodes.with_user("relation-11") == EVERYWHERE
+    assert redis_interface.USER in juju.related[SHOP].local_app_data
     settle(juju)
-    assert nodes.having("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == EVERYWHERE
     (secret,) = juju.client_secrets
     assert secret.owner == "app" and secret.label == "relation-11"
     assert secret.remote_grants == {SHOP: {"shop"}}
@@ -54,43 +54,43 @@ def test_client_gets_user_on_every_node(juju: Juju, nodes: Nodes):
     wanted = {"username": "relation-11", "password": password, "version": "1"}
     assert content(secret) == wanted
     for place in EVERYWHERE:
-        assert nodes.known[place]["relation-11"] == {acl.digest(password)}
+        assert nodes.users[place]["relation-11"] == {acl.digest(password)}
     # The ACL file has the user too, so it survives a restart.
     for unit in range(3):
         assert "user relation-11 on #" in juju.file(unit, c.REDIS, c.USERS_ACL)
 
 
-def test_client_can_request_new_password(juju: Juju, nodes: Nodes):
+def test_client_can_request_new_password(juju: Juju, nodes: FakeUsers):
     relate(juju)
     settle(juju)
     before = content(juju.client_secrets[0])
     juju.related[SHOP].units = {
-        0: {**ABLE, redis_interface.TAKEN: "1", redis_interface.UNWANTED: "1"}
+        0: {**SUPPORTS_SECRETS, redis_interface.TAKEN: "1", redis_interface.UNWANTED: "1"}
     }
-    juju.client(0, "changed", SHOP, remote_unit=0)
+    juju.client_event(0, "changed", SHOP, remote_unit=0)
     settle(juju)
     after = content(juju.client_secrets[0])
     assert after["version"] == "2" and after["password"] != before["password"]
     both = {acl.digest(each["password"]) for each in (before, after)}
     for place in EVERYWHERE:
-        assert nodes.known[place]["relation-11"] == both
+        assert nodes.users[place]["relation-11"] == both
 
 
 def test_retry_after_failed_hook_replaces_uncommitted_password(
-    juju: Juju, nodes: Nodes, monkeypatch
+    juju: Juju, nodes: FakeUsers, monkeypatch
 ):
-    juju.related[SHOP] = Related("shop", {0: dict(ABLE)})
+    juju.related[SHOP] = Related("shop", {0: dict(SUPPORTS_SECRETS)})
     with monkeypatch.context() as patch, pytest.raises(testing.errors.UncaughtCharmError):
         patch.setattr(app_secrets, "grant", _refuse)
-        juju.client(0, "changed", SHOP, remote_unit=0)
-    lost = dict(nodes.known[host(0), c.REDIS])["relation-11"]
+        juju.client_event(0, "changed", SHOP, remote_unit=0)
+    lost = dict(nodes.users[host(0), c.REDIS])["relation-11"]
     # Juju discards the writes of the failed hook.
     assert juju.secret and "relation-11-password" not in content(juju.secret)
-    juju.client(0, "changed", SHOP, remote_unit=0)
+    juju.client_event(0, "changed", SHOP, remote_unit=0)
     (secret,) = juju.client_secrets
     given = acl.digest(content(secret)["password"])
     for place in EVERYWHERE:
-        assert nodes.known[place]["relation-11"] == {given} != lost
+        assert nodes.users[place]["relation-11"] == {given} != lost
 
 
 def _changed(on: Any, state: testing.State) -> Any:
@@ -103,35 +103,40 @@ def _ready(on: Any, state: testing.State) -> Any:
 
 @pytest.mark.parametrize("next_event", [_changed, _ready])
 def test_rejected_grant_is_not_retried_immediately(
-    juju: Juju, nodes: Nodes, monkeypatch, next_event
+    juju: Juju, nodes: FakeUsers, monkeypatch, next_event
 ):
     """Juju rejects a grant at commit time if the relation is being removed.
 
     It then retries a relation hook, but moves on after a Pebble hook.
     """
-    juju.related[SHOP] = Related("shop", {0: dict(ABLE)})
+    juju.related[SHOP] = Related("shop", {0: dict(SUPPORTS_SECRETS)})
     kept, databag = juju.secret, dict(juju.app_data)
-    juju.client(0, "changed", SHOP, remote_unit=0)
+    juju.client_event(0, "changed", SHOP, remote_unit=0)
     assert len(juju.client_secrets) == 1
     juju.secret, juju.app_data, juju.client_secrets = kept, databag, ()
-    juju.related[SHOP].told = {}
+    juju.related[SHOP].local_app_data = {}
     for _ in range(3):
         juju.run(0, next_event)
-        assert juju.client_secrets == () and redis_interface.USER not in juju.related[SHOP].told
+        assert (
+            juju.client_secrets == ()
+            and redis_interface.USER not in juju.related[SHOP].local_app_data
+        )
     # The relation still exists after the back-off, so the grant is retried.
     monkeypatch.setattr(app_secrets, "HOLD_S", 0.0)
     juju.update_status(0)
-    assert len(juju.client_secrets) == 1 and redis_interface.USER in juju.related[SHOP].told
+    assert (
+        len(juju.client_secrets) == 1 and redis_interface.USER in juju.related[SHOP].local_app_data
+    )
 
 
-def test_secret_serial_is_never_reused(juju: Juju, nodes: Nodes):
+def test_secret_serial_is_never_reused(juju: Juju, nodes: FakeUsers):
     """If a hook's commit fails, Juju keeps its secret changes but not its databag changes."""
-    juju.related[SHOP] = Related("shop", {0: dict(ABLE)})
+    juju.related[SHOP] = Related("shop", {0: dict(SUPPORTS_SECRETS)})
     databag = dict(juju.app_data)
-    juju.client(0, "changed", SHOP, remote_unit=0)
+    juju.client_event(0, "changed", SHOP, remote_unit=0)
     assert juju.secret and content(juju.secret)["serial"] == "2"
-    juju.app_data, juju.related[SHOP].told = databag, {}
-    juju.client(0, "changed", SHOP, remote_unit=0)
+    juju.app_data, juju.related[SHOP].local_app_data = databag, {}
+    juju.client_event(0, "changed", SHOP, remote_unit=0)
     assert content(juju.secret)["serial"] == juju.app_data["credentials-serial"] == "3"
 
 
@@ -139,7 +144,7 @@ def _refuse(*_: Any, **__: Any) -> None:
     raise RuntimeError("the hook ends here")
 
 
-def test_library_reads_published_data(juju: Juju, nodes: Nodes):
+def test_library_reads_published_data(juju: Juju, nodes: FakeUsers):
     relate(juju)
     settle(juju)
     (secret,) = juju.client_secrets
@@ -147,8 +152,8 @@ def test_library_reads_published_data(juju: Juju, nodes: Nodes):
     relation = testing.Relation(
         "redis",
         remote_app_name=APP,
-        remote_app_data={**related.told, "user-secret": "secret:theirs"},
-        remote_units_data=dict(related.said),  # type: ignore[arg-type]
+        remote_app_data={**related.local_app_data, "user-secret": "secret:theirs"},
+        remote_units_data=dict(related.local_unit_data),  # type: ignore[arg-type]
     )
     theirs = testing.Secret(content(secret), id="secret:theirs")
     ctx = testing.Context(Shop, meta=META)
@@ -162,7 +167,9 @@ def test_library_reads_published_data(juju: Juju, nodes: Nodes):
         assert (shop.sentinel_name, shop.tls) == (APP, False)
     # The charm writes exactly the keys that the library documents.
     table = {line.split("`")[1] for line in _rows()}
-    written = set(related.told) | {k for bag in related.said.values() for k in bag}
+    written = set(related.local_app_data) | {
+        k for bag in related.local_unit_data.values() for k in bag
+    }
     own = {"egress-subnets", "ingress-address", "private-address"}
     assert table - {redis_interface.CA, redis_interface.UNWANTED} == {*written - own}
 
@@ -176,99 +183,95 @@ def _rows() -> Iterator[str]:
                 yield "| | `port` |"
 
 
-def test_databags_contain_no_password(juju: Juju, nodes: Nodes):
+def test_databags_contain_no_password(juju: Juju, nodes: FakeUsers):
     relate(juju)
     settle(juju)
     password = juju_password(juju, "relation-11-password")
     bags = [juju.app_data, *juju.unit_data.values()]
-    bags += [juju.related[SHOP].told, *juju.related[SHOP].said.values()]
+    bags += [juju.related[SHOP].local_app_data, *juju.related[SHOP].local_unit_data.values()]
     assert not [bag for bag in bags if password in str(bag)]
 
 
-def test_relation_removal_deletes_user_and_secret(juju: Juju, nodes: Nodes):
+def test_relation_removal_deletes_user_and_secret(juju: Juju, nodes: FakeUsers):
     relate(juju)
     settle(juju)
     remove_relation(juju)
     settle(juju)
     assert juju.client_secrets == ()
-    assert nodes.having("relation-11") == set()
+    assert nodes.with_user("relation-11") == set()
     assert set(nodes.killed) == {(host(n), "relation-11") for n in range(3)}
     assert "relation-11" not in str(content(juju.secret))  # type: ignore[arg-type]
     for unit in range(3):
         assert "relation-11" not in juju.file(unit, c.REDIS, c.USERS_ACL)
 
 
-def test_resumed_relation_gets_user_again(juju: Juju, nodes: Nodes):
+def test_resumed_relation_gets_user_again(juju: Juju, nodes: FakeUsers):
     """A suspended relation is broken for the charm, but keeps its ID and databags."""
     relate(juju)
     settle(juju)
     kept = juju.related[SHOP]
     remove_relation(juju)
     settle(juju)
-    assert nodes.having("relation-11") == set() and juju.client_secrets == ()
+    assert nodes.with_user("relation-11") == set() and juju.client_secrets == ()
     juju.related[SHOP] = kept
     for unit in range(juju.size):
-        juju.client(unit, "created", SHOP)
-    juju.client(0, "changed", SHOP, remote_unit=0)
+        juju.client_event(unit, "created", SHOP)
+    juju.client_event(0, "changed", SHOP, remote_unit=0)
     settle(juju)
-    assert nodes.having("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == EVERYWHERE
     (secret,) = juju.client_secrets
-    assert juju.related[SHOP].told[redis_interface.USER] == secret.id
+    assert juju.related[SHOP].local_app_data[redis_interface.USER] == secret.id
 
 
-def test_unit_removal_keeps_relation_user(juju: Juju, nodes: Nodes):
+def test_unit_removal_keeps_relation_user(juju: Juju, nodes: FakeUsers):
     relate(juju)
     settle(juju)
     juju.dying = {0}
-    juju.client(0, "departed", SHOP, remote_unit=0)
-    juju.client(0, "broken", SHOP)
+    juju.client_event(0, "departed", SHOP, remote_unit=0)
+    juju.client_event(0, "broken", SHOP)
     assert [secret.label for secret in juju.client_secrets] == ["relation-11"]
-    assert nodes.having("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == EVERYWHERE
 
 
-def test_old_library_blocks_app_until_upgraded(juju: Juju, nodes: Nodes):
-    relate(juju, app="forum", says={})
+def test_old_library_blocks_app_until_upgraded(juju: Juju, nodes: FakeUsers):
+    relate(juju, app="forum", unit_data={})
     after = settle(juju)
     assert after.app_status == testing.BlockedStatus(messages.OLD_LIBRARY.format(apps="forum"))
     assert after.unit_status == testing.ActiveStatus()
     assert juju.client_secrets == ()
-    assert not any(NO_PASSWORD in known["default"] for known in nodes.known.values())
+    assert not any(NO_PASSWORD in known["default"] for known in nodes.users.values())
     assert isinstance(juju.update_status(0).app_status, testing.BlockedStatus)
-    juju.related[SHOP].units[0] |= ABLE
-    juju.client(0, "changed", SHOP, remote_unit=0)
+    juju.related[SHOP].units[0] |= SUPPORTS_SECRETS
+    juju.client_event(0, "changed", SHOP, remote_unit=0)
     after = settle(juju)
     assert after.app_status == testing.ActiveStatus()
-    assert nodes.having("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == EVERYWHERE
 
 
-def test_allow_list_admits_old_library_and_renames_admin(
-    juju: Juju, nodes: Nodes
-):
+def test_allow_list_admits_old_library_and_renames_admin(juju: Juju, nodes: FakeUsers):
     juju.config = {"applications-without-password": " other, forum"}
-    relate(juju, app="forum", says={})
-    assert "hostname" not in juju.related[SHOP].said[1]
+    relate(juju, app="forum", unit_data={})
+    assert "hostname" not in juju.related[SHOP].local_unit_data[1]
     after = settle(juju)
     assert after.app_status == testing.ActiveStatus(messages.OPEN.format(apps="forum"))
-    passwordless = {p for p, known in nodes.known.items() if NO_PASSWORD in known["default"]}
+    passwordless = {p for p, known in nodes.users.items() if NO_PASSWORD in known["default"]}
     assert passwordless == {(host(n), c.REDIS) for n in range(3)}
     assert "user default on nopass resetchannels ~*" in juju.file(1, c.REDIS, c.USERS_ACL)
-    assert juju.related[SHOP].told["leader-host"] == host(0)
-    assert juju.related[SHOP].said[1]["hostname"] == host(0)
+    assert juju.related[SHOP].local_app_data["leader-host"] == host(0)
+    assert juju.related[SHOP].local_unit_data[1]["hostname"] == host(0)
     results = juju.action(1, "get-initial-admin-password")
     assert results == {"redis-password": "admin-pw", "username": "admin"}
     remove_relation(juju)
     after = settle(juju)
     assert after.app_status == testing.ActiveStatus()
-    assert not any(NO_PASSWORD in known["default"] for known in nodes.known.values())
+    assert not any(NO_PASSWORD in known["default"] for known in nodes.users.values())
     results = juju.action(1, "get-initial-admin-password")
     assert results == {"redis-password": "admin-pw", "username": "admin"}
 
 
-def test_legacy_passwordless_access_stays_until_option_is_set(
-    juju: Juju, nodes: Nodes
-):
+def test_legacy_passwordless_access_stays_until_option_is_set(juju: Juju, nodes: FakeUsers):
     juju.app_data["enable-password"] = "false"
-    relate(juju, app="forum", says={})
+    relate(juju, app="forum", unit_data={})
     after = settle(juju)
     assert after.app_status == testing.ActiveStatus(messages.OPEN_STILL.format(apps="forum"))
     assert "enable-password" not in juju.app_data
@@ -278,7 +281,7 @@ def test_legacy_passwordless_access_stays_until_option_is_set(
     after = settle(juju)
     assert after.app_status == testing.BlockedStatus(messages.OLD_LIBRARY.format(apps="forum"))
     assert not juju.app_data.get("open-relations")
-    assert not any(NO_PASSWORD in known["default"] for known in nodes.known.values())
+    assert not any(NO_PASSWORD in known["default"] for known in nodes.users.values())
 
 
 def test_admin_user_is_default_without_passwordless_clients(juju: Juju):
@@ -286,7 +289,7 @@ def test_admin_user_is_default_without_passwordless_clients(juju: Juju):
     assert results == {"redis-password": "admin-pw", "username": "default"}
 
 
-def test_action_rotates_relation_password(juju: Juju, nodes: Nodes):
+def test_action_rotates_relation_password(juju: Juju, nodes: FakeUsers):
     relate(juju)
     settle(juju)
     juju.related[SHOP].units[0]["user-version"] = "1"
@@ -298,22 +301,20 @@ def test_action_rotates_relation_password(juju: Juju, nodes: Nodes):
     assert password != before and content(secret)["password"] == password
     assert content(secret)["version"] == "2"
     both = {acl.digest(before), acl.digest(password)}
-    assert all(nodes.known[place]["relation-11"] == both for place in EVERYWHERE)
+    assert all(nodes.users[place]["relation-11"] == both for place in EVERYWHERE)
     waits = messages.ROTATING_CLIENT.format(apps="shop")
     assert after.app_status == testing.MaintenanceStatus(waits)
     with pytest.raises(testing.ActionFailed) as failed:
         juju.action(0, "rotate-passwords", user="relation-11")
     assert failed.value.message == messages.STILL_ROTATING.format(units="shop")
     juju.related[SHOP].units[0]["user-version"] = "2"
-    juju.client(0, "changed", SHOP, remote_unit=0)
+    juju.client_event(0, "changed", SHOP, remote_unit=0)
     after = settle(juju)
-    assert all(nodes.known[place]["relation-11"] == {acl.digest(password)} for place in EVERYWHERE)
+    assert all(nodes.users[place]["relation-11"] == {acl.digest(password)} for place in EVERYWHERE)
     assert after.app_status == testing.ActiveStatus()
 
 
-def test_new_password_is_shared_after_all_nodes_accept_it(
-    juju: Juju, nodes: Nodes
-):
+def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: FakeUsers):
     relate(juju)
     settle(juju)
     juju.related[SHOP].units[0]["user-version"] = "1"
@@ -325,21 +326,21 @@ def test_new_password_is_shared_after_all_nodes_accept_it(
     juju.update_status(0)
     given = content(juju.client_secrets[0])
     assert given["version"] == "2"
-    assert all(acl.digest(given["password"]) in nodes.known[p]["relation-11"] for p in EVERYWHERE)
+    assert all(acl.digest(given["password"]) in nodes.users[p]["relation-11"] for p in EVERYWHERE)
     juju.related[SHOP].units[0]["user-version"] = "2"
-    juju.client(0, "changed", SHOP, remote_unit=0)
+    juju.client_event(0, "changed", SHOP, remote_unit=0)
     assert settle(juju).app_status == testing.ActiveStatus()
     assert int(juju_password(juju, "serial")) == serial + 2
 
 
-def test_rotating_unknown_relation_user_fails(juju: Juju, nodes: Nodes):
+def test_rotating_unknown_relation_user_fails(juju: Juju, nodes: FakeUsers):
     with pytest.raises(testing.ActionFailed) as failed:
         juju.action(0, "rotate-passwords", user="relation-11")
     wanted = messages.NO_SUCH_RELATION.format(user="relation-11", users="none")
     assert failed.value.message == wanted
 
 
-def test_obsolete_secret_revision_is_removed(juju: Juju, nodes: Nodes):
+def test_obsolete_secret_revision_is_removed(juju: Juju, nodes: FakeUsers):
     relate(juju)
     settle(juju)
     (secret,) = juju.client_secrets
@@ -359,58 +360,54 @@ def failed(tool: str) -> ops.ModelError:
     return error
 
 
-def test_each_unit_publishes_new_primary_in_own_hook(juju: Juju, nodes: Nodes):
+def test_each_unit_publishes_new_primary_in_own_hook(juju: Juju, nodes: FakeUsers):
     relate(juju)
     settle(juju)
     juju.cluster.kill(host(0), c.REDIS)
-    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "another is primary")
+    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "the failover completes")
     # A non-leader updates its databag independently of the leader.
     juju.update_status(2)
-    assert juju.related[SHOP].said[2]["hostname"] == host(1)
-    assert juju.related[SHOP].said[1]["hostname"] == host(0)
+    assert juju.related[SHOP].local_unit_data[2]["hostname"] == host(1)
+    assert juju.related[SHOP].local_unit_data[1]["hostname"] == host(0)
 
 
-def test_uncommitted_address_is_republished(juju: Juju, nodes: Nodes):
+def test_uncommitted_address_is_republished(juju: Juju, nodes: FakeUsers):
     relate(juju)
     settle(juju)
     juju.cluster.kill(host(0), c.REDIS)
-    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "another is primary")
+    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "the failover completes")
     juju.cluster.start(host(0))
-    before = dict(juju.related[SHOP].said[2])
+    before = dict(juju.related[SHOP].local_unit_data[2])
     for unit in (0, 1, 0, 1, 2):
         juju.update_status(unit)
-    juju.related[SHOP].said[2] = before
+    juju.related[SHOP].local_unit_data[2] = before
     juju.update_status(2)
-    assert juju.related[SHOP].said[2]["hostname"] == host(1)
+    assert juju.related[SHOP].local_unit_data[2]["hostname"] == host(1)
 
 
-def test_user_is_removed_after_goal_state_recovers(
-    juju: Juju, nodes: Nodes, monkeypatch
-):
+def test_user_is_removed_after_goal_state_recovers(juju: Juju, nodes: FakeUsers, monkeypatch):
     relate(juju)
     settle(juju)
     with monkeypatch.context() as patch:
         patch.setattr(hookcmds, "goal_state", mock.Mock(side_effect=GOAL_STATE_FAILED))
         remove_relation(juju)
-    assert nodes.having("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == EVERYWHERE
     # Any later hook finishes the removal.
     for _ in range(4):
         for unit in range(juju.size):
             juju.update_status(unit)
-    assert nodes.having("relation-11") == set() and juju.client_secrets == ()
+    assert nodes.with_user("relation-11") == set() and juju.client_secrets == ()
 
 
-def test_client_is_served_after_secret_get_recovers(
-    juju: Juju, nodes: Nodes, monkeypatch
-):
+def test_client_is_served_after_secret_get_recovers(juju: Juju, nodes: FakeUsers, monkeypatch):
     with monkeypatch.context() as patch:
         patch.setattr(ops.Model, "get_secret", _fails("secret-get"))
         relate(juju)
     assert juju.client_secrets == ()
     for unit in range(juju.size):
         juju.update_status(unit)
-    assert nodes.having("relation-11") == EVERYWHERE
-    assert redis_interface.USER in juju.related[SHOP].told
+    assert nodes.with_user("relation-11") == EVERYWHERE
+    assert redis_interface.USER in juju.related[SHOP].local_app_data
 
 
 GOAL_STATE_FAILED = hookcmds.Error(returncode=1, cmd=["goal-state"])
@@ -423,9 +420,7 @@ def _fails(tool: str) -> Callable[..., Any]:
     return fail
 
 
-def test_leader_does_not_track_shared_secrets(
-    juju: Juju, nodes: Nodes, monkeypatch
-):
+def test_leader_does_not_track_shared_secrets(juju: Juju, nodes: FakeUsers, monkeypatch):
     relate(juju)
     settle(juju)
     read: list[str | None] = []

@@ -12,14 +12,14 @@ from unittest import mock
 
 import ops
 import pytest
-from ops import hookcmds, testing
+from ops import testing
 
 import constants as c
 import messages
 from core import acl
 from relations import valkey_client
 from tests.unit.support.juju import APP, Juju, Related, host
-from tests.unit.support.node_users import EVERYWHERE, Nodes, content, juju_password, settle
+from tests.unit.support.node_users import EVERYWHERE, FakeUsers, content, juju_password, settle
 from workload.container import Workload
 
 with warnings.catch_warnings():
@@ -39,26 +39,28 @@ def v1(*requests: Any) -> dict[str, str]:
 
 
 @pytest.fixture
-def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> Nodes:
-    juju.remembers = True
-    return Nodes(juju, monkeypatch)
+def nodes(juju: Juju, monkeypatch: pytest.MonkeyPatch) -> FakeUsers:
+    juju.keeps_stored_state = True
+    return FakeUsers(juju, monkeypatch)
 
 
-def relate(juju: Juju, asks: dict[str, str], number: int = SHOP, app: str = "shop") -> None:
+def relate(
+    juju: Juju, remote_app_data: dict[str, str], number: int = SHOP, app: str = "shop"
+) -> None:
     """Create a relation with this request, and run hooks until it is served."""
-    juju.related[number] = Related(app, {0: {}}, asks={})
-    juju.client(0, "created", number)
-    send_request(juju, asks, number)
+    juju.related[number] = Related(app, {0: {}}, remote_app_data={})
+    juju.client_event(0, "created", number)
+    send_request(juju, remote_app_data, number)
 
 
-def send_request(juju: Juju, asks: dict[str, str], number: int = SHOP) -> testing.State:
-    juju.related[number].asks = dict(asks)
-    juju.client(0, "changed", number)
+def send_request(juju: Juju, remote_app_data: dict[str, str], number: int = SHOP) -> testing.State:
+    juju.related[number].remote_app_data = dict(remote_app_data)
+    juju.client_event(0, "changed", number)
     return settle(juju)
 
 
 def remove_relation(juju: Juju, number: int = SHOP) -> None:
-    juju.client(0, "broken", number)
+    juju.client_event(0, "broken", number)
     del juju.related[number]
     settle(juju)
 
@@ -72,15 +74,15 @@ def label(group: str, identity: str = ID) -> str:
 
 
 def answers(juju: Juju) -> list[dict[str, str]]:
-    return json.loads(juju.related[SHOP].told["requests"])
+    return json.loads(juju.related[SHOP].local_app_data["requests"])
 
 
-def test_each_request_gets_user_on_every_node(juju: Juju, nodes: Nodes):
+def test_each_request_gets_user_on_every_node(juju: Juju, nodes: FakeUsers):
     second = {**REQUEST, "request-id": OTHER, "resource": "*"}
     relate(juju, v1(REQUEST, second))
     other = f"relation-{SHOP}-{OTHER}"
     for user in (USER, other):
-        assert nodes.having(user) == EVERYWHERE
+        assert nodes.with_user(user) == EVERYWHERE
     password = juju_password(juju, f"{USER}-password")
     assert secrets(juju) == {
         label("user"): {"username": USER, "password": password},
@@ -95,22 +97,20 @@ def test_each_request_gets_user_on_every_node(juju: Juju, nodes: Nodes):
     for unit in range(3):
         assert f"user {USER} on #" in juju.file(unit, c.REDIS, c.USERS_ACL)
         assert "~shop:* &shop:*" in juju.file(unit, c.REDIS, c.USERS_ACL)
-        assert not juju.related[SHOP].said.get(unit, {}).keys() & {"hostname", "port"}
-    bags = [juju.app_data, *juju.unit_data.values(), juju.related[SHOP].told]
+        assert not juju.related[SHOP].local_unit_data.get(unit, {}).keys() & {"hostname", "port"}
+    bags = [juju.app_data, *juju.unit_data.values(), juju.related[SHOP].local_app_data]
     assert not [bag for bag in bags if password in str(bag)]
 
 
 @pytest.mark.parametrize("identity", ["main_db", "Main", "a--b", "-a", "_", "7"])
-def test_any_documented_request_id_works(
-    juju: Juju, nodes: Nodes, identity: str
-):
+def test_any_documented_request_id_works(juju: Juju, nodes: FakeUsers, identity: str):
     """The ID becomes part of a secret key, where Juju allows fewer characters."""
     relate(juju, v1({**REQUEST, "request-id": identity}))
     user = f"relation-{SHOP}-{identity}"
-    assert nodes.having(user) == EVERYWHERE
+    assert nodes.with_user(user) == EVERYWHERE
     assert secrets(juju)[label("user", identity)]["username"] == user
     remove_relation(juju)
-    assert juju.client_secrets == () and nodes.having(user) == set()
+    assert juju.client_secrets == () and nodes.with_user(user) == set()
 
 
 class Shop(ops.CharmBase):
@@ -136,22 +136,22 @@ META = {"name": "shop", "requires": {"valkey": {"interface": "valkey_client"}}}
 
 def read_as_requirer(juju: Juju, event: str = "changed") -> list[Any]:
     """Return the responses that the requirer library parses from the charm's databag."""
-    told = dict(juju.related[SHOP].told)
+    local_app_data = dict(juju.related[SHOP].local_app_data)
     theirs, ids = set(), {}
     for secret in juju.client_secrets:
         ids[secret.id] = f"secret:theirs{len(ids)}"
         theirs.add(testing.Secret(content(secret), id=ids[secret.id]))
-    for key, text in told.items():
+    for key, text in local_app_data.items():
         for ours, other in ids.items():
             text = text.replace(ours, other)
-        told[key] = text
+        local_app_data[key] = text
     relation = testing.Relation(
         "valkey",
         id=SHOP,
         remote_app_name=APP,
-        remote_app_data=told,
+        remote_app_data=local_app_data,
         remote_units_data={0: {}},
-        local_app_data=dict(juju.related[SHOP].asks or {}),
+        local_app_data=dict(juju.related[SHOP].remote_app_data or {}),
     )
     SEEN.clear()
     ctx = testing.Context(Shop, meta=META)
@@ -160,7 +160,7 @@ def read_as_requirer(juju: Juju, event: str = "changed") -> list[Any]:
     return list(SEEN)
 
 
-def test_requirer_library_reads_response(juju: Juju, nodes: Nodes):
+def test_requirer_library_reads_response(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     (read,) = read_as_requirer(juju)
     assert (read.request_id, read.resource, read.salt) == (ID, "shop:*", "salt")
@@ -173,18 +173,21 @@ def test_requirer_library_reads_response(juju: Juju, nodes: Nodes):
     assert (read.mode, read.version) == ("sentinel", "7.0.15")
     # The response survives a round trip through the library's model.
     form = interfaces.DataContractV1[interfaces.ValkeyResponseModel]
-    told = {"requests": answers(juju), "version": juju.related[SHOP].told["version"]}
-    parsed = form.model_validate(told).model_dump(mode="json", exclude_none=True)
-    assert parsed == told
+    local_app_data = {
+        "requests": answers(juju),
+        "version": juju.related[SHOP].local_app_data["version"],
+    }
+    parsed = form.model_validate(local_app_data).model_dump(mode="json", exclude_none=True)
+    assert parsed == local_app_data
     known = {field.replace("_", "-") for field in interfaces.ValkeyResponseModel.model_fields}
     assert all(answer.keys() <= known for answer in answers(juju))
 
 
-def test_v0_request_gets_flat_response(juju: Juju, nodes: Nodes):
+def test_v0_request_gets_flat_response(juju: Juju, nodes: FakeUsers):
     relate(juju, {"database": "shop", "requested-secrets": '["username", "password"]'})
-    told = juju.related[SHOP].told
+    local_app_data = juju.related[SHOP].local_app_data
     user = f"relation-{SHOP}-v0"
-    assert nodes.having(user) == EVERYWHERE
+    assert nodes.with_user(user) == EVERYWHERE
     ids = {secret.label: secret.id for secret in juju.client_secrets}
     wanted = {
         "database": "shop",
@@ -198,31 +201,35 @@ def test_v0_request_gets_flat_response(juju: Juju, nodes: Nodes):
         "secret-tls": ids[f"valkey-client.{SHOP}.tls.secret"],
     }
     own = {"served", "egress-subnets", "ingress-address", "private-address"}
-    assert {key: text for key, text in told.items() if key not in own} == wanted
-    response = interfaces.DataContractV0.model_validate(told)
+    assert {key: text for key, text in local_app_data.items() if key not in own} == wanted
+    response = interfaces.DataContractV0.model_validate(local_app_data)
     assert (response.resource, response.endpoints) == ("shop", PRIMARY)
     remove_relation(juju)
-    assert juju.client_secrets == () and nodes.having(user) == set()
+    assert juju.client_secrets == () and nodes.with_user(user) == set()
 
 
-def test_upgrade_from_v0_to_v1_replaces_user(juju: Juju, nodes: Nodes):
+def test_upgrade_from_v0_to_v1_replaces_user(juju: Juju, nodes: FakeUsers):
     relate(juju, {"database": "shop"})
     send_request(juju, v1(REQUEST))
     settle(juju)
-    told = juju.related[SHOP].told
-    assert told["version"] == "v1" and not told.keys() & {"database", "endpoints", "secret-user"}
+    local_app_data = juju.related[SHOP].local_app_data
+    assert local_app_data["version"] == "v1" and not local_app_data.keys() & {
+        "database",
+        "endpoints",
+        "secret-user",
+    }
     assert set(secrets(juju)) == {label("user"), label("tls")}
-    assert nodes.having(f"relation-{SHOP}-v0") == set()
-    assert nodes.having(USER) == EVERYWHERE
+    assert nodes.with_user(f"relation-{SHOP}-v0") == set()
+    assert nodes.with_user(USER) == EVERYWHERE
 
 
-def test_withdrawn_request_removes_only_its_user(juju: Juju, nodes: Nodes):
+def test_withdrawn_request_removes_only_its_user(juju: Juju, nodes: FakeUsers):
     second = {**REQUEST, "request-id": OTHER}
     relate(juju, v1(REQUEST, second))
     send_request(juju, v1(second))
     settle(juju)
     assert set(secrets(juju)) == {label("user", OTHER), label("tls", OTHER)}
-    assert nodes.having(USER) == set()
+    assert nodes.with_user(USER) == set()
     assert set(nodes.killed) == {(host(n), USER) for n in range(3)}
     assert [answer["request-id"] for answer in answers(juju)] == [OTHER]
     send_request(juju, v1())
@@ -232,37 +239,37 @@ def test_withdrawn_request_removes_only_its_user(juju: Juju, nodes: Nodes):
     assert "relation-" not in str(content(juju.secret))  # type: ignore[arg-type]
 
 
-def test_resumed_relation_gets_users_again(juju: Juju, nodes: Nodes):
+def test_resumed_relation_gets_users_again(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     kept = juju.related[SHOP]
     remove_relation(juju)
     assert juju.client_secrets == ()
     juju.related[SHOP] = kept
-    juju.client(0, "created", SHOP)
+    juju.client_event(0, "created", SHOP)
     send_request(juju, v1(REQUEST))
-    assert nodes.having(USER) == EVERYWHERE
+    assert nodes.with_user(USER) == EVERYWHERE
     ids = {secret.label: secret.id for secret in juju.client_secrets}
     (answer,) = answers(juju)
     assert (answer["secret-user"], answer["secret-tls"]) == (ids[label("user")], ids[label("tls")])
 
 
-def test_redis_and_valkey_relations_coexist(juju: Juju, nodes: Nodes):
+def test_redis_and_valkey_relations_coexist(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     juju.related[11] = Related("forum", {0: {"user-secrets": "1"}})
     for unit in range(3):
-        juju.client(unit, "created", 11)
+        juju.client_event(unit, "created", 11)
     # Both relations need a secret change in the same hook.
     send_request(juju, v1(REQUEST, {**REQUEST, "request-id": OTHER}))
     settle(juju)
-    assert nodes.having("relation-11") == nodes.having(USER) == EVERYWHERE
-    assert nodes.having(f"relation-{SHOP}-{OTHER}") == EVERYWHERE
+    assert nodes.with_user("relation-11") == nodes.with_user(USER) == EVERYWHERE
+    assert nodes.with_user(f"relation-{SHOP}-{OTHER}") == EVERYWHERE
     remove_relation(juju)
-    assert nodes.having("relation-11") == EVERYWHERE and nodes.having(USER) == set()
+    assert nodes.with_user("relation-11") == EVERYWHERE and nodes.with_user(USER) == set()
     assert set(secrets(juju)) == {"relation-11"}
 
 
 @pytest.mark.parametrize(
-    ("asks", "why"),
+    ("remote_app_data", "why"),
     [
         (v1({**REQUEST, "resource": "other:*"}), messages.WHY_CHANGED.format(resource="shop:*")),
         (v1({**REQUEST, "resource": ["x"]}), messages.WHY_BAD_PREFIX),
@@ -273,30 +280,30 @@ def test_redis_and_valkey_relations_coexist(juju: Juju, nodes: Nodes):
     ],
 )
 def test_request_that_becomes_invalid_is_reported_and_still_served(
-    juju: Juju, nodes: Nodes, asks: dict[str, str], why: str
+    juju: Juju, nodes: FakeUsers, remote_app_data: dict[str, str], why: str
 ):
     relate(juju, v1(REQUEST))
-    before, given = dict(juju.related[SHOP].told), secrets(juju)
-    after = send_request(juju, asks)
+    before, given = dict(juju.related[SHOP].local_app_data), secrets(juju)
+    after = send_request(juju, remote_app_data)
     noted = testing.ActiveStatus(messages.BAD_REQUEST.format(app="shop", why=why))
     assert after.app_status == noted and after.unit_status == testing.ActiveStatus()
     assert juju.update_status(0).app_status == noted
-    assert (juju.related[SHOP].told, secrets(juju)) == (before, given)
-    assert nodes.having(USER) == EVERYWHERE
+    assert (juju.related[SHOP].local_app_data, secrets(juju)) == (before, given)
+    assert nodes.with_user(USER) == EVERYWHERE
     # Endpoints are still updated after a failover.
     juju.cluster.kill(host(0), c.REDIS)
-    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "another is primary")
+    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "the failover completes")
     juju.update_status(0)
     assert answers(juju)[0]["endpoints"] == f"{host(1)}:6379"
     assert send_request(juju, v1(REQUEST)).app_status != noted
 
 
-def test_invalid_request_is_reported_and_not_served(juju: Juju, nodes: Nodes):
+def test_invalid_request_is_reported_and_not_served(juju: Juju, nodes: FakeUsers):
     relate(juju, v1({**REQUEST, "resource": "a b"}))
     after = settle(juju)
     text = messages.BAD_REQUEST.format(app="shop", why=messages.WHY_BAD_PREFIX)
     assert after.app_status == testing.ActiveStatus(text)
-    assert juju.client_secrets == () and "requests" not in juju.related[SHOP].told
+    assert juju.client_secrets == () and "requests" not in juju.related[SHOP].local_app_data
 
 
 def release(juju: Juju, revision: int, group: str = "user") -> None:
@@ -307,7 +314,7 @@ def release(juju: Juju, revision: int, group: str = "user") -> None:
         juju.run(0, lambda on, _: on.secret_remove(secret, revision=revision))
 
 
-def test_old_password_works_until_revision_is_obsolete(juju: Juju, nodes: Nodes):
+def test_old_password_works_until_revision_is_obsolete(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     before = juju_password(juju, f"{USER}-password")
     assert juju.action(0, "rotate-passwords", user=USER) == {"users": USER}
@@ -315,21 +322,21 @@ def test_old_password_works_until_revision_is_obsolete(juju: Juju, nodes: Nodes)
     password = juju_password(juju, f"{USER}-password")
     assert secrets(juju)[label("user")] == {"username": USER, "password": password}
     both = {acl.digest(before), acl.digest(password)}
-    assert password != before and all(nodes.known[p][USER] == both for p in EVERYWHERE)
+    assert password != before and all(nodes.users[p][USER] == both for p in EVERYWHERE)
     waits = messages.ROTATING_CLIENT.format(apps="shop")
     assert after.app_status == testing.MaintenanceStatus(waits)
     # Removal of another secret's revision, or of an unrelated revision, has no effect.
     release(juju, 1, "tls")
     release(juju, 7)
     settle(juju)
-    assert all(nodes.known[p][USER] == both for p in EVERYWHERE)
+    assert all(nodes.users[p][USER] == both for p in EVERYWHERE)
     release(juju, 1)
     after = settle(juju)
-    assert all(nodes.known[p][USER] == {acl.digest(password)} for p in EVERYWHERE)
+    assert all(nodes.users[p][USER] == {acl.digest(password)} for p in EVERYWHERE)
     assert after.app_status == testing.ActiveStatus()
 
 
-def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: Nodes):
+def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     before = juju_password(juju, f"{USER}-password")
     juju.action(0, "rotate-passwords", user=USER)
@@ -338,10 +345,10 @@ def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: Nod
         assert secrets(juju)[label("user")]["password"] == before
     juju.update_status(0)
     given = secrets(juju)[label("user")]["password"]
-    assert given != before and all(acl.digest(given) in nodes.known[p][USER] for p in EVERYWHERE)
+    assert given != before and all(acl.digest(given) in nodes.users[p][USER] for p in EVERYWHERE)
 
 
-def test_second_rotation_revokes_oldest_password(juju: Juju, nodes: Nodes):
+def test_second_rotation_revokes_oldest_password(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     seen = [juju_password(juju, f"{USER}-password")]
     for _ in range(2):
@@ -349,10 +356,10 @@ def test_second_rotation_revokes_oldest_password(juju: Juju, nodes: Nodes):
         settle(juju)
         seen.append(juju_password(juju, f"{USER}-password"))
     wanted = {acl.digest(password) for password in seen[1:]}
-    assert len(set(seen)) == 3 and all(nodes.known[p][USER] == wanted for p in EVERYWHERE)
+    assert len(set(seen)) == 3 and all(nodes.users[p][USER] == wanted for p in EVERYWHERE)
 
 
-def test_new_leader_finishes_rotation(juju: Juju, nodes: Nodes):
+def test_new_leader_finishes_rotation(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     juju.action(0, "rotate-passwords", user=USER)
     juju.leader = 1
@@ -370,10 +377,10 @@ def test_new_leader_finishes_rotation(juju: Juju, nodes: Nodes):
     juju.update_status(1)
     for unit in (0, 2, 1):
         juju.run(unit, lambda on, state: on.relation_changed(juju.peers(state)))
-    assert all(nodes.known[p][USER] == {acl.digest(password)} for p in EVERYWHERE)
+    assert all(nodes.users[p][USER] == {acl.digest(password)} for p in EVERYWHERE)
 
 
-def test_obsolete_secret_revisions_are_removed(juju: Juju, nodes: Nodes):
+def test_obsolete_secret_revisions_are_removed(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     seen = []
     with pytest.MonkeyPatch.context() as patch:
@@ -383,7 +390,7 @@ def test_obsolete_secret_revisions_are_removed(juju: Juju, nodes: Nodes):
     assert {event.secret.label for event in seen} == {label("user"), label("tls")}
 
 
-def test_leader_does_not_track_shared_secrets(juju: Juju, nodes: Nodes, monkeypatch):
+def test_leader_does_not_track_shared_secrets(juju: Juju, nodes: FakeUsers, monkeypatch):
     """A revision that the leader tracked would never become obsolete, nor its password expire."""
     read: list[str | None] = []
     get_secret = ops.Model.get_secret
@@ -401,25 +408,19 @@ def test_leader_does_not_track_shared_secrets(juju: Juju, nodes: Nodes, monkeypa
     assert juju.client_secrets == () and set(read) == {c.SECRET_LABEL}
 
 
-def test_leader_publishes_new_primary_after_failover(juju: Juju, nodes: Nodes):
+def test_leader_publishes_new_primary_after_failover(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST))
     for unit in range(3):
         juju.update_status(unit)
     juju.cluster.kill(host(0), c.REDIS)
-    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "another is primary")
+    juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "the failover completes")
     juju.update_status(0)
     (read,) = read_as_requirer(juju)
     assert read.endpoints == f"{host(1)}:6379"
 
 
-def failed(tool: str) -> ops.ModelError:
-    error = ops.ModelError("connection is shut down")
-    error.__cause__ = hookcmds.Error(returncode=1, cmd=[tool], stderr="connection is shut down")
-    return error
-
-
 def test_missed_endpoint_update_is_published_by_next_hook(
-    juju: Juju, nodes: Nodes, monkeypatch
+    juju: Juju, nodes: FakeUsers, monkeypatch
 ):
     """This happens when a switchover uses up the hook's time budget."""
     relate(juju, v1(REQUEST))
@@ -429,6 +430,6 @@ def test_missed_endpoint_update_is_published_by_next_hook(
         juju.action(0, "switchover", unit="redis-k8s/1")
     assert answers(juju)[0]["endpoints"] == PRIMARY
     for _ in range(3):
-        juju.cluster.eventually(juju.cluster.is_at_rest, "at rest")
+        juju.cluster.eventually(juju.cluster.is_at_rest, "the cluster is stable")
         juju.update_status(0)
     assert answers(juju)[0]["endpoints"] == f"{host(1)}:6379"

@@ -23,11 +23,11 @@ BEGIN_S = 20_000 * DAY_S
 
 
 class Store:
-    """An in-memory object store that fails after ``changes`` writes and deletions."""
+    """An in-memory object store that fails after ``writes_left`` writes and deletions."""
 
     def __init__(self):
         self.folders: dict[str, dict[str, bytes]] = collections.defaultdict(dict)
-        self.changes = 10**9
+        self.writes_left = 10**9
         self.listings = 0
 
     def names(self, folder: str = "") -> list[str]:
@@ -51,9 +51,9 @@ class Store:
         self.folders[folder].pop(name, None)
 
     def _change(self) -> None:
-        self.changes -= 1
-        if self.changes < 0:
-            raise StoreError("it is away")
+        self.writes_left -= 1
+        if self.writes_left < 0:
+            raise StoreError("store unavailable")
 
     @property
     def segment_count(self) -> int:
@@ -65,7 +65,7 @@ def timeline_of(history: str) -> str:
     return f"{name_at(BEGIN_S + ord(history[0]))}-{history[0]}"
 
 
-def cut(hour: int, history: str = A, *flushes: Flush) -> CutSegment:
+def hour_segment(hour: int, history: str = A, *flushes: Flush) -> CutSegment:
     """Return the segment for one hour; its start offset is 100 times the hour."""
     until_ms = (BEGIN_S + (hour + 1) * HOUR_S) * 1000
     segment = Segment(timeline_of(history), 100 * hour, 100 * hour + 100, until_ms, history)
@@ -75,7 +75,7 @@ def cut(hour: int, history: str = A, *flushes: Flush) -> CutSegment:
 def record(store: Store, hours: range, history: str = A, origin: Origin = ORIGIN) -> Uploader:
     uploader = Uploader(store, origin)
     for hour in hours:
-        uploader.upload(cut(hour, history))
+        uploader.upload(hour_segment(hour, history))
     return uploader
 
 

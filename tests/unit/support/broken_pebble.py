@@ -20,7 +20,7 @@ FAILURES = [
 ]
 
 
-class Broken:
+class BrokenContainer:
     """A container whose every method raises the given error."""
 
     name = "redis"
@@ -29,7 +29,7 @@ class Broken:
         self._error = error
 
     @property
-    def pebble(self) -> Broken:
+    def pebble(self) -> BrokenContainer:
         return self
 
     def __getattr__(self, name: str) -> Callable[..., Any]:

@@ -13,7 +13,7 @@ from charms.redis_k8s.v0 import redis
 from tests.unit.support.juju import Juju, Related
 
 META = {"name": "client", "requires": {"redis": {"interface": "redis"}}}
-ABLE = {"user-secrets": "1"}
+SUPPORTS_SECRETS = {"user-secrets": "1"}
 SHOP = 11
 
 
@@ -35,10 +35,12 @@ class Client(ops.CharmBase):
             raise RuntimeError("not today")
 
 
-def relate(juju: Juju, number: int = SHOP, app: str = "shop", unit_data: Any = ABLE) -> None:
+def relate(
+    juju: Juju, number: int = SHOP, app: str = "shop", unit_data: Any = SUPPORTS_SECRETS
+) -> None:
     """Run the hooks of a new relation on all units."""
     juju.related[number] = Related(app, {})
     for unit in range(juju.size):
-        juju.client(unit, "created", number)
+        juju.client_event(unit, "created", number)
     juju.related[number].units[0] = dict(unit_data)
-    juju.client(0, "changed", number, remote_unit=0)
+    juju.client_event(0, "changed", number, remote_unit=0)

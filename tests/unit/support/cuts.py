@@ -9,104 +9,94 @@ after that step.
 
 from __future__ import annotations
 
-import copy
+import itertools
+import pickle
 from collections.abc import Callable
 
 import pytest
 
-from tests.unit.support.simulation import Application, Cut
+from tests.unit.support.simulation import ClusterSimulation, Interruption
 
-_stable_apps: dict[int, Application] = {}
-"""Cache of stable applications by size; tests get copies."""
+_stable_apps: dict[int, bytes] = {}
+"""Snapshots of stable applications, by number of units."""
 
 
-def settled(monkeypatch: pytest.MonkeyPatch, size: int) -> Application:
+def settled(monkeypatch: pytest.MonkeyPatch, size: int) -> ClusterSimulation:
     """Return a stable application with a client writing to it."""
     if size not in _stable_apps:
-        app = Application(monkeypatch, size)
+        app = ClusterSimulation(monkeypatch, size)
         app.settle()
-        app.write()
-        app.taken.clear()
-        _stable_apps[size] = app
-    return again(monkeypatch, _stable_apps[size])
+        app.start_writer()
+        app.executed.clear()
+        _stable_apps[size] = pickle.dumps(app)
+    return load_snapshot(monkeypatch, _stable_apps[size])
 
 
-def _copy(app: Application) -> Application:
-    # The record of commands is long, and its entries never change.
-    return copy.deepcopy(app, {id(app.cluster.asked): list(app.cluster.asked)})
-
-
-def again(monkeypatch: pytest.MonkeyPatch, app: Application) -> Application:
-    """Return a copy of an application, and point redis-py at it."""
-    app = _copy(app)
+def load_snapshot(monkeypatch: pytest.MonkeyPatch, snapshot: bytes) -> ClusterSimulation:
+    """Unpickle an application, and point redis-py at its cluster."""
+    app = pickle.loads(snapshot)
     app.cluster.install(monkeypatch)
     return app
 
 
-def check_writes(app: Application) -> None:
+def check_writes(app: ClusterSimulation) -> None:
     """Assert that writes are accepted and no acknowledged write was lost."""
     if app.writer:
         app.writer.go_on()
         assert app.writer.lost() == set()
 
 
-def _no_op(_: Application) -> None:
+def _no_op(_: ClusterSimulation) -> None:
     pass
 
 
-def cut_everywhere(
+def interrupt_each_step(
     monkeypatch: pytest.MonkeyPatch,
-    cut: Cut,
-    prepare: Callable[[], Application],
-    play: Callable[[Application], None] = _no_op,
-    check: Callable[[Application], None] = _no_op,
-    numbers: slice = slice(None),
-) -> Application:
+    prepare: Callable[[], ClusterSimulation],
+    play: Callable[[ClusterSimulation], None] = _no_op,
+    check: Callable[[ClusterSimulation], None] = _no_op,
+    exhaustive: bool = True,
+) -> ClusterSimulation:
     """Run a scenario undisturbed, then interrupted after each step; return the first run.
 
     Args:
         prepare: creates the application; its steps are not interrupted.
         play: runs the scenario's own hooks before the application settles.
         check: asserts the final state.
-        numbers: selects the steps to interrupt.
+        exhaustive: whether each step gets every kind of interruption, or one kind in rotation.
     """
     baseline = prepare()
     play(baseline)
-    snapshots: list[Application] = []
-    baseline.settle(lambda: snapshots.append(_copy(baseline)))
+    snapshots: list[tuple[int, bytes]] = []
+    baseline.settle(lambda: snapshots.append((len(baseline.executed), pickle.dumps(baseline))))
     check(baseline)
     check_writes(baseline)
-    steps = list(baseline.taken)
+    steps = list(baseline.executed)
     assert steps, "the scenario tests nothing"
-    for number, step in list(enumerate(steps, start=1))[numbers]:
+    numbers = range(1, len(steps) + 1)
+    every_pair = itertools.product(numbers, Interruption)
+    for number, interruption in (
+        every_pair if exhaustive else zip(numbers, itertools.cycle(Interruption))
+    ):
         # Resume from the last snapshot before the interrupted step.
-        before = [app for app in snapshots if len(app.taken) < number]
-        app = again(monkeypatch, before[-1]) if before else prepare()
-        app.cut_after, app.cut = number, cut
+        before = [snapshot for step_count, snapshot in snapshots if step_count < number]
+        app = load_snapshot(monkeypatch, before[-1]) if before else prepare()
+        app.interrupt_after, app.interruption = number, interruption
         try:
             if not before:
                 play(app)
             app.settle()
-            assert app.was_cut, "the same world led to other steps"
+            assert app.was_interrupted, "the replay produced fewer steps"
             check(app)
             check_writes(app)
         except AssertionError as e:
-            trace = "\n  ".join(map(str, app.taken))
+            trace = "\n  ".join(map(str, app.executed))
             raise AssertionError(
-                f"cut after step {number} of {len(steps)}, {step} ({cut.value}): {e}\n  {trace}"
+                f"after step {number}, {steps[number - 1]}, {interruption.value}: {e}\n  {trace}"
             ) from e
     return baseline
 
 
-every_cut = pytest.mark.parametrize("cut", Cut, ids=lambda cut: cut.name.lower())
-
-
-def some(cut: Cut) -> slice:
-    """Select every n-th step, so that the n kinds of interruption together cover all steps."""
-    ways = list(Cut)
-    return slice(ways.index(cut), None, len(ways))
-
-
-def kinds(app: Application) -> list[str]:
+def step_types(app: ClusterSimulation) -> list[str]:
     """Return the distinct types of the executed steps, in order of first use."""
-    return list(dict.fromkeys(type(step).__name__ for step in app.taken))
+    return list(dict.fromkeys(type(step).__name__ for step in app.executed))

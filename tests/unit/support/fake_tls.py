@@ -45,7 +45,7 @@ class FencedStart:
     heard_at: float | None = None
 
 
-class SpeakingCluster(Cluster):
+class TlsCluster(Cluster):
     """A fake cluster with TLS; established connections survive a change of TLS settings.
 
     A restarted primary stays fenced until a majority of Sentinels can connect to it.
@@ -58,7 +58,7 @@ class SpeakingCluster(Cluster):
         self.files: dict[Process, Files] = {}
         self.transport = Transport()
         """Connection settings of the running hook."""
-        self.distrusted: list[str] = []
+        self.handshake_errors: list[str] = []
         """Handshakes that failed on an untrusted CA or a missing client certificate."""
         self._issuers: dict[str, str] = {}
         """CA by certificate name."""
@@ -101,9 +101,9 @@ class SpeakingCluster(Cluster):
         sentinel = self.sentinels[host]
         self.kill(host, c.SENTINEL)
         self.start_sentinel(host, str(sentinel.primary), sentinel.quorum)
-        assert self.serves[c.SENTINEL, host] == serves, "its files say something else"
+        assert self.serves[c.SENTINEL, host] == serves, "the files specify another certificate"
 
-    def cut_connections(self, host: str) -> None:
+    def close_connections(self, host: str) -> None:
         """Close a Redis's client and Sentinel connections, and its link to the primary."""
         node = (c.REDIS, host)
         self._links = {
@@ -139,8 +139,8 @@ class SpeakingCluster(Cluster):
         own = (c.SENTINEL, host)
         self._links = {(s, t) for s, t in self._links if s != own or t[0] not in kinds}
 
-    def _become(self, node: FakeRedis, primary: str | None) -> None:
-        super()._become(node, primary)
+    def _start_as(self, node: FakeRedis, primary: str | None) -> None:
+        super()._start_as(node, primary)
         self._started_at[node.host] = self.now
         if primary is None and node.keys and len(node.peers) > 1:
             self._starts[node.host] = FencedStart(node.settings[_GUARD])
@@ -163,7 +163,7 @@ class SpeakingCluster(Cluster):
         views = [
             self.sentinels[h]
             for h in node.peers
-            if self.reaches(node.host, self.sentinels, h, by="script")
+            if self.reaches(node.host, self.sentinels, h, by="agent")
         ]
         began = self._started_at[node.host]
         heard = [v for v in views if v.primary == node.host and v.ok_at > began]
@@ -171,18 +171,19 @@ class SpeakingCluster(Cluster):
             start.heard_at = None
             return False
         start.heard_at = start.heard_at or self.now
-        is_reported_down = any(v.primary == node.host and v.primary_is_down(self.now) for v in views)
+        is_reported_down = any(
+            v.primary == node.host and v.primary_is_down(self.now) for v in views
+        )
         if is_reported_down and self.now - start.heard_at < _SDOWN_GRACE_S:
             return False
         if any(v.failover or v.epoch > heard[0].epoch for v in views):
             return False
-        synced = self._in_step(node.host)
+        synced = self._synced_replicas(node.host)
         if len(synced) < int(start.guard):
             return False
         for host in {*node.peers} - {node.host, *synced}:
             if (other := self.redises.get(host)) is not None and other.running:
                 other.settings["replica-priority"] = str(c.NOT_ELIGIBLE)
-                other.synced_since_start = False
         return True
 
     def _info(self, node: FakeRedis) -> dict[str, Any]:
@@ -194,7 +195,7 @@ class SpeakingCluster(Cluster):
             return True
         kind, host = source
         served = self.serves.get(target, PLAIN)
-        if kind == "script":
+        if kind == "agent":
             settings = self.files[c.REDIS, host].transport
             return self._can_handshake(
                 source, settings.mode, settings.authorities.split("\n"), served
@@ -216,11 +217,14 @@ class SpeakingCluster(Cluster):
         served = self.serves.get((kind, client.host), PLAIN)
         settings = self.transport
         if not self._can_handshake(
-            ("charm", str(self.asker)), settings.mode, settings.authorities.split("\n"), served
+            ("charm", str(self.client_host)),
+            settings.mode,
+            settings.authorities.split("\n"),
+            served,
         ):
             raise redis.ConnectionError("Connection closed by server.")
         presents = settings.presents_to_all or client.host == settings.own_host
-        if not self._accepts(("charm", str(self.asker)), presents, served):
+        if not self._accepts(("charm", str(self.client_host)), presents, served):
             raise redis.ConnectionError("certificate required")
         answer = super().answer(client, command)
         if " ".join(map(str, command)).startswith("SENTINEL RESET"):
@@ -236,7 +240,7 @@ class SpeakingCluster(Cluster):
     def _accepts(self, client: Process, presents: bool, served: ServedCertificate) -> bool:
         if presents or served.client_auth is not ClientAuth.REQUIRES:
             return True
-        self.distrusted.append(f"{client} has no client certificate for {served.cert}")
+        self.handshake_errors.append(f"{client} has no client certificate for {served.cert}")
         return False
 
     def _can_handshake(
@@ -248,5 +252,5 @@ class SpeakingCluster(Cluster):
             return False
         issuer = self._issuers[served.cert]
         if issuer not in trusted:
-            self.distrusted.append(f"{client} does not trust {issuer} of {served.cert}")
+            self.handshake_errors.append(f"{client} does not trust {issuer} of {served.cert}")
         return issuer in trusted

@@ -31,7 +31,7 @@ def with_keys(state: ClusterState, has_keys: bool = True) -> ClusterState:
     return with_redis(state, h0=replace(state.redis[H0], has_keys=has_keys))
 
 
-def asked(has_keys: bool = False) -> ClusterState:
+def requested(has_keys: bool = False) -> ClusterState:
     """Return the state just after ``replicate-from`` is set."""
     view = FollowingView(secret=SECRET, source=SOURCE)
     return with_keys(replace(at_rest(), following=view), has_keys)

@@ -32,7 +32,7 @@ def check(state: ClusterState, steps: tuple[Step, ...]) -> None:
     """Raise AssertionError if a plan violates an invariant."""
     for rule in RULES:
         for text in rule(state, steps):
-            raise AssertionError(f"{text}\nplan: {steps}\nworld: {state}")
+            raise AssertionError(f"{text}\nplan: {steps}\nstate: {state}")
 
 
 def _primary_by(state: ClusterState, executor: str) -> str | None:
@@ -43,7 +43,7 @@ def _primary_by(state: ClusterState, executor: str) -> str | None:
 def leader_only(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     """Only the leader runs leader-only steps."""
     if not state.is_leader:
-        yield from (f"not the leader's to do: {s}" for s in steps if s.leader_only)
+        yield from (f"leader-only step on a non-leader: {s}" for s in steps if s.leader_only)
 
 
 def no_forced_failover_from_live_primary(
@@ -54,18 +54,18 @@ def no_forced_failover_from_live_primary(
         if isinstance(step, ForceFailover):
             primary = _primary_by(state, step.host)
             if primary is None or is_primary(state, primary):
-                yield f"forced on a primary that answers, or on nobody: {step}"
+                yield f"forced failover from a live or unknown primary: {step}"
             if state.failing_over:
-                yield f"forced into a failover: {step}"
+                yield f"forced failover during another failover: {step}"
 
 
 def one_sentinel_reset_at_a_time(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     """A reset Sentinel cannot fail over until it has rediscovered the other nodes."""
     resets = [step for step in steps if isinstance(step, ResetSentinel)]
     if len(resets) > 1:
-        yield "more than one Sentinel forgets at once"
+        yield "more than one Sentinel is reset at once"
     if resets and (state.failing_over or not is_primary(state, state.agreed_primary)):
-        yield "a Sentinel forgets while the primary is in doubt"
+        yield "Sentinel reset without a stable primary"
 
 
 def handover_is_possible(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
@@ -76,20 +76,20 @@ def handover_is_possible(state: ClusterState, steps: tuple[Step, ...]) -> Iterat
     for step in handovers:
         source, target = state.redis.get(step.source), state.redis.get(step.target)
         if state.failing_over or state.handing_over:
-            yield "a handover into another, or into a failover"
+            yield "handover during another handover or a failover"
         if source is None or not source.is_primary:
-            yield "a handover from no primary"
+            yield "handover source is not a primary"
         if target is None or target.is_primary or not target.link_up or not target.priority:
-            yield "a handover to one that is not in sync, or not eligible"
+            yield "handover target is out of sync or ineligible"
         if step.target not in state.planned:
-            yield "a handover to one that is not to stay"
+            yield "handover target is departing"
 
 
 def promotion_is_the_last_resort(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     """A replica that never synced may be promoted only if no primary is up."""
     allowed = [step for step in steps if isinstance(step, AllowPromotion)]
     if len(allowed) > 1 or (allowed and is_primary(state, state.agreed_primary)):
-        yield f"may be promoted beside another: {allowed}"
+        yield f"promotion could create a second primary: {allowed}"
 
 
 def empty_primary_only_at_bootstrap(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
@@ -97,37 +97,35 @@ def empty_primary_only_at_bootstrap(state: ClusterState, steps: tuple[Step, ...]
     if any(isinstance(step, AllowEmptyPrimary) for step in steps) and (
         state.initialised or state.recorded_primary != state.host
     ):
-        yield "an empty primary of an application that had one"
+        yield "empty primary allowed outside bootstrap"
 
 
-def no_start_on_uncommitted_state(
-    state: ClusterState, steps: tuple[Step, ...]
-) -> Iterator[str]:
+def no_start_on_uncommitted_state(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     """Juju discards the databag and secret changes of a hook that fails."""
     starts = [step for step in steps if isinstance(step, StartService)]
     if starts and not (state.record_committed and state.passwords.are_committed):
-        yield "a service starts on a record or a secret that a failing hook takes back"
+        yield "a service starts on uncommitted peer data or secret"
 
 
 def shutdown_only_on_removal(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     """A unit shuts down permanently only in the stop hook of its removal."""
     if any(isinstance(step, ShutDown) for step in steps):
         if not (state.is_leaving and state.stopping):
-            yield "a unit retires that stays, or too early"
+            yield "shutdown outside the stop hook of a departing unit"
         if is_needed(state):
-            yield "a unit retires that may have what nobody else has"
+            yield "shutdown of a unit that may hold the only copy of the data"
 
 
 def quorum_is_majority(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     """The quorum is a majority of the planned units."""
     for step in steps:
         if isinstance(step, SetQuorum) and step.quorum * 2 <= len(state.planned):
-            yield f"two sides of a cut could each reach it: {step}"
+            yield f"both sides of a partition could reach the quorum: {step}"
 
 
 def no_duplicate_steps(state: ClusterState, steps: tuple[Step, ...]) -> Iterator[str]:
     if len(set(steps)) != len(steps):
-        yield "a step stands twice in a plan"
+        yield "duplicate step"
 
 
 RULES: tuple[Rule, ...] = (

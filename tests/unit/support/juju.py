@@ -9,11 +9,15 @@ Sentinel come from the fake cluster.
 
 from __future__ import annotations
 
+import copy
 import datetime
 import json
+import shutil
+import threading
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -29,7 +33,7 @@ from loop import reconciler
 from model import app_secrets, peers
 from tests.fakes import Cluster
 from tests.unit.support.secret_tools import SecretTools
-from workload import agent
+from workload import agent, redis_node
 from workload.agent import PodAgent
 from workload.agent_commands import AgentCommands
 from workload.container import File, Workload
@@ -95,22 +99,29 @@ class Related:
     app: str
     units: dict[int, dict[str, str]]
     """Remote unit databags."""
-    told: dict[str, str] = field(default_factory=dict)
-    said: dict[int, dict[str, str]] = field(default_factory=dict)
+    local_app_data: dict[str, str] = field(default_factory=dict)
+    local_unit_data: dict[int, dict[str, str]] = field(default_factory=dict)
     """Local unit databags, by unit number."""
-    asks: dict[str, str] | None = None
+    remote_app_data: dict[str, str] | None = None
     """Remote application databag for ``valkey-client``; None for the ``redis`` endpoint."""
 
     @property
     def endpoint(self) -> str:
-        return c.CLIENT_RELATION if self.asks is None else c.VALKEY_RELATION
+        return c.CLIENT_RELATION if self.remote_app_data is None else c.VALKEY_RELATION
 
 
 class _TruthyInt(int):
-    """A unit number that is always truthy; ``ops.testing`` treats ``departing_unit=0`` as unset."""
+    """An always truthy unit number; ``ops.testing`` treats ``departing_unit=0`` as unset."""
 
     def __bool__(self) -> bool:
         return True
+
+
+class _InlineThread(threading.Thread):
+    """Runs in the calling thread; fake nodes never block, so real threads only cost time."""
+
+    def start(self) -> None:
+        self.run()
 
 
 class Juju:
@@ -127,7 +138,7 @@ class Juju:
         self.client_secrets: tuple[testing.Secret, ...] = ()
         """All secrets other than the application's credentials."""
         self.related: dict[int, Related] = {}
-        self.remembers = False
+        self.keeps_stored_state = False
         """Whether ``StoredState`` persists between hooks."""
         self._stored_states: dict[int, Any] = {}
         self.config: dict[str, Any] = {}
@@ -136,11 +147,10 @@ class Juju:
         self.containers: dict[tuple[int, str], testing.Container] = {}
         self.cluster = Cluster([host(n) for n in range(size)], APP, down_after_ms=DOWN_AFTER_MS)
         self.cluster.install(monkeypatch)
-        self.cluster.tends = True
         self._directory = tmp_path
         self._contexts: dict[int, testing.Context[Any]] = {}
         self._number = 0
-        self.asked_again = False
+        self.requeued = False
         """Whether the last hook requested a follow-up hook."""
         self._related: set[str] = set()
         for number in range(size):
@@ -148,6 +158,7 @@ class Juju:
         self.service = ServiceView(error="no service account", forbidden=True)
         """The pod agent's report on the primary Service."""
         monkeypatch.setattr(PodAgent, "service_report", lambda _: self.service)
+        monkeypatch.setattr(redis_node, "threading", SimpleNamespace(Thread=_InlineThread))
         monkeypatch.setattr(reconciler, "time", self.cluster)
         monkeypatch.setattr(peers, "_RESOLV_CONF", tmp_path / "resolv.conf")
         (tmp_path / "resolv.conf").write_text(f"search {MODEL}.svc.cluster.local cluster.local\n")
@@ -173,7 +184,6 @@ class Juju:
     def form(self) -> Juju:
         """Put the application in a stable state without running its bootstrap."""
         self.cluster.form()
-        self.cluster.eventually(self.cluster.is_at_rest, "at rest")
         self.app_data = {
             "leader-host": host(0),
             "initialised": "true",
@@ -181,9 +191,19 @@ class Juju:
             "charm": CHARM,
         }
         self.secret = testing.Secret(dict(PASSWORDS), label="credentials", owner="app")
-        self.cluster.asker = None
+        self.cluster.client_host = None
         for number in range(self.size):
             self.update_status(number)
+        return self
+
+    def copy_from(self, other: Juju) -> Juju:
+        """Take over a copy of a formed application's state, which is faster than ``form``."""
+        shutil.copytree(other._directory, self._directory, dirs_exist_ok=True)
+        state = copy.deepcopy((other.app_data, other.unit_data, other.secret))
+        self.app_data, self.unit_data, self.secret = state
+        vars(self.cluster).update(vars(copy.deepcopy(other.cluster)))
+        for key, container in other.containers.items():
+            self.containers[key] = replace(container, mounts=self.container(*key).mounts)
         return self
 
     # Events
@@ -191,14 +211,14 @@ class Juju:
     def update_status(self, number: int) -> testing.State:
         return self.run(number, lambda on, _: on.update_status())
 
-    def begin(self, number: int) -> testing.State:
+    def first_hook(self, number: int) -> testing.State:
         """Run the first hook that the charm handles on a new unit."""
         is_leader = number == self.leader
         return self.run(
             number, lambda on, _: on.leader_elected() if is_leader else on.config_changed()
         )
 
-    def changed(self, number: int, by: int) -> testing.State:
+    def peers_changed(self, number: int, by: int) -> testing.State:
         def event(on: Any, state: testing.State) -> Any:
             return on.relation_changed(self.peers(state), remote_unit=by)
 
@@ -206,7 +226,9 @@ class Juju:
 
     def departed(self, number: int, departing: int, **changes: Any) -> testing.State:
         # On a departing unit, the remote unit is a peer and the departing unit is itself.
-        seen = departing if departing != number else next(n for n in range(self.size) if n != number)
+        seen = (
+            departing if departing != number else next(n for n in range(self.size) if n != number)
+        )
 
         def event(on: Any, state: testing.State) -> Any:
             leaver = _TruthyInt(departing)
@@ -214,7 +236,7 @@ class Juju:
 
         return self.run(number, event, **changes)
 
-    def ended(self, number: int) -> testing.State:
+    def depart_and_stop(self, number: int) -> testing.State:
         """Run a departing unit's last peer-departed hook, then ``stop`` without the relation.
 
         Juju ends the peer relation before ``stop`` if the unit agent has restarted.
@@ -224,7 +246,7 @@ class Juju:
         self.departed(number, number, relations={alone, *self._clients(number)})
         return self.run(number, lambda on, _: on.stop(), relations=self._clients(number))
 
-    def client(self, number: int, kind: str, relation_id: int, **more: Any) -> testing.State:
+    def client_event(self, number: int, kind: str, relation_id: int, **more: Any) -> testing.State:
         """Run a hook of a client relation."""
 
         def event(on: Any, state: testing.State) -> Any:
@@ -248,13 +270,13 @@ class Juju:
         context, state = self.context(number), self.state(number, **changes)
         (self._charm_dir(number) / "version").write_text(self.charms.get(number, CHARM))
         self._number = number
-        self.asked_again = False
+        self.requeued = False
         self._related = {each.endpoint for each in state.relations}
-        self.cluster.asker = host(number)
+        self.cluster.client_host = host(number)
         with context(event(context.on, state), state) as manager:
             self._secret_tools.model = manager.charm.model
             after = manager.run()
-        self.cluster.asker = None
+        self.cluster.client_host = None
         self._persist(number, after)
         return after
 
@@ -300,10 +322,10 @@ class Juju:
                 each.endpoint,
                 id=relation_id,
                 remote_app_name=each.app,
-                remote_app_data=dict(each.asks or {}),
+                remote_app_data=dict(each.remote_app_data or {}),
                 remote_units_data=dict(each.units),  # type: ignore[arg-type]
-                local_app_data=dict(each.told),
-                local_unit_data=dict(each.said.get(number, {})),
+                local_app_data=dict(each.local_app_data),
+                local_unit_data=dict(each.local_unit_data.get(number, {})),
             )
             for relation_id, each in self.related.items()
         ]
@@ -337,19 +359,19 @@ class Juju:
             secrets = {secret.label: secret for secret in after.secrets}
             self.secret = secrets.pop(c.SECRET_LABEL, None)
             self.client_secrets = tuple(secrets.values())
-        if self.remembers:
+        if self.keeps_stored_state:
             self._stored_states[number] = after.stored_states
         for relation in after.relations:
             if relation.id not in self.related:
                 continue
             each = self.related[relation.id]
-            each.said[number] = dict(relation.local_unit_data)
+            each.local_unit_data[number] = dict(relation.local_unit_data)
             if number == self.leader:
-                each.told = dict(relation.local_app_data)
+                each.local_app_data = dict(relation.local_app_data)
         for name in (c.REDIS, c.SENTINEL):
             self.containers[number, name] = after.get_container(name)
         if self.path(number, c.REDIS, c.CLUSTER_JSON).exists():
-            known = self.known(number, c.REDIS)
+            known = self.agent_config(number, c.REDIS)
             self.cluster.redises[host(number)].peers = tuple(known["peers"])
 
     def _goal_state(self) -> hookcmds.GoalState:
@@ -375,8 +397,8 @@ class Juju:
     def _notify_later(self, units: int | None = None, again: bool = False) -> None:
         active = self.services(self._number, c.SENTINEL) | self.services(self._number, c.REDIS)
         if c.WAKE_SERVICE not in active:
-            raise WorkloadError("nobody listens")
-        self.asked_again = True
+            raise WorkloadError("the wake service is not running")
+        self.requeued = True
 
     def _sentinel_conf(self) -> str:
         return self.file(self._number, c.SENTINEL, c.SENTINEL_CONF)
@@ -385,7 +407,7 @@ class Juju:
         def started(workload: Workload, service: str) -> None:
             start(workload, service)
             # The fake cluster has a single operator password; take it from the rendered files.
-            self.cluster.password = self.known(self._number, workload.name)["password"]
+            self.cluster.password = self.agent_config(self._number, workload.name)["password"]
             if service == c.SENTINEL:
                 conf = self.file(self._number, c.SENTINEL, c.SENTINEL_CONF).split("\n")
                 words = next(line.split() for line in conf if "sentinel monitor" in line)
@@ -430,7 +452,7 @@ class Juju:
     def file(self, number: int, container: str, path: str) -> str:
         return self.path(number, container, path).read_text()
 
-    def known(self, number: int, container: str) -> dict[str, Any]:
+    def agent_config(self, number: int, container: str) -> dict[str, Any]:
         """Return the pod agent's configuration (cluster.json) in a container."""
         return json.loads(self.file(number, container, c.CLUSTER_JSON))
 

@@ -14,9 +14,12 @@ from core.acl import Credentials
 from core.nodes import Logins
 from core.steps import Step
 from decisions.password_rotation import RemoveUser, SetUser, UsePassword, expected
+from tests.unit.support.juju_state import JujuState
 
+Required = dict[str, list[tuple[str, str]]]
+"""Pairs of user and password digest that nodes must accept, by container."""
 KINDS = (c.REDIS, c.SENTINEL)
-_LISTED = {user.listed for user in acl.TABLE}
+_SYSTEM_USERS = {user.listed for user in acl.TABLE}
 _NODE_LOGINS = (
     (c.REDIS, "masterauth", c.REDIS, c.REPLICATION_USER),
     (c.SENTINEL, "auth-pass", c.REDIS, c.SENTINEL_USER),
@@ -44,7 +47,7 @@ def started(credentials: Credentials, kind: str) -> Node:
     return Node(users, dict(wanted.used))
 
 
-def take(step: Step, nodes: Mapping[str, Node], credentials: Credentials) -> None:
+def execute(step: Step, nodes: Mapping[str, Node], credentials: Credentials) -> None:
     """Apply a user or password step to one unit's nodes."""
     match step:
         case SetUser(kind, user, disconnect):
@@ -57,18 +60,22 @@ def take(step: Step, nodes: Mapping[str, Node], credentials: Credentials) -> Non
             value = credentials[acl.logins(kind)[setting]]
             nodes[kind].used[setting] = acl.digest(value)
         case _:
-            raise AssertionError(f"no code takes this step: {step}")
+            raise AssertionError(f"step is not simulated: {step}")
 
 
-def check(units: Mapping[str, Mapping[str, Node]], secret: Credentials) -> None:
-    """Assert that every running node accepts every password in use.
+def required_by(juju: JujuState) -> Required:
+    """Return the logins of system users and clients that anyone could read from Juju."""
+    clients = [(user, acl.digest(password)) for user, password in juju.client_logins()]
+    rules = {kind: juju.secret.acl(kind) if juju.secret else () for kind in KINDS}
+    return {
+        kind: clients
+        + [(e.name, e.digests[0]) for e in rules[kind] if e.name in _SYSTEM_USERS and e.digests]
+        for kind in KINDS
+    }
 
-    Args:
-        units: the running nodes, by host and container.
-        secret: the credentials currently stored in Juju.
-    """
-    # Skip relation users: they are published only after all nodes have them.
-    listed = {kind: [e for e in secret.acl(kind) if e.name in _LISTED] for kind in KINDS}
+
+def check(units: Mapping[str, Mapping[str, Node]], required: Required) -> None:
+    """Assert that the nodes, by host and container, accept each other and the required logins."""
     for host, own in units.items():
         for kind, setting, target, user in _NODE_LOGINS:
             if kind not in own:
@@ -78,5 +85,6 @@ def check(units: Mapping[str, Mapping[str, Node]], secret: Credentials) -> None:
                 if target in nodes:
                     assert password in nodes[target].accepted[user], (host, setting, other)
         for kind, node in own.items():
-            for entry in listed[kind]:
-                assert entry.digests[0] in node.accepted[entry.name], (host, kind, entry.name)
+            for user, password in required[kind]:
+                accepted = node.accepted[user]
+                assert password in accepted or acl.NO_PASSWORD in accepted, (host, kind, user)

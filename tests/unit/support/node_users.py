@@ -21,11 +21,11 @@ from workload import node_users
 EVERYWHERE = {(host(n), kind) for n in range(3) for kind in (c.REDIS, c.SENTINEL)}
 
 
-class Nodes:
+class FakeUsers:
     """An in-memory replacement for ``workload.node_users``, keyed by (host, container)."""
 
     def __init__(self, juju: Juju, monkeypatch: pytest.MonkeyPatch):
-        self.known: dict[tuple[str, str], dict[str, set[str]]] = defaultdict(dict)
+        self.users: dict[tuple[str, str], dict[str, set[str]]] = defaultdict(dict)
         self.rights: dict[tuple[str, str], dict[str, str]] = defaultdict(dict)
         self.killed: list[tuple[str, str]] = []
         self._juju = juju
@@ -33,14 +33,14 @@ class Nodes:
             monkeypatch.setattr(node_users, name, getattr(self, name))
         for number in range(juju.size):
             for kind in (c.REDIS, c.SENTINEL):
-                self.known[host(number), kind] |= {
+                self.users[host(number), kind] |= {
                     user.listed: {acl.digest(juju_password(juju, user.key))}
                     for user in acl.TABLE
                     if kind in user.rights
                 }
 
     def read(self, host: str, kind: str, _: Any) -> Logins:
-        accepted = {user: frozenset(each) for user, each in self.known[host, kind].items()}
+        accepted = {user: frozenset(each) for user, each in self.users[host, kind].items()}
         passwords = {user.name: juju_password(self._juju, user.key) for user in acl.TABLE}
         used = {s: acl.digest(passwords[user]) for s, user in acl.logins(kind).items()}
         return Logins(accepted, used)
@@ -50,15 +50,15 @@ class Nodes:
     ) -> None:
         for rule in rules:
             words = acl.passwords_in(rule.rights.split())
-            self.known[host, kind][rule.name] = set(rule.digests) or set(words)
+            self.users[host, kind][rule.name] = set(rule.digests) or set(words)
             self.rights[host, kind][rule.name] = rule.rights
 
     def remove_user(self, host: str, kind: str, user: str, _: Any) -> None:
-        del self.known[host, kind][user]
+        del self.users[host, kind][user]
         self.killed.append((host, user))
 
-    def having(self, user: str) -> set[tuple[str, str]]:
-        return {place for place, known in self.known.items() if user in known}
+    def with_user(self, user: str) -> set[tuple[str, str]]:
+        return {place for place, known in self.users.items() if user in known}
 
 
 def juju_password(juju: Juju, key: str) -> str:

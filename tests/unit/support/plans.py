@@ -36,7 +36,7 @@ def reasons(state: ClusterState) -> list[str]:
     return [s.reason for s in next_steps(state) if isinstance(s, Requeue)]
 
 
-def newborn(**changes: object) -> ClusterState:
+def bootstrapping(**changes: object) -> ClusterState:
     """Return the state just after the leader has recorded itself as the first primary."""
     state = ClusterState(
         app=APP,
@@ -51,7 +51,7 @@ def newborn(**changes: object) -> ClusterState:
     return replace(state, **changes)  # type: ignore[arg-type]
 
 
-def low(priority: int) -> dict[str, str]:
+def with_priority(priority: int) -> dict[str, str]:
     return {**SETTINGS, "replica-priority": str(priority)}
 
 
@@ -59,27 +59,3 @@ def leaving(state: ClusterState, *hosts: str) -> ClusterState:
     """Return the state with ``hosts`` marked as departing."""
     planned = tuple(h for h in state.planned if h not in hosts)
     return replace(state, planned=planned, leaving=frozenset(hosts))
-
-
-def eligible(state: ClusterState, target: str) -> ClusterState:
-    """Return the world in which one replica alone is eligible, and all Sentinels know."""
-    redis = {
-        h: view
-        if view.is_primary
-        else replace(
-            view,
-            priority=100 if h == target else 0,
-            settings={**view.settings, "replica-priority": "100" if h == target else "0"},
-        )
-        for h, view in state.redis.items()
-    }
-    sentinels = {
-        h: replace(
-            view,
-            replicas=tuple(
-                replace(r, priority=100 if r.host == target else 0) for r in view.replicas
-            ),
-        )
-        for h, view in state.sentinels.items()
-    }
-    return replace(state, redis=redis, sentinels=sentinels)

@@ -1,24 +1,22 @@
 # Copyright 2026 The redis-k8s Authors
 # See LICENSE file for licensing details.
 
-"""The plan at work: units, what Juju and Pebble keep for them, and the in-memory cluster.
+"""The simulated application on the fake cluster, with replication, failover and TLS.
 
-A hook runs the loop of the charm itself (``turns.run``). It can be cut after any step, in four
-ways.
+Its hooks run the charm's real reconcile loop and whole plan, and can be interrupted at any step.
 """
 
 from __future__ import annotations
 
 import copy
 import enum
-from collections.abc import Callable, Iterable
+import functools
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from types import SimpleNamespace
 from typing import Any, cast
 
 import constants as c
-from core.access import Material, TlsRecord
-from core.acl import Credentials
 from core.nodes import RedisView, SentinelView
 from core.options import Config, Options
 from core.pod import ContainerView, VolumeView
@@ -31,11 +29,9 @@ from core.steps import (
     Handover,
     RenewSentinel,
     ResetSentinel,
-    SetAppData,
     SetQuorum,
     SetRedis,
     SetSentinel,
-    SetUnitData,
     ShutDown,
     StartService,
     Step,
@@ -46,7 +42,6 @@ from core.triggers import Departure, Routine, Stop, Trigger
 from decisions import password_rotation, plan, tls_rollout
 from decisions.failover import LEAVE_PATIENCE_S
 from decisions.health import needs_all_hosts, roles_disagree, sentinel_is_right
-from decisions.password_rotation import CreateCredentials
 from errors import AdapterError, RedisClientError
 from loop import reconciler
 from loop.collect_relations import add_certificates
@@ -54,121 +49,86 @@ from model.certificates import Found
 from tests.fakes import FakeWriter, write_guard_of
 from tests.functional.helpers.charm_options import DEFAULTS
 from tests.unit.support import logins
-from tests.unit.support.fake_tls import SpeakingCluster
+from tests.unit.support.application import Application, Unit
+from tests.unit.support.fake_tls import TlsCluster
+from tests.unit.support.juju_state import JujuState
 from tests.unit.support.logins import Node
-from tests.unit.support.states import CREDENTIALS
 from workload import pod_files
 
 ROUND_S = 1.0
-LOOK_S = 0.05
-"""What a look takes."""
-PATIENCE_ROUNDS = 120
+COLLECT_S = 0.05
+"""Simulated duration of collecting the state."""
+MAX_ROUNDS = 120
 
 
-class Cut(enum.Enum):
-    """How a hook ends before its steps are all taken."""
+class Interruption(enum.Enum):
+    """A way for a hook to end before all its steps have run."""
 
-    FAILED = "the hook fails; Juju keeps nothing that it wrote and runs it again"
-    OUT_OF_TIME = "the hook ends in good order; the next event goes on"
-    OTHER_LEADER = "the hook fails and another unit leads from then on"
-    POD_KILLED = "the pod of the unit dies; a unit that leaves does not come back"
-
-
-class HookEndsError(Exception):
-    """Ends a turn in the middle."""
+    FAILED = "the hook fails; Juju discards its writes and retries it"
+    OUT_OF_TIME = "the hook runs out of time and succeeds; the next hook continues"
+    OTHER_LEADER = "the hook fails and another unit becomes leader"
+    POD_KILLED = "the pod is killed; a departing unit does not come back"
 
 
-@dataclass
-class Kept:
-    """What Juju keeps: in a hook it changes a copy, which counts when the hook succeeds."""
-
-    record: str | None = None
-    initialised: bool = False
-    is_marked_new: bool = False
-    secret: Credentials | None = None
-    serials: dict[str, int] = field(default_factory=dict)
-    """By host: the state of the secret that its nodes have reached."""
-    units: tuple[str, ...] = ()
-    data_times: dict[str, float] = field(default_factory=dict)
-    tls: dict[str, TlsRecord] = field(default_factory=dict)
-    """By host: how far it says that it is."""
-    turn: str = ""
-    """The host whose Sentinel may restart."""
-    client_policy: str = ""
-    certificates: dict[str, Material] = field(default_factory=dict)
-    """By host: the certificate in its own secret."""
-
-    def copy(self) -> Kept:
-        return replace(
-            self,
-            data_times=dict(self.data_times),
-            serials=dict(self.serials),
-            tls=dict(self.tls),
-            certificates=dict(self.certificates),
-        )
+class HookInterrupted(Exception):
+    """Aborts a simulated hook."""
 
 
 @dataclass
-class Unit:
-    """One unit's pod."""
+class UnitWithFiles(Unit):
+    """A unit with the files in its pod and on its volume."""
 
-    host: str
-    files_for: dict[str, object] = field(default_factory=dict)
-    """By container: what its files were made of (``render.fingerprint``)."""
+    fingerprints: dict[str, object] = field(default_factory=dict)
+    """Fingerprint of the written files, by container."""
     users_acl: Node | None = None
-    """What a Redis that starts with the present files accepts and uses."""
+    """The passwords that Redis would load from its files."""
     sentinel_base: Node | None = None
-    """The same of a Sentinel."""
-    logins: dict[str, Node] = field(default_factory=dict)
-    """By kind, what its nodes accept and use."""
+    """The passwords that Sentinel would load from its files."""
     sentinel_conf: str | None = None
-    """The primary that the first ``sentinel.conf`` on the volume names."""
-    watches: bool = False
-    """Its Sentinel is to run."""
-    certificate: Material | None = None
-    """What the operator has attached for it."""
+    """The primary in the initial ``sentinel.conf``; None if the file does not exist."""
 
 
-class Application:
-    """All units of one application."""
+@functools.cache
+def _tls_options(tls: bool, client_auth: bool) -> Options:
+    return Options({"enable-tls": tls, "tls-auth-clients": client_auth}, {}, DEFAULTS)
+
+
+class ClusterSimulation(Application):
+    """An application that starts undeployed and runs its nodes on the fake cluster."""
 
     def __init__(self, monkeypatch: Any, size: int):
+        super().__init__(hosts=(), secret=None)
         hosts = tuple(f"redis-k8s-{number}" for number in range(size))
-        self.cluster = SpeakingCluster(hosts, down_after_ms=5000)
+        self.cluster = TlsCluster(hosts, down_after_ms=5000)
         self.cluster.install(monkeypatch)
-        self.cluster.tends = True
-        self.wants_tls = False
         self.wants_client_auth = False
-        self.kept = Kept()
         self.planned: list[str] = []
         self.leaving: list[str] = []
-        self.units: dict[str, Unit] = {}
-        self.leader = hosts[0]
-        self.taken: list[Step] = []
+        self.executed: list[Step] = []
         self.problems: list[str] = []
-        self.cut_after: int | None = None
-        self.cut = Cut.FAILED
-        self.was_cut = False
+        self.interrupt_after: int | None = None
+        self.interruption = Interruption.FAILED
+        self.was_interrupted = False
         self.writer: FakeWriter | None = None
-        self.grow(hosts)
+        self.add_units(hosts)
 
-    # Juju's part
+    # Scaling and pods
 
-    def grow(self, hosts: Iterable[str]) -> None:
+    def add_units(self, hosts: Iterable[str]) -> None:
         for host in hosts:
             self.planned.append(host)
-            self.units[host] = Unit(host)
+            self.units[host] = UnitWithFiles()
             self.cluster.add(host)
         self.cluster.hosts = tuple(self.planned)
 
     def begin_removal(self, *hosts: str) -> None:
-        """Have Juju say that units are to go; nothing happens to them yet."""
+        """Mark units as dying in goal-state, without running hooks."""
         self.planned = [h for h in self.planned if h not in hosts]
         self.leaving += hosts
         self.cluster.hosts = tuple(self.planned)
 
-    def gone(self, host: str) -> None:
-        """Take a unit's pod and volume away."""
+    def delete_unit(self, host: str) -> None:
+        """Delete a unit's pod and volume, without running hooks."""
         if host in self.units:
             del self.units[host]
             self.cluster.remove_stranger(host)
@@ -180,192 +140,174 @@ class Application:
         if host == self.leader and self.planned:
             self.leader = self.planned[0]
 
-    def leave(self, host: str, tells: str) -> None:
-        """Run Juju's hooks of a removal: the unit's own, its peers', its end.
+    def remove_unit(self, host: str, peers_notified: str) -> None:
+        """Run the hooks of a unit's removal, then delete it.
 
-        Args:
-            host: who leaves.
-            tells: when Juju tells the peers: ``early``, ``late`` or ``never``.
+        ``peers_notified`` is when the peers get relation-departed: early, late or never.
         """
-        self._hook(host, Departure(host))
-        if tells == "early":
-            self.tell_departure(host)
-        self._hook(host, Departure(host))
-        self._hook(host, Stop())
-        self.gone(host)
-        if tells == "late":
-            self.tell_departure(host)
+        self._retry_hook(host, Departure(host))
+        if peers_notified == "early":
+            self.notify_departure(host)
+        self._retry_hook(host, Departure(host))
+        self._retry_hook(host, Stop())
+        self.delete_unit(host)
+        if peers_notified == "late":
+            self.notify_departure(host)
 
-    def tell_departure(self, host: str) -> None:
-        # The others sleep through it (``events``); the leader wakes them by its record.
+    def notify_departure(self, host: str) -> None:
+        # Only the leader handles the event; its databag change then triggers the others.
         if self.leader != host:
-            self._hook(self.leader, Departure(host))
+            self._retry_hook(self.leader, Departure(host))
 
-    def _hook(self, host: str, trigger: Trigger) -> None:
-        """Run a hook; one that fails is run again, unless the unit is not there any more."""
-        while host in self.units and not self.turn(host, trigger):
+    def _retry_hook(self, host: str, trigger: Trigger) -> None:
+        """Run a hook, retrying on failure for as long as the unit exists."""
+        while host in self.units and not self.reconcile(host, trigger):
             self.cluster.advance(ROUND_S)
 
-    def kill_pod(self, host: str) -> None:
-        """End a pod; a new one comes with an empty file system and the old volume."""
+    def recreate_pod(self, host: str) -> None:
+        """Replace a pod, keeping its volume; a departing unit's pod does not come back."""
         if host in self.leaving:
-            self.gone(host)
+            self.delete_unit(host)
             return
         self.cluster.kill(host)
         unit = self.units[host]
-        unit.files_for, unit.watches = {}, False
+        unit.fingerprints = {}
         for kind in logins.KINDS:
             self.cluster.files.pop((kind, host), None)
         self.cluster.redises[host].may_start_empty = False
 
     # Time
 
-    def round(self) -> None:
-        """Give each unit a hook, as update-status or a notice does, and let a moment pass."""
+    def run_round(self) -> None:
+        """Run one hook on each unit, then advance the clock."""
         for host in list(self.units):
             if host in self.units:
-                self.turn(host)
+                self.reconcile(host)
         self.cluster.advance(ROUND_S)
 
     def settle(self, before_round: Callable[[], None] = lambda: None) -> None:
-        """Go on until nobody has anything left to do."""
-        for _ in range(PATIENCE_ROUNDS):
+        """Run rounds of hooks until the application is stable."""
+        for _ in range(MAX_ROUNDS):
             before_round()
-            self.round()
-            if not self.unfinished():
+            self.run_round()
+            if not any(self.pending_work()):
                 return
-        raise AssertionError(f"never settles: {self.unfinished()}; {self.problems[-3:]}")
+        raise AssertionError(f"never settles: {[*self.pending_work()]}; {self.problems[-3:]}")
 
-    def unfinished(self) -> list[str]:
-        """Return what is not yet as it should be in an application at rest."""
-        cluster, wrong = self.cluster, []
-        primaries = cluster.primaries
-        if primaries != [self.kept.record] or primaries[0] not in self.planned:
-            wrong.append(f"primaries are {primaries}, recorded is {self.kept.record}")
-        fence = write_guard_of(len(self.planned))
+    def pending_work(self) -> Iterator[str]:
+        """Yield the reasons why the application is not stable yet."""
+        cluster = self.cluster
+        primaries, recorded = cluster.primaries, self.juju.app_data.get(c.PRIMARY_KEY)
+        if primaries != [recorded] or primaries[0] not in self.planned:
+            yield f"primaries are {primaries}, recorded is {recorded}"
+        write_guard = write_guard_of(len(self.planned))
         for host in self.planned:
-            state = self.look(host, is_leader=True)
+            state = self.collect(host, is_leader=True)
             steps = plan.next_steps(state)
             if steps:
-                wrong.append(f"{host} has steps: {steps}")
-            redis, watcher = state.own_redis, state.own_sentinel
+                yield f"{host} has steps: {steps}"
+            redis, sentinel = state.own_redis, state.own_sentinel
             if redis is None or not (redis.is_primary or redis.link_up):
-                wrong.append(f"{host} does not serve: {redis}")
+                yield f"{host} is down or out of sync: {redis}"
             elif redis.settings["replica-priority"] != str(c.ELIGIBLE):
-                wrong.append(f"{host} is not eligible")
-            elif redis.settings["min-replicas-to-write"] != fence:
-                wrong.append(f"{host} has a wrong fence")
+                yield f"{host} is not eligible"
+            elif redis.settings["min-replicas-to-write"] != write_guard:
+                yield f"{host} has the wrong write guard"
             if not password_rotation.is_settled(state):
-                wrong.append(f"{host} has not reached {state.credentials}")
-            if watcher is None or not sentinel_is_right(state, watcher, host):
-                wrong.append(f"{host} has a Sentinel that is not right: {watcher}")
+                yield f"{host} has not reached {state.credentials}"
+            if sentinel is None or not sentinel_is_right(state, sentinel, host):
+                yield f"{host} has a misconfigured Sentinel: {sentinel}"
             if tls_rollout.is_changing(state) or tls_rollout.changes(state):
-                wrong.append(f"{host} sees TLS change")
-        return wrong
+                yield f"{host} is in a TLS rollout"
 
     # Writes
 
-    def write(self) -> FakeWriter:
-        """Begin to write without pause."""
+    def start_writer(self) -> FakeWriter:
+        """Start a client that writes on every clock tick."""
         self.writer = FakeWriter(self.cluster)
-        self.cluster.hooks.append(self.writer.write)
+        self.cluster.tick_callbacks.append(self.writer.write)
         self.writer.go_on()
         return self.writer
 
-    # A turn
+    # Hooks
 
-    def turn(self, host: str, trigger: Trigger = Routine()) -> bool:  # noqa: B008
-        """Run one hook; say whether it succeeded.
-
-        Raises:
-            AssertionError: the plan wants a step that no code takes.
-        """
-        before = self.kept
-        self.kept = before.copy()
+    def reconcile(self, host: str, trigger: Trigger = Routine()) -> bool:  # noqa: B008
+        """Run the reconcile loop as one hook, and return whether the hook succeeded."""
+        before = self.juju
+        self.juju = before.copy()
         try:
-            reconciler.run(Hook(self, host, before), trigger)
-        except HookEndsError:
-            if self.cut is not Cut.OUT_OF_TIME:
-                self.kept = before
-            if self.cut is Cut.OTHER_LEADER:
+            reconciler.run(Driver(self, host, before), trigger)
+        except HookInterrupted:
+            if self.interruption is not Interruption.OUT_OF_TIME:
+                self.juju = before
+            if self.interruption is Interruption.OTHER_LEADER:
                 others = [h for h in self.planned if h != self.leader]
                 self.leader = others[0] if others else self.leader
-            if self.cut is Cut.POD_KILLED:
-                self.kill_pod(host)
-            return self.cut is Cut.OUT_OF_TIME
+            if self.interruption is Interruption.POD_KILLED:
+                self.recreate_pod(host)
+            return self.interruption is Interruption.OUT_OF_TIME
         return True
 
-    def take_or_be_cut(self, host: str, step: Step, state: ClusterState) -> None:
-        """Take one step; where the hook is to be cut, it ends after it.
-
-        Raises:
-            HookEndsError: here it is cut.
-        """
-        self.taken.append(step)
+    def execute_or_interrupt(self, step: Step, state: ClusterState) -> None:
+        """Execute a step; raise HookInterrupted if the hook is set to end after it."""
+        self.executed.append(step)
         try:
-            self.take(host, step, state)
-            self.check_logins()
+            self.execute(step, state)
+            self.check()
         finally:
-            if self.cut_after == len(self.taken):
-                self.was_cut = True
-                raise HookEndsError
+            if self.interrupt_after == len(self.executed):
+                self.was_interrupted = True
+                raise HookInterrupted
 
-    def look(
+    def collect(
         self,
         host: str,
-        begun_with: Kept | None = None,
+        committed: JujuState | None = None,
         is_leader: bool | None = None,
         trigger: Trigger = Routine(),  # noqa: B008
     ) -> ClusterState:
-        """Return what a unit sees.
-
-        Args:
-            host: of the unit.
-            begun_with: what Juju had when its hook began; None: what it has now.
-            is_leader: whether it leads; None: as it is.
-            trigger: of the hook.
-        """
-        kept, unit = self.kept, self.units[host]
-        begun_with = begun_with or kept
-        credentials = begun_with.secret or kept.secret
-        node, watcher = self.cluster.redises[host], self.cluster.sentinels[host]
+        """Return a unit's state from the fake cluster; ``is_leader`` overrides leadership."""
+        juju, unit = self.juju, self.units[host]
+        committed = committed or juju
+        credentials = committed.secret or juju.secret
+        node, sentinel = self.cluster.redises[host], self.cluster.sentinels[host]
         redis_runs = node.running or node.starting
-        runs = {c.REDIS: redis_runs, c.SENTINEL: watcher.running}
+        runs = {c.REDIS: redis_runs, c.SENTINEL: sentinel.running}
         state = ClusterState(
             app=self.cluster.app,
             host=host,
             is_leader=host == self.leader if is_leader is None else is_leader,
             planned=tuple(self.planned),
             leaving=frozenset(self.leaving),
-            recorded_primary=kept.record,
-            record_committed=begun_with.record is not None,
-            recorded_units=kept.units,
-            initialised=kept.initialised,
-            setup=SetupView(is_marked_new=kept.is_marked_new),
-            # Read once in a hook.
+            recorded_primary=juju.app_data.get(c.PRIMARY_KEY),
+            record_committed=c.PRIMARY_KEY in committed.app_data,
+            recorded_units=tuple(juju.app_data.get(c.UNITS_KEY, "").split()),
+            initialised=juju.app_data.get(c.INITIALISED_KEY) == "true",
+            setup=SetupView(is_marked_new=juju.app_data.get(c.SETUP_KEY) == NEW),
+            # The charm reads the secret only once per hook.
             credentials=credentials,
             config=Config(tls=self.wants_tls),
-            data_times=kept.data_times,
+            data_times={h: float(text) for h, text in juju.unit_values(c.DATA_TIME_KEY).items()},
             trigger=trigger,
             passwords=PasswordsView(
-                are_committed=begun_with.secret is not None,
-                written=kept.secret if kept.secret is not credentials else None,
-                serials=kept.serials,
+                are_committed=committed.secret is not None,
+                written=juju.secret if juju.secret is not credentials else None,
+                serials=juju.secret_serials(),
             ),
             volume=VolumeView(
                 has_sentinel_conf=unit.sentinel_conf is not None,
                 data_time=float(len(node.keys)) if node.keys and not redis_runs else None,
             ),
         )
-        if self.wants_tls or kept.tls:
+        if self.wants_tls or juju.tls_records():
             state = self._add_certificates(state)
-            restarts = (record := begun_with.tls.get(host)) is not None and record.restart
+            restarts = (record := committed.tls_records().get(host)) is not None and record.restart
             state = replace(state, tls=replace(state.tls, waits=restarts))
-        state = self._look_at_containers(state, runs)
+        state = self._add_containers(state, runs)
         if not any(runs.values()):
             return state
-        state = self._ask(state)
-        state = self._ask(state, ask_all=True) if roles_disagree(state) else state
+        state = self._query_nodes(state)
+        state = self._query_nodes(state, ask_all=True) if roles_disagree(state) else state
         if not state.tls.active:
             return state
         serves = {
@@ -373,49 +315,42 @@ class Application:
             c.SENTINEL: self.cluster.serves[c.SENTINEL, host] if state.own_sentinel else None,
         }
         state = replace(state, tls=replace(state.tls, **serves))
-        return self._look_at_containers(
-            replace(state, transport=tls_rollout.transport(state)), runs
-        )
+        return self._add_containers(replace(state, transport=tls_rollout.transport(state)), runs)
 
     def _add_certificates(self, state: ClusterState) -> ClusterState:
-        """Look as the charm does, at what Juju keeps here."""
+        """Run the charm's own TLS collector on the simulated data."""
         material = self.units[state.host].certificate
-        kept = self.kept.certificates.get(state.host) == material
+        is_saved = self.juju.saved_certificates.get(state.host) == material
         peers = SimpleNamespace(
-            tls_records=lambda: self.kept.tls,
-            app_data={
-                c.SENTINEL_RESTART_KEY: self.kept.turn,
-                c.CLIENT_AUTH_KEY: self.kept.client_policy,
-            }.get,
+            tls_records=self.juju.tls_records, app_data=lambda key: self.juju.app_data.get(key, "")
         )
-        config = {"enable-tls": self.wants_tls, "tls-auth-clients": self.wants_client_auth}
         hook = SimpleNamespace(
-            options=Options(config, {}, DEFAULTS),
+            options=_tls_options(self.wants_tls, self.wants_client_auth),
             peers=peers,
-            certificate=SimpleNamespace(find=lambda _: Found(material, kept=kept)),
+            certificate=SimpleNamespace(find=lambda _: Found(material, kept=is_saved)),
         )
         return add_certificates(cast("Any", hook), state)
 
-    def _look_at_containers(self, state: ClusterState, runs: dict[str, bool]) -> ClusterState:
-        made_of = pod_files.fingerprint(state) if state.credentials else None
-        files_for = self.units[state.host].files_for
+    def _add_containers(self, state: ClusterState, runs: dict[str, bool]) -> ClusterState:
+        current = pod_files.fingerprint(state) if state.credentials else None
+        fingerprints = self.units[state.host].fingerprints
 
         def view(name: str) -> ContainerView:
             return ContainerView(
                 ready=True,
-                current=name in files_for and files_for[name] == made_of,
+                current=name in fingerprints and fingerprints[name] == current,
                 running=frozenset({name}) if runs[name] else frozenset(),
-                services=frozenset({name}) if name in files_for else frozenset(),
+                services=frozenset({name}) if name in fingerprints else frozenset(),
             )
 
         return state.with_pod(redis=view(c.REDIS), sentinel=view(c.SENTINEL))
 
-    def _ask(self, state: ClusterState, ask_all: bool = False) -> ClusterState:
+    def _query_nodes(self, state: ClusterState, ask_all: bool = False) -> ClusterState:
         asked_all = ask_all or needs_all_hosts(state)
         hosts = {state.host, state.recorded_primary} - {None}
         if asked_all:
             hosts = {*state.planned, *state.leaving}
-        self.cluster.asker, self.cluster.transport = state.host, state.transport
+        self.cluster.client_host, self.cluster.transport = state.host, state.transport
         names = [c.MAX_LAG_SETTING, "min-replicas-to-write", "replica-priority"]
         redises: dict[str, RedisView] = {}
         sentinels: dict[str, SentinelView] = {}
@@ -431,44 +366,25 @@ class Application:
         state = replace(state, redis=redises, sentinels=sentinels, asked_all=asked_all)
         if not password_rotation.is_behind(state):
             return state
-        own = self.units[state.host].logins
+        own = self.units[state.host].nodes
         return state.with_passwords(
             redis_logins=own[c.REDIS].logins() if state.own_redis else None,
             sentinel_logins=own[c.SENTINEL].logins() if state.own_sentinel else None,
         )
 
-    def take(self, host: str, step: Step, state: ClusterState) -> None:
-        """Take one step, through the adapters where they are the ones to take it."""
-        cluster, unit, kept = self.cluster, self.units[host], self.kept
-        cluster.asker, cluster.transport = host, state.transport
+    def execute(self, step: Step, state: ClusterState) -> None:
+        """Execute a step on the fake cluster, through the real adapters where possible."""
+        cluster, host, unit = self.cluster, state.host, self.units[state.host]
+        cluster.client_host, cluster.transport = host, state.transport
         match step:
-            case CreateCredentials():
-                kept.secret = CREDENTIALS
-            case password_rotation.ChangeSecret(credentials):
-                kept.secret = credentials
-            case SetAppData(key, text):
-                self._record(key, text)
-            case SetUnitData(key, text):
-                self._publish(host, key, text)
-            case (
-                password_rotation.SetUser()
-                | password_rotation.RemoveUser()
-                | password_rotation.UsePassword()
-            ):
-                assert state.credentials
-                logins.take(step, unit.logins, state.credentials)
-            case tls_rollout.KeepMaterial(material):
-                kept.certificates[host] = material
-            case tls_rollout.ForgetMaterial():
-                kept.certificates.pop(host, None)
             case tls_rollout.SwitchRedis(serve):
                 cluster.switch(host, serve)
             case tls_rollout.RestartSentinel(serve):
                 cluster.restart_sentinel(host, serve)
             case tls_rollout.KillClients():
-                cluster.cut_connections(host)
+                cluster.close_connections(host)
             case WriteFiles(container):
-                unit.files_for[container] = pod_files.fingerprint(state)
+                unit.fingerprints[container] = pod_files.fingerprint(state)
                 cluster.write_files(container, state)
                 if container == "redis":
                     assert state.credentials
@@ -483,20 +399,20 @@ class Application:
                 cluster.kill(host, "sentinel")
                 unit.sentinel_conf = primary
                 assert unit.sentinel_base
-                unit.logins[c.SENTINEL] = copy.deepcopy(unit.sentinel_base)
+                unit.nodes[c.SENTINEL] = copy.deepcopy(unit.sentinel_base)
                 cluster.sentinels[host].primary = None
                 cluster.start_sentinel(host, primary, state.quorum)
             case AllowEmptyPrimary():
                 cluster.redises[host].may_start_empty = True
             case StartService("sentinel", "sentinel"):
                 assert unit.sentinel_conf and unit.sentinel_base
-                unit.logins[c.SENTINEL] = copy.deepcopy(unit.sentinel_base)
+                unit.nodes[c.SENTINEL] = copy.deepcopy(unit.sentinel_base)
                 cluster.start_sentinel(host, unit.sentinel_conf, state.quorum)
             case StartService("sentinel", "names"):
-                assert "sentinel" in unit.files_for
+                assert "sentinel" in unit.fingerprints
             case StartService("redis", "redis"):
-                assert "redis" in unit.files_for and unit.users_acl
-                unit.logins[c.REDIS] = copy.deepcopy(unit.users_acl)
+                assert "redis" in unit.fingerprints and unit.users_acl
+                unit.nodes[c.REDIS] = copy.deepcopy(unit.users_acl)
                 cluster.start_redis(host)
             case SetRedis(target, name, value):
                 cluster.redis(target).set({name: value})
@@ -518,79 +434,45 @@ class Application:
                     unit.sentinel_conf = None
                     cluster.sentinels[host].primary = None
             case _:
-                raise AssertionError(f"no code takes this step: {step}")
+                super().execute(step, state)
 
-    def _record(self, key: str, text: str) -> None:
-        """Write a key for the application."""
-        match key:
-            case c.PRIMARY_KEY:
-                self.kept.record = text
-            case c.UNITS_KEY:
-                self.kept.units = tuple(text.split())
-            case c.INITIALISED_KEY:
-                self.kept.initialised = text == "true"
-            case c.SETUP_KEY:
-                self.kept.is_marked_new = text == NEW
-            case c.CLIENT_AUTH_KEY:
-                self.kept.client_policy = text
-            case c.SENTINEL_RESTART_KEY:
-                self.kept.turn = text
-            case _:
-                raise AssertionError(f"nobody reads this key: {key}")
-
-    def _publish(self, host: str, key: str, text: str) -> None:
-        """Write a key for a unit."""
-        match key:
-            case c.SERIAL_KEY:
-                self.kept.serials[host] = int(text)
-            case c.TLS_KEY:
-                self.kept.tls[host] = TlsRecord.decode(text)
-            case c.DATA_TIME_KEY if text:
-                self.kept.data_times[host] = float(text)
-            case c.DATA_TIME_KEY:
-                self.kept.data_times.pop(host, None)
-            case _:
-                raise AssertionError(f"nobody reads this key: {key}")
-
-    def check_logins(self) -> None:
-        """Raise AssertionError unless every node that runs accepts each login of now."""
+    def running_nodes(self) -> dict[str, dict[str, Node]]:
         running: dict[str, dict[str, Node]] = {}
         for host, unit in self.units.items():
-            node, watcher = self.cluster.redises[host], self.cluster.sentinels[host]
-            runs = {c.REDIS: node.running or node.starting, c.SENTINEL: watcher.running}
-            running[host] = {kind: unit.logins[kind] for kind in logins.KINDS if runs[kind]}
-        if self.kept.secret:
-            logins.check(running, self.kept.secret)
+            node, sentinel = self.cluster.redises[host], self.cluster.sentinels[host]
+            runs = {c.REDIS: node.running or node.starting, c.SENTINEL: sentinel.running}
+            running[host] = {kind: unit.nodes[kind] for kind in logins.KINDS if runs[kind]}
+        return running
 
 
-class Hook:
-    """One hook of one unit: what the loop looks and acts with."""
+class Driver:
+    """The reconcile loop's driver for one simulated hook."""
 
-    def __init__(self, app: Application, host: str, begun_with: Kept):
+    def __init__(self, app: ClusterSimulation, host: str, committed: JujuState):
         self._app = app
         self._host = host
-        self._begun_with = begun_with
+        self._committed = committed
         self._began_s = app.cluster.now
 
     def now_s(self) -> float:
         return self._app.cluster.now
 
     def collect(self, trigger: Trigger) -> ClusterState:
-        self._app.cluster.advance(LOOK_S)
-        return self._app.look(self._host, self._begun_with, trigger=trigger)
+        self._app.cluster.advance(COLLECT_S)
+        return self._app.collect(self._host, self._committed, trigger=trigger)
 
     def apply(self, steps: tuple[Step, ...], state: ClusterState) -> bool:
         def failed(step: Step, error: AdapterError) -> None:
             self._app.problems.append(f"{step}: {error}")
 
         reconciler.execute_all(
-            steps, lambda step: self._app.take_or_be_cut(self._host, step, state), failed
+            steps, lambda step: self._app.execute_or_interrupt(step, state), failed
         )
         return not any(isinstance(step, ShutDown) for step in steps)
 
     def overrun(self, reasons: tuple[str, ...]) -> None:
-        vain_s = self._app.cluster.now - self._began_s
-        assert vain_s < LEAVE_PATIENCE_S, f"{self._host} waits: {self._app.problems}"
+        waited_s = self._app.cluster.now - self._began_s
+        assert waited_s < LEAVE_PATIENCE_S, f"{self._host} waits: {self._app.problems}"
 
     def pause(self, seconds: float) -> None:
         self._app.cluster.advance(seconds)

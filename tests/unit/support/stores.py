@@ -28,9 +28,13 @@ class Integrator(Related):
     endpoint: str = ""  # type: ignore[assignment]
 
 
-def relate(juju: Juju, name: str = "s3-credentials", number: int = STORE, /, **app_data: str) -> None:
+def relate(
+    juju: Juju, name: str = "s3-credentials", number: int = STORE, /, **app_data: str
+) -> None:
     units: dict[int, dict[str, str]] = {0: {}}
-    juju.related[number] = Integrator(f"store-{number}", units, asks=app_data, endpoint=name)
+    juju.related[number] = Integrator(
+        f"store-{number}", units, remote_app_data=app_data, endpoint=name
+    )
 
 
 def done(report: Report) -> Report:
@@ -41,24 +45,24 @@ def failed(report: Report, reason: str) -> Report:
     return report.failed(reason, collect_backups.now_s())
 
 
-class Jobs:
+class FakeJobs:
     """Replaces a pod's backup job process and clock, and records the started requests."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch):
         self.started: list[Request] = []
         self.runs = False
-        self.ends = lambda report: done(replace(report, stored=report.name, stored_bytes=7))
+        self.finish = lambda report: done(replace(report, stored=report.name, stored_bytes=7))
         """Finishes the job's report while an action waits; None leaves the job running."""
         self.now_s = NOW_S
         monkeypatch.setattr(collect_backups, "now_s", lambda: self.now_s)
         monkeypatch.setattr(JOB, "start", self._start)
         monkeypatch.setattr(JOB, "runs", lambda: self.runs)
-        monkeypatch.setattr(JOB, "wait", lambda _: self.ends and self.end(self.ends))
+        monkeypatch.setattr(JOB, "wait", lambda _: self.finish and self.end(self.finish))
 
     def _start(self, request: str) -> None:
         self.started.append(Request.decode(request))
         self.runs = True
 
     def end(self, change=None) -> None:
-        backup_process.save_report((change or self.ends)(backup_process.reports()[-1]))
+        backup_process.save_report((change or self.finish)(backup_process.reports()[-1]))
         self.runs = False

@@ -16,7 +16,7 @@ ACTIVE = testing.ActiveStatus()
 Deploy = Callable[..., Juju]
 
 
-def is_quiet(juju: Juju) -> bool:
+def all_active(juju: Juju) -> bool:
     """Run update-status on each unit, and return whether all are active."""
     return all(juju.update_status(n).unit_status == ACTIVE for n in range(juju.size))
 
@@ -39,7 +39,7 @@ READS = {
 def commands(juju: Juju) -> set[str]:
     """Return the names of the commands sent to the cluster."""
     kinds = set()
-    for _, _, words in juju.cluster.asked:
+    for _, _, words in juju.cluster.command_log:
         kind = " ".join(words[:2])
         kinds.add(words[0] if words[0] in ("ROLE", "INFO") else kind)
     return kinds
@@ -57,7 +57,7 @@ def settle(juju: Juju) -> None:
         if all(each == ACTIVE for each in shown):
             return
         juju.cluster.advance(1.0)
-    raise AssertionError(f"the units stay as they are: {shown}")
+    raise AssertionError(f"units did not become active: {shown}")
 
 
 def refuse(juju: Juju, command: str, reason: str) -> None:

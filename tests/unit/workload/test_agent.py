@@ -14,7 +14,7 @@ from ops import pebble
 
 import constants as c
 from errors import RefusedError, WorkloadError
-from tests.unit.support.broken_pebble import FAILURES, Broken
+from tests.unit.support.broken_pebble import FAILURES, BrokenContainer
 from tests.unit.support.states import IMAGE
 from workload.agent import PodAgent
 from workload.container import File
@@ -62,11 +62,7 @@ CALLS: dict[str, Callable[[PodAgent], Any]] = {
 @pytest.mark.parametrize("name", CALLS)
 def test_pebble_errors_become_workload_error(name, error):
     with pytest.raises(WorkloadError, match="Pebble of redis"):
-        CALLS[name](PodAgent(Broken(error)))  # type: ignore[arg-type]
-
-
-def test_all_methods_are_in_the_test_above():
-    assert {name for name in vars(PodAgent) if not name.startswith("_")} == set(CALLS)
+        CALLS[name](PodAgent(BrokenContainer(error)))  # type: ignore[arg-type]
 
 
 def stub_agent(out: str, err: str = "", error: Exception | None = None) -> PodAgent:

@@ -10,7 +10,6 @@ import json
 import logging
 import os
 import signal
-import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -19,6 +18,7 @@ import pytest
 import messages
 from core.backups import JobState, Report, Work
 from errors import JobError
+from lab.waiting import wait_until
 from workload import backup_process
 from workload.backup_process import LogEntry, Process
 
@@ -74,7 +74,10 @@ def test_job_reports_outcome(start: Start):
     )
     assert (WORK.runs(), backup_process.reports()) == (True, (BEGUN,))
     (backup_process.FOLDER / "go").touch()
-    assert (wait_for_report().state, wait_for_report().text) == (JobState.FAILED, "Backup first failed: no space")
+    assert (wait_for_report().state, wait_for_report().text) == (
+        JobState.FAILED,
+        "Backup first failed: no space",
+    )
 
 
 def test_only_one_job_runs_at_a_time(start: Start):
@@ -114,11 +117,13 @@ def test_running_job_receives_request(start: Start):
     with pytest.raises(JobError, match="is starting"):
         WORK.send("early")
     start("logging.info(next(backup_process.Process('work', '').requests()).strip())")
-    deadline_s = time.monotonic() + 30
-    while WORK.runs() and time.monotonic() < deadline_s:
+
+    def has_received() -> bool:
         with contextlib.suppress(JobError):
             WORK.send("later")
-        time.sleep(0.01)
+        return not WORK.runs()
+
+    wait_until(has_received, "the job reads the request and exits", 30, interval_s=0.01)
     assert WORK.take_log() == [LogEntry(logging.INFO, "later")]
 
 
@@ -135,7 +140,9 @@ def test_keys_stay_out_of_files_arguments_and_environment(start: Start):
     assert backup_process.FOLDER.stat().st_mode & 0o777 == 0o700
 
 
-def test_synchronous_call_returns_output_or_raises(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog):
+def test_synchronous_call_returns_output_or_raises(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog
+):
     monkeypatch.syspath_prepend(tmp_path)
     question = Process("question", "the_question")
     lines = "import json, sys, time\nfound = json.load(sys.stdin)\n"
