@@ -50,14 +50,21 @@ def can_restart(app: Application, host: str) -> bool:
 def run_with_restarts(app: Application, rng: random.Random) -> None:
     """Run random hooks, with leader changes and pod restarts, until the application is idle."""
     idle_hooks = 0
+    # A hook that changed nothing would do the same again until the state changes.
+    known_idle: set[tuple[str, str]] = set()
     for count in range(600):
-        idle_hooks = 0 if app.run_hook(rng.choice(HOSTS)) else idle_hooks + 1
+        host = rng.choice(HOSTS)
+        if (host, app.leader) not in known_idle and app.run_hook(host):
+            idle_hooks, known_idle = 0, set()
+        else:
+            idle_hooks += 1
+            known_idle.add((host, app.leader))
         if rng.random() < 0.05:
             app.leader = rng.choice(HOSTS)
         host = rng.choice(HOSTS)
         if count < 100 and rng.random() < 0.05 and can_restart(app, host):
             app.recreate_pod(host)
-            idle_hooks = 0
+            idle_hooks, known_idle = 0, set()
         if idle_hooks > 30:
             return
     raise AssertionError("the rollout does not converge")

@@ -98,7 +98,7 @@ class Application:
         if self.units[host].is_down:
             return 0
         committed, self.juju = self.juju, self.juju.copy()
-        required = logins.required_by(committed)
+        required = None
         self.pending_hooks.discard(host)
         if host == self.leader:
             self.juju.deliver_secret_remove()
@@ -117,6 +117,7 @@ class Application:
                     return count
                 count += 1
                 self.execute(step, state)
+                required = required or logins.required_by(committed)
                 self.check(required)
         else:
             raise AssertionError(f"the hook does not converge: {steps}")
@@ -133,12 +134,14 @@ class Application:
         """Run hooks in random order, with failures and leader changes, until no steps remain."""
         up = [host for host, unit in self.units.items() if not unit.is_down]
         clients = [*self.juju.redis_relations, *self.juju.valkey_relations]
+        remaining, changes = None, 0
         for _ in range(MAX_HOOKS):
+            # Looking for remaining steps costs as much as a hook, so wait for an idle one.
             plans = (self._plan(self.collect(host))[0] for host in up)
-            if not (remaining := next(filter(None, plans), None)):
+            if not changes and not (remaining := next(filter(None, plans), None)):
                 return
             fail_after = rng.randrange(12) if rng.random() < failure_rate else None
-            self.run_hook(rng.choice(up), fail_after)
+            changes = self.run_hook(rng.choice(up), fail_after)
             if rng.random() < failure_rate:
                 self.leader = rng.choice(up)
             if clients and rng.random() < 0.3:
