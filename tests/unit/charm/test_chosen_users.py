@@ -17,7 +17,7 @@ from core import acl, commands, passwords, rights
 from decisions import password_rotation
 from relations import valkey_client
 from tests.unit.support.juju import Juju, Related, host
-from tests.unit.support.node_users import EVERYWHERE, FakeUsers, content, settle
+from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, settle
 from workload import node_users
 
 PASSWORD = "a-long-password"
@@ -66,7 +66,7 @@ def redis_rules(nodes: FakeUsers, user: str) -> set[str]:
 def test_custom_users_are_created_updated_and_removed(juju: Juju, nodes: FakeUsers):
     nodes.users[host(1), c.REDIS]["by-hand"] = {acl.digest("any")}
     assert set_users_option(juju, "~* +@read").app_status == testing.ActiveStatus()
-    assert nodes.with_user("reports") == EVERYWHERE
+    assert nodes.with_user("reports") == ALL_NODES
     assert PASSWORD not in repr((juju.secret, juju.app_data, juju.file(1, c.REDIS, c.USERS_ACL)))
     set_users_option(juju, "~* +get")
     assert redis_rules(nodes, "reports") == {rights.on_nodes("~* +get")[c.REDIS]}
@@ -74,7 +74,7 @@ def test_custom_users_are_created_updated_and_removed(juju: Juju, nodes: FakeUse
     why = messages.WHY_UNKNOWN_COMMAND.format(rule="+gett")
     after = set_users_option(juju, "~* +gett", "other")
     assert after.app_status == testing.BlockedStatus(f"users: user other: {why}")
-    assert nodes.with_user("reports") == EVERYWHERE and not nodes.with_user("other")
+    assert nodes.with_user("reports") == ALL_NODES and not nodes.with_user("other")
 
     del juju.config["users"]
     assert settle(juju).app_status == testing.ActiveStatus()
@@ -113,7 +113,7 @@ def test_module_command_that_bypasses_key_patterns_is_rejected(juju: Juju, nodes
     after = set_users_option(juju, "~a:* +json.mget")
     assert after.app_status == testing.BlockedStatus(f"users: user reports: {why}")
     set_users_option(juju, "%R~* +json.mget")
-    assert nodes.with_user("reports") == EVERYWHERE
+    assert nodes.with_user("reports") == ALL_NODES
 
 
 def test_request_with_unknown_command_gets_no_user(juju: Juju, nodes: FakeUsers):

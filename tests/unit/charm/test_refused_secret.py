@@ -13,7 +13,7 @@ from ops import testing
 
 from tests.unit.support.client_charm import relate
 from tests.unit.support.juju import Juju
-from tests.unit.support.node_users import EVERYWHERE, FakeUsers, settle
+from tests.unit.support.node_users import ALL_NODES, FakeUsers, settle
 
 TOO_LARGE = 'secret content for key "seal" too large: 8196 bytes'
 SHOWN = ops.BlockedStatus(f"Juju rejected a secret: {TOO_LARGE}")
@@ -33,7 +33,7 @@ def test_oversized_secret_blocks_until_accepted(juju: Juju, monkeypatch: pytest.
         assert after.unit_status == SHOWN
         assert nodes.with_user("relation-11") == set()
     settle(juju)
-    assert nodes.with_user("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == ALL_NODES
     after = juju.run(0, lambda on, _: on.config_changed())
     assert after.unit_status == ops.ActiveStatus()
 

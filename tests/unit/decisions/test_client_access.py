@@ -26,7 +26,7 @@ from decisions.client_access import (
 )
 from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from loop import status
-from tests.unit.support.application import HOSTS, Application
+from tests.unit.support.application import CLIENT_PLANNERS, HOSTS, Application
 from tests.unit.support.states import (
     APP,
     CREDENTIALS,
@@ -473,7 +473,7 @@ def is_passwordless(app: Application, host: str) -> bool:
 @pytest.mark.parametrize("seed", range(40))
 def test_ten_relations_are_added_and_removed_despite_hook_failures(seed: int):
     rng = random.Random(seed)
-    app = Application(password_rotation, client_access)
+    app = Application(CLIENT_PLANNERS)
     numbers = [app.juju.relate(f"app{n}") for n in range(10)]
     app.run_random_hooks(rng, failure_rate=0.4)
     assert all(databag(app, n)[redis_interface.USER] for n in numbers)
@@ -493,7 +493,7 @@ def test_ten_relations_are_added_and_removed_despite_hook_failures(seed: int):
 
 def with_two_served(rng: random.Random) -> Application:
     """Return an application with two clients that have read their credentials."""
-    app = Application(password_rotation, client_access)
+    app = Application(CLIENT_PLANNERS)
     numbers = [app.juju.relate("one"), app.juju.relate("two")]
     app.run_random_hooks(rng)
     for number in numbers:
@@ -545,7 +545,7 @@ def test_requested_password_change_happens_once(seed: int):
 
 
 def test_slow_client_does_not_block_other_rotations():
-    app = Application(password_rotation, client_access)
+    app = Application(CLIENT_PLANNERS)
     app.juju.relate("slow")
     app.run_random_hooks(random.Random(0))
     app.juju.run_client_hook(1)
@@ -565,7 +565,7 @@ def test_slow_client_does_not_block_other_rotations():
 def test_relation_removed_during_rotation_is_cleaned_up():
     for hooks in range(8):
         rng = random.Random(hooks)
-        app = Application(password_rotation, client_access)
+        app = Application(CLIENT_PLANNERS)
         number = app.juju.relate("one")
         app.run_random_hooks(rng)
         app.juju.run_client_hook(number)
@@ -585,7 +585,7 @@ def test_relation_removed_during_rotation_is_cleaned_up():
 @pytest.mark.parametrize("seed", range(20))
 def test_restarted_unit_gets_users_created_while_down(seed: int):
     rng = random.Random(seed)
-    app = Application(password_rotation, client_access)
+    app = Application(CLIENT_PLANNERS)
     app.stop_pod(H2)
     number = app.juju.relate("one")
     for _ in range(40):
@@ -601,7 +601,7 @@ def test_restarted_unit_gets_users_created_while_down(seed: int):
 @pytest.mark.parametrize("seed", range(40))
 def test_passwordless_access_lasts_only_while_needed(seed: int):
     rng = random.Random(seed)
-    app = Application(password_rotation, client_access)
+    app = Application(CLIENT_PLANNERS)
     app.passwordless_apps = frozenset({"old"})
     new = app.juju.relate("new")
     app.run_random_hooks(rng, failure_rate=0.3)

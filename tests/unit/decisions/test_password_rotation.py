@@ -18,7 +18,7 @@ from core.passwords import problem, sealed
 from core.state import ClusterState, PasswordsView
 from core.steps import Requeue
 from decisions import password_rotation
-from tests.unit.support.application import HOSTS, Application
+from tests.unit.support.application import HOSTS, PASSWORD_PLANNERS, Application
 from tests.unit.support.plans import written
 from tests.unit.support.states import at_rest
 
@@ -45,7 +45,7 @@ def finish_rotation(app: Application, rng: random.Random) -> None:
 
 @pytest.mark.parametrize("seed", range(60))
 def test_rotation_never_rejects_login(seed: int):
-    app = Application(password_rotation, secret=FIRST)
+    app = Application(PASSWORD_PLANNERS, secret=FIRST)
     app.start_rotation(NEW)
     finish_rotation(app, random.Random(seed))
     for host in HOSTS:
@@ -57,7 +57,7 @@ def test_rotation_never_rejects_login(seed: int):
 
 
 def test_secret_changes_once_per_hook():
-    app = Application(password_rotation, secret=FIRST)
+    app = Application(PASSWORD_PLANNERS, secret=FIRST)
     app.start_rotation({"default": "a-new-password"})
     app.leader = HOSTS[2]
     for host in HOSTS:
@@ -70,7 +70,7 @@ def test_secret_changes_once_per_hook():
 def test_relation_user_is_created_rotated_and_removed_on_all_nodes(seed: int):
     rng = random.Random(seed)
     user = acl.User("relation-7", by="a client", rights={c.REDIS: "~app:* +@read"})
-    app = Application(password_rotation, secret=FIRST)
+    app = Application(PASSWORD_PLANNERS, secret=FIRST)
     app.confirmed_users = frozenset({user.name})
     app.juju.secret = password_rotation.with_relation_users(FIRST, {user: "client-pw"}, gone=())
     finish_rotation(app, rng)
@@ -95,7 +95,7 @@ def test_relation_user_is_created_rotated_and_removed_on_all_nodes(seed: int):
 
 
 def test_configured_password_waits_for_running_rotation():
-    app = Application(password_rotation, secret=FIRST)
+    app = Application(PASSWORD_PLANNERS, secret=FIRST)
     app.wanted_passwords = {"default": "chosen-password", "peers": FIRST["peers"]}
     app.run_hook(HOSTS[0])
     assert app.juju.secret.next == {"default": "chosen-password"}

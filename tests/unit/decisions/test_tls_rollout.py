@@ -21,7 +21,7 @@ from decisions import tls_rollout
 from decisions.tls_rollout import (
     KillClients,
 )
-from tests.unit.support.application import HOSTS, Application
+from tests.unit.support.application import HOSTS, TLS_PLANNERS, Application
 from tests.unit.support.states import CREDENTIALS, at_rest
 
 
@@ -34,7 +34,7 @@ def material(host: str, ca: str = "ca-1", number: int = 1) -> Material:
 
 
 def enabling_tls() -> Application:
-    app = Application(tls_rollout)
+    app = Application(TLS_PLANNERS)
     app.wants_tls = True
     return app
 
@@ -93,7 +93,7 @@ def in_use(app: Application) -> set[ServedCertificate]:
 @pytest.mark.parametrize("seed", range(40))
 def test_enable_rotate_ca_and_disable_in_any_hook_order(seed: int):
     rng = random.Random(seed)
-    app = Application(tls_rollout)
+    app = Application(TLS_PLANNERS)
     run_with_restarts(app, rng)
     assert app.juju.tls_records() == {}
 

@@ -23,7 +23,7 @@ from decisions import client_access, password_rotation, plan
 from decisions.client_access import Reply, RevokeSecret
 from decisions.password_rotation import ChangeRelationUsers, CreateUsersOnPeers
 from tests.unit.support import exposure
-from tests.unit.support.application import HOSTS, Application
+from tests.unit.support.application import CLIENT_PLANNERS, HOSTS, Application
 from tests.unit.support.states import (
     APP,
     CREDENTIALS,
@@ -240,7 +240,7 @@ def passwords_in_use(app: Application) -> dict[tuple[int, str], str]:
 @pytest.mark.parametrize("seed", range(40))
 def test_requests_are_added_and_removed_despite_hook_failures(seed: int):
     rng = random.Random(seed)
-    app = Application(password_rotation, client_access)
+    app = Application(CLIENT_PLANNERS)
     app.juju.request_users(101, "one", "two", "three")
     app.juju.request_users(102, "one")
     app.juju.request_users(103, "v0", version="v0")
@@ -276,7 +276,7 @@ def test_requests_are_added_and_removed_despite_hook_failures(seed: int):
 @pytest.mark.parametrize("seed", range(40))
 def test_client_password_stays_valid_during_rotation(seed: int):
     rng = random.Random(seed)
-    app = Application(password_rotation, client_access)
+    app = Application(CLIENT_PLANNERS)
     app.juju.request_users(101, "one", "two")
     app.run_random_hooks(rng)
     app.juju.run_client_hook(101)
@@ -301,7 +301,7 @@ def test_client_password_stays_valid_during_rotation(seed: int):
 @pytest.mark.parametrize("seed", range(20))
 def test_restarted_unit_gets_users_created_while_down(seed: int):
     rng = random.Random(seed)
-    app = Application(password_rotation, client_access)
+    app = Application(CLIENT_PLANNERS)
     app.stop_pod(H2)
     app.juju.request_users(101, "one")
     for _ in range(40):

@@ -173,11 +173,11 @@ def test_switchover_is_incomplete_if_wrong_unit_is_promoted():
 
 def test_switchover_waits_for_running_failover():
     ordered = replace(at_rest(), trigger=Switchover(H2))
-    under_way = all_sentinels(moved_to(H2, ordered), failing_over=True)
+    in_progress = all_sentinels(moved_to(H2, ordered), failing_over=True)
     loop = replace(INITIAL, first=ordered)
-    decision = next_decision(loop, under_way, NOW_S)
+    decision = next_decision(loop, in_progress, NOW_S)
     assert "a failover is in progress" in decision.reasons
-    assert next_decision(decision.loop, under_way, NOW_S + 1).outcome is not Outcome.END
+    assert next_decision(decision.loop, in_progress, NOW_S + 1).outcome is not Outcome.END
 
 
 def with_stale_client(host: str, **changes: object) -> ClusterState:

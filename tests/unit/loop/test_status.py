@@ -133,8 +133,8 @@ def expiring(state: ClusterState, at: float) -> ClusterState:
 def logins_of(kind: str, **changed: str) -> Logins:
     """Return a node's logins with some passwords changed manually."""
     logins = password_rotation.expected(CREDENTIALS, kind)
-    by_hand = {user: frozenset({digest(password)}) for user, password in changed.items()}
-    return replace(logins, accepted={**logins.accepted, **by_hand})
+    manual = {user: frozenset({digest(password)}) for user, password in changed.items()}
+    return replace(logins, accepted={**logins.accepted, **manual})
 
 
 def with_job(state: ClusterState, report: Report) -> ClusterState:

@@ -19,10 +19,10 @@ from charms.redis_k8s.v0 import redis as library
 from core import acl, redis_interface
 from core.acl import NO_PASSWORD
 from model import app_secrets
-from tests.unit.support.client_charm import META, SHOP, SUPPORTS_SECRETS, relate
+from tests.unit.support.client_charm import CLIENT_UNIT_DATA, META, SHOP, relate
 from tests.unit.support.client_charm import Client as Shop
 from tests.unit.support.juju import APP, Juju, Related, host
-from tests.unit.support.node_users import EVERYWHERE, FakeUsers, content, juju_password, settle
+from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, juju_password, settle
 
 
 @pytest.fixture
@@ -43,17 +43,17 @@ def remove_relation(juju: Juju, number: int = SHOP) -> None:
 def test_client_gets_user_on_every_node(juju: Juju, nodes: FakeUsers):
     relate(juju)
     # One hook creates the user on all nodes and publishes it.
-    assert nodes.with_user("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == ALL_NODES
     assert redis_interface.USER in juju.related[SHOP].local_app_data
     settle(juju)
-    assert nodes.with_user("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == ALL_NODES
     (secret,) = juju.client_secrets
     assert secret.owner == "app" and secret.label == "relation-11"
     assert secret.remote_grants == {SHOP: {"shop"}}
     password = juju_password(juju, "relation-11-password")
     wanted = {"username": "relation-11", "password": password, "version": "1"}
     assert content(secret) == wanted
-    for place in EVERYWHERE:
+    for place in ALL_NODES:
         assert nodes.users[place]["relation-11"] == {acl.digest(password)}
     # The ACL file has the user too, so it survives a restart.
     for unit in range(3):
@@ -65,21 +65,21 @@ def test_client_can_request_new_password(juju: Juju, nodes: FakeUsers):
     settle(juju)
     before = content(juju.client_secrets[0])
     juju.related[SHOP].units = {
-        0: {**SUPPORTS_SECRETS, redis_interface.TAKEN: "1", redis_interface.UNWANTED: "1"}
+        0: {**CLIENT_UNIT_DATA, redis_interface.TAKEN: "1", redis_interface.UNWANTED: "1"}
     }
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     settle(juju)
     after = content(juju.client_secrets[0])
     assert after["version"] == "2" and after["password"] != before["password"]
     both = {acl.digest(each["password"]) for each in (before, after)}
-    for place in EVERYWHERE:
+    for place in ALL_NODES:
         assert nodes.users[place]["relation-11"] == both
 
 
 def test_retry_after_failed_hook_replaces_uncommitted_password(
     juju: Juju, nodes: FakeUsers, monkeypatch
 ):
-    juju.related[SHOP] = Related("shop", {0: dict(SUPPORTS_SECRETS)})
+    juju.related[SHOP] = Related("shop", {0: dict(CLIENT_UNIT_DATA)})
     with monkeypatch.context() as patch, pytest.raises(testing.errors.UncaughtCharmError):
         patch.setattr(app_secrets, "grant", _refuse)
         juju.client_event(0, "changed", SHOP, remote_unit=0)
@@ -89,7 +89,7 @@ def test_retry_after_failed_hook_replaces_uncommitted_password(
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     (secret,) = juju.client_secrets
     given = acl.digest(content(secret)["password"])
-    for place in EVERYWHERE:
+    for place in ALL_NODES:
         assert nodes.users[place]["relation-11"] == {given} != lost
 
 
@@ -109,7 +109,7 @@ def test_rejected_grant_is_not_retried_immediately(
 
     It then retries a relation hook, but moves on after a Pebble hook.
     """
-    juju.related[SHOP] = Related("shop", {0: dict(SUPPORTS_SECRETS)})
+    juju.related[SHOP] = Related("shop", {0: dict(CLIENT_UNIT_DATA)})
     kept, databag = juju.secret, dict(juju.app_data)
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     assert len(juju.client_secrets) == 1
@@ -131,7 +131,7 @@ def test_rejected_grant_is_not_retried_immediately(
 
 def test_secret_serial_is_never_reused(juju: Juju, nodes: FakeUsers):
     """If a hook's commit fails, Juju keeps its secret changes but not its databag changes."""
-    juju.related[SHOP] = Related("shop", {0: dict(SUPPORTS_SECRETS)})
+    juju.related[SHOP] = Related("shop", {0: dict(CLIENT_UNIT_DATA)})
     databag = dict(juju.app_data)
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     assert juju.secret and content(juju.secret)["serial"] == "2"
@@ -218,7 +218,7 @@ def test_resumed_relation_gets_user_again(juju: Juju, nodes: FakeUsers):
         juju.client_event(unit, "created", SHOP)
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     settle(juju)
-    assert nodes.with_user("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == ALL_NODES
     (secret,) = juju.client_secrets
     assert juju.related[SHOP].local_app_data[redis_interface.USER] == secret.id
 
@@ -230,7 +230,7 @@ def test_unit_removal_keeps_relation_user(juju: Juju, nodes: FakeUsers):
     juju.client_event(0, "departed", SHOP, remote_unit=0)
     juju.client_event(0, "broken", SHOP)
     assert [secret.label for secret in juju.client_secrets] == ["relation-11"]
-    assert nodes.with_user("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == ALL_NODES
 
 
 def test_old_library_blocks_app_until_upgraded(juju: Juju, nodes: FakeUsers):
@@ -241,11 +241,11 @@ def test_old_library_blocks_app_until_upgraded(juju: Juju, nodes: FakeUsers):
     assert juju.client_secrets == ()
     assert not any(NO_PASSWORD in known["default"] for known in nodes.users.values())
     assert isinstance(juju.update_status(0).app_status, testing.BlockedStatus)
-    juju.related[SHOP].units[0] |= SUPPORTS_SECRETS
+    juju.related[SHOP].units[0] |= CLIENT_UNIT_DATA
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     after = settle(juju)
     assert after.app_status == testing.ActiveStatus()
-    assert nodes.with_user("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == ALL_NODES
 
 
 def test_allow_list_admits_old_library_and_renames_admin(juju: Juju, nodes: FakeUsers):
@@ -301,7 +301,7 @@ def test_action_rotates_relation_password(juju: Juju, nodes: FakeUsers):
     assert password != before and content(secret)["password"] == password
     assert content(secret)["version"] == "2"
     both = {acl.digest(before), acl.digest(password)}
-    assert all(nodes.users[place]["relation-11"] == both for place in EVERYWHERE)
+    assert all(nodes.users[place]["relation-11"] == both for place in ALL_NODES)
     waits = messages.ROTATING_CLIENT.format(apps="shop")
     assert after.app_status == testing.MaintenanceStatus(waits)
     with pytest.raises(testing.ActionFailed) as failed:
@@ -310,7 +310,7 @@ def test_action_rotates_relation_password(juju: Juju, nodes: FakeUsers):
     juju.related[SHOP].units[0]["user-version"] = "2"
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     after = settle(juju)
-    assert all(nodes.users[place]["relation-11"] == {acl.digest(password)} for place in EVERYWHERE)
+    assert all(nodes.users[place]["relation-11"] == {acl.digest(password)} for place in ALL_NODES)
     assert after.app_status == testing.ActiveStatus()
 
 
@@ -326,7 +326,7 @@ def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: Fak
     juju.update_status(0)
     given = content(juju.client_secrets[0])
     assert given["version"] == "2"
-    assert all(acl.digest(given["password"]) in nodes.users[p]["relation-11"] for p in EVERYWHERE)
+    assert all(acl.digest(given["password"]) in nodes.users[p]["relation-11"] for p in ALL_NODES)
     juju.related[SHOP].units[0]["user-version"] = "2"
     juju.client_event(0, "changed", SHOP, remote_unit=0)
     assert settle(juju).app_status == testing.ActiveStatus()
@@ -391,7 +391,7 @@ def test_user_is_removed_after_goal_state_recovers(juju: Juju, nodes: FakeUsers,
     with monkeypatch.context() as patch:
         patch.setattr(hookcmds, "goal_state", mock.Mock(side_effect=GOAL_STATE_FAILED))
         remove_relation(juju)
-    assert nodes.with_user("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == ALL_NODES
     # Any later hook finishes the removal.
     for _ in range(4):
         for unit in range(juju.size):
@@ -406,7 +406,7 @@ def test_client_is_served_after_secret_get_recovers(juju: Juju, nodes: FakeUsers
     assert juju.client_secrets == ()
     for unit in range(juju.size):
         juju.update_status(unit)
-    assert nodes.with_user("relation-11") == EVERYWHERE
+    assert nodes.with_user("relation-11") == ALL_NODES
     assert redis_interface.USER in juju.related[SHOP].local_app_data
 
 

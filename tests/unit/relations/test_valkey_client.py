@@ -19,7 +19,7 @@ import messages
 from core import acl
 from relations import valkey_client
 from tests.unit.support.juju import APP, Juju, Related, host
-from tests.unit.support.node_users import EVERYWHERE, FakeUsers, content, juju_password, settle
+from tests.unit.support.node_users import ALL_NODES, FakeUsers, content, juju_password, settle
 from workload.container import Workload
 
 with warnings.catch_warnings():
@@ -82,7 +82,7 @@ def test_each_request_gets_user_on_every_node(juju: Juju, nodes: FakeUsers):
     relate(juju, v1(REQUEST, second))
     other = f"relation-{SHOP}-{OTHER}"
     for user in (USER, other):
-        assert nodes.with_user(user) == EVERYWHERE
+        assert nodes.with_user(user) == ALL_NODES
     password = juju_password(juju, f"{USER}-password")
     assert secrets(juju) == {
         label("user"): {"username": USER, "password": password},
@@ -107,7 +107,7 @@ def test_any_documented_request_id_works(juju: Juju, nodes: FakeUsers, identity:
     """The ID becomes part of a secret key, where Juju allows fewer characters."""
     relate(juju, v1({**REQUEST, "request-id": identity}))
     user = f"relation-{SHOP}-{identity}"
-    assert nodes.with_user(user) == EVERYWHERE
+    assert nodes.with_user(user) == ALL_NODES
     assert secrets(juju)[label("user", identity)]["username"] == user
     remove_relation(juju)
     assert juju.client_secrets == () and nodes.with_user(user) == set()
@@ -187,7 +187,7 @@ def test_v0_request_gets_flat_response(juju: Juju, nodes: FakeUsers):
     relate(juju, {"database": "shop", "requested-secrets": '["username", "password"]'})
     local_app_data = juju.related[SHOP].local_app_data
     user = f"relation-{SHOP}-v0"
-    assert nodes.with_user(user) == EVERYWHERE
+    assert nodes.with_user(user) == ALL_NODES
     ids = {secret.label: secret.id for secret in juju.client_secrets}
     wanted = {
         "database": "shop",
@@ -220,7 +220,7 @@ def test_upgrade_from_v0_to_v1_replaces_user(juju: Juju, nodes: FakeUsers):
     }
     assert set(secrets(juju)) == {label("user"), label("tls")}
     assert nodes.with_user(f"relation-{SHOP}-v0") == set()
-    assert nodes.with_user(USER) == EVERYWHERE
+    assert nodes.with_user(USER) == ALL_NODES
 
 
 def test_withdrawn_request_removes_only_its_user(juju: Juju, nodes: FakeUsers):
@@ -247,7 +247,7 @@ def test_resumed_relation_gets_users_again(juju: Juju, nodes: FakeUsers):
     juju.related[SHOP] = kept
     juju.client_event(0, "created", SHOP)
     send_request(juju, v1(REQUEST))
-    assert nodes.with_user(USER) == EVERYWHERE
+    assert nodes.with_user(USER) == ALL_NODES
     ids = {secret.label: secret.id for secret in juju.client_secrets}
     (answer,) = answers(juju)
     assert (answer["secret-user"], answer["secret-tls"]) == (ids[label("user")], ids[label("tls")])
@@ -261,10 +261,10 @@ def test_redis_and_valkey_relations_coexist(juju: Juju, nodes: FakeUsers):
     # Both relations need a secret change in the same hook.
     send_request(juju, v1(REQUEST, {**REQUEST, "request-id": OTHER}))
     settle(juju)
-    assert nodes.with_user("relation-11") == nodes.with_user(USER) == EVERYWHERE
-    assert nodes.with_user(f"relation-{SHOP}-{OTHER}") == EVERYWHERE
+    assert nodes.with_user("relation-11") == nodes.with_user(USER) == ALL_NODES
+    assert nodes.with_user(f"relation-{SHOP}-{OTHER}") == ALL_NODES
     remove_relation(juju)
-    assert nodes.with_user("relation-11") == EVERYWHERE and nodes.with_user(USER) == set()
+    assert nodes.with_user("relation-11") == ALL_NODES and nodes.with_user(USER) == set()
     assert set(secrets(juju)) == {"relation-11"}
 
 
@@ -289,7 +289,7 @@ def test_request_that_becomes_invalid_is_reported_and_still_served(
     assert after.app_status == noted and after.unit_status == testing.ActiveStatus()
     assert juju.update_status(0).app_status == noted
     assert (juju.related[SHOP].local_app_data, secrets(juju)) == (before, given)
-    assert nodes.with_user(USER) == EVERYWHERE
+    assert nodes.with_user(USER) == ALL_NODES
     # Endpoints are still updated after a failover.
     juju.cluster.kill(host(0), c.REDIS)
     juju.cluster.eventually(lambda: juju.cluster.named == {host(1)}, "the failover completes")
@@ -322,17 +322,17 @@ def test_old_password_works_until_revision_is_obsolete(juju: Juju, nodes: FakeUs
     password = juju_password(juju, f"{USER}-password")
     assert secrets(juju)[label("user")] == {"username": USER, "password": password}
     both = {acl.digest(before), acl.digest(password)}
-    assert password != before and all(nodes.users[p][USER] == both for p in EVERYWHERE)
+    assert password != before and all(nodes.users[p][USER] == both for p in ALL_NODES)
     waits = messages.ROTATING_CLIENT.format(apps="shop")
     assert after.app_status == testing.MaintenanceStatus(waits)
     # Removal of another secret's revision, or of an unrelated revision, has no effect.
     release(juju, 1, "tls")
     release(juju, 7)
     settle(juju)
-    assert all(nodes.users[p][USER] == both for p in EVERYWHERE)
+    assert all(nodes.users[p][USER] == both for p in ALL_NODES)
     release(juju, 1)
     after = settle(juju)
-    assert all(nodes.users[p][USER] == {acl.digest(password)} for p in EVERYWHERE)
+    assert all(nodes.users[p][USER] == {acl.digest(password)} for p in ALL_NODES)
     assert after.app_status == testing.ActiveStatus()
 
 
@@ -345,7 +345,7 @@ def test_new_password_is_shared_after_all_nodes_accept_it(juju: Juju, nodes: Fak
         assert secrets(juju)[label("user")]["password"] == before
     juju.update_status(0)
     given = secrets(juju)[label("user")]["password"]
-    assert given != before and all(acl.digest(given) in nodes.users[p][USER] for p in EVERYWHERE)
+    assert given != before and all(acl.digest(given) in nodes.users[p][USER] for p in ALL_NODES)
 
 
 def test_second_rotation_revokes_oldest_password(juju: Juju, nodes: FakeUsers):
@@ -356,7 +356,7 @@ def test_second_rotation_revokes_oldest_password(juju: Juju, nodes: FakeUsers):
         settle(juju)
         seen.append(juju_password(juju, f"{USER}-password"))
     wanted = {acl.digest(password) for password in seen[1:]}
-    assert len(set(seen)) == 3 and all(nodes.users[p][USER] == wanted for p in EVERYWHERE)
+    assert len(set(seen)) == 3 and all(nodes.users[p][USER] == wanted for p in ALL_NODES)
 
 
 def test_new_leader_finishes_rotation(juju: Juju, nodes: FakeUsers):
@@ -377,7 +377,7 @@ def test_new_leader_finishes_rotation(juju: Juju, nodes: FakeUsers):
     juju.update_status(1)
     for unit in (0, 2, 1):
         juju.run(unit, lambda on, state: on.relation_changed(juju.peers(state)))
-    assert all(nodes.users[p][USER] == {acl.digest(password)} for p in EVERYWHERE)
+    assert all(nodes.users[p][USER] == {acl.digest(password)} for p in ALL_NODES)
 
 
 def test_obsolete_secret_revisions_are_removed(juju: Juju, nodes: FakeUsers):

@@ -10,9 +10,8 @@ hundreds of random orders. ``simulation.py`` extends it with replication and fai
 from __future__ import annotations
 
 import random
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
-from types import ModuleType
 
 import constants as c
 from core.access import PLAIN, Material, Mode, ServedCertificate, TlsView, digest
@@ -21,12 +20,20 @@ from core.options import Config
 from core.pod import ContainerView, PodView, ServiceView
 from core.state import ClusterState, PasswordsView
 from core.steps import Requeue, Step
-from decisions import password_rotation, tls_rollout
+from decisions import client_access, password_rotation, restarts, tls_rollout
 from tests.unit.support import logins
 from tests.unit.support.juju_state import JujuState
 from tests.unit.support.states import CREDENTIALS, H0, H1, H2, at_rest
 
 HOSTS = (H0, H1, H2)
+PASSWORD_PLANNERS = (password_rotation.unit_steps, password_rotation.leader_steps)
+CLIENT_PLANNERS = (
+    password_rotation.unit_steps,
+    client_access.unit_steps,
+    password_rotation.leader_steps,
+    client_access.leader_steps,
+)
+TLS_PLANNERS = (tls_rollout.unit_steps, restarts.leader_steps)
 MAX_PASSES = 20
 MAX_HOOKS = 400
 _STABLE = replace(at_rest(), service=ServiceView(leads_to=H0))
@@ -46,14 +53,14 @@ class Unit:
 
 
 class Application:
-    """An application whose hooks run the unit and leader steps of the given decision modules.
+    """An application whose hooks run only the given planners.
 
     Changes to nodes take effect immediately; changes to Juju only if the hook succeeds.
     """
 
     def __init__(
         self,
-        *planners: ModuleType,
+        planners: Iterable[Callable[[ClusterState], Iterable[Step]]] = (),
         hosts: Iterable[str] = HOSTS,
         secret: Credentials | None = CREDENTIALS,
     ):
@@ -192,8 +199,7 @@ class Application:
 
     def _plan(self, state: ClusterState) -> tuple[list[Step], bool]:
         """Return the steps to execute, and whether the hook requeues."""
-        planned = [step for each in self.planners for step in each.unit_steps(state)]
-        planned += [step for each in self.planners for step in each.leader_steps(state)]
+        planned = [step for planner in self.planners for step in planner(state)]
         steps = [step for step in planned if not isinstance(step, Requeue)]
         return steps, len(steps) < len(planned)
 

@@ -13,7 +13,7 @@ from charms.redis_k8s.v0 import redis
 from tests.unit.support.juju import Juju, Related
 
 META = {"name": "client", "requires": {"redis": {"interface": "redis"}}}
-SUPPORTS_SECRETS = {"user-secrets": "1"}
+CLIENT_UNIT_DATA = {"user-secrets": "1"}
 SHOP = 11
 
 
@@ -36,7 +36,7 @@ class Client(ops.CharmBase):
 
 
 def relate(
-    juju: Juju, number: int = SHOP, app: str = "shop", unit_data: Any = SUPPORTS_SECRETS
+    juju: Juju, number: int = SHOP, app: str = "shop", unit_data: Any = CLIENT_UNIT_DATA
 ) -> None:
     """Run the hooks of a new relation on all units."""
     juju.related[number] = Related(app, {})

@@ -18,7 +18,7 @@ from core.nodes import Logins
 from tests.unit.support.juju import Juju, host
 from workload import node_users
 
-EVERYWHERE = {(host(n), kind) for n in range(3) for kind in (c.REDIS, c.SENTINEL)}
+ALL_NODES = {(host(n), kind) for n in range(3) for kind in (c.REDIS, c.SENTINEL)}
 
 
 class FakeUsers:
