@@ -9,10 +9,10 @@ import (
 	"net"
 	"os"
 
-	"pod-agent/internal/backup"
+	"pod-agent/internal/backups/archiver"
+	"pod-agent/internal/backups/backup"
 	"pod-agent/internal/config"
-	"pod-agent/internal/files"
-	"pod-agent/internal/recording"
+	"pod-agent/internal/util/files"
 )
 
 // The commands that move data share one protocol. src/workload/backup_agent.py is its other end.
@@ -61,10 +61,10 @@ func dump(ctx context.Context, c *config.Cluster, port []string) error {
 }
 
 func record(ctx context.Context, c *config.Cluster, port []string) error {
-	return withOrder(port, func(order recording.Order, _ *bufio.Reader, to io.Writer) (noResult, error) {
+	return withOrder(port, func(order archiver.Order, _ *bufio.Reader, to io.Writer) (noResult, error) {
 		keys, err := backup.Keys()
 		if err == nil {
-			err = recording.Record(ctx, c, order, keys, to)
+			err = archiver.Record(ctx, c, order, keys, to)
 		}
 		return noResult{}, err
 	})

@@ -11,19 +11,19 @@ import (
 	"syscall"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/files"
-	"pod-agent/internal/follow"
-	"pod-agent/internal/handover"
-	"pod-agent/internal/image"
-	"pod-agent/internal/maintenance"
-	"pod-agent/internal/metrics"
-	"pod-agent/internal/names"
-	"pod-agent/internal/preflight"
-	"pod-agent/internal/quorum"
-	"pod-agent/internal/service"
-	"pod-agent/internal/supervisor"
-	"pod-agent/internal/volume"
-	"pod-agent/internal/wake"
+	"pod-agent/internal/failover/handover"
+	"pod-agent/internal/failover/quorum"
+	"pod-agent/internal/failover/standby"
+	"pod-agent/internal/failover/supervisor"
+	"pod-agent/internal/juju/notify"
+	"pod-agent/internal/k8s/maintenance"
+	"pod-agent/internal/k8s/service"
+	"pod-agent/internal/monitoring/metrics"
+	"pod-agent/internal/pod/hostsync"
+	"pod-agent/internal/pod/image"
+	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/preflight"
+	"pod-agent/internal/util/files"
 )
 
 type command struct {
@@ -67,7 +67,7 @@ with the result. The backup may be encrypted with any key in BACKUP_KEYS, and co
 	{"can-restore", "[PORT]", `Reads a request and the start of a backup, and fails if these show that "restore" would.
 ` + exchangeManual, withCluster(canRestore)},
 	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
-	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, asService(names.Keep)},
+	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, asService(hostsync.Keep)},
 	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
 it. Creates APP-primary and APP-replicas if permitted. Also reports shared nodes, and with trust keeps the
 disruption budget and the partition of the StatefulSet.`, asService(keepKubernetes)},
@@ -99,7 +99,7 @@ user's symlinks as root is unsafe.`, readFile},
 func linger(ctx context.Context, _ []string) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
-	return wake.Linger(ctx)
+	return notify.Linger(ctx)
 }
 
 func handOver(ctx context.Context, c *config.Cluster, arguments []string) error {
@@ -128,7 +128,7 @@ func forceFailover(ctx context.Context, c *config.Cluster, arguments []string) e
 }
 
 func promote(ctx context.Context, c *config.Cluster, arguments []string) error {
-	result, err := follow.Promote(ctx, c, slices.Contains(arguments, "force"))
+	result, err := standby.Promote(ctx, c, slices.Contains(arguments, "force"))
 	if err != nil {
 		return err
 	}
@@ -162,9 +162,9 @@ func releasePod(ctx context.Context, c *config.Cluster, arguments []string) erro
 
 func serveMetrics(_ context.Context, c *config.Cluster, _ []string) error { return metrics.Serve(c) }
 
-func wakeCharm(ctx context.Context, _ []string) error { return wake.Serve(ctx) }
+func wakeCharm(ctx context.Context, _ []string) error { return notify.Serve(ctx) }
 
-func wakeLater(_ context.Context, arguments []string) error { return wake.Request(arguments...) }
+func wakeLater(_ context.Context, arguments []string) error { return notify.Request(arguments...) }
 
 func inspect(context.Context, []string) error {
 	return json.NewEncoder(os.Stdout).Encode(image.Inspect())

@@ -14,13 +14,13 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"pod-agent/internal/config"
-	"pod-agent/internal/failure"
+	"pod-agent/internal/util/errlog"
 )
 
 func main() {
 	setUpLogging()
 	if err := run(context.Background(), os.Args[1:]); err != nil {
-		failure.Exit(err)
+		errlog.Exit(err)
 	}
 }
 

@@ -1,0 +1,77 @@
+package archiver
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+)
+
+const (
+	timeChannel = "redis-k8s:time"
+	// The last message when the option is turned off. What follows it has no times, so no timeline may go on there.
+	offMessage = "off"
+	// Redis reads the clock itself: a time that was read before the command was sent would be older than writes before it.
+	tickScript = `local now = redis.call('TIME')
+return redis.call('PUBLISH', ARGV[1], string.format('%.0f', now[1] * 1000 + math.ceil(now[2] / 1000)))`
+)
+
+// PublishTime puts the time into the stream of the local Redis until that exits, while continuous backup is on. A replica passes
+// no message of its own on, but is ready to from the moment of its promotion.
+func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{}) {
+	var failures errlog.Log
+	clock := node.Connect(node.LocalRedis(c).Server, c.Limits.Patient, timeChannel)
+	defer func() { files.Release(clock) }()
+	for loaded := time.Now(); ; {
+		pause := time.Second
+		if c.ContinuousBackup {
+			pause = tickPeriodMS * time.Millisecond
+			err := clock.Eval(ctx, tickScript, nil, timeChannel).Err()
+			// Others report a Redis that does not reply, or loads.
+			if err == nil || node.IsReply(err) && !node.IsReplyOf(err, "LOADING") {
+				failures.Note(err, "continuous backup: the time is not published")
+			} else if node.IsRefused(err) {
+				// This client would not reconnect for a second, see Connect.
+				files.Release(clock)
+				clock = node.Connect(node.LocalRedis(c).Server, c.Limits.Patient, timeChannel)
+			}
+		}
+		select {
+		case <-exited:
+			return
+		case <-time.After(pause):
+		}
+		if time.Since(loaded) >= time.Second {
+			wasOn := c.ContinuousBackup
+			c, loaded = c.Reload(), time.Now()
+			if wasOn && !c.ContinuousBackup {
+				errlog.Warn(clock.Publish(ctx, timeChannel, offMessage).Err(), "continuous backup: its end is not published")
+			}
+		}
+	}
+}
+
+// timeOf returns the time that a command of the stream publishes, if it is a tick.
+func timeOf(command resp.Command) (timeMS int64, isTick bool) {
+	if !command.Is("PUBLISH") || string(command.Words[1]) != timeChannel {
+		return 0, false
+	}
+	timeMS, err := strconv.ParseInt(string(command.Words[2]), 10, 64)
+	return timeMS, err == nil
+}
+
+func isOff(command resp.Command) bool {
+	return command.Is("PUBLISH") && string(command.Words[1]) == timeChannel && string(command.Words[2]) == offMessage
+}
+
+// tickAt returns the tick of a time as it is in the stream.
+func tickAt(timeMS int64) string {
+	text := strconv.FormatInt(timeMS, 10)
+	return fmt.Sprintf("*3\r\n$7\r\nPUBLISH\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n", len(timeChannel), timeChannel, len(text), text)
+}

@@ -1,0 +1,42 @@
+package archiver
+
+import (
+	"encoding/json"
+	"os"
+	"reflect"
+	"testing"
+
+	"pod-agent/internal/backups/segment"
+)
+
+// The charm is tested by the same file.
+func TestFramesAndOrdersAreThoseOfTheCharm(t *testing.T) {
+	var shared struct {
+		Stream []string
+		From   segment.Position
+		Frame  any
+		Order  Order `json:"next-order"`
+	}
+	text, err := os.ReadFile("../../../../tests/contract/segments.json")
+	if err == nil {
+		err = json.Unmarshal(text, &shared)
+	}
+	c := newCutter("t", shared.From)
+	if err == nil {
+		err = c.feed([]byte(commands(shared.Stream...)), 1050)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	header := cut(t, c).Header
+	header.Marks = nil
+
+	var sent any
+	if text, err = json.Marshal(header); err != nil || json.Unmarshal(text, &sent) != nil || !reflect.DeepEqual(sent, shared.Frame) {
+		t.Errorf("%s, %v", text, err)
+	}
+	if want := (Order{"t", []segment.Position{header.To}}); !reflect.DeepEqual(shared.Order, want) {
+		t.Errorf("%+v, not %+v", shared.Order, want)
+	}
+}

@@ -1,0 +1,220 @@
+package archiver
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+
+	"pod-agent/internal/backups/segment"
+	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/util/spool"
+)
+
+// All times here are milliseconds.
+const (
+	markPeriodMS = 10
+	tickPeriodMS = 100
+	// A stream that flows for this long without a tick has none, and is timed by its arrival.
+	mostUntimedMS = 2000
+	// Any client can publish, so a tick from further in the future is no time.
+	mostAheadMS = 60_000
+)
+
+// cutter gives the stream its times, and cuts it into segments.
+//
+// The arrival of a command says when it ran only if the recorder is not behind, and that shows only with the next tick. Until
+// then its mark is loose. A segment ends at a settled mark.
+type cutter struct {
+	timeline string
+	history  string           // of the Redis that sends
+	from     segment.Position // where stream begins
+	stream   spool.Buffer
+	scanner  resp.Scanner
+
+	parsed        int64 // bytes of whole commands
+	whole         int64 // the same, without an open transaction
+	inTransaction bool
+	flush         segment.Flush // of the open transaction, without its mark
+	database      *int          // the selected one; nil: the stream has not named it yet
+	lastSelect    int64         // the offset before the last SELECT, or before its transaction
+	firstWrite    int64         // the offset after the first write that no segment has; 0: none
+	lastWrite     int64
+
+	loose     []segment.Flush // without Command, it is only a mark
+	untimedMS int64
+	arrivalMS int64 // of the last whole command
+
+	marks   []segment.Mark
+	flushes []segment.Flush
+}
+
+func newCutter(timeline string, from segment.Position) *cutter {
+	return &cutter{timeline: timeline, history: from.History, from: from}
+}
+
+// end returns the position after the last whole command. Its time is not known yet.
+func (c *cutter) end() segment.Position {
+	return segment.Position{History: c.history, Offset: c.from.Offset + c.whole}
+}
+
+// resume prepares for a new link, which begins at end.
+func (c *cutter) resume(history string) {
+	c.stream.Truncate(c.whole)
+	c.history, c.scanner, c.parsed = history, resp.Scanner{}, c.whole
+	c.inTransaction, c.flush = false, segment.Flush{}
+}
+
+var errOff = errors.New("continuous backup was turned off there")
+
+// feed takes the next bytes of the stream.
+func (c *cutter) feed(block []byte, nowMS int64) error {
+	c.stream.Append(block)
+	before := c.whole
+	if err := c.scanner.Scan(block, func(command resp.Command) error {
+		if isOff(command) && !c.inTransaction {
+			return errOff
+		}
+		c.parsed += command.Size
+		c.take(command, nowMS)
+		return nil
+	}); err != nil {
+		return err
+	}
+	if c.whole > before {
+		c.noteArrival(nowMS)
+	}
+	return nil
+}
+
+func (c *cutter) take(command resp.Command, nowMS int64) {
+	begin := c.end().Offset
+	switch {
+	case command.Is("PING"), command.Is("PUBLISH"), command.Is("SPUBLISH"), command.Is("REPLCONF"):
+	case command.Is("SELECT"):
+		c.lastSelect = begin
+		if number, err := strconv.Atoi(string(command.Words[1])); err == nil {
+			c.database = &number
+		}
+	case command.Is("MULTI"):
+		c.inTransaction = true
+	case command.Is("EXEC"):
+		c.inTransaction = false
+	default:
+		if command.Is("FLUSHALL") {
+			c.flush = segment.Flush{Command: "FLUSHALL"}
+		} else if command.Is("FLUSHDB") && c.flush.Command == "" {
+			c.flush = segment.Flush{Command: "FLUSHDB", Database: c.database}
+		}
+		c.lastWrite = c.from.Offset + c.parsed
+		if c.firstWrite == 0 {
+			c.firstWrite = c.lastWrite
+		}
+	}
+	if c.inTransaction {
+		return
+	}
+	c.whole = c.parsed
+	if c.flush.Command != "" {
+		c.flush.Mark = segment.Mark{Offset: begin, TimeMS: nowMS}
+		c.loose, c.flush = append(c.loose, c.flush), segment.Flush{}
+	}
+	if timeMS, isTick := timeOf(command); isTick && timeMS < nowMS+mostAheadMS {
+		c.tick(timeMS)
+	}
+}
+
+func (c *cutter) noteArrival(nowMS int64) {
+	c.arrivalMS = nowMS
+	if c.end().Offset == c.settled().Offset {
+		return
+	}
+	if len(c.loose) > 0 {
+		sinceMS := nowMS - c.loose[len(c.loose)-1].TimeMS
+		if sinceMS < markPeriodMS {
+			return
+		}
+		// One stall of this process says nothing about the stream.
+		c.untimedMS += min(sinceMS, mostUntimedMS/4)
+	}
+	c.loose = append(c.loose, segment.Flush{Mark: segment.Mark{Offset: c.end().Offset, TimeMS: nowMS}})
+	if c.untimedMS >= mostUntimedMS {
+		c.settleByArrival()
+	}
+}
+
+func (c *cutter) tick(timeMS int64) {
+	last := c.settled()
+	isLate := len(c.loose) == 0 || c.loose[0].TimeMS >= timeMS
+	// Ticks pause in a failover, and a new primary begins with SELECT. What is before that ran before the pause.
+	if isLate && timeMS-last.TimeMS > 3*tickPeriodMS && c.lastSelect > last.Offset {
+		c.settle(segment.Mark{Offset: c.lastSelect, TimeMS: last.TimeMS + tickPeriodMS})
+	}
+	c.settle(segment.Mark{Offset: c.end().Offset, TimeMS: timeMS})
+}
+
+// settleByArrival is for commands that no tick follows.
+func (c *cutter) settleByArrival() {
+	if c.end().Offset > c.settled().Offset {
+		c.settle(segment.Mark{Offset: c.end().Offset, TimeMS: c.arrivalMS})
+	}
+}
+
+// settleEnd is for the last commands of a timeline. It leaves out those that were read late, as after a wait for the store: with
+// the time of their arrival, the recovery window would include later writes that were never read.
+func (c *cutter) settleEnd() {
+	if c.arrivalMS-c.settled().TimeMS <= mostUntimedMS {
+		c.settleByArrival()
+	}
+}
+
+// settle adds a mark, and the loose ones before it whose times agree with it.
+func (c *cutter) settle(until segment.Mark) {
+	for len(c.loose) > 0 && c.loose[0].Offset < until.Offset {
+		next := c.loose[0]
+		c.loose = c.loose[1:]
+		if next.Command != "" {
+			next.Mark = c.add(segment.Mark{Offset: next.Offset, TimeMS: min(next.TimeMS, until.TimeMS-1)})
+			c.flushes = append(c.flushes, next)
+		} else if next.TimeMS > c.settled().TimeMS && next.TimeMS < until.TimeMS {
+			c.add(next.Mark)
+		}
+	}
+	c.loose = slices.DeleteFunc(c.loose, func(each segment.Flush) bool { return each.Offset == until.Offset && each.Command == "" })
+	c.add(until)
+	c.untimedMS = 0
+}
+
+// add keeps the times rising, also when the clock of a new primary is behind.
+func (c *cutter) add(mark segment.Mark) segment.Mark {
+	mark.TimeMS = max(mark.TimeMS, c.settled().TimeMS+1)
+	c.marks = append(c.marks, mark)
+	return mark
+}
+
+func (c *cutter) settled() segment.Mark {
+	if len(c.marks) == 0 {
+		return segment.Mark{Offset: c.from.Offset, TimeMS: c.from.TimeMS}
+	}
+	return c.marks[len(c.marks)-1]
+}
+
+// settledBytes is the size of the segment that cut would return.
+func (c *cutter) settledBytes() int64 { return c.settled().Offset - c.from.Offset }
+
+// hasWrites returns whether that segment would change data.
+func (c *cutter) hasWrites() bool { return c.firstWrite != 0 && c.firstWrite <= c.settled().Offset }
+
+// cut passes the settled part of the stream to use, which must not keep it.
+func (c *cutter) cut(use func(segment.Segment) error) error {
+	size, last := c.settledBytes(), c.settled()
+	to := segment.Position{History: c.history, Offset: last.Offset, TimeMS: last.TimeMS}
+	header := segment.Header{Timeline: c.timeline, From: c.from, To: to, Marks: c.marks, Flushes: c.flushes}
+	err := use(segment.Segment{Header: header, Commands: &c.stream})
+	c.stream.Discard(size)
+	c.from, c.marks, c.flushes = to, nil, nil
+	c.parsed, c.whole, c.firstWrite = c.parsed-size, c.whole-size, 0
+	if c.lastWrite > to.Offset {
+		c.firstWrite = c.lastWrite
+	}
+	return err
+}

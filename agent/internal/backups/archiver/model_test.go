@@ -1,0 +1,255 @@
+package archiver
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"testing"
+
+	"pod-agent/internal/backups/segment"
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+)
+
+// An exhaustive check of source.go in a model of three units. Any replica may lag, lose its link, resync partially or fully, and
+// be promoted however stale it is. Any backlog may be short, and the primary may restart. In each state, the archive may end at
+// any offset of any replication ID that has existed.
+
+const (
+	mostFailovers = 3
+	mostWrites    = 3
+)
+
+// Each write of the model is a tick.
+var writeBytes = int64(len(tickAt(1)))
+
+// writes is a stream. Its writes have unique numbers from 1, which are also their times.
+type writes [mostWrites]int8
+
+func (w writes) upTo(offset int8) writes {
+	clear(w[offset:])
+	return w
+}
+
+type modelUnit struct {
+	history, former                  int8 // 0: none
+	offset, formerUntil, backlogFrom int8
+	isLinked                         bool
+}
+
+type world struct {
+	units   [3]modelUnit              // the primary first
+	streams [mostFailovers + 2]writes // by replication ID
+	written int8
+}
+
+// successors returns the states after one more event.
+func (w world) successors() (all []world) {
+	add := func(i int, change func(*world, *modelUnit)) {
+		next := w
+		change(&next, &next.units[i])
+		// The replicas are interchangeable.
+		slices.SortFunc(next.units[1:], func(a, b modelUnit) int {
+			return int(cmp.Or(a.history-b.history, a.offset-b.offset, a.backlogFrom-b.backlogFrom, a.former-b.former, a.formerUntil-b.formerUntil))
+		})
+		all = append(all, next)
+	}
+	primary := w.units[0]
+	if w.written < mostWrites {
+		add(0, func(w *world, u *modelUnit) {
+			w.written++
+			w.streams[u.history][u.offset] = w.written
+			u.offset++
+		})
+	}
+	for i, unit := range w.units {
+		if unit.backlogFrom < unit.offset {
+			add(i, func(_ *world, u *modelUnit) { u.backlogFrom++ })
+		}
+		if primary.history <= mostFailovers {
+			add(i, func(w *world, _ *modelUnit) { w.promote(i) })
+		}
+		if i == 0 {
+			continue
+		}
+		if unit.isLinked {
+			add(i, func(_ *world, u *modelUnit) { u.isLinked = false })
+		} else {
+			add(i, func(_ *world, u *modelUnit) { u.resync(primary) })
+		}
+		if unit.isLinked && unit.history == primary.history && unit.offset < primary.offset {
+			add(i, func(_ *world, u *modelUnit) { u.offset++ })
+		}
+	}
+	return all
+}
+
+// promote makes a replica the primary, or restarts the primary from its AOF, which the replicas do not notice at once.
+func (w *world) promote(i int) {
+	history, u := w.units[0].history+1, w.units[i]
+	if i == 0 {
+		w.units[0] = modelUnit{history: history}
+		return
+	}
+	w.streams[history] = w.streams[u.history].upTo(u.offset)
+	u.history, u.former, u.formerUntil = history, u.history, u.offset
+	w.units[0], w.units[i] = u, w.units[0]
+	for i := range w.units {
+		w.units[i].isLinked = false
+	}
+}
+
+// resync follows the rules of PSYNC.
+func (u *modelUnit) resync(primary modelUnit) {
+	isKnown := u.history == primary.history || u.history == primary.former && u.offset <= primary.formerUntil
+	if !isKnown || u.offset < primary.backlogFrom {
+		*u = modelUnit{history: primary.history, offset: primary.offset, backlogFrom: primary.offset}
+	} else if u.history != primary.history {
+		u.history, u.former, u.formerUntil = primary.history, u.history, u.offset
+	}
+	u.isLinked = true
+}
+
+// visible returns the state without the units that cannot serve PSYNC.
+func (w world) visible() world {
+	for i := 1; i < len(w.units); i++ {
+		if !w.units[i].isLinked {
+			w.units[i] = modelUnit{}
+		}
+	}
+	return w
+}
+
+type condition struct {
+	guard, goodReplicas int
+	isSilent            bool
+}
+
+func (c condition) acceptsWrites() bool { return !c.isSilent && c.goodReplicas >= c.guard }
+
+// The guard may be met by a replica that the recorder cannot reach.
+var conditions = []condition{{guard: 0}, {guard: 1, goodReplicas: 1}, {guard: 1}, {guard: config.StartGuard, isSilent: true}}
+
+func (w world) survey(c condition) survey {
+	members := make([]member, len(w.units))
+	for i, u := range w.units {
+		stream := topology.Stream{
+			History: strconv.Itoa(int(u.history)), Offset: int64(u.offset) * writeBytes,
+			Former: strconv.Itoa(int(u.former)), FormerUntil: int64(u.formerUntil) * writeBytes,
+			HasBacklog: true, BacklogFrom: int64(u.backlogFrom) * writeBytes,
+		}
+		members[i].host = strconv.Itoa(i)
+		if u.isLinked {
+			members[i].info = topology.Info{Role: topology.RoleReplica, PrimaryHost: "0", Link: topology.LinkUp, Stream: stream}
+		} else if i == 0 && !c.isSilent {
+			members[i].info = topology.Info{Role: topology.RolePrimary, GoodReplicas: c.goodReplicas, Stream: stream}
+		}
+	}
+	s := newSurvey("0", members)
+	s.guard = c.guard
+	return s
+}
+
+// archive has the stream of a replication ID up to an offset, in one segment for each write.
+type archive struct{ history, end int8 }
+
+// resumable returns the latest offset of an archive that is in the stream of the primary and in a backlog; -1 if there is none.
+// If no unit remembers the replication ID, the write before the offset has to be in a backlog too.
+func (w world) resumable(a archive) int8 {
+	primary := w.units[0]
+	for offset := min(a.end, primary.offset); offset >= 0; offset-- {
+		var isKept, isKnown bool
+		for _, u := range w.units {
+			if u.history == primary.history {
+				isKept = isKept || u.backlogFrom <= offset
+				isKnown = isKnown || u.backlogFrom < offset || u.history == a.history || u.former == a.history && offset <= u.formerUntil
+			}
+		}
+		if isKept && isKnown && w.streams[a.history].upTo(offset) == w.streams[primary.history].upTo(offset) {
+			return offset
+		}
+	}
+	return -1
+}
+
+func (w world) isSettled() bool {
+	primary := w.units[0]
+	return !slices.ContainsFunc(w.units[1:], func(u modelUnit) bool { return u.history == primary.history && u.offset < primary.offset })
+}
+
+// violation returns what is wrong with the choice for an archive, if anything is.
+func (w world) violation(s *survey, c condition, a archive) (wrong string) {
+	positions := make([]segment.Position, 0, mostWrites+1)
+	for offset := a.end; offset >= 0; offset-- {
+		position := segment.Position{History: strconv.Itoa(int(a.history)), Offset: int64(offset) * writeBytes}
+		if offset > 0 {
+			position.TimeMS = int64(w.streams[a.history][offset-1])
+		}
+		positions = append(positions, position)
+	}
+	read := func(source member, first, last int8) writes {
+		u := w.units[source.host[0]-'0']
+		if first < u.backlogFrom || last > u.offset {
+			wrong = "it causes a full sync"
+		} else if source.host == "0" && !c.acceptsWrites() {
+			wrong = "it meets the write guard"
+		}
+		return w.streams[u.history].upTo(last)
+	}
+	found, err := s.choose(positions, func(source member, position segment.Position) (bool, error) {
+		offset := int8(position.Offset / writeBytes)
+		return int64(read(source, offset-1, offset)[offset-1]) == position.TimeMS, nil
+	})
+	offset := int8(found.position.Offset / writeBytes)
+	switch {
+	case errors.Is(err, errBroken):
+		if _, err := s.chooseStart(); err != nil {
+			return "it ends the timeline, and cannot start another"
+		} else if !c.acceptsWrites() || w.resumable(a) >= 0 {
+			return "it leaves a needless gap"
+		}
+	case err != nil:
+		if c.acceptsWrites() && w.isSettled() {
+			return fmt.Sprint("it waits in a settled cluster: ", err)
+		}
+	case read(found.member, offset, offset) != w.streams[a.history].upTo(offset):
+		return "it joins two histories"
+	case c.acceptsWrites() && offset != w.resumable(a), !c.acceptsWrites() && offset != a.end:
+		return "it continues from the wrong position"
+	case found.host == "0" && c.guard > 0 && found.until <= found.position.Offset:
+		return "it stays on a primary with a write guard, or reads nothing there"
+	}
+	return wrong
+}
+
+func (w world) check(t *testing.T) {
+	for _, c := range conditions {
+		s := w.survey(c)
+		for history := int8(1); history <= w.units[0].history; history++ {
+			for end := int8(0); end == 0 || end <= mostWrites && w.streams[history][end-1] != 0; end++ {
+				if wrong := w.violation(&s, c, archive{history, end}); wrong != "" {
+					t.Fatalf("%s\narchive %+v\nprimary %+v\n%+v", wrong, archive{history, end}, c, w)
+				}
+			}
+		}
+	}
+}
+
+func TestChoiceNeverJoinsHistoriesAndNeverWaitsInASettledCluster(t *testing.T) {
+	first := world{units: [3]modelUnit{{history: 1}, {history: 1}, {history: 1}}}
+	seen, checked := map[world]bool{first: true}, map[world]bool{}
+	for queue := []world{first}; len(queue) > 0; queue = queue[1:] {
+		if visible := queue[0].visible(); !checked[visible] {
+			checked[visible] = true
+			visible.check(t)
+		}
+		for _, next := range queue[0].successors() {
+			if !seen[next] {
+				seen[next], queue = true, append(queue, next)
+			}
+		}
+	}
+	t.Logf("%d states, of which %d differ for the recorder", len(seen), len(checked))
+}

@@ -1,0 +1,61 @@
+package archiver
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+
+	"pod-agent/internal/backups/segment"
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/replication"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// takeSurvey asks Sentinel for the primary, and each Redis for its stream.
+func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
+	primary, err := node.FindPrimary(ctx, c)
+	if err != nil {
+		// Of two units one may be away, and the other takes writes.
+		sentinel, localErr := node.LocalSentinel(c).State(ctx)
+		if localErr != nil {
+			return survey{}, fmt.Errorf("no primary is known: %w", err)
+		}
+		primary = sentinel.Recorded
+	}
+	hosts := slices.Concat([]string{c.Host}, c.Others(c.Host), c.Leaving)
+	members := poll.All(hosts, func(host string) member {
+		info, _ := node.RedisAt(c, host).Info(ctx, node.DefaultSections) // A Redis that does not reply has no stream.
+		if info.Loading || info.ShutsDown {
+			return member{host: host}
+		}
+		return member{host, info}
+	})
+	s := newSurvey(primary, members)
+	if s.primary.info.Role != "" {
+		if s.guard, err = node.RedisAt(c, primary).Guard(ctx); err != nil {
+			return survey{}, err
+		}
+	}
+	return s, nil
+}
+
+// provesByTick compares the bytes before a position with the tick of its time.
+func provesByTick(ctx context.Context, c *config.Cluster) prover {
+	return func(source member, position segment.Position) (bool, error) {
+		tick := tickAt(position.TimeMS)
+		redis := node.RedisAt(c, source.host)
+		stream, err := replication.Continue(ctx, c, redis, source.info.Stream.History, position.Offset-int64(len(tick)))
+		if err != nil {
+			return false, fmt.Errorf("%s: %w", redis, err)
+		}
+		defer files.Release(stream)
+		found := make([]byte, len(tick))
+		if _, err := io.ReadFull(stream, found); err != nil {
+			return false, fmt.Errorf("%s: %w", redis, err)
+		}
+		return string(found) == tick, nil
+	}
+}

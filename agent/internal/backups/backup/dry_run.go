@@ -1,0 +1,114 @@
+package backup
+
+import (
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"regexp"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/pod/image"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// A dry run may be unattended, so it gives way: to a real restore, and to the memory and disk space that Redis needs.
+
+const (
+	dryRunCheckInterval = 100 * time.Millisecond
+	// The time that an aborted dry run gets to remove its files.
+	dryRunExitTimeout = 10 * time.Second
+	// A container may have no memory limit, and the kubelet evicts pods before a node is full.
+	spareNodeMemoryPercent = 10
+	// At its memory limit the kernel kills the whole container, with Sentinel.
+	mostContainerMemoryPercent = 90
+)
+
+var (
+	totalMemory     = regexp.MustCompile(`MemTotal: +(\d+) kB`)
+	availableMemory = regexp.MustCompile(`MemAvailable: +(\d+) kB`)
+	// In memory.stat of cgroup v2 or v1. It leaves out the page cache, which the kernel can reclaim.
+	anonymousMemory = regexp.MustCompile(`(?m)^(?:anon|rss) (\d+)$`)
+)
+
+// watchDryRun exits the process, and so kills its helper Redis, when room runs short or the caller is gone.
+func watchDryRun(order RestoreOrder, caller io.Writer) (stop func()) {
+	stopped := make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-stopped:
+				return
+			case <-time.After(dryRunCheckInterval):
+			}
+			if err := errlog.Join(checkHeadroom(order, 0, 0), checkContainerMemory(), checkCaller(caller)); err != nil {
+				files.Discard(playbackDir, config.RestoreIncoming)
+				errlog.Exit(err)
+			}
+		}
+	}()
+	// This blocks during an abort, so that the removed files are not reported as the cause.
+	return func() { stopped <- struct{}{} }
+}
+
+// checkCaller sends a byte that the charm discards: after the end of the input, only a write detects a closed connection.
+func checkCaller(caller io.Writer) error {
+	connection, isSocket := caller.(net.Conn)
+	if !isSocket {
+		return nil
+	}
+	err := connection.SetWriteDeadline(time.Now().Add(dryRunCheckInterval))
+	if err == nil {
+		_, err = connection.Write([]byte{'\n'})
+	}
+	if err != nil && !os.IsTimeout(err) {
+		return fmt.Errorf("the dry run was cancelled: %w", err)
+	}
+	return nil
+}
+
+// checkHeadroom returns an error unless Redis has enough left after a dry run takes so many more bytes.
+func checkHeadroom(order RestoreOrder, memoryBytes, diskBytes int64) error {
+	_, free, err := files.Space(config.DataDir)
+	if err != nil {
+		return err
+	}
+	if needed := diskBytes + order.ReservedBytes + spareBytes; free < needed {
+		return errlog.NoRoom("the volume has %d MiB free, %d are needed to leave room for Redis", free>>20, needed>>20)
+	}
+	info, err := os.ReadFile("/proc/meminfo")
+	if err != nil {
+		return err
+	}
+	total, available := int64(maxMatch(totalMemory, info))<<10, int64(maxMatch(availableMemory, info))<<10
+	if needed := memoryBytes + total*spareNodeMemoryPercent/100; available < needed {
+		return errlog.NoRoom("the node has %d MiB of memory available, %d are needed to leave room for Redis", available>>20, needed>>20)
+	}
+	return nil
+}
+
+// checkContainerMemory counts all processes: the helper's own limit leaves out the RDB checker and the buffers of the archiver.
+func checkContainerMemory() error {
+	limit := image.MemoryLimit()
+	for _, name := range []string{"memory.stat", "memory/memory.stat"} {
+		stat, _ := os.ReadFile("/sys/fs/cgroup/" + name) // Each cgroup version has only one of them.
+		if used := int64(maxMatch(anonymousMemory, stat)); limit > 0 && used > limit/100*mostContainerMemoryPercent {
+			return errlog.NoRoom("the sentinel container uses %d MiB of memory, and is limited to %d", used>>20, limit>>20)
+		}
+	}
+	return nil
+}
+
+// awaitEndOfDryRun returns when the backup port is free. A dry run that was just cancelled may still hold it.
+func awaitEndOfDryRun(c *config.Cluster) error {
+	return poll.Retry(dryRunExitTimeout, poll.Fast, func() error {
+		port, err := openBackupPort(c)
+		if err == nil {
+			files.Release(port)
+		}
+		return err
+	})
+}

@@ -1,0 +1,169 @@
+// Package backup copies all data to an RDB file, and replaces all data with one.
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"filippo.io/age"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/redis/replication"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// Summary describes a backup.
+type Summary struct {
+	Keys   int    `json:"keys"`
+	Format string `json:"format"` // such as REDIS0010
+	Server string `json:"server"`
+	Host   string `json:"host"` // of the Redis that was copied
+
+	Encrypted bool `json:"encrypted"`
+	rdb.Place
+}
+
+var keysRead = regexp.MustCompile(`(\d+) keys read`)
+
+// Dump writes all data as an RDB file. It fails if the local RDB checker rejects them. It logs nothing, because both outputs of
+// its command carry data.
+func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, error) {
+	stored, err := encrypted(to)
+	if err != nil {
+		return Summary{}, err
+	}
+	source, err := findDumpSource(ctx, c)
+	if err != nil {
+		return Summary{}, err
+	}
+	server := rdb.Server(c.Server)
+	checker := exec.Command(server.RDBChecker(), "/dev/stdin")
+	var output bytes.Buffer
+	checker.Stdout, checker.Stderr = &output, &output
+	checkerInput, err := checker.StdinPipe()
+	if err != nil {
+		return Summary{}, err
+	}
+	if err := checker.Start(); err != nil {
+		return Summary{}, fmt.Errorf("start the checker: %w", err)
+	}
+	var begin head
+	store := &storeWriter{to: stored}
+	progress := startProgress(ctx, source)
+	defer progress.end()
+	err = replication.Fetch(ctx, c, source, io.MultiWriter(&begin, store, checkerInput, progress), server.ValkeyVersion())
+	files.Release(checkerInput)
+	checkErr := checker.Wait()
+	switch {
+	case store.err != nil:
+		return Summary{}, fmt.Errorf("the upload of the backup stopped early: %w", store.err)
+	case checkErr != nil && (err == nil || errors.Is(err, syscall.EPIPE)):
+		return Summary{}, fmt.Errorf("the RDB file is corrupt: %s", rdb.CheckerCause(output.String(), checkErr))
+	case err != nil && store.longestWait >= storeStall:
+		return Summary{}, fmt.Errorf("the store is too slow: it accepted nothing for %.0f s, and the sync from %s was aborted: %w",
+			store.longestWait.Seconds(), config.PodOf(source.Host), err)
+	case err != nil:
+		return Summary{}, fmt.Errorf("Redis on %s did not send a complete RDB file; see its log: %w", config.PodOf(source.Host), err)
+	}
+	if err := stored.Close(); err != nil {
+		return Summary{}, fmt.Errorf("the upload of the backup stopped early: %w", err)
+	}
+	found := Summary{Host: source.Host, Encrypted: stored != to, Keys: maxMatch(keysRead, output.Bytes())}
+	origin := rdb.OriginIn(begin)
+	found.Format, found.Server = origin.Format, origin.Server
+	found.Place = rdb.PlaceIn(begin)
+	return found, nil
+}
+
+// A store that takes nothing for this long may be why Redis aborts a sync. Redis waits for repl-timeout, which is longer.
+const storeStall = 5 * time.Second
+
+// storeWriter records how the store takes a copy, so that a failure is blamed on the right side.
+type storeWriter struct {
+	to          io.Writer
+	longestWait time.Duration
+	err         error
+}
+
+func (w *storeWriter) Write(block []byte) (written int, err error) {
+	begun := time.Now()
+	written, w.err = w.to.Write(block)
+	w.longestWait = max(w.longestWait, time.Since(begun))
+	return written, w.err
+}
+
+// Keys returns the keys from BACKUP_KEYS; the first encrypts new backups. An argument would be visible to other processes.
+func Keys() ([]age.Identity, error) {
+	text := os.Getenv("BACKUP_KEYS")
+	if text == "" {
+		return nil, nil
+	}
+	keys, err := age.ParseIdentities(strings.NewReader(text))
+	if err != nil {
+		return nil, errors.New("the backup-key secret has an invalid key")
+	}
+	return keys, nil
+}
+
+// encrypted wraps a writer in age encryption, or returns it unchanged if there is no key.
+func encrypted(to io.WriteCloser) (io.WriteCloser, error) {
+	keys, err := Keys()
+	if err != nil || keys == nil {
+		return to, err
+	}
+	return age.Encrypt(to, keys[0].(*age.X25519Identity).Recipient())
+}
+
+// findDumpSource returns a replica in sync, preferably the local one. A dump costs memory and time, so the primary is the source
+// only if no replica replies.
+func findDumpSource(ctx context.Context, c *config.Cluster) (node.Redis, error) {
+	sentinel, sentinelErr := node.LocalSentinel(c).State(ctx)
+	primary := sentinel.Recorded
+	hosts := append([]string{c.Host}, c.Others(c.Host)...)
+	infos := askInfos(ctx, c, hosts, node.Replication)
+	if slices.ContainsFunc(infos, topology.Info.IsBeingDumped) {
+		return node.Redis{}, errors.New("another backup is in progress")
+	} else if sentinelErr != nil {
+		return node.Redis{}, fmt.Errorf("no Redis has the data now, as far as is known: %w", sentinelErr)
+	}
+	for i, info := range infos {
+		if info.Follows(primary) {
+			return node.RedisAt(c, hosts[i]), nil
+		}
+	}
+	if !node.RedisAt(c, primary).IsPrimary(ctx) {
+		return node.Redis{}, errors.New("no Redis has the data now")
+	} else if slices.ContainsFunc(infos, topology.Info.IsReplica) {
+		return node.Redis{}, errors.New("no replica is in sync now")
+	}
+	return node.RedisAt(c, primary), nil
+}
+
+func askInfos(ctx context.Context, c *config.Cluster, hosts []string, section node.Section) []topology.Info {
+	return poll.All(hosts, func(host string) topology.Info {
+		info, _ := node.RedisAt(c, host).Info(ctx, section) // A Redis that does not reply has no role and no data to offer.
+		return info
+	})
+}
+
+// head keeps the first rdb.PlaceBytes written to it.
+type head []byte
+
+func (h *head) Write(text []byte) (int, error) {
+	*h = append(*h, text[:min(len(text), rdb.PlaceBytes-len(*h))]...)
+	return len(text), nil
+}

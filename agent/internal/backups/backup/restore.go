@@ -1,0 +1,195 @@
+package backup
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"syscall"
+	"time"
+
+	"pod-agent/internal/backups/replay"
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/guard"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/replication"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// The primary loads a backup through a full sync, so it keeps its process and its clients. The restore command makes the replicas
+// ineligible, makes the primary its replica, and sends the file. The primary's own agent does the rest, even if the command dies:
+// it makes Redis a primary again, with the backup or the old data, and lifts the write guard as after a start.
+
+// A backup's replication offset is this far ahead of the old data, so a node that has the backup counts as newer.
+const offsetLead = 1 << 30
+
+// RestoreOrder says what to restore. The charm sends it before the backup.
+type RestoreOrder struct {
+	Name     string `json:"name"`    // as the charm shows it
+	BeganS   int64  `json:"began-s"` // tells this restore from an earlier one
+	Bytes    int64  `json:"bytes"`   // of the backup, as it is stored
+	Digest   string `json:"digest"`  // its SHA-256; empty: not known
+	Point    *Point `json:"point"`   // nil: no segments follow the backup
+	IsDryRun bool   `json:"is-dry-run"`
+
+	ReservedBytes int64 `json:"reserved-bytes"` // the disk space that a dry run leaves to Redis
+}
+
+// RestoreResult describes the data that a restore has loaded, or a dry run would have.
+type RestoreResult struct {
+	Keys  int   `json:"keys"`
+	Bytes int64 `json:"bytes"` // of the RDB file
+	replay.Failures
+}
+
+// Restore fetches a backup, replays segments if there are any, verifies the result, and replaces all data with it.
+func Restore(ctx context.Context, c *config.Cluster, order RestoreOrder, from *bufio.Reader, caller io.Writer) (result RestoreResult, err error) {
+	port, err := openBackupPort(c)
+	if err != nil {
+		return result, err
+	}
+	defer files.Release(port)
+	syscall.Umask(0o077)
+	defer files.Discard(config.RestoreIncoming)
+	if order.IsDryRun {
+		defer watchDryRun(order, caller)()
+	} else {
+		Status{Name: order.Name, BeganS: order.BeganS, Phase: Fetching}.save()
+	}
+	if order.Point == nil {
+		err = receive(from, config.RestoreIncoming, order)
+	} else {
+		result.Failures, err = replayToPoint(ctx, c, from, order)
+	}
+	if err != nil {
+		return result, err
+	}
+	result.Bytes = files.Size(config.RestoreIncoming)
+	if order.IsDryRun {
+		result.Keys, err = verify(ctx, c, order)
+		return result, err
+	}
+
+	// From here on, the restore does not depend on the charm's process.
+	if err := files.WriteAtomic(markFile, ""); err != nil {
+		return result, err
+	}
+	advanceStatus(Fetching, Loading, "")
+	if result.Keys, err = verify(ctx, c, order); err == nil {
+		err = replaceData(ctx, c.Reload(), port)
+	}
+	return result, conclude(ctx, c, err)
+}
+
+// openBackupPort also acts as a lock: only one process per pod can work on a restore.
+func openBackupPort(c *config.Cluster) (*net.TCPListener, error) {
+	// A name may have an address of each family, and the primary may know either. So the port is open on all addresses of the
+	// pod, as that of Redis is, unless the host is itself an address.
+	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(c.Host), Port: config.BackupPort})
+	if errors.Is(err, syscall.EADDRINUSE) {
+		return nil, fmt.Errorf("another restore may be in progress: %w", err)
+	} else if err != nil {
+		return nil, fmt.Errorf("open the port for the primary: %w", err)
+	}
+	return port, nil
+}
+
+// replaceData makes the primary sync from the backup. conclude determines later whether that succeeded.
+func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) error {
+	primary, err := findServingPrimary(ctx, c)
+	if err != nil {
+		return fmt.Errorf("no primary accepts writes now: %w", err)
+	}
+	source, err := newSource(ctx, c, primary, port)
+	if err != nil {
+		return err
+	}
+	defer files.Release(source.File)
+	release, err := primary.LockHandover(ctx, config.StoppingChannel)
+	if err != nil {
+		return err
+	}
+	defer release()
+	// After one check interval, every agent has seen the lock.
+	time.Sleep(c.Limits.Tend)
+	if err := withdrawReplicas(ctx, c, primary.Host); err != nil {
+		return err
+	}
+	mark, err := markOldData(ctx, c, primary)
+	if err != nil {
+		return fmt.Errorf("the primary cannot be prepared: %w", err)
+	}
+	if err := primary.Do(ctx,
+		node.Pause(c),
+		node.ConfigSet(config.GuardSetting, config.StartGuard),
+		node.Command{"REPLICAOF", c.Host, config.BackupPort},
+	); err != nil {
+		return err
+	}
+	if err := source.Serve(func() error { return recordMark(mark) }); err != nil {
+		return fmt.Errorf("the primary did not sync it from port %d: %w", config.BackupPort, err)
+	}
+	if poll.Until(c.Pause(), poll.Fast, func() bool { return primary.IsUnguarded(ctx) }) {
+		errlog.Warn(primary.Do(ctx, node.Unpause()), "restore: writes cannot be unpaused; the pause will expire")
+	}
+	return nil
+}
+
+// withdrawReplicas makes sure that no replica can be promoted. Sentinel reports a primary that has become a replica as down, and
+// would fail over. Each replica makes itself eligible again after it has synced from a primary.
+func withdrawReplicas(ctx context.Context, c *config.Cluster, primary string) error {
+	others := c.Others(primary)
+	// A failure matters only if that replica may be promoted.
+	failures := poll.All(others, func(host string) error { return node.RedisAt(c, host).SetPriority(ctx, config.NotEligible) })
+	for i, found := range guard.Eligibilities(ctx, c, others, primary) {
+		if found != topology.Unpromotable {
+			return errlog.Join(fmt.Errorf("%s does not answer as a replica", config.ShortName(others[i])), failures[i])
+		}
+	}
+	return nil
+}
+
+// findServingPrimary returns the Redis that a majority of Sentinels names, if it accepts writes.
+func findServingPrimary(ctx context.Context, c *config.Cluster) (node.Redis, error) {
+	host, err := node.FindPrimary(ctx, c)
+	if err != nil {
+		return node.Redis{}, err
+	}
+	primary := node.RedisAt(c, host)
+	if !primary.IsPrimary(ctx) {
+		return node.Redis{}, fmt.Errorf("%s does not answer as the primary", config.ShortName(host))
+	} else if !primary.IsUnguarded(ctx) {
+		return node.Redis{}, fmt.Errorf("the write guard of %s is raised", config.ShortName(host))
+	}
+	return primary, nil
+}
+
+// newSource offers the received file in the way in which the primary replicates.
+func newSource(ctx context.Context, c *config.Cluster, primary node.Redis, port *net.TCPListener) (*replication.Source, error) {
+	password, tlsConfig, err := replication.PrimaryLogin(ctx, c, primary)
+	if err != nil {
+		return nil, err
+	}
+	info, err := primary.Info(ctx, node.Replication)
+	if err != nil {
+		return nil, err
+	}
+	source := &replication.Source{
+		Port:      port,
+		Size:      files.Size(config.RestoreIncoming),
+		Offset:    int64(info.Offset) + offsetLead,
+		Password:  password,
+		TLSConfig: tlsConfig,
+		Timeout:   c.Limits.Patient,
+	}
+	// Once unlinked, the file frees its space as soon as it is closed or this process is killed.
+	defer files.Discard(config.RestoreIncoming)
+	source.File, err = os.Open(config.RestoreIncoming)
+	return source, err
+}

@@ -1,0 +1,178 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strconv"
+	"syscall"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/pod/image"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/redis/tempredis"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+)
+
+// Checks that run before a restore changes any data.
+
+var (
+	usedMemory = regexp.MustCompile(`used-mem = '(\d+)'`)
+	database   = regexp.MustCompile(`Selecting DB ID (\d+)`)
+	endOfData  = regexp.MustCompile(`(?m)^\[offset (\d+)\] \\o/ RDB looks OK`)
+	// "redis-cli --rdb -" leaves the marker that ends a transfer in its output. Charmed Valkey makes its backups so.
+	transferMarker = regexp.MustCompile(`^[0-9a-f]{40}$`)
+)
+
+// CanRestore reads the start of a backup and returns an error if Restore would reject it.
+func CanRestore(ctx context.Context, c *config.Cluster, order RestoreOrder, from io.Reader) error {
+	if files.Exists(markFile) {
+		return errors.New("another restore is in progress")
+	}
+	if err := awaitEndOfDryRun(c); err != nil {
+		return err
+	}
+	content, origin, err := unwrap(from)
+	if err != nil {
+		return err
+	}
+	if err := rdb.Server(c.Server).CheckReads(origin); err != nil {
+		return err
+	}
+	if _, _, err := roomOnVolume(order.Bytes); err != nil {
+		return err
+	}
+	head, _ := io.ReadAll(io.LimitReader(content, rdb.PlaceBytes)) // unwrap has read as much already.
+	if order.IsDryRun {
+		if err := checkHeadroom(order, rdb.UsedMemoryIn(head), order.Bytes); err != nil {
+			return err
+		}
+	}
+	// The writes after a base backup may delete data, so maxmemory is no limit for it.
+	return checkMemory(ctx, c, rdb.UsedMemoryIn(head), order.Point == nil)
+}
+
+// checkMemory returns an error unless the data of a server that used so many bytes fits into Redis, or else into a helper.
+func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis bool) error {
+	most := tempredis.MemoryRoom()
+	if isForRedis {
+		memory, err := node.LocalRedis(c).Info(ctx, node.Memory)
+		if err != nil {
+			return fmt.Errorf("Redis does not respond: %w", err)
+		}
+		most = cmp.Or(int64(memory.MaxMemory), image.MemoryLimit())
+	}
+	// That number includes buffers, which do not count.
+	if most > 0 && used*9/10 > most {
+		return errlog.NoRoom("its data needs %d MiB of memory, and Redis is limited to %d", used>>20, most>>20)
+	}
+	return nil
+}
+
+// verify returns the number of keys in config.RestoreIncoming, and an error if the local Redis could not load and keep them.
+func verify(ctx context.Context, c *config.Cluster, order RestoreOrder) (keys int, err error) {
+	const path = config.RestoreIncoming
+	output, err := runChecker(rdb.Server(c.Server), path)
+	if err != nil {
+		return 0, err
+	}
+	databases, err := node.LocalRedis(c).Setting(ctx, "databases")
+	if err != nil {
+		return 0, fmt.Errorf("Redis does not respond: %w", err)
+	}
+	if last := maxMatch(database, output); last >= databases {
+		return 0, fmt.Errorf("it has keys in database %d: raise the option databases to %d", last, last+1)
+	}
+	used := cmp.Or(int64(maxMatch(usedMemory, output)), files.Size(path))
+	if err := checkMemory(ctx, c, used, true); err != nil {
+		return 0, err
+	}
+	// A helper has just written the result of a replay. Where none fits, the checker has loaded each value, one at a time.
+	if limit := image.MemoryLimit(); order.Point == nil && (limit == 0 || used <= limit*3/4) {
+		err = loadInHelper(ctx, c, path, databases)
+	}
+	return maxMatch(keysRead, output), err
+}
+
+// runChecker returns the output of the image's RDB checker for a file that passes.
+func runChecker(server rdb.Server, path string) ([]byte, error) {
+	origin, err := rdb.OriginOf(path)
+	if err != nil {
+		return nil, fmt.Errorf("it cannot be checked: %w", err)
+	}
+	if err := server.CheckReads(origin); err != nil {
+		return nil, err
+	}
+	checker := exec.Command(server.RDBChecker(), path)
+	// The kernel kills the checker when the thread that started it exits.
+	runtime.LockOSThread()
+	checker.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	output, err := checker.CombinedOutput()
+	if errors.As(err, new(*exec.ExitError)) {
+		return nil, fmt.Errorf("it is damaged: %s", rdb.CheckerCause(string(output), err))
+	} else if err != nil {
+		return nil, fmt.Errorf("it cannot be checked: %w", err)
+	}
+	return output, checkEnd(path, int64(maxMatch(endOfData, output)))
+}
+
+// checkEnd returns an error if a file goes on after its RDB data. The checker and Redis would ignore the rest.
+func checkEnd(path string, end int64) error {
+	if end == 0 {
+		return errors.New("it cannot be checked: the checker of this image does not say where the data ends")
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer files.Release(file)
+	rest, err := io.ReadAll(io.NewSectionReader(file, end, sampleBytes))
+	switch {
+	case err != nil:
+		return err
+	case len(rest) == 0 || transferMarker.Match(rest):
+		return nil
+	case commandsBegin.Match(rest):
+		return errAppendOnly
+	}
+	return fmt.Errorf("it is more than an RDB file: %d bytes follow the end of the data, at byte %d", files.Size(path)-end, end)
+}
+
+func maxMatch(pattern *regexp.Regexp, text []byte) (most int) {
+	for _, found := range pattern.FindAllSubmatch(text, -1) {
+		if number, err := strconv.Atoi(string(found[1])); err == nil {
+			most = max(most, number)
+		}
+	}
+	return most
+}
+
+// loadInHelper loads the file in a helper Redis, because the checker accepts module values and duplicate keys.
+func loadInHelper(ctx context.Context, c *config.Cluster, path string, databases int) error {
+	modules, err := node.LocalRedis(c).Modules(ctx)
+	if err != nil {
+		return fmt.Errorf("Redis does not respond: %w", err)
+	}
+	helper, err := tempredis.Start(tempredis.Options{
+		Program: c.Server, Socket: config.LiveDir + "helper", Dir: filepath.Dir(path), Modules: modules,
+		Settings: []string{"crash-log-enabled no", "dbfilename " + filepath.Base(path), "databases " + strconv.Itoa(databases)},
+	})
+	if err != nil {
+		return err
+	}
+	defer helper.Stop()
+	go helper.WatchRoom(0)
+	if err := helper.AwaitReady(ctx); err != nil {
+		return helper.Failure("load it", err)
+	}
+	return nil
+}

@@ -1,0 +1,188 @@
+package backup
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"regexp"
+
+	"filippo.io/age"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+)
+
+// From an object of the store to an RDB file on the volume.
+
+const (
+	// Space that a restore leaves free on the volume.
+	spareBytes = 64 << 20
+	// Enough of a file to tell what it is.
+	sampleBytes = 512
+	// Layers of encryption and compression around an RDB file.
+	mostLayers = 4
+
+	ageMagic  = "age-encryption.org/"
+	gzipMagic = "\x1f\x8b"
+)
+
+var (
+	// An append-only file begins with a command or a timestamp.
+	commandsBegin = regexp.MustCompile(`^(\*\d+\r\n|#TS:\d)`)
+	aofManifest   = regexp.MustCompile(`^file \S+ seq \d+ type `)
+
+	errAppendOnly = errors.New("it is an append-only file, not an RDB file: load it in a Redis, run SAVE, and restore the dump.rdb")
+)
+
+// Files that hold a backup in a form that a restore does not open, by the bytes at an offset.
+var otherContainers = []struct {
+	offset      int
+	magic, name string
+}{
+	{257, "ustar", "a tar archive"},
+	{0, "PK\x03\x04", "a zip archive"},
+	{0, "7z\xbc\xaf\x27\x1c", "a 7z archive"},
+	{0, "BZh", "compressed with bzip2"},
+	{0, "\xfd7zXZ\x00", "compressed with xz"},
+	{0, "\x28\xb5\x2f\xfd", "compressed with zstd"},
+	{0, "\x04\x22\x4d\x18", "compressed with lz4"},
+	{0, "-----BEGIN AGE ENCRYPTED FILE-----", "encrypted with age --armor"},
+}
+
+// roomOnVolume returns how large the RDB file of a backup may be, and an error if one that has size in the store cannot fit.
+func roomOnVolume(size int64) (room, free int64, err error) {
+	if _, free, err = files.Space(config.DataDir); err != nil {
+		return 0, 0, err
+	}
+	// A backup counts twice: each Redis stores the RDB file that it receives, then writes its append-only file.
+	if room = (free - spareBytes) / 2; size > room {
+		return 0, 0, errlog.NoRoom("the volume has %d MiB free, %d are needed", free>>20, (2*size+spareBytes)>>20)
+	}
+	return room, free, nil
+}
+
+// receive writes the RDB file in the backup of an order to path.
+func receive(from io.Reader, path string, order RestoreOrder) error {
+	room, free, err := roomOnVolume(order.Bytes)
+	if err != nil {
+		return err
+	}
+	sum, received := sha256.New(), counter(0)
+	content, _, err := unwrap(io.TeeReader(from, io.MultiWriter(sum, &received)))
+	if err != nil {
+		return err
+	}
+	// The size of a compressed file shows only when it is unpacked: gzip records it modulo 4 GiB, and anybody can write that field.
+	written, err := save(io.LimitReader(content, room+1), path)
+	switch {
+	case err != nil:
+		return err
+	case written > room:
+		return errlog.NoRoom("the volume has %d MiB free, which is enough for %d MiB of data; unpacked, it is larger", free>>20, room>>20)
+	case int64(received) != order.Bytes:
+		return fmt.Errorf("the backup has changed since it was made: it has %d bytes, not %d", received, order.Bytes)
+	case order.Digest != "" && order.Digest != hex.EncodeToString(sum.Sum(nil)):
+		return errors.New("the backup has changed since it was made: its SHA-256 does not match the manifest")
+	}
+	return nil
+}
+
+// save writes the content of a backup to a file, and returns its size.
+func save(content io.Reader, path string) (int64, error) {
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
+	if err != nil {
+		return 0, fmt.Errorf("it cannot be written to the volume: %w", err)
+	}
+	defer files.Release(file)
+	written, err := io.Copy(file, content)
+	if err == nil {
+		err = file.Sync()
+	}
+	if errors.As(err, new(*fs.PathError)) {
+		return 0, fmt.Errorf("it cannot be written to the volume: %w", err)
+	} else if err != nil {
+		return 0, unreadable(err)
+	}
+	return written, nil
+}
+
+type counter int64
+
+func (c *counter) Write(block []byte) (int, error) {
+	*c += counter(len(block))
+	return len(block), nil
+}
+
+// unwrap returns the RDB file in a backup, which may be encrypted with age and compressed with gzip. For any other content it
+// returns an error that says what that is.
+func unwrap(from io.Reader) (io.Reader, rdb.Origin, error) {
+	for range mostLayers + 1 {
+		content := bufio.NewReader(from)
+		begin, err := content.Peek(sampleBytes)
+		if err != nil && err != io.EOF {
+			return nil, rdb.Origin{}, unreadable(err)
+		}
+		switch origin := rdb.OriginIn(begin); {
+		case origin.Format != "":
+			return content, origin, nil
+		case bytes.HasPrefix(begin, []byte(ageMagic)):
+			if from, err = decrypted(content); err != nil {
+				return nil, rdb.Origin{}, err
+			}
+		case bytes.HasPrefix(begin, []byte(gzipMagic)):
+			if from, err = gzip.NewReader(content); err != nil {
+				return nil, rdb.Origin{}, unreadable(err)
+			}
+		default:
+			return nil, rdb.Origin{}, refusalOf(begin)
+		}
+	}
+	return nil, rdb.Origin{}, fmt.Errorf("it is compressed or encrypted more than %d times", mostLayers)
+}
+
+func unreadable(cause error) error { return fmt.Errorf("it is damaged or incomplete: %w", cause) }
+
+func decrypted(from io.Reader) (io.Reader, error) {
+	keys, err := Keys()
+	if err != nil {
+		return nil, err
+	} else if len(keys) == 0 {
+		return nil, errors.New("it is encrypted: set the option backup-key")
+	}
+	opened, err := age.Decrypt(from, keys...)
+	if errors.As(err, new(*age.NoIdentityMatchError)) {
+		return nil, fmt.Errorf("the backup-key secret does not decrypt it: %w", err)
+	} else if err != nil {
+		return nil, unreadable(err)
+	}
+	return opened, nil
+}
+
+// refusalOf names a file that is no RDB file, by its beginning.
+func refusalOf(begin []byte) error {
+	for _, each := range otherContainers {
+		if len(begin) > each.offset && bytes.HasPrefix(begin[each.offset:], []byte(each.magic)) {
+			return fmt.Errorf("it is %s: unpack it, and restore the RDB file, plain or gzipped", each.name)
+		}
+	}
+	switch {
+	case len(begin) == 0:
+		return errors.New("it is empty")
+	case commandsBegin.Match(begin):
+		return errAppendOnly
+	case aofManifest.Match(begin):
+		return errors.New("it is the manifest of an append-only file: load its directory in a Redis, run SAVE, and restore the dump.rdb")
+	case begin[0] == '{':
+		return errors.New("it is JSON, such as the manifest of a backup, not an RDB file")
+	}
+	return errors.New("it is not an RDB file")
+}

@@ -1,0 +1,174 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/guard"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/juju/notify"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// Any process may be killed during a restore, so the outcome is read from the data: the old data get a mark, an empty Redis
+// function. Redis replicates, persists and drops the function with the keys, but never evicts or flushes it.
+
+const (
+	markLibrary = "redis_k8s_restore"
+	// Exists until the outcome is known. The function name is written to it just before the last block of the backup is sent.
+	markFile = config.DataDir + "restore-mark"
+)
+
+// markOldData loads the mark, waits until the replicas have it, and returns its function name.
+func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (string, error) {
+	// The name is unique, because a backup may contain the mark of an earlier restore.
+	name := fmt.Sprintf("%s_%d", markLibrary, time.Now().UnixNano())
+	code := fmt.Sprintf("#!lua name=%s\nredis.register_function('%s', function() end)", markLibrary, name)
+	client := node.Connect(primary.Server, c.Limits.Patient, "")
+	defer files.Release(client)
+	err := client.FunctionLoadReplace(ctx, code).Err()
+	if most, mostErr := primary.Setting(ctx, "maxmemory"); redis.IsOOMError(err) && mostErr == nil && most > 0 {
+		// A restore must also work at maxmemory. Redis receives these three commands in one packet.
+		batch := client.Pipeline()
+		batch.ConfigSet(ctx, "maxmemory", "0")
+		batch.FunctionLoadReplace(ctx, code)
+		batch.ConfigSet(ctx, "maxmemory", strconv.Itoa(most))
+		_, err = batch.Exec(ctx)
+	}
+	if err != nil {
+		return "", fmt.Errorf("mark the current data: %w", err)
+	}
+	info, err := primary.Info(ctx, node.Replication)
+	if err != nil {
+		return "", err
+	}
+	replicas := slices.DeleteFunc(info.OnlineReplicas(), func(host string) bool { return !slices.Contains(c.Peers, host) })
+	return name, poll.Retry(config.SentinelWait, poll.Fast, func() error {
+		for _, host := range replicas {
+			if mark, err := readMark(ctx, c, node.RedisAt(c, host)); mark != name {
+				return errlog.Join(fmt.Errorf("a replica lags behind: %s", config.ShortName(host)), err)
+			}
+		}
+		return nil
+	})
+}
+
+// recordMark records that the primary may receive the whole backup. Before that, the old data remain even if the mark is lost.
+func recordMark(name string) error {
+	return errlog.Join(
+		files.WriteAtomic(markFile, name), files.Flush(markFile), files.Flush(config.RestoreState), files.Flush(config.DataDir))
+}
+
+// readMark returns the function name of the mark; "" if there is none.
+func readMark(ctx context.Context, c *config.Cluster, server node.Redis) (string, error) {
+	client := node.Connect(server.Server, c.Limits.Answer, "")
+	defer files.Release(client)
+	found, err := client.FunctionList(ctx, redis.FunctionListQuery{LibraryNamePattern: markLibrary}).Result()
+	if err != nil {
+		return "", fmt.Errorf("FUNCTION LIST to %s: %w", server, err)
+	} else if len(found) == 0 {
+		return "", nil
+	}
+	return found[0].Functions[0].Name, nil
+}
+
+// HasOldData returns whether the local Redis still has the data from before a restore.
+func HasOldData(ctx context.Context, c *config.Cluster) (bool, error) {
+	mark, err := readMark(ctx, c, node.LocalRedis(c))
+	return mark != "", err
+}
+
+// conclude waits until the outcome of a restore is certain, and records it. On failure it returns cause, or a generic error.
+func conclude(ctx context.Context, c *config.Cluster, cause error) error {
+	isCertain, result := outcome(ctx, c, cause)
+	for !isCertain {
+		time.Sleep(poll.Long)
+		isCertain, result = outcome(ctx, c.Reload(), cause)
+	}
+	if result == nil {
+		advanceStatus(Loading, Restored, "")
+	} else {
+		advanceStatus(Loading, Failed, result.Error())
+	}
+	files.Discard(markFile)
+	notify.Charm(notify.Now)
+	err := poll.Retry(c.Limits.Patient, poll.Long, func() error { return removeMark(ctx, c.Reload()) })
+	errlog.Warn(err, "restore: its mark may remain among the functions of Redis", "library", markLibrary)
+	return result
+}
+
+func removeMark(ctx context.Context, c *config.Cluster) error {
+	host, err := node.FindPrimary(ctx, c)
+	if err != nil {
+		return err
+	}
+	primary := node.RedisAt(c, host)
+	if mark, err := readMark(ctx, c, primary); err != nil || mark == "" {
+		return err
+	}
+	if primary.IsLocked(ctx) {
+		return errors.New("the handover lock is held, so the mark may belong to another restore")
+	}
+	return primary.Do(ctx, node.Command{"FUNCTION", "DELETE", markLibrary})
+}
+
+// outcome returns whether it is certain which data serve, and then why they are not those of the backup; nil if they are.
+func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain bool, result error) {
+	cause = cmp.Or(cause, errors.New("it was interrupted; see the log of the primary"))
+	name, err := files.ReadIfExists(markFile)
+	if name == "" {
+		return true, errlog.Join(cause, err)
+	}
+	// While a request fails, the primary is loading or being replaced. Its own agent logs that.
+	primary, err := findServingPrimary(ctx, c)
+	if err != nil {
+		return false, nil
+	}
+	mark, markErr := readMark(ctx, c, primary)
+	info, infoErr := primary.Info(ctx, node.DefaultSections)
+	switch {
+	case markErr != nil || infoErr != nil || !info.IsPrimary():
+		return false, nil
+	case mark == name:
+		return true, cause
+	case !c.Persists() && info.Offset < offsetLead:
+		return true, errors.New("Redis was restarted, and has no persistence")
+	}
+	// Until a replica has the backup, the loss of one volume would bring the old data back.
+	return guard.Eligibilities(ctx, c, info.OnlineReplicas(), primary.Host).Count(topology.Promotable) > 0 || c.IsAlone(), nil
+}
+
+// ConcludeKilledRestores records the outcome of each killed restore command in this pod, and removes its file. It never returns.
+func ConcludeKilledRestores(ctx context.Context, c *config.Cluster) {
+	migrateStatus()
+	for range time.Tick(time.Second) {
+		if !files.Exists(markFile) && !files.Exists(config.RestoreIncoming) {
+			continue
+		}
+		port, err := openBackupPort(c)
+		if err != nil {
+			continue // The command still runs.
+		}
+		files.Discard(playbackDir, config.RestoreIncoming)
+		if files.Exists(markFile) {
+			if err := conclude(ctx, c.Reload(), nil); err != nil {
+				slog.Warn("restore: its command was killed, and it has failed", "error", err)
+			} else {
+				slog.Info("restore: its command was killed, but the backup was restored")
+			}
+		}
+		files.Release(port)
+	}
+}

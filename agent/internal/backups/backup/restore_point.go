@@ -1,0 +1,134 @@
+package backup
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"pod-agent/internal/backups/replay"
+	"pod-agent/internal/backups/segment"
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/spool"
+)
+
+// A restore to a time makes an RDB file of a full backup and the segments after it. From there on it is any other restore.
+
+const playbackDir = config.DataDir + "restore-playback"
+
+// Point is the time to restore, and how to get there.
+type Point struct {
+	Timeline       string `json:"timeline"`
+	TimeMS         int64  `json:"time-ms"`
+	Settings       string `json:"settings"` // the redis.conf of this unit, which only the container redis has
+	AllowsFailures bool   `json:"allows-failures"`
+}
+
+// announcement is a line of JSON before each segment: what the store calls it, and what that name says.
+type announcement struct {
+	Name  string `json:"name"`
+	First int64  `json:"first"`
+	Last  int64  `json:"last"`
+	Bytes int64  `json:"bytes"`
+}
+
+// replayToPoint reads a full backup and then segments, and writes the data of the order's point to config.RestoreIncoming.
+func replayToPoint(ctx context.Context, c *config.Cluster, from *bufio.Reader, order RestoreOrder) (failures replay.Failures, err error) {
+	// While it exists, the charm knows of this work, and the agent cleans up if this process is killed.
+	if err := errors.Join(os.WriteFile(config.RestoreIncoming, nil, 0o600), os.MkdirAll(playbackDir, 0o700)); err != nil {
+		return failures, fmt.Errorf("it cannot be written to the volume: %w", err)
+	}
+	defer files.Discard(playbackDir)
+	path := filepath.Join(playbackDir, replay.File)
+	if err := receiveBase(c, from, path, order); err != nil {
+		return failures, fmt.Errorf("its base backup: %w", err)
+	}
+	player, err := replay.Start(ctx, c, playbackDir, order.Point.Settings, spareBytes)
+	if err != nil {
+		return failures, err
+	}
+	defer player.Stop()
+	if err := playSegments(from, player, *order.Point); err != nil {
+		return failures, err
+	}
+	if failures, err = player.Save(ctx, order.Point.AllowsFailures); err != nil {
+		return failures, err
+	}
+	// As in receive, the data has to fit twice. It is there once.
+	if _, free, err := files.Space(config.DataDir); err != nil {
+		return failures, err
+	} else if size := files.Size(path); size+spareBytes > free {
+		return failures, errlog.NoRoom("the volume has %d MiB free, %d are needed", (free+size)>>20, (2*size+spareBytes)>>20)
+	}
+	return failures, os.Rename(path, config.RestoreIncoming)
+}
+
+func receiveBase(c *config.Cluster, from io.Reader, path string, order RestoreOrder) error {
+	if err := receive(io.LimitReader(from, order.Bytes), path, order); err != nil {
+		return err
+	}
+	origin, err := rdb.OriginOf(path)
+	if err != nil {
+		return err
+	}
+	return rdb.Server(c.Server).CheckReads(origin)
+}
+
+// playSegments reads all segments, and gives the player the commands between its base and the point.
+func playSegments(from *bufio.Reader, player *replay.Player, point Point) error {
+	keys, err := Keys()
+	if err != nil {
+		return err
+	}
+	var commands spool.Buffer
+	defer commands.Reset()
+	var before *segment.Header
+	for {
+		line, err := from.ReadBytes('\n')
+		if err == io.EOF && len(line) == 0 && before != nil && before.To.TimeMS >= point.TimeMS {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("the segments end before that time: %w", err)
+		}
+		var announced announcement
+		if err := json.Unmarshal(line, &announced); err != nil {
+			return fmt.Errorf("read the name of a segment: %w", err)
+		}
+		next, err := segment.Read(io.LimitReader(from, announced.Bytes), keys, &commands)
+		errlog.Warn(commands.FileError(), "restore: a large segment is kept in memory")
+		if err == nil {
+			err = checkPlace(next.Header, announced, before, player, point.Timeline)
+		}
+		if err != nil {
+			return fmt.Errorf("segment %s: %w", announced.Name, err)
+		}
+		if err := player.Apply(next.Between(player.Offset, next.OffsetAt(point.TimeMS))); err != nil {
+			return err
+		}
+		before = &next.Header
+	}
+}
+
+// checkPlace returns an error unless a segment continues the one before; the first continues the base of the player.
+func checkPlace(next segment.Header, announced announcement, before *segment.Header, player *replay.Player, timeline string) error {
+	hasBase := next.From.Offset <= player.Offset && player.Offset <= next.To.Offset &&
+		(player.ReplicationID == next.From.History || player.ReplicationID == next.To.History)
+	switch {
+	case next.Timeline != timeline:
+		return fmt.Errorf("it belongs to another timeline, %s", next.Timeline)
+	case next.From.Offset != announced.First || next.To.Offset != announced.Last:
+		return fmt.Errorf("its offsets do not match its name, %d to %d", next.From.Offset, next.To.Offset)
+	case before == nil && !hasBase:
+		return errors.New("it does not continue the base backup")
+	case before != nil && !next.Follows(*before):
+		return errors.New("it does not continue the segment before it")
+	}
+	return nil
+}

@@ -1,0 +1,198 @@
+// Package replay applies a recorded replication stream to an RDB file, in a helper Redis that is a replica of the agent.
+//
+// A replica expires no key by itself, so a key lives until the stream deletes it. It applies a transaction, and the effects of a
+// script, only when their end has arrived.
+package replay
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/replication"
+	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/redis/tempredis"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// File is the RDB file in the directory of a Player: first the base, in the end the result.
+const File = "dump.rdb"
+
+// Not every server knows the settings of TLS, so they are left out and not overridden.
+var accessSetting = regexp.MustCompile(`(?m)^(tls-\S+|aclfile|requirepass|masteruser|masterauth) .*\n`)
+
+// The helper waits for the agent however slow the store is, and evicts nothing: the stream has the evictions of the primary.
+const ownSettings = `
+dbfilename %s
+appendonly no
+replicaof 127.0.0.1 %d
+masterauth %s
+repl-timeout 2000000
+repl-backlog-size 16kb
+timeout 0
+maxmemory 0
+io-threads 1
+loglevel notice
+crash-log-enabled no`
+
+// Player has the data of a base and of all that was written to it since.
+type Player struct {
+	// ReplicationID and Offset say where in a stream the base was taken, according to the file itself.
+	ReplicationID string
+	Offset        int64
+
+	helper  *tempredis.Server
+	link    net.Conn
+	written int64
+
+	inTransaction bool // what was written ends after a MULTI
+}
+
+// Failures are the replayed commands that have returned an error.
+type Failures struct {
+	Count int    `json:"failed-commands"`
+	First string `json:"first-failure"` // its name and its error
+}
+
+// Start loads File in dir. settings is the redis.conf of this unit, because modules and settings decide what a command does. The
+// caller stops the Player. It fails before it leaves the volume less than spareBytes, or the container too little memory.
+func Start(ctx context.Context, c *config.Cluster, dir, settings string, spareBytes int64) (*Player, error) {
+	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		return nil, fmt.Errorf("open a port for a helper Redis: %w", err)
+	}
+	defer files.Release(port)
+	password := rand.Text()
+	own := fmt.Sprintf(ownSettings, File, port.Addr().(*net.TCPAddr).Port, password)
+	helper, err := tempredis.Start(tempredis.Options{
+		Program: c.Server, Socket: config.LiveDir + "playback", Dir: dir,
+		Settings: []string{accessSetting.ReplaceAllString(settings+"\n", ""), own},
+	})
+	if err != nil {
+		return nil, err
+	}
+	go helper.WatchRoom(spareBytes)
+	p := &Player{helper: helper}
+	if err = p.load(ctx); err == nil {
+		p.link, err = replication.Resume(port, password, c.Limits.Patient)
+	}
+	if err == nil {
+		// Its space is needed for the result.
+		err = os.Remove(filepath.Join(dir, File))
+	}
+	if err != nil {
+		return nil, helper.Failure("load the base backup", err)
+	}
+	return p, nil
+}
+
+func (p *Player) load(ctx context.Context) error {
+	if err := p.helper.AwaitReady(ctx); err != nil {
+		return err
+	}
+	info, err := p.info(ctx)
+	if err == nil {
+		p.ReplicationID = info["master_replid"]
+		p.Offset, err = strconv.ParseInt(info["master_repl_offset"], 10, 64)
+	}
+	return err
+}
+
+// info returns the fields of INFO.
+func (p *Player) info(ctx context.Context) (map[string]string, error) {
+	text, err := p.helper.Info(ctx, "stats", "replication", "commandstats").Result()
+	fields := map[string]string{}
+	for line := range strings.Lines(text) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+		fields[name] = value
+	}
+	return fields, err
+}
+
+// Apply takes the next commands of the stream.
+func (p *Player) Apply(commands *io.SectionReader) error {
+	stream, err := withoutClock(commands, func(command resp.Command) {
+		p.inTransaction = command.Is("MULTI") || p.inTransaction && !command.Is("EXEC") && !command.Is("DISCARD")
+	})
+	if err != nil {
+		return err
+	}
+	return p.send(stream)
+}
+
+func (p *Player) send(stream io.Reader) error {
+	// Without the wrapper, the connection would allocate a buffer for each part of the stream.
+	written, err := io.Copy(struct{ io.Writer }{p.link}, stream)
+	p.written += written
+	if err != nil {
+		return p.helper.Failure("apply the writes", err)
+	}
+	return nil
+}
+
+// Save writes File, with every transaction that has arrived whole, and stops the helper. A replica only logs a command that
+// fails, and may then have other data than its primary had. So that is an error, unless it is allowed.
+func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error) {
+	if p.inTransaction {
+		// The applied offset stands still during a transaction.
+		if err := p.send(strings.NewReader(resp.Encode("DISCARD"))); err != nil {
+			return Failures{}, err
+		}
+	}
+	info, err := p.awaitApplied(ctx)
+	if err != nil {
+		return Failures{}, p.helper.Failure("apply the writes", err)
+	}
+	count, err := strconv.Atoi(info["unexpected_error_replies"])
+	switch selects := info["cmdstat_select"]; {
+	case err != nil:
+		return Failures{}, fmt.Errorf("a helper Redis does not count failed commands: %w", err)
+	case selects != "" && !strings.HasSuffix(selects, ",failed_calls=0"):
+		return Failures{}, errors.New("the writes use a database that this application lacks: raise the option databases")
+	case count > 0 && !allowsFailures:
+		return Failures{}, fmt.Errorf("%w. If the command failed on the primary too, restore with allow-failed-commands=true",
+			p.helper.Failure("apply the writes", errors.New("a command has failed")))
+	}
+	if err := p.helper.Save(ctx).Err(); err != nil {
+		return Failures{}, p.helper.Failure("save the result", err)
+	}
+	if first := p.helper.Stop(); count > 0 {
+		return Failures{count, first}, nil
+	}
+	return Failures{}, nil
+}
+
+// awaitApplied returns the last INFO. It waits for the offset of what the helper has run, not of what it has read: while a
+// thread frees the keys of a FLUSHALL or FLUSHDB, Redis 7.4 and later read on and answer INFO, but run no more of the stream.
+func (p *Player) awaitApplied(ctx context.Context) (map[string]string, error) {
+	end := strconv.FormatInt(p.Offset+p.written, 10)
+	for {
+		info, err := p.info(ctx)
+		switch {
+		case err != nil:
+			return nil, err
+		case info["master_link_status"] == "up" && info["slave_repl_offset"] == end:
+			return info, nil
+		case info["master_link_status"] != "up" && info["master_link_down_since_seconds"] != "-1":
+			return nil, errors.New("it has closed the connection")
+		}
+		time.Sleep(poll.Fast)
+	}
+}
+
+// Stop ends the helper, and frees its memory.
+func (p *Player) Stop() {
+	files.Release(p.link)
+	p.helper.Stop()
+}

@@ -1,0 +1,173 @@
+// Package segment writes and reads the pieces in which continuous backup stores the replication stream.
+// docs/explanation/continuous-backup.md describes the format.
+package segment
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"filippo.io/age"
+	"github.com/klauspost/compress/gzip"
+
+	"pod-agent/internal/util/spool"
+)
+
+const (
+	format   = 1
+	ageMagic = "age-encryption.org/"
+)
+
+// Position is a place in the stream between two commands, outside any transaction.
+type Position struct {
+	History string `json:"history"` // the replication ID
+	Offset  int64  `json:"offset"`  // the bytes of the stream before it, as master_repl_offset counts them
+	TimeMS  int64  `json:"time-ms"` // since 1970
+}
+
+// Mark says that all commands before an offset had run by a time. It is never inside a transaction.
+type Mark struct {
+	Offset int64 `json:"offset"`
+	TimeMS int64 `json:"time-ms"`
+}
+
+// Flush is a FLUSHALL or FLUSHDB. Its mark is just before it, or before its transaction, and is one of the segment's marks.
+type Flush struct {
+	Mark
+	Command  string `json:"command"`
+	Database *int   `json:"database,omitempty"` // of a FLUSHDB; nil: not known
+}
+
+// Header describes a segment.
+type Header struct {
+	Timeline string   `json:"timeline"`
+	From     Position `json:"from"` // To of the segment before
+	To       Position `json:"to"`
+	Marks    []Mark   `json:"marks,omitempty"` // times rise strictly, offsets never fall; the last is at To
+	Flushes  []Flush  `json:"flushes,omitempty"`
+}
+
+// Segment is the stream from one position to another.
+type Segment struct {
+	Header
+	Commands io.ReaderAt // as Redis sent them, with PING, PUBLISH and REPLCONF
+}
+
+type firstLine struct {
+	Format int `json:"format"`
+	Header
+}
+
+// OffsetAt returns up to where the commands had run by a time; From.Offset if none of this segment had.
+func (h Header) OffsetAt(timeMS int64) int64 {
+	offset := h.From.Offset
+	for _, mark := range h.Marks {
+		if mark.TimeMS <= timeMS {
+			offset = mark.Offset
+		}
+	}
+	return offset
+}
+
+// Follows returns whether this segment begins where another one ends.
+func (h Header) Follows(before Header) bool {
+	return h.Timeline == before.Timeline && h.From == before.To
+}
+
+// Between returns the commands between two offsets, as far as this segment has them.
+func (s Segment) Between(first, last int64) *io.SectionReader {
+	first, last = max(first, s.From.Offset), min(last, s.To.Offset)
+	return io.NewSectionReader(s.Commands, first-s.From.Offset, max(0, last-first))
+}
+
+// Write writes a segment as it is stored. The first key, if any, encrypts it.
+func Write(to io.Writer, s Segment, keys []age.Identity) error {
+	if len(keys) == 0 {
+		return compress(to, s)
+	}
+	key, isPlainKey := keys[0].(*age.X25519Identity)
+	if !isPlainKey {
+		return errors.New("the first key cannot encrypt")
+	}
+	encrypted, err := age.Encrypt(to, key.Recipient())
+	if err != nil {
+		return fmt.Errorf("encrypt: %w", err)
+	}
+	return errors.Join(compress(encrypted, s), encrypted.Close())
+}
+
+func compress(to io.Writer, s Segment) error {
+	packed, err := gzip.NewWriterLevel(to, gzip.BestSpeed)
+	if err != nil {
+		return err
+	}
+	if err := json.NewEncoder(packed).Encode(firstLine{format, s.Header}); err != nil {
+		return err
+	}
+	if _, err := io.Copy(packed, s.Between(s.From.Offset, s.To.Offset)); err != nil {
+		return err
+	}
+	return packed.Close()
+}
+
+// Read reads one stored segment, up to the end of from, and checks that it is whole. An error continues "segment NAME: ".
+// Its commands replace the content of a buffer.
+func Read(from io.Reader, keys []age.Identity, commands *spool.Buffer) (Segment, error) {
+	plain, err := decrypted(bufio.NewReader(from), keys)
+	if err != nil {
+		return Segment{}, err
+	}
+	s, err := decompress(plain, commands)
+	if err != nil && !errors.Is(err, errOtherFormat) {
+		return Segment{}, fmt.Errorf("it is damaged: %w", err)
+	}
+	return s, err
+}
+
+var errOtherFormat = errors.New("it has a format that this revision cannot read")
+
+func decrypted(from *bufio.Reader, keys []age.Identity) (io.Reader, error) {
+	// What is too short fails as damaged when it is read.
+	if begin, _ := from.Peek(len(ageMagic)); string(begin) != ageMagic {
+		return from, nil
+	} else if len(keys) == 0 {
+		return nil, errors.New("it is encrypted, and backup-key is not set")
+	}
+	plain, err := age.Decrypt(from, keys...)
+	if errors.As(err, new(*age.NoIdentityMatchError)) {
+		return nil, errors.New("it is encrypted with a key that is not in the backup-key secret")
+	} else if err != nil {
+		return nil, fmt.Errorf("it is damaged: %w", err)
+	}
+	return plain, nil
+}
+
+func decompress(from io.Reader, commands *spool.Buffer) (Segment, error) {
+	unpacked, err := gzip.NewReader(from)
+	if err != nil {
+		return Segment{}, err
+	}
+	content := bufio.NewReader(unpacked)
+	line, err := content.ReadBytes('\n')
+	if err != nil {
+		return Segment{}, err
+	}
+	var first firstLine
+	if err := json.Unmarshal(line, &first); err != nil {
+		return Segment{}, err
+	}
+	commands.Reset()
+	// At the end, gzip compares its checksum. The wrapper keeps io.Copy to Read, with which the first line was read too.
+	_, err = io.Copy(commands, struct{ io.Reader }{content})
+	switch size := first.To.Offset - first.From.Offset; {
+	case err != nil:
+		return Segment{}, err
+	case first.Format != format:
+		return Segment{}, errOtherFormat
+	case commands.Len() != size:
+		return Segment{}, fmt.Errorf("it has %d bytes of commands, not %d", commands.Len(), size)
+	}
+	return Segment{first.Header, commands}, nil
+}

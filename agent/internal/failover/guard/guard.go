@@ -1,0 +1,116 @@
+// Package guard lowers the write guard of a primary.
+//
+// A primary refuses writes while fewer than min-replicas-to-write replicas are in sync, because Sentinel could promote a
+// disconnected replica that lacks them. So the guard need not exceed the number of promotable replicas.
+package guard
+
+import (
+	"context"
+	"log/slog"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
+)
+
+// eligibility returns whether Sentinel may promote the Redis of a host. A Redis that does not reply is unpromotable if it refuses
+// connections and its own Sentinel reports it down, or if it has withdrawn (priority 0).
+func eligibility(ctx context.Context, c *config.Cluster, host, primary string) topology.Eligibility {
+	info, err := node.RedisAt(c, host).Info(ctx, node.Replication)
+	if err == nil {
+		switch {
+		case info.IsPrimary():
+			return topology.MaybePromotable
+		case !info.IsEligible():
+			return topology.Unpromotable
+		}
+		return topology.Promotable
+	}
+	seenBy := func(sentinel string) (topology.KnownNode, bool) {
+		state, _ := node.SentinelAt(c, sentinel).State(ctx) // Without a reply it knows no replica.
+		return state.Replica(host)
+	}
+	if seen, isKnown := seenBy(host); isKnown {
+		if !seen.IsEligible() || node.IsRefused(err) && !seen.IsUp() {
+			return topology.Unpromotable
+		}
+		return topology.MaybePromotable
+	}
+	if seen, isKnown := seenBy(primary); isKnown && !seen.IsEligible() && !seen.IsUp() {
+		return topology.Unpromotable
+	}
+	return topology.MaybePromotable
+}
+
+// Eligibilities returns for each of hosts whether Sentinel may promote its Redis in place of primary.
+func Eligibilities(ctx context.Context, c *config.Cluster, hosts []string, primary string) topology.Eligibilities {
+	return poll.All(hosts, func(host string) topology.Eligibility { return eligibility(ctx, c, host, primary) })
+}
+
+// Lower sets the guard of the primary to number, because none of hosts is promotable. A host may have become promotable
+// meanwhile, so it checks again and raises the guard to match, up to limit. An error means that the guard was not lowered.
+func Lower(ctx context.Context, c *config.Cluster, primary string, number, limit int, hosts []string) error {
+	redis := node.RedisAt(c, primary)
+	if err := redis.SetGuard(ctx, number); err != nil {
+		return err
+	}
+	able := Eligibilities(ctx, c, hosts, primary).Count(topology.Promotable)
+	errlog.Warn(redis.RaiseGuard(ctx, min(able, limit)), "write guard: it was lowered, and cannot be checked again")
+	return nil
+}
+
+// StayingReplicas returns the online replicas of a primary, except leaving ones and those whose pods are stopping.
+func StayingReplicas(ctx context.Context, c *config.Cluster, primary string, leaving ...string) []string {
+	info, _ := node.RedisAt(c, primary).Info(ctx, node.Replication) // Without a reply no replica is known to stay.
+	online := config.Without(info.OnlineUnits(c), leaving...)
+	return poll.Filter(online, func(host string) bool { return !node.RedisAt(c, host).IsStopping(ctx) })
+}
+
+// Relax lowers the guard so that the primary does not wait for unpromotable or leaving replicas: two dead replicas would
+// otherwise stop all writes. Do not call it during a handover.
+func Relax(ctx context.Context, c *config.Cluster, primary string, leaving ...string) error {
+	redis := node.RedisAt(c, primary)
+	needs, err := redis.Guard(ctx)
+	if err != nil {
+		return err
+	}
+	if needs > c.MinReplicas && needs < config.StartGuard {
+		// The application is scaling down.
+		if err := redis.SetGuard(ctx, c.MinReplicas); err != nil {
+			return err
+		}
+		needs = c.MinReplicas
+	}
+	// A guard above MinReplicas means that the primary has just started.
+	if needs == 0 || needs > c.MinReplicas {
+		return nil
+	}
+	staying := StayingReplicas(ctx, c, primary, leaving...)
+	if len(staying) >= needs {
+		return nil
+	}
+	others := config.Without(c.Others(primary), leaving...)
+	number := topology.NeededReplicas(others, Eligibilities(ctx, c, others, primary), staying)
+	if number >= needs {
+		return nil
+	}
+	// Another agent may have changed the guard meanwhile.
+	if now, err := redis.Guard(ctx); err != nil || now != needs {
+		return err
+	}
+	if err := Lower(ctx, c, primary, number, needs, others); err != nil {
+		return err
+	}
+	slog.Info("write guard: lowered, since no more replicas could replace the primary", "primary", primary, "guard", number)
+	return nil
+}
+
+// RelaxOwn stops the local primary from waiting for dead replicas, if its Sentinel reaches a majority.
+func RelaxOwn(ctx context.Context, c *config.Cluster) error {
+	if node.LocalSentinel(c).HasQuorum(ctx) && node.LocalRedis(c).IsPrimary(ctx) && !node.RedisAt(c, c.Host).IsLocked(ctx) {
+		return Relax(ctx, c, c.Host)
+	}
+	return nil
+}

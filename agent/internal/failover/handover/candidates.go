@@ -1,0 +1,102 @@
+package handover
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
+)
+
+// Prepare finds the replicas that can take over from source; only those among wanted, if any are given, become targets. If there
+// is no target, the error says for each replica why not. It changes nothing.
+func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...string) (*Handover, error) {
+	sentinels, silent := node.SurveySentinels(ctx, c, c.Peers)
+	h := &Handover{cluster: c, source: source, redis: sourceRedis(c, source), epoch: topology.LatestEpoch(sentinels)}
+	others := c.Others(source)
+	obstacles := poll.All(others, func(host string) error { return h.findObstacle(ctx, host, sentinels, silent[host]) })
+	var refusal error
+	for i, host := range others {
+		if obstacles[i] == nil {
+			h.candidates = append(h.candidates, host)
+		}
+		if len(wanted) > 0 && !slices.Contains(wanted, host) {
+			continue
+		}
+		if obstacles[i] == nil {
+			h.targets = append(h.targets, host)
+		}
+		refusal = errlog.Join(refusal, obstacles[i])
+	}
+	if len(h.targets) > 0 {
+		h.preferSameVersion(ctx)
+		h.tilted = poll.Filter(h.candidates, func(host string) bool { return node.SentinelAt(c, host).IsInTilt(ctx) })
+		return h, nil
+	}
+	for _, host := range config.Without(wanted, others...) {
+		refusal = errlog.Join(refusal, fmt.Errorf("%s is not one of the other remaining units", config.ShortName(host)))
+	}
+	if refusal == nil {
+		refusal = fmt.Errorf("%s is the only remaining unit", config.ShortName(source))
+	}
+	return nil, fmt.Errorf("no replica can take over now: %w", refusal)
+}
+
+// preferSameVersion puts the targets with the version of the source first. A newer primary may end the chance of a rollback.
+func (h *Handover) preferSameVersion(ctx context.Context) {
+	if len(h.targets) < 2 {
+		return
+	}
+	// A server that does not reply has no version. The handover checks its target again.
+	own, _ := h.redis.Info(ctx, node.General)
+	same := poll.Filter(h.targets, func(host string) bool {
+		info, _ := node.RedisAt(h.cluster, host).Info(ctx, node.General)
+		return info.Server == own.Server
+	})
+	h.targets = append(same, config.Without(h.targets, same...)...)
+}
+
+func sourceRedis(c *config.Cluster, source string) node.Redis {
+	if source == c.Host {
+		return node.LocalRedis(c)
+	}
+	return node.RedisAt(c, source)
+}
+
+// findObstacle returns why the Redis of a host cannot take over; nil if it can. sentinelErr is why its Sentinel gave no reply.
+func (h *Handover) findObstacle(ctx context.Context, host string, sentinels []topology.Sentinel, sentinelErr error) error {
+	redis, name := node.RedisAt(h.cluster, host), config.ShortName(host)
+	info, infoErr := redis.Info(ctx, node.Replication)
+	switch verdict := topology.JudgeTarget(host, info, h.source, sentinels, func() bool { return redis.IsStopping(ctx) }); verdict {
+	case topology.Fit:
+		return nil
+	case topology.Silent:
+		return fmt.Errorf("%s does not answer (%v)", name, errlog.RootCause(infoErr))
+	case topology.AlreadyPrimary:
+		return fmt.Errorf("%s is a primary", name)
+	case topology.FollowsAnother:
+		return fmt.Errorf("%s replicates from %s", name, config.ShortName(info.PrimaryHost))
+	case topology.NotInSync:
+		return fmt.Errorf("%s is not in sync", name)
+	case topology.NotEligible:
+		return fmt.Errorf("%s is not eligible (replica-priority 0)", name)
+	case topology.SentinelSilent:
+		return fmt.Errorf("the Sentinel of %s does not answer (%v)", name, errlog.RootCause(sentinelErr))
+	case topology.SentinelDisagrees:
+		return fmt.Errorf("the Sentinel of %s does not report %s as a healthy primary", name, config.ShortName(h.source))
+	case topology.SentinelBehind:
+		return fmt.Errorf("the Sentinel of %s does not know the latest failover", name)
+	case topology.Stopping:
+		return errStopping(host)
+	default:
+		return fmt.Errorf("%s: %s", name, verdict)
+	}
+}
+
+func errStopping(host string) error {
+	return fmt.Errorf("the pod of %s is stopping", config.ShortName(host))
+}

@@ -1,0 +1,85 @@
+package handover
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
+)
+
+// The old primary is demoted after this long, even if clients are still sent to it. Sentinel would do that after 8 s.
+const redirectLimit = 5 * time.Second
+
+// redirect is the wait of a handover for the Sentinels and the primary Service to send clients to the new primary.
+type redirect struct {
+	*Handover
+	primary  node.Redis
+	service  *node.ServiceProbe // nil: there is no Service to wait for
+	deadline time.Time
+}
+
+// redirectClients disconnects the clients of the old primary once a reconnect is sure to reach the new one, because many clients
+// retry only once. For that it asks only the Sentinels of the responsive hosts: a lost host would cost every client a timeout.
+//
+// It returns when nothing sends clients to the old primary any more, which as a replica would answer READONLY.
+func (h *Handover) redirectClients(ctx context.Context, primary string, responsive []string) {
+	service, err := h.redis.ProbeService(ctx)
+	errlog.Warn(err, "handover: the primary Service cannot be probed")
+	r := redirect{h, node.RedisAt(h.cluster, primary), service, time.Now().Add(redirectLimit)}
+
+	// If one route is stuck, as the Service is without the Kubernetes API, the clients of the others need not wait for it.
+	overdue := time.AfterFunc(2*h.cluster.Limits.Answer, func() {
+		slog.Warn("handover: a Sentinel or the primary Service is late; clients may have to reconnect more than once")
+		h.disconnectClients(ctx)
+	})
+	r.waitForService(ctx, service.RoutesOnlyToSuccessor)
+	r.waitForSentinels(ctx, responsive)
+	overdue.Stop()
+	h.disconnectClients(ctx)
+	slog.Info("handover: the clients are disconnected", "paused", time.Since(h.pausedAt).Round(time.Millisecond))
+
+	r.waitForSentinels(ctx, config.Without(h.cluster.PeersAndLeaving(), responsive...))
+	r.waitForService(ctx, service.HasSettled)
+	// A client may have been given the old address just now.
+	time.Sleep(poll.Short)
+}
+
+// waitForSentinels waits until Sentinels record the new primary, which some clients read instead of the advertised one. The
+// executor does that only after it has reconfigured the other replicas.
+func (r *redirect) waitForSentinels(ctx context.Context, hosts []string) {
+	poll.Each(hosts, func(host string) {
+		if !poll.Until(time.Until(r.deadline), poll.Fast, func() bool {
+			state, err := node.SentinelAt(r.cluster, host).State(ctx)
+			return err != nil || state.Recorded != r.source // A Sentinel that does not reply sends clients nowhere.
+		}) {
+			slog.Warn("handover: a Sentinel has not recorded the new primary yet", "sentinel", host)
+		}
+	})
+}
+
+// waitForService waits until the primary Service passes a check. It gives up on the Service if the new primary fails: Sentinel
+// cannot see that the old one is ineligible until it is demoted, and must not promote it without the latest writes.
+func (r *redirect) waitForService(ctx context.Context, check func(context.Context) bool) {
+	probing, cancel := context.WithDeadline(ctx, r.deadline)
+	defer cancel()
+	for r.service != nil && !check(probing) {
+		switch {
+		case !r.primary.IsPrimary(ctx):
+			slog.Warn("handover: the new primary does not answer as a primary; not waiting for the Service", "primary", r.primary.Host)
+			r.service = nil
+		case time.Now().After(r.deadline):
+			slog.Warn("handover: the primary Service has not moved yet; its clients may get READONLY")
+			r.service = nil
+		default:
+			time.Sleep(poll.Fast)
+		}
+	}
+}
+
+func (h *Handover) disconnectClients(ctx context.Context) {
+	h.failures.Note(h.redis.CloseApplications(ctx), "handover: the clients of the old primary cannot be disconnected")
+}

@@ -1,0 +1,445 @@
+// Package handover replaces a primary without losing a write.
+package handover
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
+)
+
+// Handover makes the target the only eligible replica, pauses writes until the target has caught up, sends SENTINEL FAILOVER,
+// redirects the clients, and demotes the old primary. tryTarget has these steps.
+type Handover struct {
+	cluster    *config.Cluster
+	source     string     // host of the current primary
+	redis      node.Redis // of the source
+	candidates []string   // replicas that could take over
+	targets    []string   // the candidates to try
+	tilted     []string   // the candidates whose Sentinels are in TILT mode
+	epoch      int        // of the latest failover
+	tried      []string
+	noReplies  int       // consecutive requests that the executing Sentinel did not answer
+	savedGuard int       // write guard of the source before the handover
+	pausedAt   time.Time // zero until this attempt pauses writes
+	failures   errlog.Log
+}
+
+// ErrOutcomeOpen means that Sentinel was asked to fail over, and has neither promoted a replica nor given up in time.
+var ErrOutcomeOpen = errors.New("the outcome of the handover is not known yet")
+
+const (
+	// A Sentinel counts as gone after this many consecutive unanswered requests.
+	maxNoReplies = 3
+
+	guardNotRestored = "handover: the write guard of the target is not restored yet; its own agent will do that"
+
+	// A PING advances the replication offset, and a replica that is ahead of the target at its promotion needs a full sync.
+	noPing = 1_000_000_000
+
+	// The failover is requested when Sentinel's INFO of the target has an age in this range. Sentinel polls once a second, so the
+	// next INFO comes just after the promotion, and Sentinel detects it at once.
+	minInfoAgeMS, maxInfoAgeMS = 650, 800
+)
+
+// Order takes the handover lock and hands over from source: to one of wanted, or to any replica if none is given.
+func Order(ctx context.Context, c *config.Cluster, source string, wanted ...string) error {
+	release, err := sourceRedis(c, source).LockHandover(ctx, config.StoppingChannel)
+	if err != nil {
+		return err
+	}
+	defer release()
+	h, err := Prepare(ctx, c, source, wanted...)
+	if err != nil {
+		return err
+	}
+	// A switchover can be retried, so it is refused. A stopping pod calls Run directly, and accepts a delayed failover.
+	if len(h.tilted) == len(h.candidates) {
+		return errors.New("the Sentinel of each replica that could take over is in TILT mode")
+	}
+	return h.Run(ctx)
+}
+
+// AllowPromotion makes the Redis of a host eligible although it has not been in sync.
+func AllowPromotion(ctx context.Context, c *config.Cluster, host string) error {
+	return node.RedisAt(c, host).SetPriority(ctx, config.Eligible)
+}
+
+// Run tries the targets in order, because a rollout replaces the first unit last. A rollout or a drain may also stop the pod of
+// the target or of the executor.
+//
+// The caller holds the handover lock, and logs the error. Nothing cancels a handover: it would leave writes paused and guarded.
+func (h *Handover) Run(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	// A Service that the operator created may route to a new pod only after Kubernetes marks the pod ready.
+	remaining := poll.Filter(h.targets, func(host string) bool { return !h.isNew(ctx, host) })
+	if len(remaining) == 0 {
+		remaining = h.targets
+	}
+	for {
+		if info, err := h.redis.Info(ctx, node.Replication); err != nil {
+			return fmt.Errorf("%s does not answer as the primary: %w", config.ShortName(h.source), err)
+		} else if !info.IsPrimary() {
+			return fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
+		} else if info.FollowsSource {
+			// No pause stops the writes of a source. The next primary replicates from it again.
+			if err := h.redis.TakeMasterRole(ctx); err != nil {
+				return err
+			}
+		}
+		target, executor := remaining[0], h.chooseExecutor(remaining)
+		if slices.Contains(h.tilted, executor) {
+			slog.Warn("handover: the only usable Sentinel is in TILT mode; the failover may be delayed", "sentinel", executor)
+		}
+		err := h.tryTarget(ctx, target, executor)
+		if err == nil || errors.Is(err, ErrOutcomeOpen) {
+			return err
+		}
+		// The source is still the primary but may stop, so every candidate in sync must be eligible again.
+		h.restorePriorities(ctx, config.Without(h.candidates, target), h.source)
+		h.failures.Note(node.RedisAt(h.cluster, target).SetGuard(ctx, h.cluster.MinReplicas), guardNotRestored)
+		// The next attempt leaves out the executor if its Sentinel was unresponsive, and otherwise the target.
+		failed := target
+		if h.noReplies > 0 {
+			failed = executor
+			h.tried = append(h.tried, executor)
+		}
+		if remaining = config.Without(remaining, failed); len(remaining) == 0 {
+			return err
+		}
+		slog.Warn("handover: this attempt has failed; trying again", "target", target, "error", err)
+	}
+}
+
+// chooseExecutor returns the host whose Sentinel executes the failover. It prefers the last target, because the executor records
+// the new primary later than the other Sentinels, and clients tend to query the first.
+//
+// A Sentinel in TILT mode accepts SENTINEL FAILOVER but delays the failover, and writes are blocked meanwhile. So any other
+// candidate that has not been tried replaces it.
+func (h *Handover) chooseExecutor(targets []string) string {
+	preferred := targets[len(targets)-1]
+	substitutes := config.Without(h.candidates, slices.Concat(h.tilted, h.tried)...)
+	if slices.Contains(h.tilted, preferred) && len(substitutes) > 0 {
+		return substitutes[len(substitutes)-1]
+	}
+	return preferred
+}
+
+// isNew returns whether the Redis of a host has just started. No reply counts as yes.
+func (h *Handover) isNew(ctx context.Context, host string) bool {
+	info, _ := node.RedisAt(h.cluster, host).Info(ctx, node.General) // Without a reply the uptime is 0.
+	return info.Uptime < h.cluster.Limits.Ready
+}
+
+// tryTarget hands over to one replica. Any error but ErrOutcomeOpen guarantees that the source remains the primary.
+func (h *Handover) tryTarget(ctx context.Context, target, executor string) error {
+	c := h.cluster
+	sentinel := node.SentinelAt(c, executor)
+	slog.Info("handover: started", "source", h.source, "target", target)
+	h.tried = append(h.tried, target)
+	h.noReplies = 0
+	savedGuard, guardErr := h.redis.Guard(ctx)
+	if guardErr != nil {
+		return fmt.Errorf("the write guard cannot be read: %w", guardErr)
+	}
+	h.savedGuard, h.pausedAt = savedGuard, time.Time{}
+	// The pause does not wait for a replica that does not reply.
+	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.withdraw(ctx, host) })
+	// Clients may reach the target before a replica does, and would get NOREPLICAS. No other replica is eligible until then.
+	errlog.Warn(node.RedisAt(c, target).SetGuard(ctx, 0), "handover: the write guard of the target cannot be lowered")
+	promotesOnly := func(s topology.Sentinel) error { return h.checkPromotesOnly(s, target) }
+	if err := h.waitForSentinel(ctx, sentinel, promotesOnly); err != nil {
+		return fmt.Errorf("the %s is not ready: %w", sentinel, err)
+	}
+	errlog.Warn(h.redis.Set(ctx, config.PingSetting, noPing), "handover: the PINGs to the replicas cannot be stopped")
+	isDue := func(s topology.Sentinel) error { return h.checkDue(s, target) }
+	if err := h.waitForSentinel(ctx, sentinel, isDue); err != nil {
+		slog.Info("handover: no good moment for the failover; continuing", "reason", err)
+		if err := h.askIfReady(ctx, sentinel, target); err != nil {
+			return h.abort(ctx, fmt.Errorf("the %s is not ready: %w", sentinel, err))
+		}
+	}
+
+	h.pausedAt = time.Now()
+	if err := h.redis.Suspend(ctx); err != nil {
+		return h.abort(ctx, fmt.Errorf("writes cannot be paused: %w", err))
+	}
+	if !poll.Until(c.Limits.Offsets, poll.Fast, func() bool { return h.haveCaughtUp(ctx, target, present) }) {
+		if _, err := h.checkCaughtUp(ctx, target); err != nil {
+			return h.abort(ctx, fmt.Errorf("%s did not catch up in time: %w", config.ShortName(target), err))
+		}
+	}
+	// Check again: a replica that has just started may have become eligible meanwhile, and may lack writes that the target has.
+	if err := h.askIfReady(ctx, sentinel, target); err != nil {
+		return h.abort(ctx, fmt.Errorf("the %s reports another state: %w", sentinel, err))
+	}
+	// Pods that are deleted together get their signals a moment apart.
+	if node.RedisAt(c, target).IsStopping(ctx) {
+		return h.abort(ctx, errStopping(target))
+	}
+	err := sentinel.FailOver(ctx)
+	if node.IsReplyOf(err, "NOGOODSLAVE") {
+		return h.abort(ctx, err)
+	}
+	// Sentinel may fail over even if it did not reply.
+	answer := "OK"
+	if err != nil {
+		answer = errlog.RootCause(err).Error()
+	}
+	slog.Info("handover: a Sentinel was asked to fail over", "sentinel", executor, "target", target, "answer", answer)
+	chosen, isSettled := h.waitForOutcome(ctx, sentinel)
+	if !isSettled {
+		// The agent beside the source ends the pause. The promoted replica may accept writes, so no other is made eligible.
+		return fmt.Errorf("%w: the %s was asked to fail over to %s (%s), and has named no new primary within %s",
+			ErrOutcomeOpen, sentinel, config.ShortName(target), answer, config.SentinelWait)
+	}
+	if chosen == h.source {
+		return h.abort(ctx, fmt.Errorf("the %s aborted the failover", sentinel))
+	}
+	slog.Info("handover: a replica is promoted", "primary", chosen, "paused", time.Since(h.pausedAt).Round(time.Millisecond))
+	h.finish(ctx, chosen)
+	return nil
+}
+
+// finish makes the other nodes eligible replicas of the promoted one. The source comes last, because it stays a paused primary
+// while clients are redirected. It lacks the writes of that time, so it is ineligible until it has caught up.
+func (h *Handover) finish(ctx context.Context, primary string) {
+	priority, err := h.redis.Priority(ctx)
+	wasEligible := err == nil && priority != config.NotEligible
+	h.withdraw(ctx, h.source)
+
+	// A host that was tried earlier may be gone. If it is not, its own agent makes it eligible.
+	others := config.Without(h.candidates, append(h.tried, primary)...)
+	var group sync.WaitGroup
+	for _, host := range others {
+		group.Go(func() { h.admit(ctx, host, primary) })
+	}
+	h.redirectClients(ctx, primary, append(others, primary, h.source))
+	errlog.Warn(h.redis.Demote(ctx, primary), "handover: the old primary cannot be demoted")
+	if h.redis.IsReplica(ctx) {
+		h.resumeWrites(ctx)
+	}
+	slog.Info("handover: done", "primary", primary)
+	group.Wait()
+
+	h.failures.Note(h.restoreGuard(ctx, primary), guardNotRestored)
+	if wasEligible && !h.redis.IsStopping(ctx) {
+		h.restorePriorities(ctx, []string{h.source}, primary)
+	}
+}
+
+// admit makes a replica eligible once it replicates from the new primary, to which Sentinel points it up to a second after the
+// promotion. The write guard comes first: a primary without one must have no eligible replica.
+func (h *Handover) admit(ctx context.Context, host, primary string) {
+	poll.Until(redirectLimit, poll.Fast, func() bool {
+		info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
+		return err != nil || info.Follows(primary)
+	})
+	h.failures.Note(h.restoreGuard(ctx, primary), guardNotRestored)
+	h.restorePriorities(ctx, []string{host}, primary)
+}
+
+// withdraw makes a replica ineligible, and returns whether it has confirmed that.
+func (h *Handover) withdraw(ctx context.Context, host string) bool {
+	err := node.RedisAt(h.cluster, host).SetPriority(ctx, config.NotEligible)
+	h.failures.Note(err, "handover: a replica cannot be made ineligible; continuing", "replica", host)
+	return err == nil
+}
+
+// restoreGuard raises the write guard of the new primary as far as its online replicas meet it. It waits for those that are
+// expected: the other candidates and the old primary.
+func (h *Handover) restoreGuard(ctx context.Context, primary string) error {
+	c, redis, online := h.cluster, node.RedisAt(h.cluster, primary), 0
+	var err error
+	poll.Until(c.Limits.Sync, poll.Fast, func() bool {
+		var info topology.Info
+		info, err = redis.Info(ctx, node.Replication)
+		online = len(info.OnlineUnits(c))
+		return err == nil && online >= min(len(h.candidates), c.MinReplicas)
+	})
+	if err != nil {
+		return err
+	}
+	return redis.RaiseGuard(ctx, min(online, c.MinReplicas))
+}
+
+func (h *Handover) checkPromotesOnly(s topology.Sentinel, target string) error {
+	if !topology.PromotesOnly(h.cluster, s, target) {
+		return fmt.Errorf("it does not report %s as the only eligible replica", config.ShortName(target))
+	}
+	return nil
+}
+
+// checkReady returns why a Sentinel must not be asked to fail over to the target; nil if it may be.
+func (h *Handover) checkReady(s topology.Sentinel, target string) error {
+	if !s.IsSteady(h.source) {
+		return fmt.Errorf("it records the primary %s with the flags %v", config.ShortName(s.Recorded), s.Flags)
+	} else if s.Epoch != h.epoch {
+		return fmt.Errorf("it has epoch %d, not %d", s.Epoch, h.epoch)
+	}
+	return h.checkPromotesOnly(s, target)
+}
+
+// checkDue is checkReady for the best moment.
+func (h *Handover) checkDue(s topology.Sentinel, target string) error {
+	if err := h.checkReady(s, target); err != nil {
+		return err
+	}
+	if known, _ := s.Replica(target); known.InfoAgeMS < minInfoAgeMS || known.InfoAgeMS > maxInfoAgeMS {
+		return fmt.Errorf("its INFO of the target is %d ms old", known.InfoAgeMS)
+	}
+	return nil
+}
+
+func (h *Handover) askIfReady(ctx context.Context, sentinel node.Sentinel, target string) error {
+	state, err := sentinel.State(ctx)
+	if err != nil {
+		return err
+	}
+	return h.checkReady(state, target)
+}
+
+// waitForSentinel waits until a Sentinel passes a check, or returns the last reason why not. It gives up early if the Sentinel
+// stops replying, as when its pod stops too: each request may then take a second, and another Sentinel may be available.
+func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, check func(topology.Sentinel) error) (err error) {
+	h.noReplies = 0
+	poll.Until(config.SentinelWait, poll.Fast, func() bool {
+		var state topology.Sentinel
+		if state, err = sentinel.State(ctx); err != nil {
+			h.noReplies++
+			return h.noReplies >= maxNoReplies
+		}
+		h.noReplies = 0
+		err = check(state)
+		return err == nil
+	})
+	return err
+}
+
+// abort lets the source go on as the primary. A paused Redis may not answer Sentinel, so after a long pause the Sentinels may be
+// failing over by themselves. Then the source refuses writes as after a start, until the agent beside it has ruled that out.
+func (h *Handover) abort(ctx context.Context, cause error) error {
+	if !h.pausedAt.IsZero() && time.Since(h.pausedAt) > h.cluster.Pause() && h.mayBeReplaced(ctx) {
+		h.savedGuard = config.StartGuard
+	}
+	h.resumeWrites(ctx)
+	return cause
+}
+
+// mayBeReplaced returns whether the Sentinels can fail over by themselves, or have begun to. With two units that takes both, and
+// so does lifting the write guard: while one is down, a raised guard would only stop all writes.
+func (h *Handover) mayBeReplaced(ctx context.Context) bool {
+	c := h.cluster
+	if len(c.Peers) > 2 {
+		return true
+	}
+	sentinels := node.AskSentinels(ctx, c, c.Peers)
+	hasBegun := func(s topology.Sentinel) bool { return s.IsFailingOver() || s.Advertised != h.source }
+	return len(sentinels) == len(c.Peers) || slices.ContainsFunc(sentinels, hasBegun)
+}
+
+// resumeWrites reverts the settings of the source. What fails here, the agent beside the source reverts later.
+func (h *Handover) resumeWrites(ctx context.Context) {
+	if !h.pausedAt.IsZero() {
+		errlog.Warn(h.redis.SetGuard(ctx, h.savedGuard), "handover: the write guard cannot be restored")
+		errlog.Warn(h.redis.Resume(ctx), "handover: writes cannot be unpaused")
+	}
+	errlog.Warn(h.redis.Set(ctx, config.PingSetting, config.PingSeconds), "handover: the PINGs to the replicas cannot be resumed")
+}
+
+// checkCaughtUp returns the replication offset of the source if the target has reached it, and an error otherwise.
+func (h *Handover) checkCaughtUp(ctx context.Context, target string) (offset int, err error) {
+	source, err := h.redis.Info(ctx, node.Replication)
+	if err != nil {
+		return 0, err
+	} else if !source.IsPrimary() {
+		return 0, fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
+	}
+	return source.Offset, h.checkOffset(ctx, target, source.Offset)
+}
+
+// checkOffset returns an error unless a replica is in sync with the source, at the given offset.
+func (h *Handover) checkOffset(ctx context.Context, host string, offset int) error {
+	info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
+	switch {
+	case err != nil:
+		return err
+	case !info.Follows(h.source):
+		return errors.New("it is not in sync")
+	case offset == 0 || info.ReplicaOffset != offset:
+		return fmt.Errorf("it is at offset %d, and the primary at %d", info.ReplicaOffset, offset)
+	}
+	return nil
+}
+
+// haveCaughtUp returns whether the target and the other replicas have all writes: a replica that has just synced may become
+// eligible at the last moment. It skips earlier targets, which may be gone: clients would wait for them.
+func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []string) bool {
+	// If this agent was stalled, the one beside the source has resumed writes.
+	if err := h.redis.Suspend(ctx); err != nil {
+		h.failures.Note(err, "handover: the pause cannot be renewed")
+		return false
+	}
+	offset, err := h.checkCaughtUp(ctx, target)
+	if err != nil {
+		return false
+	}
+	lags := func(host string) bool {
+		info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
+		return err == nil && info.Follows(h.source) && h.checkOffset(ctx, host, offset) != nil
+	}
+	return !slices.Contains(poll.All(config.Without(others, h.tried...), lags), true)
+}
+
+// waitForOutcome returns the host that the Sentinel promoted, or the source if it aborted. The promoted host is the target,
+// unless another replica became eligible at the last moment.
+func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (primary string, isSettled bool) {
+	isSettled = poll.Until(config.SentinelWait, poll.Fast, func() bool {
+		state, err := sentinel.State(ctx)
+		h.failures.Note(err, "handover: the Sentinel does not report the outcome")
+		chosen, hasChosen := state.Chosen()
+		if hasChosen && (chosen == h.source || node.RedisAt(h.cluster, chosen).IsPrimary(ctx)) {
+			primary = chosen
+			return true
+		}
+		// The agent beside the source may have demoted it already.
+		source, err := h.redis.Info(ctx, node.Replication)
+		primary = source.PrimaryHost
+		return err == nil && source.IsReplica()
+	})
+	return primary, isSettled
+}
+
+// restorePriorities makes replicas eligible again once they sync with the primary, which may be the next to fail. It retries,
+// because Sentinel closes connections when it reconfigures a replica, and the reply may be lost.
+func (h *Handover) restorePriorities(ctx context.Context, hosts []string, primary string) {
+	poll.Each(hosts, func(host string) {
+		err := poll.Retry(h.cluster.Limits.Sync, poll.Fast, func() error { return h.restorePriority(ctx, host, primary) })
+		errlog.Warn(err, "handover: a replica is not eligible again yet; its own agent will do that", "replica", host)
+	})
+}
+
+func (h *Handover) restorePriority(ctx context.Context, host, primary string) error {
+	redis := node.RedisAt(h.cluster, host)
+	info, err := redis.Info(ctx, node.DefaultSections)
+	switch {
+	case err != nil:
+		return err
+	case !info.Follows(primary):
+		return fmt.Errorf("it is not in sync with %s", config.ShortName(primary))
+	case !info.IsPersisted(h.cluster):
+		return errors.New("its append-only file lacks data")
+	case primary != h.source && node.RedisAt(h.cluster, primary).IsLocked(ctx):
+		return fmt.Errorf("the handover lock of %s is held", config.ShortName(primary))
+	}
+	return redis.SetPriority(ctx, config.Eligible)
+}

@@ -1,0 +1,430 @@
+package quorum
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/bits"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"pod-agent/internal/failover/topology"
+)
+
+// An exhaustive check of a small model. Sentinel is arbitrary: it may promote any replica and point any Redis at any other, at any
+// time. Any request may be lost, which stands for partitions and freezes. The decisions are those of rules.go and state.go.
+
+const mostUnits = 5
+
+type set uint8 // of units, or of writes
+
+func (s set) has(i int) bool { return s&(1<<i) != 0 }
+
+func (s set) hosts() (hosts []string) {
+	for i := range mostUnits {
+		if s.has(i) {
+			hosts = append(hosts, strconv.Itoa(i))
+		}
+	}
+	return hosts
+}
+
+type modelUnit struct {
+	writes              set // in memory and on the volume
+	isMaster, isLinked  bool
+	history, former     int8
+	offset, formerUntil int8
+	login               int8 // the generation with whose user it replicates; 0: fenced
+	user                int8 // the generation whose user it has; 0: it is not open
+
+	record   uint16 // an index into model.records
+	progress uint16
+	won      uint16 // the record with which it may open
+}
+
+type budget struct{ writes, promotions, claims, restarts, wipes int8 }
+
+type world struct {
+	units     [mostUnits]modelUnit
+	left      budget
+	confirmed set
+	// The latest generation that has begun, and the writes of its primary.
+	latest       int8
+	latestWrites set
+}
+
+// interned gives each distinct value a number, so that a world can be a map key.
+type interned[T any] struct {
+	numbers map[string]uint16
+	values  []T
+}
+
+func (in *interned[T]) number(value T) uint16 {
+	text, _ := json.Marshal(value) // These types always have a JSON form.
+	number, isKnown := in.numbers[string(text)]
+	if !isKnown {
+		if in.numbers == nil {
+			in.numbers = map[string]uint16{}
+		}
+		number = uint16(len(in.values))
+		in.numbers[string(text)], in.values = number, append(in.values, value)
+	}
+	return number
+}
+
+type model struct {
+	units       int
+	memberships []set // the first is that of generation 1
+	budget      budget
+	// distort weakens the rule, to show that the model finds the loss.
+	distort      func(*Vote)
+	admitsAnyone bool
+
+	records    interned[Record]
+	progresses interned[Progress]
+}
+
+func (m *model) record(u *modelUnit) Record { return m.records.values[u.record] }
+
+func (m *model) change(u *modelUnit, change func(*Progress)) {
+	progress := m.progresses.values[u.progress]
+	if change(&progress); progress != m.progresses.values[u.progress] {
+		u.progress = m.progresses.number(progress)
+	}
+}
+
+func (u *modelUnit) info() topology.Info {
+	info := topology.Info{Role: topology.RoleReplica, Link: topology.LinkDown, Stream: topology.Stream{
+		History: strconv.Itoa(int(u.history)), Offset: int64(u.offset),
+		Former: strconv.Itoa(int(u.former)), FormerUntil: int64(u.formerUntil), HasBacklog: true,
+	}}
+	if u.isMaster {
+		info.Role, info.Link = topology.RolePrimary, ""
+	} else if u.isLinked {
+		info.Link = topology.LinkUp
+	}
+	return info
+}
+
+func (m *model) look(u *modelUnit) { m.change(u, func(p *Progress) { p.Observe(u.info()) }) }
+
+func (m *model) vote(w *world, i int) Vote {
+	u := &w.units[i]
+	m.look(u)
+	vote := voteOf(strconv.Itoa(i), m.record(u), m.progresses.values[u.progress], true)
+	if m.distort != nil {
+		m.distort(&vote)
+	}
+	return vote
+}
+
+// newHistory returns a replication ID that no unit knows.
+func (m *model) newHistory(w *world) int8 {
+	for id := int8(1); ; id++ {
+		if !slices.ContainsFunc(w.units[:m.units], func(u modelUnit) bool {
+			return u.history == id || u.former == id || m.progresses.values[u.progress].History == strconv.Itoa(int(id))
+		}) {
+			return id
+		}
+	}
+}
+
+func (w *world) dropUser(i int) {
+	for j := range w.units {
+		if w.units[i].user != 0 && w.units[j].login == w.units[i].user {
+			w.units[j].isLinked = false
+		}
+	}
+	w.units[i].user = 0
+}
+
+func (m *model) close(w *world, i int) {
+	if u := &w.units[i]; u.user != 0 {
+		w.dropUser(i)
+		m.change(u, func(p *Progress) { p.Leave(u.info()) })
+	}
+}
+
+func (m *model) promise(w *world, i int, g Generation) (vote Vote, hasPromised bool) {
+	u := &w.units[i]
+	record, err := m.record(u).Promise(g)
+	if err != nil {
+		return Vote{}, false
+	}
+	m.look(u)
+	m.close(w, i)
+	u.record, u.login, u.isLinked, u.won = m.records.number(record), 0, false, 0
+	m.change(u, func(p *Progress) { p.IsAttached = false })
+	return m.vote(w, i), true
+}
+
+type visit func(next world, event string, units ...any)
+
+// sentinelEvents are promotions, and replication from whichever unit accepts the login.
+func (m *model) sentinelEvents(w world, i int, visit visit) {
+	if u := w.units[i]; !u.isMaster && w.left.claims > 0 && w.left.promotions > 0 {
+		next := w
+		next.left.promotions--
+		n := &next.units[i]
+		n.isMaster, n.isLinked, n.history, n.former, n.formerUntil = true, false, m.newHistory(&w), u.history, u.offset
+		m.look(n)
+		visit(next, "promote %d", i)
+	}
+	for p, primary := range w.units[:m.units] {
+		if u := w.units[i]; u.login != 0 && u.login == primary.user && !u.isLinked {
+			next := w
+			n := &next.units[i]
+			n.isMaster, n.isLinked, n.writes, n.history, n.offset = false, true, primary.writes, primary.history, primary.offset
+			n.former, n.formerUntil = 0, 0
+			m.look(n)
+			visit(next, "%d syncs from %d", i, p)
+		}
+	}
+}
+
+// writeEvents are writes to any master, each of which reaches any of its replicas.
+func (m *model) writeEvents(w world, i int, visit visit) {
+	primary := w.units[i]
+	if !primary.isMaster || w.left.writes == 0 {
+		return
+	}
+	var linked set
+	for j, u := range w.units {
+		if u.isLinked && u.login == primary.user {
+			linked |= 1 << j
+		}
+	}
+	for reached := range set(1 << m.units) {
+		if reached&^linked != 0 {
+			continue
+		}
+		next, write := w, set(1)<<w.left.writes
+		next.left.writes--
+		for j := range next.units {
+			if u := &next.units[j]; j == i || reached.has(j) {
+				u.writes, u.offset = u.writes|write, u.offset+1
+			} else if linked.has(j) {
+				u.isLinked = false
+			}
+		}
+		if primary.user != 0 && bits.OnesCount8(uint8(reached)) >= len(m.record(&primary).Joined.Members)/2 {
+			next.confirmed |= write
+		}
+		if primary.user == w.latest {
+			next.latestWrites |= write
+		}
+		visit(next, "a write to %d reaches %v", i, reached.hosts())
+	}
+}
+
+// crashEvents are restarts, with and without the volume.
+func (m *model) crashEvents(w world, i int, visit visit) {
+	next := w
+	next.dropUser(i)
+	next.units[i] = modelUnit{writes: w.units[i].writes, record: w.units[i].record, history: m.newHistory(&w), isMaster: true}
+	if wiped := next; w.left.wipes > 0 {
+		wiped.left.wipes--
+		wiped.units[i].writes, wiped.units[i].record = 0, 0
+		visit(wiped, "%d loses its volume", i)
+	}
+	if w.left.restarts > 0 {
+		next.left.restarts--
+		visit(next, "%d restarts", i)
+	}
+}
+
+// claimEvents are a master that asks any units for their promises, and opens at any later time if the votes are evidence.
+func (m *model) claimEvents(w world, i int, visit visit) {
+	existing, u := set(1<<m.units-1).hosts(), w.units[i]
+	if u.won != 0 {
+		next := w
+		n, g := &next.units[i], m.records.values[u.won].Joined
+		n.record, n.user, n.won = u.won, int8(g.Number), 0
+		m.change(n, func(p *Progress) { *p = Progress{HasJoined: true, Offset: int64(n.offset)} })
+		if n.user >= w.latest {
+			next.latest, next.latestWrites = n.user, n.writes
+		}
+		visit(next, "%d opens generation %d", i, g.Number)
+	}
+	if !u.isMaster || w.left.claims == 0 || m.record(&u).isBlank() {
+		return
+	}
+	for _, members := range m.memberships {
+		// Only an open primary changes the members.
+		if u.user == 0 && !slices.Equal(members.hosts(), m.record(&u).Joined.Members) {
+			continue
+		}
+		for asked := range set(1 << m.units) {
+			if !asked.has(i) || !members.has(i) {
+				continue
+			}
+			next, g := w, Generation{0, strconv.Itoa(i), members.hosts()}
+			next.left.claims--
+			for j := range m.units {
+				if asked.has(j) {
+					g.Number = max(g.Number, m.record(&w.units[j]).latest()+1)
+				}
+			}
+			var votes Votes
+			for j := range m.units {
+				if !asked.has(j) {
+					continue
+				} else if vote, hasPromised := m.promise(&next, j, g); hasPromised {
+					votes = append(votes, vote)
+				}
+			}
+			if votes.Prove(g.Primary, existing) {
+				next.units[i].won = m.records.number(Record{Joined: g})
+			}
+			visit(next, "%d gets promises for generation %d of %v from %v", i, g.Number, g.Members, asked.hosts())
+		}
+	}
+}
+
+// joinEvents are an open primary that makes any unit join.
+func (m *model) joinEvents(w world, p int, visit visit) {
+	if w.units[p].user == 0 {
+		return
+	}
+	g := m.record(&w.units[p]).Joined
+	for i, u := range w.units[:m.units] {
+		record, err := m.record(&u).Join(g)
+		hasJoined := m.record(&u).Joined.Number == g.Number && m.progresses.values[u.progress].IsAttached
+		if i == p || err != nil || hasJoined || m.record(&u).isBlank() && !m.admits(w, p, i, g) {
+			continue
+		}
+		next := w
+		m.close(&next, i)
+		n := &next.units[i]
+		n.record, n.login, n.isLinked, n.won = m.records.number(record), 0, false, 0
+		if slices.Contains(g.Members, strconv.Itoa(i)) {
+			n.login = int8(g.Number)
+		}
+		m.change(n, func(progress *Progress) {
+			*progress = Progress{HasJoined: true, IsAttached: true, Floor: int64(w.units[p].offset)}
+		})
+		m.look(n)
+		visit(next, "%d joins generation %d", i, g.Number)
+	}
+}
+
+// admits returns whether any set of answers lets a unit without a record join.
+func (m *model) admits(w world, p, blank int, g Generation) bool {
+	for answering := range set(1 << m.units) {
+		var votes Votes
+		for j := range m.units {
+			if answering.has(j) || j == p || j == blank {
+				votes = append(votes, m.vote(&w, j))
+			}
+		}
+		if m.admitsAnyone || votes.AdmitBlank(g, set(1<<m.units-1).hosts()) {
+			return true
+		}
+	}
+	return false
+}
+
+// explore visits every reachable world. It returns the shortest history in which the latest primary lacks a confirmed write, and
+// the highest generation that has begun after a confirmation.
+func (m *model) explore() (loss []string, worlds int, generations int8) {
+	m.records.number(Record{})
+	m.progresses.number(Progress{})
+	first := world{left: m.budget, latest: 1}
+	for i := range m.units {
+		u := modelUnit{history: 1, isMaster: i == 0, record: m.records.number(Record{Joined: Generation{1, "0", m.memberships[0].hosts()}})}
+		u.progress = m.progresses.number(Progress{HasJoined: true, IsAttached: i > 0})
+		if i == 0 {
+			u.user = 1
+		} else if m.memberships[0].has(i) {
+			u.login, u.isLinked = 1, true
+		}
+		m.look(&u)
+		first.units[i] = u
+	}
+	type step struct {
+		world  world
+		parent int
+		event  string
+		units  []any
+	}
+	steps, seen := []step{{world: first}}, map[world]bool{first: true}
+	for at := 0; at < len(steps); at++ {
+		w := steps[at].world
+		if w.confirmed&^w.latestWrites != 0 {
+			for ; at > 0; at = steps[at].parent {
+				loss = slices.Insert(loss, 0, fmt.Sprintf(steps[at].event, steps[at].units...))
+			}
+			break
+		} else if w.confirmed != 0 {
+			generations = max(generations, w.latest)
+		}
+		mayOpen := w.left.claims > 0 || slices.ContainsFunc(w.units[:], func(u modelUnit) bool { return u.won != 0 })
+		if w.left.writes == 0 && (w.confirmed == 0 || !mayOpen) {
+			continue // Nothing can be lost any more.
+		}
+		for i := range m.units {
+			for _, events := range []func(world, int, visit){m.sentinelEvents, m.writeEvents, m.crashEvents, m.claimEvents, m.joinEvents} {
+				events(w, i, func(next world, event string, units ...any) {
+					if !seen[next] {
+						seen[next], steps = true, append(steps, step{next, at, event, units})
+					}
+				})
+			}
+		}
+	}
+	return loss, len(seen), generations
+}
+
+const three, five = set(0b111), set(0b11111)
+
+var models = map[string]model{
+	"two writes":   {units: 3, memberships: []set{three}, budget: budget{writes: 2, promotions: 2, claims: 2}},
+	"restart":      {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 2, claims: 2, restarts: 1}},
+	"all restart":  {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 1, claims: 1, restarts: 3}},
+	"lost volume":  {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 2, claims: 2, wipes: 1}},
+	"scaling up":   {units: 5, memberships: []set{three, five}, budget: budget{writes: 1, promotions: 1, claims: 2}},
+	"scaling down": {units: 4, memberships: []set{0b1111, three}, budget: budget{writes: 1, promotions: 1, claims: 2}},
+}
+
+func TestNoHistoryLosesAConfirmedWrite(t *testing.T) {
+	for name, m := range models {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			loss, worlds, generations := m.explore()
+			if loss != nil {
+				t.Fatal(strings.Join(loss, "\n"))
+			}
+			if generations != 1+m.budget.claims {
+				t.Errorf("only %d generations have begun", generations)
+			}
+			t.Log(worlds, "states")
+		})
+	}
+}
+
+func TestEachPartOfTheRuleIsNeeded(t *testing.T) {
+	weaken := func(name string, change func(*model)) model {
+		m := models[name]
+		change(&m)
+		return m
+	}
+	for name, m := range map[string]model{
+		"a restarted unit counts as behind": weaken("all restart", func(m *model) {
+			m.distort = func(v *Vote) { v.Confirmed.Offset %= endOfGeneration }
+		}),
+		"a new volume joins any primary": weaken("lost volume", func(m *model) { m.admitsAnyone = true }),
+		"promised members are ignored": weaken("scaling up", func(m *model) {
+			m.distort = func(v *Vote) { v.Record.Promised = nil }
+		}),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			loss, _, _ := m.explore()
+			if loss == nil {
+				t.Fatal("the model finds no loss")
+			}
+			t.Log("\n" + strings.Join(loss, "\n"))
+		})
+	}
+}

@@ -1,0 +1,465 @@
+package quorum
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/redis/go-redis/v9"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+)
+
+// Unit is the part of this unit in the rule: its record, and what it lets the local Redis do. The zero value is ready.
+//
+// A unit is blank while it has no record: it is new, or has lost its volume. A primary is open while replicas can log in to it,
+// that is, while it has the ACL user of its own generation, and closed otherwise.
+type Unit struct {
+	lock       sync.Mutex
+	host       string
+	activation string // empty: the rule does not apply
+	record     Record
+	isUnstored bool // the record is only in memory, see mayLackWrites
+	redis      process
+
+	isClosed atomic.Bool
+	finding  atomic.Pointer[Finding]
+	failures errlog.Log
+}
+
+// process is what is known of the running Redis.
+type process struct {
+	id       string // empty: none runs
+	client   *redis.Client
+	progress Progress
+	info     topology.Info // its last reply
+
+	isLoaded bool // it has not skipped the data on the volume
+	isLogged bool // its append-only file has all its data
+	isOpen   bool // it has the user of its own generation
+	isChosen bool // Sentinel or the guarded start has just made it the primary
+
+	hasFailedFsync bool // since then it may acknowledge writes before they are in its append-only file
+}
+
+// Answer is the reply to every request of another agent.
+type Answer struct {
+	Vote       Vote
+	Process    string
+	IsReady    bool // Redis has answered, and does not load
+	IsAttached bool
+	IsOpen     bool
+	Finding    *Finding
+}
+
+var (
+	errNotReady  = errors.New("its Redis is not running, or is loading its data")
+	errRestarted = errors.New("its Redis has restarted")
+)
+
+// Prepare is called before Redis starts, and returns lines for its configuration. Without an append-only file, the unit no longer
+// has the writes that its record speaks of.
+func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	c, err := config.Load()
+	if err == nil && !hasAOF {
+		err = u.forget()
+	}
+	if err == nil {
+		err = u.activate(c)
+	}
+	if err != nil {
+		return nil, err
+	}
+	u.reset(process{id: rand.Text(), isLoaded: !skipsLoad})
+	if u.activation == "" {
+		return nil, nil
+	}
+	return []string{loginSetting + " " + config.FencedUser}, nil
+}
+
+// NoteExit is called when Redis has exited.
+func (u *Unit) NoteExit() {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	if u.isUnstored || u.mayLackWrites(u.record) {
+		// The writes that were only in memory are gone, so a promise must not bring the record back.
+		u.record, u.isUnstored = Record{}, false
+	}
+	u.reset(process{})
+}
+
+// NoteFailedFsync is called before Redis is told to fsync by itself, and so to acknowledge writes that are not in its file.
+func (u *Unit) NoteFailedFsync() {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	u.redis.hasFailedFsync = true
+	u.followVolume()
+}
+
+// Forget makes this unit count as one that has lost its volume. Redis must not run.
+func (u *Unit) Forget() error {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	return u.forget()
+}
+
+// IsClosed returns whether the local Redis, if it is a primary, cannot get replicas yet.
+func (u *Unit) IsClosed() bool { return u.isClosed.Load() || u.IsWaiting() }
+
+// IsWaiting returns whether the local Redis is a primary that has looked for the evidence, and lacks it.
+func (u *Unit) IsWaiting() bool {
+	found := u.finding.Load()
+	return found != nil && found.IsWaiting
+}
+
+func (u *Unit) reset(next process) {
+	if u.redis.client != nil {
+		files.Release(u.redis.client)
+	}
+	u.redis = next
+	u.publish()
+}
+
+func (u *Unit) publish() { u.isClosed.Store(!u.record.isBlank() && !u.redis.isOpen) }
+
+func (u *Unit) forget() error {
+	u.record, u.isUnstored = Record{}, false
+	return files.RemoveDurably(config.QuorumRecord)
+}
+
+func (u *Unit) activate(c *config.Cluster) error {
+	record, err := loadRecord(c.FailoverQuorum)
+	if err == nil {
+		u.host, u.activation, u.record, u.isUnstored = c.Host, c.FailoverQuorum, record, false
+		u.publish()
+	}
+	return err
+}
+
+// mayLackWrites returns whether a record names this unit as the primary while its append-only file is not reliable, as on a full
+// volume: Redis has replicated the missing writes all the same. Such a record is not stored, so after a restart the unit counts as
+// one that has lost its volume.
+func (u *Unit) mayLackWrites(record Record) bool {
+	isUnreliable := u.redis.info.LastAOFWrite == topology.WriteFailed || u.redis.hasFailedFsync
+	return isUnreliable && !record.isBlank() && record.Joined.Primary == u.host
+}
+
+func (u *Unit) store(record Record, err error) error {
+	if err != nil {
+		return err
+	}
+	isUnstored := u.mayLackWrites(record)
+	if isUnstored {
+		err = files.RemoveDurably(config.QuorumRecord)
+	} else {
+		err = storeRecord(u.activation, record)
+	}
+	if err != nil {
+		return err
+	}
+	if isUnstored && !u.isUnstored {
+		slog.Warn("quorum: the append-only file may lack writes; after a restart this unit counts as a lost volume")
+	}
+	u.record, u.isUnstored = record, isUnstored
+	u.publish()
+	return nil
+}
+
+// followVolume removes or restores the stored record when the append-only file has failed or recovered.
+func (u *Unit) followVolume() {
+	var err error
+	// The removal is repeated, because an attempt to restore the record may have failed after its rename.
+	if u.isUnstored || u.mayLackWrites(u.record) {
+		err = u.store(u.record, nil)
+	}
+	u.failures.Note(err, "quorum: the record cannot be kept in line with the append-only file")
+}
+
+// followOption applies a change of the option, and returns the present settings.
+func (u *Unit) followOption(ctx context.Context) (*config.Cluster, error) {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	c, err := config.Load()
+	if err != nil || c.FailoverQuorum == u.activation {
+		return c, err
+	}
+	if u.activation != "" {
+		if err := u.release(ctx, c); err != nil {
+			return nil, err
+		}
+	}
+	return c, u.activate(c)
+}
+
+// release lets Redis replicate as without the option. The links that exist stay up.
+func (u *Unit) release(ctx context.Context, c *config.Cluster) error {
+	if err := u.forget(); err != nil {
+		return err
+	}
+	if u.redis.id != "" {
+		redis := node.LocalRedis(c)
+		if err := redis.Set(ctx, loginSetting, config.ReplicationUser); err != nil {
+			return err
+		}
+		if err := disableUsers(ctx, redis); err != nil {
+			return err
+		}
+	}
+	u.redis.progress, u.redis.isOpen = Progress{}, false
+	slog.Info("quorum: the option no longer applies")
+	return nil
+}
+
+// look asks the local Redis how far it is. A primary that has been demoted loses its replicas.
+func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
+	p := &u.redis
+	if p.id == "" {
+		return errNotReady
+	} else if p.client == nil {
+		p.client = node.Connect(node.LocalRedis(c).Server, c.Limits.Answer, "")
+	}
+	sections := []string{string(node.Replication), string(node.Persistence)}
+	text, err := p.client.Info(ctx, sections...).Result()
+	if errors.Is(err, io.EOF) {
+		// Sentinel closes all connections when it reconfigures a Redis, which is just when votes are needed.
+		text, err = p.client.Info(ctx, sections...).Result()
+	}
+	if node.IsRefused(err) {
+		// This client would not reconnect for a second, see Connect.
+		files.Release(p.client)
+		p.client = nil
+	}
+	if err != nil {
+		return fmt.Errorf("INFO to the local Redis: %w", err)
+	}
+	info := topology.ParseInfo(text)
+	hasNewData := info.Loading || info.Syncing || info.IsReplica() && info.Stream.History != p.info.Stream.History
+	p.isLogged = info.AOFEnabled && (p.isLogged && !hasNewData || info.HasCompleteAOF() && !info.Loading && !info.Syncing)
+	p.isLoaded = p.isLoaded || info.Link == topology.LinkUp
+	p.isChosen = info.IsMaster() && (p.isChosen || !p.info.IsMaster())
+	p.info = info
+	p.progress.Observe(info)
+	u.followVolume()
+	if !info.IsMaster() {
+		err = u.close(ctx, c)
+		u.failures.Note(err, "quorum: this former primary cannot disconnect its replicas")
+	}
+	return err
+}
+
+// close takes the replicas from an open primary, so that it collects no more confirmations.
+func (u *Unit) close(ctx context.Context, c *config.Cluster) error {
+	if !u.redis.isOpen {
+		return nil
+	}
+	info, err := deleteUsers(ctx, node.LocalRedis(c))
+	if err == nil {
+		u.redis.progress.Leave(info)
+		u.redis.isOpen = false
+		u.publish()
+	}
+	return err
+}
+
+// fence makes Redis confirm nothing, and get no data, until the unit joins a generation.
+func (u *Unit) fence(ctx context.Context, c *config.Cluster, primary string) error {
+	if err := u.close(ctx, c); err != nil {
+		return err
+	}
+	u.redis.progress.IsAttached, u.redis.isChosen = false, false
+	info, err := logInAs(ctx, c, config.FencedUser, primary)
+	if err == nil {
+		u.redis.progress.Observe(info)
+	}
+	return err
+}
+
+// change is a request. isReady is whether the local Redis has just answered, and does not load.
+type change func(isReady bool) error
+
+// apply runs a request under the lock, and returns the state after it.
+func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Answer, error) {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	if u.activation == "" || u.activation != c.FailoverQuorum {
+		return Answer{}, errors.New("the option does not apply on this unit yet")
+	}
+	p, err := &u.redis, u.look(ctx, c)
+	// A Redis that has joined nothing since its start is fenced, and its vote needs no reply.
+	if err != nil && p.progress.HasJoined {
+		return Answer{}, err
+	}
+	isReady := err == nil && !p.info.Loading
+	if do != nil {
+		if err := do(isReady); err != nil {
+			return Answer{}, err
+		}
+	}
+	vote := voteOf(c.Host, u.record, p.progress, isReady && p.isLoaded)
+	return Answer{vote, p.id, isReady, p.progress.IsAttached, p.isOpen, u.finding.Load()}, nil
+}
+
+func (u *Unit) vote(ctx context.Context, c *config.Cluster) (Answer, error) {
+	return u.apply(ctx, c, nil)
+}
+
+// inspect returns the vote of this unit, and what is known of its Redis at the same moment.
+func (u *Unit) inspect(ctx context.Context, c *config.Cluster) (own Answer, local process, err error) {
+	own, err = u.apply(ctx, c, func(bool) error {
+		local = u.redis
+		return nil
+	})
+	return own, local, err
+}
+
+// dropClaim notes that a promotion has found no evidence. The next claim needs the Sentinels to name this unit.
+func (u *Unit) dropClaim() {
+	u.lock.Lock()
+	defer u.lock.Unlock()
+	u.redis.isChosen = false
+}
+
+// promise makes the vote of this unit final for the generations before g.
+func (u *Unit) promise(ctx context.Context, c *config.Cluster, g Generation) (Answer, error) {
+	return u.apply(ctx, c, func(isReady bool) error {
+		if !isReady && u.redis.progress.HasJoined {
+			return errNotReady
+		} else if err := u.store(u.record.Promise(g)); err != nil {
+			return err
+		} else if !u.redis.progress.HasJoined {
+			return nil
+		}
+		return u.fence(ctx, c, g.Primary)
+	})
+}
+
+// join lets a member replicate from the primary of g. floor is an offset that the primary had after processID had started.
+func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, processID string, floor int64) (Answer, error) {
+	return u.apply(ctx, c, func(isReady bool) error {
+		p := &u.redis
+		if !isReady {
+			return errNotReady
+		} else if p.id != processID {
+			return errRestarted
+		} else if err := u.store(u.record.Join(g)); err != nil {
+			return err
+		}
+		closeErr := u.close(ctx, c)
+		p.progress, p.isChosen = Progress{HasJoined: true, Floor: floor}, false
+		if closeErr != nil {
+			return closeErr
+		}
+		user := config.FencedUser
+		if slices.Contains(g.Members, c.Host) {
+			user = userOf(u.activation, g)
+		}
+		info, err := logInAs(ctx, c, user, g.Primary)
+		if err == nil {
+			p.progress.IsAttached = true
+			p.progress.Observe(info)
+			slog.Info("quorum: this unit has joined a generation", "generation", g.Number, "primary", g.Primary)
+		}
+		return err
+	})
+}
+
+// open begins a generation with the local Redis as its primary, unless that has changed since it gave its vote.
+func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted Answer) (Answer, error) {
+	return u.apply(ctx, c, func(isReady bool) error {
+		p := &u.redis
+		switch {
+		case !isReady || p.id != voted.Process:
+			return errRestarted
+		case !p.info.IsMaster() || u.record.Joined.Number != voted.Vote.Record.Joined.Number:
+			return errors.New("this Redis is no longer the primary")
+		case !p.isLogged:
+			return errors.New("its append-only file is not complete")
+		}
+		if err := u.fence(ctx, c, c.Host); err != nil {
+			return err
+		}
+		if err := u.store(u.record.Join(g)); err != nil {
+			return err
+		}
+		// Even without a reply the user may exist.
+		p.progress, p.isOpen = Progress{HasJoined: true, Offset: p.info.Stream.Offset}, true
+		u.publish()
+		return grantUser(ctx, node.LocalRedis(c), userOf(u.activation, g))
+	})
+}
+
+// refreshUser gives the user of an open generation the present passwords.
+func (u *Unit) refreshUser(ctx context.Context, c *config.Cluster) (Answer, error) {
+	return u.apply(ctx, c, func(bool) error {
+		if !u.redis.isOpen {
+			return nil
+		}
+		return grantUser(ctx, node.LocalRedis(c), userOf(u.activation, u.record.Joined))
+	})
+}
+
+// replicateUnchecked lets a unit without a record log in as without the option: the first generation has not begun.
+func (u *Unit) replicateUnchecked(ctx context.Context, c *config.Cluster) error {
+	_, err := u.apply(ctx, c, func(isReady bool) error {
+		if !isReady || !u.record.isBlank() {
+			return nil
+		}
+		_, err := logInAs(ctx, c, config.ReplicationUser, c.Host)
+		return err
+	})
+	return err
+}
+
+// volunteer makes this replica one that Sentinel will promote. Sentinel skips a replica whose link has been down for ten times
+// down-after, and Redis forgets that time when it takes the role master.
+func (u *Unit) volunteer(ctx context.Context, c *config.Cluster, primary string) (Answer, error) {
+	return u.apply(ctx, c, func(isReady bool) error {
+		if !isReady {
+			return errNotReady
+		} else if err := u.close(ctx, c); err != nil {
+			return err
+		}
+		replies, err := node.LocalRedis(c).Ask(ctx,
+			node.Command{"REPLICAOF", "NO", "ONE"},
+			node.Command{"INFO", string(node.Replication)},
+			node.Command{"REPLICAOF", primary, c.RedisPort},
+			node.ConfigSet(config.PrioritySetting, config.Eligible),
+		)
+		if err != nil {
+			return err
+		}
+		text, _ := replies[1].(string)
+		info := topology.ParseInfo(text)
+		u.redis.progress.Observe(info)
+		u.redis.info.Stream = info.Stream
+		return nil
+	})
+}
+
+// force makes the data of this unit count as complete, as if it had been the only member of a later generation.
+func (u *Unit) force(ctx context.Context, c *config.Cluster, number int, primary string) (Answer, error) {
+	return u.apply(ctx, c, func(isReady bool) error {
+		if !isReady || !u.redis.isLoaded || !u.redis.isLogged {
+			return errors.New("its Redis has not loaded its data, or its append-only file is not complete")
+		} else if err := u.fence(ctx, c, primary); err != nil {
+			return err
+		} else if err := u.store(u.record.Join(Generation{number, c.Host, []string{c.Host}})); err != nil {
+			return err
+		}
+		u.redis.progress = Progress{}
+		slog.Warn("quorum: an operator has chosen this unit as the primary, without evidence", "generation", number)
+		return nil
+	})
+}

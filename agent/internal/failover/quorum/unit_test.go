@@ -1,0 +1,54 @@
+package quorum
+
+import (
+	"net"
+	"testing"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/files"
+)
+
+func TestAPromiseAfterAnExitDoesNotBringBackARemovedRecord(t *testing.T) {
+	members := []string{"a", "b", "c"}
+	for _, wasRemoved := range []bool{false, true} {
+		u := &Unit{host: "a", record: Record{Joined: Generation{1, "a", members}}, isUnstored: wasRemoved}
+		u.NoteExit()
+		if _, err := u.record.Promise(Generation{2, "b", members}); (err != nil) != wasRemoved {
+			t.Errorf("removed: %v; the promise returned %v", wasRemoved, err)
+		}
+	}
+}
+
+func TestALookConnectsAsSoonAsRedisListens(t *testing.T) {
+	// A port that is free, at an address that nothing else uses.
+	const host = "127.255.0.1"
+	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(host)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := port.Addr().(*net.TCPAddr)
+	files.Release(port)
+	c := &config.Cluster{Local: host, RedisPort: address.Port, TLS: config.TLSOff, Limits: config.Limits{Answer: time.Minute}}
+	u := &Unit{redis: process{id: "starting"}}
+	for range 3 {
+		if err := u.look(t.Context(), c); !node.IsRefused(err) {
+			t.Fatalf("before it listens: %v", err)
+		}
+		time.Sleep(lookInterval)
+	}
+
+	if port, err = net.ListenTCP("tcp", address); err != nil {
+		t.Fatal(err)
+	}
+	defer files.Release(port)
+	go func() {
+		for connection, err := port.Accept(); err == nil; connection, err = port.Accept() {
+			files.Release(connection)
+		}
+	}()
+	if err := u.look(t.Context(), c); node.IsRefused(err) {
+		t.Errorf("once it listens: %v", err)
+	}
+}

@@ -1,0 +1,183 @@
+package quorum
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
+)
+
+// Finding is what a primary has learnt from the other units.
+type Finding struct {
+	IsWaiting  bool     `json:"isWaiting"`            // it lacks the evidence, and refuses writes
+	Silent     []string `json:"silent,omitempty"`     // units that give no final answer yet
+	Successor  string   `json:"successor,omitempty"`  // the unit that has the evidence instead
+	Unadmitted []string `json:"unadmitted,omitempty"` // units without a record, which cannot replicate yet
+}
+
+func (f *Finding) needsAttention() bool { return f != nil && (f.IsWaiting || len(f.Unadmitted) > 0) }
+
+func shortNames(hosts []string) (names []string) {
+	for _, host := range hosts {
+		names = append(names, config.ShortName(host))
+	}
+	return names
+}
+
+// wait is for a primary without the evidence. If another unit has that, Sentinel is asked to promote it.
+func (k *keeper) wait(ctx context.Context, all answers) error {
+	successor, exists := all.votes().Successor(k.existing())
+	k.report(&Finding{IsWaiting: true, Silent: all.ready().votes().silent(k.existing()), Successor: successor})
+	c := k.cluster
+	if err := k.keepBacklog(ctx); err != nil || !exists {
+		return err
+	}
+	sentinels := node.AskSentinels(ctx, c, c.Peers)
+	// The failover to this unit ends only at its timeout, since no replica can attach.
+	if !topology.IsUndisputed(c, sentinels) || slices.ContainsFunc(sentinels, topology.Sentinel.IsFailingOver) {
+		return nil
+	}
+	return yield(ctx, c, successor, sentinels)
+}
+
+const backlogTTLSetting = "repl-backlog-ttl"
+
+// keepBacklog disables repl-backlog-ttl. After that long without replicas, Redis would change its replication ID, and its position
+// would no longer be known.
+func (k *keeper) keepBacklog(ctx context.Context) error {
+	local := node.LocalRedis(k.cluster)
+	ttl, err := local.Setting(ctx, backlogTTLSetting)
+	if err != nil || ttl == 0 {
+		return err
+	}
+	k.backlogTTL = ttl
+	return local.Set(ctx, backlogTTLSetting, 0)
+}
+
+// restoreBacklogTTL undoes keepBacklog once this unit no longer waits.
+func (k *keeper) restoreBacklogTTL(ctx context.Context) error {
+	if k.backlogTTL == 0 || k.unit.IsWaiting() {
+		return nil
+	}
+	err := node.LocalRedis(k.cluster).Set(ctx, backlogTTLSetting, k.backlogTTL)
+	if err == nil {
+		k.backlogTTL = 0
+	}
+	return err
+}
+
+// yield has Sentinel promote the successor. The handover lock keeps the agents of the replicas from changing their priorities.
+func yield(ctx context.Context, c *config.Cluster, successor string, sentinels []topology.Sentinel) error {
+	own := node.LocalRedis(c)
+	release, err := own.LockHandover(ctx, config.WithdrawalName)
+	if err != nil {
+		return err
+	}
+	defer release()
+	if _, err := ask(ctx, c, successor, verbVolunteer, request{Generation: Generation{Primary: c.Host}}); err != nil {
+		return err
+	}
+	poll.Each(config.Without(c.PeersAndLeaving(), c.Host, successor), func(host string) {
+		// One that does not reply is not promoted either. If it is after all, it yields in turn.
+		_ = node.RedisAt(c, host).SetPriority(ctx, config.NotEligible)
+	})
+	executor := node.SentinelAt(c, topology.WithLatestEpoch(sentinels).Host)
+	// Sentinel must have read the INFO of the successor since it has volunteered.
+	err = poll.Retry(config.SentinelWait, poll.Short, func() error {
+		state, err := executor.State(ctx)
+		if err != nil {
+			return err
+		} else if !state.IsSteady(c.Host) || !topology.PromotesOnly(c, state, successor) {
+			return fmt.Errorf("the %s does not report %s as the only eligible replica", executor, config.ShortName(successor))
+		}
+		return executor.FailOver(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	slog.Info("quorum: a Sentinel was asked to promote another unit in place of this one", "successor", successor)
+	if !poll.Until(topology.FailoverRetry, poll.Short, func() bool { return own.IsReplica(ctx) }) {
+		return errors.New("Sentinel has not promoted the successor")
+	}
+	return nil
+}
+
+// Report is the state of the rule, for the charm.
+type Report struct {
+	Finding
+	HasRecord bool     `json:"hasRecord"`         // false: the first generation has not begun, or the volume is new
+	Members   []string `json:"members,omitempty"` // empty: the primary is in no generation of its own
+}
+
+// Show returns what the agent of the primary reports.
+func Show(ctx context.Context, c *config.Cluster, primary string) (report Report, err error) {
+	answer, err := ask(ctx, c, primary, verbVote, request{})
+	report.HasRecord = !answer.Vote.Record.isBlank()
+	if answer.Finding != nil {
+		report.Finding = *answer.Finding
+	}
+	if answer.IsOpen {
+		report.Members = answer.Vote.Record.Joined.Members
+	}
+	return report, err
+}
+
+// Serves returns whether a primary gives its data to replicas, or soon will. No reply counts as no.
+func Serves(ctx context.Context, c *config.Cluster, primary string) bool {
+	if c.FailoverQuorum == "" || usesReplicationUser(ctx, node.RedisAt(c, primary)) {
+		return true
+	}
+	answer, err := ask(ctx, c, primary, verbVote, request{})
+	return err == nil && answer.IsOpen
+}
+
+// A forced generation is this far ahead, so that it is also later than any that only the silent units know.
+const forcedLead = 1 << 20
+
+// The failover to the waiting primary has to time out before Sentinel starts the next.
+const forceLimit = 60 * time.Second
+
+// Forced is the result of Force.
+type Forced struct {
+	Units      []string `json:"units,omitempty"` // those that may have confirmed writes which the chosen unit lacks
+	IsPromoted bool     `json:"isPromoted"`      // the chosen unit was seen as the primary of a new generation
+}
+
+// Force says what the promotion of a host in place of a waiting primary may lose. If isConfirmed, it also causes that promotion,
+// and waits for it.
+func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfirmed bool) (Forced, error) {
+	existing := c.PeersAndLeaving()
+	all := gather(nil, existing, &errlog.Log{}, func(each string) (Answer, error) { return ask(ctx, c, each, verbVote, request{}) }, nil)
+	isWaiting := func(each Answer) bool {
+		return each.Vote.Host == primary && each.Finding != nil && each.Finding.IsWaiting
+	}
+	chosen, hasAnswered := all.votes().of(host)
+	if !slices.ContainsFunc(all, isWaiting) {
+		return Forced{}, errors.New("the primary no longer waits")
+	} else if !hasAnswered {
+		return Forced{}, fmt.Errorf("%s does not answer", config.ShortName(host))
+	}
+	forced := Forced{Units: config.Without(all.votes().coveredBy(chosen).silent(existing), host)}
+	if !isConfirmed {
+		return forced, nil
+	}
+	g := Generation{Number: all.votes().latest() + forcedLead, Primary: primary}
+	_, err := ask(ctx, c, host, verbForce, request{Generation: g})
+	if node.IsReply(err) || node.IsRefused(err) {
+		return Forced{}, err
+	}
+	errlog.Warn(err, "quorum: the chosen unit has not replied, and may be promoted all the same")
+	forced.IsPromoted = poll.Until(forceLimit, poll.Short, func() bool {
+		answer, _ := ask(ctx, c, host, verbVote, request{}) // Without a reply it is not promoted.
+		return answer.IsOpen
+	})
+	return forced, nil
+}

@@ -1,0 +1,151 @@
+package standby
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/pod/image"
+	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/redis/replication"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// checkFit returns an error unless the local Redis can hold the data of a source.
+func checkFit(ctx context.Context, c *config.Cluster, source topology.Info) error {
+	own := node.LocalRedis(c)
+	info, err := own.Info(ctx, node.DefaultSections)
+	if err != nil {
+		return err
+	}
+	databases, err := own.Setting(ctx, "databases")
+	if err != nil {
+		return err
+	}
+	room, err := volume.Room()
+	if err != nil {
+		return err
+	}
+	return topology.CheckFit(source, topology.Capacity{
+		Server:      topology.ReleaseOf(info.Server),
+		MemoryBytes: cmp.Or(info.MaxMemory, int(image.MemoryLimit())),
+		VolumeBytes: int(room),
+		Databases:   databases,
+		Modules:     info.Modules,
+	})
+}
+
+// checkIsOther returns an error if a source is a unit of this application.
+func checkIsOther(ctx context.Context, c *config.Cluster, source topology.Info) error {
+	same := poll.Filter(c.PeersAndLeaving(), func(host string) bool {
+		info, err := node.RedisAt(c, host).Info(ctx, node.General)
+		return err == nil && info.RunID == source.RunID
+	})
+	if len(same) > 0 {
+		return errors.New("it is this application itself")
+	}
+	return nil
+}
+
+// refusedCopy says why the local Redis must not get a full sync. Another attempt would probably end the same way.
+type refusedCopy struct{ error }
+
+// checkReplication returns an error unless a Redis lets this application replicate, in a format that it reads. Only a copy shows
+// the format, and costs the source a fork. So a release that is not newer than this one is taken at its word.
+func checkReplication(ctx context.Context, c *config.Cluster, source remote, sender string) error {
+	upstream, end, err := greet(ctx, c, sender)
+	if err != nil {
+		return err
+	}
+	defer end()
+	if covers(c, source.info) {
+		return explainSync(upstream.CheckRight())
+	}
+	return explainSync(upstream.Sample(func(head []byte, err error) error { return checkCopy(c, source.info, head, err) }))
+}
+
+func covers(c *config.Cluster, source topology.Info) bool {
+	own, err := rdb.Server(c.Server).Version()
+	return err == nil && topology.ReleaseOf(own).Covers(topology.ReleaseOf(source.Server))
+}
+
+// checkCopy is a replication.CopyCheck for the format.
+func checkCopy(c *config.Cluster, source topology.Info, head []byte, err error) error {
+	if errors.Is(err, io.EOF) && !covers(c, source) {
+		// Valkey writes the format of an older replica, and gives up at a value that this format lacks.
+		return fmt.Errorf("it aborted the full sync, perhaps because its data needs a newer RDB format: %s", useImageOf(source))
+	} else if err != nil {
+		return err
+	}
+	if err := rdb.Server(c.Server).CheckReads(rdb.OriginIn(head)); err != nil {
+		return refusedCopy{fmt.Errorf("%w: %s", err, useImageOf(source))}
+	}
+	return nil
+}
+
+func useImageOf(source topology.Info) string {
+	return fmt.Sprintf("use the image %s or a later one", topology.ReleaseOf(source.Server).Image(false))
+}
+
+// checkStreamDatabase returns an error if the commands after a full sync are for a database that the local Redis lacks. It would
+// apply them to database 0 without an error. Only a primary begins its stream with SELECT.
+func checkStreamDatabase(sender topology.Info, head []byte, databases int) error {
+	if database := rdb.StreamDatabaseIn(head); !sender.IsPrimary() && database >= databases {
+		return refusedCopy{fmt.Errorf("it writes to database %d: raise the option databases to %d", database, database+1)}
+	}
+	return nil
+}
+
+// warningAbout returns what may go wrong later with a source that can be replicated; empty: nothing is known.
+func warningAbout(source remote, own topology.Info) string {
+	var warnings []string
+	if theirs := topology.ReleaseOf(source.info.Server); !topology.ReleaseOf(own.Server).Covers(theirs) {
+		warnings = append(warnings, fmt.Sprintf("it runs %s, whose newer commands would fail on %s: use the image %s",
+			source.info.Server, own.Server, theirs.Image(false)))
+	}
+	if source.info.RunsThisCharm && !source.source.IsThisCharm() {
+		warnings = append(warnings, "a promotion cannot fence it: "+useFollowerCredentials)
+	}
+	return strings.Join(warnings, "; ")
+}
+
+// greet opens a connection as a replica. end closes it, and so does the end of ctx.
+func greet(ctx context.Context, c *config.Cluster, address string) (upstream *replication.Upstream, end func(), err error) {
+	connection, err := dial(ctx, c.Source, address)
+	if err != nil {
+		return nil, nil, explain(err)
+	}
+	stop := context.AfterFunc(ctx, func() { files.Release(connection) })
+	end = func() {
+		stop()
+		files.Release(connection)
+	}
+	upstream, err = replication.Greet(connection, c.Source.User, c.Source.Password, rdb.Server(c.Server).ValkeyVersion())
+	if err != nil {
+		end()
+		return nil, nil, explainSync(err)
+	}
+	return upstream, end, nil
+}
+
+var isBusy = regexp.MustCompile(`\b(NOMASTERLINK|LOADING|BUSY)\b`)
+
+// explainSync says what a refusal of REPLCONF or PSYNC means for the operator.
+func explainSync(err error) error {
+	if replication.IsRefusal(err) && isBusy.MatchString(err.Error()) {
+		return passingError{err}
+	} else if replication.IsRefusal(err) {
+		return fmt.Errorf("it does not let this application replicate (%w): "+
+			"give its user +psync +replconf, or migrate an RDB file with the restore action", err)
+	}
+	return err
+}

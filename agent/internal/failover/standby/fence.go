@@ -1,0 +1,225 @@
+package standby
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// Hold says how the writes of a source were stopped.
+type Hold string
+
+const (
+	NotHeld Hold = "none"
+	Yielded Hold = "yielded" // a source of this charm has begun a term in which it is read-only
+	Guarded Hold = "guarded" // by min-replicas-to-write
+	Paused  Hold = "paused"  // by CLIENT PAUSE
+
+	// These two do not keep every client from writing. None was seen to write.
+	PartlyGuarded Hold = "partly-guarded" // by a min-replicas-to-write that does not apply to scripts
+	Quiet         Hold = "quiet"          // not at all
+)
+
+const (
+	yieldLimit = 10 * time.Second
+	// A pause ends soon unless the promotion takes place: that may be cut off, or its user may not run CLIENT UNPAUSE.
+	firstPauseTime, pauseTime = 30 * time.Second, 24 * time.Hour
+	// The default of min-replicas-max-lag, in seconds. With 0, min-replicas-to-write has no effect.
+	defaultMaxLag = 10
+)
+
+// fence stops the writes of one server.
+type fence struct {
+	hold Hold
+	// verify returns an error unless the server is seen to have taken no write since it was fenced.
+	verify func() error
+	// lift lets the server accept writes again, or says that it may not.
+	lift func() error
+	// prolong makes a fence last that would end by itself; nil for any other.
+	prolong func() error
+}
+
+// noFence returns a fence that needs no verification and no lifting yet.
+func noFence(hold Hold) fence { return fence{hold: hold, verify: nothingToDo, lift: nothingToDo} }
+
+func nothingToDo() error { return nil }
+
+// raiseFence stops the writes of the source's primary, in the best way that works for this server and that its user may use. After
+// an error, the fence is still to be lifted.
+func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, error) {
+	if source.source.IsThisCharm() {
+		return yield(ctx, source)
+	}
+	if source.info.RunsThisCharm {
+		// Its agent would lift any other fence within a second.
+		return awaitQuiet(ctx, c, source, noFence(Quiet), useFollowerCredentials)
+	}
+	remedy := "give its user +config|get +config|set"
+	guardsScripts := topology.ReleaseOf(source.info.Server).GuardsScripts()
+	if guardsScripts {
+		if raised, err := guard(ctx, source); !node.IsReply(err) {
+			return raised, err
+		}
+	}
+	// A pause also blocks Sentinels, which then fail over.
+	if !mayHaveSentinels(ctx, source) {
+		if raised, err := pause(ctx, c, source); !node.IsReply(err) {
+			return raised, err
+		}
+		remedy += " or +client|pause"
+	}
+	if !guardsScripts {
+		if raised, err := guard(ctx, source); err == nil {
+			raised.hold = PartlyGuarded
+			return awaitQuiet(ctx, c, source, raised, "upgrade it to 6.2.7 or later, which can refuse the writes of scripts")
+		} else if !node.IsReply(err) {
+			return raised, err
+		}
+	}
+	return awaitQuiet(ctx, c, source, noFence(Quiet), remedy)
+}
+
+const useFollowerCredentials = "put the results of its action get-follower-credentials into the secret, since it runs this charm"
+
+// yield subscribes to a channel of a source of this charm, whose agent answers there once no failover can make it writable again.
+func yield(ctx context.Context, source remote) (fence, error) {
+	raised := noFence(Yielded)
+	// It cannot know that this application has not been promoted, so only its operator lifts the fence.
+	raised.lift = func() error { return errors.New("the source may be read-only now; see its status") }
+	client := connect(source.source, source.address, source.source.User, source.source.Password)
+	defer files.Release(client)
+	subscription := client.Subscribe(ctx, config.YieldChannel)
+	defer files.Release(subscription)
+	// The first reply confirms the subscription.
+	for range 2 {
+		if _, err := subscription.ReceiveTimeout(ctx, yieldLimit); err != nil {
+			return raised, fmt.Errorf("it has not confirmed that all its units are read-only; see its status: %w", errlog.RootCause(err))
+		}
+	}
+	return raised, nil
+}
+
+// guard sets min-replicas-to-write out of reach. An error reply means that nothing has changed.
+func guard(ctx context.Context, source remote) (fence, error) {
+	raised := noFence(Guarded)
+	before, err := source.guardSettings(ctx)
+	if err != nil {
+		return raised, err
+	}
+	raisedValue := strconv.Itoa(config.StartGuard)
+	// One setting in each command, as Redis 6 needs it.
+	reset := []node.Command{node.ConfigSet(config.GuardSetting, before[config.GuardSetting])}
+	isOff := before[config.MaxLagSetting] == "0"
+	if isOff {
+		reset = append(reset, node.ConfigSet(config.MaxLagSetting, 0))
+	}
+	raised.lift = func() error { return source.undo(ctx, reset...) }
+	if before[config.GuardSetting] == raisedValue {
+		raised.lift = func() error {
+			return fmt.Errorf("the source stays fenced by an earlier promotion; to use it, set its %s back", config.GuardSetting)
+		}
+	}
+	raised.verify = func() error { return source.checkGuard(ctx) }
+	if err := source.client.Do(ctx, node.ConfigSet(config.GuardSetting, raisedValue)...).Err(); err != nil || !isOff {
+		return raised, err
+	}
+	return raised, afterChange(source.client.Do(ctx, node.ConfigSet(config.MaxLagSetting, defaultMaxLag)...).Err())
+}
+
+func (r remote) guardSettings(ctx context.Context) (map[string]string, error) {
+	reply, err := r.client.Do(ctx, "CONFIG", "GET", "min-replicas-*").Result()
+	return topology.ParsePairs(reply), err
+}
+
+// checkGuard returns an error unless a server has the settings that guard gives it.
+func (r remote) checkGuard(ctx context.Context) error {
+	now, err := r.guardSettings(ctx)
+	if err == nil && (now[config.GuardSetting] != strconv.Itoa(config.StartGuard) || now[config.MaxLagSetting] == "0") {
+		err = fmt.Errorf("its %s is %q, not %d: stop whatever manages that setting", config.GuardSetting, now[config.GuardSetting], config.StartGuard)
+	}
+	return err
+}
+
+// pause blocks every command that could write. An error reply means that nothing has changed.
+func pause(ctx context.Context, c *config.Cluster, source remote) (raised fence, err error) {
+	pauseFor := func(length time.Duration) error {
+		return source.client.Do(ctx, "CLIENT", "PAUSE", length.Milliseconds(), "WRITE").Err()
+	}
+	raised = noFence(Paused)
+	raised.lift = func() error { return source.undo(ctx, node.Command{"CLIENT", "UNPAUSE"}) }
+	if err := pauseFor(firstPauseTime); err != nil {
+		return raised, err
+	}
+	// Redis does not tell whether it is paused.
+	raised.verify, err = noWritesFromNow(ctx, c, source, "find out what cancels its CLIENT PAUSE")
+	raised.prolong = func() error {
+		if err := cmp.Or(pauseFor(pauseTime), raised.verify()); err != nil {
+			return fmt.Errorf("the source cannot be fenced: %w", err)
+		}
+		return nil
+	}
+	return raised, afterChange(err)
+}
+
+// afterChange keeps an error reply from passing for a refusal that has left the source as it was.
+func afterChange(err error) error {
+	if node.IsReply(err) {
+		return errors.New(err.Error())
+	}
+	return err
+}
+
+// mayHaveSentinels is false only if the source shows that no Sentinel is connected. Each subscribes to one channel.
+func mayHaveSentinels(ctx context.Context, source remote) bool {
+	if len(source.source.Sentinels) > 0 {
+		return true
+	} else if source.info.Channels == 0 {
+		return false
+	}
+	subscribers, err := source.client.PubSubNumSub(ctx, config.HelloChannel).Result()
+	return err != nil || subscribers[config.HelloChannel] > 0
+}
+
+// awaitQuiet adds to a fence that lets writes through: the source must get none for a while, and until each later verification.
+func awaitQuiet(ctx context.Context, c *config.Cluster, source remote, leaky fence, remedy string) (fence, error) {
+	noWrites, err := noWritesFromNow(ctx, c, source, "stop its writers, or "+remedy)
+	if err != nil {
+		return leaky, err
+	}
+	raised := leaky
+	raised.verify = func() error { return cmp.Or(noWrites(), leaky.verify()) }
+	poll.Until(c.Limits.Quiet, poll.Long, func() bool {
+		err = raised.verify()
+		return err != nil
+	})
+	return raised, err
+}
+
+// noWritesFromNow returns a check that fails if the source has taken a write.
+func noWritesFromNow(ctx context.Context, c *config.Cluster, source remote, remedy string) (func() error, error) {
+	writes, err := writeCommands(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	last, err := source.activity(ctx, writes)
+	return func() error {
+		now, err := source.activity(ctx, writes)
+		if err != nil {
+			return err
+		} else if now.HasWritesSince(last) {
+			return errors.New("it still receives writes: " + remedy)
+		}
+		last = now
+		return nil
+	}, err
+}

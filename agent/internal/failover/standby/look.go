@@ -1,0 +1,182 @@
+package standby
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"regexp"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/files"
+)
+
+// look returns a new report.
+func (f *Follower) look(ctx context.Context, c *config.Cluster) Report {
+	before := f.lastReport()
+	report := Report{ID: c.Source.ID, Term: c.Source.Term, Link: LinkDown, IsAlone: before.IsAlone}
+	if before.Term == report.Term {
+		report.Memory, report.Warning = before.Memory, before.Warning
+	}
+	var err error
+	switch {
+	case c.Source.IsFormer:
+		f.dropLinkIf(func(*link) bool { return true })
+		report.Warning = ""
+		report.AcceptsWrites, err = f.former.acceptsWrites(ctx, c)
+	case c.Source.Term == 0:
+		err = f.check(ctx, c, &report)
+	default:
+		f.former = writeWatch{}
+		err = cmp.Or(f.listen(ctx, c), f.measure(ctx, c, &report))
+	}
+	if errors.As(err, new(*node.RequestError)) {
+		// A Redis of this application does not answer, which watch logs. So there is no verdict on the source.
+		report.ID = ""
+		return report
+	}
+	if err != nil {
+		report.Problem, report.MayPass, report.IsDiverged = withoutArguments(err), isPassing(err), errors.Is(err, topology.ErrDiverged)
+		err = errors.New(report.Problem)
+	}
+	if c.Source.IsFormer {
+		f.failures.Note(err, "source: it cannot be checked for writes")
+	} else {
+		f.failures.Note(err, "source: cannot replicate from it")
+	}
+	return report
+}
+
+// The reply to an unknown command repeats its arguments, which may be a password.
+var quotedArguments = regexp.MustCompile(", with args beginning with:( *['`].*['`])?")
+
+func withoutArguments(err error) string { return quotedArguments.ReplaceAllString(err.Error(), "") }
+
+// describe adds to a report what the source says of itself.
+func (r *Report) describe(source remote, own topology.Info) {
+	r.RunID, r.IsAlone, r.Warning = source.info.RunID, isAlone(source.info, r.IsAlone), warningAbout(source, own)
+}
+
+// check is look for a source before replication starts.
+func (f *Follower) check(ctx context.Context, c *config.Cluster, report *Report) error {
+	f.dropLinkIf(func(*link) bool { return true })
+	source, err := findSource(ctx, c.Source)
+	if err != nil {
+		return err
+	}
+	defer files.Release(source)
+	own, err := node.LocalRedis(c).Info(ctx, node.General)
+	if err != nil {
+		return err
+	}
+	report.describe(source, own)
+	if err := cmp.Or(checkIsOther(ctx, c, source.info), checkFit(ctx, c, source.info)); err != nil {
+		return err
+	}
+	if subject := c.Source.ID + source.info.Server; f.isSampled != subject {
+		sender, err := chooseSender(ctx, source, report.IsAlone)
+		if err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(ctx, sampleLimit)
+		defer cancel()
+		if f.sampleErr = checkReplication(ctx, c, source, sender); f.sampleErr == nil || errors.As(f.sampleErr, new(refusedCopy)) {
+			f.isSampled = subject
+		}
+	}
+	return f.sampleErr
+}
+
+// measure is look for a source during replication.
+func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Report) error {
+	asked := time.Now()
+	source, err := findSource(ctx, c.Source)
+	if err == nil {
+		defer files.Release(source)
+	}
+	f.dropLinkIf(func(l *link) bool { return l.isOutdated(c.Source, source.info, err, report.IsAlone) })
+	primary, isLocal, primaryErr := ownPrimary(ctx, c)
+	report.Link = linkOf(primary)
+	f.remember(c.Source.Term, primary, &report.Memory)
+	if err != nil {
+		return err
+	} else if primaryErr != nil || primary.Loading {
+		// That is no problem of the source, and watch logs it. What was refused stays so, until it can be compared again.
+		if report.RunID = source.info.RunID; f.HasDiverged(c.Source) {
+			return topology.ErrDiverged
+		}
+		return nil
+	}
+	report.describe(source, primary)
+	if report.Link == LinkUp && primary.Stream.History == source.info.Stream.History && report.Failure == "" {
+		report.LagBytes = max(0, source.info.Offset-primary.Offset)
+		if inSync, isReached := f.lag.note(sample{source.info.Offset, asked}, primary.Offset); isReached {
+			report.InSync = inSync.Unix()
+		}
+		return nil
+	}
+	f.lag = lagMeter{}
+	if report.Link != LinkDown {
+		return nil
+	}
+	err = f.admit(ctx, c, source.info, primary)
+	switch {
+	case !primary.FollowsSource:
+		return err
+	case !isLocal && errors.Is(err, topology.ErrDiverged):
+		// The agent of the primary knows where the last write was. If it agrees, the primary takes the role master.
+		return nil
+	}
+	return cmp.Or(err, f.lastLinkErr())
+}
+
+// remember keeps what the primary will forget when it restarts. A primary that did not reply is a zero value.
+func (f *Follower) remember(term config.Term, primary topology.Info, memory *Memory) {
+	f.withLineage(term, func(lineage *topology.Lineage) {
+		lineage.Observe(primary, f.tail.Span())
+		memory.Known.History, memory.Known.Seen = lineage.History, lineage.Seen
+	})
+	f.lock.Lock()
+	defer f.lock.Unlock()
+	if primary.FailedCommands > 0 {
+		// A replica applies the same stream, so its log has the same failure.
+		memory.Failure = cmp.Or(f.failedCommand, memory.Failure, "see the log of Redis on the primary")
+	} else if linkOf(primary) == LinkUp && memory.Failure != "" {
+		// A primary with a failed command takes the role master, so this link began with a full sync.
+		memory.Failure, f.failedCommand = "", ""
+	}
+}
+
+// admit returns an error unless the data of a source may replace that of the primary.
+func (f *Follower) admit(ctx context.Context, c *config.Cluster, source, primary topology.Info) (err error) {
+	f.withLineage(c.Source.Term, func(lineage *topology.Lineage) {
+		err = lineage.Admit(source, primary, f.tail.Span(), c.Source.Confirmed)
+	})
+	if err != nil || source.Stream.Continues(primary.Stream.History, primary.Stream.Offset) {
+		return err
+	}
+	return cmp.Or(checkIsOther(ctx, c, source), checkFit(ctx, c, source))
+}
+
+// ownPrimary returns what the primary of this application says: the local Redis, or the one from which that replicates. It fails
+// during a handover, and while the link and the counters of the primary are those of another term.
+func ownPrimary(ctx context.Context, c *config.Cluster) (_ topology.Info, isLocal bool, _ error) {
+	primary := node.LocalRedis(c)
+	own, err := primary.Info(ctx, node.Replication)
+	if err != nil {
+		return topology.Info{}, false, err
+	} else if !own.IsPrimary() {
+		primary = node.RedisAt(c, own.PrimaryHost)
+	}
+	term, err := primary.Term(ctx)
+	if err != nil {
+		return topology.Info{}, false, err
+	}
+	info, err := primary.Info(ctx, node.DefaultSections)
+	if err == nil && (term != c.Source.Term || !info.IsPrimary()) {
+		return topology.Info{}, false, passing("the primary or its term is changing")
+	}
+	return info, own.IsPrimary(), err
+}

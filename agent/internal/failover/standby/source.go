@@ -1,0 +1,261 @@
+// Package standby keeps a read-only copy of another Redis, the source, and ends that by a promotion.
+// docs/explanation/following.md has the design.
+package standby
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/redis/go-redis/v9"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// errSilent marks the failure to reach a source.
+var errSilent = errors.New("it does not answer")
+
+// passingError is a problem that may end without the operator, as in a failover of the source.
+type passingError struct{ error }
+
+func (e passingError) Unwrap() error { return e.error }
+
+func passing(format string, values ...any) error { return passingError{fmt.Errorf(format, values...)} }
+
+func isPassing(err error) bool { return errors.As(err, new(passingError)) }
+
+// remote is a connection to one Redis of the source. Whoever gets one closes it.
+type remote struct {
+	source  *config.Source
+	address string
+	client  *redis.Client
+	info    topology.Info // as of the first request
+}
+
+func (r remote) Close() error { return r.client.Close() }
+
+// An address may be that of a Service in front of all servers of the source. It is tried so often for a certain one, and is taken
+// for that of a single server when only that one has answered the first tries.
+const mostTries, triesOfOneServer = 40, 6
+
+// findSource returns the primary that the Sentinels of the secret name, or that its address reaches. If the address reaches no
+// primary, it returns a replica that is in sync.
+func findSource(ctx context.Context, source *config.Source) (remote, error) {
+	if source.Address == "" {
+		return findBySentinels(ctx, source)
+	}
+	var replica remote
+	seen := map[string]bool{}
+	for try := 1; ; try++ {
+		found, err := askRemote(ctx, source, source.Address)
+		answers := err == nil
+		if answers {
+			seen[found.info.RunID] = true
+			if err = checkServes(source, found.info); err != nil {
+				files.Release(found)
+			} else {
+				if replica.client != nil {
+					files.Release(replica)
+				}
+				if found.info.IsPrimary() {
+					return found, nil
+				}
+				replica = found
+			}
+		}
+		if answers && try < mostTries && (try < triesOfOneServer || len(seen) > 1) {
+			continue
+		} else if replica.client != nil {
+			return replica, nil
+		}
+		return remote{}, err
+	}
+}
+
+func findBySentinels(ctx context.Context, source *config.Source) (remote, error) {
+	address, _, err := askSentinels(ctx, source)
+	if err != nil {
+		return remote{}, err
+	}
+	found, err := askRemote(ctx, source, address)
+	if err != nil {
+		return remote{}, err
+	}
+	if err = checkServes(source, found.info); err == nil && !found.info.IsPrimary() {
+		err = passing("its Sentinels name %s, which is a replica", address)
+	}
+	if err != nil {
+		files.Release(found)
+		return remote{}, err
+	}
+	return found, nil
+}
+
+func askRemote(ctx context.Context, source *config.Source, address string) (found remote, err error) {
+	found = remote{source: source, address: address, client: connect(source, address, source.User, source.Password)}
+	if found.info, err = found.askAgain(ctx); err != nil {
+		files.Release(found)
+		return remote{}, err
+	}
+	return found, nil
+}
+
+// askAgain returns what the same server says now.
+func (r remote) askAgain(ctx context.Context) (topology.Info, error) {
+	text, err := r.client.Info(ctx).Result()
+	if err != nil {
+		return topology.Info{}, explain(err)
+	}
+	return topology.ParseInfo(text), nil
+}
+
+// undo sends the commands that lift a fence, to the server that has it and to no other.
+func (r remote) undo(ctx context.Context, commands ...node.Command) error {
+	for _, command := range commands {
+		err := r.client.Do(ctx, command...).Err()
+		for try := 0; err != nil && !node.IsReply(err) && try < mostTries; try++ {
+			again, askErr := askRemote(ctx, r.source, r.address)
+			if askErr != nil {
+				break
+			}
+			if again.info.RunID == r.info.RunID {
+				err = again.client.Do(ctx, command...).Err()
+			}
+			files.Release(again)
+		}
+		if err != nil {
+			return fmt.Errorf("the source may still be fenced; send its primary %s: %w", command, errlog.RootCause(err))
+		}
+	}
+	return nil
+}
+
+var errIsStandby = errors.New("it is itself a standby of another Redis")
+
+// checkServes returns an error unless a server can send the data of the source.
+func checkServes(source *config.Source, info topology.Info) error {
+	switch {
+	case info.Role == "":
+		return errors.New("it is not a Redis; a Sentinel belongs under the key sentinels")
+	case info.IsCluster:
+		return errors.New("it is a node of Redis Cluster, which has only a part of the keys")
+	case info.Loading:
+		return passing("it is loading its data")
+	case info.ShutsDown && source.IsThisCharm():
+		// It would wait for a relay that acknowledges nothing, and a silent source ends the link.
+		return passing("%w: it is shutting down", errSilent)
+	case info.FollowsSource:
+		return errIsStandby
+	case info.Progress() != topology.HasData:
+		return passing("it is a replica that is not in sync")
+	}
+	return nil
+}
+
+// explain says what a failed request means for the operator.
+func explain(err error) error {
+	switch {
+	case node.IsReplyOf(err, "NOPERM"):
+		return fmt.Errorf("its user needs the ACL rules +psync +replconf +ping +info: %w", err)
+	case redis.IsAuthError(err) || node.IsReplyOf(err, "AUTH") || node.IsReplyOf(err, "invalid password"):
+		return fmt.Errorf("authentication failed; check the user and the password: %w", err)
+	case node.IsReply(err):
+		return fmt.Errorf("it returned an error: %w", err)
+	case errors.As(err, new(handshakeError)):
+		return err
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+		return passing("%w, and closes the connection: it may need TLS or a client certificate", errSilent)
+	}
+	return passing("%w: %w", errSilent, errlog.RootCause(err))
+}
+
+// askSentinels returns the primary that the Sentinel with the latest epoch names, and whether any is about to replace its primary.
+func askSentinels(ctx context.Context, source *config.Source) (address string, isFailingOver bool, err error) {
+	type answer struct {
+		primary map[string]string
+		err     error
+	}
+	answers := poll.All(source.Sentinels, func(address string) answer {
+		client := connect(source, address, source.SentinelUser, source.SentinelPassword)
+		defer files.Release(client)
+		reply, err := client.Do(ctx, "SENTINEL", "MASTER", source.PrimaryName).Result()
+		return answer{topology.ParsePairs(reply), err}
+	})
+	latest, refusal := -1, answers[0].err
+	for _, each := range answers {
+		flags := strings.Split(each.primary["flags"], ",")
+		isFailingOver = isFailingOver || slices.Contains(flags, "o_down") || slices.Contains(flags, "failover_in_progress")
+		if epoch, err := strconv.Atoi(each.primary["config-epoch"]); err == nil && epoch > latest {
+			address, latest = net.JoinHostPort(each.primary["ip"], each.primary["port"]), epoch
+		} else if node.IsReply(each.err) {
+			refusal = each.err
+		}
+	}
+	if address != "" {
+		return address, isFailingOver, nil
+	}
+	err = fmt.Errorf("none of its Sentinels names the primary %s: %w", source.PrimaryName, errlog.RootCause(refusal))
+	if node.IsReply(refusal) {
+		// A wrong name or password needs the operator.
+		return "", false, err
+	}
+	return "", false, passingError{err}
+}
+
+// chooseSender returns the address from which to read the data of a source. wasAlone is Report.IsAlone.
+func chooseSender(ctx context.Context, primary remote, wasAlone bool) (string, error) {
+	if !wouldCountStandby(primary.source, primary.info, wasAlone) {
+		return primary.address, nil
+	}
+	addresses := slices.Clone(primary.source.Replicas)
+	for _, each := range primary.info.Replicas {
+		if each.Online && each.HasValidPort() {
+			addresses = append(addresses, net.JoinHostPort(each.Host, strconv.Itoa(each.Port)))
+		}
+	}
+	for _, address := range addresses {
+		// One that does not answer is like one that is not in sync: the next may do.
+		replica, err := askRemote(ctx, primary.source, address)
+		if err != nil {
+			continue
+		}
+		files.Release(replica)
+		if replica.info.IsReplica() && checkSends(primary, replica.info, wasAlone) == nil {
+			return address, nil
+		}
+	}
+	return "", passing("none of its replicas is reachable and in sync; from another cluster the secret needs the key replicas")
+}
+
+// checkSends returns an error unless a server may send the data of the source that was found.
+func checkSends(found remote, sender topology.Info, wasAlone bool) error {
+	if err := checkServes(found.source, sender); err != nil {
+		return err
+	} else if sender.Stream.History != found.info.Stream.History || wouldCountStandby(found.source, sender, wasAlone) {
+		return passing("it has changed just now")
+	}
+	return nil
+}
+
+// wouldCountStandby returns whether a server of this charm could accept writes only because a standby replicates from it: a
+// primary counts every replica for its write guard. A single unit has a guard only to be read-only, and no replica satisfies that.
+func wouldCountStandby(source *config.Source, server topology.Info, wasAlone bool) bool {
+	return source.IsThisCharm() && server.IsPrimary() && server.HasGuard && !isAlone(server, wasAlone)
+}
+
+// isAlone returns whether a primary has had no replica since it was last seen without a write guard.
+func isAlone(primary topology.Info, wasAlone bool) bool {
+	return !primary.HasReplicas() && (wasAlone || !primary.HasGuard)
+}

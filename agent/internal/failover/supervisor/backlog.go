@@ -1,0 +1,51 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/pod/image"
+	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/util/files"
+)
+
+// Redis counts the backlog against maxmemory, so it gets this fraction at most.
+const backlogsInMaxMemory = 8
+
+// backlogBytes returns the size of the backlog without maxmemory. It keeps writes for a replica that is disconnected or loading:
+// a sixteenth of the memory limit, or else of the data files, within bounds.
+func backlogBytes() int64 {
+	const mib = 1 << 20
+	least, most := int64(64*mib), int64(512*mib)
+	size := (volume.AOFSize() + files.Size(config.Snapshot)) / 16
+	if limit := image.MemoryLimit(); limit > 0 {
+		least, size = 8*mib, limit/16
+	}
+	return min(max(size, least), most)
+}
+
+// replicationBuffers returns two settings for the start. The output buffer limit sets how far a slow replica may lag before Redis
+// drops it, and does not count against maxmemory. Redis allocates this memory only as it fills.
+func replicationBuffers() []string {
+	size := backlogBytes()
+	return []string{
+		fmt.Sprintf("repl-backlog-size %d", size),
+		fmt.Sprintf("client-output-buffer-limit replica %d %d 120", 4*size, 2*size),
+	}
+}
+
+// fitBacklog resizes the backlog whenever maxmemory changes, whoever has set that.
+func (w *watch) fitBacklog(ctx context.Context, info topology.Info) {
+	if info.MaxMemory == w.backlogFits {
+		return
+	}
+	size := int(backlogBytes())
+	if info.MaxMemory > 0 {
+		size = min(size, max(1, info.MaxMemory/backlogsInMaxMemory))
+	}
+	if w.succeeded(w.own().Set(ctx, "repl-backlog-size", size), "watch: the replication backlog cannot be resized") {
+		w.backlogFits = info.MaxMemory
+	}
+}

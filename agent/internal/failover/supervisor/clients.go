@@ -1,0 +1,144 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// limitClients keeps connections of a Redis or Sentinel free for other nodes, the charm and probes. Neither server reserves any,
+// and if clients take them all while a primary restarts, the primary accepts no writes. So the server accepts more connections
+// than clients may have, and this loop closes the newest excess connections. It connects as soon as the server listens and keeps
+// that connection, because none may be free later.
+func limitClients(ctx context.Context, server *process, locate func(*config.Cluster) node.Server) {
+	var client *redis.Client
+	var failures errlog.Log
+	for server.isRunning() {
+		cluster, err := config.Load()
+		if client == nil && err == nil {
+			client = node.Connect(locate(cluster), cluster.Limits.Patient, "")
+		}
+		pause := poll.Short
+		if err == nil {
+			pause, err = closeNewest(ctx, client, cluster)
+		}
+		noteRefusal(&failures, err, "clients: their number cannot be limited")
+		if err != nil && client != nil {
+			files.Release(client)
+			client = nil
+		}
+		time.Sleep(pause)
+	}
+}
+
+// noteRefusal logs an error reply. A kept connection also fails whenever the server starts, stops or is demoted, which is no news.
+func noteRefusal(failures *errlog.Log, err error, message string) {
+	if err == nil || node.IsReply(err) {
+		failures.Note(err, message)
+	}
+}
+
+// closeNewest closes excess client connections and returns the delay until the next check.
+func closeNewest(ctx context.Context, client *redis.Client, cluster *config.Cluster) (time.Duration, error) {
+	const soon, usual = poll.Short, time.Second
+	text, err := client.Info(ctx, "clients").Result()
+	if err != nil {
+		return soon, fmt.Errorf("INFO clients: %w", err)
+	}
+	info := topology.ParseInfo(text)
+	if info.MaxClients == 0 {
+		return usual, nil // This server does not report maxclients.
+	}
+	// If maxclients is small (changed at runtime, or capped by the open-file limit), reserve half of it.
+	most := info.MaxClients - cluster.ClientsRoom
+	if most <= 0 {
+		most = info.MaxClients / 2
+	}
+	if info.Clients <= most+cluster.ClientsRoom/10 {
+		return usual, nil
+	}
+	list, err := client.ClientList(ctx).Result()
+	if err != nil {
+		return soon, fmt.Errorf("CLIENT LIST: %w", err)
+	}
+	clients := slices.DeleteFunc(topology.ParseClients(list), func(each topology.Client) bool {
+		// A connection that has sent nothing yet may be a replica.
+		return each.IsNew() || slices.Contains(cluster.OwnUsers, each.User)
+	})
+	slices.SortFunc(clients, func(a, b topology.Client) int { return a.ID - b.ID })
+	batch := client.Pipeline()
+	for _, each := range clients[min(most, len(clients)):] {
+		batch.Do(ctx, "CLIENT", "KILL", "ID", each.ID)
+	}
+	// A client may have disconnected already, which Redis reports as an error.
+	if _, err := batch.Exec(ctx); err != nil && !node.IsReply(err) {
+		return soon, fmt.Errorf("CLIENT KILL: %w", err)
+	}
+	return 2 * soon, nil
+}
+
+// Between two checks for refused writes: at rest, and after a check that found some.
+const writersCheckInterval, writersRecheckInterval = 250 * time.Millisecond, 50 * time.Millisecond
+
+// These commands may write, although Redis does not list them in the category "write".
+var indirectWrites = []string{"exec", "eval", "evalsha", "fcall"}
+
+// closeRefusedWriters closes the connections of clients that try to write to a replica, for as long as the server runs. Clients
+// that only read stay connected. An open connection stays with its pod, whatever a Service selects later, and many clients keep
+// their connection after an error reply. So one that reaches a former primary would get READONLY for good.
+func closeRefusedWriters(ctx context.Context, server *process, cluster *config.Cluster) {
+	client := node.Connect(node.LocalRedis(cluster).Server, cluster.Limits.Answer, "")
+	defer files.Release(client)
+	var failures errlog.Log
+	refused := 0 // the counter of READONLY errors at the last check
+	for server.isRunning() {
+		began, pause := time.Now(), writersCheckInterval
+		// watch logs a Redis that does not answer INFO. The next check tries again.
+		text, err := client.Info(ctx, "errorstats").Result()
+		if now := topology.ParseInfo(text).ReadOnlyErrors; err == nil && now != refused {
+			err = closeWriters(ctx, client, cluster)
+			noteRefusal(&failures, err, "clients: those that write to this replica cannot be disconnected")
+			if err == nil {
+				// Listing thousands of clients takes Redis a while, and must not keep it busy.
+				refused, pause = now, max(writersRecheckInterval, 5*time.Since(began))
+			}
+		}
+		time.Sleep(pause)
+	}
+}
+
+// closeWriters closes the connections whose last command was a write, if Redis is a replica.
+func closeWriters(ctx context.Context, client *redis.Client, cluster *config.Cluster) error {
+	batch := client.Pipeline()
+	replication := batch.Info(ctx, "replication")
+	writes := batch.CommandList(ctx, &redis.FilterBy{ACLCat: "write"})
+	list := batch.Do(ctx, "CLIENT", "LIST", "TYPE", "normal")
+	if _, err := batch.Exec(ctx); err != nil {
+		return fmt.Errorf("list the clients that write: %w", err)
+	}
+	// During a restore the primary is a replica for a while, and keeps its clients.
+	if info := topology.ParseInfo(replication.Val()); !info.IsReplica() || info.FollowsBackup(cluster) {
+		return nil
+	}
+	clients, _ := list.Val().(string)
+	for _, each := range topology.ParseClients(clients) {
+		isWrite := slices.Contains(writes.Val(), each.LastCommand) || slices.Contains(indirectWrites, each.LastCommand)
+		if isWrite && !slices.Contains(cluster.OwnUsers, each.User) {
+			batch.Do(ctx, "CLIENT", "KILL", "ID", each.ID)
+		}
+	}
+	if _, err := batch.Exec(ctx); err != nil {
+		return fmt.Errorf("CLIENT KILL: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,147 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/guard"
+	"pod-agent/internal/juju/notify"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// Sentinel calls these two as scripts, and their lines appear in its log. They never fail, because Sentinel would repeat the call
+// 30 s later, when the arguments may be out of date.
+
+// OnEvent is Sentinel's notification-script.
+func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
+	switch kind {
+	case "+elected-leader":
+		// This Sentinel leads the failover. The event text is: "master", name, host, port.
+		if about := strings.Fields(text); len(about) > 2 {
+			guardDuringFailover(ctx, c, about[2])
+		}
+	case "+sdown", "-sdown":
+		notify.Charm(notify.Soon)
+		errlog.Warn(guard.RelaxOwn(ctx, c), "write guard: it cannot be lowered")
+	case "+odown", "-odown":
+		notify.Charm(notify.Soon)
+	case "+try-failover":
+		errlog.Warn(recordLastReply(ctx, c), "failover: its start cannot be recorded")
+	case "+promoted-slave":
+		errlog.Warn(recordFailover(), "failover: its duration cannot be recorded")
+	case "+failover-end", "+reboot":
+		notify.Charm(notify.Now)
+	default:
+		if reason, isAbort := strings.CutPrefix(kind, "-failover-abort-"); isAbort {
+			files.Discard(failoverSinceFile)
+			notify.Charm(notify.Now)
+			slog.Warn("failover: aborted by this Sentinel", "reason", reason)
+		}
+	}
+}
+
+// guardDuringFailover makes the old primary refuse writes from its first reply until it is a replica or the failover is aborted.
+// Otherwise a primary that was only stalled would resume, and acknowledge writes that are then lost.
+func guardDuringFailover(ctx context.Context, c *config.Cluster, host string) {
+	primary := node.RedisAt(c, host)
+	before, err := primary.SwapGuard(ctx, config.FailoverGuard)
+	if err != nil {
+		slog.Info("failover: the old primary is unreachable, and gets no write guard", "error", err)
+		return
+	}
+	after := before
+	// A primary that has just restarted or hands over already refuses writes, and the agent that set that guard lifts it.
+	if before != config.StartGuard {
+		slog.Info("failover: the old primary answers, and refuses writes until the failover ends", "host", host)
+		after = c.MinReplicas
+		poll.Until(20*time.Second, poll.Short, func() bool {
+			if primary.IsReplica(ctx) {
+				return true
+			}
+			state, err := node.LocalSentinel(c).State(ctx)
+			return err == nil && state.IsSteady(host)
+		})
+	}
+	now, err := primary.Guard(ctx)
+	if err == nil && now == config.FailoverGuard {
+		err = primary.SetGuard(ctx, after)
+	}
+	errlog.Warn(err, "failover: the write guard of the old primary cannot be restored; its own agent will do that")
+	// The guard may have been below MinReplicas before the failover.
+	if primary.IsPrimary(ctx) && !primary.IsLocked(ctx) {
+		errlog.Warn(guard.Relax(ctx, c, host), "write guard: it cannot be lowered on the primary")
+	}
+}
+
+// A failover is timed from the old primary's last reply until the promotion. The leading Sentinel reports the two in separate
+// script calls, so this file keeps the start time until the failover has ended.
+const failoverSinceFile = config.LiveDir + "failover-since"
+
+func recordLastReply(ctx context.Context, c *config.Cluster) error {
+	state, err := node.LocalSentinel(c).State(ctx)
+	if err != nil {
+		return err
+	}
+	sinceMS := time.Now().UnixMilli() - int64(state.PongAgeMS)
+	return files.WriteAtomic(failoverSinceFile, strconv.FormatInt(sinceMS, 10))
+}
+
+func recordFailover() error {
+	nowMS := time.Now().UnixMilli()
+	// The calls run side by side, so on a slow disk the first may still be writing.
+	poll.Until(config.SentinelWait, poll.Short, func() bool { return files.Exists(failoverSinceFile) })
+	defer files.Discard(failoverSinceFile)
+	text, err := os.ReadFile(failoverSinceFile)
+	if err != nil {
+		return err
+	}
+	sinceMS, err := strconv.ParseInt(string(text), 10, 64)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", failoverSinceFile, err)
+	}
+	slog.Info("failover: a replica is promoted", "since_last_reply", time.Duration(nowMS-sinceMS)*time.Millisecond)
+	return files.WriteAtomic(config.FailoverReport, fmt.Sprintf("%d %d\n", nowMS/1000, nowMS-sinceMS))
+}
+
+// OnSwitch is Sentinel's client-reconfig-script, called when the primary has changed.
+func OnSwitch(ctx context.Context, c *config.Cluster, oldPrimary, primary string) {
+	if oldPrimary == primary {
+		return
+	}
+	if oldPrimary == c.Host && node.LocalSentinel(c).Advertises(ctx, primary) {
+		errlog.Warn(demoteOwn(ctx, c, primary), "failover: the local Redis is replaced, and cannot be demoted")
+	}
+	notify.Charm(notify.Now)
+	slog.Info("failover: the primary has changed", "from", oldPrimary, "to", primary)
+}
+
+// demoteOwn makes the local Redis a replica of its successor. With two primaries, one loses acknowledged writes, and a hook
+// would demote the old primary much later.
+func demoteOwn(ctx context.Context, c *config.Cluster, primary string) error {
+	patient := *c
+	patient.Limits.Answer *= 2
+	own := node.LocalRedis(&patient)
+	switch {
+	case own.IsReplica(ctx):
+		// A handover may have died just after the demotion.
+		return own.Resume(ctx)
+	case !own.IsPrimary(ctx):
+		return nil
+	case own.IsSuspended(ctx) && own.IsLocked(ctx):
+		// It acknowledges no write. The handover demotes it when clients are no longer sent here.
+		return nil
+	case c.IsUnit(primary):
+		return own.StepDown(ctx, primary)
+	}
+	// It stays eligible: the external Redis is about to be replaced, and this one has the most data.
+	return own.Demote(ctx, primary)
+}

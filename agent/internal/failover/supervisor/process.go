@@ -1,0 +1,140 @@
+package supervisor
+
+import (
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/rdb"
+)
+
+// process is a Redis or Sentinel child process.
+type process struct {
+	command *exec.Cmd
+	started time.Time
+	exited  chan struct{} // closed when the process exits
+	exit    error         // how it ended; valid once exited is closed
+	last    lastLines
+}
+
+// launch starts the server in its own process group, so that Pebble's stop signal reaches only the agent. readLog gets its
+// output too.
+func launch(cluster *config.Cluster, readLog func(output string), conf string, options ...string) (*process, error) {
+	child := &process{started: time.Now(), exited: make(chan struct{})}
+	child.last.read = readLog
+	child.command = exec.Command(cluster.Server, append([]string{conf}, options...)...)
+	child.command.Stdout = &child.last
+	child.command.Stderr = &child.last
+	child.command.WaitDelay = 50 * time.Millisecond
+	// Redis and Sentinel block on lookups. So for a name that is briefly missing from /etc/hosts, the resolver skips the search
+	// domains and times out quickly.
+	child.command.Env = append(os.Environ(), "LOCALDOMAIN=.", "RES_OPTIONS=ndots:1 timeout:1 attempts:1")
+	child.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	if err := child.command.Start(); err != nil {
+		return nil, fmt.Errorf("start %s: %w", cluster.Server, err)
+	}
+	go func() {
+		child.exit = child.command.Wait()
+		close(child.exited)
+	}()
+	return child, nil
+}
+
+func (p *process) isRunning() bool {
+	select {
+	case <-p.exited:
+		return false
+	default:
+		return true
+	}
+}
+
+// stop terminates the server and waits for its exit. It repeats SIGTERM, which Redis refuses while it writes its first
+// append-only file. On a full volume Redis would refuse forever, so it is killed in the end.
+func (p *process) stop() {
+	force := time.AfterFunc(config.DefaultLimits.Patient, func() {
+		p.kill()
+		slog.Warn("shutdown: the server did not exit when asked, and is killed")
+	})
+	defer force.Stop()
+	for p.isRunning() {
+		_ = p.command.Process.Signal(syscall.SIGTERM) // It fails only once the server has exited.
+		select {
+		case <-p.exited:
+		case <-time.After(500 * time.Millisecond):
+		}
+	}
+}
+
+func (p *process) kill() {
+	_ = p.command.Process.Kill() // It fails only once the server has exited.
+}
+
+// hasFailed returns whether a process that has exited did so with an error of its own, and was not killed.
+func (p *process) hasFailed() bool {
+	state := p.command.ProcessState
+	return state != nil && !state.Success() && state.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL
+}
+
+// exitStatus describes how the server has exited, such as "signal: killed".
+func (p *process) exitStatus() string {
+	if p.exit == nil {
+		return "exit status 0"
+	}
+	return p.exit.Error()
+}
+
+func (p *process) lines() []string {
+	p.last.lock.Lock()
+	defer p.last.lock.Unlock()
+	return strings.Split(string(p.last.text), "\n")
+}
+
+// lastLogLine returns the server's last line of output, without the PID and timestamp.
+func (p *process) lastLogLine() string {
+	lines := slices.DeleteFunc(p.lines(), func(line string) bool { return strings.TrimSpace(line) == "" })
+	if len(lines) == 0 {
+		return ""
+	}
+	return rdb.LogText(lines[len(lines)-1])
+}
+
+// lastLines forwards the server's output to stdout and keeps its tail.
+type lastLines struct {
+	lock sync.Mutex
+	text []byte
+	read func(output string) // may be nil
+	sink io.Writer           // if not nil, it alone gets the output
+}
+
+func (l *lastLines) divert(sink io.Writer) {
+	l.lock.Lock()
+	defer l.lock.Unlock()
+	l.sink = sink
+}
+
+const keptBytes = 16 << 10
+
+func (l *lastLines) Write(text []byte) (int, error) {
+	l.lock.Lock()
+	defer l.lock.Unlock()
+	if l.sink != nil {
+		return l.sink.Write(text)
+	}
+	l.text = append(l.text, text...)
+	if len(l.text) > 2*keptBytes {
+		l.text = append([]byte{}, l.text[len(l.text)-keptBytes:]...)
+	}
+	if l.read != nil {
+		l.read(string(text))
+	}
+	return os.Stdout.Write(text)
+}

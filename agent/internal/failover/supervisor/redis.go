@@ -1,0 +1,129 @@
+// Package supervisor runs the Redis and the Sentinel of this pod: it starts each in the right state, watches it, and stops it.
+package supervisor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime"
+	"syscall"
+	"time"
+
+	"pod-agent/internal/backups/archiver"
+	"pod-agent/internal/backups/backup"
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/quorum"
+	"pod-agent/internal/failover/standby"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/monitoring/clientlog"
+	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+)
+
+// RunRedis starts Redis in its role, and again whenever it exits, until ctx is done.
+func RunRedis(ctx context.Context, cluster *config.Cluster) error {
+	// A stopping pod has requests of its own to send.
+	stopped := ctx.Done()
+	ctx = context.WithoutCancel(ctx)
+	syscall.Umask(0o077)
+	// The kernel kills Redis when the thread that started it exits, so Redis never runs without the agent.
+	runtime.LockOSThread()
+	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.EndedReport)
+	go backup.ConcludeKilledRestores(ctx, cluster)
+	follower := &standby.Follower{}
+	go follower.Run(ctx, cluster)
+	voter := &quorum.Unit{}
+	go voter.Run(ctx)
+	s := &start{cluster: cluster, voter: voter}
+	// The first start in a pod happens during a hook, which checks the result itself.
+	wakesCharm := files.Exists(config.RedisConf)
+	pause := time.Duration(0)
+	for {
+		volume.RemoveStaleFiles()
+		if err := volume.ExposeLostManifest(); err != nil {
+			return fmt.Errorf("the append-only file has no manifest: %w", err)
+		}
+		role, isReady := s.waitForRole(ctx, stopped)
+		if !isReady {
+			return nil
+		}
+		redis, err := launch(s.cluster, follower.ReadLog, config.RedisConf)
+		if err != nil {
+			return err
+		}
+		w := &watch{
+			cluster: s.cluster, redis: redis, role: role, wakesCharm: wakesCharm, follower: follower, term: s.term, voter: voter,
+		}
+		wakesCharm = true
+		go w.run(ctx)
+		go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
+		go closeRefusedWriters(ctx, redis, s.cluster)
+		go clientlog.Copy(ctx, node.LocalRedis(s.cluster).Server, redis.exited, &clientlog.Slow{}, &clientlog.Denied{})
+		go maintainAOF(ctx, redis, voter)
+		go archiver.PublishTime(ctx, s.cluster, redis.exited)
+		select {
+		case <-stopped:
+			shutDown(ctx, s.cluster, redis)
+			return nil
+		case <-redis.exited:
+		}
+		slog.Warn("watch: Redis exited; restarting it", "status", redis.exitStatus())
+		voter.NoteExit()
+		s = &start{cluster: s.cluster.Reload(), voter: voter, isSlow: w.isSlow.Load()}
+		if w.hasLoaded.Load() && time.Since(redis.started) > time.Second {
+			pause = 0
+			continue
+		}
+		if !w.hasLoaded.Load() {
+			s.crashed = redis
+			if pause > 0 {
+				// Redis has failed more than once in a row.
+				errlog.Warn(files.WriteAtomic(config.EndedReport, redis.lastLogLine()), "watch: the charm cannot be told why Redis exits")
+			}
+		}
+		pause = min(2*pause+100*time.Millisecond, 5*time.Second)
+		select {
+		case <-stopped:
+			return nil
+		case <-time.After(pause):
+		}
+	}
+}
+
+// syncedFile has the run ID of the last Redis of this pod that had the data.
+const syncedFile = config.LiveDir + "synced"
+
+// CheckReady returns an error unless the local Redis has the data. A replica that loses its primary still has them, so its pod
+// stays ready for the next primary. The run ID restricts this to the process that was in sync.
+func CheckReady(ctx context.Context, c *config.Cluster) error {
+	info, err := node.LocalRedis(c).Info(ctx, node.DefaultSections)
+	if err != nil {
+		return fmt.Errorf("Redis does not respond: %w", err)
+	}
+	synced, err := files.ReadIfExists(syncedFile)
+	wasInSync := err == nil && synced != "" && synced == info.RunID
+	switch progress := info.Progress(); {
+	case wasInSync && (progress == topology.HasData || progress == topology.Waits):
+		return nil
+	case progress == topology.HasData:
+		return files.WriteAtomic(syncedFile, info.RunID)
+	case progress == topology.Loads:
+		return errors.New("Redis is loading its data")
+	case progress == topology.Copies:
+		return errors.New("Redis is doing a full sync")
+	}
+	return errors.New("Redis is waiting for its data")
+}
+
+// requestFailover asks the Sentinel of a host to fail over. It logs a request that is accepted, and a lasting refusal once.
+func requestFailover(ctx context.Context, c *config.Cluster, host, why string, failures *errlog.Log) (isAccepted bool) {
+	err := node.SentinelAt(c, host).FailOver(ctx)
+	failures.Note(err, why+"; a Sentinel does not fail over", "sentinel", host)
+	if err == nil {
+		slog.Info(why+"; a Sentinel was asked to fail over", "sentinel", host, "answer", "OK")
+	}
+	return err == nil
+}

@@ -1,0 +1,108 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/juju/notify"
+	"pod-agent/internal/monitoring/clientlog"
+	"pod-agent/internal/pod/hosts"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// RunSentinel runs Sentinel until it exits, or until ctx is done and the local Redis has exited.
+func RunSentinel(ctx context.Context, c *config.Cluster) error {
+	stopped := ctx.Done()
+	ctx = context.WithoutCancel(ctx)
+	syscall.Umask(0o077)
+	runtime.LockOSThread()
+	// Sentinel resolves its peers at startup, and each unknown name may block it for seconds.
+	poll.Until(3*time.Second, poll.Short, func() bool { return hasNames(c) })
+	conf, err := writeSentinelConf(c)
+	if err != nil {
+		return fmt.Errorf("configure Sentinel: %w", err)
+	}
+	// The first start in a pod happens during a hook, which checks the result itself.
+	wakesCharm := files.Exists(config.SentinelServes)
+	if err := files.WriteAtomic(config.SentinelServes, c.Sentinel.Text+"\n"); err != nil {
+		return fmt.Errorf("record the certificate of Sentinel: %w", err)
+	}
+	sentinel, err := launch(c, nil, conf, append([]string{"--sentinel"}, sentinelOptions(c)...)...)
+	if err != nil {
+		return errlog.Join(err, reportFailedStart(err.Error()))
+	}
+	starting := time.AfterFunc(sentinelStartTime, func() { files.Discard(config.SentinelEnded) })
+	go limitClients(ctx, sentinel, func(c *config.Cluster) node.Server { return node.LocalSentinel(c).Server })
+	go clientlog.Copy(ctx, node.LocalSentinel(c).Server, sentinel.exited, &clientlog.Denied{})
+	if wakesCharm {
+		// A restart resets the SENTINEL DEBUG settings, and the charm sets them again.
+		notify.Charm(notify.Soon)
+	}
+	select {
+	case <-sentinel.exited:
+		if starting.Stop() && sentinel.hasFailed() {
+			cause := strings.TrimSuffix(sentinel.exitStatus()+": "+sentinel.lastLogLine(), ": ")
+			errlog.Warn(reportFailedStart(cause), "sentinel: the charm cannot be told why it exits")
+		}
+		// Pebble restarts the service.
+		return errlog.Join(fmt.Errorf("Sentinel exited: %s", sentinel.exitStatus()), dropRefusedLine(sentinel.lines()))
+	case <-stopped:
+	}
+	// While the local Redis delays its exit, clients still need Sentinel, and Sentinel records which replicas have withdrawn.
+	for node.LocalRedis(c).DelaysExit(ctx) {
+		time.Sleep(poll.Short)
+	}
+	sentinel.stop()
+	return nil
+}
+
+// A Sentinel that has run for so long has started.
+const sentinelStartTime = 10 * time.Second
+
+// reportFailedStart tells the charm the cause from the second failure in a row on. The first only leaves an empty report.
+func reportFailedStart(cause string) error {
+	if !files.Exists(config.SentinelEnded) {
+		cause = ""
+	}
+	return files.WriteAtomic(config.SentinelEnded, cause)
+}
+
+// hasNames returns whether every peer has a line in /etc/hosts. IP addresses need none.
+func hasNames(c *config.Cluster) bool {
+	return !slices.ContainsFunc(c.Others(c.Host), func(host string) bool {
+		_, isKnown := hosts.Address(host)
+		return !isKnown
+	})
+}
+
+func sentinelOptions(c *config.Cluster) []string {
+	port := strconv.Itoa(c.SentinelPort)
+	if served := c.Sentinel; served.Cert != "" {
+		authClients := "no"
+		if served.RequiresClientCert {
+			authClients = "yes"
+		}
+		options := []string{
+			"--port", "0", "--tls-port", port, "--tls-replication", "yes", "--tls-auth-clients", authClients,
+			"--tls-cert-file", served.Cert, "--tls-key-file", served.Key, "--tls-ca-cert-file", served.Authorities,
+		}
+		if served.ClientCert != "" {
+			options = append(options, "--tls-client-cert-file", served.ClientCert, "--tls-client-key-file", served.ClientCert)
+		}
+		return options
+	}
+	if c.TLS == config.TLSNever {
+		return nil
+	}
+	return []string{"--port", port, "--tls-port", "0", "--tls-replication", "no"}
+}

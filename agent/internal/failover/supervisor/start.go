@@ -1,0 +1,304 @@
+package supervisor
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/quorum"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/juju/notify"
+	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// start is one guarded start of Redis, from finding the primary until Redis is configured.
+type start struct {
+	cluster     *config.Cluster
+	volume      volume.Volume
+	voter       *quorum.Unit
+	crashed     *process         // the previous Redis of this pod, if it exited before it served
+	isSlow      bool             // the data load slowly, whatever their size
+	yieldReason string           // why a replica should replace this node, if possible; empty: no reason
+	waitReason  string           // the last one that was logged
+	unreadable  UnreadableReport // the last one
+	term        config.Term      // with which Redis starts
+	failures    errlog.Log
+}
+
+// role is the configuration with which Redis starts.
+type role struct {
+	settings  []string
+	guarded   bool // a primary that refuses writes until most Sentinels have reached it
+	skipsLoad bool // a replica that has not loaded its own data
+}
+
+// waitForRole polls the Sentinels until this node has a role. isReady is false if a stop signal arrives first.
+func (s *start) waitForRole(ctx context.Context, stopped <-chan struct{}) (r role, isReady bool) {
+	s.examineVolume()
+	var downSince, lastRequest time.Time
+	for {
+		// The charm may change the peers during the wait.
+		s.cluster = s.cluster.Reload()
+		s.volume.Server = rdb.Server(s.cluster.Server)
+		s.failures.Note(s.repair(), "guarded start: the append-only file cannot be repaired")
+		if s.volume.DatabasesChanged() || s.volume.ModulesChanged() {
+			s.volume.ClearDamage()
+		}
+		sentinels, silent := node.SurveySentinels(ctx, s.cluster, s.cluster.PeersAndLeaving())
+		facts := topology.Facts{
+			Cluster:       s.cluster,
+			Sentinels:     sentinels,
+			Data:          s.volume.Data(),
+			MayStartEmpty: files.Exists(config.EmptyPrimaryPermit),
+			ShouldYield:   s.yieldReason != "",
+		}
+		if !topology.AnyReportsDown(sentinels, s.cluster.Host) {
+			downSince = time.Time{}
+		} else if downSince.IsZero() {
+			downSince = time.Now()
+		}
+		if !downSince.IsZero() {
+			facts.DownFor = time.Since(downSince)
+		}
+		if !lastRequest.IsZero() {
+			facts.SinceRequest = time.Since(lastRequest)
+		}
+		decision := topology.Decide(facts)
+		switch decision.Action {
+		case topology.ToFollow:
+			if r, isReady := s.asReplica(ctx, decision.Hosts[0]); isReady {
+				return r, true
+			}
+		case topology.ToBePrimary, topology.ToBeGuardedPrimary:
+			if r, isReady := s.asPrimary(decision); isReady {
+				return r, true
+			}
+		case topology.ToAskFailover:
+			lastRequest = time.Now()
+			if !s.askFailover(ctx, decision.Hosts) {
+				s.yieldReason = ""
+			}
+		case topology.ToRefuse:
+			s.reportUnreadable(ownVolume, s.volume.Foreign)
+		case topology.ToWait:
+			s.logWait(decision.Reason)
+			for _, host := range s.cluster.PeersAndLeaving() {
+				s.failures.Note(silent[host], "sentinel: no answer to a Redis that waits for its role", "sentinel", host)
+			}
+		}
+		select {
+		case <-stopped:
+			return role{}, false
+		case <-time.After(poll.Long):
+		}
+	}
+}
+
+// repair truncates a damaged append-only file if the operator has permitted that. The unit may then lack writes that it confirmed.
+func (s *start) repair() error {
+	if s.volume.Data() == topology.Damaged && files.Exists(config.RepairPermit) {
+		if err := s.voter.Forget(); err != nil {
+			return err
+		}
+	}
+	return s.volume.Repair()
+}
+
+// examineVolume finds data that this server cannot read, and reasons for which a replica should replace this node.
+func (s *start) examineVolume() {
+	s.volume.Server = rdb.Server(s.cluster.Server)
+	s.volume.DetectForeign()
+	if s.isLarge() {
+		s.yieldReason = "which has a large dataset to load and sync"
+	} else if s.cluster.ContinuousBackup {
+		// An append-only file has no place in the stream, so a Redis that has loaded one begins another.
+		s.yieldReason = "whose restart would leave a gap in continuous backup"
+	}
+	if s.crashed != nil && !s.volume.IsForeign() {
+		s.yieldReason = "whose Redis exited before it was ready"
+		if s.volume.RecordDamage(s.crashed.lines()) {
+			notify.Charm(notify.Now)
+		}
+	}
+}
+
+func (s *start) logWait(reason string) {
+	if reason != s.waitReason {
+		slog.Info("guarded start: waiting: " + reason)
+		s.waitReason = reason
+	}
+}
+
+// isLarge returns whether the append-only file takes long to load.
+func (s *start) isLarge() bool { return s.isSlow || volume.AOFSize() > s.cluster.Limits.LargeBytes }
+
+// asReplica configures Redis as a replica. A starting replica always does a full sync, because the append-only file has no
+// replication offset. So while the primary has the data, Redis skips a file that is slow to load or that it has just failed to
+// load. The file stays on the volume until a new file has the synced data.
+func (s *start) asReplica(ctx context.Context, host string) (r role, isReady bool) {
+	primary := node.RedisAt(s.cluster, host)
+	if theirs, canRead := s.canFollow(ctx, primary); !canRead {
+		if s.volume.IsForeign() {
+			s.reportUnreadable(ownVolume, s.volume.Foreign)
+		} else {
+			s.reportUnreadable(host, theirs)
+		}
+		return role{}, false
+	}
+	if data := s.volume.Data(); data == topology.Damaged || data == topology.Foreign {
+		if !givesData(ctx, s.cluster, primary) {
+			if data == topology.Foreign {
+				s.reportUnreadable(ownVolume, s.volume.Foreign)
+			}
+			s.logWait("Redis cannot load the data of this node, and the primary does not answer as a primary")
+			return role{}, false
+		}
+		err := s.volume.SetAside(host)
+		s.failures.Note(err, "guarded start: the data cannot be set aside")
+		if err != nil {
+			return role{}, false
+		}
+	}
+	r.settings = []string{
+		fmt.Sprintf("replicaof %s %d", host, s.cluster.RedisPort),
+		fmt.Sprintf("replica-priority %d", config.NotEligible),
+	}
+	message := "guarded start: replica"
+	if (s.isLarge() || s.crashed != nil) && givesData(ctx, s.cluster, primary) && primary.HasData(ctx) {
+		message += ", by full sync without loading local data"
+		files.Discard(config.Snapshot)
+		r.skipsLoad = true
+		r.settings = append(r.settings, "appendonly no", "replica-serve-stale-data no")
+	}
+	if isReady = s.configure(r); isReady {
+		slog.Info(message, "primary", host)
+	}
+	return r, isReady
+}
+
+// givesData returns whether a Redis is a primary from which replicas may sync. No reply counts as no.
+func givesData(ctx context.Context, c *config.Cluster, primary node.Redis) bool {
+	return primary.IsPrimary(ctx) && quorum.Serves(ctx, c, primary.Host)
+}
+
+// canFollow returns whether this server can read the RDB format of a primary, and the origin of that format. If it cannot, Redis
+// would retry forever, make the primary fork each time, and lose the data in its own memory. No reply counts as yes: it is no
+// reason to delay the start.
+func (s *start) canFollow(ctx context.Context, primary node.Redis) (theirs rdb.Origin, canRead bool) {
+	info, err := primary.Info(ctx, node.General)
+	if err != nil || s.volume.Server.Is(info.Server) {
+		return rdb.Origin{}, true
+	}
+	payload, err := primary.DumpFunctions(ctx)
+	if err != nil {
+		return rdb.Origin{}, true
+	}
+	format, err := rdb.FormatOfPayload(payload)
+	if err != nil {
+		return rdb.Origin{}, true
+	}
+	return rdb.Origin{Format: format, Server: info.Server}, s.volume.Server.CanRead(format)
+}
+
+func (s *start) asPrimary(decision topology.Decision) (r role, isReady bool) {
+	r.settings = []string{fmt.Sprintf("replica-priority %d", config.Eligible)}
+	if r.guarded = decision.Action == topology.ToBeGuardedPrimary; r.guarded {
+		r.settings = append(r.settings, fmt.Sprintf("%s %d", config.GuardSetting, config.StartGuard))
+	}
+	if isReady = s.configure(r); isReady {
+		slog.Info("guarded start: primary, " + decision.Reason)
+		files.Discard(config.EmptyPrimaryPermit)
+	}
+	return r, isReady
+}
+
+// configure returns whether Redis can be started in a role, and logs why not.
+func (s *start) configure(r role) bool {
+	err := s.writeConf(r)
+	s.failures.Note(err, "guarded start: Redis cannot be configured")
+	files.Discard(config.UnreadableReport)
+	s.unreadable = UnreadableReport{}
+	return err == nil
+}
+
+// writeConf generates Redis' own copy of the charm's redis.conf, which Redis must not rewrite. With appendonly on and no
+// append-only file, Redis creates an empty one and ignores the snapshot; so appendonly is off until watch turns it on. An
+// existing append-only file is always loaded, even if persistence has since been turned off.
+func (s *start) writeConf(r role) error {
+	text, err := os.ReadFile(config.RedisBase)
+	if err != nil {
+		return err
+	}
+	lines := append([]string{string(text)}, replicationBuffers()...)
+	switch s.volume.Data() {
+	case topology.Snapshot:
+		lines = append(lines, "appendonly no")
+	case topology.AOF:
+		lines = append(lines, "appendonly yes")
+	case topology.NoData:
+		if !s.cluster.Persists() {
+			if err := volume.MarkOutdated(); err != nil {
+				return err
+			}
+		}
+	}
+	fence, err := s.voter.Prepare(s.volume.Data() == topology.AOF, r.skipsLoad)
+	if err != nil {
+		return err
+	}
+	lines = slices.Concat(lines, r.settings, fence)
+	if s.term = max(s.term, startTerm(s.cluster)); s.term > 0 {
+		for pair := range slices.Chunk(s.cluster.TermSettings(s.term), 2) {
+			lines = append(lines, fmt.Sprintf("%v %v", pair...))
+		}
+	}
+	return files.WriteAtomic(config.RedisConf, strings.Join(lines, "\n")+"\n")
+}
+
+// askFailover asks the Sentinels of hosts, until one accepts, to promote a replica in place of this node.
+func (s *start) askFailover(ctx context.Context, hosts []string) (isAccepted bool) {
+	why := s.yieldReason
+	if why == "" {
+		why = fmt.Sprintf("which has no data that it can load (%s)", s.volume.Data())
+	}
+	for _, host := range hosts {
+		if requestFailover(ctx, s.cluster, host, "guarded start: the Sentinels name this node, "+why, &s.failures) {
+			return true
+		}
+	}
+	return false
+}
+
+// UnreadableReport tells the charm that this server cannot read some data.
+type UnreadableReport struct {
+	Source string `json:"source"` // ownVolume, or the host of the primary
+	Format string `json:"format"`
+	Theirs string `json:"theirs"` // the server that wrote the data
+	Own    string `json:"own"`    // the server of this image
+}
+
+const ownVolume = "volume"
+
+// reportUnreadable reports to the charm, once, that this server cannot read the data of source: ownVolume or a host.
+func (s *start) reportUnreadable(source string, theirs rdb.Origin) {
+	own, err := s.volume.Server.Version()
+	s.failures.Note(err, "guarded start: the version of the server is not known")
+	report := UnreadableReport{source, theirs.Format, theirs.Server, own}
+	if report == s.unreadable {
+		return
+	}
+	s.unreadable = report
+	files.WriteReport(config.UnreadableReport, report)
+	slog.Error("guarded start: this server cannot read the data", "server", own, "source", source, "origin", theirs)
+	notify.Charm(notify.Now)
+}

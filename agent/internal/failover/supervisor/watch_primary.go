@@ -1,0 +1,256 @@
+package supervisor
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/guard"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/poll"
+)
+
+const (
+	// How long a restarted primary waits for replicas before it checks whether any is promotable. Small data sync sooner.
+	replicaWait = time.Second
+	// Sentinel keeps the other Sentinels' sdown reports for 5 s.
+	sdownGrace = 6 * time.Second
+)
+
+// stepPrimary is step for a primary that has loaded its data. It decides when the primary accepts writes.
+func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time.Duration, serves bool) {
+	if w.role.skipsLoad {
+		w.restart("this node has no data in memory, and was promoted")
+		return poll.Long, false
+	}
+	w.hasLoaded.Store(true)
+	isPersisted := w.ensureAOF(ctx, info)
+	switch {
+	case w.term.HoldsWrites():
+		return w.stepHeld(ctx, info)
+	case info.FollowsSource:
+		return w.stepPromoted(ctx, info)
+	case !isPersisted:
+		w.dropUnwrittenBackup(info)
+		return poll.Short, false
+	case w.voter.IsWaiting():
+		w.guardAsRestarted(ctx, "this primary may lack confirmed writes")
+		w.followSuccessor(ctx)
+		return poll.Short, false
+	}
+	w.guardIfVolumeFails(ctx)
+	mayBeCutOff := w.guardIfCutOff(ctx)
+	w.failures.Note(w.guardIfOutsidersCount(ctx, info), "write guard: external replicas may count for it")
+	w.failures.Note(w.own().DropSilentHolders(ctx), "watch: the holders of the handover lock cannot be checked")
+	if w.role.guarded {
+		// Leave the guard raised while a handover holds the lock, because it relies on the guard. A restore holds the lock
+		// too, but waits for the guard to be lifted.
+		if !w.restoring && w.isHandingOver(ctx) {
+			return poll.Short, false
+		}
+		// With two units, the other unit may be lost, and cannot have failed over alone.
+		if (w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted(ctx)) && !w.voter.IsClosed() {
+			w.allowWrites(ctx)
+		} else {
+			w.followSuccessor(ctx)
+		}
+		return 50 * time.Millisecond, false
+	}
+	if w.own().IsLocked(ctx) {
+		// A handover is about to change the role.
+		return poll.Short, true
+	}
+	if mayBeCutOff {
+		// tendPrimary may wait for other nodes, and would delay the next check.
+		return poll.Short, true
+	}
+	w.tendPrimary(ctx, info)
+	w.failures.Note(w.yieldIfAsked(ctx), "term: a standby cannot be told that this application is fenced")
+	return w.cluster.Limits.Tend, true
+}
+
+// isHandingOver returns whether somebody other than a stopping replica is known to hold the handover lock.
+func (w *watch) isHandingOver(ctx context.Context) bool {
+	holders, err := w.own().LockHolders(ctx, config.WithdrawalName)
+	return err == nil && holders > 0
+}
+
+// guardAsRestarted makes the primary refuse writes until most Sentinels have had a new reply from it, and none replaces it.
+func (w *watch) guardAsRestarted(ctx context.Context, why string, fields ...any) {
+	wasGuarded := w.role.guarded
+	w.role.guarded, w.lastDown = true, time.Now()
+	// After a restore with two units, step would lift the guard without asking the Sentinels.
+	w.restoring = false
+	w.failures.Note(w.own().RaiseGuard(ctx, config.StartGuard), "write guard: it cannot be raised")
+	if !wasGuarded {
+		slog.Warn("write guard: "+why+"; it refuses writes until most Sentinels reach it", fields...)
+	}
+}
+
+// guardIfVolumeFails guards a primary that cannot write to its volume. It replies to PING with an error, so the Sentinels replace
+// it, and its volume may recover in the middle of that failover.
+func (w *watch) guardIfVolumeFails(ctx context.Context) {
+	if err := w.own().Ping(ctx); node.IsReplyOf(err, "MISCONF") && !w.cluster.IsAlone() {
+		w.guardAsRestarted(ctx, "this primary cannot write to its volume", "error", err)
+	}
+}
+
+// guardIfCutOff guards a primary that has been cut off for half of down-after, and returns whether a partition may have begun.
+// A partition may end just as the Sentinels fail over. Clients then reach this primary sooner than its writes reach the replicas.
+// It also closes the links of the replicas once they are silent for that long, even if no failover is possible.
+func (w *watch) guardIfCutOff(ctx context.Context) bool {
+	c, sentinel := w.cluster, node.LocalSentinel(w.cluster)
+	// A Sentinel that does not reply reports nothing as lost. The write guard then acts alone, a few seconds later.
+	own, stateErr := sentinel.State(ctx)
+	others, othersErr := sentinel.OtherSentinels(ctx)
+	w.failures.Note(cmp.Or(stateErr, othersErr), "watch: the local Sentinel does not report whether this primary is partitioned")
+	if topology.HasLostReplicas(c, own, 1) {
+		if needs, err := w.own().Guard(ctx); w.succeeded(err, "write guard: it cannot be read") && needs == 0 {
+			own.Replicas = topology.SeenEligible(own.Replicas)
+		}
+	}
+	if topology.IsCutOff(c, own, others, own.DownAfterMS/2) {
+		w.guardAsRestarted(ctx, "this primary is isolated by a network partition")
+	}
+	hasLost := topology.HasLostReplicas(c, own, own.DownAfterMS/2)
+	if hasLost && !w.hasClosedLinks {
+		// After the partition, a replica would count as in sync while its old link still waits for a retransmission.
+		if w.succeeded(w.own().Disconnect(ctx, node.ReplicaLinks), "write guard: the links of unresponsive replicas cannot be closed") {
+			slog.Warn("write guard: too many replicas are unresponsive; their links are closed")
+		}
+	}
+	w.hasClosedLinks = hasLost
+	// Any unanswered PING counts here, so that step checks again soon.
+	return topology.IsCutOff(c, own, others, 1) || topology.HasLostReplicas(c, own, 1) && !hasLost
+}
+
+// isAccepted returns whether most planned Sentinels have had a reply from this Redis since lastDown, and no failover is running
+// or imminent. A Sentinel that has had no reply yet uses the others' sdown reports for five seconds.
+func (w *watch) isAccepted(ctx context.Context) bool {
+	c := w.cluster
+	upMS := int(time.Since(w.lastDown).Milliseconds())
+	standing := topology.StandingOf(c, node.AskSentinels(ctx, c, c.PeersAndLeaving()), upMS)
+	if standing == topology.Unreached {
+		w.reachedSince = time.Time{}
+	} else if w.reachedSince.IsZero() {
+		w.reachedSince = time.Now()
+	}
+	return standing == topology.Accepted || standing == topology.ReportedDown && time.Since(w.reachedSince) >= sdownGrace
+}
+
+// allowWrites lifts the write guard of a restarted primary once MinReplicas replicas are online. It also lowers the guard if no
+// missing replica is promotable, as after a restart of all pods, because syncing much data takes long. A replica that does not
+// reply may be promotable.
+func (w *watch) allowWrites(ctx context.Context) {
+	c := w.cluster
+	info, _ := w.own().Info(ctx, node.Replication) // Without a reply no replica counts as online. The next step logs it.
+	online := info.OnlineUnits(c)
+	lacking := config.Without(c.Others(c.Host), online...)
+	if len(online) >= c.MinReplicas {
+		poll.Each(lacking, func(host string) { w.withdrawReplica(ctx, host) })
+		if w.liftGuard(ctx) {
+			slog.Info("write guard: lifted; this primary accepts writes", "online", len(online))
+		}
+		return
+	}
+	if time.Since(w.reachedSince) < replicaWait {
+		return
+	}
+	if guard.Eligibilities(ctx, c, lacking, c.Host).Count(topology.Unpromotable) < len(lacking) {
+		return
+	}
+	if w.succeeded(guard.Lower(ctx, c, c.Local, len(online), c.MinReplicas, lacking), "write guard: it cannot be lowered") {
+		w.role.guarded = false
+		slog.Info("write guard: this primary accepts writes, since no more replicas could replace it", "online", len(online))
+	}
+}
+
+// liftGuard gives a guarded Redis the usual write guard, and returns whether it is now unguarded.
+func (w *watch) liftGuard(ctx context.Context) bool {
+	if w.role.guarded {
+		w.role.guarded = !w.succeeded(w.own().SetGuard(ctx, w.cluster.MinReplicas), "write guard: it cannot be lifted")
+	}
+	return !w.role.guarded
+}
+
+// withdrawReplica makes a replica ineligible until it has synced from this Redis; its own agent then restores the priority. The
+// replica's offset comes from the previous process, so Sentinel would rank it first although it lacks the writes that this Redis
+// is about to acknowledge.
+func (w *watch) withdrawReplica(ctx context.Context, host string) {
+	if replica := node.RedisAt(w.cluster, host); replica.IsReplica(ctx) {
+		w.failures.Note(replica.SetPriority(ctx, config.NotEligible), "watch: a replica cannot be made ineligible", "replica", host)
+	}
+}
+
+// tendPrimary reconciles the settings of a primary.
+func (w *watch) tendPrimary(ctx context.Context, info topology.Info) {
+	c, own := w.cluster, w.own()
+	w.failures.Note(w.makePrimaryEligible(ctx), "watch: the priority cannot be set")
+	w.failures.Note(own.Set(ctx, config.PingSetting, config.PingSeconds), "watch: the PING interval cannot be set")
+	needs, err := own.Guard(ctx)
+	if !w.succeeded(err, "write guard: it cannot be read") {
+		return
+	}
+	switch online := len(info.OnlineUnits(c)); {
+	case needs >= config.StartGuard:
+		// The agent that raised the guard may have died.
+		slog.Info("write guard: it is raised, and no handover is in progress; it is lifted as after a start", "guard", needs)
+		w.role.guarded = true
+		return
+	case needs > c.MinReplicas || needs < c.MinReplicas && online >= c.MinReplicas && w.enoughStay(ctx):
+		// Raise the guard only when enough replicas are online, so that scaling up refuses no writes.
+		w.failures.Note(own.SetGuard(ctx, c.MinReplicas), "write guard: it cannot be set")
+	case needs > online:
+		w.failures.Note(guard.RelaxOwn(ctx, c), "write guard: it cannot be lowered")
+	}
+	w.reportOutsiders(info)
+	w.followSuccessor(ctx)
+}
+
+// makePrimaryEligible restores the priority of a primary. It asks for the role again, after the priority: Redis may have been
+// demoted and made ineligible since this check began, and then lacks writes.
+func (w *watch) makePrimaryEligible(ctx context.Context) error {
+	priority, err := w.own().Priority(ctx)
+	if err != nil || priority == config.Eligible || !w.own().IsPrimary(ctx) {
+		return err
+	}
+	return w.own().SetPriority(ctx, config.Eligible)
+}
+
+// enoughStay counts the replicas again, without those that stop: the last of them lowers the guard while it is still online.
+func (w *watch) enoughStay(ctx context.Context) bool {
+	return len(guard.StayingReplicas(ctx, w.cluster, w.cluster.Host)) >= w.cluster.MinReplicas
+}
+
+// followSuccessor demotes a primary that was replaced, for example while it was stalled. Sentinel would wait 8 s.
+func (w *watch) followSuccessor(ctx context.Context) {
+	// Normally OnSwitch has done this already.
+	successor, isReplaced := w.servingSuccessor(ctx)
+	if isReplaced && w.succeeded(w.own().StepDown(ctx, successor), "watch: this replaced primary cannot step down") {
+		slog.Warn("watch: another node is the primary; this Redis replicates from it", "primary", successor)
+	}
+}
+
+// killIfReplaced kills a stalled Redis that was the primary and has been replaced; RunRedis starts it again as a replica. It
+// cannot be demoted, and would acknowledge writes as soon as it continues.
+func (w *watch) killIfReplaced(ctx context.Context, askedAt time.Time) {
+	// It may have been promoted since its last reply.
+	w.wasPrimary = w.wasPrimary || node.LocalSentinel(w.cluster).Advertises(ctx, w.cluster.Host)
+	if successor, isReplaced := w.servingSuccessor(ctx); isReplaced && w.wasPrimary {
+		cause := w.redis.killStalled(ctx, w.own(), askedAt, w.cluster.Limits.Answer)
+		slog.With("primary", successor).Warn("watch: another node is the primary; this Redis is stalled, and is killed", cause...)
+	}
+}
+
+// servingSuccessor returns the host that has replaced this one and answers as the primary.
+func (w *watch) servingSuccessor(ctx context.Context) (host string, isReplaced bool) {
+	c := w.cluster
+	if node.LocalSentinel(c).Advertises(ctx, c.Host) {
+		return "", false
+	}
+	host, isReplaced = topology.Successor(c, node.AskSentinels(ctx, c, c.Peers))
+	return host, isReplaced && node.RedisAt(c, host).IsPrimary(ctx)
+}

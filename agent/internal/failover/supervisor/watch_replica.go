@@ -1,0 +1,155 @@
+package supervisor
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/guard"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/poll"
+)
+
+// tendReplica makes a replica eligible once it is in sync, and returns whether it is in sync with the right priority. A replica
+// that is leaving or needs a full sync must not be promoted.
+func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
+	// A guarded primary may have been demoted meanwhile, and must accept writes if it is promoted again.
+	w.liftGuard(ctx)
+	primary := node.RedisAt(w.cluster, info.PrimaryHost)
+	if info.Link != topology.LinkUp {
+		// The data of a full sync is not in the append-only file until that is rewritten.
+		w.aofComplete = false
+	}
+	if w.role.skipsLoad {
+		w.restartIfNoPrimary(ctx, info, primary)
+	} else if !w.ensureAOF(ctx, info) {
+		return false
+	}
+	if w.isLeftBehind(ctx, info) {
+		w.withdraw(ctx, info, "it gets no data, and another replica does")
+		return false
+	}
+	if info.Link != topology.LinkUp {
+		w.withdrawIfBehind(ctx, info, primary)
+		return false
+	}
+	w.behindSince = time.Time{}
+	// During a refresh, the agent beside the primary may be of a revision that does not end such a pause. The guard stays raised.
+	if primary.IsSuspended(ctx) && !primary.IsLocked(ctx) {
+		w.failures.Note(primary.Resume(ctx), "watch: the write pause of an interrupted handover cannot be lifted on the primary")
+	}
+	if !w.cluster.IsPlanned() {
+		return !info.IsEligible() || w.withdraw(ctx, info, "its unit is being removed")
+	}
+	// A unit of an earlier revision may have given it another number.
+	if info.Priority == config.Eligible {
+		w.failures.Note(w.resetGuard(ctx, primary), "write guard: it cannot be set")
+		return true
+	}
+	if w.missesPings(info) || primary.IsLocked(ctx) || w.own().IsStopping(ctx) || !w.raisePrimaryGuard(ctx, primary) {
+		return false
+	}
+	if w.succeeded(w.own().SetPriority(ctx, config.Eligible), "watch: this replica cannot be made eligible") {
+		slog.Info("watch: this replica is in sync, and eligible", "primary", primary.Host)
+	}
+	// Another agent may have just found this replica ineligible, and lowered the guard.
+	w.raisePrimaryGuard(ctx, primary)
+	return true
+}
+
+// resetGuard gives a replica the usual write guard, which takes effect as soon as it is promoted.
+func (w *watch) resetGuard(ctx context.Context, primary node.Redis) error {
+	needs, err := w.own().Guard(ctx)
+	if err != nil || needs == w.cluster.MinReplicas {
+		return err
+	}
+	if needs == 0 && primary.IsLocked(ctx) {
+		return nil // This is the target of a handover.
+	}
+	return w.own().SetGuard(ctx, w.cluster.MinReplicas)
+}
+
+// withdraw makes this replica ineligible, and returns whether Redis has confirmed that.
+func (w *watch) withdraw(ctx context.Context, info topology.Info, why string) bool {
+	isDone := w.succeeded(w.own().SetPriority(ctx, config.NotEligible), "watch: this replica cannot be made ineligible")
+	if isDone && info.IsEligible() {
+		slog.Info("watch: this replica is no longer eligible: " + why)
+	}
+	return isDone
+}
+
+// isLeftBehind returns whether this replica is partitioned from a primary that still serves another one. Sentinel would promote it
+// if both of those fail, whatever it has missed.
+func (w *watch) isLeftBehind(ctx context.Context, info topology.Info) bool {
+	if !info.IsEligible() || !w.missesPings(info) {
+		return false
+	}
+	ahead := poll.Filter(w.cluster.Others(w.cluster.Host, info.PrimaryHost), func(host string) bool {
+		other, _ := node.RedisAt(w.cluster, host).Info(ctx, node.Replication) // Without a reply it is not in sync.
+		return topology.IsLeftBehind(info, other)
+	})
+	return len(ahead) > 0
+}
+
+// missesPings returns whether the primary has been silent for too long. That of a standby only passes on the PINGs of its source,
+// so its silence means nothing.
+func (w *watch) missesPings(info topology.Info) bool { return info.IsStale() && !w.term.HoldsWrites() }
+
+// withdrawIfBehind makes a replica ineligible while it lacks data of its primary, and lowers the primary's guard. The full sync
+// may take long, as for a node that was stalled and is ahead of the new primary.
+func (w *watch) withdrawIfBehind(ctx context.Context, info topology.Info, primary node.Redis) {
+	if !primary.IsPrimary(ctx) || !primary.HasData(ctx) || primary.IsLocked(ctx) {
+		w.behindSince = time.Time{}
+		return
+	}
+	if w.behindSince.IsZero() {
+		w.behindSince = time.Now()
+	}
+	if info.IsEligible() && time.Since(w.behindSince) >= 2*time.Second || !w.serves && !w.relaxed {
+		w.relaxed = w.withdraw(ctx, info, "it is not in sync")
+		w.failures.Note(guard.Relax(ctx, w.cluster, primary.Host), "write guard: it cannot be lowered on the primary")
+	}
+}
+
+// raisePrimaryGuard raises the primary's guard, which may have been lowered, to the number of online replicas, up to MinReplicas.
+// It returns whether that is confirmed and this replica is among them.
+func (w *watch) raisePrimaryGuard(ctx context.Context, primary node.Redis) bool {
+	info, err := primary.Info(ctx, node.Replication)
+	if !w.succeeded(err, "watch: the primary does not report whether this replica is online") {
+		return false
+	}
+	online := info.OnlineUnits(w.cluster)
+	if !info.IsPrimary() || !slices.Contains(online, w.cluster.Host) {
+		return false
+	}
+	err = primary.RaiseGuard(ctx, min(len(online), w.cluster.MinReplicas))
+	return w.succeeded(err, "write guard: it cannot be raised on the primary")
+}
+
+// allowReadsAfterSync lets a replica that skipped loading serve reads once it has synced. From then on it is an ordinary replica,
+// even if its primary is already gone.
+func (w *watch) allowReadsAfterSync(ctx context.Context, info topology.Info) error {
+	hasCopy := info.Link == topology.LinkUp || info.HasKeys
+	if !w.role.skipsLoad || info.Loading || !hasCopy {
+		return nil
+	}
+	if err := w.own().Set(ctx, "replica-serve-stale-data", "yes"); err != nil {
+		return err
+	}
+	w.role.skipsLoad = false
+	return nil
+}
+
+// restartIfNoPrimary restarts a replica that skipped loading and finds no primary: its own data may be the only copy left.
+func (w *watch) restartIfNoPrimary(ctx context.Context, info topology.Info, primary node.Redis) {
+	if info.Syncing || givesData(ctx, w.cluster, primary) {
+		w.noPrimarySince = time.Time{}
+	} else if w.noPrimarySince.IsZero() {
+		w.noPrimarySince = time.Now()
+	} else if time.Since(w.noPrimarySince) >= w.cluster.Limits.Source {
+		w.restart("this node has no data in memory, and finds no primary to sync from")
+	}
+}

@@ -1,0 +1,99 @@
+package supervisor
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"pod-agent/internal/backups/backup"
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/pod/volume"
+	"pod-agent/internal/redis/replication"
+	"pod-agent/internal/util/files"
+)
+
+// The part of a restore that the primary's own agent does, even if the restore command dies.
+
+// transfer records how many bytes of a backup Redis has received, and when that number last grew.
+type transfer struct {
+	bytes int
+	since time.Time
+}
+
+// endTransfer makes a Redis that syncs from a backup the primary again, once it has loaded the backup or the transfer stalls.
+func (w *watch) endTransfer(ctx context.Context, info topology.Info) {
+	w.role.guarded, w.restoring, w.aofComplete, w.reachedSince = true, true, false, time.Time{}
+	if w.transfer.since.IsZero() {
+		slog.Info("restore: this Redis is loading a backup", "from", info.PrimaryHost)
+	}
+	if info.SyncedBytes > w.transfer.bytes || w.transfer.since.IsZero() {
+		w.transfer = transfer{info.SyncedBytes, time.Now()}
+	}
+	hasBackup := !info.LinkNeverUp
+	if info.Loading || !hasBackup && time.Since(w.transfer.since) < replication.StallLimit {
+		return
+	}
+	hasOldData, err := backup.HasOldData(ctx, w.cluster)
+	if !w.succeeded(err, "restore: Redis does not report which data it has") {
+		return
+	}
+	if !hasBackup && !hasOldData {
+		// The append-only file still has the old data.
+		w.restart("Redis has dropped its data, and has not loaded the backup")
+		return
+	}
+	if w.succeeded(w.own().TakeMasterRole(ctx), "restore: this Redis cannot become the primary again") {
+		// Redis stored the received backup in this file, and the append-only file needs the space.
+		files.Discard(config.Snapshot)
+		slog.Info("restore: this Redis is the primary again", "restored", hasBackup)
+	}
+}
+
+// fitCompression turns compression off for the rewrite of the append-only file that follows the load of a backup. Writes are
+// refused until that rewrite ends, and most of its time would go to compression.
+func (w *watch) fitCompression(ctx context.Context, info topology.Info) error {
+	const setting = "rdbcompression"
+	if w.isUncompressed {
+		if info.Loading || info.AOFRewriteDue {
+			return nil
+		}
+		// The child that rewrites has its own copy of the setting.
+		err := w.own().Set(ctx, setting, "yes")
+		w.isUncompressed = err != nil
+		return err
+	}
+	if !info.FollowsBackup(w.cluster) || !info.Loading || !w.cluster.Persists() || info.LoadingMemory == 0 {
+		return nil
+	}
+	if fits, err := fitsUncompressed(int64(info.LoadingMemory)); err != nil || !fits {
+		return err
+	}
+	if found, err := w.own().Settings(ctx, setting); err != nil || found[setting] != "yes" {
+		return err
+	}
+	// Redis may take the setting even if its reply is lost.
+	w.isUncompressed = true
+	return w.own().Set(ctx, setting, "no")
+}
+
+// fitsUncompressed returns whether the volume has space for an append-only file as large as the data in memory. That file is
+// written beside the old one. Later it grows to twice its size, and is then rewritten beside itself.
+func fitsUncompressed(dataBytes int64) (bool, error) {
+	const reserve = 64 << 20
+	_, free, err := files.Space(config.DataDir)
+	if err != nil || free < dataBytes+reserve {
+		return false, err
+	}
+	room, err := volume.Room()
+	return err == nil && room >= 3*dataBytes, err
+}
+
+// dropUnwrittenBackup kills a Redis that cannot write a restored backup to its append-only file, and so would never accept
+// writes. The existing file still has the old data.
+func (w *watch) dropUnwrittenBackup(info topology.Info) {
+	if w.restoring && info.LastAOFRewrite == topology.WriteFailed && !info.AOFRewriting {
+		slog.Error("restore: the backup cannot be written to the volume; starting again with the old data")
+		w.redis.kill()
+	}
+}

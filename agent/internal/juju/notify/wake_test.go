@@ -1,0 +1,92 @@
+package notify
+
+import (
+	"strconv"
+	"testing"
+	"time"
+
+	"pod-agent/internal/backups/archiver"
+)
+
+func TestWakerSchedule(t *testing.T) {
+	now := time.Now()
+	take := func(w *waker, line string) time.Duration {
+		w.schedule(t.Context(), parseRequest(line), now)
+		return w.due.Sub(now)
+	}
+	// first makes a request with no notice pending.
+	first := func(w *waker, line string) time.Duration {
+		w.due = time.Time{}
+		return take(w, line)
+	}
+	expect := func(found, wanted time.Duration) {
+		t.Helper()
+		if found != wanted {
+			t.Errorf("after %v, not %v", found, wanted)
+		}
+	}
+	var often waker
+	for range 15 {
+		expect(first(&often, "later"), 2*time.Second)
+	}
+	expect(first(&often, "later"), 30*time.Second)
+	// A minute without requests resets the delay.
+	now = now.Add(61 * time.Second)
+	expect(first(&often, "later"), 2*time.Second)
+
+	// With back-to-back hooks, the delay is the duration of the last hook.
+	for took, wanted := range map[int]int{1: 2, 9: 9, 20: 15, 40: 2} {
+		busy := waker{lastNotice: now.Add(-time.Duration(took) * time.Second)}
+		expect(first(&busy, "again"), time.Duration(wanted)*time.Second)
+		expect(first(&busy, "later"), 2*time.Second)
+	}
+
+	// A burst of requests yields one notice, and "soon" joins a pending notice.
+	var burst waker
+	expect(take(&burst, "soon"), time.Second)
+	now = now.Add(500 * time.Millisecond)
+	expect(take(&burst, "soon"), 500*time.Millisecond)
+	expect(take(&burst, "now"), 0)
+	waiting := waker{due: now.Add(20 * time.Second)}
+	expect(take(&waiting, "soon"), 20*time.Second)
+	// A "later" request does not postpone a pending notice.
+	expect(take(&waiting, "later"), 2*time.Second)
+	expect(take(&burst, "later"), 0)
+}
+
+func TestAlarmRingsUntilItIsSetAnew(t *testing.T) {
+	const start = 1_800_000_000
+	at := func(second int) string { return strconv.Itoa(start + second) }
+	var ringer alarm
+	for _, step := range []struct {
+		second  int
+		setting string
+		rings   bool
+	}{
+		{0, "", false},
+		{9, at(10), false},
+		{10, at(10), true},
+		{39, at(10), false},
+		{40, at(10), true},
+		{45, at(45), true},
+		{100, "", false},
+	} {
+		if ringer.rings(step.setting, time.Unix(int64(start+step.second), 0)) != step.rings {
+			t.Errorf("wrong at %+v", step)
+		}
+	}
+}
+
+func TestTheCharmIsWokenWhenTheRecorderIsOverdue(t *testing.T) {
+	var recorder alarm
+	stored := &archiver.Progress{UntilMS: 1_000_000}
+	for _, each := range []struct {
+		progress *archiver.Progress
+		now      int64
+		rings    bool
+	}{{nil, 1000, false}, {stored, 1014, false}, {stored, 1015, true}, {stored, 1016, false}, {stored, 1045, true}} {
+		if got := recorder.rings(recorderOverdue(each.progress), time.Unix(each.now, 0)); got != each.rings {
+			t.Errorf("%+v: %t", each, got)
+		}
+	}
+}

@@ -1,0 +1,163 @@
+package notify
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+)
+
+// request is a line in the pipe.
+type request struct {
+	when     When
+	units    int
+	hasUnits bool
+}
+
+func parseRequest(line string) (r request) {
+	words := strings.Fields(line)
+	if len(words) > 0 {
+		r.when = When(words[0])
+	}
+	if r.hasUnits = len(words) == 2; r.hasUnits {
+		r.units, _ = strconv.Atoi(words[1]) // With 0 the pod is not polled, and the notice comes after the pause.
+	}
+	return r
+}
+
+// waker decides when the charm gets a notice.
+type waker struct {
+	due         time.Time // time of the next notice; zero: none is requested
+	lastNotice  time.Time
+	lastRequest time.Time // last request from a hook
+	hooks       int       // requests from hooks since the last quiet minute
+	units       int       // poll this pod until it is healthy with this many units; 0: do not poll
+	baseline    string    // state of the pod when polling began
+}
+
+// Serve reads requests from the pipe and sends the notices, until the process is ended.
+func Serve(ctx context.Context) error {
+	// The permissions of the directory control access to the pipe.
+	if err := syscall.Mkfifo(config.RequestPipe, 0o666); err != nil && !errors.Is(err, os.ErrExist) {
+		return fmt.Errorf("create %s: %w", config.RequestPipe, err)
+	}
+	if err := os.Chmod(config.RequestPipe, 0o666); err != nil {
+		return err
+	}
+	pipe, err := os.OpenFile(config.RequestPipe, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	incoming := make(chan string)
+	go func() {
+		for lines := bufio.NewScanner(pipe); lines.Scan(); {
+			incoming <- lines.Text()
+		}
+		close(incoming)
+	}()
+	go ringAlarm()
+	var w waker
+	for {
+		var timer <-chan time.Time
+		if !w.due.IsZero() {
+			wait := time.Until(w.due)
+			if w.units > 0 {
+				wait = min(wait, 600*time.Millisecond)
+			}
+			timer = time.After(wait)
+		}
+		select {
+		case words, isOpen := <-incoming:
+			if !isOpen {
+				return errors.New("no more requests can be read")
+			}
+			w.schedule(ctx, parseRequest(words), time.Now())
+		case <-timer:
+			w.checkPod(ctx)
+		}
+		if !w.due.IsZero() && !time.Now().Before(w.due) {
+			sendNotice()
+			w.due, w.units, w.lastNotice = time.Time{}, 0, time.Now()
+		}
+	}
+}
+
+// schedule sets the time of the next notice. The delay grows with repeated requests and slow hooks; a quiet minute resets it.
+func (w *waker) schedule(ctx context.Context, r request, now time.Time) {
+	switch r.when {
+	case Now:
+		w.due = now
+	case Soon:
+		if w.due.IsZero() {
+			w.due = now.Add(time.Second)
+		}
+	case Here, Later, Again:
+		if now.Sub(w.lastRequest) > time.Minute {
+			w.hooks = 0
+		}
+		pause := 2 * time.Second
+		w.units = 0
+		if r.when == Here && r.hasUnits {
+			// Polling detects changes in this pod. The timeout covers a change between the hook's last check and now.
+			w.units = r.units
+			w.baseline, _ = observePod(ctx, w.units)
+			pause = time.Duration(8*(w.hooks+1)) * time.Second
+			if w.hooks >= 3 {
+				pause = 30 * time.Second
+			}
+		} else if took := now.Sub(w.lastNotice); r.when == Again && took > pause && took <= 30*time.Second {
+			// A notice triggered that hook. Wait as long as the hook took, to leave time for other work.
+			pause = min(took, 15*time.Second)
+		}
+		if w.hooks >= 15 {
+			pause, w.units = 30*time.Second, 0
+		}
+		w.hooks++
+		w.lastRequest = now
+		// Keep an earlier notice: it also triggers a hook, which repeats the request.
+		if due := now.Add(pause); w.due.IsZero() || due.Before(w.due) {
+			w.due = due
+		}
+	}
+}
+
+// checkPod makes the notice due once this pod is healthy, or has changed without becoming healthy in time.
+func (w *waker) checkPod(ctx context.Context) {
+	if w.units == 0 {
+		return
+	}
+	state, isHealthy := observePod(ctx, w.units)
+	hasChanged, waited := state != w.baseline, time.Since(w.lastRequest)
+	// A pod that is healthy and unchanged may have become healthy before polling began.
+	if isHealthy && (hasChanged || waited >= 2*time.Second) || hasChanged && waited >= 4*time.Second {
+		w.due = time.Now()
+	}
+}
+
+// observePod returns a fingerprint of the local Redis and Sentinel, and whether both are healthy for this number of units.
+func observePod(ctx context.Context, units int) (state string, isHealthy bool) {
+	cluster, err := config.Load()
+	if err != nil {
+		return "", false
+	}
+	// A server that does not reply is one more state, and not a healthy one.
+	redis, _ := node.LocalRedis(cluster).Info(ctx, node.DefaultSections)
+	sentinel, _ := node.LocalSentinel(cluster).State(ctx)
+	hasQuorum := node.LocalSentinel(cluster).HasQuorum(ctx)
+	state = fmt.Sprintln(
+		redis.Role, redis.PrimaryHost, redis.Link, len(redis.Replicas),
+		redis.GoodReplicas, redis.Loading, redis.AOFEnabled, redis.LastAOFWrite,
+		sentinel.Flags, sentinel.Recorded, sentinel.Quorum, sentinel.NumReplicas, sentinel.NumOtherSentinels, hasQuorum,
+	)
+	serves := redis.IsPrimary() || redis.Link == topology.LinkUp
+	return state, serves && hasQuorum && sentinel.NumReplicas == units-1 && sentinel.NumOtherSentinels == units-1
+}

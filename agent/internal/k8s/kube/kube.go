@@ -1,0 +1,142 @@
+// Package kube sends the few requests to Kubernetes that the agent needs.
+package kube
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"time"
+
+	"pod-agent/internal/util/files"
+)
+
+const (
+	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount/"
+	// NameLabel has the name of the application, on each of its objects.
+	NameLabel = "app.kubernetes.io/name"
+
+	// Short, so that an API that comes back is found soon.
+	connectTimeout = 2 * time.Second
+	// Kubernetes waits up to 10 s for Juju's admission webhook, and drops a change whose client has given up by then.
+	requestTimeout = 15 * time.Second
+)
+
+// ErrForbidden means that the pod has no service account, or that it lacks a right.
+var ErrForbidden = errors.New("no access to Kubernetes")
+
+// Client is an API client for one application. It uses the pod's service account, which without "juju trust" may get, list
+// and patch the pods and Services of its namespace.
+type Client struct {
+	app, url, token string
+	client          http.Client
+}
+
+// Object is a pod or a Service.
+type Object struct {
+	Metadata struct {
+		Name            string
+		Labels          map[string]string
+		OwnerReferences []any
+	}
+	Spec struct {
+		Selector                 map[string]string
+		PublishNotReadyAddresses bool
+	}
+}
+
+// Fields is a JSON object in a request.
+type Fields = map[string]any
+
+// Open reads the service account of the pod.
+func Open(app string) (*Client, error) {
+	read := func(name string) string {
+		text, _ := os.ReadFile(serviceAccountDir + name) // Empty, which is refused below.
+		return strings.TrimSpace(string(text))
+	}
+	host, token, namespace, roots := os.Getenv("KUBERNETES_SERVICE_HOST"), read("token"), read("namespace"), x509.NewCertPool()
+	if host == "" || token == "" || namespace == "" || !roots.AppendCertsFromPEM([]byte(read("ca.crt"))) {
+		return nil, fmt.Errorf("%w: no service account", ErrForbidden)
+	}
+	address := net.JoinHostPort(host, cmp.Or(os.Getenv("KUBERNETES_SERVICE_PORT"), "443"))
+	client := http.Client{Timeout: requestTimeout, Transport: &http.Transport{
+		DialContext:         (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		TLSHandshakeTimeout: connectTimeout,
+		TLSClientConfig:     &tls.Config{RootCAs: roots},
+	}}
+	return &Client{app, fmt.Sprintf("https://%s/api/v1/namespaces/%s/", address, namespace), token, client}, nil
+}
+
+// List returns the objects of the application by name.
+func (k *Client) List(ctx context.Context, kind string) (map[string]Object, error) {
+	var found struct{ Items []Object }
+	err := k.ask(ctx, "GET", kind+"?labelSelector="+url.QueryEscape(NameLabel+"="+k.app), nil, &found)
+	objects := map[string]Object{}
+	for _, each := range found.Items {
+		objects[each.Metadata.Name] = each
+	}
+	return objects, err
+}
+
+// Patch merges a change into the object at a path such as "pods/NAME".
+func (k *Client) Patch(ctx context.Context, path string, change Fields) error {
+	return k.ask(ctx, "PATCH", path, change, nil)
+}
+
+// Create creates an object of a kind such as "services".
+func (k *Client) Create(ctx context.Context, kind string, object Fields) error {
+	return k.ask(ctx, "POST", kind, object, nil)
+}
+
+// CloseIdleConnections leaves the client usable.
+func (k *Client) CloseIdleConnections() { k.client.CloseIdleConnections() }
+
+func (k *Client) ask(ctx context.Context, method, path string, body Fields, answer any) error {
+	var text bytes.Buffer
+	if body != nil {
+		if err := json.NewEncoder(&text).Encode(body); err != nil {
+			return err
+		}
+	}
+	// A path with a leading slash is not within the namespace.
+	base, err := url.Parse(k.url)
+	if err != nil {
+		return err
+	}
+	target, err := base.Parse(path)
+	if err != nil {
+		return err
+	}
+	request, err := http.NewRequestWithContext(ctx, method, target.String(), &text)
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Authorization", "Bearer "+k.token)
+	request.Header.Set("Content-Type", "application/json")
+	if method == "PATCH" {
+		request.Header.Set("Content-Type", "application/merge-patch+json")
+	}
+	response, err := k.client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer files.Release(response.Body)
+	content, err := io.ReadAll(response.Body)
+	switch {
+	case response.StatusCode >= 300:
+		return newRefusal(method, path, response, content)
+	case err != nil || answer == nil:
+		return err
+	}
+	return json.Unmarshal(content, answer)
+}

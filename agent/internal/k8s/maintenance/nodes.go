@@ -1,0 +1,44 @@
+package maintenance
+
+import (
+	"slices"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/kube"
+)
+
+// SharedNode is a node whose loss would leave no majority of Sentinels.
+type SharedNode struct {
+	Name       string   `json:"name"`
+	Pods       []string `json:"pods"`
+	IsOnlyNode bool     `json:"isOnlyNode"` // no other node is known
+}
+
+// findSharedNode returns the node with a majority of several hosts; nil: there is none.
+func findSharedNode(pods []kube.Pod, hosts []string) *SharedNode {
+	byNode := map[string][]string{}
+	for _, host := range hosts {
+		if pod, exists := find(pods, config.PodOf(host)); exists && pod.Spec.NodeName != "" {
+			byNode[pod.Spec.NodeName] = append(byNode[pod.Spec.NodeName], pod.Metadata.Name)
+		}
+	}
+	for name, found := range byNode {
+		if len(found) > max(1, len(hosts)/2) {
+			return &SharedNode{Name: name, Pods: found}
+		}
+	}
+	return nil
+}
+
+func allRunOn(node string, pods []kube.Pod) bool {
+	return !slices.ContainsFunc(pods, func(pod kube.Pod) bool { return pod.Spec.NodeName != "" && pod.Spec.NodeName != node })
+}
+
+func find(pods []kube.Pod, name string) (pod kube.Pod, exists bool) {
+	for _, each := range pods {
+		if each.Metadata.Name == name {
+			return each, true
+		}
+	}
+	return kube.Pod{}, false
+}

@@ -1,0 +1,64 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"net/http"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/k8s/service"
+)
+
+// orphan is an object of the charm that has no owner.
+type orphan struct {
+	metadata kube.Metadata
+	adopt    func(context.Context, kube.Metadata, kube.StatefulSet) error
+}
+
+// restoreOwners makes the StatefulSet the owner of the charm's Services and budget where they have none. "juju
+// application-storage" recreates the StatefulSet, which orphans them, and they would outlive the application.
+func restoreOwners(ctx context.Context, api *kube.Client, c *config.Cluster) error {
+	orphans, listErr := findOrphans(ctx, api, c)
+	if len(orphans) == 0 {
+		return listErr
+	}
+	// Kubernetes deletes an object whose owner is gone, and a load balancer loses its address then. So the owner is read after
+	// the orphans, and not from a pod, which may still name the old StatefulSet.
+	owner, err := api.StatefulSet(ctx)
+	if err != nil || owner.Metadata.DeletionTimestamp != "" {
+		return err
+	}
+	for _, each := range orphans {
+		switch failed := each.adopt(ctx, each.metadata, owner); {
+		case failed == nil:
+			slog.Info("owner: restored", "name", each.metadata.Name)
+		case !kube.HasCode(failed, http.StatusConflict): // After a conflict, another agent was first or the next pass tries again.
+			err = cmp.Or(err, failed)
+		}
+	}
+	return cmp.Or(listErr, err)
+}
+
+// findOrphans returns what it has found, also after an error.
+func findOrphans(ctx context.Context, api *kube.Client, c *config.Cluster) ([]orphan, error) {
+	var found []orphan
+	services, servicesErr := api.AllServices(ctx)
+	for _, each := range services {
+		if isOrphan(each.Metadata) && service.IsOwn(c, each.Metadata) {
+			found = append(found, orphan{each.Metadata, api.AdoptService})
+		}
+	}
+	budgets, budgetsErr := api.Budgets(ctx)
+	for _, each := range budgets {
+		if isOrphan(each.Metadata) && each.Metadata.Name == budgetName(c) {
+			found = append(found, orphan{each.Metadata, api.AdoptBudget})
+		}
+	}
+	return found, cmp.Or(servicesErr, budgetsErr)
+}
+
+func isOrphan(object kube.Metadata) bool {
+	return len(object.OwnerReferences) == 0 && object.DeletionTimestamp == ""
+}

@@ -1,0 +1,185 @@
+package maintenance
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/kube"
+)
+
+// podsOf takes a letter for each pod, the lowest first. Refreshed pods are n(ew and healthy), s(tarting), c(opying) or m(issing).
+// The others are o(ld and healthy), d(own), t(erminating) or x (stranded).
+func podsOf(letters string) (pods []podState) {
+	for index, letter := range letters {
+		pod := podState{
+			name: strconv.Itoa(index), isRefreshed: strings.ContainsRune("nscm", letter),
+			isMissing: letter == 'm', isTerminating: letter == 't', isStranded: letter == 'x',
+		}
+		if strings.ContainsRune("smdtx", letter) {
+			pod.lacks = Starting
+		} else if letter == 'c' {
+			pod.lacks = Copying
+		}
+		pods = append(pods, pod)
+	}
+	return pods
+}
+
+func TestDecide(t *testing.T) {
+	const first, all = config.PauseFirst, config.PauseAll
+	for _, each := range []struct {
+		name, pods string
+		given      rollout
+		wanted     verdict
+	}{
+		{"at rest", "nnn", rollout{isFinished: true, staying: 3, partition: 2}, verdict{}},
+		{"at rest with a pause", "nnn", rollout{isFinished: true, staying: 3, pause: first}, verdict{partition: 2}},
+		{"units are leaving", "nnn", rollout{isFinished: true, staying: 1, pause: all, partition: 2}, verdict{}},
+		{"units are coming", "nnn", rollout{isFinished: true, staying: 5, pause: all}, verdict{partition: 2}},
+		{"no pods", "", rollout{isFinished: true, pause: all, partition: 2}, verdict{}},
+		{"a refresh begins", "ooo", rollout{}, verdict{2, Replacing, "2"}},
+		{"of a single unit", "o", rollout{pause: all}, verdict{0, Replacing, "0"}},
+		{"it is noticed late", "oos", rollout{}, verdict{2, Starting, "2"}},
+		{"the first pod copies", "ooc", rollout{partition: 2}, verdict{2, Copying, "2"}},
+		{"it has the data", "oon", rollout{partition: 2}, verdict{1, Replacing, "1"}},
+		{"a released pod stays released", "oos", rollout{partition: 1, pause: all}, verdict{1, Replacing, "1"}},
+		{"an earlier pod has failed", "onc", rollout{partition: 1}, verdict{1, Copying, "2"}},
+		{"pause after the first", "oon", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
+		{"new units do not end it", "oonnn", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
+		{"resumed", "onn", rollout{partition: 1, pause: first, isResumed: true}, verdict{0, Replacing, "0"}},
+		{"pause after all", "onn", rollout{partition: 1, pause: all, isResumed: true}, verdict{1, Paused, "0"}},
+		{"the last pod starts", "snn", rollout{staying: 3, pause: all}, verdict{}},
+		{"going back midway", "ooo", rollout{partition: 1, pause: all}, verdict{2, Replacing, "2"}},
+		{"fewer pods than the partition", "oo", rollout{partition: 4, pause: all}, verdict{1, Replacing, "1"}},
+		{"a terminating pod stays released", "ots", rollout{}, verdict{1, Replacing, "1"}},
+		{"an old pod is down", "don", rollout{partition: 2}, verdict{2, Starting, "0"}},
+		{"the next pod is down", "odn", rollout{partition: 2}, verdict{1, Replacing, "1"}},
+		{"all old pods are down", "ddn", rollout{partition: 2}, verdict{1, Replacing, "1"}},
+		{"a held pod was recreated", "xon", rollout{partition: 2, pause: all}, verdict{onDelete, Replacing, "0"}},
+		{"all pods were", "xxs", rollout{partition: 2, pause: all}, verdict{onDelete, Replacing, "0"}},
+		{"it is deleted", "mon", rollout{partition: 3, isOnDelete: true}, verdict{onDelete, Replacing, "0"}},
+		{"its successor starts", "son", rollout{partition: 3, isOnDelete: true}, verdict{2, Starting, "0"}},
+		{"the pause goes on", "non", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
+		{"no old pod is left", "snn", rollout{partition: 3, isOnDelete: true, pause: all}, verdict{}},
+	} {
+		each.given.pods = podsOf(each.pods)
+		if found := each.given.decide(); found != each.wanted {
+			t.Errorf("%s: %+v, not %+v", each.name, found, each.wanted)
+		}
+	}
+}
+
+func TestWhoChangesThePartition(t *testing.T) {
+	for _, each := range []struct {
+		name, pods string
+		given      rollout
+		wanted     string
+	}{
+		{"at rest", "nnn", rollout{isFinished: true, partition: 2}, "0"},
+		{"no hold has begun", "oon", rollout{}, "01"},
+		{"during a hold", "oon", rollout{partition: 2}, "012"},
+		{"a pod is stranded", "xon", rollout{partition: 2}, "12"},
+		{"after the last pod was recreated", "nnn", rollout{isFinished: true, isOnDelete: true, partition: 3}, "012"},
+	} {
+		each.given.pods = podsOf(each.pods)
+		found := ""
+		for index, pod := range each.given.pods {
+			if each.given.mayChange(pod.name, index == 0) {
+				found += pod.name
+			}
+		}
+		if found != each.wanted {
+			t.Errorf("%s: %s", each.name, found)
+		}
+	}
+}
+
+func parse[T any](t *testing.T, text string) (value T) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &value); err != nil {
+		t.Fatal(err)
+	}
+	return value
+}
+
+func TestRefreshFollowsFromTheObjects(t *testing.T) {
+	set := parse[kube.StatefulSet](t, `{
+		"spec": {"replicas": 3, "updateStrategy": {"rollingUpdate": {"partition": 2}}},
+		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
+	// The pod in the middle is missing, and comes back with the old revision.
+	pods := parse[[]kube.Pod](t, `[
+		{"metadata": {"name": "db-0", "labels": {"controller-revision-hash": "old", "redis-k8s/resumed-revision": "old"}},
+		 "spec": {"containers": [{"name": "charm", "image": "base"}, {"name": "redis", "image": "redis:7.2"}]}},
+		{"metadata": {"name": "db-2", "labels": {"controller-revision-hash": "new"}},
+		 "spec": {"containers": [{"name": "redis", "image": "redis:8.0"}]}}]`)
+	cluster := &config.Cluster{App: "db", PauseAfter: config.PauseFirst}
+
+	wanted := &Refresh{Phase: Paused, Pod: "db-1", Refreshed: []string{"db-2"}, Pods: 3, OldImage: "redis:7.2"}
+	if found := newObservation(cluster, set, pods, time.Time{}, nil).refresh(); !reflect.DeepEqual(found, wanted) {
+		t.Errorf("%+v, not %+v", found, wanted)
+	}
+	pods[0].Metadata.Labels[resumedLabel], pods[1].Spec = "new", pods[0].Spec
+	if found := newObservation(cluster, set, pods, time.Time{}, nil).refresh(); found.Phase != Replacing || found.OldImage != "" {
+		t.Errorf("resumed, with the same image: %+v", found)
+	}
+}
+
+func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
+	const before, after = `{"running": {"startedAt": "2026-01-01T10:00:00Z"}}`, `{"running": {"startedAt": "2026-01-01T12:00:00Z"}}`
+	const waiting = `{"waiting": {}}`
+	const labelled = before + " " // the container runs, and the pod has noHooksLabel
+	began := time.Date(2026, 1, 1, 11, 0, 0, 0, time.UTC)
+	set := parse[kube.StatefulSet](t, `{
+		"spec": {"replicas": 2, "template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},
+		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
+	silent, noRedis := probe{lacks: Starting}, probe{lacks: Starting, redisRefuses: true}
+	nothing := probe{lacks: Starting, redisRefuses: true, sentinelRefuses: true}
+	for _, each := range []struct {
+		name, revision, version, charm, redis string
+		found                                 probe
+		lacksHooks, isStranded                bool
+	}{
+		{"held", "old", "1", before, before, probe{}, false, false},
+		{"on a dead node", "old", "1", before, before, silent, false, false},
+		{"a hook will start its Redis", "old", "1", before, after, noRedis, false, false},
+		{"pending", "old", "1", waiting, waiting, silent, true, true},
+		{"recreated", "old", "1", after, after, nothing, true, true},
+		{"recreated just before the refresh", "old", "1", after, before, nothing, true, true},
+		{"recreated while only the constraints change", "old", "2", after, after, nothing, false, false},
+		{"the charm's container has restarted", "old", "1", after, before, probe{}, true, false},
+		{"the controller has restarted", "old", "1", labelled, before, probe{}, true, false},
+		{"and then the container of Redis", "old", "1", labelled, after, noRedis, true, true},
+		{"and then only the process", "old", "1", labelled, before, noRedis, true, false},
+		{"and then Sentinel is gone", "old", "1", after, after, probe{lacks: Starting, sentinelRefuses: true}, true, false},
+		{"and a request times out", "old", "1", waiting, after, silent, true, false},
+		{"a broken revision was taken back", "broken", "1", before, before, nothing, false, true},
+		{"its image cannot be pulled", "broken", "1", before, waiting, silent, false, true},
+		{"a working revision was taken back", "other", "1", before, before, probe{}, false, false},
+	} {
+		pod := parse[kube.Pod](t, fmt.Sprintf(`{
+			"metadata": {"name": "db-0", "labels": {"controller-revision-hash": %q}},
+			"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", %q]}]},
+			"status": {"containerStatuses": [{"name": "charm", "state": %s}, {"name": "redis", "state": %s}]}}`,
+			each.revision, each.version, each.charm, each.redis))
+		if each.charm == labelled {
+			pod.Metadata.Labels[noHooksLabel] = "true"
+		}
+		found := newObservation(&config.Cluster{App: "db"}, set, []kube.Pod{pod}, began, []probe{each.found, {}}).pods[0]
+		if found.lacksHooks != each.lacksHooks || found.isStranded != each.isStranded {
+			t.Errorf("%s: %+v", each.name, found)
+		}
+	}
+}
+
+func TestNoRefreshIsReportedThatNobodyHolds(t *testing.T) {
+	seen := observation{rollout: rollout{pods: podsOf("oon"), pause: config.PauseFirst}}
+	if found := seen.refresh(); found != nil {
+		t.Errorf("%+v", found)
+	}
+}

@@ -1,0 +1,47 @@
+package maintenance
+
+import (
+	"errors"
+	"os"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/kube"
+)
+
+// Juju may tell the charm of trust before Kubernetes knows of it, so a denied request is repeated after these delays.
+var retryDelays = []time.Duration{3 * time.Second, 15 * time.Second, time.Minute}
+
+// permission keeps a loop from repeating requests that Kubernetes denies: each is a line in the audit log of the cluster.
+type permission struct {
+	denial   error // nil: the last attempt was not denied
+	deniedAt time.Time
+	denials  int       // since the last signal
+	signal   time.Time // when the charm last signalled that trust may have changed
+}
+
+// try calls attempt if that is due, and otherwise returns the last denial.
+func (p *permission) try(attempt func() error) error {
+	var signal time.Time
+	if info, err := os.Stat(config.TrustSignal); err == nil {
+		signal = info.ModTime()
+	}
+	return p.tryAt(time.Now(), signal, attempt)
+}
+
+func (p *permission) tryAt(now, signal time.Time, attempt func() error) error {
+	if !signal.Equal(p.signal) {
+		*p = permission{signal: signal}
+	}
+	if p.denial != nil && (p.denials > len(retryDelays) || now.Sub(p.deniedAt) < retryDelays[p.denials-1]) {
+		return p.denial
+	}
+	err := attempt()
+	if errors.Is(err, kube.ErrForbidden) {
+		p.denial, p.deniedAt = err, now
+		p.denials++
+	} else {
+		*p = permission{signal: signal}
+	}
+	return err
+}

@@ -1,0 +1,260 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/juju/unitagent"
+	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/util/poll"
+)
+
+const (
+	// On the pods: the revision whose refresh the operator has resumed.
+	resumedLabel = "redis-k8s/resumed-revision"
+	// On an old pod, by its own agent: Juju's uniter has stopped there, and will not start again.
+	noHooksLabel   = "redis-k8s/hooks-stopped"
+	charmContainer = "charm"
+	redisContainer = "redis"
+)
+
+// Refresh tells the charm where a refresh stands.
+type Refresh struct {
+	Phase        Phase    `json:"phase"`
+	Pod          string   `json:"pod"` // the pod that the phase is about
+	Refreshed    []string `json:"refreshed"`
+	Ahead        []string `json:"ahead,omitempty"` // refreshed before their turn
+	WithoutHooks []string `json:"withoutHooks,omitempty"`
+	Pods         int      `json:"pods"`
+	OldImage     string   `json:"oldImage"` // empty: the refresh keeps the image
+}
+
+// observation is a rollout with what Kubernetes says beyond it.
+type observation struct {
+	rollout
+	set      kube.StatefulSet
+	oldImage string
+	listed   []kube.Pod // nil outside a refresh
+	probes   []probe    // likewise
+}
+
+// keepPartition applies the verdict, and returns what it has observed.
+func keepPartition(ctx context.Context, api *kube.Client, c *config.Cluster) (observation, error) {
+	seen, err := observe(ctx, api, c)
+	if err == nil && seen.mayChange(config.PodOf(c.Host), isKeeper(c)) {
+		// Where another agent was first, the next pass sees its change.
+		if err = seen.apply(ctx, api); kube.IsOutdated(err) {
+			err = nil
+		}
+	}
+	return seen, err
+}
+
+// stopsEvictions returns whether a refresh is in progress and a pod cannot take over. Kubernetes counts a pod as ready for its
+// first half minute even without Redis, and would evict the next one while a recreated held pod is replaced once more.
+func (o observation) stopsEvictions() bool {
+	return slices.ContainsFunc(o.probes, func(p probe) bool { return !p.canTakeOver() })
+}
+
+func (o *observation) apply(ctx context.Context, api *kube.Client) error {
+	switch wanted := o.decide(); {
+	case wanted.partition == onDelete && o.isOnDelete:
+		// One pass after the change of strategy, so that the StatefulSet controller has seen it.
+		return o.deleteStranded(ctx, api)
+	case wanted.partition == onDelete:
+		if err := api.SetOnDelete(ctx, o.set); err != nil {
+			return err
+		}
+		slog.Info("refresh: the update strategy is OnDelete until a pod without Redis is replaced", "pod", wanted.pod)
+	case wanted.partition != o.partition || o.isOnDelete:
+		if err := api.SetPartition(ctx, o.set, wanted.partition); err != nil {
+			return err
+		}
+		slog.Info("refresh: the partition is set", "partition", wanted.partition, "phase", wanted.phase, "pod", wanted.pod)
+		o.partition, o.isOnDelete = wanted.partition, false
+	}
+	return nil
+}
+
+func (o *observation) deleteStranded(ctx context.Context, api *kube.Client) error {
+	for _, state := range o.pods {
+		if pod, _ := find(o.listed, state.name); state.isStranded && !state.isTerminating {
+			if err := api.DeletePod(ctx, pod); err != nil {
+				return err
+			}
+			slog.Warn("refresh: deleted a held pod that Juju cannot start; it gets the new revision", "pod", state.name)
+		}
+	}
+	return nil
+}
+
+// predatesRefresh returns whether a pod is older than the last refresh of the charm or of a resource, so that no uniter starts in it.
+func (o observation) predatesRefresh(pod kube.Pod) bool {
+	return pod.Spec.CharmVersion() != o.set.Spec.Template.Spec.CharmVersion()
+}
+
+// labelStoppedHooks tells the other pods when this one runs no more hooks; only from inside the pod can that be seen.
+func (o observation) labelStoppedHooks(ctx context.Context, api *kube.Client, name string) error {
+	pod, exists := find(o.listed, name)
+	if !exists || pod.IsTerminating() || !o.predatesRefresh(pod) || pod.Metadata.Labels[noHooksLabel] != "" {
+		return nil
+	}
+	if runs, err := unitagent.RunsHooks(ctx); runs || err != nil {
+		return err
+	}
+	// The version keeps the label off a successor of this pod.
+	metadata := kube.Fields{"resourceVersion": pod.Metadata.ResourceVersion, "labels": kube.Fields{noHooksLabel: "true"}}
+	if err := api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": metadata}); kube.IsOutdated(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	slog.Warn("refresh: Juju runs no more hooks in this pod until the refresh reaches it")
+	return nil
+}
+
+// Show returns a report with the refresh as it is now.
+func Show(ctx context.Context, c *config.Cluster) (Report, error) {
+	_, seen, err := openAndObserve(ctx, c)
+	if errors.Is(err, kube.ErrForbidden) {
+		return Report{Forbidden: true}, nil
+	} else if err != nil {
+		return Report{}, err
+	}
+	return Report{Refresh: seen.refresh()}, nil
+}
+
+// Release lets Kubernetes replace the next pod whatever holds it, and returns its name. With resume, the pause after the first
+// unit is over too.
+func Release(ctx context.Context, c *config.Cluster, resume bool) (pod string, err error) {
+	api, seen, err := openAndObserve(ctx, c)
+	if err != nil {
+		return "", err
+	}
+	next := seen.next()
+	if next < 0 {
+		return "", errors.New("no pod is left to replace")
+	}
+	if resume {
+		change := kube.Fields{"metadata": kube.Fields{"labels": kube.Fields{resumedLabel: seen.set.Status.UpdateRevision}}}
+		for _, each := range seen.listed {
+			if err := api.Patch(ctx, "pods/"+each.Metadata.Name, change); err != nil && !kube.IsOutdated(err) {
+				return "", err
+			}
+		}
+	}
+	// The operator's order holds whatever has changed meanwhile.
+	seen.set.Metadata.ResourceVersion = ""
+	return seen.pods[next].name, api.SetPartition(ctx, seen.set, next)
+}
+
+func openAndObserve(ctx context.Context, c *config.Cluster) (*kube.Client, observation, error) {
+	api, err := kube.Open(c.App)
+	if err != nil {
+		return nil, observation{}, err
+	}
+	seen, err := observe(ctx, api, c)
+	return api, seen, err
+}
+
+func observe(ctx context.Context, api *kube.Client, c *config.Cluster) (observation, error) {
+	set, err := api.StatefulSet(ctx)
+	if err != nil {
+		return observation{}, err
+	}
+	if s := set.Status; s.CurrentRevision == s.UpdateRevision && s.UpdatedReplicas >= s.Replicas && !set.IsOnDelete() {
+		return newObservation(c, set, nil, time.Time{}, nil), nil
+	}
+	pods, err := api.Pods(ctx)
+	if err != nil {
+		return observation{}, err
+	}
+	began, err := api.RevisionTime(ctx, set.Status.UpdateRevision)
+	if err != nil {
+		return observation{}, err
+	}
+	names := podNames(c, set)
+	return newObservation(c, set, pods, began, poll.All(names, func(name string) probe { return probePod(ctx, c, pods, name) })), nil
+}
+
+func podNames(c *config.Cluster, set kube.StatefulSet) (names []string) {
+	for index := range set.Spec.Replicas {
+		names = append(names, fmt.Sprintf("%s-%d", c.App, set.Spec.Ordinals.Start+index))
+	}
+	return names
+}
+
+// newObservation takes when the refresh began, and a probe of each pod; outside a refresh these and the pods are zero.
+func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, began time.Time, probes []probe) observation {
+	revision := set.Status.UpdateRevision
+	seen := observation{set: set, listed: pods, probes: probes}
+	seen.rollout = rollout{
+		partition:  set.Partition(),
+		isOnDelete: set.IsOnDelete(),
+		isFinished: set.Status.CurrentRevision == revision,
+		staying:    len(c.Peers),
+		pause:      c.PauseAfter,
+		isResumed:  slices.ContainsFunc(pods, func(p kube.Pod) bool { return p.Metadata.Labels[resumedLabel] == revision }),
+	}
+	if seen.isOnDelete {
+		seen.partition = set.Spec.Replicas
+	}
+	var newImage string
+	for index, name := range podNames(c, set) {
+		pod, exists := find(pods, name)
+		state := podState{name: name, isMissing: !exists, isTerminating: pod.IsTerminating(), isRefreshed: pod.Revision() == revision}
+		switch {
+		case !exists:
+			// It counts as what it will be made of.
+			state.isRefreshed = seen.isFinished || seen.isOnDelete || index >= seen.partition
+		case state.isRefreshed:
+			newImage = pod.Image(redisContainer)
+		default:
+			seen.oldImage = cmp.Or(seen.oldImage, pod.Image(redisContainer))
+			hasStopped := pod.Metadata.Labels[noHooksLabel] != "" || !pod.RunsSince(charmContainer, began)
+			state.lacksHooks = seen.predatesRefresh(pod) && hasStopped
+		}
+		if probes != nil {
+			if state.isRefreshed || probes[index].lacks == Starting {
+				state.lacks = probes[index].lacks
+			}
+			isSuperseded := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
+			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete
+			// The highest pod is never held.
+			state.isStranded = (state.lacksHooks || isSuperseded) && isDown && index < set.Spec.Replicas-1
+		}
+		seen.pods = append(seen.pods, state)
+	}
+	// Until a pod is new, nobody knows whether the image changes.
+	if seen.oldImage == newImage {
+		seen.oldImage = ""
+	}
+	return seen
+}
+
+// refresh returns nil if the partition leads no refresh, as when the lowest unit has a revision that keeps none.
+func (o observation) refresh() *Refresh {
+	wanted := o.decide()
+	if o.next() < 0 || o.partition < o.next() {
+		return nil
+	}
+	refresh := &Refresh{Phase: wanted.phase, Pod: wanted.pod, Refreshed: []string{}, Pods: len(o.pods), OldImage: o.oldImage}
+	for index, pod := range o.pods {
+		if pod.isRefreshed {
+			refresh.Refreshed = append(refresh.Refreshed, pod.name)
+		}
+		if o.isAhead(index) {
+			refresh.Ahead = append(refresh.Ahead, pod.name)
+		}
+		if pod.lacksHooks && !pod.isTerminating {
+			refresh.WithoutHooks = append(refresh.WithoutHooks, pod.name)
+		}
+	}
+	return refresh
+}

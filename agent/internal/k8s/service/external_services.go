@@ -1,0 +1,318 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/k8s/kube"
+)
+
+const (
+	clusterIP, nodePort, loadBalancer = "ClusterIP", "NodePort", "LoadBalancer"
+	// ownAnnotation marks a Service as the charm's. It lists the annotations that came from the option, so that those can be
+	// removed again while those of a load balancer's controller stay.
+	ownAnnotation = "redis-k8s/annotations"
+)
+
+var externalSuffixes = map[string]string{primaryRole: "-primary-external", replicaRole: "-replicas-external"}
+
+// external is one comparison of the Services with what the charm wants.
+type external struct {
+	cluster  *config.Cluster
+	api      *kube.Client
+	services []kube.Service
+	pods     []kube.ScheduledPod
+}
+
+// reconcileExternal makes the Services what the charm wants, and fills in what it knows of them, also after an error.
+func reconcileExternal(ctx context.Context, c *config.Cluster, report *ExternalReport) error {
+	api, err := kube.Open(c.App)
+	if err != nil {
+		// Without a service account the application has made no Service.
+		report.IsClosed = true
+		if c.External.Type == "" {
+			return nil
+		}
+		return err
+	}
+	defer api.CloseIdleConnections()
+	e := external{cluster: c, api: api}
+	if e.services, err = api.AllServices(ctx); err != nil {
+		return err
+	}
+	if c.External.Type == "" {
+		return e.close(ctx, report)
+	}
+	if e.pods, err = api.ScheduledPods(ctx); err != nil {
+		return err
+	}
+	return e.open(ctx, report)
+}
+
+// findExternal returns whether a Service that the charm has made is reachable from outside. It changes nothing.
+func findExternal(ctx context.Context, c *config.Cluster) (bool, error) {
+	api, err := kube.Open(c.App)
+	if err != nil {
+		// Without a service account it could not be closed either.
+		return false, nil
+	}
+	defer api.CloseIdleConnections()
+	e := external{cluster: c, api: api}
+	if e.services, err = api.AllServices(ctx); err != nil {
+		return false, err
+	}
+	return e.isOpen(primaryRole) || e.isOpen(replicaRole), nil
+}
+
+// close deletes the Services of the charm. They count as closed once a later comparison misses them.
+func (e *external) close(ctx context.Context, report *ExternalReport) error {
+	report.IsKnown, report.IsClosed = true, !e.isOpen(primaryRole) && !e.isOpen(replicaRole)
+	return cmp.Or(e.remove(ctx, primaryRole), e.remove(ctx, replicaRole))
+}
+
+// isOpen returns whether the charm's Service of a role exists and is reachable from outside.
+func (e *external) isOpen(role string) bool {
+	service := e.own(role)
+	return service != nil && service.Spec.Type != clusterIP
+}
+
+// remove deletes the charm's Service of a role, if there is one.
+func (e *external) remove(ctx context.Context, role string) error {
+	service := e.own(role)
+	if service == nil || service.Metadata.DeletionTimestamp != "" {
+		return nil
+	}
+	name := service.Metadata.Name
+	err := e.api.DeleteService(ctx, name)
+	switch {
+	case err == nil:
+		slog.Info("external Services: deleted a Service", "name", name)
+	case kube.LacksRight(err) && e.isOpen(role):
+		// The trust is gone, and a patch needs none.
+		inner := kube.Fields{"type": clusterIP, "loadBalancerSourceRanges": nil}
+		return e.api.Patch(ctx, "services/"+name, kube.Fields{"spec": inner})
+	case kube.LacksRight(err) || kube.HasCode(err, http.StatusNotFound):
+		return nil
+	}
+	return err
+}
+
+// open keeps a Service for each role that is exposed, and reports their addresses.
+func (e *external) open(ctx context.Context, report *ExternalReport) error {
+	isPrimaryOnly := e.cluster.External.IsPrimaryOnly
+	var replicasErr error
+	if isPrimaryOnly {
+		replicasErr = e.remove(ctx, replicaRole)
+	}
+	primaryErr := e.keep(ctx, primaryRole)
+	if !isPrimaryOnly {
+		// Without trust the operator's Service for the replicas is optional.
+		if replicasErr = e.keep(ctx, replicaRole); kube.LacksRight(replicasErr) {
+			replicasErr = nil
+		}
+	}
+	var err error
+	if e.services, err = e.api.AllServices(ctx); err != nil {
+		return err
+	}
+	primary, replicas := e.leadingTo(primaryRole), e.leadingTo(replicaRole)
+	if isPrimaryOnly {
+		replicas = nil
+	}
+	if report.Primary, err = e.addresses(ctx, primary); err != nil {
+		return err
+	}
+	if report.Replicas, err = e.addresses(ctx, replicas); err != nil {
+		return err
+	}
+	report.IsKnown = true
+	if primary != nil && len(report.Primary) == 0 {
+		report.Pending = primary.Metadata.Name
+	} else if replicas != nil && len(report.Replicas) == 0 {
+		report.Pending = replicas.Metadata.Name
+	}
+	// Without trust the operator's Service is enough.
+	if kube.LacksRight(primaryErr) {
+		report.NeedsTrust, primaryErr = primary == nil, nil
+	}
+	return cmp.Or(primaryErr, replicasErr)
+}
+
+// keep creates or mends the Service of a role, unless the operator has made one of the wanted type.
+func (e *external) keep(ctx context.Context, role string) error {
+	c := e.cluster
+	name, own := c.App+externalSuffixes[role], e.own(role)
+	if own != nil {
+		if own.Metadata.DeletionTimestamp != "" || isAsWanted(c, own, role) {
+			return nil
+		}
+		err := e.api.Patch(ctx, "services/"+name, externalFields(c, role, own))
+		if err == nil {
+			slog.Info("external Services: updated a Service", "name", name, "type", c.External.Type)
+		}
+		return err
+	}
+	if found := e.leadingTo(role); found != nil && found.Spec.Type == c.External.Type {
+		return nil
+	}
+	if len(e.pods) == 0 {
+		return errors.New("the application has no pod")
+	}
+	service := externalFields(c, role, &kube.Service{})
+	service["apiVersion"], service["kind"] = "v1", "Service"
+	service["metadata"] = kube.Fields{
+		"name":        name,
+		"labels":      kube.Fields{kube.NameLabel: c.App, noWebhookLabel: "true"},
+		"annotations": wantedAnnotations(c, role),
+		// So that it is deleted with the application.
+		"ownerReferences": e.pods[0].Metadata.OwnerReferences,
+	}
+	err := e.api.Create(ctx, "services", service)
+	if err == nil {
+		slog.Info("external Services: created a Service", "name", name, "type", c.External.Type)
+	}
+	return err
+}
+
+// own returns the Service that the charm has made for a role; nil: there is none.
+func (e *external) own(role string) *kube.Service {
+	for i, service := range e.services {
+		if isOwnExternal(e.cluster, service.Metadata, role) {
+			return &e.services[i]
+		}
+	}
+	return nil
+}
+
+func isOwnExternal(c *config.Cluster, service kube.Metadata, role string) bool {
+	_, isMarked := service.Annotations[ownAnnotation]
+	return isMarked && service.Name == c.App+externalSuffixes[role]
+}
+
+// leadingTo returns the Service by which clients outside reach a role: the charm's, or else one of the operator, of the wanted
+// type if there is one. It returns nil if there is none.
+func (e *external) leadingTo(role string) (found *kube.Service) {
+	c := e.cluster
+	if own := e.own(role); own != nil && leadsOutside(c, own, role) {
+		return own
+	}
+	for i := range e.services {
+		service := &e.services[i]
+		if !leadsOutside(c, service, role) {
+			continue
+		}
+		if service.Spec.Type == c.External.Type {
+			return service
+		}
+		found = cmp.Or(found, service)
+	}
+	return found
+}
+
+// addresses returns where a Service is reached: at its load balancer, or at the nodes that run units.
+func (e *external) addresses(ctx context.Context, service *kube.Service) ([]string, error) {
+	found := []string{}
+	if service == nil {
+		return found, nil
+	}
+	add := func(host string, port int) {
+		if host != "" {
+			found = append(found, net.JoinHostPort(host, strconv.Itoa(port)))
+		}
+	}
+	port := redisPort(e.cluster, service)
+	if service.Spec.Type == loadBalancer {
+		for _, ingress := range service.Status.LoadBalancer.Ingress {
+			add(cmp.Or(ingress.IP, ingress.Hostname), port.Port)
+		}
+	} else {
+		for _, pod := range e.pods {
+			host, err := e.nodeAddress(ctx, pod)
+			if err != nil {
+				return []string{}, err
+			}
+			add(host, port.NodePort)
+		}
+	}
+	slices.Sort(found)
+	return slices.Compact(found), nil
+}
+
+// nodeAddress returns the external address of a pod's node, or else its internal one, which needs no trust. It is empty while
+// the pod has no node.
+func (e *external) nodeAddress(ctx context.Context, pod kube.ScheduledPod) (string, error) {
+	if pod.Spec.NodeName == "" {
+		return "", nil
+	}
+	address, err := e.api.ExternalIP(ctx, pod.Spec.NodeName)
+	if kube.LacksRight(err) || kube.HasCode(err, http.StatusNotFound) {
+		err = nil
+	}
+	return cmp.Or(address, pod.Status.HostIP), err
+}
+
+func leadsOutside(c *config.Cluster, service *kube.Service, role string) bool {
+	spec := service.Spec
+	isExternal := (spec.Type == nodePort || spec.Type == loadBalancer) && service.Metadata.DeletionTimestamp == ""
+	return isExternal && spec.Selector[kube.NameLabel] == c.App && spec.Selector[roleLabel] == role && redisPort(c, service) != nil
+}
+
+// redisPort returns the port of a Service that leads to Redis; nil: it has none.
+func redisPort(c *config.Cluster, service *kube.Service) *kube.ServicePort {
+	for i, port := range service.Spec.Ports {
+		if port.TargetPort == float64(c.RedisPort) {
+			return &service.Spec.Ports[i]
+		}
+	}
+	return nil
+}
+
+func isAsWanted(c *config.Cluster, service *kube.Service, role string) bool {
+	for key, value := range wantedAnnotations(c, role) {
+		if found, exists := service.Metadata.Annotations[key]; !exists || found != value {
+			return false
+		}
+	}
+	spec := service.Spec
+	return leadsOutside(c, service, role) && spec.Type == c.External.Type && len(spec.Selector) == 2 &&
+		len(spec.Ports) == 1 && spec.Ports[0].Port == c.RedisPort && spec.PublishNotReadyAddresses == (role == primaryRole)
+}
+
+func wantedAnnotations(c *config.Cluster, role string) map[string]string {
+	chosen := c.External.PrimaryAnnotations
+	if role == replicaRole {
+		chosen = c.External.ReplicasAnnotations
+	}
+	wanted := map[string]string{}
+	maps.Copy(wanted, chosen)
+	wanted[ownAnnotation] = strings.Join(slices.Sorted(maps.Keys(chosen)), ",")
+	return wanted
+}
+
+// externalFields returns the merge patch that makes a Service as wanted. Kubernetes keeps the node port of a port's name.
+func externalFields(c *config.Cluster, role string, before *kube.Service) kube.Fields {
+	annotations, selector := kube.Fields{}, kube.Fields{}
+	for key := range strings.FieldsFuncSeq(before.Metadata.Annotations[ownAnnotation], func(r rune) bool { return r == ',' }) {
+		annotations[key] = nil
+	}
+	for key, value := range wantedAnnotations(c, role) {
+		annotations[key] = value
+	}
+	for key := range before.Spec.Selector {
+		selector[key] = nil
+	}
+	selector[kube.NameLabel], selector[roleLabel] = c.App, role
+	spec := serviceSpec(c, role)
+	spec["type"], spec["selector"] = c.External.Type, selector
+	spec["ports"] = []kube.Fields{{"name": "redis", "port": c.RedisPort}}
+	return kube.Fields{"metadata": kube.Fields{"annotations": annotations}, "spec": spec}
+}

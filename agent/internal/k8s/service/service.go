@@ -1,0 +1,273 @@
+// Package service keeps the primary Service leading to the primary, and the Services for clients outside the cluster.
+//
+// The primary Service routes clients to the pod with the label role=primary. The agent of every pod runs the same loop, which
+// compares labels and Services with the primary that most Sentinels name. So one pod that reaches Kubernetes is enough.
+package service
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/juju/notify"
+	"pod-agent/internal/k8s/kube"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
+)
+
+const (
+	roleLabel                = "role"
+	primaryRole, replicaRole = "primary", "replica"
+	// Juju's admission webhook delays each change of a pod by up to 10 s while the model operator is down, except for pods with
+	// this label. Setting it passes the webhook too, so each pod sets it as soon as it starts.
+	noWebhookLabel = "model.juju.is/disable-webhook"
+
+	// Between two questions to the local Sentinel, and between two attempts that Kubernetes refuses or does not answer.
+	checkInterval = time.Second
+	// Between two comparisons while the primary stays the same; somebody else may change a label or a Service.
+	resyncInterval = 10 * time.Second
+	// Between two attempts to create the Services that need trust. Each refusal is a line in the audit log of the cluster.
+	createInterval = time.Minute
+	// A failure is reported to the charm after this long, because the charm then gives its clients another address.
+	reportDelay = 5 * time.Second
+)
+
+// Report tells the charm where the primary Service leads.
+type Report struct {
+	LeadsTo   string `json:"leadsTo"`   // the host to which this agent last saw it lead; empty: none yet
+	Error     string `json:"error"`     // why it does not lead to the current primary; empty: it does, or will in a moment
+	Forbidden bool   `json:"forbidden"` // Kubernetes denies access
+}
+
+// keeper is the state of the loop.
+type keeper struct {
+	cluster      *config.Cluster
+	report       Report
+	file         *reportFile
+	comparedAt   time.Time // of the last comparison that succeeded
+	createdAt    time.Time // of the last attempt to create Services
+	failingSince time.Time // zero: the last comparison succeeded
+	failures     errlog.Log
+}
+
+// Keep runs until ctx is done and the local Redis has exited.
+func Keep(ctx context.Context, cluster *config.Cluster) error {
+	stopped := ctx.Done()
+	ctx = context.WithoutCancel(ctx)
+	file := &reportFile{}
+	go (&keeper{cluster: cluster, file: file}).run(ctx)
+	go (&externalKeeper{file: file}).run(ctx, cluster)
+	<-stopped
+	for node.LocalRedis(cluster.Reload()).DelaysExit(ctx) {
+		time.Sleep(poll.Short)
+	}
+	return nil
+}
+
+func (k *keeper) run(ctx context.Context) {
+	// The Sentinel that leads a failover publishes the first event, the others the second.
+	sentinel := node.Connect(node.LocalSentinel(k.cluster).Server, k.cluster.Limits.Answer, "")
+	switches := sentinel.Subscribe(ctx, "+failover-state-reconf-slaves", "+switch-master").Channel()
+	for {
+		k.cluster = k.cluster.Reload()
+		select {
+		case <-switches:
+		case <-time.After(k.step(ctx)):
+		}
+	}
+}
+
+// step compares once if that is due, and returns the delay until the next step.
+func (k *keeper) step(ctx context.Context) time.Duration {
+	c := k.cluster
+	isCurrent := func(primary string) bool {
+		return primary == k.report.LeadsTo && k.failingSince.IsZero() && time.Since(k.comparedAt) < resyncInterval
+	}
+	own, _ := node.LocalSentinel(c).State(ctx) // Without a reply it names no primary, and the others are asked.
+	if isCurrent(own.Advertised) {
+		return checkInterval
+	}
+	primary, err := node.FindPrimary(ctx, c)
+	k.failures.Note(err, "primary Service: it stays as it is until the primary is known")
+	if err != nil || !c.IsUnit(primary) || isCurrent(primary) {
+		// The Sentinels are starting, or are in the middle of a failover.
+		return poll.Long
+	}
+	err = k.reconcile(ctx, primary)
+	k.failures.Note(err, "primary Service: it cannot be routed to the primary; trying again")
+	if err != nil {
+		k.recordFailure(primary, err)
+		return checkInterval
+	}
+	k.recordSuccess(ctx, primary)
+	// The primary may have changed again during a slow request.
+	return 0
+}
+
+func (k *keeper) recordSuccess(ctx context.Context, primary string) {
+	c, before := k.cluster, k.report.LeadsTo
+	if primary != before || !k.failingSince.IsZero() {
+		slog.Info("primary Service: it routes to the primary", "pod", config.PodOf(primary))
+	}
+	if before == c.Host && primary != c.Host {
+		go closeClientsAfterSwitch(ctx, c)
+	}
+	k.comparedAt, k.failingSince = time.Now(), time.Time{}
+	k.publish(Report{LeadsTo: primary})
+}
+
+func (k *keeper) recordFailure(primary string, err error) {
+	if k.failingSince.IsZero() {
+		k.failingSince = time.Now()
+	}
+	isForbidden := errors.Is(err, kube.ErrForbidden)
+	if !isForbidden {
+		// The report must not change with each attempt.
+		err = errlog.RootCause(err)
+	}
+	switch {
+	case primary == k.report.LeadsTo:
+		// The labels were right when Kubernetes last answered.
+		k.publish(Report{LeadsTo: primary})
+	case isForbidden || time.Since(k.failingSince) >= reportDelay:
+		k.publish(Report{LeadsTo: k.report.LeadsTo, Error: err.Error(), Forbidden: isForbidden})
+	}
+}
+
+// publish writes a report that has changed. It wakes the charm when a failure begins or ends.
+func (k *keeper) publish(report Report) {
+	before := k.report
+	if k.report = report; report == before {
+		return
+	}
+	k.file.setPrimary(report)
+	if (report.Error == "") != (before.Error == "") {
+		notify.Charm(notify.Now)
+	}
+}
+
+// reconcile makes the labels and the Services lead to the primary.
+func (k *keeper) reconcile(ctx context.Context, primary string) error {
+	c := k.cluster
+	// For each attempt, because Kubernetes replaces the token from time to time.
+	api, err := kube.Open(c.App)
+	if err != nil {
+		return err
+	}
+	defer api.CloseIdleConnections()
+	pods, err := api.List(ctx, "pods")
+	if err != nil {
+		return err
+	}
+	if err := label(ctx, api, newRoles(pods, config.PodOf(primary), config.PodOf(c.Host))); err != nil {
+		return err
+	}
+	pod, exists := pods[config.PodOf(primary)]
+	if !exists {
+		// A Service without a matching pod has no endpoints.
+		return fmt.Errorf("the pod %s does not exist", config.PodOf(primary))
+	}
+	services, err := api.List(ctx, "services")
+	if err != nil {
+		return err
+	}
+	for _, name := range []string{c.App, c.App + "-primary"} {
+		if found, exists := services[name]; (exists || name == c.App) && !selectsPrimary(found) {
+			if err := api.Patch(ctx, "services/"+name, kube.Fields{"spec": serviceSpec(c, primaryRole)}); err != nil {
+				return err
+			}
+		}
+	}
+	if primary == c.Host && time.Since(k.createdAt) >= createInterval {
+		k.createdAt = time.Now()
+		// In the background, because each creation passes the webhook.
+		go k.createServices(ctx, c, api, services, pod)
+	}
+	return nil
+}
+
+// createServices creates APP-primary and APP-replicas, unless they exist. They have the owner of the pod, and so are deleted
+// with the application.
+func (k *keeper) createServices(
+	ctx context.Context, c *config.Cluster, api *kube.Client, existing map[string]kube.Object, pod kube.Object,
+) {
+	defer api.CloseIdleConnections()
+	for name, role := range innerRoles(c) {
+		if _, exists := existing[name]; exists {
+			continue
+		}
+		spec := serviceSpec(c, role)
+		spec["ports"] = []kube.Fields{{"name": "redis", "port": c.RedisPort}}
+		err := api.Create(ctx, "services", kube.Fields{
+			"apiVersion": "v1",
+			"kind":       "Service",
+			"metadata": kube.Fields{
+				"name":            name,
+				"labels":          kube.Fields{kube.NameLabel: c.App},
+				"ownerReferences": pod.Metadata.OwnerReferences,
+			},
+			"spec": spec,
+		})
+		if errors.Is(err, kube.ErrForbidden) {
+			return // The application is not trusted, and works without them.
+		}
+		k.failures.Note(err, "primary Service: a Service cannot be created", "name", name)
+	}
+}
+
+// innerRoles returns the roles of the Services that the agent creates for clients in the cluster, by name.
+func innerRoles(c *config.Cluster) map[string]string {
+	return map[string]string{c.App + "-primary": primaryRole, c.App + "-replicas": replicaRole}
+}
+
+// IsOwn returns whether a Service is one that the agent creates, and so is to be deleted with the application.
+func IsOwn(c *config.Cluster, service kube.Metadata) bool {
+	_, isInner := innerRoles(c)[service.Name]
+	return isInner && service.Labels[kube.NameLabel] == c.App ||
+		isOwnExternal(c, service, primaryRole) || isOwnExternal(c, service, replicaRole)
+}
+
+// serviceSpec returns the spec of a Service for the pods of a role. No other pod can stand in for the primary, so its Service
+// does not wait for the next readiness probe.
+func serviceSpec(c *config.Cluster, role string) kube.Fields {
+	selector := kube.Fields{kube.NameLabel: c.App, roleLabel: role}
+	return kube.Fields{"selector": selector, "publishNotReadyAddresses": role == primaryRole}
+}
+
+func selectsPrimary(service kube.Object) bool {
+	return service.Spec.Selector[roleLabel] == primaryRole && service.Spec.PublishNotReadyAddresses
+}
+
+// label sets the roles of pods, the primary's first. Kubernetes may apply the second change a second after the first, and a
+// Service without an endpoint would refuse connections meanwhile.
+func label(ctx context.Context, api *kube.Client, roles map[string]string) (err error) {
+	for _, role := range []string{primaryRole, replicaRole} {
+		patch := kube.Fields{"metadata": kube.Fields{"labels": kube.Fields{roleLabel: role, noWebhookLabel: "true"}}}
+		pods := slices.DeleteFunc(slices.Collect(maps.Keys(roles)), func(name string) bool { return roles[name] != role })
+		err = cmp.Or(err, cmp.Or(poll.All(pods, func(name string) error { return api.Patch(ctx, "pods/"+name, patch) })...))
+	}
+	return err
+}
+
+// newRoles returns the role of each pod whose labels have to change. Other replicas label their own pods, once they run.
+func newRoles(pods map[string]kube.Object, primary, own string) map[string]string {
+	roles := map[string]string{}
+	for name, pod := range pods {
+		labels, wanted := pod.Metadata.Labels, replicaRole
+		if name == primary {
+			wanted = primaryRole
+		}
+		isRight := labels[roleLabel] == wanted && labels[noWebhookLabel] == "true"
+		if !isRight && (name == primary || name == own || labels[roleLabel] == primaryRole) {
+			roles[name] = wanted
+		}
+	}
+	return roles
+}

@@ -1,0 +1,97 @@
+package clientlog
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+)
+
+const deniedTopic = "access denied"
+
+// Denied reads ACL LOG, and leaves it as it is for the operator.
+type Denied struct {
+	errorReplies int
+	counts       map[kind]int
+	limit        limit
+}
+
+// kind is a digest of that by which Redis groups denials: reason, context, object and user. Before 7.2 an entry has no ID.
+type kind [sha256.Size]byte
+
+type denial struct {
+	kind   kind
+	reason string // auth, command, key or channel
+	count  int
+	client topology.Client // the latest
+}
+
+func (d *Denied) read(ctx context.Context, server node.Server, now time.Time) error {
+	d.limit.advance(now, deniedTopic)
+	// ACL LOG may be large, so it is read only after an error reply.
+	replies, err := server.Ask(ctx, node.Command{"INFO", "stats"})
+	errorReplies := topology.ParseInfo(at[string](replies, 0)).ErrorReplies
+	if err != nil || errorReplies == d.errorReplies {
+		return err
+	}
+	if replies, err = server.Ask(ctx, node.Command{"ACL", "LOG", mostEntries}, node.Command{"ACL", "USERS"}); err != nil {
+		return err
+	}
+	d.errorReplies = errorReplies
+	for _, each := range d.news(at[[]any](replies, 0)) {
+		if each.client.User == config.FencedUser {
+			continue // A replica waits for a generation.
+		}
+		// Another name may be a password that was typed in the wrong place.
+		if !slices.Contains(at[[]any](replies, 1), any(each.client.User)) {
+			each.client.User = "(unknown)"
+		}
+		if d.limit.allows(each.count) {
+			about := []any{"reason", each.reason, "count", each.count, "command", shortened(each.client.LastCommand)}
+			slog.Warn(deniedTopic, append(about, Fields(each.client)...)...)
+		}
+	}
+	return nil
+}
+
+// news takes the entries, the newest first. It returns each kind of denial that has occurred since the last call, and how often.
+func (d *Denied) news(entries []any) (found []denial) {
+	counts := map[kind]int{}
+	for _, entry := range entries {
+		each := parseDenial(entry)
+		if counts[each.kind] == 0 {
+			found = append(found, each)
+		}
+		counts[each.kind] += each.count
+	}
+	for i, each := range found {
+		found[i].count = counts[each.kind] - d.counts[each.kind]
+	}
+	d.counts = counts
+	slices.Reverse(found)
+	return slices.DeleteFunc(found, func(each denial) bool { return each.count <= 0 })
+}
+
+func parseDenial(entry any) denial {
+	f := topology.ParsePairs(entry)
+	found := denial{
+		kind:   sha256.Sum256(fmt.Appendf(nil, "%q", []string{f["reason"], f["context"], f["object"], f["username"]})),
+		reason: f["reason"],
+		count:  int(at[int64](entry, 1)),
+	}
+	if clients := topology.ParseClients(f["client-info"]); len(clients) > 0 {
+		found.client = clients[0]
+	}
+	found.client.User = f["username"]
+	if found.reason == "command" {
+		// That of the client may be a script.
+		found.client.LastCommand = f["object"]
+	}
+	return found
+}

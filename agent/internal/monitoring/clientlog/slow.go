@@ -1,0 +1,110 @@
+package clientlog
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/node"
+)
+
+const (
+	slowTopic = "slow command"
+	// Such a command may have caused a failover, and cannot occur more than once a second. So it is logged past the limit.
+	stall = time.Second
+	// The name of the connections that read the log.
+	readerName = "pod-agent-slowlog"
+)
+
+// Slow reads SLOWLOG.
+type Slow struct {
+	nextID int64
+	limit  limit
+}
+
+func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) error {
+	s.limit.advance(now, slowTopic)
+	entries, err := s.newEntries(ctx, server)
+	if err != nil || len(entries) == 0 {
+		return err
+	}
+	// The IDs count on while Redis drops old entries.
+	s.limit.omitted += int(at[int64](entries[0], 0) - s.nextID)
+	s.nextID = at[int64](entries[len(entries)-1], 0) + 1
+	entries = slices.DeleteFunc(entries, func(each any) bool {
+		return isOwn(each) || durationOf(each) < stall && !s.limit.allows(1)
+	})
+	if len(entries) == 0 {
+		return nil
+	}
+	// SLOWLOG has no user. That of a client that has disconnected is not known.
+	users := map[string]string{}
+	list, err := ask(ctx, server, node.Command{"CLIENT", "LIST"})
+	text, _ := list.(string)
+	for _, client := range topology.ParseClients(text) {
+		users[client.Address] = client.User
+	}
+	for _, each := range entries {
+		slog.Warn(slowTopic, describe(each, users[at[string](each, 4)])...)
+	}
+	return err
+}
+
+// StallSince describes for slog a command that has stalled Redis, and has ended after a time. No reply counts as none.
+func StallSince(ctx context.Context, server node.Server, since time.Time) (fields []any, exists bool) {
+	reply, _ := ask(ctx, server, node.Command{"SLOWLOG", "GET", mostEntries})
+	entries, _ := reply.([]any)
+	for _, each := range entries {
+		if durationOf(each) >= stall && at[int64](each, 1) >= since.Unix() {
+			return describe(each, ""), true
+		}
+	}
+	return nil, false
+}
+
+func describe(entry any, user string) []any {
+	client := topology.Client{Address: at[string](entry, 4), Name: at[string](entry, 5), User: user}
+	return append([]any{"duration", durationOf(entry), "command", shortened(commandOf(entry))}, Fields(client)...)
+}
+
+// newEntries returns those that were not read yet, the oldest first. An entry is ID, time, microseconds, words, address and name.
+func (s *Slow) newEntries(ctx context.Context, server node.Server) ([]any, error) {
+	latest := func(count int) ([]any, error) {
+		reply, err := ask(ctx, server, node.Command{"SLOWLOG", "GET", count})
+		entries, _ := reply.([]any)
+		return slices.DeleteFunc(entries, func(each any) bool { return at[int64](each, 0) < s.nextID }), err
+	}
+	if entries, err := latest(1); len(entries) == 0 {
+		return nil, err
+	}
+	entries, err := latest(mostEntries)
+	slices.Reverse(entries)
+	return entries, err
+}
+
+func ask(ctx context.Context, server node.Server, command node.Command) (any, error) {
+	replies, err := server.Ask(ctx, node.Command{"CLIENT", "SETNAME", readerName}, command)
+	return at[any](replies, 1), err
+}
+
+// isOwn returns whether an entry is of this reader. With many clients CLIENT LIST is slow itself, and would cause the next one.
+func isOwn(entry any) bool {
+	return at[string](entry, 5) == readerName && slices.Contains([]string{"client", "slowlog"}, commandOf(entry))
+}
+
+func commandOf(entry any) string { return strings.ToLower(at[string](at[[]any](entry, 3), 0)) }
+
+func durationOf(entry any) time.Duration {
+	return time.Duration(at[int64](entry, 2)) * time.Microsecond
+}
+
+// Fields describes a client for slog.
+func Fields(client topology.Client) []any {
+	return []any{"user", client.User, "client", client.Address, "name", shortened(client.Name)}
+}
+
+func shortened(text string) string { return fmt.Sprintf("%.100s", text) }

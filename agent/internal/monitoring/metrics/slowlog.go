@@ -1,0 +1,37 @@
+package metrics
+
+import (
+	"context"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+)
+
+var slowlogLength = prometheus.NewDesc("redis_slowlog_length", "Number of entries in SLOWLOG", nil, nil)
+
+// slowlog replaces the library's collector, which also sends SLOWLOG GET. The exporter's user may not read arguments, and
+// a denial in every scrape would hide those of clients in the log, and raise RedisAccessDenied.
+type slowlog struct {
+	cluster  *config.Cluster
+	failures errlog.Log
+}
+
+// Describe sends nothing, because the library has registered the name.
+func (*slowlog) Describe(chan<- *prometheus.Desc) {}
+
+func (s *slowlog) Collect(metrics chan<- prometheus.Metric) {
+	replies, err := node.LocalRedis(s.cluster).Ask(context.Background(), node.Command{"SLOWLOG", "LEN"})
+	// The library logs a Redis that does not answer, and sets redis_up.
+	if err == nil || node.IsReply(err) {
+		s.failures.Note(err, "metrics: redis_slowlog_length is missing")
+	}
+	if err != nil {
+		return
+	}
+	if length, isNumber := replies[0].(int64); isNumber {
+		metrics <- prometheus.MustNewConstMetric(slowlogLength, prometheus.GaugeValue, float64(length))
+	}
+}

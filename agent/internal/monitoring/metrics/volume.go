@@ -1,0 +1,31 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+)
+
+var (
+	volumeSize = prometheus.NewDesc("redis_volume_size_bytes", "Size of the volume of the unit", nil, nil)
+	volumeFree = prometheus.NewDesc("redis_volume_free_bytes", "Space on that volume that Redis can still use", nil, nil)
+)
+
+// volumeSpace is measured even while Redis is down, which a full volume may cause.
+type volumeSpace struct{ failures errlog.Log }
+
+func (*volumeSpace) Describe(names chan<- *prometheus.Desc) {
+	names <- volumeSize
+	names <- volumeFree
+}
+
+func (v *volumeSpace) Collect(metrics chan<- prometheus.Metric) {
+	size, free, err := files.Space(config.DataDir)
+	v.failures.Note(err, "metrics: the volume cannot be measured")
+	if err == nil {
+		metrics <- prometheus.MustNewConstMetric(volumeSize, prometheus.GaugeValue, float64(size))
+		metrics <- prometheus.MustNewConstMetric(volumeFree, prometheus.GaugeValue, float64(free))
+	}
+}

@@ -1,0 +1,100 @@
+// Package hostsync keeps a line for each peer in /etc/hosts.
+//
+// Sentinel and Redis block while they resolve a name. The resolver also tries an unknown name in the search domains of the
+// Kubernetes node, and if no server replies, each lookup takes seconds. Sentinel then enters TILT mode and does not fail over. So
+// every peer has a line in /etc/hosts, which depends on the DNS answer:
+//
+//	an address    the line follows within a second or two;
+//	no such name  after some seconds the line gets a blackhole address: connections to a peer send a password, and
+//	              the old address may belong to another pod by now;
+//	no answer     the last known address stays.
+package hostsync
+
+import (
+	"fmt"
+
+	"pod-agent/internal/config"
+)
+
+const (
+	// A multicast prefix: the kernel refuses such connections at once, on any network. Each peer gets its own blackhole address,
+	// because Sentinel distinguishes peers by address.
+	blackhole = "239.255."
+	// Consecutive "no such name" answers, about one a second, after which a peer gets a blackhole address.
+	maxDenials = 3
+	// Extra denials ignored after an address changes: the cluster DNS caches answers for 5 s, and one DNS server may still deny a
+	// name that another already resolves.
+	graceDenials = 3
+)
+
+// answer is what the DNS says of a name: an address, or one of the constants.
+type answer string
+
+const (
+	noAnswer answer = ""
+	denied   answer = "no such name"
+)
+
+func (a answer) isAddress() bool { return a != noAnswer && a != denied }
+
+// entry is the DNS state of a peer.
+type entry struct {
+	address    string
+	denials    int // consecutive; negative while graceDenials apply
+	lastAnswer answer
+}
+
+// decideNames returns the new entries. Kubernetes reuses addresses, and for a while the DNS returns the same address for the old
+// and the new pod. A shared address goes to this pod, or else to the peer that got it last. A Sentinel that reaches one node
+// under two names counts its vote twice, and may count itself as a peer.
+func decideNames(ownHost string, ownAddresses, hosts []string, before map[string]entry,
+	answers map[string]answer) map[string]entry {
+	// A DNS server that has just started denies every name.
+	isServing := false
+	owner := map[string]string{}
+	rank := func(host string) int {
+		switch name := before[host]; {
+		case name.lastAnswer != answers[host]:
+			return 2
+		case name.address == string(answers[host]):
+			return 1
+		}
+		return 0
+	}
+	for _, said := range answers {
+		isServing = isServing || said.isAddress()
+	}
+	for _, host := range hosts {
+		if at := string(answers[host]); answers[host].isAddress() && (owner[at] == "" || rank(host) > rank(owner[at])) {
+			owner[at] = host
+		}
+	}
+	for _, address := range ownAddresses {
+		owner[address] = ownHost
+	}
+	names := map[string]entry{}
+	for _, host := range hosts {
+		name := before[host]
+		switch said := answers[host]; {
+		case said == denied:
+			if isServing && name.denials < maxDenials {
+				name.denials++
+			}
+			name.lastAnswer = denied
+		case said.isAddress():
+			if said != name.lastAnswer {
+				name.denials = -graceDenials
+			} else {
+				name.denials = min(name.denials+1, 0)
+			}
+			name.address, name.lastAnswer = string(said), said
+		}
+		other, isOwned := owner[name.address]
+		if name.address == "" || name.denials >= maxDenials || isOwned && other != host {
+			number := config.PodOrdinal(host)
+			name.address = fmt.Sprintf("%s%d.%d", blackhole, number/256%256, number%256)
+		}
+		names[host] = name
+	}
+	return names
+}

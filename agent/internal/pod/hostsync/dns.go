@@ -1,0 +1,52 @@
+package hostsync
+
+import (
+	"fmt"
+	"net"
+	"time"
+
+	"github.com/miekg/dns"
+
+	"pod-agent/internal/util/errlog"
+)
+
+// lookUp queries the DNS, bypassing /etc/hosts. With an error the answer is noAnswer.
+func lookUp(host string) (answer, error) {
+	if net.ParseIP(host) != nil {
+		return answer(host), nil
+	}
+	conf, err := dns.ClientConfigFromFile("/etc/resolv.conf")
+	if err != nil {
+		return noAnswer, err
+	}
+	var failures error
+	for _, server := range conf.Servers {
+		found, err := query(net.JoinHostPort(server, conf.Port), host)
+		if err == nil {
+			return found, nil
+		}
+		failures = errlog.Join(failures, fmt.Errorf("ask %s for %s: %w", server, host, err))
+	}
+	return noAnswer, failures
+}
+
+func query(server, host string) (answer, error) {
+	client := dns.Client{Timeout: time.Second}
+	for _, kind := range []uint16{dns.TypeA, dns.TypeAAAA} {
+		reply, _, err := client.Exchange(new(dns.Msg).SetQuestion(dns.Fqdn(host), kind), server)
+		if err != nil {
+			return noAnswer, err
+		} else if reply.Rcode != dns.RcodeSuccess && reply.Rcode != dns.RcodeNameError {
+			return noAnswer, fmt.Errorf("the reply is %s", dns.RcodeToString[reply.Rcode])
+		}
+		for _, record := range reply.Answer {
+			switch record := record.(type) {
+			case *dns.A:
+				return answer(record.A.String()), nil
+			case *dns.AAAA:
+				return answer(record.AAAA.String()), nil
+			}
+		}
+	}
+	return denied, nil
+}

@@ -1,0 +1,172 @@
+package hostsync
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/pod/hosts"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/poll"
+)
+
+var failures errlog.Log
+
+// Keep runs until ctx is done and the local Redis has exited: Redis may delay its exit in a stopping pod, and needs the names.
+func Keep(ctx context.Context, c *config.Cluster) error {
+	stopped := ctx.Done()
+	ctx = context.WithoutCancel(ctx)
+	written, ownAddresses, err := hosts.Read(c.Host)
+	errlog.Warn(err, "names: the known addresses cannot be read")
+	names := map[string]entry{}
+	for host, address := range written {
+		names[host] = entry{address: address, lastAnswer: answer(address)}
+	}
+	// An earlier run may have been killed in the middle of reconnectToPrimary. Most often Redis has just not started yet.
+	go func(c *config.Cluster) { _ = resetReplTimeout(ctx, c) }(c)
+	for isStopped := false; !isStopped || node.LocalRedis(c).DelaysExit(ctx); {
+		c = c.Reload()
+		before := names
+		names = resolveNames(ctx, c, before, ownAddresses)
+		addresses := map[string]string{}
+		for host, now := range names {
+			addresses[host] = now.address
+		}
+		failures.Note(hosts.Write(addresses), "names: the addresses cannot be written")
+		var changed []string
+		for host, address := range addresses {
+			if old, isKnown := before[host]; isKnown && old.address != address {
+				logChange(host, address)
+				changed = append(changed, host)
+				// In the background, so that the other names stay up to date.
+				go func(c *config.Cluster) {
+					err := reconnectToPrimary(ctx, c, host, address, old.address)
+					errlog.Warn(err, "names: Redis may still wait at the former address of its primary")
+				}(c)
+			} else if isBlackhole(address) {
+				changed = append(changed, host)
+			}
+		}
+		dropStaleLinks(ctx, c, changed)
+		select {
+		case <-stopped:
+			// Only the first turn after the signal skips its pause.
+			isStopped, stopped = true, nil
+		case <-time.After(time.Second):
+		}
+	}
+	return nil
+}
+
+func isBlackhole(address string) bool { return strings.HasPrefix(address, blackhole) }
+
+func logChange(host, address string) {
+	if isBlackhole(address) {
+		slog.Info("names: a peer has lost its address", "host", host)
+	} else {
+		slog.Info("names: a peer has a new address", "host", host, "address", address)
+	}
+}
+
+// resolveNames looks up all peers, and former peers that Sentinel still monitors.
+func resolveNames(ctx context.Context, c *config.Cluster, before map[string]entry, ownAddresses []string) map[string]entry {
+	peers := c.Others(c.Host)
+	for host := range before {
+		if !slices.Contains(peers, host) && host != c.Host && isMonitored(ctx, c, host) {
+			peers = append(peers, host)
+		}
+	}
+	all := append([]string{c.Host}, peers...)
+	ask := func(host string) answer {
+		found, err := lookUp(host)
+		failures.Note(err, "names: the DNS does not answer; the last known address stays", "host", host)
+		return found
+	}
+	answers := map[string]answer{}
+	for i, found := range poll.All(all, ask) {
+		answers[all[i]] = found
+	}
+	return decideNames(c.Host, ownAddresses, peers, before, answers)
+}
+
+// isMonitored returns whether the local Sentinel still lists a host. No reply counts as yes.
+func isMonitored(ctx context.Context, c *config.Cluster, host string) bool {
+	known, err := node.LocalSentinel(c).ReplicasAndSentinels(ctx)
+	return err != nil || slices.ContainsFunc(known, func(each topology.KnownNode) bool { return each.Host == host })
+}
+
+// reconnectToPrimary makes the local Redis drop the old address of its primary, when the address has changed or the name is gone.
+// Redis would otherwise wait there for the whole repl-timeout.
+func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, oldAddress string) error {
+	own := node.LocalRedis(c)
+	info, err := own.Info(ctx, node.Replication)
+	if node.IsRefused(err) {
+		return nil // A Redis that has not started waits nowhere.
+	} else if err != nil || info.PrimaryHost != host {
+		return err
+	}
+	links, _ := own.Clients(ctx, node.PrimaryLink) // Without a reply, a connection attempt may be pending.
+	if len(links) > 0 {
+		linked, _, _ := net.SplitHostPort(links[0].Address) // An address of another form is not the new one.
+		if linked != address && !isBlackhole(address) {
+			return own.Disconnect(ctx, node.PrimaryLink)
+		}
+		return nil
+	}
+	if isBlackhole(oldAddress) {
+		return nil // No connection attempt is pending.
+	}
+	// No command aborts a pending connection attempt; only repl-timeout does. Redis may have taken it without a reply.
+	shortenErr := own.Set(ctx, "repl-timeout", 1)
+	poll.Until(4*time.Second, poll.Long, func() bool {
+		info, err := own.Info(ctx, node.Replication)
+		return err != nil || info.Syncing || info.Link != topology.LinkDown
+	})
+	return errlog.Join(shortenErr, resetReplTimeout(ctx, c))
+}
+
+// resetReplTimeout restores the configured repl-timeout, retrying until Redis accepts it.
+func resetReplTimeout(ctx context.Context, c *config.Cluster) error {
+	return poll.Retry(50*time.Second, 500*time.Millisecond, func() error {
+		term, err := node.LocalRedis(c).Term(ctx)
+		if err != nil {
+			return err
+		}
+		return node.LocalRedis(c).Set(ctx, "repl-timeout", c.ReplTimeoutIn(term))
+	})
+}
+
+// dropStaleLinks makes Sentinel reconnect by name if it still gets replies from the former address of one of peers. Sentinel
+// keeps a connection as long as anything replies, even a node of another application that rejects the login.
+func dropStaleLinks(ctx context.Context, c *config.Cluster, peers []string) {
+	if len(peers) == 0 {
+		return
+	}
+	own := node.LocalSentinel(c)
+	// A Sentinel that does not reply lists nothing. One that has not started has no links.
+	anyReplies := func(known []topology.KnownNode, err error) bool {
+		return err == nil && slices.ContainsFunc(known, func(each topology.KnownNode) bool {
+			return slices.Contains(peers, each.Host) && each.ReplyAgeMS < 1500
+		})
+	}
+	// Setting the user makes Sentinel close its connections.
+	closeLinks := func(kind string, command node.Command) {
+		err := own.Do(ctx, command)
+		failures.Note(err, "names: Sentinel keeps a link to the former address of a peer", "server", kind)
+		if err == nil {
+			slog.Info("names: another " + kind + " answers at the former address of a peer")
+		}
+	}
+	if anyReplies(own.Primaries(ctx)) || anyReplies(own.Replicas(ctx)) {
+		closeLinks("Redis", node.Command{"SENTINEL", "SET", c.MasterName, "auth-user", c.SentinelUser})
+	}
+	if anyReplies(own.OtherSentinels(ctx)) {
+		closeLinks("Sentinel", node.Command{"SENTINEL", "CONFIG", "SET", "sentinel-user", c.PeersUser})
+	}
+}

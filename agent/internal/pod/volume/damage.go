@@ -1,0 +1,221 @@
+package volume
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+)
+
+// damage describes the corrupt data that made Redis exit.
+type damage struct {
+	bytes, total int64 // bytes: from the first unreadable byte to the end; equals total if truncation cannot help
+	reason       string
+	modules      string // of the configuration, when the damage was found
+}
+
+// DamageReport describes damage to the charm.
+type DamageReport struct {
+	Bytes  int64  `json:"bytes"`
+	Total  int64  `json:"total"`
+	File   string `json:"file"`
+	Reason string `json:"reason"`
+}
+
+var (
+	loadError = regexp.MustCompile(`(?i)bad file format|unexpected (end of file|eof)|short read|error in rdb reading` +
+		`|reading the append only file|fatal aof manifest|unable to obtain the aof|append log file .* exist` +
+		`|unknown aof file type|wrong (rdb|signature)|rdb file reading failure|more than \d+ databases`)
+	unknownCommand  = regexp.MustCompile(`^Unknown command .(.*). reading the append only file`)
+	analysed        = regexp.MustCompile(`(?m)^AOF analyzed: .*`)
+	tooFewDatabases = regexp.MustCompile(`(?i)more than (\d+) databases`)
+	nonPrintable    = regexp.MustCompile(`[^ -~]+`)
+)
+
+// RecordDamage finds in the output of Redis which file it failed to load, and measures the damage. A file that Redis rejects
+// counts as damaged even if the checker accepts it.
+func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
+	first := slices.IndexFunc(lines, loadError.MatchString)
+	if first < 0 {
+		return false
+	}
+	reason, path := rdb.LogText(lines[first]), refusedFile(strings.Join(lines[first:], "\n"))
+	total, bytes := cmp.Or(AOFSize(), files.Size(path)), int64(0)
+	// Only the last incremental file can be truncated.
+	if path == aofPart(incrementalPart) {
+		bytes = v.damagedBytes(path, total)
+		if found := unknownCommand.FindStringSubmatch(reason); found != nil {
+			fromCommand, err := bytesFromCommand(found[1], path)
+			errlog.Warn(err, "guarded start: the unknown command cannot be located")
+			bytes = max(bytes, fromCommand)
+		}
+	}
+	file, bytes := filepath.Base(path), cmp.Or(bytes, total)
+	modules, err := config.RedisModules()
+	errlog.Warn(err, "guarded start: the modules are not known")
+	v.damage = &damage{bytes, total, reason, modules}
+	files.WriteReport(config.DamageReport, DamageReport{bytes, total, file, reason})
+	slog.Error("guarded start: a file is damaged", "file", file, "bytes", bytes, "total", total, "reason", reason)
+	return true
+}
+
+// refusedFile returns the part of the append-only file that the output of Redis names, or else the file that Redis reads last.
+func refusedFile(output string) string {
+	for _, path := range append(globAOFDir("*.rdb"), globAOFDir("*.aof")...) {
+		if strings.Contains(output, filepath.Base(path)) {
+			return path
+		}
+	}
+	if last := aofPart(incrementalPart); files.Exists(last) {
+		return last
+	}
+	return append(globAOFDir("*.manifest"), config.Snapshot)[0]
+}
+
+// damagedBytes returns the number of bytes from the first damaged byte to the end, according to the AOF checker. It returns total
+// if the damage is not in the last part, and 0 if the checker finds none.
+func (v *Volume) damagedBytes(last string, total int64) (bytes int64) {
+	// The checker fails when it finds damage. One that does not run finds none.
+	output, _ := exec.Command(v.Server.AOFChecker(), aofEntryFile()).CombinedOutput()
+	for _, line := range analysed.FindAllString(string(output), -1) {
+		values := map[string]string{"filename": filepath.Base(last)}
+		for _, word := range strings.Fields(strings.ReplaceAll(line, ",", " ")) {
+			if name, value, is := strings.Cut(word, "="); is {
+				values[name] = value
+			}
+		}
+		if diff, err := strconv.ParseInt(values["diff"], 10, 64); err == nil && diff > 0 {
+			bytes = total
+			if values["filename"] == filepath.Base(last) {
+				bytes = diff
+			}
+		}
+	}
+	return bytes
+}
+
+// bytesFromCommand returns the number of bytes from the first command with this name to the end of the file. Redis rejects an
+// unknown command, but the checker accepts it. The log alters non-printable bytes, so they match any others.
+func bytesFromCommand(name, path string) (int64, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return 0, err
+	}
+	defer files.Release(file)
+	length := files.Size(path)
+	content, err := syscall.Mmap(int(file.Fd()), 0, int(length), syscall.PROT_READ, syscall.MAP_PRIVATE)
+	if err != nil {
+		return 0, fmt.Errorf("map %s: %w", path, err)
+	}
+	defer func() { _ = syscall.Munmap(content) }() // It fails only for memory that is not mapped.
+	pattern := nonPrintable.ReplaceAllLiteralString(regexp.QuoteMeta(name), nonPrintable.String())
+	command := regexp.MustCompile(`\*\d+\r\n\$\d+\r\n` + pattern + `\r\n`)
+	found := command.FindIndex(content)
+	if found == nil {
+		return 0, nil
+	}
+	return length - int64(found[0]), nil
+}
+
+// ClearDamage lets Redis try to load the data again.
+func (v *Volume) ClearDamage() {
+	v.damage = nil
+	files.Discard(config.DamageReport)
+}
+
+// ModulesChanged returns whether Redis gets other modules than when it failed. Data of a missing module look like damage.
+func (v *Volume) ModulesChanged() bool {
+	if v.damage == nil {
+		return false
+	}
+	now, err := config.RedisModules()
+	return err == nil && now != v.damage.modules
+}
+
+// DatabasesChanged returns whether Redis exited because the data needs more databases, and that setting has changed since.
+func (v *Volume) DatabasesChanged() bool {
+	if v.damage == nil {
+		return false
+	}
+	had := tooFewDatabases.FindStringSubmatch(v.damage.reason)
+	if had == nil {
+		return false
+	}
+	now, err := config.RedisSetting("databases")
+	return err == nil && now != had[1]
+}
+
+// Repair truncates the unreadable end of the append-only file if the operator has confirmed its size, and keeps a copy of it.
+func (v *Volume) Repair() error {
+	confirmed, err := os.ReadFile(config.RepairPermit)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	files.Discard(config.RepairPermit)
+	bytes, err := strconv.ParseInt(strings.TrimSpace(string(confirmed)), 10, 64)
+	switch {
+	case err != nil:
+		return fmt.Errorf("read the permit: %w", err)
+	case v.damage == nil:
+		return errors.New("no damage is known")
+	case bytes != v.damage.bytes:
+		return fmt.Errorf("the permit is for %d bytes, and %d are damaged", bytes, v.damage.bytes)
+	case bytes == v.damage.total:
+		return errors.New("nothing would be left of it")
+	}
+	folder, err := newAsideDir(topology.Damaged)
+	if err != nil {
+		return err
+	}
+	last := aofPart(incrementalPart)
+	before := files.Size(last)
+	kept := filepath.Join(folder, filepath.Base(last)+".end")
+	if err := copyFrom(last, before-bytes, kept); err != nil {
+		return err
+	}
+	if err := os.Truncate(last, before-bytes); err != nil {
+		return err
+	}
+	slog.Warn("guarded start: the damaged end of a file is truncated",
+		"file", filepath.Base(last), "before", before, "after", before-bytes, "kept", kept)
+	v.ClearDamage()
+	return nil
+}
+
+func copyFrom(path string, offset int64, target string) error {
+	source, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer files.Release(source)
+	if _, err := source.Seek(offset, io.SeekStart); err != nil {
+		return err
+	}
+	kept, err := os.OpenFile(target, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer files.Release(kept)
+	if _, err := io.Copy(kept, source); err != nil {
+		return err
+	}
+	return kept.Close()
+}

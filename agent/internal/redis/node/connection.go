@@ -1,0 +1,142 @@
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"net"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/pod/hosts"
+	"pod-agent/internal/util/files"
+)
+
+// Connect returns a client with a single connection, which it opens on the first command. After a failure to connect, it
+// repeats that error for up to a second, so a caller that waits for a server to start takes a new client for each attempt.
+//
+// It is no method of Server, because each package that sees the type of the client takes seconds longer to compile.
+func Connect(s Server, limit time.Duration, name string) *redis.Client {
+	return redis.NewClient(&redis.Options{
+		ClientName: name,
+		Addr:       net.JoinHostPort(s.Host, strconv.Itoa(s.port)),
+		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			ctx, cancel := context.WithTimeout(ctx, limit)
+			defer cancel()
+			return s.Dial(ctx)
+		},
+		// The password may have changed since the command started.
+		CredentialsProvider: func() (string, string) { return s.cluster.User, s.cluster.Reload().Password },
+		Protocol:            2,
+		PoolSize:            1,
+		// No retries: the caller decides how to handle a missing reply.
+		MaxRetries:            -1,
+		DialerRetries:         1,
+		DialTimeout:           limit,
+		ReadTimeout:           limit,
+		WriteTimeout:          limit,
+		ContextTimeoutEnabled: true,
+		DisableIdentity:       true,
+	})
+}
+
+// Dial opens a connection, with TLS if the server uses it. Every caller then logs in, so it refuses a host that is not a unit.
+func (s Server) Dial(ctx context.Context) (net.Conn, error) { return s.dialOver(ctx, s.dialTCP) }
+
+func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net.Conn, error)) (net.Conn, error) {
+	s.cluster = s.cluster.Reload()
+	service, hasService := s.cluster.ServiceHost()
+	isService := hasService && s.Host == service
+	if !s.cluster.IsUnit(s.Host) && s.Host != s.cluster.Local && !isService {
+		return nil, fmt.Errorf("%s is not a unit, so no password is sent to it", s.Host)
+	}
+	mode := s.cluster.TLS
+	isPlain := mode == config.TLSOff || mode == config.TLSNever || mode == config.TLSEither && !s.speaksTLS(ctx)
+	if isPlain {
+		return dialTCP(ctx)
+	}
+	certificates, err := clientCertificates(s.cluster)
+	if err != nil {
+		return nil, err
+	}
+	connection, err := dialTCP(ctx)
+	if err != nil {
+		return nil, err
+	}
+	// Certificates from files may name no hosts, so verify checks only the chain. The local certificate may have expired.
+	secure := tls.Client(connection, &tls.Config{InsecureSkipVerify: true, VerifyConnection: s.verify, Certificates: certificates})
+	if err := secure.HandshakeContext(ctx); err != nil {
+		files.Release(connection)
+		return nil, err
+	}
+	return secure, nil
+}
+
+// dialTCP looks the address up again for each attempt: during a long one, a stranger may get the address of a lost pod.
+func (s Server) dialTCP(ctx context.Context) (net.Conn, error) {
+	dialer := net.Dialer{Timeout: 2 * time.Second}
+	for {
+		// Go would cache /etc/hosts for 5 s. The trailing dot keeps it from trying an unknown name in the search domains.
+		address, isKnown := hosts.Address(s.Host)
+		if !isKnown {
+			address = s.Host + "."
+		}
+		connection, err := dialer.DialContext(ctx, "tcp", net.JoinHostPort(address, strconv.Itoa(s.port)))
+		if !os.IsTimeout(err) || ctx.Err() != nil {
+			return connection, err
+		}
+	}
+}
+
+func (s Server) verify(state tls.ConnectionState) error {
+	if s.Host == s.cluster.Local {
+		return nil
+	}
+	text, err := os.ReadFile(s.cluster.Authorities)
+	if err != nil {
+		return err
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(text)
+	return VerifyChain(state, roots)
+}
+
+// VerifyChain returns an error unless one of the roots vouches for a server, whatever hosts its certificate names.
+func VerifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
+	options := x509.VerifyOptions{
+		Roots:         roots,
+		Intermediates: x509.NewCertPool(),
+		KeyUsages:     []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
+	}
+	for _, each := range state.PeerCertificates[1:] {
+		options.Intermediates.AddCert(each)
+	}
+	_, err := state.PeerCertificates[0].Verify(options)
+	return err
+}
+
+// speaksTLS probes the port with a plain-text PING, without sending a password.
+func (s Server) speaksTLS(ctx context.Context) bool {
+	probe, err := s.dialTCP(ctx)
+	if err != nil {
+		return false
+	}
+	defer files.Release(probe)
+	// A port with TLS answers by an alert, by closing or not at all. So any failure counts as TLS.
+	if err := probe.SetDeadline(time.Now().Add(s.cluster.Limits.Answer)); err != nil {
+		return true
+	}
+	if _, err := probe.Write([]byte("PING\r\n")); err != nil {
+		return true
+	}
+	answer := make([]byte, 1)
+	if _, err := probe.Read(answer); err != nil {
+		return true
+	}
+	return answer[0] != '-' && answer[0] != '+'
+}

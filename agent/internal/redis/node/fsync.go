@@ -1,0 +1,112 @@
+package node
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"strings"
+
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/util/files"
+)
+
+// FsyncSetting says when Redis fsyncs its append-only file.
+const FsyncSetting = "appendfsync"
+
+// A command without effect, which MONITOR does not show. It is longer than one read of Redis (16 to 20 KiB), and shorter than two.
+var readBoundary = resp.Encode("CONFIG", "GET", strings.Repeat("x", 24<<10))
+
+// FsyncState returns the persistence section and the value of appendfsync.
+func (r Redis) FsyncState(ctx context.Context) (info topology.Info, policy string, err error) {
+	replies, err := r.Ask(ctx, Command{"INFO", string(Persistence)}, Command{"CONFIG", "GET", FsyncSetting})
+	if err != nil {
+		return topology.Info{}, "", err
+	}
+	text, _ := replies[0].(string)
+	return topology.ParseInfo(text), topology.ParsePairs(replies[1])[FsyncSetting], nil
+}
+
+// StartFsync makes a Redis with "appendfsync no" start one background fsync. WAITAOF counts only Redis's own fsyncs, and there is
+// no command for one. No background fsync may be pending. After an error, the caller must reset appendfsync.
+//
+// It sets "everysec" for exactly one iteration of the event loop, at whose end Redis writes the file and starts the fsync. In a
+// second iteration Redis would acknowledge writes, and postpone writing them until that fsync ends. Redis reads once from a
+// connection in each iteration, so both CONFIG SET commands arrive together, in a form that takes two reads.
+func (r Redis) StartFsync(ctx context.Context) error {
+	if err := r.toggleFsync(ctx); err != nil {
+		return r.failed(ConfigSet(FsyncSetting, "everysec"), err)
+	}
+	return nil
+}
+
+func (r Redis) toggleFsync(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, r.cluster.Limits.Answer)
+	defer cancel()
+	socket := &batchedConn{}
+	connection, err := r.dialOver(ctx, func(ctx context.Context) (_ net.Conn, err error) {
+		socket.Conn, err = r.dialTCP(ctx)
+		return socket, err
+	})
+	if err != nil {
+		return err
+	}
+	defer files.Release(connection)
+	// Replies have no deadline: closing the connection of a stalled Redis could discard the second command.
+	replies := bufio.NewReader(connection)
+	if err := sendAndConfirm(connection, replies, resp.Encode("AUTH", r.cluster.User, r.cluster.Reload().Password)); err != nil {
+		return err
+	}
+	on, off := resp.Encode("CONFIG", "SET", FsyncSetting, "everysec"), resp.Encode("CONFIG", "SET", FsyncSetting, "no")
+	socket.batch = new(bytes.Buffer)
+	if isPlain := connection == net.Conn(socket); isPlain {
+		return sendAndConfirm(connection, replies, on, readBoundary, off)
+	}
+	// With TLS each command is a record, and Redis reads one record at a time.
+	return sendAndConfirm(connection, replies, on, off)
+}
+
+// sendAndConfirm writes each command separately, then reads a one-line reply for each.
+func sendAndConfirm(connection net.Conn, replies *bufio.Reader, commands ...string) error {
+	for _, command := range commands {
+		if _, err := io.WriteString(connection, command); err != nil {
+			return err
+		}
+	}
+	for range commands {
+		reply, err := replies.ReadString('\n')
+		if err != nil {
+			return err
+		}
+		if strings.HasPrefix(reply, "-") {
+			return errors.New(strings.Trim(reply, "-\r\n"))
+		}
+	}
+	return nil
+}
+
+// batchedConn holds writes back from the start of a batch until the next Read, and sends them in one system call.
+type batchedConn struct {
+	net.Conn
+	batch *bytes.Buffer // nil: writes are sent at once
+}
+
+func (c *batchedConn) Write(data []byte) (int, error) {
+	if c.batch != nil {
+		return c.batch.Write(data)
+	}
+	return c.Conn.Write(data)
+}
+
+func (c *batchedConn) Read(data []byte) (int, error) {
+	if batch := c.batch; batch != nil {
+		c.batch = nil
+		if _, err := batch.WriteTo(c.Conn); err != nil {
+			return 0, err
+		}
+	}
+	return c.Conn.Read(data)
+}

@@ -1,0 +1,148 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// The handover lock is a subscription to a channel on the primary, so Redis releases it when the holder disconnects. A stopping
+// pod shows itself in the same way, on its own Redis.
+
+const (
+	// A subscriber sends a PING at this interval. After silenceLimit without one, its pod counts as lost.
+	pingInterval = 500 * time.Millisecond
+	silenceLimit = 3 * time.Second
+)
+
+// subscribers returns the number of subscribers of a channel.
+func (r Redis) subscribers(ctx context.Context, channel string) (int, error) {
+	command := Command{"PUBSUB", "NUMSUB", channel}
+	replies, err := r.Ask(ctx, command)
+	if err != nil {
+		return 0, err
+	}
+	pair, _ := replies[0].([]any)
+	if len(pair) < 2 {
+		return 0, r.failed(command, errUnexpected)
+	}
+	number, _ := pair[1].(int64)
+	return int(number), nil
+}
+
+// IsStopping returns whether this Redis is delaying its exit in a stopping pod. No reply counts as no.
+func (r Redis) IsStopping(ctx context.Context) bool {
+	subscribed, err := r.subscribers(ctx, config.StoppingChannel)
+	return err == nil && subscribed > 0
+}
+
+// DelaysExit is IsStopping for a service of the same pod, which may get its signal first. It waits up to a second for a yes,
+// unless Redis has exited.
+func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
+	poll.Until(time.Second, poll.Short, func() bool {
+		err := r.Ping(ctx)
+		isStopping = r.IsStopping(ctx)
+		return isStopping || IsRefused(err)
+	})
+	return isStopping
+}
+
+// Subscribe subscribes to a channel, with the given client name, until release is called. An error means that Redis has not
+// confirmed it yet. The attempts go on, so release must be called in any case.
+func (r Redis) Subscribe(ctx context.Context, channel, name string) (release func(), err error) {
+	client := Connect(r.Server, r.cluster.Limits.Answer, name)
+	held := client.Subscribe(ctx, channel)
+	ctx, cancel := context.WithTimeout(ctx, r.cluster.Limits.Answer)
+	defer cancel()
+	if _, err = held.Receive(ctx); err != nil {
+		err = r.failed(Command{"SUBSCRIBE", channel}, err)
+	}
+	// While the channel is being read, go-redis resubscribes after every disconnect.
+	go func() {
+		for range held.Channel(redis.WithChannelHealthCheckInterval(pingInterval)) {
+		}
+	}()
+	return func() {
+		files.Release(held)
+		files.Release(client)
+	}, err
+}
+
+// LockHolders counts the holders of the handover lock on this Redis. It skips the holder whose client name is except, and holders
+// older than Limits.Claim.
+func (r Redis) LockHolders(ctx context.Context, except string) (int, error) {
+	if subscribed, err := r.subscribers(ctx, config.HandoverChannel); err != nil || subscribed == 0 {
+		return 0, err
+	}
+	clients, err := r.Clients(ctx, Subscribers)
+	if err != nil {
+		return 0, err
+	} else if len(clients) == 0 {
+		return 0, fmt.Errorf("the holders of the lock on %s changed while they were counted", r)
+	}
+	holders := 0
+	for _, each := range clients {
+		counts := each.Name != config.StoppingChannel && each.Name != except
+		if each.User == r.cluster.User && counts && each.Age <= r.cluster.Limits.Claim {
+			holders++
+		}
+	}
+	return holders, nil
+}
+
+// IsLocked returns whether the handover lock is held. No reply counts as yes.
+func (r Redis) IsLocked(ctx context.Context) bool {
+	holders, err := r.LockHolders(ctx, config.StoppingChannel)
+	return err != nil || holders > 0
+}
+
+// LockHandover takes the handover lock on this Redis, unless it is held. Two concurrent attempts may both fail.
+func (r Redis) LockHandover(ctx context.Context, except string) (release func(), err error) {
+	errHeld := fmt.Errorf("another handover from %s is in progress", r.Host)
+	holders, err := r.LockHolders(ctx, except)
+	if err != nil {
+		return nil, fmt.Errorf("check the handover lock: %w", err)
+	} else if holders > 0 {
+		return nil, errHeld
+	}
+	release, subscribeErr := r.Subscribe(ctx, config.HandoverChannel, config.HandoverChannel)
+	holders, err = r.LockHolders(ctx, except)
+	// Without a confirmed subscription, the one holder may be another agent.
+	if subscribeErr == nil && err == nil && holders == 1 {
+		return release, nil
+	}
+	release()
+	if err := errlog.Join(subscribeErr, err); err != nil {
+		return nil, fmt.Errorf("take the handover lock: %w", err)
+	}
+	return nil, errHeld
+}
+
+// DropSilentHolders releases the handover lock of agents whose pods are lost, because their connections stay open for minutes.
+// Holders without a client name are of an earlier revision, and send no PING.
+func (r Redis) DropSilentHolders(ctx context.Context) error {
+	if subscribed, err := r.subscribers(ctx, config.HandoverChannel); err != nil || subscribed == 0 {
+		return err
+	}
+	clients, err := r.Clients(ctx, Subscribers)
+	for _, each := range clients {
+		isAgent := each.Name == config.HandoverChannel || each.Name == config.WithdrawalName
+		if each.User != r.cluster.User || !isAgent || each.Idle <= silenceLimit {
+			continue
+		}
+		if killErr := r.Do(ctx, Command{"CLIENT", "KILL", "ID", each.ID}); killErr != nil {
+			err = errlog.Join(err, killErr)
+			continue
+		}
+		slog.Warn("handover: the holder of the lock is unresponsive; the lock is released", "holder", each.Address)
+	}
+	return err
+}

@@ -1,0 +1,289 @@
+package node
+
+import (
+	"context"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/util/errlog"
+)
+
+// Redis is the Redis of one host.
+type Redis struct{ Server }
+
+// RedisAt returns the Redis of a host. It opens no connection.
+func RedisAt(c *config.Cluster, host string) Redis {
+	return Redis{Server{Host: host, kind: "Redis", port: c.RedisPort, cluster: c}}
+}
+
+// LocalRedis returns the Redis of this pod.
+func LocalRedis(c *config.Cluster) Redis { return RedisAt(c, c.Local) }
+
+// Section is a part of the reply to INFO.
+type Section string
+
+const (
+	DefaultSections Section = "default"
+	General         Section = "server"
+	Memory          Section = "memory"
+	Persistence     Section = "persistence"
+	Replication     Section = "replication"
+)
+
+// Info returns a zero Info with an error, which the rules of topology take for "no reply".
+func (r Redis) Info(ctx context.Context, section Section) (topology.Info, error) {
+	command := Command{"INFO", string(section)}
+	text, err := r.text(ctx, command)
+	if err == nil && text == "" {
+		err = r.failed(command, errUnexpected)
+	}
+	if err != nil {
+		return topology.Info{}, err
+	}
+	return topology.ParseInfo(text), nil
+}
+
+// InfoAfter runs commands, and returns the replication section from just after them.
+func (r Redis) InfoAfter(ctx context.Context, commands ...Command) (topology.Info, error) {
+	replies, err := r.Ask(ctx, append(commands, Command{"INFO", string(Replication)})...)
+	if err != nil {
+		return topology.Info{}, err
+	}
+	text, _ := replies[len(commands)].(string)
+	return topology.ParseInfo(text), nil
+}
+
+// IsPrimary returns whether this Redis answers as a primary. No reply counts as no.
+func (r Redis) IsPrimary(ctx context.Context) bool {
+	info, err := r.Info(ctx, Replication)
+	return err == nil && info.IsPrimary()
+}
+
+// IsReplica returns whether this Redis answers as a replica. No reply counts as no.
+func (r Redis) IsReplica(ctx context.Context) bool {
+	info, err := r.Info(ctx, Replication)
+	return err == nil && info.IsReplica()
+}
+
+// HasData returns whether this Redis is a primary that has loaded its data, or a replica in sync. No reply counts as no.
+func (r Redis) HasData(ctx context.Context) bool {
+	info, err := r.Info(ctx, DefaultSections)
+	return err == nil && info.Progress() == topology.HasData
+}
+
+// Set changes a setting.
+func (r Redis) Set(ctx context.Context, name string, value any) error {
+	return r.confirm(ctx, ConfigSet(name, value))
+}
+
+// ConfigSet is the command that changes a setting.
+func ConfigSet(name string, value any) Command { return Command{"CONFIG", "SET", name, value} }
+
+// Settings returns settings by their names.
+func (r Redis) Settings(ctx context.Context, names ...string) (map[string]string, error) {
+	command := Command{"CONFIG", "GET"}
+	for _, name := range names {
+		command = append(command, name)
+	}
+	replies, err := r.Ask(ctx, command)
+	if err != nil {
+		return nil, err
+	}
+	return topology.ParsePairs(replies[0]), nil
+}
+
+// Setting returns a numeric setting.
+func (r Redis) Setting(ctx context.Context, name string) (int, error) {
+	command := Command{"CONFIG", "GET", name}
+	replies, err := r.Ask(ctx, command)
+	if err != nil {
+		return 0, err
+	}
+	return r.parseSetting(command, replies[0], name)
+}
+
+func (r Redis) parseSetting(command Command, reply any, name string) (int, error) {
+	number, err := strconv.Atoi(topology.ParsePairs(reply)[name])
+	if err != nil {
+		return 0, r.failed(command, errUnexpected)
+	}
+	return number, nil
+}
+
+// Modules returns the files from which this Redis has loaded modules. What is built into the server has none.
+func (r Redis) Modules(ctx context.Context) (paths []string, err error) {
+	command := Command{"MODULE", "LIST"}
+	replies, err := r.Ask(ctx, command)
+	if err != nil {
+		return nil, err
+	}
+	modules, isList := replies[0].([]any)
+	if !isList {
+		return nil, r.failed(command, errUnexpected)
+	}
+	for _, each := range modules {
+		if path := topology.ParsePairs(each)["path"]; filepath.IsAbs(path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths, nil
+}
+
+// SetPriority sets replica-priority.
+func (r Redis) SetPriority(ctx context.Context, priority int) error {
+	return r.Set(ctx, config.PrioritySetting, priority)
+}
+
+// Priority returns the replica priority, which INFO shows only for a replica.
+func (r Redis) Priority(ctx context.Context) (int, error) {
+	return r.Setting(ctx, config.PrioritySetting)
+}
+
+// Guard returns the write guard.
+func (r Redis) Guard(ctx context.Context) (int, error) { return r.Setting(ctx, config.GuardSetting) }
+
+// SetGuard sets the write guard. In a term that holds writes, it stays raised.
+func (r Redis) SetGuard(ctx context.Context, guard int) error {
+	if guard < config.StartGuard {
+		if term, err := r.Term(ctx); err != nil {
+			return err
+		} else if term.HoldsWrites() {
+			guard = config.StartGuard
+		}
+	}
+	return r.Set(ctx, config.GuardSetting, guard)
+}
+
+// RaiseGuard raises the write guard to at least a number.
+func (r Redis) RaiseGuard(ctx context.Context, least int) error {
+	guard, err := r.Guard(ctx)
+	if err != nil || guard >= least {
+		return err
+	}
+	return r.SetGuard(ctx, least)
+}
+
+// SwapGuard sets the write guard of a Redis that may be stalled, and returns the former one. It is one pipeline, because a
+// stalled primary accepts writes again as soon as it replies.
+func (r Redis) SwapGuard(ctx context.Context, guard int) (former int, err error) {
+	get := Command{"CONFIG", "GET", config.GuardSetting}
+	replies, err := r.askWithin(ctx, r.cluster.Limits.Patient, get, ConfigSet(config.GuardSetting, guard))
+	if err != nil {
+		return 0, err
+	}
+	return r.parseSetting(get, replies[0], config.GuardSetting)
+}
+
+// IsUnguarded returns whether the write guard is one that replicas can meet. No reply counts as no.
+func (r Redis) IsUnguarded(ctx context.Context) bool {
+	guard, err := r.Guard(ctx)
+	return err == nil && guard < config.StartGuard
+}
+
+// Demote makes a Redis a replica, closes its client connections, and ends any pause. A client that only publishes or subscribes
+// would otherwise stay on the replica without noticing. It is one transaction, so that no client gets UNBLOCKED or READONLY.
+func (r Redis) Demote(ctx context.Context, primary string) error {
+	info, err := r.Info(ctx, Replication)
+	if err != nil {
+		return err
+	}
+	if !info.IsReplica() || info.PrimaryHost != primary {
+		follow := Command{"REPLICAOF", primary, r.cluster.RedisPort}
+		// A Redis above maxmemory refuses every transaction, unless it is paused.
+		commands := []Command{Pause(r.cluster), {"MULTI"}, kill(NormalClients), kill(Subscribers), follow, {"EXEC"}}
+		replies, err := r.Ask(ctx, commands...)
+		if err != nil {
+			return err
+		}
+		results, _ := replies[len(replies)-1].([]any)
+		for _, result := range results {
+			if err, isError := result.(error); isError {
+				return r.failed(follow, err)
+			}
+		}
+	}
+	return r.Resume(ctx)
+}
+
+// StepDown demotes a replaced primary and makes it ineligible. Its offset includes writes that no replica received, so until it
+// has synced, Sentinel would prefer it to the replicas of the new primary.
+func (r Redis) StepDown(ctx context.Context, primary string) error {
+	demoteErr := r.Demote(ctx, primary)
+	return errlog.Join(demoteErr, r.SetPriority(ctx, config.NotEligible))
+}
+
+// TakeMasterRole makes a primary stop replicating from its source, or from a backup.
+func (r Redis) TakeMasterRole(ctx context.Context) error {
+	return r.Do(ctx, Command{"REPLICAOF", "NO", "ONE"})
+}
+
+// Promote makes a replica a primary, and returns its replication section from just before.
+func (r Redis) Promote(ctx context.Context) (before topology.Info, err error) {
+	replies, err := r.Ask(ctx, Command{"INFO", string(Replication)}, Command{"REPLICAOF", "NO", "ONE"})
+	if err != nil {
+		return topology.Info{}, err
+	}
+	text, _ := replies[0].(string)
+	return topology.ParseInfo(text), nil
+}
+
+// ClientType is a kind of connection in CLIENT LIST and CLIENT KILL.
+type ClientType string
+
+const (
+	NormalClients ClientType = "normal"
+	Subscribers   ClientType = "pubsub"
+	PrimaryLink   ClientType = "master"
+	ReplicaLinks  ClientType = "replica"
+)
+
+// Clients lists the connections of a type.
+func (r Redis) Clients(ctx context.Context, kind ClientType) ([]topology.Client, error) {
+	list, err := r.text(ctx, Command{"CLIENT", "LIST", "TYPE", string(kind)})
+	return topology.ParseClients(list), err
+}
+
+// Disconnect closes the connections of some types.
+func (r Redis) Disconnect(ctx context.Context, kinds ...ClientType) error {
+	var commands []Command
+	for _, kind := range kinds {
+		commands = append(commands, kill(kind))
+	}
+	return r.Do(ctx, commands...)
+}
+
+func kill(kind ClientType) Command { return Command{"CLIENT", "KILL", "TYPE", string(kind)} }
+
+// CloseApplications is CloseClients without the connections of agents and Sentinels, so the handover lock stays.
+func (r Redis) CloseApplications(ctx context.Context) error {
+	var commands []Command
+	for _, kind := range []ClientType{NormalClients, Subscribers} {
+		clients, err := r.Clients(ctx, kind)
+		if err != nil {
+			return err
+		}
+		for _, each := range clients {
+			// A connection that has sent nothing yet may be that of an agent.
+			if !each.IsNew() && !slices.Contains(r.cluster.OwnUsers, each.User) {
+				commands = append(commands, Command{"CLIENT", "KILL", "ID", each.ID})
+			}
+		}
+	}
+	if len(commands) == 0 {
+		return nil
+	}
+	return r.Do(ctx, commands...)
+}
+
+// CloseClients closes all connections but those of replication.
+func (r Redis) CloseClients(ctx context.Context) error {
+	return r.Disconnect(ctx, NormalClients, Subscribers)
+}
+
+// DumpFunctions returns the functions of this Redis as an RDB payload.
+func (r Redis) DumpFunctions(ctx context.Context) (string, error) {
+	return r.text(ctx, Command{"FUNCTION", "DUMP"})
+}

@@ -1,0 +1,138 @@
+// Package node sends requests to the Redis and the Sentinel of a host.
+//
+// A request returns an error that names the server and the command. A method that answers yes or no says which answer stands for
+// "no reply".
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/util/files"
+)
+
+// Server is a Redis, a Sentinel, or the agent of another pod.
+type Server struct {
+	Host    string
+	kind    string
+	port    int
+	cluster *config.Cluster
+}
+
+// AgentAt returns the agent beside the Redis of a host. It listens only with the option failover-quorum.
+func AgentAt(c *config.Cluster, host string) Server {
+	return Server{Host: host, kind: "agent", port: config.QuorumPort, cluster: c}
+}
+
+// String names the server in a message.
+func (s Server) String() string {
+	if s.Host == s.cluster.Local {
+		return "local " + s.kind
+	}
+	return s.kind + " of " + config.ShortName(s.Host)
+}
+
+// Command is the words of a request. They appear in errors, so none may be a secret.
+type Command []any
+
+func (c Command) String() string { return strings.TrimSpace(fmt.Sprintln([]any(c)...)) }
+
+// RequestError is the failure of a command: an error reply, or no reply.
+type RequestError struct {
+	Server  string
+	Command Command
+	Err     error
+}
+
+func (e *RequestError) Error() string { return fmt.Sprintf("%s to %s: %v", e.Command, e.Server, e.Err) }
+func (e *RequestError) Unwrap() error { return e.Err }
+
+func (s Server) failed(command Command, err error) error {
+	return &RequestError{s.String(), command, err}
+}
+
+// IsReply returns whether err is an error reply, as opposed to a connection failure.
+func IsReply(err error) bool { return errors.As(err, new(redis.Error)) }
+
+// IsReplyOf returns whether err is an error reply with a code such as "BUSY".
+func IsReplyOf(err error, code string) bool { return redis.HasErrorPrefix(err, code) }
+
+// IsTimeout returns whether a server has not replied in time.
+func IsTimeout(err error) bool {
+	var request *RequestError
+	return errors.As(err, &request) && os.IsTimeout(request.Err)
+}
+
+// IsRefused returns whether nothing listens on the port of a server.
+func IsRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
+
+// Ask pipelines commands over one connection and returns their replies, or the first error.
+func (s Server) Ask(ctx context.Context, commands ...Command) ([]any, error) {
+	return s.askWithin(ctx, s.cluster.Limits.Answer, commands...)
+}
+
+func (s Server) askWithin(ctx context.Context, limit time.Duration, commands ...Command) ([]any, error) {
+	client := Connect(s, limit, "")
+	defer files.Release(client)
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	batch := client.Pipeline()
+	sent := make([]*redis.Cmd, len(commands))
+	for i, command := range commands {
+		sent[i] = batch.Do(ctx, command...)
+	}
+	_, batchErr := batch.Exec(ctx)
+	replies := make([]any, len(commands))
+	for i, each := range sent {
+		reply, err := each.Result()
+		if err != nil {
+			return nil, s.failed(commands[i], err)
+		}
+		replies[i] = reply
+	}
+	if batchErr != nil {
+		return nil, s.failed(commands[0], batchErr)
+	}
+	return replies, nil
+}
+
+// Do is Ask for commands whose replies do not matter.
+func (s Server) Do(ctx context.Context, commands ...Command) error {
+	_, err := s.Ask(ctx, commands...)
+	return err
+}
+
+// Ping returns the error reply of a server that cannot serve, or why there is no reply.
+func (s Server) Ping(ctx context.Context) error { return s.Do(ctx, Command{"PING"}) }
+
+// text returns the string reply to a command.
+func (s Server) text(ctx context.Context, command Command) (string, error) {
+	replies, err := s.Ask(ctx, command)
+	if err != nil {
+		return "", err
+	}
+	text, isText := replies[0].(string)
+	if !isText {
+		return "", s.failed(command, errUnexpected)
+	}
+	return text, nil
+}
+
+var errUnexpected = errors.New("unexpected reply")
+
+// confirm sends a command whose reply must be OK.
+func (s Server) confirm(ctx context.Context, command Command) error {
+	text, err := s.text(ctx, command)
+	if err == nil && text != "OK" {
+		return s.failed(command, errUnexpected)
+	}
+	return err
+}

@@ -1,0 +1,78 @@
+package preflight
+
+import (
+	"context"
+	"fmt"
+
+	"pod-agent/internal/redis/tempredis"
+	"pod-agent/internal/util/files"
+)
+
+// CommandsQuestion asks what ACL rules can name on a Redis with some module files.
+type CommandsQuestion struct {
+	Modules []string `json:"modules"`
+	Lines   []string `json:"lines"` // of redis.conf, since a module's settings may decide which commands it has
+}
+
+// Commands are all commands and ACL categories of a Redis, and its modules.
+type Commands struct {
+	Commands   []string `json:"commands"`
+	Categories []string `json:"categories"`
+	Modules    []Module `json:"modules"`
+}
+
+// Module is an entry of MODULE LIST with the commands of that module.
+type Module struct {
+	Name     string   `json:"name"`
+	Version  int64    `json:"version"`
+	Commands []string `json:"commands"`
+}
+
+// ListCommands asks a helper, because the charm writes the ACL file before the Redis of the unit starts.
+func ListCommands(ctx context.Context, q CommandsQuestion) (Commands, error) {
+	dir, err := newDir()
+	if err != nil {
+		return Commands{}, err
+	}
+	defer files.Discard(dir)
+	h, err := startHelper(ctx, dir, q.Modules, q.Lines)
+	if err != nil {
+		return Commands{}, err
+	}
+	defer h.Stop()
+	var found Commands
+	if found.Commands, err = h.Do(ctx, "COMMAND", "LIST").StringSlice(); err != nil {
+		return Commands{}, fmt.Errorf("COMMAND LIST to a helper Redis: %w", err)
+	}
+	if found.Categories, err = h.Do(ctx, "ACL", "CAT").StringSlice(); err != nil {
+		return Commands{}, fmt.Errorf("ACL CAT to a helper Redis: %w", err)
+	}
+	found.Modules, err = modulesOf(ctx, h)
+	return found, err
+}
+
+func modulesOf(ctx context.Context, h *tempredis.Server) ([]Module, error) {
+	entries, err := h.Do(ctx, "MODULE", "LIST").Slice()
+	if err != nil {
+		return nil, fmt.Errorf("MODULE LIST to a helper Redis: %w", err)
+	}
+	modules := []Module{}
+	for _, entry := range entries {
+		pairs, _ := entry.([]any)
+		fields := map[any]any{}
+		for at := 0; at+1 < len(pairs); at += 2 {
+			fields[pairs[at]] = pairs[at+1]
+		}
+		name, hasName := fields["name"].(string)
+		version, hasVersion := fields["ver"].(int64)
+		if !hasName || !hasVersion {
+			return nil, fmt.Errorf("MODULE LIST to a helper Redis: unexpected entry %v", entry)
+		}
+		commands, err := h.Do(ctx, "COMMAND", "LIST", "FILTERBY", "MODULE", name).StringSlice()
+		if err != nil {
+			return nil, fmt.Errorf("COMMAND LIST of module %s to a helper Redis: %w", name, err)
+		}
+		modules = append(modules, Module{name, version, commands})
+	}
+	return modules, nil
+}

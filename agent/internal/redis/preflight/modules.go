@@ -1,0 +1,164 @@
+package preflight
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/tempredis"
+	"pod-agent/internal/util/files"
+)
+
+// ModulesQuestion asks whether the data of a primary can do with fewer module files.
+type ModulesQuestion struct {
+	Primary string   `json:"primary"`
+	Before  []string `json:"before"`
+	After   []string `json:"after"`
+	LimitS  int      `json:"limitS"` // for looking at all keys
+}
+
+// CheckModulesOff returns why a Redis with only the modules After could not have the data of the primary; empty: it could.
+// Redis does not tell which module owns a type, so a helper with those modules is given one value of each.
+func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesQuestion) (reason string, err error) {
+	dir, err := newDir()
+	if err != nil {
+		return "", err
+	}
+	defer files.Discard(dir)
+	if err := saveEmpty(ctx, dir, q.Before); err != nil {
+		return "", err
+	}
+	after, err := startHelper(ctx, dir, q.After, nil)
+	if errors.As(err, new(refusal)) {
+		return "it writes data of its own into every file, even without keys", nil
+	} else if err != nil {
+		return "", err
+	}
+	defer after.Stop()
+	primary := node.Connect(node.RedisAt(c, q.Primary).Server, helperLimit, "")
+	defer files.Release(primary)
+	if reason, err := findIndexes(ctx, primary, after); reason != "" || err != nil {
+		return reason, err
+	}
+	deadline := time.Now().Add(time.Duration(q.LimitS) * time.Second)
+	s := &search{primary: primary.Conn(), after: after, deadline: deadline, tried: map[string]bool{}}
+	defer files.Release(s.primary)
+	return s.allDatabases(ctx)
+}
+
+// saveEmpty leaves a snapshot in dir with what the modules store apart from keys.
+func saveEmpty(ctx context.Context, dir string, modules []string) error {
+	before, err := startHelper(ctx, dir, modules, nil)
+	if err != nil {
+		return fmt.Errorf("try the current modules: %w", err)
+	}
+	defer before.Stop()
+	if err := before.Save(ctx).Err(); err != nil {
+		return fmt.Errorf("SAVE to a helper Redis: %w", err)
+	}
+	return nil
+}
+
+// findIndexes looks for indexes of a search module that goes. They are data, and no keys.
+func findIndexes(ctx context.Context, primary *redis.Client, after *tempredis.Server) (reason string, err error) {
+	if after.Do(ctx, "FT._LIST").Err() == nil {
+		return "", nil
+	}
+	indexes, err := primary.Do(ctx, "FT._LIST").Slice()
+	if err != nil && !node.IsReplyOf(err, "unknown command") {
+		return "", fmt.Errorf("FT._LIST to the primary: %w", err)
+	} else if len(indexes) > 0 {
+		return "it has search indexes: drop them with FT.DROPINDEX", nil
+	}
+	return "", nil
+}
+
+// search looks through the keys of the primary for a value that the helper cannot load.
+type search struct {
+	primary  *redis.Conn
+	after    *tempredis.Server
+	deadline time.Time
+	tried    map[string]bool // by type
+}
+
+var database = regexp.MustCompile(`(?m)^db(\d+):`)
+
+func (s *search) allDatabases(ctx context.Context) (reason string, err error) {
+	keyspace, err := s.primary.Info(ctx, "keyspace").Result()
+	if err != nil {
+		return "", fmt.Errorf("INFO to the primary: %w", err)
+	}
+	for _, found := range database.FindAllStringSubmatch(keyspace, -1) {
+		number, _ := strconv.Atoi(found[1]) // The pattern matches only digits.
+		if reason, err := s.oneDatabase(ctx, number); err != nil {
+			return "", fmt.Errorf("look at the keys of database %d: %w", number, err)
+		} else if reason != "" {
+			return reason, nil
+		}
+	}
+	return "", nil
+}
+
+// samples is one step of a SCAN. It returns the cursor, and then a type and a key for each type that it has met.
+const samples = `
+local page = redis.call('SCAN', ARGV[1], 'COUNT', 1000)
+local found, met = {page[1]}, {}
+for _, key in ipairs(page[2]) do
+  local kind = redis.call('TYPE', key).ok
+  if not met[kind] then
+    met[kind] = true
+    table.insert(found, kind)
+    table.insert(found, key)
+  end
+end
+return found`
+
+// The name of every type of a module has this length, and that of no type of the server.
+const moduleTypeLength = 9
+
+func (s *search) oneDatabase(ctx context.Context, number int) (reason string, err error) {
+	if err := s.primary.Select(ctx, number).Err(); err != nil {
+		return "", err
+	}
+	for cursor := "0"; time.Now().Before(s.deadline); {
+		found, err := s.primary.EvalRO(ctx, samples, nil, cursor).StringSlice()
+		if err != nil {
+			return "", err
+		}
+		for at := 1; at+1 < len(found); at += 2 {
+			kind, key := found[at], found[at+1]
+			if len(kind) != moduleTypeLength || s.tried[kind] {
+				continue
+			}
+			if isLoaded, err := s.loads(ctx, kind, key); err != nil {
+				return "", err
+			} else if !isLoaded {
+				return fmt.Sprintf("database %d has keys of its type %s: delete them", number, kind), nil
+			}
+		}
+		if cursor = found[0]; cursor == "0" {
+			return "", nil
+		}
+	}
+	return "there are too many keys to rule out that it has data", nil
+}
+
+// loads returns whether the helper takes the value of a key. One that has gone meanwhile is no obstacle.
+func (s *search) loads(ctx context.Context, kind, key string) (bool, error) {
+	value, err := s.primary.Dump(ctx, key).Result()
+	if errors.Is(err, redis.Nil) {
+		return true, nil
+	} else if err != nil {
+		return false, err
+	}
+	s.tried[kind] = true
+	// The helper refuses a value, or exits over it.
+	return s.after.RestoreReplace(ctx, "sample", 0, value).Err() == nil, nil
+}

@@ -1,0 +1,172 @@
+package replication
+
+import (
+	"bufio"
+	"bytes"
+	"io"
+	"strconv"
+	"sync"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/resp"
+)
+
+// Sentinels find each other by messages on this channel, which are replicated. The other name is as long, so offsets stay valid.
+const helloChannel, renamedChannel = config.HelloChannel, "__upstream__:hello"
+
+// Tail is the end of a relayed stream, from its last write on. The zero value is ready, also for concurrent use.
+type Tail struct {
+	lock sync.Mutex
+	span topology.Span
+}
+
+// Span returns the part of the stream that has no write.
+func (t *Tail) Span() topology.Span {
+	t.lock.Lock()
+	defer t.lock.Unlock()
+	return t.span
+}
+
+func (t *Tail) begin(start topology.Position) {
+	t.lock.Lock()
+	defer t.lock.Unlock()
+	t.span = topology.Span{History: start.History, From: t.span.LastWrite(start).Offset, To: start.Offset}
+}
+
+func (t *Tail) advance(size int, mayWrite bool) {
+	t.lock.Lock()
+	defer t.lock.Unlock()
+	if t.span.To += int64(size); mayWrite {
+		t.span.From = t.span.To
+	}
+}
+
+// passCommands copies a replication stream byte for byte, except for the name of the Sentinels' channel.
+//
+// After a SELECT that fails, Redis would apply the next commands to the previous database. So that SELECT is the last command that
+// it gets, and the failure shows in its statistics like any other.
+func passCommands(to io.Writer, from io.Reader, databases int, tail *Tail) error {
+	output := bufio.NewWriterSize(to, bufferBytes)
+	input := bufio.NewReaderSize(flushingReader{from, output}, bufferBytes)
+	for isInTransaction := false; ; {
+		command, err := passCommand(output, input)
+		if err != nil {
+			return err
+		}
+		tail.advance(command.size, command.mayWrite())
+		isInTransaction = command.name == "MULTI" || isInTransaction && command.name != "EXEC"
+		if command.database < databases {
+			continue
+		}
+		if isInTransaction {
+			// It was only queued, and EXEC would run the rest too.
+			if _, err := output.WriteString(resp.Encode("DISCARD") + resp.Encode("SELECT", strconv.Itoa(command.database))); err != nil {
+				return err
+			}
+		}
+		// The link stays open, so that Redis reads all of this. Its agent then ends the replication.
+		for err == nil {
+			_, err = input.Discard(bufferBytes)
+		}
+		return err
+	}
+}
+
+// passedCommand is what passCommand has learnt of a command.
+type passedCommand struct {
+	size     int    // in bytes
+	name     string // one of nonWrites, or empty
+	isBlank  bool
+	database int // of SELECT
+}
+
+// nonWrites are the replicated commands that change no data.
+var nonWrites = []string{"PING", "PUBLISH", "SPUBLISH", "REPLCONF", "SELECT", "MULTI", "EXEC"}
+
+func (c passedCommand) mayWrite() bool { return c.name == "" && !c.isBlank }
+
+func passCommand(output *bufio.Writer, input *bufio.Reader) (command passedCommand, err error) {
+	count, size, err := passHeader(output, input, '*')
+	if err != nil {
+		return command, err
+	}
+	command.size, command.isBlank = size, count == 0
+	for position := range count {
+		length, size, err := passHeader(output, input, '$')
+		if err != nil {
+			return command, err
+		}
+		// A longer word is none of those that matter here.
+		word, err := input.Peek(min(length, len(helloChannel)+1))
+		if err != nil {
+			return command, err
+		}
+		switch {
+		case position == 0:
+			command.name = nonWriteNamed(word)
+		case position == 1 && command.name == "PUBLISH" && string(word) == helloChannel:
+			copy(word, renamedChannel)
+		case position == 1 && command.name == "SELECT":
+			if command.database, err = strconv.Atoi(string(word)); err != nil {
+				return command, resp.ErrProtocol
+			}
+		}
+		length += len("\r\n")
+		if err := passBytes(output, input, length); err != nil {
+			return command, err
+		}
+		command.size += size + length
+	}
+	return command, nil
+}
+
+func nonWriteNamed(word []byte) string {
+	for _, name := range nonWrites {
+		if len(word) == len(name) && bytes.EqualFold(word, []byte(name)) {
+			return name
+		}
+	}
+	return ""
+}
+
+// passHeader copies a line such as "*3", and returns its number and its size. An empty line has the number 0.
+func passHeader(output *bufio.Writer, input *bufio.Reader, kind byte) (number, size int, err error) {
+	line, err := input.ReadSlice('\n')
+	if err != nil {
+		return 0, 0, err
+	}
+	number, err = resp.ParseHeader(line, kind)
+	if err == nil {
+		_, err = output.Write(line)
+	}
+	return number, len(line), err
+}
+
+func passBytes(output *bufio.Writer, input *bufio.Reader, count int) error {
+	for count > 0 {
+		part, err := input.Peek(min(count, max(input.Buffered(), 1)))
+		if err != nil {
+			return err
+		}
+		if _, err := output.Write(part); err != nil {
+			return err
+		}
+		count -= len(part)
+		_, _ = input.Discard(len(part)) // These bytes are in the buffer.
+	}
+	return nil
+}
+
+// flushingReader passes on what was read before it waits for more.
+type flushingReader struct {
+	from   io.Reader
+	output *bufio.Writer
+}
+
+func (f flushingReader) Read(block []byte) (int, error) {
+	if err := f.output.Flush(); err != nil {
+		return 0, err
+	}
+	return f.from.Read(block)
+}

@@ -1,0 +1,86 @@
+package replication
+
+import (
+	"crypto/rand"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"time"
+
+	"pod-agent/internal/util/files"
+)
+
+const (
+	// StallLimit is how long a Redis may take to connect. One that receives no byte for this long keeps its old data.
+	StallLimit = 5 * time.Second
+
+	blockBytes = 1 << 20
+)
+
+// Source acts as a primary and sends a file in a full sync. A second Redis in that role would double the memory use.
+type Source struct {
+	Port      *net.TCPListener
+	File      *os.File // closed as soon as it is sent
+	Size      int64
+	Offset    int64
+	Password  string      // with which Redis logs in as a replica
+	TLSConfig *tls.Config // nil: plain text
+	Timeout   time.Duration
+}
+
+// Serve sends the file once, to the first client with the password. It sends the last block only if beforeLastBlock succeeds.
+func (s *Source) Serve(beforeLastBlock func() error) error {
+	if err := s.Port.SetDeadline(time.Now().Add(StallLimit)); err != nil {
+		return err
+	}
+	for {
+		connection, err := s.Port.Accept()
+		if err != nil {
+			return err
+		}
+		if s.TLSConfig != nil {
+			connection = tls.Server(connection, s.TLSConfig)
+		}
+		// Anybody in the cluster may connect, so a refusal is no failure.
+		if _, err := Welcome(connection, s.Password); err == nil {
+			defer files.Release(connection)
+			return s.send(connection, beforeLastBlock)
+		}
+		files.Release(connection)
+	}
+}
+
+func (s *Source) send(connection net.Conn, beforeLastBlock func() error) error {
+	err := s.sendFile(connection, beforeLastBlock)
+	files.Release(s.File)
+	if err != nil {
+		return err
+	}
+	// Redis disconnects when it is a primary again, in whatever way. Closing first could drop data that are still in transit.
+	_, _ = io.Copy(io.Discard, timedConnection{connection, s.Timeout})
+	return nil
+}
+
+func (s *Source) sendFile(connection net.Conn, beforeLastBlock func() error) error {
+	replicationID := make([]byte, 20)
+	rand.Read(replicationID)
+	if _, err := fmt.Fprintf(connection, "+FULLRESYNC %x %d\r\n$%d\r\n", replicationID, s.Offset, s.Size); err != nil {
+		return err
+	}
+	for left := s.Size; left > 0; left -= blockBytes {
+		if left <= blockBytes {
+			if err := beforeLastBlock(); err != nil {
+				return err
+			}
+		}
+		if err := connection.SetDeadline(time.Now().Add(s.Timeout)); err != nil {
+			return err
+		}
+		if _, err := io.CopyN(connection, s.File, min(left, blockBytes)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,247 @@
+package replication
+
+import (
+	"bufio"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/failover/topology"
+	"pod-agent/internal/redis/rdb"
+	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/util/files"
+)
+
+const (
+	// Redis ends a silent link itself, sooner than this.
+	silenceLimit = 2 * time.Minute
+	bufferBytes  = 64 << 10
+	// The commands of a replica are short.
+	mostWords, mostWordBytes = 16, 1024
+	mostInfoBytes            = 1 << 20
+)
+
+// Upstream is a connection to another Redis, on which this side is a replica.
+type Upstream struct {
+	connection net.Conn
+	link       primaryLink
+}
+
+// Greet logs in and announces a replica. valkeyVersion is as for Fetch.
+func Greet(connection net.Conn, user, password, valkeyVersion string) (*Upstream, error) {
+	link := newPrimaryLink(connection, silenceLimit)
+	if err := link.greet(greeting{
+		user: user, password: password, port: config.FollowerPort, valkeyVersion: valkeyVersion,
+		options: []string{"capa", "eof", "capa", "psync2"},
+	}); err != nil {
+		return nil, err
+	}
+	return &Upstream{connection, link}, nil
+}
+
+// IsRefusal returns whether err is an error reply, as opposed to a connection failure.
+func IsRefusal(err error) bool { return errors.As(err, new(errorReply)) }
+
+// Info asks the Redis at the other end. Behind a load balancer, another connection may reach another one.
+func (u *Upstream) Info() (topology.Info, error) {
+	header, err := u.link.ask("INFO")
+	if err != nil {
+		return topology.Info{}, err
+	}
+	length, err := resp.ParseHeader([]byte(header), '$')
+	if err != nil || length > mostInfoBytes {
+		return topology.Info{}, resp.ErrProtocol
+	}
+	text := make([]byte, length+len("\r\n"))
+	if _, err := io.ReadFull(u.link.replies, text); err != nil {
+		return topology.Info{}, fmt.Errorf("INFO: %w", err)
+	}
+	return topology.ParseInfo(string(text)), nil
+}
+
+// CheckRight returns an error unless PSYNC is allowed. Its offset is no number, so Redis 7 and later make no copy.
+func (u *Upstream) CheckRight() error {
+	if _, err := u.link.ask("PSYNC", "?", "none"); err != nil && !strings.Contains(err.Error(), "not an integer") {
+		return err
+	}
+	return nil
+}
+
+// CopyCheck judges a full sync by its first bytes, or by the error that came instead. It returns an error in that case too.
+type CopyCheck func(head []byte, err error) error
+
+// Sample starts a full sync, only to check it.
+func (u *Upstream) Sample(check CopyCheck) error {
+	if _, err := u.link.ask("PSYNC", "?", "-1"); err != nil {
+		return err
+	}
+	_, err := u.beginCopy(io.Discard, check)
+	return err
+}
+
+// nextLine returns the next line that has text. The empty lines before it keep a replica waiting, so they are passed on.
+func (u *Upstream) nextLine(replica io.Writer) (string, error) {
+	for {
+		line, err := u.link.replies.ReadString('\n')
+		if err != nil {
+			return "", err
+		}
+		if text := strings.TrimSpace(line); strings.HasPrefix(text, "-") {
+			return "", errorReply(text[1:])
+		} else if text != "" {
+			return text, nil
+		}
+		if _, err := io.WriteString(replica, "\n"); err != nil {
+			return "", err
+		}
+	}
+}
+
+// beginCopy reads the line with the size of a full sync, and checks the head of the file.
+func (u *Upstream) beginCopy(replica io.Writer, check CopyCheck) (size string, err error) {
+	var head []byte
+	if size, err = u.nextLine(replica); err == nil {
+		head, err = u.link.replies.Peek(rdb.SyncHeadBytes)
+	}
+	return size, check(head, err)
+}
+
+// Downstream is a connection from the local Redis, which has asked for data.
+type Downstream struct {
+	connection net.Conn
+	commands   *bufio.Reader
+	psync      []string
+}
+
+// Welcome answers a replica's PING, AUTH and REPLCONF up to its PSYNC.
+func Welcome(connection net.Conn, password string) (*Downstream, error) {
+	if err := connection.SetDeadline(time.Now().Add(StallLimit / 2)); err != nil {
+		return nil, err
+	}
+	d := &Downstream{connection: connection, commands: bufio.NewReader(connection)}
+	for isAuthenticated := false; ; {
+		words, err := resp.ReadWords(d.commands, mostWords, mostWordBytes)
+		switch {
+		case err != nil:
+			return nil, err
+		case len(words) == 0:
+			continue
+		case strings.EqualFold(words[0], "AUTH"):
+			isAuthenticated = subtle.ConstantTimeCompare([]byte(words[len(words)-1]), []byte(password)) == 1
+		case strings.EqualFold(words[0], "PSYNC") && !isAuthenticated:
+			return nil, errors.New("a client without the password asks for the data")
+		case strings.EqualFold(words[0], "PSYNC"):
+			d.psync = words
+			return d, connection.SetDeadline(time.Time{})
+		}
+		if _, err := io.WriteString(connection, "+OK\r\n"); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// Relay passes the data of another Redis to the local one.
+type Relay struct {
+	From *Upstream
+	To   *Downstream
+	// CheckCopy may refuse a full sync before Redis gets any of it.
+	CheckCopy CopyCheck
+	// HidesOffset returns whether to acknowledge only offset 0 of a stream with this replication ID, so that WAIT never counts it.
+	HidesOffset func(history string) bool
+	// Databases is how many the local Redis has.
+	Databases int
+	// Tail follows the end of the stream, from one link to the next.
+	Tail *Tail
+
+	isFullCopy      bool
+	hasAcknowledged atomic.Bool
+	showsOffset     atomic.Bool
+}
+
+// Run ends when either side does, and closes the connection to the other Redis.
+func (r *Relay) Run() error {
+	defer files.Release(r.From.connection)
+	replica := timedConnection{r.To.connection, silenceLimit}
+	if _, err := io.WriteString(r.From.link.commands, resp.Encode(r.To.psync...)); err != nil {
+		return err
+	}
+	go r.passAcknowledgements()
+	answer, err := r.From.nextLine(replica)
+	if err != nil {
+		return fmt.Errorf("PSYNC: %w", err)
+	}
+	start := startOf(r.To.psync, answer)
+	r.showsOffset.Store(r.HidesOffset == nil || !r.HidesOffset(start.History))
+	if _, err := io.WriteString(replica, answer+"\r\n"); err != nil {
+		return err
+	}
+	if r.isFullCopy = strings.HasPrefix(answer, "+FULLRESYNC"); r.isFullCopy {
+		if err := r.passCopy(replica); err != nil {
+			return fmt.Errorf("the full sync failed: %w", err)
+		}
+	}
+	r.Tail.begin(start)
+	return passCommands(replica, r.From.link.replies, r.Databases, r.Tail)
+}
+
+// startOf returns where the stream starts, given PSYNC and its answer. The history is empty if they do not tell.
+func startOf(psync []string, answer string) topology.Position {
+	var start topology.Position
+	if _, err := fmt.Sscanf(answer, "+FULLRESYNC %s %d", &start.History, &start.Offset); err == nil {
+		return start
+	}
+	if _, err := fmt.Sscanf(strings.Join(psync[1:], " ")+answer, "%s %d+CONTINUE %s", new(string), &start.Offset, &start.History); err != nil {
+		return topology.Position{}
+	}
+	start.Offset-- // PSYNC names the first byte that is wanted.
+	return start
+}
+
+// HasWastedCopy returns whether the other Redis has sent a full sync that the local one has not loaded.
+func (r *Relay) HasWastedCopy() bool { return r.isFullCopy && !r.hasAcknowledged.Load() }
+
+func (r *Relay) passCopy(replica io.Writer) error {
+	size, err := r.From.beginCopy(replica, r.CheckCopy)
+	if err != nil {
+		return err
+	}
+	if _, err := io.WriteString(replica, size+"\r\n"); err != nil {
+		return err
+	}
+	if err := r.From.link.copyFile(replica, size); err != nil {
+		return err
+	}
+	if marker, isMarker := strings.CutPrefix(size, markerPrefix); isMarker {
+		_, err = io.WriteString(replica, marker)
+	}
+	return err
+}
+
+// passAcknowledgements sends on what Redis says to its primary. When Redis has gone, it ends Run, which reports that.
+func (r *Relay) passAcknowledgements() {
+	defer files.Release(r.From.connection)
+	for {
+		words, err := resp.ReadWords(r.To.commands, mostWords, mostWordBytes)
+		if err != nil {
+			return
+		}
+		// Redis sends empty lines while it loads.
+		text := "\n"
+		if len(words) > 0 {
+			r.hasAcknowledged.Store(true)
+			if !r.showsOffset.Load() {
+				words = []string{"REPLCONF", "ACK", "0"}
+			}
+			text = resp.Encode(words...)
+		}
+		if _, err := io.WriteString(r.From.link.commands, text); err != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package replication
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/redis/node"
+	"pod-agent/internal/redis/resp"
+	"pod-agent/internal/util/files"
+)
+
+// Stream is the link of a replica that has no data, and only reads the writes from some offset on.
+type Stream struct {
+	History    string // the replication ID under which Redis continues
+	connection net.Conn
+	link       primaryLink
+	limit      time.Duration
+}
+
+// Continue asks a Redis for its stream after an offset.
+func Continue(ctx context.Context, c *config.Cluster, from node.Redis, history string, offset int64) (*Stream, error) {
+	s, err := openStream(ctx, c, from, "capa", "psync2")
+	if err != nil {
+		return nil, err
+	}
+	reply, err := s.link.ask("PSYNC", history, strconv.FormatInt(offset+1, 10))
+	var continues bool
+	if s.History, continues = strings.CutPrefix(reply, "+CONTINUE "); err == nil && !continues {
+		err = errors.New("its backlog no longer has the offset")
+	}
+	if err != nil {
+		files.Release(s)
+		return nil, err
+	}
+	return s, nil
+}
+
+// StartBacklog makes a Redis that has had no replica keep a backlog, by asking it for a copy without any data.
+func StartBacklog(ctx context.Context, c *config.Cluster, from node.Redis) error {
+	s, err := openStream(ctx, c, from, "capa", "eof", "rdb-only", "1", "rdb-filter-only", "")
+	if err != nil {
+		return err
+	}
+	defer files.Release(s)
+	if _, err := s.link.ask("SYNC"); err != nil {
+		return err
+	}
+	// Redis closes the connection after the copy.
+	_, err = io.Copy(io.Discard, s.link.replies)
+	return err
+}
+
+func openStream(ctx context.Context, c *config.Cluster, from node.Redis, options ...string) (*Stream, error) {
+	s := &Stream{limit: 3 * c.Limits.Answer}
+	ctx, cancel := context.WithTimeout(ctx, s.limit)
+	defer cancel()
+	var err error
+	if s.connection, err = from.Dial(ctx); err != nil {
+		return nil, err
+	}
+	s.link = newPrimaryLink(s.connection, s.limit)
+	if err := s.link.greet(greeting{user: c.User, password: c.Password, port: config.RecorderPort, options: options}); err != nil {
+		files.Release(s)
+		return nil, err
+	}
+	return s, nil
+}
+
+// ReadWithin reads what has come, and waits for it at most for a while. A timeout leaves the stream usable.
+func (s *Stream) ReadWithin(block []byte, limit time.Duration) (int, error) {
+	if s.link.replies.Buffered() > 0 {
+		return s.link.replies.Read(block)
+	}
+	if err := s.connection.SetReadDeadline(time.Now().Add(limit)); err != nil {
+		return 0, err
+	}
+	return s.connection.Read(block)
+}
+
+// Read fails if nothing comes for as long as a reply may take.
+func (s *Stream) Read(block []byte) (int, error) { return s.ReadWithin(block, s.limit) }
+
+// Acknowledge keeps the link alive. WAIT counts this replica for the writes up to the offset.
+func (s *Stream) Acknowledge(offset int64) error {
+	_, err := io.WriteString(s.link.commands, resp.Encode("REPLCONF", "ACK", strconv.FormatInt(offset, 10)))
+	return err
+}
+
+// Close may be called while another goroutine reads.
+func (s *Stream) Close() error { return s.connection.Close() }

@@ -1,0 +1,49 @@
+package tempredis
+
+import (
+	"fmt"
+	"os"
+	"time"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/pod/image"
+	"pod-agent/internal/util/errlog"
+	"pod-agent/internal/util/files"
+	"pod-agent/internal/util/poll"
+)
+
+// The rest of the container's memory is for Sentinel, the agent, and what the helper takes between two checks.
+const memoryPercent = 85
+
+// MemoryRoom returns how many bytes a helper may use in this container; 0: there is no limit.
+func MemoryRoom() int64 { return image.MemoryLimit() * memoryPercent / 100 }
+
+// WatchRoom kills the helper before it fills the container's memory or the volume, and returns when it has exited. At its memory
+// limit the kernel kills the whole container, and on a full volume Redis refuses writes.
+func (s *Server) WatchRoom(spareBytes int64) {
+	for room := MemoryRoom(); !s.HasExited(); time.Sleep(poll.Fast) {
+		if room > 0 && residentBytes(s.process.Pid) > room {
+			s.refuse(errlog.NoRoom("the data needs more than %d MiB of memory, %d%% of the container's limit", room>>20, memoryPercent))
+		}
+		if _, free, err := files.Space(config.DataDir); err == nil && free < spareBytes {
+			s.refuse(errlog.NoRoom("the volume has less than %d MiB free while a helper Redis works on the data", spareBytes>>20))
+		}
+	}
+}
+
+// refuse kills the helper for a reason, which Failure returns.
+func (s *Server) refuse(reason error) {
+	s.refusal.Store(&reason)
+	s.kill()
+}
+
+// residentBytes is 0 for a process that has exited.
+func residentBytes(pid int) int64 {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
+	if err != nil {
+		return 0
+	}
+	var all, resident int64
+	_, _ = fmt.Sscan(string(text), &all, &resident) // 0 on failure
+	return resident * int64(os.Getpagesize())
+}

@@ -1,0 +1,104 @@
+// Package spool holds any number of bytes in a fixed amount of memory, and the rest in a temporary file.
+package spool
+
+import (
+	"io"
+	"os"
+
+	"pod-agent/internal/config"
+	"pod-agent/internal/util/files"
+)
+
+// A segment of the usual size fits, and never waits for a disk.
+const memoryBytes = 24 << 20
+
+// The container's own file system: on the volume, the file would take space that Redis needs.
+var dir = config.LiveDir
+
+// Buffer is a queue of bytes. The zero value is empty.
+type Buffer struct {
+	file       *os.File // unlinked, so that a crash leaves nothing behind
+	start, end int64    // the part of the file that has the first bytes
+	memory     []byte   // the bytes after those
+	fileErr    error
+}
+
+// Len returns the number of bytes.
+func (b *Buffer) Len() int64 { return b.end - b.start + int64(len(b.memory)) }
+
+// FileError returns why the bytes are kept in memory beyond its limit, if they are.
+func (b *Buffer) FileError() error { return b.fileErr }
+
+// Append adds bytes at the end. If the disk is full they stay in memory, because a backup has to go on.
+func (b *Buffer) Append(block []byte) {
+	if len(b.memory)+len(block) > memoryBytes && b.fileErr == nil {
+		b.fileErr = b.spill()
+	}
+	if size := len(b.memory) + len(block); size > cap(b.memory) && size <= memoryBytes {
+		// The small steps of append would leave several times the limit as garbage.
+		capacity := memoryBytes
+		for capacity/8 >= size {
+			capacity /= 8
+		}
+		b.memory = append(make([]byte, 0, capacity), b.memory...)
+	}
+	b.memory = append(b.memory, block...)
+}
+
+// Write is Append for an io.Writer.
+func (b *Buffer) Write(block []byte) (int, error) {
+	b.Append(block)
+	return len(block), nil
+}
+
+func (b *Buffer) spill() (err error) {
+	if b.file == nil {
+		if b.file, err = os.CreateTemp(dir, "spool"); err != nil {
+			return err
+		}
+		files.Discard(b.file.Name())
+	}
+	if _, err := b.file.WriteAt(b.memory, b.end); err != nil {
+		return err
+	}
+	b.end, b.memory = b.end+int64(len(b.memory)), b.memory[:0]
+	return nil
+}
+
+// ReadAt implements io.ReaderAt.
+func (b *Buffer) ReadAt(block []byte, offset int64) (read int, err error) {
+	inFile := b.end - b.start - offset
+	if inFile > 0 {
+		if read, err = b.file.ReadAt(block[:min(int64(len(block)), inFile)], b.start+offset); err != nil {
+			return read, err
+		}
+	}
+	if read += copy(block[read:], b.memory[min(max(0, -inFile), int64(len(b.memory))):]); read < len(block) {
+		return read, io.EOF
+	}
+	return read, nil
+}
+
+// Truncate keeps only the first size bytes.
+func (b *Buffer) Truncate(size int64) {
+	b.end = min(b.end, b.start+size)
+	b.memory = b.memory[:b.start+size-b.end]
+}
+
+// Discard removes the first size bytes, and the file when it has no others.
+func (b *Buffer) Discard(size int64) {
+	if b.start += size; b.start < b.end {
+		return
+	}
+	if b.file != nil {
+		files.Release(b.file)
+	}
+	reused := b.memory[:0]
+	if cap(reused) > memoryBytes {
+		reused = nil
+	}
+	*b = Buffer{memory: append(reused, b.memory[b.start-b.end:]...)}
+}
+
+// Reset removes all bytes, and the file.
+func (b *Buffer) Reset() { b.Discard(b.Len()) }
