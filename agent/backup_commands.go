@@ -15,12 +15,13 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// The commands that move data share one protocol. src/workload/backup_agent.py is its other end.
+// exchangeManual describes the protocol of the commands that transfer data. The charm's side is src/workload/backup_agent.py.
 const exchangeManual = `
 Data goes through PORT of this pod, or else through stdin and stdout. A request is a line of JSON before the data.
 On success, stderr has the result as JSON.`
 
-// exchange runs a command on the local port in its arguments, because Pebble's streams are ten times slower.
+// exchange runs a command over a local TCP port, or over stdin and stdout if no port is given, and prints its result to stderr.
+// Pebble's streams are ten times slower than TCP.
 func exchange[Result any](port []string, run func(from *bufio.Reader, to io.WriteCloser) (Result, error)) error {
 	var from io.Reader = os.Stdin
 	var to io.WriteCloser = os.Stdout
@@ -39,7 +40,7 @@ func exchange[Result any](port []string, run func(from *bufio.Reader, to io.Writ
 	return json.NewEncoder(os.Stderr).Encode(result)
 }
 
-// withOrder is exchange for a command that reads an order first.
+// withOrder is like exchange, but first reads a JSON request from the input.
 func withOrder[Order, Result any](port []string, run func(order Order, from *bufio.Reader, to io.Writer) (Result, error)) error {
 	return exchange(port, func(from *bufio.Reader, to io.WriteCloser) (result Result, err error) {
 		var order Order

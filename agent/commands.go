@@ -33,7 +33,7 @@ type command struct {
 	run       runner
 }
 
-// runner gets at least the arguments that are not optional.
+// runner executes a command. The caller has checked that the required arguments are present.
 type runner func(ctx context.Context, arguments []string) error
 
 var commands = []command{
@@ -233,13 +233,14 @@ func writeFile(_ context.Context, arguments []string) error {
 	return files.WriteAtomic(arguments[0], string(text))
 }
 
-// onEvent gets the kind of a Sentinel event and its text.
+// onEvent is Sentinel's notification-script. Its arguments are the event type and description.
 func onEvent(ctx context.Context, c *config.Cluster, arguments []string) error {
 	supervisor.OnEvent(ctx, c, arguments[0], arguments[1])
 	return nil
 }
 
-// onSwitch gets a name, a role, a state, and host and port of the old and of the new primary.
+// onSwitch is Sentinel's client-reconfig-script. Its arguments are: master name, role, state, old host, old port, new host, new
+// port.
 func onSwitch(ctx context.Context, c *config.Cluster, arguments []string) error {
 	supervisor.OnSwitch(ctx, c, arguments[3], arguments[5])
 	return nil

@@ -28,14 +28,15 @@ func main() {
 func setUpLogging() {
 	log.SetOutput(os.Stdout)
 	log.SetFlags(0)
-	// A line that nobody reads any more must not kill the process, least of all while writes are paused.
+	// A closed stdout must not kill the process, especially while writes are paused.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	// Callers handle and log connection failures, so the log of go-redis is off.
+	// Disable go-redis logging: callers handle and log connection failures.
 	logging.Disable()
 }
 
 func run(ctx context.Context, words []string) error {
-	// Sentinel calls its scripts without a command name. The first word of a switch is the primary's name, which may be any.
+	// Sentinel calls its scripts without a subcommand. A client-reconfig call starts with an arbitrary master name, so it is
+	// recognised by its role argument.
 	if len(words) == 2 && strings.ContainsAny(words[0][:min(1, len(words[0]))], "+-") {
 		return withCluster(onEvent)(ctx, words)
 	} else if len(words) == 7 && (words[1] == "leader" || words[1] == "observer") {
@@ -76,7 +77,7 @@ func withCluster(run func(ctx context.Context, c *config.Cluster, arguments []st
 	}
 }
 
-// asService wraps a command that has work to finish when Pebble stops it. The signal ends its context, and not the process.
+// asService wraps a command that shuts down gracefully: a stop signal cancels its context instead of killing the process.
 func asService(run func(ctx context.Context, c *config.Cluster) error) runner {
 	return withCluster(func(ctx context.Context, c *config.Cluster, _ []string) error {
 		ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGINT)

@@ -1,4 +1,4 @@
-// Package config holds what the charm tells the agent, and the names that both use.
+// Package config holds the configuration that the charm writes for the agent, and the constants that they share.
 package config
 
 import (
@@ -13,23 +13,23 @@ import (
 type Cluster struct {
 	App          string
 	Server       string   // the server executable
-	Host         string   // of this unit
+	Host         string   // this unit's host name
 	Peers        []string // hosts of the planned units, including this one
 	Leaving      []string
 	MasterName   string
-	Local        string // address at which the servers of this pod listen
+	Local        string // listen address of the local Redis and Sentinel
 	RedisPort    int
 	SentinelPort int
 	User         string
 	Password     string
 	TLS          TLSMode
 	Authorities  string // path of the CA bundle
-	ClientCert   string // path of the client certificate and its key; empty: none is presented
+	ClientCert   string // path of the client certificate and its key; empty if none is presented
 	ReplTimeout  int    // in seconds
-	SentinelUser string // with which Sentinel logs in to Redis
-	PeersUser    string // with which Sentinel logs in to other Sentinels
+	SentinelUser string // user that Sentinel authenticates as on Redis
+	PeersUser    string // user that Sentinel authenticates as on other Sentinels
 	MinReplicas  int    // replicas that must be in sync for the primary to accept writes
-	MaxLag       int    // in seconds, up to which a replica counts as in sync
+	MaxLag       int    // min-replicas-max-lag, in seconds
 	PauseMS      int    // how long writes may be paused before Sentinel reports the primary as down
 	Persistence  Persistence
 	PauseAfter   PauseAfter
@@ -38,33 +38,33 @@ type Cluster struct {
 	Sentinel     ServedCertificate
 	External     External
 	Metrics      Metrics
-	Term         Term    // the latest that the leader has recorded
-	Source       *Source // nil: there is none
+	Term         Term    // latest standby epoch recorded by the Juju leader
+	Source       *Source // nil if no replication source is configured
 	Limits       Limits
 
 	ContinuousBackup bool
-	FailoverQuorum   string // differs each time that the option begins to apply; empty: it does not
+	FailoverQuorum   string // activation ID, new each time failover-quorum is enabled; empty if disabled
 }
 
 // ServedCertificate names the TLS files of a server. Empty paths mean plain text.
 type ServedCertificate struct {
 	Cert, Key, Authorities string
 	Text                   string // the charm's description of the certificate, stored unchanged
-	ClientCert             string // path of the certificate and key that the server presents as a client; empty: Cert and Key
+	ClientCert             string // path of the server's client certificate and key; defaults to Cert and Key
 	RequiresClientCert     bool
 }
 
-// TLSMode is how the servers are reached.
+// TLSMode determines whether connections to Redis and Sentinel use TLS.
 type TLSMode string
 
 const (
 	TLSNever  TLSMode = "never"  // the application does not use TLS
-	TLSOff    TLSMode = "plain"  // it is about to, or no longer does
+	TLSOff    TLSMode = "plain"  // plain text, just before TLS is enabled or after it was disabled
 	TLSEither TLSMode = "either" // TLS is being enabled or disabled
 	TLSOn     TLSMode = "tls"
 )
 
-// Persistence is the option of that name. With any value but these two, the agent fsyncs the append-only file once a second.
+// Persistence is the value of the persistence option. For values not listed here, the agent fsyncs the AOF once a second.
 type Persistence string
 
 const (
@@ -72,47 +72,47 @@ const (
 	Durable       Persistence = "durable" // Redis fsyncs every write
 )
 
-// External says which Services are to lead into the cluster. Only the leader's unit has it.
+// External is the desired state of the external Services. It is set only on the leader unit.
 type External struct {
-	ID   string // changes with the other fields; empty: this agent leaves those Services alone
-	Type string // of the Services; empty: they are deleted
+	ID   string // changes with the other fields; empty if this agent does not manage the Services
+	Type string // Service type; empty to delete the Services
 
 	PrimaryAnnotations, ReplicasAnnotations map[string]string
-	IsPrimaryOnly                           bool // the Service of the replicas is deleted
+	IsPrimaryOnly                           bool // do not expose the replicas
 }
 
 // Metrics configures the exporter.
 type Metrics struct {
 	Listen    string
-	Address   string   // of the local Redis
+	Address   string   // URL of the local Redis
 	Sentinels []string // addresses that Prometheus may use for the local Sentinel
 	User      string
 	Password  string
-	Serves    ServedCertificate // the certificate of Redis
-	SkipNames bool              // skip verification: a certificate from files may not name this host
+	Serves    ServedCertificate // Redis's certificate
+	SkipNames bool              // a user-supplied certificate may not include this host name
 }
 
 // Limits holds timeouts and related values. Only tests change them.
 type Limits struct {
-	Answer  time.Duration // for a node's reply
-	Patient time.Duration // for the reply of a Redis that may be stalled
-	Sync    time.Duration // for replicas to sync with a new primary
-	Offsets time.Duration // for the target of a handover to catch up
+	Answer  time.Duration // timeout of a request to Redis or Sentinel
+	Patient time.Duration // timeout of a request to a Redis that may be stalled
+	Sync    time.Duration // time allowed for replicas to sync with a new primary
+	Offsets time.Duration // time allowed for a handover target to catch up
 	Claim   time.Duration // maximum age of a handover lock
 
-	// How long a stopping pod waits for peers that lack its data. Before Pebble's kill-delay, Stay leaves a replica time to
-	// withdraw, and StayAsPrimary leaves time for a handover.
+	// How long a stopping pod waits for its peers to sync. The rest of Pebble's kill-delay is for a replica to become ineligible,
+	// or for a primary to hand over.
 	Stay          time.Duration
 	StayAsPrimary time.Duration
 
-	Tend    time.Duration // interval between checks of a serving Redis; 0: no checks
+	Tend    time.Duration // interval between checks of a healthy Redis; 0 disables them
 	Noticed time.Duration // how long Sentinels may take to fail over after an sdown of the primary
-	Ready   time.Duration // from the start of Redis until Kubernetes marks its pod ready
+	Ready   time.Duration // time from the start of Redis until Kubernetes marks its pod ready
 	Source  time.Duration // how long a replica waits for a primary before it loads its own data
 
-	// How long the primary of a standby waits for its source before it takes the role master.
+	// How long a standby's primary waits for a broken source link before it runs REPLICAOF NO ONE.
 	LinkDown time.Duration
-	// How long a source that cannot be fenced must get no write before a promotion.
+	// How long a source that cannot be fenced must be free of writes before a promotion.
 	Quiet time.Duration
 
 	// A killed primary with more data than this is replaced, because a failover is faster than loading.
@@ -122,7 +122,7 @@ type Limits struct {
 	Generation int
 }
 
-// DefaultLimits apply where cluster.json sets none.
+// DefaultLimits are used for the limits that cluster.json omits.
 var DefaultLimits = Limits{
 	Answer:        time.Second,
 	Patient:       30 * time.Second,
@@ -153,7 +153,7 @@ func Load() (*Cluster, error) {
 	return cluster, nil
 }
 
-// Reload returns the current cluster.json, or c if that cannot be read, as while the charm writes the file.
+// Reload reads cluster.json again. It returns c on failure, for example while the charm is writing the file.
 func (c *Cluster) Reload() *Cluster {
 	if fresh, err := Load(); err == nil {
 		return fresh
@@ -161,7 +161,7 @@ func (c *Cluster) Reload() *Cluster {
 	return c
 }
 
-// Persists returns whether Redis keeps an append-only file.
+// Persists reports whether Redis keeps an AOF.
 func (c *Cluster) Persists() bool { return c.Persistence != NoPersistence }
 
 // Pause returns how long writes may be paused before Sentinel reports the primary as down.

@@ -2,17 +2,17 @@ package config
 
 import "time"
 
-// Names, numbers and paths. Tests compare those that the charm knows too with tests/contract/constants.json.
+// Constants shared with the charm are tested against tests/contract/constants.json.
 
-// Written by root: the charm, or a service that runs as root.
+// Files written by root, that is, by the charm or a root service.
 const (
 	Dir             = "/etc/redis-k8s/"
 	ClusterJSON     = Dir + "cluster.json"
 	RedisBase       = Dir + "redis.conf"
 	SentinelBase    = Dir + "sentinel.conf"
 	Alarm           = Dir + "alarm"
-	ArchiveProgress = Dir + "archive-progress.json" // of continuous backup
-	StoppingMarker  = Dir + "stopping"              // Pebble is stopping its services
+	ArchiveProgress = Dir + "archive-progress.json" // progress of continuous backup
+	StoppingMarker  = Dir + "stopping"              // exists while Pebble is stopping its services
 	RequestPipe     = Dir + "requests"
 	ServiceReport   = Dir + "service.json"
 )
@@ -20,7 +20,7 @@ const (
 // PublicCAs is the CA bundle of the charm container, which the charm adds to the trust store of this one.
 const PublicCAs = "/etc/ssl/certs/redis-k8s-public-cas.pem"
 
-// Of the package maintenance.
+// Files used by package maintenance.
 const (
 	MaintenanceReport = Dir + "maintenance.json"
 	TrustSignal       = Dir + "trust-signal" // written by the charm when trust may have changed
@@ -29,10 +29,10 @@ const (
 // The Redis user can write here, so root trusts nothing in this directory.
 const (
 	LiveDir = Dir + "live/"
-	// RedisConf is Redis' own copy of RedisBase.
+	// RedisConf is Redis's own copy of RedisBase.
 	RedisConf = LiveDir + "redis.conf"
 
-	// Permits of the charm.
+	// Marker files with which the charm authorises an operation.
 	EmptyPrimaryPermit = LiveDir + "may-start-empty"
 	RepairPermit       = LiveDir + "may-repair"
 
@@ -45,11 +45,11 @@ const (
 	ReplicaOfReport  = LiveDir + "replicaof.json"
 	SentinelServes   = LiveDir + "sentinel-serves"
 
-	// QuorumWaiting exists while the local primary waits for evidence. The exporter reads it.
+	// QuorumWaiting exists while the local primary is waiting for the failover quorum. The exporter reads it.
 	QuorumWaiting = LiveDir + "quorum-waiting.json"
 )
 
-// On the volume.
+// Paths on the persistent volume.
 const (
 	DataDir      = "/var/lib/redis/"
 	SentinelConf = DataDir + "sentinel/sentinel.conf"
@@ -58,17 +58,17 @@ const (
 	OutdatedMarker = DataDir + "outdated"
 	// RestoreIncoming is the backup that a restore has received.
 	RestoreIncoming = DataDir + "restore-incoming"
-	// RestoreState has the status of the latest restore, until the charm has logged its end.
+	// RestoreState holds the status of the latest restore until the charm has logged the outcome.
 	RestoreState = DataDir + "restore-state"
-	// TermFile has the latest Term that this unit has learnt.
+	// TermFile stores the latest StandbyEpoch known to this unit.
 	TermFile = DataDir + "term"
-	// QuorumRecord has the generations that this unit has joined and promised.
+	// QuorumRecord stores the failover-quorum generations that this unit has joined and promised.
 	QuorumRecord = DataDir + "quorum.json"
-	// SourceReport is read by the charm and the exporter.
+	// SourceReport holds the status of replication from the source, for the charm and the exporter.
 	SourceReport = DataDir + "source.json"
 )
 
-// Values of replica-priority. Sentinel prefers the lowest number but 0, so it prefers a unit to an external replica (100).
+// Values of replica-priority. Sentinel prefers the lowest non-zero value, so units rank before external replicas (100).
 const (
 	Eligible    = 1
 	NotEligible = 0
@@ -76,12 +76,12 @@ const (
 
 const (
 	PrioritySetting = "replica-priority"
-	// GuardSetting is the write guard.
+	// GuardSetting implements the write guard: a primary with fewer replicas in sync refuses writes.
 	GuardSetting  = "min-replicas-to-write"
 	MaxLagSetting = "min-replicas-max-lag"
-	// StartGuard is the guard of a primary that restarted, was cut off or hands over.
+	// StartGuard is the min-replicas-to-write that fences a primary after a restart, in a network partition or during a handover.
 	StartGuard = 1000
-	// FailoverGuard is the guard of a primary that Sentinel is replacing.
+	// FailoverGuard is the min-replicas-to-write that fences the old primary during a failover.
 	FailoverGuard = 1001
 
 	PingSetting = "repl-ping-replica-period"
@@ -89,44 +89,44 @@ const (
 	PingSeconds = 1
 )
 
-// Of an application that is a standby or a source.
+// Constants for replication between a source and a standby application.
 const (
-	// TermSetting has the Term in each Redis. It has no effect without Redis Cluster.
+	// TermSetting is the Redis setting that carries the StandbyEpoch. It has no effect without Redis Cluster.
 	TermSetting = "cluster-link-sendbuf-limit"
-	// HeldQuorum is added to the quorum of the Sentinels in a read-only term, so that they do not fail over by themselves.
+	// HeldQuorum is added to the Sentinel quorum of a read-only application, to disable automatic failover.
 	HeldQuorum = 1000
-	// RelayPort is where the primary replicates from its own agent.
+	// RelayPort is the local port on which the agent relays the source's stream to the standby's primary.
 	RelayPort = 6381
 	// FollowerPort is the port that the relay announces. It is invalid, so no Sentinel of the source monitors it.
 	FollowerPort = 70044
-	// FollowerUser is the user that this charm hands out to standbys. It subscribes to YieldChannel to fence the source.
+	// FollowerUser is the ACL user that this charm issues to standbys. It subscribes to FenceChannel to fence the source.
 	FollowerUser = "charmed-follower"
 	YieldChannel = "redis-k8s:yield"
-	// ProbeKey does not exist. The reply to its deletion shows whether a source accepts writes.
+	// ProbeKey is a key that never exists. Deleting it tests whether a source accepts writes.
 	ProbeKey = "redis-k8s:probe"
 )
 
-// Of the option failover-quorum.
+// Constants for the failover-quorum option.
 const (
-	// QuorumPort is where the agents ask each other for votes.
+	// QuorumPort is the port on which agents exchange votes.
 	QuorumPort = 6382
-	// ReplicationUser is the user with which replicas log in without the option.
+	// ReplicationUser is the masteruser of replicas while failover-quorum is off.
 	ReplicationUser = "replication"
-	// GenerationUserPrefix begins the name of the user of a generation. No other user has a slash in its name.
+	// GenerationUserPrefix is the prefix of the per-generation replication users. No other user name contains a slash.
 	GenerationUserPrefix = ReplicationUser + "/"
-	// FencedUser exists on no Redis. A replica logs in with it while it must not replicate.
+	// FencedUser is a nonexistent user. Setting it as masteruser stops a replica from replicating.
 	FencedUser = GenerationUserPrefix + "fenced"
 )
 
 const (
-	// HandoverChannel is where the holder of the handover lock subscribes, on the primary.
+	// HandoverChannel implements the handover lock: the holder subscribes to it on the primary.
 	HandoverChannel = "redis-k8s:handover"
-	// StoppingChannel is where the agent of a stopping pod subscribes while it delays its exit, on the local Redis.
+	// StoppingChannel marks a stopping pod: its agent subscribes to it on the local Redis while delaying shutdown.
 	StoppingChannel = "redis-k8s:stay"
 	// WithdrawalName is the client name under which a stopping replica holds the handover lock. A stopping primary ignores it.
 	WithdrawalName = "redis-k8s:withdrawal"
 
-	// HelloChannel is where Sentinels find each other.
+	// HelloChannel is the channel that Sentinels use to discover each other.
 	HelloChannel = "__sentinel__:hello"
 
 	// NoticeKey is the key of every Pebble notice.
@@ -134,11 +134,11 @@ const (
 )
 
 const (
-	// BackupPort is where a restore offers the backup to the primary.
+	// BackupPort is the port on which a restore serves the backup to the primary.
 	BackupPort = 6380
 	// DumpPort is the port that a dump announces. It is invalid, so Sentinel does not monitor the dump as a replica.
 	DumpPort = 1 << 16
-	// RecorderPort is the same for continuous backup.
+	// RecorderPort is the invalid port that the archiver announces, so that Sentinel does not monitor it.
 	RecorderPort = DumpPort + 1
 	// FirstValkeyFormat is the first RDB version that exists only in Valkey.
 	FirstValkeyFormat = 80

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The charm is tested by the same file, which has its names, and each value as a text.
+// The charm's tests use the same file, which maps the charm's constant names to string values.
 func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 	own := map[string]any{
 		"CONFIG_DIR":           path.Clean(Dir),

@@ -1,6 +1,6 @@
 package config
 
-// PauseAfter is the option pause-after-unit-refresh. With any value but these two, a refresh does not pause.
+// PauseAfter is the value of the pause-after-unit-refresh option. Values not listed here disable the pause.
 type PauseAfter string
 
 const (
@@ -8,5 +8,5 @@ const (
 	PauseAll   PauseAfter = "all"
 )
 
-// Pauses returns whether a refresh waits for the operator at some point.
+// Pauses reports whether a refresh waits for the operator at some point.
 func (p PauseAfter) Pauses() bool { return p == PauseFirst || p == PauseAll }

@@ -1,48 +1,50 @@
 package config
 
-// Source is another Redis, from which this application replicates or is asked to replicate.
+// Source is an external Redis that this application replicates from, or is configured to.
 type Source struct {
-	ID        string // changes with the fields from IsFormer on
-	Term      Term   // in which the application is a standby; 0: the source is only checked
-	Confirmed string // run ID of the source whose data may replace what the application had before Term
+	ID        string // changes when IsFormer or any field below it changes
+	Term      Term   // epoch in which the application is a standby; 0 to only validate the source
+	Confirmed string // run ID of the source that the operator allowed to overwrite the existing data
 	IsFormer  bool   // the application was promoted, so the source is only watched for writes
 
-	Address     string // host and port; empty: Sentinels name it
+	Address     string // host and port; empty to discover the primary through Sentinels
 	Sentinels   []string
 	PrimaryName string
-	Replicas    []string // addresses that lead to replicas of a source of this charm
+	Replicas    []string // replica addresses, if the source runs this charm
 
 	User, Password                 string
 	SentinelUser, SentinelPassword string
 
 	TLS                    bool
-	Authorities, Cert, Key string // in PEM
+	Authorities, Cert, Key string // PEM-encoded
 }
 
-// IsThisCharm returns whether the credentials are those that this charm hands out.
+// IsThisCharm reports whether the source's credentials were issued by this charm.
 func (s *Source) IsThisCharm() bool { return s.User == FollowerUser }
 
-// Term says whether the application accepts writes. It only grows; docs/explanation/following.md has the rules.
+// Term is a counter that increases whenever the application switches between writable (even) and read-only (odd). Logs and stored
+// data call it "term". See docs/explanation/following.md.
 type Term int
 
-// HoldsWrites returns whether every Redis refuses writes in this term.
+// HoldsWrites reports whether every Redis refuses writes in this epoch.
 func (t Term) HoldsWrites() bool { return t%2 == 1 }
 
-// FollowsIn returns whether the application replicates from its source in a term.
+// FollowsIn reports whether the application replicates from its source in the given epoch.
 func (c *Cluster) FollowsIn(term Term) bool {
 	return term.HoldsWrites() && c.Source != nil && c.Source.Term == term
 }
 
-// ReplTimeoutIn returns the repl-timeout of a term, in seconds.
+// ReplTimeoutIn returns the repl-timeout for the given epoch, in seconds.
 func (c *Cluster) ReplTimeoutIn(term Term) int {
 	if term.HoldsWrites() {
-		// A standby gets only the PINGs of its source, which by default sends one in ten seconds and has this timeout.
+		// A standby only receives its source's PINGs, by default every 10 s, so use the Redis default.
 		return 60
 	}
 	return c.ReplTimeout
 }
 
-// TermSettings returns the settings of a Redis in a term, as names and values in turn. The primary's agent lifts the guard later.
+// TermSettings returns the Redis settings for an epoch, as name-value pairs. They never unfence Redis: the primary's agent does
+// that later.
 func (c *Cluster) TermSettings(term Term) []any {
 	settings := []any{TermSetting, int(term), "repl-timeout", c.ReplTimeoutIn(term)}
 	if term.HoldsWrites() {

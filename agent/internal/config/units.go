@@ -11,16 +11,17 @@ import (
 // Others returns the peers except the given hosts.
 func (c *Cluster) Others(hosts ...string) []string { return Without(c.Peers, hosts...) }
 
-// PeersAndLeaving returns the hosts of the planned units, then those of the leaving units.
+// PeersAndLeaving returns the hosts of the planned units, then those of the departing units.
 func (c *Cluster) PeersAndLeaving() []string { return slices.Concat(c.Peers, c.Leaving) }
 
-// IsPlanned returns whether this unit is to stay.
+// IsPlanned reports whether this unit is one of the planned units, that is, not being removed.
 func (c *Cluster) IsPlanned() bool { return slices.Contains(c.Peers, c.Host) }
 
-// IsAlone returns whether this unit is the only one that is to stay.
+// IsAlone reports whether this is the only planned unit.
 func (c *Cluster) IsAlone() bool { return slices.Equal(c.Peers, []string{c.Host}) }
 
-// IsUnit returns whether a host is a unit of this application: now, in the past, or so new that the charm has not listed it yet.
+// IsUnit reports whether host belongs to this application. That includes removed units, and new ones that the charm has not
+// listed yet.
 func (c *Cluster) IsUnit(host string) bool {
 	if host == c.Host || slices.Contains(c.Peers, host) || slices.Contains(c.Leaving, host) {
 		return true
@@ -39,16 +40,16 @@ func (c *Cluster) ServiceHost() (host string, exists bool) {
 
 var unitNumber = regexp.MustCompile(`-\d+\.`)
 
-// WithoutUnitNumber returns what the host names of all units of an application have in common.
+// WithoutUnitNumber strips the unit number from a host name.
 func WithoutUnitNumber(host string) string { return unitNumber.ReplaceAllString(host, "-.") }
 
-// PodOf returns the name of the pod of a host.
+// PodOf returns the pod name of a host.
 func PodOf(host string) string {
 	name, _, _ := strings.Cut(host, ".")
 	return name
 }
 
-// PodOrdinal returns the number at the end of the pod's name; 0 if there is none.
+// PodOrdinal returns the number at the end of the pod's name, or 0 if there is none.
 func PodOrdinal(host string) int {
 	name := PodOf(host)
 	number, err := strconv.Atoi(name[strings.LastIndex(name, "-")+1:])
@@ -58,7 +59,7 @@ func PodOrdinal(host string) int {
 	return number
 }
 
-// ShortName names a host in a message: by its pod, unless it is an address.
+// ShortName returns the pod name of a host, for messages. An IP address is returned unchanged.
 func ShortName(host string) string {
 	if net.ParseIP(host) != nil {
 		return host
@@ -66,7 +67,7 @@ func ShortName(host string) string {
 	return PodOf(host)
 }
 
-// Without returns a copy of hosts that lacks some.
+// Without returns a copy of hosts with the given hosts removed.
 func Without(hosts []string, some ...string) []string {
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return slices.Contains(some, host) })
 }

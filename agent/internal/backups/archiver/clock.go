@@ -15,15 +15,15 @@ import (
 
 const (
 	timeChannel = "redis-k8s:time"
-	// The last message when the option is turned off. What follows it has no times, so no timeline may go on there.
+	// Published when continuous backup is turned off. Later commands have no timestamps, so the timeline must end there.
 	offMessage = "off"
-	// Redis reads the clock itself: a time that was read before the command was sent would be older than writes before it.
+	// Redis reads the clock itself: a timestamp taken by the agent could be older than writes that precede it in the stream.
 	tickScript = `local now = redis.call('TIME')
 return redis.call('PUBLISH', ARGV[1], string.format('%.0f', now[1] * 1000 + math.ceil(now[2] / 1000)))`
 )
 
-// PublishTime puts the time into the stream of the local Redis until that exits, while continuous backup is on. A replica passes
-// no message of its own on, but is ready to from the moment of its promotion.
+// PublishTime publishes ticks (timestamp messages) into the replication stream while continuous backup is on, until Redis exits.
+// Replicas do not propagate their own ticks, but publish them so that there is no gap after a promotion.
 func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{}) {
 	var failures errlog.Log
 	clock := node.Connect(node.LocalRedis(c).Server, c.Limits.Patient, timeChannel)
@@ -33,11 +33,11 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 		if c.ContinuousBackup {
 			pause = tickPeriodMS * time.Millisecond
 			err := clock.Eval(ctx, tickScript, nil, timeChannel).Err()
-			// Others report a Redis that does not reply, or loads.
+			// The supervisor already logs an unreachable or loading Redis.
 			if err == nil || node.IsReply(err) && !node.IsReplyOf(err, "LOADING") {
 				failures.Note(err, "continuous backup: the time is not published")
 			} else if node.IsRefused(err) {
-				// This client would not reconnect for a second, see Connect.
+				// Replace the client, which caches dial errors for a second; see node.Connect.
 				files.Release(clock)
 				clock = node.Connect(node.LocalRedis(c).Server, c.Limits.Patient, timeChannel)
 			}
@@ -57,7 +57,7 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 	}
 }
 
-// timeOf returns the time that a command of the stream publishes, if it is a tick.
+// timeOf returns the timestamp of a command that is a tick.
 func timeOf(command resp.Command) (timeMS int64, isTick bool) {
 	if !command.Is("PUBLISH") || string(command.Words[1]) != timeChannel {
 		return 0, false
@@ -70,7 +70,7 @@ func isOff(command resp.Command) bool {
 	return command.Is("PUBLISH") && string(command.Words[1]) == timeChannel && string(command.Words[2]) == offMessage
 }
 
-// tickAt returns the tick of a time as it is in the stream.
+// tickAt returns the RESP encoding of the tick for timeMS.
 func tickAt(timeMS int64) string {
 	text := strconv.FormatInt(timeMS, 10)
 	return fmt.Sprintf("*3\r\n$7\r\nPUBLISH\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n", len(timeChannel), timeChannel, len(text), text)

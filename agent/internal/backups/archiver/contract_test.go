@@ -9,7 +9,7 @@ import (
 	"pod-agent/internal/backups/segment"
 )
 
-// The charm is tested by the same file.
+// The charm's tests use the same file.
 func TestFramesAndOrdersAreThoseOfTheCharm(t *testing.T) {
 	var shared struct {
 		Stream []string

@@ -10,39 +10,38 @@ import (
 	"pod-agent/internal/util/spool"
 )
 
-// All times here are milliseconds.
 const (
 	markPeriodMS = 10
 	tickPeriodMS = 100
-	// A stream that flows for this long without a tick has none, and is timed by its arrival.
+	// After this much traffic without a tick, commands are timestamped by their arrival.
 	mostUntimedMS = 2000
-	// Any client can publish, so a tick from further in the future is no time.
+	// Any client can publish a tick, so those further in the future are ignored.
 	mostAheadMS = 60_000
 )
 
-// cutter gives the stream its times, and cuts it into segments.
+// cutter timestamps the replication stream and splits it into segments.
 //
-// The arrival of a command says when it ran only if the recorder is not behind, and that shows only with the next tick. Until
-// then its mark is loose. A segment ends at a settled mark.
+// A command's arrival time matches its execution time only if the archiver is not lagging, which the next tick reveals. Until
+// then its mark is pending; afterwards it is settled. Segments end at settled marks.
 type cutter struct {
 	timeline string
-	history  string           // of the Redis that sends
-	from     segment.Position // where stream begins
+	history  string           // replication ID of the sending Redis
+	from     segment.Position // position of the first buffered byte
 	stream   spool.Buffer
 	scanner  resp.Scanner
 
-	parsed        int64 // bytes of whole commands
-	whole         int64 // the same, without an open transaction
+	parsed        int64 // bytes of complete commands
+	whole         int64 // bytes of complete commands, excluding an open transaction
 	inTransaction bool
-	flush         segment.Flush // of the open transaction, without its mark
-	database      *int          // the selected one; nil: the stream has not named it yet
+	flush         segment.Flush // flush in the open transaction; its mark is not set yet
+	database      *int          // selected database; nil before the first SELECT
 	lastSelect    int64         // the offset before the last SELECT, or before its transaction
-	firstWrite    int64         // the offset after the first write that no segment has; 0: none
+	firstWrite    int64         // offset after the first write not yet in a segment, or 0
 	lastWrite     int64
 
-	loose     []segment.Flush // without Command, it is only a mark
+	loose     []segment.Flush // unsettled marks; Command is set only for flushes
 	untimedMS int64
-	arrivalMS int64 // of the last whole command
+	arrivalMS int64 // arrival time of the last complete command
 
 	marks   []segment.Mark
 	flushes []segment.Flush
@@ -52,12 +51,12 @@ func newCutter(timeline string, from segment.Position) *cutter {
 	return &cutter{timeline: timeline, history: from.History, from: from}
 }
 
-// end returns the position after the last whole command. Its time is not known yet.
+// end returns the position after the last complete command, without a timestamp.
 func (c *cutter) end() segment.Position {
 	return segment.Position{History: c.history, Offset: c.from.Offset + c.whole}
 }
 
-// resume prepares for a new link, which begins at end.
+// resume discards any partial command or transaction, to continue from c.end() on a new link.
 func (c *cutter) resume(history string) {
 	c.stream.Truncate(c.whole)
 	c.history, c.scanner, c.parsed = history, resp.Scanner{}, c.whole
@@ -66,7 +65,7 @@ func (c *cutter) resume(history string) {
 
 var errOff = errors.New("continuous backup was turned off there")
 
-// feed takes the next bytes of the stream.
+// feed consumes the next block of the stream.
 func (c *cutter) feed(block []byte, nowMS int64) error {
 	c.stream.Append(block)
 	before := c.whole
@@ -133,7 +132,7 @@ func (c *cutter) noteArrival(nowMS int64) {
 		if sinceMS < markPeriodMS {
 			return
 		}
-		// One stall of this process says nothing about the stream.
+		// Cap the increment, so that one stall of this process does not look like missing ticks.
 		c.untimedMS += min(sinceMS, mostUntimedMS/4)
 	}
 	c.loose = append(c.loose, segment.Flush{Mark: segment.Mark{Offset: c.end().Offset, TimeMS: nowMS}})
@@ -145,29 +144,29 @@ func (c *cutter) noteArrival(nowMS int64) {
 func (c *cutter) tick(timeMS int64) {
 	last := c.settled()
 	isLate := len(c.loose) == 0 || c.loose[0].TimeMS >= timeMS
-	// Ticks pause in a failover, and a new primary begins with SELECT. What is before that ran before the pause.
+	// Ticks pause during a failover, and the new primary's stream starts with SELECT. Commands before it ran before the pause.
 	if isLate && timeMS-last.TimeMS > 3*tickPeriodMS && c.lastSelect > last.Offset {
 		c.settle(segment.Mark{Offset: c.lastSelect, TimeMS: last.TimeMS + tickPeriodMS})
 	}
 	c.settle(segment.Mark{Offset: c.end().Offset, TimeMS: timeMS})
 }
 
-// settleByArrival is for commands that no tick follows.
+// settleByArrival timestamps the pending commands by their arrival, for when no tick follows.
 func (c *cutter) settleByArrival() {
 	if c.end().Offset > c.settled().Offset {
 		c.settle(segment.Mark{Offset: c.end().Offset, TimeMS: c.arrivalMS})
 	}
 }
 
-// settleEnd is for the last commands of a timeline. It leaves out those that were read late, as after a wait for the store: with
-// the time of their arrival, the recovery window would include later writes that were never read.
+// settleEnd timestamps the last commands of a timeline. It drops commands that were read late, as after a slow upload: their
+// arrival time would extend the recovery window over writes that were never read.
 func (c *cutter) settleEnd() {
 	if c.arrivalMS-c.settled().TimeMS <= mostUntimedMS {
 		c.settleByArrival()
 	}
 }
 
-// settle adds a mark, and the loose ones before it whose times agree with it.
+// settle adds the mark until, and the earlier pending marks whose times are consistent with it.
 func (c *cutter) settle(until segment.Mark) {
 	for len(c.loose) > 0 && c.loose[0].Offset < until.Offset {
 		next := c.loose[0]
@@ -184,7 +183,7 @@ func (c *cutter) settle(until segment.Mark) {
 	c.untimedMS = 0
 }
 
-// add keeps the times rising, also when the clock of a new primary is behind.
+// add appends a mark. It keeps times strictly increasing, even if a new primary's clock is behind.
 func (c *cutter) add(mark segment.Mark) segment.Mark {
 	mark.TimeMS = max(mark.TimeMS, c.settled().TimeMS+1)
 	c.marks = append(c.marks, mark)
@@ -201,10 +200,10 @@ func (c *cutter) settled() segment.Mark {
 // settledBytes is the size of the segment that cut would return.
 func (c *cutter) settledBytes() int64 { return c.settled().Offset - c.from.Offset }
 
-// hasWrites returns whether that segment would change data.
+// hasWrites reports whether the next segment would contain a write.
 func (c *cutter) hasWrites() bool { return c.firstWrite != 0 && c.firstWrite <= c.settled().Offset }
 
-// cut passes the settled part of the stream to use, which must not keep it.
+// cut passes the settled part of the stream to use as a segment. use must not retain it.
 func (c *cutter) cut(use func(segment.Segment) error) error {
 	size, last := c.settledBytes(), c.settled()
 	to := segment.Position{History: c.history, Offset: last.Offset, TimeMS: last.TimeMS}

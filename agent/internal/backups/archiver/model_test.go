@@ -22,10 +22,10 @@ const (
 	mostWrites    = 3
 )
 
-// Each write of the model is a tick.
+// The model represents each write as a tick.
 var writeBytes = int64(len(tickAt(1)))
 
-// writes is a stream. Its writes have unique numbers from 1, which are also their times.
+// writes is a replication stream. Writes are numbered from 1, and the number is also the timestamp.
 type writes [mostWrites]int8
 
 func (w writes) upTo(offset int8) writes {
@@ -34,14 +34,14 @@ func (w writes) upTo(offset int8) writes {
 }
 
 type modelUnit struct {
-	history, former                  int8 // 0: none
+	history, former                  int8 // replication IDs; 0 if unset
 	offset, formerUntil, backlogFrom int8
 	isLinked                         bool
 }
 
 type world struct {
-	units   [3]modelUnit              // the primary first
-	streams [mostFailovers + 2]writes // by replication ID
+	units   [3]modelUnit              // index 0 is the primary
+	streams [mostFailovers + 2]writes // indexed by replication ID
 	written int8
 }
 
@@ -129,7 +129,7 @@ type condition struct {
 
 func (c condition) acceptsWrites() bool { return !c.isSilent && c.goodReplicas >= c.guard }
 
-// The guard may be met by a replica that the recorder cannot reach.
+// The guard may be met by a replica that the archiver cannot reach.
 var conditions = []condition{{guard: 0}, {guard: 1, goodReplicas: 1}, {guard: 1}, {guard: config.StartGuard, isSilent: true}}
 
 func (w world) survey(c condition) survey {
@@ -152,7 +152,7 @@ func (w world) survey(c condition) survey {
 	return s
 }
 
-// archive has the stream of a replication ID up to an offset, in one segment for each write.
+// archive models the archived stream of one replication ID up to an offset, with one segment per write.
 type archive struct{ history, end int8 }
 
 // resumable returns the latest offset of an archive that is in the stream of the primary and in a backlog; -1 if there is none.
@@ -179,7 +179,7 @@ func (w world) isSettled() bool {
 	return !slices.ContainsFunc(w.units[1:], func(u modelUnit) bool { return u.history == primary.history && u.offset < primary.offset })
 }
 
-// violation returns what is wrong with the choice for an archive, if anything is.
+// violation runs choose for an archive and returns the violated invariant, or "".
 func (w world) violation(s *survey, c condition, a archive) (wrong string) {
 	positions := make([]segment.Position, 0, mostWrites+1)
 	for offset := a.end; offset >= 0; offset-- {

@@ -7,13 +7,13 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Progress is what the charm says of continuous backup in config.ArchiveProgress.
+// Progress is the continuous backup status that the charm writes to config.ArchiveProgress.
 type Progress struct {
-	UntilMS int64  `json:"until-ms"` // the store has the writes up to this time
-	Gaps    *int64 `json:"gaps"`     // nil: the store has not been read yet
+	UntilMS int64  `json:"until-ms"` // writes up to this time have been uploaded
+	Gaps    *int64 `json:"gaps"`     // nil if the store has not been read yet
 }
 
-// ReadProgress returns nil in a pod that does not record.
+// ReadProgress returns the continuous backup status, or nil if this pod does not run the archiver.
 func ReadProgress() (*Progress, error) {
 	text, err := files.ReadIfExists(config.ArchiveProgress)
 	if text == "" {

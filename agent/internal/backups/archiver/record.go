@@ -1,5 +1,5 @@
-// Package archiver reads the replication stream as a replica does, and turns it into the segments of continuous backup.
-// docs/explanation/continuous-backup.md has the design.
+// Package archiver reads the replication stream like a replica and splits it into segments for continuous backup. Ticks, which
+// are timestamps published into the stream, map offsets to times. See docs/explanation/continuous-backup.md.
 package archiver
 
 import (
@@ -28,52 +28,52 @@ import (
 const (
 	// Segments are uploaded one at a time, so this size and the latency of the store limit the write rate.
 	segmentBytes = 16 << 20
-	busyAge      = 2 * time.Second  // of a segment with writes
-	idleAge      = 10 * time.Second // of one without
-	// The first segments of a timeline count as busy, so that its period is listed soon after its base.
+	busyAge      = 2 * time.Second  // maximum age of a segment with writes
+	idleAge      = 10 * time.Second // maximum age of a segment without writes
+	// The first segments of a timeline use busyAge, so that its recovery window appears soon after the base backup.
 	eagerSegments = 10
 	mostPositions = 1000
 
 	lookPeriod = 250 * time.Millisecond
-	// Fewer and larger reads cost less processor time.
+	// Fewer, larger reads use less CPU.
 	readPause = 5 * time.Millisecond
-	// After this long without a byte, no tick is on its way, and the source may be the wrong one.
+	// After this much silence, stop waiting for a tick and reconsider the source.
 	silenceLimit = time.Second
-	// For this long a source is kept although it gives no reply. Redis waits as long for a replica.
+	// How long to stay connected to an unresponsive source. It matches Redis's timeout for replicas.
 	doubtLimit = 10 * time.Second
 	// A link can be dead although its Redis replies on new connections. By default, even an idle stream has a PING every 10 s.
 	deadLinkLimit = 15 * time.Second
-	// If the option has just been turned off, the charm ends this process meanwhile.
+	// Time for the charm to stop this process after continuous backup is turned off.
 	offPause = 5 * time.Second
 )
 
-// Order says where the recording is.
+// Order specifies where archiving resumes.
 type Order struct {
 	Timeline  string             `json:"timeline"`
-	Positions []segment.Position `json:"positions"` // the ends of its latest segments, the latest first; none: there is no timeline
+	Positions []segment.Position `json:"positions"` // end positions of the latest segments, newest first; empty to start a new timeline
 }
 
-// Frame is a line of the output. Bytes of a stored segment follow it.
+// Frame is one JSON line of output. If Segment is set, Bytes bytes of segment data follow.
 type Frame struct {
-	Segment *segment.Header `json:"segment,omitempty"` // without marks
+	Segment *segment.Header `json:"segment,omitempty"` // header without marks
 	Bytes   int64           `json:"bytes,omitempty"`
-	Waits   string          `json:"waits,omitempty"` // why nothing is read
-	Note    string          `json:"note,omitempty"`  // for the log
+	Waits   string          `json:"waits,omitempty"` // why archiving is blocked
+	Note    string          `json:"note,omitempty"`  // message for the charm to log
 }
 
 type recorder struct {
 	cluster   *config.Cluster
 	keys      []age.Identity
 	to        io.Writer
-	failed    error   // of a write to that
-	cutter    *cutter // nil: there is no timeline
+	failed    error   // error from writing the output
+	cutter    *cutter // nil if there is no timeline
 	positions []segment.Position
 	lastCut   time.Time
 	source    string
 	packed    spool.Buffer
 }
 
-// Record writes frames until that fails.
+// Record archives the stream as frames until writing to the output fails.
 func Record(ctx context.Context, c *config.Cluster, order Order, keys []age.Identity, to io.Writer) error {
 	r := &recorder{cluster: c, keys: keys, to: to, positions: order.Positions}
 	if len(order.Positions) > 0 {
@@ -134,7 +134,7 @@ func (r *recorder) connectAndRead(ctx context.Context) error {
 	} else if err != nil {
 		return fmt.Errorf("%s: %w", redis, err)
 	} else if found.until != 0 && found.until >= found.info.Stream.Offset {
-		// A primary with a write guard is polled until a replica has the next byte.
+		// Do not stay connected to a primary with min-replicas-to-write; poll it until a replica has the next byte.
 		files.Release(stream)
 		time.Sleep(lookPeriod)
 	}
@@ -148,7 +148,7 @@ func (r *recorder) endTimeline(why error) {
 	r.cutter = nil
 }
 
-// candidates returns from where the recording could go on, the latest first.
+// candidates returns the positions from which archiving could resume, newest first.
 func (r *recorder) candidates() []segment.Position {
 	if end := r.cutter.end(); end.Offset != r.positions[0].Offset {
 		return append([]segment.Position{end}, r.positions...)
@@ -177,7 +177,7 @@ func (r *recorder) beginTimeline(ctx context.Context, s survey) error {
 	return nil
 }
 
-// read returns nil when another source is due.
+// read archives from one link. It returns nil when the source should be chosen again.
 func (r *recorder) read(ctx context.Context, stream *replication.Stream, source link) error {
 	block := make([]byte, 256<<10)
 	heard, looked, surveyed, confirmed := time.Now(), time.Now(), time.Now(), time.Now()
@@ -197,7 +197,7 @@ func (r *recorder) read(ctx context.Context, stream *replication.Stream, source 
 				return errors.New("its replication stream is silent")
 			}
 		}
-		// While this waits for the store, Redis buffers the stream, up to its output buffer limit and repl-timeout.
+		// While the upload blocks, Redis buffers the stream, up to its output buffer limit and repl-timeout.
 		r.cutIfDue()
 		if time.Since(looked) > lookPeriod {
 			looked = time.Now()
@@ -206,7 +206,7 @@ func (r *recorder) read(ctx context.Context, stream *replication.Stream, source 
 			}
 		}
 		if (isSilent || source.info.IsPrimary()) && time.Since(surveyed) > silenceLimit {
-			// A Redis that takes a large value is slow to reply, and then only this link has the stream.
+			// Tolerate slow replies: Redis may be receiving a large value, which only this link can still deliver.
 			if isBest, isCertain := r.isStillBest(ctx, source); isBest {
 				confirmed = time.Now()
 			} else if isCertain || time.Since(confirmed) > doubtLimit {
@@ -223,7 +223,8 @@ func (r *recorder) read(ctx context.Context, stream *replication.Stream, source 
 	return nil
 }
 
-// acknowledge tells a primary nothing, so that WAIT never counts the recorder. A replica would wait for it when it shuts down.
+// acknowledge sends REPLCONF ACK. A primary gets offset 0, so that WAIT never counts the archiver. A replica gets the real
+// offset, or it would wait for the archiver on shutdown.
 func (r *recorder) acknowledge(stream *replication.Stream, source link) error {
 	if source.info.MayBePrimaryOf(stream.History) {
 		return stream.Acknowledge(0)
@@ -231,7 +232,8 @@ func (r *recorder) acknowledge(stream *replication.Stream, source link) error {
 	return stream.Acknowledge(r.cutter.from.Offset + r.cutter.stream.Len())
 }
 
-// isStillBest returns whether to stay with a source. isCertain is false if it gives no reply, and no other has the next byte.
+// isStillBest reports whether to keep reading from source. isCertain is false if source is unreachable and no other Redis has the
+// next byte.
 func (r *recorder) isStillBest(ctx context.Context, source link) (isBest, isCertain bool) {
 	r.cluster = r.cluster.Reload()
 	s, err := takeSurvey(ctx, r.cluster)
@@ -242,7 +244,7 @@ func (r *recorder) isStillBest(ctx context.Context, source link) (isBest, isCert
 	}
 	sources, end := s.sources(), r.cutter.end()
 	best := slices.IndexFunc(sources, func(each member) bool {
-		// The open link delivers what the backlog no longer has, such as the rest of a large value.
+		// The open link can still deliver bytes that have left the backlog, such as the rest of a large value.
 		hasNextByte := each.host == source.host || each.info.Stream.BacklogFrom <= end.Offset
 		return each.info.Stream.History == end.History && hasNextByte
 	})

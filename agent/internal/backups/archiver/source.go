@@ -10,24 +10,24 @@ import (
 	"pod-agent/internal/failover/topology"
 )
 
-// The choice of the Redis to read from. Nothing here sends a request; model_test.go checks it exhaustively.
+// This file chooses the Redis to archive from. It does no I/O, and model_test.go checks it exhaustively.
 
-// member is the Redis of a unit. Its info is zero if it gives no reply, loads its data, or shuts down.
+// member is a unit's Redis. info is zero if it is unreachable, loading or shutting down.
 type member struct {
 	host string
 	info topology.Info
 }
 
-// survey has the primary and the replicas in sync with it. They share a replication ID, so they have the same byte at any offset:
-// one of them can show that a position is in the stream, and another can send it.
+// survey is a snapshot of the primary and its in-sync replicas. They share a replication ID, so a position can be validated on
+// one of them and read from another.
 type survey struct {
-	primary  member   // the one that Sentinel names
-	guard    int      // of the primary
-	replicas []member // the local one first
-	silent   []string // the hosts without info
+	primary  member   // according to Sentinel
+	guard    int      // the primary's min-replicas-to-write
+	replicas []member // the local replica comes first
+	silent   []string // hosts that are unreachable, loading or shutting down
 }
 
-// newSurvey takes the primary as fenced until the caller sets the guard.
+// newSurvey groups members by role. The primary counts as fenced until the caller sets guard.
 func newSurvey(primary string, members []member) survey {
 	s := survey{primary: member{host: primary}, guard: config.StartGuard}
 	for _, each := range members {
@@ -48,7 +48,7 @@ func newSurvey(primary string, members []member) survey {
 	return s
 }
 
-// serves returns whether the primary takes writes, from clients or from its source. Only then is its stream final.
+// serves reports whether the primary accepts writes, from clients or from its source. Only then is its stream authoritative.
 func (s *survey) serves() bool {
 	info := &s.primary.info
 	if info.FollowsSource {
@@ -57,7 +57,7 @@ func (s *survey) serves() bool {
 	return s.guard < config.StartGuard && info.AcceptsWrites(s.guard)
 }
 
-// outage returns why a primary does not serve.
+// outage returns an error that explains why the primary accepts no writes.
 func (s *survey) outage() error {
 	cause := "refuses writes: too few replicas are in sync"
 	switch info := &s.primary.info; {
@@ -71,13 +71,14 @@ func (s *survey) outage() error {
 	return errors.New("the primary " + config.PodOf(s.primary.host) + " " + cause)
 }
 
-// isPrimaryUnguarded returns whether the recorder, which Redis counts as a replica, can meet no write guard on the primary.
+// isPrimaryUnguarded reports whether min-replicas-to-write has no effect on the primary. Otherwise the archiver, which Redis
+// counts as a replica, could satisfy it.
 func (s *survey) isPrimaryUnguarded() bool {
 	info := &s.primary.info
 	return info.IsPrimary() && s.guard == 0 || info.Link == topology.LinkUp
 }
 
-// sources returns the members to which the recorder may stay connected, the best first.
+// sources returns the members to which the archiver may stay connected, the best first.
 func (s *survey) sources() []member {
 	if s.isPrimaryUnguarded() {
 		return append(slices.Clone(s.replicas), s.primary)
@@ -85,7 +86,8 @@ func (s *survey) sources() []member {
 	return s.replicas
 }
 
-// mayCatchUp returns whether units meet the write guard, so that a connected recorder makes no difference to it.
+// mayCatchUp reports whether real replicas already satisfy min-replicas-to-write, so that the archiver can safely read from the
+// primary.
 func (s *survey) mayCatchUp() bool { return s.serves() && len(s.replicas) >= max(1, s.guard) }
 
 // chooseStart returns the member at whose offset a new timeline starts.
@@ -98,20 +100,20 @@ func (s *survey) chooseStart() (member, error) {
 	return s.primary, nil
 }
 
-// link says where to read the stream from a position on. PSYNC names the member's own replication ID, not that of the position.
+// link is a Redis to read from and the position to start at. PSYNC uses the member's replication ID, not the position's.
 type link struct {
 	member
 	position segment.Position
-	until    int64 // the offset at which to leave a primary with a write guard; 0: there is no such end
+	until    int64 // offset at which to disconnect from a primary with min-replicas-to-write; 0 for no limit
 }
 
 var errBroken = errors.New("no Redis has the stream any more")
 
-// prover returns whether the backlog of a Redis has the tick of a position just before its offset.
+// prover reports whether a member's backlog contains the position's tick just before its offset.
 type prover func(member, segment.Position) (bool, error)
 
-// choose returns the link for the first position that the stream of the primary goes through. The positions are the latest
-// first; all but the first lose writes that a failover has undone. errBroken is final, other errors may pass.
+// choose returns a link for the newest position that is part of the primary's stream. positions is sorted newest first; falling
+// back to an older one drops writes that a failover has undone. errBroken is permanent; other errors are transient.
 func (s *survey) choose(positions []segment.Position, proves prover) (link, error) {
 	for _, position := range positions {
 		if found, err := s.linkAt(position, proves); !errors.Is(err, errBroken) {
@@ -143,7 +145,7 @@ func (s *survey) linkAt(position segment.Position, proves prover) (link, error) 
 	return found, nil
 }
 
-// checkInStream returns errBroken unless a replication ID or a tick shows that the stream goes through a position.
+// checkInStream returns errBroken unless a replication ID or a tick proves that position is part of the current stream.
 func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	includes := func(each member) bool {
 		return each.info.Stream.Includes(topology.Position{History: position.History, Offset: position.Offset})
@@ -151,12 +153,12 @@ func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	if includes(s.primary) || slices.ContainsFunc(s.replicas, includes) {
 		return nil
 	}
-	// Only a promoted Redis knows where the former ID ended. A replica reports how far it had got itself.
+	// Only the promoted Redis knows where the former ID ended. A replica reports its own offset at the time.
 	isUndone := s.primary.info.IsMaster() && position.History == s.primary.info.Stream.Former
 	if isUndone || position.TimeMS == 0 {
 		return errBroken
 	}
-	// Redis remembers only one former ID, so two failovers hide that its backlog goes back to the position.
+	// Redis remembers only one former ID, so after two failovers the backlog itself must be checked.
 	witness, err := s.holder(position.Offset-int64(len(tickAt(position.TimeMS))), position.Offset)
 	if err != nil {
 		return err
@@ -167,7 +169,7 @@ func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	return errBroken
 }
 
-// holder returns the best member whose backlog has the bytes between two offsets; errBroken if none has or will have them.
+// holder returns the best member whose backlog has the bytes between two offsets, or errBroken if none has or will have them.
 func (s *survey) holder(first, last int64) (*member, error) {
 	has := func(each member) bool { return each.info.Stream.Keeps(first) && each.info.Stream.Keeps(last) }
 	if i := slices.IndexFunc(s.replicas, has); i >= 0 {
@@ -176,7 +178,7 @@ func (s *survey) holder(first, last int64) (*member, error) {
 		return &s.primary, nil
 	}
 	for _, each := range s.replicas {
-		// The bytes are on their way to this replica: it gets them, or loses its link.
+		// This replica will either receive the bytes or lose its link.
 		if stream := each.info.Stream; s.serves() && stream.HasBacklog && stream.BacklogFrom <= first && last <= s.primary.info.Stream.Offset {
 			return nil, fmt.Errorf("the replica %s has not received the next writes yet", config.PodOf(each.host))
 		}

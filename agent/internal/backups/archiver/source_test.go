@@ -9,7 +9,7 @@ import (
 	"pod-agent/internal/failover/topology"
 )
 
-// The history was "old" up to offset 5000.
+// backlog returns a member whose replication ID changed from "old" to "new" at offset 5000.
 func backlog(host string, role topology.Role, from int64, goodReplicas int) member {
 	stream := topology.Stream{History: "new", Offset: 9000, Former: "old", FormerUntil: 5000, HasBacklog: true, BacklogFrom: from}
 	return member{host, topology.Info{Role: role, Stream: stream, GoodReplicas: goodReplicas}}

@@ -14,11 +14,11 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// takeSurvey asks Sentinel for the primary, and each Redis for its stream.
+// takeSurvey finds the primary through Sentinel and collects the replication state of each Redis.
 func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
 	primary, err := node.FindPrimary(ctx, c)
 	if err != nil {
-		// Of two units one may be away, and the other takes writes.
+		// With one of two units down there is no majority, but the other still accepts writes.
 		sentinel, localErr := node.LocalSentinel(c).State(ctx)
 		if localErr != nil {
 			return survey{}, fmt.Errorf("no primary is known: %w", err)
@@ -27,7 +27,7 @@ func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
 	}
 	hosts := slices.Concat([]string{c.Host}, c.Others(c.Host), c.Leaving)
 	members := poll.All(hosts, func(host string) member {
-		info, _ := node.RedisAt(c, host).Info(ctx, node.DefaultSections) // A Redis that does not reply has no stream.
+		info, _ := node.RedisAt(c, host).Info(ctx, node.DefaultSections) // An unreachable Redis yields a zero Info.
 		if info.Loading || info.ShutsDown {
 			return member{host: host}
 		}
@@ -42,7 +42,7 @@ func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
 	return s, nil
 }
 
-// provesByTick compares the bytes before a position with the tick of its time.
+// provesByTick returns a prover that reads the bytes before a position and compares them with the expected tick.
 func provesByTick(ctx context.Context, c *config.Cluster) prover {
 	return func(source member, position segment.Position) (bool, error) {
 		tick := tickAt(position.TimeMS)

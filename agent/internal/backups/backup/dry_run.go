@@ -15,7 +15,7 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// A dry run may be unattended, so it gives way: to a real restore, and to the memory and disk space that Redis needs.
+// A dry run may be unattended, so it aborts for a real restore, or when Redis needs the memory or disk space.
 
 const (
 	dryRunCheckInterval = 100 * time.Millisecond
@@ -23,18 +23,18 @@ const (
 	dryRunExitTimeout = 10 * time.Second
 	// A container may have no memory limit, and the kubelet evicts pods before a node is full.
 	spareNodeMemoryPercent = 10
-	// At its memory limit the kernel kills the whole container, with Sentinel.
+	// An OOM kill would hit the whole container, including Sentinel.
 	mostContainerMemoryPercent = 90
 )
 
 var (
 	totalMemory     = regexp.MustCompile(`MemTotal: +(\d+) kB`)
 	availableMemory = regexp.MustCompile(`MemAvailable: +(\d+) kB`)
-	// In memory.stat of cgroup v2 or v1. It leaves out the page cache, which the kernel can reclaim.
+	// Matches memory.stat of cgroup v2 or v1. It excludes the page cache, which is reclaimable.
 	anonymousMemory = regexp.MustCompile(`(?m)^(?:anon|rss) (\d+)$`)
 )
 
-// watchDryRun exits the process, and so kills its helper Redis, when room runs short or the caller is gone.
+// watchDryRun exits the process, which kills the temporary Redis, when memory or disk space runs low or the caller disconnects.
 func watchDryRun(order RestoreOrder, caller io.Writer) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {
@@ -70,7 +70,7 @@ func checkCaller(caller io.Writer) error {
 	return nil
 }
 
-// checkHeadroom returns an error unless Redis has enough left after a dry run takes so many more bytes.
+// checkHeadroom returns an error if using the given extra memory and disk space would leave too little for Redis.
 func checkHeadroom(order RestoreOrder, memoryBytes, diskBytes int64) error {
 	_, free, err := files.Space(config.DataDir)
 	if err != nil {
@@ -90,7 +90,8 @@ func checkHeadroom(order RestoreOrder, memoryBytes, diskBytes int64) error {
 	return nil
 }
 
-// checkContainerMemory counts all processes: the helper's own limit leaves out the RDB checker and the buffers of the archiver.
+// checkContainerMemory checks the memory use of the whole container. The temporary Redis's own limit excludes the RDB checker and
+// the archiver's buffers.
 func checkContainerMemory() error {
 	limit := image.MemoryLimit()
 	for _, name := range []string{"memory.stat", "memory/memory.stat"} {

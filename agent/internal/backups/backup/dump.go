@@ -1,4 +1,4 @@
-// Package backup copies all data to an RDB file, and replaces all data with one.
+// Package backup creates and restores RDB backups.
 package backup
 
 import (
@@ -31,7 +31,7 @@ type Summary struct {
 	Keys   int    `json:"keys"`
 	Format string `json:"format"` // such as REDIS0010
 	Server string `json:"server"`
-	Host   string `json:"host"` // of the Redis that was copied
+	Host   string `json:"host"` // host that the backup was taken from
 
 	Encrypted bool `json:"encrypted"`
 	rdb.Place
@@ -39,8 +39,8 @@ type Summary struct {
 
 var keysRead = regexp.MustCompile(`(\d+) keys read`)
 
-// Dump writes all data as an RDB file. It fails if the local RDB checker rejects them. It logs nothing, because both outputs of
-// its command carry data.
+// Dump writes the dataset as an RDB file and validates it with the RDB checker. It logs nothing, because stdout and stderr both
+// carry data.
 func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, error) {
 	stored, err := encrypted(to)
 	if err != nil {
@@ -89,10 +89,10 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	return found, nil
 }
 
-// A store that takes nothing for this long may be why Redis aborts a sync. Redis waits for repl-timeout, which is longer.
+// An upload that blocks for this long is a likely cause of an aborted sync. It is shorter than repl-timeout.
 const storeStall = 5 * time.Second
 
-// storeWriter records how the store takes a copy, so that a failure is blamed on the right side.
+// storeWriter records upload errors and stalls, so that a failure can be attributed to the object store or to Redis.
 type storeWriter struct {
 	to          io.Writer
 	longestWait time.Duration
@@ -155,7 +155,7 @@ func findDumpSource(ctx context.Context, c *config.Cluster) (node.Redis, error) 
 
 func askInfos(ctx context.Context, c *config.Cluster, hosts []string, section node.Section) []topology.Info {
 	return poll.All(hosts, func(host string) topology.Info {
-		info, _ := node.RedisAt(c, host).Info(ctx, section) // A Redis that does not reply has no role and no data to offer.
+		info, _ := node.RedisAt(c, host).Info(ctx, section) // An unreachable Redis yields a zero Info.
 		return info
 	})
 }

@@ -11,11 +11,10 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// The progress of a dump has two estimates, and the larger one counts. Redis reports the share of keys that it has written, but
-// only after each 1024 keys, which says little if the values are large. The dump knows the share of the data's memory that it has
-// received as bytes, which is too low if the values are small or compress well.
+// Dump progress is the larger of two estimates. Redis reports the share of keys written, but only every 1024 keys, which is too
+// coarse for large values. The ratio of bytes received to dataset memory is too low for small or compressible values.
 
-// Holds the percent by bytes of the dump that runs in this pod.
+// progressFile holds the byte-based percentage of the dump running in this pod.
 const progressFile = config.LiveDir + "dump-progress"
 
 // Measurement is the result of Measure.
@@ -39,7 +38,8 @@ func Measure(ctx context.Context, c *config.Cluster) Measurement {
 	return found
 }
 
-// percentByKeys is 0 while a dump waits for its turn: the field then describes another child, which rewrites the append-only file.
+// percentByKeys returns the progress that Redis reports. It is 0 while the dump is queued, when current_fork_perc describes an
+// AOF rewrite.
 func percentByKeys(info topology.Info) int {
 	if !info.Saving {
 		return 0
@@ -47,7 +47,7 @@ func percentByKeys(info topology.Info) int {
 	return info.ForkPercent
 }
 
-// percentByBytes is 0 if the dump runs in another pod.
+// percentByBytes returns the progress in progressFile, or 0 if the dump runs in another pod.
 func percentByBytes() int {
 	text, err := os.ReadFile(progressFile)
 	if err != nil {
@@ -61,7 +61,7 @@ func percentByBytes() int {
 type progress struct{ bytes, expectedBytes, percent int }
 
 func startProgress(ctx context.Context, source node.Redis) *progress {
-	memory, _ := source.Info(ctx, node.Memory) // A backup does not fail for lack of a figure.
+	memory, _ := source.Info(ctx, node.Memory) // Progress is best effort.
 	p := &progress{expectedBytes: memory.DatasetMemory}
 	p.record(0)
 	return p
@@ -79,11 +79,11 @@ func (p *progress) Write(block []byte) (int, error) {
 
 func (p *progress) record(percent int) {
 	p.percent = percent
-	// A backup does not fail for lack of a figure.
+	// Progress is best effort.
 	_ = files.WriteAtomic(progressFile, strconv.Itoa(percent))
 }
 
 func (p *progress) end() {
-	// The next dump overwrites a file that stays.
+	// The next dump overwrites a leftover file.
 	_ = os.Remove(progressFile)
 }

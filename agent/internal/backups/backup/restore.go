@@ -29,22 +29,22 @@ import (
 // A backup's replication offset is this far ahead of the old data, so a node that has the backup counts as newer.
 const offsetLead = 1 << 30
 
-// RestoreOrder says what to restore. The charm sends it before the backup.
+// RestoreOrder describes a restore. The charm sends it before the backup data.
 type RestoreOrder struct {
-	Name     string `json:"name"`    // as the charm shows it
-	BeganS   int64  `json:"began-s"` // tells this restore from an earlier one
-	Bytes    int64  `json:"bytes"`   // of the backup, as it is stored
-	Digest   string `json:"digest"`  // its SHA-256; empty: not known
-	Point    *Point `json:"point"`   // nil: no segments follow the backup
+	Name     string `json:"name"`    // display name of the backup
+	BeganS   int64  `json:"began-s"` // start time, which identifies this restore
+	Bytes    int64  `json:"bytes"`   // stored size of the backup
+	Digest   string `json:"digest"`  // SHA-256 of the stored backup, if known
+	Point    *Point `json:"point"`   // nil unless this is a point-in-time restore
 	IsDryRun bool   `json:"is-dry-run"`
 
-	ReservedBytes int64 `json:"reserved-bytes"` // the disk space that a dry run leaves to Redis
+	ReservedBytes int64 `json:"reserved-bytes"` // disk space that a dry run must leave free for Redis
 }
 
-// RestoreResult describes the data that a restore has loaded, or a dry run would have.
+// RestoreResult describes the data that was restored, or verified in a dry run.
 type RestoreResult struct {
 	Keys  int   `json:"keys"`
-	Bytes int64 `json:"bytes"` // of the RDB file
+	Bytes int64 `json:"bytes"` // size of the RDB file
 	replay.Failures
 }
 
@@ -87,10 +87,10 @@ func Restore(ctx context.Context, c *config.Cluster, order RestoreOrder, from *b
 	return result, conclude(ctx, c, err)
 }
 
-// openBackupPort also acts as a lock: only one process per pod can work on a restore.
+// openBackupPort listens on config.BackupPort. The port also acts as a lock that allows one restore per pod.
 func openBackupPort(c *config.Cluster) (*net.TCPListener, error) {
-	// A name may have an address of each family, and the primary may know either. So the port is open on all addresses of the
-	// pod, as that of Redis is, unless the host is itself an address.
+	// Like Redis, listen on all addresses unless the host is an IP address: in a dual-stack cluster the primary may use either
+	// family.
 	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(c.Host), Port: config.BackupPort})
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return nil, fmt.Errorf("another restore may be in progress: %w", err)
@@ -155,7 +155,7 @@ func withdrawReplicas(ctx context.Context, c *config.Cluster, primary string) er
 	return nil
 }
 
-// findServingPrimary returns the Redis that a majority of Sentinels names, if it accepts writes.
+// findServingPrimary returns the Redis that a majority of Sentinels advertises, if it accepts writes.
 func findServingPrimary(ctx context.Context, c *config.Cluster) (node.Redis, error) {
 	host, err := node.FindPrimary(ctx, c)
 	if err != nil {
@@ -170,7 +170,7 @@ func findServingPrimary(ctx context.Context, c *config.Cluster) (node.Redis, err
 	return primary, nil
 }
 
-// newSource offers the received file in the way in which the primary replicates.
+// newSource prepares to serve the received file, with the primary's replication password and TLS settings.
 func newSource(ctx context.Context, c *config.Cluster, primary node.Redis, port *net.TCPListener) (*replication.Source, error) {
 	password, tlsConfig, err := replication.PrimaryLogin(ctx, c, primary)
 	if err != nil {

@@ -29,7 +29,7 @@ var (
 	usedMemory = regexp.MustCompile(`used-mem = '(\d+)'`)
 	database   = regexp.MustCompile(`Selecting DB ID (\d+)`)
 	endOfData  = regexp.MustCompile(`(?m)^\[offset (\d+)\] \\o/ RDB looks OK`)
-	// "redis-cli --rdb -" leaves the marker that ends a transfer in its output. Charmed Valkey makes its backups so.
+	// "redis-cli --rdb -" leaves the EOF marker in its output. Charmed Valkey creates its backups that way.
 	transferMarker = regexp.MustCompile(`^[0-9a-f]{40}$`)
 )
 
@@ -51,17 +51,18 @@ func CanRestore(ctx context.Context, c *config.Cluster, order RestoreOrder, from
 	if _, _, err := roomOnVolume(order.Bytes); err != nil {
 		return err
 	}
-	head, _ := io.ReadAll(io.LimitReader(content, rdb.PlaceBytes)) // unwrap has read as much already.
+	head, _ := io.ReadAll(io.LimitReader(content, rdb.PlaceBytes)) // unwrap has already buffered these bytes.
 	if order.IsDryRun {
 		if err := checkHeadroom(order, rdb.UsedMemoryIn(head), order.Bytes); err != nil {
 			return err
 		}
 	}
-	// The writes after a base backup may delete data, so maxmemory is no limit for it.
+	// Replayed writes may delete data, so a base backup may exceed maxmemory.
 	return checkMemory(ctx, c, rdb.UsedMemoryIn(head), order.Point == nil)
 }
 
-// checkMemory returns an error unless the data of a server that used so many bytes fits into Redis, or else into a helper.
+// checkMemory returns an error if a dataset with the given used_memory does not fit in Redis (if isForRedis) or in a temporary
+// Redis.
 func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis bool) error {
 	most := tempredis.MemoryRoom()
 	if isForRedis {
@@ -71,7 +72,7 @@ func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis 
 		}
 		most = cmp.Or(int64(memory.MaxMemory), image.MemoryLimit())
 	}
-	// That number includes buffers, which do not count.
+	// Allow 10% for buffers, which used_memory includes.
 	if most > 0 && used*9/10 > most {
 		return errlog.NoRoom("its data needs %d MiB of memory, and Redis is limited to %d", used>>20, most>>20)
 	}
@@ -96,14 +97,15 @@ func verify(ctx context.Context, c *config.Cluster, order RestoreOrder) (keys in
 	if err := checkMemory(ctx, c, used, true); err != nil {
 		return 0, err
 	}
-	// A helper has just written the result of a replay. Where none fits, the checker has loaded each value, one at a time.
+	// Skip the trial load if a temporary Redis has just written the file, or would not fit in memory. The checker has already
+	// loaded each value individually.
 	if limit := image.MemoryLimit(); order.Point == nil && (limit == 0 || used <= limit*3/4) {
 		err = loadInHelper(ctx, c, path, databases)
 	}
 	return maxMatch(keysRead, output), err
 }
 
-// runChecker returns the output of the image's RDB checker for a file that passes.
+// runChecker validates a file with the image's RDB checker and returns the checker's output.
 func runChecker(server rdb.Server, path string) ([]byte, error) {
 	origin, err := rdb.OriginOf(path)
 	if err != nil {
@@ -125,7 +127,7 @@ func runChecker(server rdb.Server, path string) ([]byte, error) {
 	return output, checkEnd(path, int64(maxMatch(endOfData, output)))
 }
 
-// checkEnd returns an error if a file goes on after its RDB data. The checker and Redis would ignore the rest.
+// checkEnd returns an error if the file has trailing bytes after the RDB data, which the checker and Redis would ignore.
 func checkEnd(path string, end int64) error {
 	if end == 0 {
 		return errors.New("it cannot be checked: the checker of this image does not say where the data ends")
@@ -156,7 +158,7 @@ func maxMatch(pattern *regexp.Regexp, text []byte) (most int) {
 	return most
 }
 
-// loadInHelper loads the file in a helper Redis, because the checker accepts module values and duplicate keys.
+// loadInHelper loads the file in a temporary Redis, because the checker accepts module values and duplicate keys.
 func loadInHelper(ctx context.Context, c *config.Cluster, path string, databases int) error {
 	modules, err := node.LocalRedis(c).Modules(ctx)
 	if err != nil {

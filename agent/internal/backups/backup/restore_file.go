@@ -21,14 +21,14 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// From an object of the store to an RDB file on the volume.
+// This file unpacks a stored backup into an RDB file on the volume.
 
 const (
 	// Space that a restore leaves free on the volume.
 	spareBytes = 64 << 20
-	// Enough of a file to tell what it is.
+	// Bytes needed to detect the file type.
 	sampleBytes = 512
-	// Layers of encryption and compression around an RDB file.
+	// Maximum nesting of encryption and compression.
 	mostLayers = 4
 
 	ageMagic  = "age-encryption.org/"
@@ -36,14 +36,14 @@ const (
 )
 
 var (
-	// An append-only file begins with a command or a timestamp.
+	// An AOF begins with a command or a timestamp.
 	commandsBegin = regexp.MustCompile(`^(\*\d+\r\n|#TS:\d)`)
 	aofManifest   = regexp.MustCompile(`^file \S+ seq \d+ type `)
 
 	errAppendOnly = errors.New("it is an append-only file, not an RDB file: load it in a Redis, run SAVE, and restore the dump.rdb")
 )
 
-// Files that hold a backup in a form that a restore does not open, by the bytes at an offset.
+// Unsupported archive and compression formats, identified by their magic bytes.
 var otherContainers = []struct {
 	offset      int
 	magic, name string
@@ -58,19 +58,19 @@ var otherContainers = []struct {
 	{0, "-----BEGIN AGE ENCRYPTED FILE-----", "encrypted with age --armor"},
 }
 
-// roomOnVolume returns how large the RDB file of a backup may be, and an error if one that has size in the store cannot fit.
+// roomOnVolume returns the maximum size of the unpacked RDB file, or an error if the stored size already exceeds it.
 func roomOnVolume(size int64) (room, free int64, err error) {
 	if _, free, err = files.Space(config.DataDir); err != nil {
 		return 0, 0, err
 	}
-	// A backup counts twice: each Redis stores the RDB file that it receives, then writes its append-only file.
+	// A backup counts twice: each Redis stores the RDB file that it receives, then writes its AOF.
 	if room = (free - spareBytes) / 2; size > room {
 		return 0, 0, errlog.NoRoom("the volume has %d MiB free, %d are needed", free>>20, (2*size+spareBytes)>>20)
 	}
 	return room, free, nil
 }
 
-// receive writes the RDB file in the backup of an order to path.
+// receive unpacks the backup to path and verifies its size and digest.
 func receive(from io.Reader, path string, order RestoreOrder) error {
 	room, free, err := roomOnVolume(order.Bytes)
 	if err != nil {
@@ -81,7 +81,7 @@ func receive(from io.Reader, path string, order RestoreOrder) error {
 	if err != nil {
 		return err
 	}
-	// The size of a compressed file shows only when it is unpacked: gzip records it modulo 4 GiB, and anybody can write that field.
+	// Enforce the limit while unpacking: gzip's size field is modulo 4 GiB and cannot be trusted.
 	written, err := save(io.LimitReader(content, room+1), path)
 	switch {
 	case err != nil:
@@ -122,8 +122,7 @@ func (c *counter) Write(block []byte) (int, error) {
 	return len(block), nil
 }
 
-// unwrap returns the RDB file in a backup, which may be encrypted with age and compressed with gzip. For any other content it
-// returns an error that says what that is.
+// unwrap strips age encryption and gzip compression from a backup. If the content is not an RDB file, the error names its format.
 func unwrap(from io.Reader) (io.Reader, rdb.Origin, error) {
 	for range mostLayers + 1 {
 		content := bufio.NewReader(from)
@@ -167,7 +166,7 @@ func decrypted(from io.Reader) (io.Reader, error) {
 	return opened, nil
 }
 
-// refusalOf names a file that is no RDB file, by its beginning.
+// refusalOf returns an error that identifies a non-RDB file from its first bytes.
 func refusalOf(begin []byte) error {
 	for _, each := range otherContainers {
 		if len(begin) > each.offset && bytes.HasPrefix(begin[each.offset:], []byte(each.magic)) {

@@ -22,8 +22,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Any process may be killed during a restore, so the outcome is read from the data: the old data get a mark, an empty Redis
-// function. Redis replicates, persists and drops the function with the keys, but never evicts or flushes it.
+// Any process may be killed during a restore, so the outcome is read from the data itself. The old dataset is marked with an
+// empty Redis function, which Redis replicates, persists and replaces along with the keys, but never evicts or flushes.
 
 const (
 	markLibrary = "redis_k8s_restore"
@@ -31,9 +31,9 @@ const (
 	markFile = config.DataDir + "restore-mark"
 )
 
-// markOldData loads the mark, waits until the replicas have it, and returns its function name.
+// markOldData adds a marker function to the current dataset, waits until the replicas have it, and returns its name.
 func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (string, error) {
-	// The name is unique, because a backup may contain the mark of an earlier restore.
+	// Use a unique name, because the backup may contain the marker of an earlier restore.
 	name := fmt.Sprintf("%s_%d", markLibrary, time.Now().UnixNano())
 	code := fmt.Sprintf("#!lua name=%s\nredis.register_function('%s', function() end)", markLibrary, name)
 	client := node.Connect(primary.Server, c.Limits.Patient, "")
@@ -65,13 +65,14 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 	})
 }
 
-// recordMark records that the primary may receive the whole backup. Before that, the old data remain even if the mark is lost.
+// recordMark persists the marker's name just before the last block is sent. Until then the restore cannot have succeeded, even if
+// the marker is missing from Redis.
 func recordMark(name string) error {
 	return errlog.Join(
 		files.WriteAtomic(markFile, name), files.Flush(markFile), files.Flush(config.RestoreState), files.Flush(config.DataDir))
 }
 
-// readMark returns the function name of the mark; "" if there is none.
+// readMark returns the name of the restore marker function, or "" if there is none.
 func readMark(ctx context.Context, c *config.Cluster, server node.Redis) (string, error) {
 	client := node.Connect(server.Server, c.Limits.Answer, "")
 	defer files.Release(client)
@@ -84,7 +85,7 @@ func readMark(ctx context.Context, c *config.Cluster, server node.Redis) (string
 	return found[0].Functions[0].Name, nil
 }
 
-// HasOldData returns whether the local Redis still has the data from before a restore.
+// HasOldData reports whether the local Redis still has the data from before a restore.
 func HasOldData(ctx context.Context, c *config.Cluster) (bool, error) {
 	mark, err := readMark(ctx, c, node.LocalRedis(c))
 	return mark != "", err
@@ -124,14 +125,14 @@ func removeMark(ctx context.Context, c *config.Cluster) error {
 	return primary.Do(ctx, node.Command{"FUNCTION", "DELETE", markLibrary})
 }
 
-// outcome returns whether it is certain which data serve, and then why they are not those of the backup; nil if they are.
+// outcome reports whether the outcome of the restore is known yet. If so, result is nil on success, or the cause of the failure.
 func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain bool, result error) {
 	cause = cmp.Or(cause, errors.New("it was interrupted; see the log of the primary"))
 	name, err := files.ReadIfExists(markFile)
 	if name == "" {
 		return true, errlog.Join(cause, err)
 	}
-	// While a request fails, the primary is loading or being replaced. Its own agent logs that.
+	// Errors mean that the primary is loading or being replaced, which its own agent logs.
 	primary, err := findServingPrimary(ctx, c)
 	if err != nil {
 		return false, nil
@@ -159,7 +160,7 @@ func ConcludeKilledRestores(ctx context.Context, c *config.Cluster) {
 		}
 		port, err := openBackupPort(c)
 		if err != nil {
-			continue // The command still runs.
+			continue // The restore command is still running.
 		}
 		files.Discard(playbackDir, config.RestoreIncoming)
 		if files.Exists(markFile) {

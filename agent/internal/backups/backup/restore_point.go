@@ -19,19 +19,19 @@ import (
 	"pod-agent/internal/util/spool"
 )
 
-// A restore to a time makes an RDB file of a full backup and the segments after it. From there on it is any other restore.
+// A point-in-time restore builds an RDB file from a base backup and the segments after it, and then restores that file as usual.
 
 const playbackDir = config.DataDir + "restore-playback"
 
-// Point is the time to restore, and how to get there.
+// Point holds the target and options of a point-in-time restore.
 type Point struct {
 	Timeline       string `json:"timeline"`
 	TimeMS         int64  `json:"time-ms"`
-	Settings       string `json:"settings"` // the redis.conf of this unit, which only the container redis has
+	Settings       string `json:"settings"` // this unit's redis.conf, which exists only in the redis container
 	AllowsFailures bool   `json:"allows-failures"`
 }
 
-// announcement is a line of JSON before each segment: what the store calls it, and what that name says.
+// announcement is the JSON line before each segment: its object name, the offsets in that name, and its size.
 type announcement struct {
 	Name  string `json:"name"`
 	First int64  `json:"first"`
@@ -39,9 +39,9 @@ type announcement struct {
 	Bytes int64  `json:"bytes"`
 }
 
-// replayToPoint reads a full backup and then segments, and writes the data of the order's point to config.RestoreIncoming.
+// replayToPoint reads a base backup and segments, and writes the dataset at the target time to config.RestoreIncoming.
 func replayToPoint(ctx context.Context, c *config.Cluster, from *bufio.Reader, order RestoreOrder) (failures replay.Failures, err error) {
-	// While it exists, the charm knows of this work, and the agent cleans up if this process is killed.
+	// The empty file shows the charm that a restore is running, and triggers cleanup if this process is killed.
 	if err := errors.Join(os.WriteFile(config.RestoreIncoming, nil, 0o600), os.MkdirAll(playbackDir, 0o700)); err != nil {
 		return failures, fmt.Errorf("it cannot be written to the volume: %w", err)
 	}
@@ -61,7 +61,7 @@ func replayToPoint(ctx context.Context, c *config.Cluster, from *bufio.Reader, o
 	if failures, err = player.Save(ctx, order.Point.AllowsFailures); err != nil {
 		return failures, err
 	}
-	// As in receive, the data has to fit twice. It is there once.
+	// As in receive, the volume must hold the data twice. One copy already exists.
 	if _, free, err := files.Space(config.DataDir); err != nil {
 		return failures, err
 	} else if size := files.Size(path); size+spareBytes > free {
@@ -81,7 +81,7 @@ func receiveBase(c *config.Cluster, from io.Reader, path string, order RestoreOr
 	return rdb.Server(c.Server).CheckReads(origin)
 }
 
-// playSegments reads all segments, and gives the player the commands between its base and the point.
+// playSegments reads all segments and applies the commands between the base backup and the target time.
 func playSegments(from *bufio.Reader, player *replay.Player, point Point) error {
 	keys, err := Keys()
 	if err != nil {
@@ -116,7 +116,7 @@ func playSegments(from *bufio.Reader, player *replay.Player, point Point) error 
 	}
 }
 
-// checkPlace returns an error unless a segment continues the one before; the first continues the base of the player.
+// checkPlace returns an error unless a segment continues the previous one or, if it is the first, the base backup.
 func checkPlace(next segment.Header, announced announcement, before *segment.Header, player *replay.Player, timeline string) error {
 	hasBase := next.From.Offset <= player.Offset && player.Offset <= next.To.Offset &&
 		(player.ReplicationID == next.From.History || player.ReplicationID == next.To.History)

@@ -10,12 +10,12 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Phase is how far a restore is.
+// Phase is the current stage of a restore.
 type Phase string
 
 const (
-	Fetching Phase = "fetching" // it depends on the charm's process, which reports a failure itself
-	Loading  Phase = "loading"  // the agent has the whole file, and finishes the restore with that process or without
+	Fetching Phase = "fetching" // the charm is sending the backup, and reports failures itself
+	Loading  Phase = "loading"  // the agent has the whole file, and no longer depends on the charm
 	Restored Phase = "restored"
 	Failed   Phase = "failed"
 )
@@ -25,10 +25,10 @@ type Status struct {
 	Name   string `json:"name"`
 	BeganS int64  `json:"began-s"`
 	Phase  Phase  `json:"phase"`
-	Cause  string `json:"cause,omitempty"` // of a failure
+	Cause  string `json:"cause,omitempty"` // set if Phase is Failed
 }
 
-// save does not fail the restore.
+// save writes the status. Errors are only logged, so that they do not fail the restore.
 func (s Status) save() {
 	text, err := json.Marshal(s)
 	if err == nil {
@@ -37,7 +37,7 @@ func (s Status) save() {
 	errlog.Warn(err, "restore: its status cannot be recorded for the charm")
 }
 
-// advanceStatus changes the phase, if it is still from.
+// advanceStatus moves the restore to a new phase, provided that its current phase equals from.
 func advanceStatus(from, to Phase, cause string) {
 	text, err := files.ReadIfExists(config.RestoreState)
 	errlog.Warn(err, "restore: its status cannot be read")
@@ -48,7 +48,7 @@ func advanceStatus(from, to Phase, cause string) {
 	}
 }
 
-// migrateStatus converts the status of a restore that a refresh has interrupted.
+// migrateStatus converts a legacy status file, left by a restore that a refresh interrupted.
 func migrateStatus() {
 	text, _ := files.ReadIfExists(config.RestoreState) // advanceStatus logs a failure.
 	if status, isOld := parseOldStatus(text); isOld {
@@ -56,7 +56,7 @@ func migrateStatus() {
 	}
 }
 
-// parseOldStatus reads the form of release 210abee: a line with the start time and the name, then the phase or an error.
+// parseOldStatus parses the format of release 210abee: a line with the start time and name, followed by the phase or an error.
 func parseOldStatus(text string) (_ Status, isOld bool) {
 	line, state, _ := strings.Cut(text, "\n")
 	start, name, _ := strings.Cut(line, " ")

@@ -14,10 +14,11 @@ import (
 // An expiry time in the year 2500, in milliseconds.
 const farFutureMS = "16725225600000"
 
-// withoutClock returns commands that have the same effect however late they run. It shows each command to observe.
+// withoutClock rewrites commands so that their effect does not depend on when they are replayed. It calls observe for each
+// command.
 //
-// Even on a replica, HPERSIST of Redis 8 skips a field whose expiry time has passed on the present clock. HPEXPIREAT does not, so
-// it moves that time into the future first.
+// In Redis 8, HPERSIST skips fields that have expired by the current clock, even on a replica. HPEXPIREAT does not, so one is
+// inserted first to move the expiry into the future.
 func withoutClock(commands *io.SectionReader, observe func(resp.Command)) (io.Reader, error) {
 	var parts []io.Reader
 	var passed, at int64

@@ -1,7 +1,7 @@
-// Package replay applies a recorded replication stream to an RDB file, in a helper Redis that is a replica of the agent.
+// Package replay applies an archived replication stream to an RDB file, using a temporary Redis that replicates from the agent.
 //
-// A replica expires no key by itself, so a key lives until the stream deletes it. It applies a transaction, and the effects of a
-// script, only when their end has arrived.
+// A replica never expires keys itself, so a key lives until the stream deletes it. It also applies transactions and script
+// effects only once they are complete.
 package replay
 
 import (
@@ -26,13 +26,13 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// File is the RDB file in the directory of a Player: first the base, in the end the result.
+// File is the RDB file in a Player's directory. It holds the base backup at first, and the result after Save.
 const File = "dump.rdb"
 
-// Not every server knows the settings of TLS, so they are left out and not overridden.
+// TLS and authentication settings are removed rather than overridden, because some builds lack TLS support.
 var accessSetting = regexp.MustCompile(`(?m)^(tls-\S+|aclfile|requirepass|masteruser|masterauth) .*\n`)
 
-// The helper waits for the agent however slow the store is, and evicts nothing: the stream has the evictions of the primary.
+// Timeouts are off because the object store may be slow. Eviction is off because the stream contains the primary's evictions.
 const ownSettings = `
 dbfilename %s
 appendonly no
@@ -46,9 +46,9 @@ io-threads 1
 loglevel notice
 crash-log-enabled no`
 
-// Player has the data of a base and of all that was written to it since.
+// Player is a temporary Redis that applies archived commands on top of a base backup.
 type Player struct {
-	// ReplicationID and Offset say where in a stream the base was taken, according to the file itself.
+	// ReplicationID and Offset are the base backup's position, as recorded in the RDB file.
 	ReplicationID string
 	Offset        int64
 
@@ -56,17 +56,17 @@ type Player struct {
 	link    net.Conn
 	written int64
 
-	inTransaction bool // what was written ends after a MULTI
+	inTransaction bool // the commands sent so far end inside a transaction
 }
 
-// Failures are the replayed commands that have returned an error.
+// Failures summarises the replayed commands that returned an error.
 type Failures struct {
 	Count int    `json:"failed-commands"`
-	First string `json:"first-failure"` // its name and its error
+	First string `json:"first-failure"` // name and error of the first failed command
 }
 
-// Start loads File in dir. settings is the redis.conf of this unit, because modules and settings decide what a command does. The
-// caller stops the Player. It fails before it leaves the volume less than spareBytes, or the container too little memory.
+// Start loads File from dir. settings is this unit's redis.conf, because modules and settings affect how commands behave. The
+// Player aborts if memory runs low or the volume has less than spareBytes free. The caller must call Stop.
 func Start(ctx context.Context, c *config.Cluster, dir, settings string, spareBytes int64) (*Player, error) {
 	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
@@ -88,7 +88,7 @@ func Start(ctx context.Context, c *config.Cluster, dir, settings string, spareBy
 		p.link, err = replication.Resume(port, password, c.Limits.Patient)
 	}
 	if err == nil {
-		// Its space is needed for the result.
+		// Remove the base backup to make space for the result.
 		err = os.Remove(filepath.Join(dir, File))
 	}
 	if err != nil {
@@ -120,7 +120,7 @@ func (p *Player) info(ctx context.Context) (map[string]string, error) {
 	return fields, err
 }
 
-// Apply takes the next commands of the stream.
+// Apply replays the next commands of the stream.
 func (p *Player) Apply(commands *io.SectionReader) error {
 	stream, err := withoutClock(commands, func(command resp.Command) {
 		p.inTransaction = command.Is("MULTI") || p.inTransaction && !command.Is("EXEC") && !command.Is("DISCARD")
@@ -141,11 +141,11 @@ func (p *Player) send(stream io.Reader) error {
 	return nil
 }
 
-// Save writes File, with every transaction that has arrived whole, and stops the helper. A replica only logs a command that
-// fails, and may then have other data than its primary had. So that is an error, unless it is allowed.
+// Save writes File, without any incomplete transaction, and stops the temporary Redis. Failed commands are an error unless
+// allowsFailures is set: a replica only logs them, and its data may then differ from the primary's.
 func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error) {
 	if p.inTransaction {
-		// The applied offset stands still during a transaction.
+		// The applied offset does not advance inside a transaction.
 		if err := p.send(strings.NewReader(resp.Encode("DISCARD"))); err != nil {
 			return Failures{}, err
 		}
@@ -173,8 +173,8 @@ func (p *Player) Save(ctx context.Context, allowsFailures bool) (Failures, error
 	return Failures{}, nil
 }
 
-// awaitApplied returns the last INFO. It waits for the offset of what the helper has run, not of what it has read: while a
-// thread frees the keys of a FLUSHALL or FLUSHDB, Redis 7.4 and later read on and answer INFO, but run no more of the stream.
+// awaitApplied waits until all commands are applied and returns the final INFO. It checks the applied offset, not the read
+// offset: during a background FLUSHALL or FLUSHDB, Redis 7.4 and later keep reading the stream without executing it.
 func (p *Player) awaitApplied(ctx context.Context) (map[string]string, error) {
 	end := strconv.FormatInt(p.Offset+p.written, 10)
 	for {
@@ -191,7 +191,7 @@ func (p *Player) awaitApplied(ctx context.Context) (map[string]string, error) {
 	}
 }
 
-// Stop ends the helper, and frees its memory.
+// Stop stops the temporary Redis.
 func (p *Player) Stop() {
 	files.Release(p.link)
 	p.helper.Stop()

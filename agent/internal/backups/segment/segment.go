@@ -1,5 +1,5 @@
-// Package segment writes and reads the pieces in which continuous backup stores the replication stream.
-// docs/explanation/continuous-backup.md describes the format.
+// Package segment encodes and decodes segments, the chunks of the replication stream that continuous backup stores. See
+// docs/explanation/continuous-backup.md for the format.
 package segment
 
 import (
@@ -20,14 +20,14 @@ const (
 	ageMagic = "age-encryption.org/"
 )
 
-// Position is a place in the stream between two commands, outside any transaction.
+// Position is a point in the stream between two commands, outside any transaction.
 type Position struct {
-	History string `json:"history"` // the replication ID
-	Offset  int64  `json:"offset"`  // the bytes of the stream before it, as master_repl_offset counts them
-	TimeMS  int64  `json:"time-ms"` // since 1970
+	History string `json:"history"`
+	Offset  int64  `json:"offset"`  // replication offset, as in master_repl_offset
+	TimeMS  int64  `json:"time-ms"` // Unix time in milliseconds
 }
 
-// Mark says that all commands before an offset had run by a time. It is never inside a transaction.
+// Mark records that all commands before Offset had run by TimeMS. It is never inside a transaction.
 type Mark struct {
 	Offset int64 `json:"offset"`
 	TimeMS int64 `json:"time-ms"`
@@ -37,22 +37,22 @@ type Mark struct {
 type Flush struct {
 	Mark
 	Command  string `json:"command"`
-	Database *int   `json:"database,omitempty"` // of a FLUSHDB; nil: not known
+	Database *int   `json:"database,omitempty"` // database of a FLUSHDB, if known
 }
 
 // Header describes a segment.
 type Header struct {
 	Timeline string   `json:"timeline"`
-	From     Position `json:"from"` // To of the segment before
+	From     Position `json:"from"` // equals the previous segment's To
 	To       Position `json:"to"`
-	Marks    []Mark   `json:"marks,omitempty"` // times rise strictly, offsets never fall; the last is at To
+	Marks    []Mark   `json:"marks,omitempty"` // times strictly increase, offsets never decrease; the last is at To
 	Flushes  []Flush  `json:"flushes,omitempty"`
 }
 
 // Segment is the stream from one position to another.
 type Segment struct {
 	Header
-	Commands io.ReaderAt // as Redis sent them, with PING, PUBLISH and REPLCONF
+	Commands io.ReaderAt // raw stream, including PING, PUBLISH and REPLCONF
 }
 
 type firstLine struct {
@@ -60,7 +60,7 @@ type firstLine struct {
 	Header
 }
 
-// OffsetAt returns up to where the commands had run by a time; From.Offset if none of this segment had.
+// OffsetAt returns the offset of the last mark at or before timeMS, or From.Offset if there is none.
 func (h Header) OffsetAt(timeMS int64) int64 {
 	offset := h.From.Offset
 	for _, mark := range h.Marks {
@@ -71,18 +71,18 @@ func (h Header) OffsetAt(timeMS int64) int64 {
 	return offset
 }
 
-// Follows returns whether this segment begins where another one ends.
+// Follows reports whether this segment begins where another one ends.
 func (h Header) Follows(before Header) bool {
 	return h.Timeline == before.Timeline && h.From == before.To
 }
 
-// Between returns the commands between two offsets, as far as this segment has them.
+// Between returns the commands between two offsets, clamped to this segment.
 func (s Segment) Between(first, last int64) *io.SectionReader {
 	first, last = max(first, s.From.Offset), min(last, s.To.Offset)
 	return io.NewSectionReader(s.Commands, first-s.From.Offset, max(0, last-first))
 }
 
-// Write writes a segment as it is stored. The first key, if any, encrypts it.
+// Write writes a compressed segment, encrypted with the first key if there is one.
 func Write(to io.Writer, s Segment, keys []age.Identity) error {
 	if len(keys) == 0 {
 		return compress(to, s)
@@ -112,8 +112,8 @@ func compress(to io.Writer, s Segment) error {
 	return packed.Close()
 }
 
-// Read reads one stored segment, up to the end of from, and checks that it is whole. An error continues "segment NAME: ".
-// Its commands replace the content of a buffer.
+// Read decodes and verifies one segment, reading until EOF and overwriting the commands buffer. Its errors are worded to follow
+// "segment NAME: ".
 func Read(from io.Reader, keys []age.Identity, commands *spool.Buffer) (Segment, error) {
 	plain, err := decrypted(bufio.NewReader(from), keys)
 	if err != nil {
@@ -129,7 +129,7 @@ func Read(from io.Reader, keys []age.Identity, commands *spool.Buffer) (Segment,
 var errOtherFormat = errors.New("it has a format that this revision cannot read")
 
 func decrypted(from *bufio.Reader, keys []age.Identity) (io.Reader, error) {
-	// What is too short fails as damaged when it is read.
+	// Ignore a short read here; decompress reports it as corruption.
 	if begin, _ := from.Peek(len(ageMagic)); string(begin) != ageMagic {
 		return from, nil
 	} else if len(keys) == 0 {
@@ -159,7 +159,7 @@ func decompress(from io.Reader, commands *spool.Buffer) (Segment, error) {
 		return Segment{}, err
 	}
 	commands.Reset()
-	// At the end, gzip compares its checksum. The wrapper keeps io.Copy to Read, with which the first line was read too.
+	// gzip verifies its checksum at EOF. The wrapper hides WriteTo, so that it is not mixed with the earlier Read calls.
 	_, err = io.Copy(commands, struct{ io.Reader }{content})
 	switch size := first.To.Offset - first.From.Offset; {
 	case err != nil:

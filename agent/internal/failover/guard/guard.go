@@ -1,7 +1,7 @@
-// Package guard lowers the write guard of a primary.
+// Package guard lowers a primary's write guard (min-replicas-to-write) when that is safe.
 //
-// A primary refuses writes while fewer than min-replicas-to-write replicas are in sync, because Sentinel could promote a
-// disconnected replica that lacks them. So the guard need not exceed the number of promotable replicas.
+// The guard exists because Sentinel could promote a disconnected replica that lacks recent writes. So it need not exceed the
+// number of promotable replicas.
 package guard
 
 import (
@@ -15,8 +15,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// eligibility returns whether Sentinel may promote the Redis of a host. A Redis that does not reply is unpromotable if it refuses
-// connections and its own Sentinel reports it down, or if it has withdrawn (priority 0).
+// eligibility determines whether Sentinel may promote the Redis on host. An unreachable Redis is unpromotable if its last known
+// priority is 0, or if it refuses connections and its own Sentinel reports it down.
 func eligibility(ctx context.Context, c *config.Cluster, host, primary string) topology.Eligibility {
 	info, err := node.RedisAt(c, host).Info(ctx, node.Replication)
 	if err == nil {
@@ -29,7 +29,7 @@ func eligibility(ctx context.Context, c *config.Cluster, host, primary string) t
 		return topology.Promotable
 	}
 	seenBy := func(sentinel string) (topology.KnownNode, bool) {
-		state, _ := node.SentinelAt(c, sentinel).State(ctx) // Without a reply it knows no replica.
+		state, _ := node.SentinelAt(c, sentinel).State(ctx) // On error, the replica is unknown.
 		return state.Replica(host)
 	}
 	if seen, isKnown := seenBy(host); isKnown {
@@ -61,14 +61,14 @@ func Lower(ctx context.Context, c *config.Cluster, primary string, number, limit
 	return nil
 }
 
-// StayingReplicas returns the online replicas of a primary, except leaving ones and those whose pods are stopping.
+// StayingReplicas returns a primary's online replicas, except those that are departing or whose pods are stopping.
 func StayingReplicas(ctx context.Context, c *config.Cluster, primary string, leaving ...string) []string {
-	info, _ := node.RedisAt(c, primary).Info(ctx, node.Replication) // Without a reply no replica is known to stay.
+	info, _ := node.RedisAt(c, primary).Info(ctx, node.Replication) // On error, the result is empty.
 	online := config.Without(info.OnlineUnits(c), leaving...)
 	return poll.Filter(online, func(host string) bool { return !node.RedisAt(c, host).IsStopping(ctx) })
 }
 
-// Relax lowers the guard so that the primary does not wait for unpromotable or leaving replicas: two dead replicas would
+// Relax lowers the guard so that the primary does not wait for unpromotable or departing replicas: two dead replicas would
 // otherwise stop all writes. Do not call it during a handover.
 func Relax(ctx context.Context, c *config.Cluster, primary string, leaving ...string) error {
 	redis := node.RedisAt(c, primary)

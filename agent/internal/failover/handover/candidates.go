@@ -12,8 +12,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Prepare finds the replicas that can take over from source; only those among wanted, if any are given, become targets. If there
-// is no target, the error says for each replica why not. It changes nothing.
+// Prepare finds the replicas that can take over from source, without changing anything. If wanted is not empty, only those hosts
+// become targets. If there is no target, the error gives the reason for each replica.
 func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...string) (*Handover, error) {
 	sentinels, silent := node.SurveySentinels(ctx, c, c.Peers)
 	h := &Handover{cluster: c, source: source, redis: sourceRedis(c, source), epoch: topology.LatestEpoch(sentinels)}
@@ -46,12 +46,13 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 	return nil, fmt.Errorf("no replica can take over now: %w", refusal)
 }
 
-// preferSameVersion puts the targets with the version of the source first. A newer primary may end the chance of a rollback.
+// preferSameVersion sorts targets with the current primary's version first, because a newer primary may make a rollback
+// impossible.
 func (h *Handover) preferSameVersion(ctx context.Context) {
 	if len(h.targets) < 2 {
 		return
 	}
-	// A server that does not reply has no version. The handover checks its target again.
+	// Errors only affect the order; the handover checks its target again.
 	own, _ := h.redis.Info(ctx, node.General)
 	same := poll.Filter(h.targets, func(host string) bool {
 		info, _ := node.RedisAt(h.cluster, host).Info(ctx, node.General)
@@ -67,7 +68,7 @@ func sourceRedis(c *config.Cluster, source string) node.Redis {
 	return node.RedisAt(c, source)
 }
 
-// findObstacle returns why the Redis of a host cannot take over; nil if it can. sentinelErr is why its Sentinel gave no reply.
+// findObstacle returns why the Redis on host cannot take over, or nil. sentinelErr is the error from querying its Sentinel.
 func (h *Handover) findObstacle(ctx context.Context, host string, sentinels []topology.Sentinel, sentinelErr error) error {
 	redis, name := node.RedisAt(h.cluster, host), config.ShortName(host)
 	info, infoErr := redis.Info(ctx, node.Replication)

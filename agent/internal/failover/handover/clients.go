@@ -14,24 +14,24 @@ import (
 // The old primary is demoted after this long, even if clients are still sent to it. Sentinel would do that after 8 s.
 const redirectLimit = 5 * time.Second
 
-// redirect is the wait of a handover for the Sentinels and the primary Service to send clients to the new primary.
+// redirect waits for the Sentinels and the primary Service to route clients to the new primary.
 type redirect struct {
 	*Handover
 	primary  node.Redis
-	service  *node.ServiceProbe // nil: there is no Service to wait for
+	service  *node.ServiceProbe // nil if there is no Service to wait for
 	deadline time.Time
 }
 
-// redirectClients disconnects the clients of the old primary once a reconnect is sure to reach the new one, because many clients
-// retry only once. For that it asks only the Sentinels of the responsive hosts: a lost host would cost every client a timeout.
+// redirectClients disconnects the old primary's clients once a reconnect is certain to reach the new one, because many clients
+// retry only once. Before that it waits only for responsive Sentinels, as a lost host would delay every client by a timeout.
 //
-// It returns when nothing sends clients to the old primary any more, which as a replica would answer READONLY.
+// It returns once no clients are routed to the old primary, which would reply READONLY after its demotion.
 func (h *Handover) redirectClients(ctx context.Context, primary string, responsive []string) {
 	service, err := h.redis.ProbeService(ctx)
 	errlog.Warn(err, "handover: the primary Service cannot be probed")
 	r := redirect{h, node.RedisAt(h.cluster, primary), service, time.Now().Add(redirectLimit)}
 
-	// If one route is stuck, as the Service is without the Kubernetes API, the clients of the others need not wait for it.
+	// If one route is stuck, such as the Service during an API outage, do not block the clients of the other routes.
 	overdue := time.AfterFunc(2*h.cluster.Limits.Answer, func() {
 		slog.Warn("handover: a Sentinel or the primary Service is late; clients may have to reconnect more than once")
 		h.disconnectClients(ctx)
@@ -48,13 +48,13 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 	time.Sleep(poll.Short)
 }
 
-// waitForSentinels waits until Sentinels record the new primary, which some clients read instead of the advertised one. The
-// executor does that only after it has reconfigured the other replicas.
+// waitForSentinels waits until SENTINEL MASTER, which some clients use for discovery, shows the new primary. The Sentinel that
+// runs the failover updates it only after reconfiguring the other replicas.
 func (r *redirect) waitForSentinels(ctx context.Context, hosts []string) {
 	poll.Each(hosts, func(host string) {
 		if !poll.Until(time.Until(r.deadline), poll.Fast, func() bool {
 			state, err := node.SentinelAt(r.cluster, host).State(ctx)
-			return err != nil || state.Recorded != r.source // A Sentinel that does not reply sends clients nowhere.
+			return err != nil || state.Recorded != r.source // An unreachable Sentinel cannot misdirect clients.
 		}) {
 			slog.Warn("handover: a Sentinel has not recorded the new primary yet", "sentinel", host)
 		}

@@ -17,19 +17,19 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Handover makes the target the only eligible replica, pauses writes until the target has caught up, sends SENTINEL FAILOVER,
-// redirects the clients, and demotes the old primary. tryTarget has these steps.
+// Handover is a coordinated failover. It makes the target the only eligible replica, pauses writes until the target has caught
+// up, sends SENTINEL FAILOVER, redirects the clients, and demotes the old primary. See tryTarget.
 type Handover struct {
 	cluster    *config.Cluster
 	source     string     // host of the current primary
-	redis      node.Redis // of the source
+	redis      node.Redis // client for the current primary
 	candidates []string   // replicas that could take over
 	targets    []string   // the candidates to try
 	tilted     []string   // the candidates whose Sentinels are in TILT mode
-	epoch      int        // of the latest failover
+	epoch      int        // latest Sentinel config epoch
 	tried      []string
 	noReplies  int       // consecutive requests that the executing Sentinel did not answer
-	savedGuard int       // write guard of the source before the handover
+	savedGuard int       // the primary's min-replicas-to-write before the handover
 	pausedAt   time.Time // zero until this attempt pauses writes
 	failures   errlog.Log
 }
@@ -74,10 +74,11 @@ func AllowPromotion(ctx context.Context, c *config.Cluster, host string) error {
 	return node.RedisAt(c, host).SetPriority(ctx, config.Eligible)
 }
 
-// Run tries the targets in order, because a rollout replaces the first unit last. A rollout or a drain may also stop the pod of
-// the target or of the executor.
+// Run tries the targets in unit order, because a rollout replaces the first unit last. An attempt can fail if a rollout or drain
+// stops the pod of the target or of the executing Sentinel.
 //
-// The caller holds the handover lock, and logs the error. Nothing cancels a handover: it would leave writes paused and guarded.
+// The caller holds the handover lock and logs the error. Run ignores cancellation, which would leave the primary paused and
+// fenced.
 func (h *Handover) Run(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 	// A Service that the operator created may route to a new pod only after Kubernetes marks the pod ready.
@@ -91,7 +92,7 @@ func (h *Handover) Run(ctx context.Context) error {
 		} else if !info.IsPrimary() {
 			return fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
 		} else if info.FollowsSource {
-			// No pause stops the writes of a source. The next primary replicates from it again.
+			// CLIENT PAUSE does not stop replicated writes, so detach the standby. The new primary will reattach.
 			if err := h.redis.TakeMasterRole(ctx); err != nil {
 				return err
 			}
@@ -134,9 +135,9 @@ func (h *Handover) chooseExecutor(targets []string) string {
 	return preferred
 }
 
-// isNew returns whether the Redis of a host has just started. No reply counts as yes.
+// isNew reports whether the Redis of a host has just started. It returns true if the request fails.
 func (h *Handover) isNew(ctx context.Context, host string) bool {
-	info, _ := node.RedisAt(h.cluster, host).Info(ctx, node.General) // Without a reply the uptime is 0.
+	info, _ := node.RedisAt(h.cluster, host).Info(ctx, node.General) // On error, the uptime is 0.
 	return info.Uptime < h.cluster.Limits.Ready
 }
 
@@ -152,7 +153,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		return fmt.Errorf("the write guard cannot be read: %w", guardErr)
 	}
 	h.savedGuard, h.pausedAt = savedGuard, time.Time{}
-	// The pause does not wait for a replica that does not reply.
+	// Leave out unreachable replicas, so that they do not prolong the write pause.
 	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.withdraw(ctx, host) })
 	// Clients may reach the target before a replica does, and would get NOREPLICAS. No other replica is eligible until then.
 	errlog.Warn(node.RedisAt(c, target).SetGuard(ctx, 0), "handover: the write guard of the target cannot be lowered")
@@ -198,7 +199,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	slog.Info("handover: a Sentinel was asked to fail over", "sentinel", executor, "target", target, "answer", answer)
 	chosen, isSettled := h.waitForOutcome(ctx, sentinel)
 	if !isSettled {
-		// The agent beside the source ends the pause. The promoted replica may accept writes, so no other is made eligible.
+		// The old primary's agent will end the pause. The promoted replica may accept writes, so the others stay ineligible.
 		return fmt.Errorf("%w: the %s was asked to fail over to %s (%s), and has named no new primary within %s",
 			ErrOutcomeOpen, sentinel, config.ShortName(target), answer, config.SentinelWait)
 	}
@@ -217,7 +218,7 @@ func (h *Handover) finish(ctx context.Context, primary string) {
 	wasEligible := err == nil && priority != config.NotEligible
 	h.withdraw(ctx, h.source)
 
-	// A host that was tried earlier may be gone. If it is not, its own agent makes it eligible.
+	// Skip earlier targets, which may be gone. Their own agents will make them eligible.
 	others := config.Without(h.candidates, append(h.tried, primary)...)
 	var group sync.WaitGroup
 	for _, host := range others {
@@ -237,8 +238,8 @@ func (h *Handover) finish(ctx context.Context, primary string) {
 	}
 }
 
-// admit makes a replica eligible once it replicates from the new primary, to which Sentinel points it up to a second after the
-// promotion. The write guard comes first: a primary without one must have no eligible replica.
+// admit makes a replica eligible once it replicates from the new primary, up to a second after the promotion. It restores
+// min-replicas-to-write first, because no replica may be eligible while that is 0.
 func (h *Handover) admit(ctx context.Context, host, primary string) {
 	poll.Until(redirectLimit, poll.Fast, func() bool {
 		info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
@@ -248,15 +249,15 @@ func (h *Handover) admit(ctx context.Context, host, primary string) {
 	h.restorePriorities(ctx, []string{host}, primary)
 }
 
-// withdraw makes a replica ineligible, and returns whether it has confirmed that.
+// withdraw sets a replica's priority to 0 and reports whether that succeeded.
 func (h *Handover) withdraw(ctx context.Context, host string) bool {
 	err := node.RedisAt(h.cluster, host).SetPriority(ctx, config.NotEligible)
 	h.failures.Note(err, "handover: a replica cannot be made ineligible; continuing", "replica", host)
 	return err == nil
 }
 
-// restoreGuard raises the write guard of the new primary as far as its online replicas meet it. It waits for those that are
-// expected: the other candidates and the old primary.
+// restoreGuard raises the new primary's min-replicas-to-write to its number of online replicas, up to MinReplicas. It first waits
+// for the other candidates and the old primary to connect.
 func (h *Handover) restoreGuard(ctx context.Context, primary string) error {
 	c, redis, online := h.cluster, node.RedisAt(h.cluster, primary), 0
 	var err error
@@ -279,7 +280,7 @@ func (h *Handover) checkPromotesOnly(s topology.Sentinel, target string) error {
 	return nil
 }
 
-// checkReady returns why a Sentinel must not be asked to fail over to the target; nil if it may be.
+// checkReady returns an error unless this Sentinel can safely fail over to target.
 func (h *Handover) checkReady(s topology.Sentinel, target string) error {
 	if !s.IsSteady(h.source) {
 		return fmt.Errorf("it records the primary %s with the flags %v", config.ShortName(s.Recorded), s.Flags)
@@ -289,7 +290,7 @@ func (h *Handover) checkReady(s topology.Sentinel, target string) error {
 	return h.checkPromotesOnly(s, target)
 }
 
-// checkDue is checkReady for the best moment.
+// checkDue is like checkReady, but also requires that Sentinel is about to refresh the target's INFO.
 func (h *Handover) checkDue(s topology.Sentinel, target string) error {
 	if err := h.checkReady(s, target); err != nil {
 		return err
@@ -308,8 +309,8 @@ func (h *Handover) askIfReady(ctx context.Context, sentinel node.Sentinel, targe
 	return h.checkReady(state, target)
 }
 
-// waitForSentinel waits until a Sentinel passes a check, or returns the last reason why not. It gives up early if the Sentinel
-// stops replying, as when its pod stops too: each request may then take a second, and another Sentinel may be available.
+// waitForSentinel waits until a Sentinel passes check, or returns the last error. It gives up early on an unresponsive Sentinel,
+// because each request may take a second and another Sentinel may be available.
 func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, check func(topology.Sentinel) error) (err error) {
 	h.noReplies = 0
 	poll.Until(config.SentinelWait, poll.Fast, func() bool {
@@ -325,8 +326,8 @@ func (h *Handover) waitForSentinel(ctx context.Context, sentinel node.Sentinel, 
 	return err
 }
 
-// abort lets the source go on as the primary. A paused Redis may not answer Sentinel, so after a long pause the Sentinels may be
-// failing over by themselves. Then the source refuses writes as after a start, until the agent beside it has ruled that out.
+// abort cancels the handover and keeps the current primary. A paused Redis may not reply to Sentinel, so a long pause can trigger
+// an automatic failover. In that case the primary stays fenced until its agent has ruled that out.
 func (h *Handover) abort(ctx context.Context, cause error) error {
 	if !h.pausedAt.IsZero() && time.Since(h.pausedAt) > h.cluster.Pause() && h.mayBeReplaced(ctx) {
 		h.savedGuard = config.StartGuard
@@ -335,8 +336,8 @@ func (h *Handover) abort(ctx context.Context, cause error) error {
 	return cause
 }
 
-// mayBeReplaced returns whether the Sentinels can fail over by themselves, or have begun to. With two units that takes both, and
-// so does lifting the write guard: while one is down, a raised guard would only stop all writes.
+// mayBeReplaced reports whether an automatic failover is possible or has started. With two units, both failover and unfencing
+// need both Sentinels, so fencing while one is down would only cause an outage.
 func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 	c := h.cluster
 	if len(c.Peers) > 2 {
@@ -347,7 +348,7 @@ func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 	return len(sentinels) == len(c.Peers) || slices.ContainsFunc(sentinels, hasBegun)
 }
 
-// resumeWrites reverts the settings of the source. What fails here, the agent beside the source reverts later.
+// resumeWrites reverts the old primary's settings. If that fails, its own agent reverts them later.
 func (h *Handover) resumeWrites(ctx context.Context) {
 	if !h.pausedAt.IsZero() {
 		errlog.Warn(h.redis.SetGuard(ctx, h.savedGuard), "handover: the write guard cannot be restored")
@@ -381,10 +382,10 @@ func (h *Handover) checkOffset(ctx context.Context, host string, offset int) err
 	return nil
 }
 
-// haveCaughtUp returns whether the target and the other replicas have all writes: a replica that has just synced may become
+// haveCaughtUp reports whether the target and the other replicas have all writes: a replica that has just synced may become
 // eligible at the last moment. It skips earlier targets, which may be gone: clients would wait for them.
 func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []string) bool {
-	// If this agent was stalled, the one beside the source has resumed writes.
+	// Renew the pause: if this process stalled, the primary's agent has resumed writes.
 	if err := h.redis.Suspend(ctx); err != nil {
 		h.failures.Note(err, "handover: the pause cannot be renewed")
 		return false
@@ -411,7 +412,7 @@ func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (
 			primary = chosen
 			return true
 		}
-		// The agent beside the source may have demoted it already.
+		// The old primary's agent may have demoted it already.
 		source, err := h.redis.Info(ctx, node.Replication)
 		primary = source.PrimaryHost
 		return err == nil && source.IsReplica()

@@ -11,8 +11,8 @@ import (
 	"pod-agent/internal/redis/node"
 )
 
-// Redis itself enforces the rule, wherever Sentinel points a replica. Each generation has an ACL user that exists only on its
-// primary, and a replica logs in with the user of the generation that it has joined.
+// Redis ACLs enforce the quorum, regardless of where Sentinel points a replica. Each generation has a user that exists only on
+// its primary, and a replica authenticates as the user of the generation that it has joined.
 
 const loginSetting = "masteruser"
 
@@ -53,7 +53,7 @@ func generationUsers(ctx context.Context, redis node.Redis) (names []string, err
 	return names, nil
 }
 
-// deleteUsers closes the links of the replicas of all generations, and returns the replication section from just after.
+// deleteUsers deletes all generation users, which disconnects their replicas, and returns the resulting INFO replication.
 func deleteUsers(ctx context.Context, redis node.Redis) (topology.Info, error) {
 	names, err := generationUsers(ctx, redis)
 	if err != nil {
@@ -66,7 +66,7 @@ func deleteUsers(ctx context.Context, redis node.Redis) (topology.Info, error) {
 	return redis.InfoAfter(ctx, commands...)
 }
 
-// disableUsers refuses new logins with the users of generations, and keeps the links that exist.
+// disableUsers disables all generation users. Existing replication links stay up.
 func disableUsers(ctx context.Context, redis node.Redis) error {
 	names, err := generationUsers(ctx, redis)
 	for _, name := range names {
@@ -77,8 +77,8 @@ func disableUsers(ctx context.Context, redis node.Redis) error {
 	return err
 }
 
-// logInAs makes Redis replicate only with a user. A replica drops its link, even in the middle of a handshake or a full sync, and
-// connects at once: to primary, unless that is this unit. It returns the replication section from just after.
+// logInAs sets masteruser and returns the resulting INFO replication. A replica drops its link, even during a handshake or full
+// sync, and reconnects to primary, or to its current primary if primary is this unit.
 func logInAs(ctx context.Context, c *config.Cluster, user, primary string) (topology.Info, error) {
 	redis := node.LocalRedis(c)
 	info, err := redis.InfoAfter(ctx, node.ConfigSet(loginSetting, user))
@@ -87,11 +87,11 @@ func logInAs(ctx context.Context, c *config.Cluster, user, primary string) (topo
 	} else if primary == c.Host {
 		primary = info.PrimaryHost
 	}
-	// REPLICAOF with the present address does nothing.
+	// REPLICAOF with the current address is a no-op, so switch to port 0 first.
 	return redis.InfoAfter(ctx, node.Command{"REPLICAOF", primary, 0}, node.Command{"REPLICAOF", primary, c.RedisPort})
 }
 
-// usesReplicationUser returns whether a Redis logs in as it does without the option. No reply counts as no.
+// usesReplicationUser reports whether a Redis is reachable and has the default masteruser, as without failover-quorum.
 func usesReplicationUser(ctx context.Context, redis node.Redis) bool {
 	settings, err := redis.Settings(ctx, loginSetting)
 	return err == nil && settings[loginSetting] == config.ReplicationUser

@@ -17,7 +17,7 @@ import (
 
 const mostUnits = 5
 
-type set uint8 // of units, or of writes
+type set uint8 // bit set of units or writes
 
 func (s set) has(i int) bool { return s&(1<<i) != 0 }
 
@@ -31,16 +31,16 @@ func (s set) hosts() (hosts []string) {
 }
 
 type modelUnit struct {
-	writes              set // in memory and on the volume
+	writes              set // writes held in memory and on the volume
 	isMaster, isLinked  bool
 	history, former     int8
 	offset, formerUntil int8
-	login               int8 // the generation with whose user it replicates; 0: fenced
-	user                int8 // the generation whose user it has; 0: it is not open
+	login               int8 // generation of its masteruser; 0 if fenced
+	user                int8 // generation whose replicas it accepts; 0 if none
 
 	record   uint16 // an index into model.records
 	progress uint16
-	won      uint16 // the record with which it may open
+	won      uint16 // record of a generation that it has won but not started yet
 }
 
 type budget struct{ writes, promotions, claims, restarts, wipes int8 }
@@ -75,9 +75,9 @@ func (in *interned[T]) number(value T) uint16 {
 
 type model struct {
 	units       int
-	memberships []set // the first is that of generation 1
+	memberships []set // possible member sets; generation 1 uses the first
 	budget      budget
-	// distort weakens the rule, to show that the model finds the loss.
+	// distort corrupts votes, to check that the model detects the resulting data loss.
 	distort      func(*Vote)
 	admitsAnyone bool
 
@@ -119,7 +119,7 @@ func (m *model) vote(w *world, i int) Vote {
 	return vote
 }
 
-// newHistory returns a replication ID that no unit knows.
+// newHistory returns an unused replication ID.
 func (m *model) newHistory(w *world) int8 {
 	for id := int8(1); ; id++ {
 		if !slices.ContainsFunc(w.units[:m.units], func(u modelUnit) bool {
@@ -161,7 +161,7 @@ func (m *model) promise(w *world, i int, g Generation) (vote Vote, hasPromised b
 
 type visit func(next world, event string, units ...any)
 
-// sentinelEvents are promotions, and replication from whichever unit accepts the login.
+// sentinelEvents generates promotions, and syncs from any unit that accepts the replica's user.
 func (m *model) sentinelEvents(w world, i int, visit visit) {
 	if u := w.units[i]; !u.isMaster && w.left.claims > 0 && w.left.promotions > 0 {
 		next := w
@@ -183,7 +183,7 @@ func (m *model) sentinelEvents(w world, i int, visit visit) {
 	}
 }
 
-// writeEvents are writes to any master, each of which reaches any of its replicas.
+// writeEvents generates a write to a master for every subset of replicas that it could reach.
 func (m *model) writeEvents(w world, i int, visit visit) {
 	primary := w.units[i]
 	if !primary.isMaster || w.left.writes == 0 {
@@ -218,7 +218,7 @@ func (m *model) writeEvents(w world, i int, visit visit) {
 	}
 }
 
-// crashEvents are restarts, with and without the volume.
+// crashEvents generates restarts, with and without loss of the volume.
 func (m *model) crashEvents(w world, i int, visit visit) {
 	next := w
 	next.dropUser(i)
@@ -234,7 +234,8 @@ func (m *model) crashEvents(w world, i int, visit visit) {
 	}
 }
 
-// claimEvents are a master that asks any units for their promises, and opens at any later time if the votes are evidence.
+// claimEvents generates elections: a master collects promises from any subset of units and, if it wins, starts its generation at
+// any later time.
 func (m *model) claimEvents(w world, i int, visit visit) {
 	existing, u := set(1<<m.units-1).hosts(), w.units[i]
 	if u.won != 0 {
@@ -251,7 +252,7 @@ func (m *model) claimEvents(w world, i int, visit visit) {
 		return
 	}
 	for _, members := range m.memberships {
-		// Only an open primary changes the members.
+		// Only the primary of a running generation changes the membership.
 		if u.user == 0 && !slices.Equal(members.hosts(), m.record(&u).Joined.Members) {
 			continue
 		}
@@ -282,7 +283,7 @@ func (m *model) claimEvents(w world, i int, visit visit) {
 	}
 }
 
-// joinEvents are an open primary that makes any unit join.
+// joinEvents generates a join of each unit to the generation of primary p.
 func (m *model) joinEvents(w world, p int, visit visit) {
 	if w.units[p].user == 0 {
 		return
@@ -309,7 +310,7 @@ func (m *model) joinEvents(w world, p int, visit visit) {
 	}
 }
 
-// admits returns whether any set of answers lets a unit without a record join.
+// admits reports whether any set of votes would let a unit without a record join.
 func (m *model) admits(w world, p, blank int, g Generation) bool {
 	for answering := range set(1 << m.units) {
 		var votes Votes
@@ -325,8 +326,8 @@ func (m *model) admits(w world, p, blank int, g Generation) bool {
 	return false
 }
 
-// explore visits every reachable world. It returns the shortest history in which the latest primary lacks a confirmed write, and
-// the highest generation that has begun after a confirmation.
+// explore visits every reachable state. It returns the shortest trace that loses a confirmed write, the number of states, and the
+// highest generation started after a confirmed write.
 func (m *model) explore() (loss []string, worlds int, generations int8) {
 	m.records.number(Record{})
 	m.progresses.number(Progress{})

@@ -20,13 +20,13 @@ import (
 )
 
 const (
-	// Clients wait from a promotion until the agent has noticed it.
+	// Kept short, because clients are blocked until the agent notices a promotion.
 	lookInterval = 50 * time.Millisecond
-	// A primary asks the other units at this interval, so that one that has restarted can replicate again.
+	// Interval at which a primary polls the other units, so that restarted ones can rejoin.
 	surveyInterval = 500 * time.Millisecond
 )
 
-// keeper runs the rule on this unit. Only the agent of a primary takes the initiative; the others answer its requests.
+// keeper runs the quorum protocol on this unit. Only the primary's agent sends requests; the others respond.
 type keeper struct {
 	unit     *Unit
 	cluster  *config.Cluster
@@ -34,10 +34,10 @@ type keeper struct {
 	surveyed time.Time
 	failures *errlog.Log
 
-	backlogTTL int // the value of repl-backlog-ttl that keepBacklog has replaced; 0: none
+	backlogTTL int // repl-backlog-ttl saved by keepBacklog, or 0
 }
 
-// Run never returns.
+// Run runs the quorum protocol for this unit. It never returns.
 func (u *Unit) Run(ctx context.Context) {
 	k := keeper{unit: u, failures: &errlog.Log{}}
 	files.Discard(config.QuorumWaiting)
@@ -72,12 +72,12 @@ func (k *keeper) keepPort(ctx context.Context) (err error) {
 	return err
 }
 
-// nextStep returns what this unit has to do now; nil: nothing is due.
+// nextStep returns this unit's next action, or nil if none is due.
 func (k *keeper) nextStep(ctx context.Context) func() error {
 	own, local, err := k.unit.inspect(ctx, k.cluster)
 	switch isBlank := own.Vote.Record.isBlank(); {
 	case err != nil || !own.IsReady:
-		// The cause is logged by supervisor.watch or by Unit.look.
+		// The supervisor or Unit.observe logs the cause.
 	case !local.info.IsMaster():
 		k.report(nil)
 		if isBlank && local.info.Link != topology.LinkUp && k.isDue(poll.Long) {
@@ -103,7 +103,7 @@ func (k *keeper) isDue(interval time.Duration) bool {
 
 func (k *keeper) existing() []string { return k.cluster.PeersAndLeaving() }
 
-// askOthers sends a request to the other units, and adds their answers to that of this one.
+// askOthers sends a request to the other units and returns their responses together with own.
 func (k *keeper) askOthers(own Answer, send func(c *config.Cluster, host string) (Answer, error), isEnough func(answers) bool) answers {
 	c := k.cluster
 	others := config.Without(k.existing(), c.Host)
@@ -118,12 +118,12 @@ func (k *keeper) survey(ctx context.Context, own Answer, isEnough func(answers) 
 
 func (k *keeper) isProven(all answers) bool { return all.votes().Prove(k.cluster.Host, k.existing()) }
 
-// isNamed returns whether the Sentinels take this unit for the primary. Otherwise its claim would only disturb its successor.
+// isNamed reports whether the Sentinels consider this unit the primary. If not, an election would only disrupt its successor.
 func (k *keeper) isNamed(ctx context.Context) bool {
 	return topology.IsUndisputed(k.cluster, node.AskSentinels(ctx, k.cluster, k.cluster.Peers))
 }
 
-// replicateIfUnchecked is the step for a replica without a record or a link.
+// replicateIfUnchecked lets a disconnected replica without a record use the default replication user, if its primary does too.
 func (k *keeper) replicateIfUnchecked(ctx context.Context, primary string) error {
 	c := k.cluster
 	if usesReplicationUser(ctx, node.LocalRedis(c)) || !usesReplicationUser(ctx, node.RedisAt(c, primary)) {
@@ -132,7 +132,8 @@ func (k *keeper) replicateIfUnchecked(ctx context.Context, primary string) error
 	return k.unit.replicateUnchecked(ctx, c)
 }
 
-// begin is the step for a primary without a record. It serves as without the option until all units have answered that they have none.
+// begin starts the first generation on a primary without a record. Replication works as without failover-quorum until all units
+// confirm that they have no record either.
 func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 	c := k.cluster
 	all := k.survey(ctx, own, nil)
@@ -142,13 +143,13 @@ func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 	// Without a generation, every unit counts as a member.
 	members := k.existing()
 	k.report(&Finding{Silent: all.votes().silent(members)})
-	// Fewer answers are no evidence that there is no generation: this unit may have lost its record.
+	// A minority cannot rule out an existing generation, because this unit may have lost its record.
 	if !all.votes().isMajority(members, k.existing()) {
 		return nil
 	} else if err := k.unit.replicateUnchecked(ctx, c); err != nil {
 		return err
 	}
-	// A unit that cannot join at once would have no vote.
+	// Wait until all units are ready: one that cannot join immediately would have no vote.
 	if !all.ready().votes().AllowFirstGeneration(k.existing()) || !isLogged || !c.IsPlanned() || !k.isNamed(ctx) {
 		return nil
 	}
@@ -163,9 +164,9 @@ func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 	})
 }
 
-// claim is the step for a primary that has been promoted, has restarted, or has promised another generation.
+// claim runs an election for a primary that was promoted, has restarted, or has promised another generation.
 func (k *keeper) claim(ctx context.Context, own Answer) error {
-	// A promise takes the replicas from any other primary, so it is asked for only if the votes would be evidence.
+	// Pre-vote first, because promises disconnect the replicas from any other primary.
 	all := k.survey(ctx, own, k.isProven)
 	if !k.isProven(all) {
 		k.unit.dropClaim()
@@ -174,7 +175,7 @@ func (k *keeper) claim(ctx context.Context, own Answer) error {
 	return k.renew(ctx, Generation{all.votes().latest() + 1, k.cluster.Host, own.Vote.Record.Joined.Members})
 }
 
-// renew begins a generation, if the final votes are evidence for this unit.
+// renew collects promises for g, and starts it if they prove that this unit has every confirmed write.
 func (k *keeper) renew(ctx context.Context, g Generation) error {
 	began := time.Now()
 	own, err := k.unit.promise(ctx, k.cluster, g)
@@ -188,7 +189,7 @@ func (k *keeper) renew(ctx context.Context, g Generation) error {
 		return ask(ctx, c, host, verbPromise, request{Generation: g})
 	}, k.isProven)
 	if !k.isProven(all) {
-		successor, _ := all.votes().Successor(k.existing()) // If there is one, the next step yields to it.
+		successor, _ := all.votes().Successor(k.existing()) // The next step hands over to the successor, if any.
 		k.report(&Finding{IsWaiting: true, Silent: all.votes().silent(k.existing()), Successor: successor})
 		return errors.New("the units that have promised are too few, or have more data")
 	}
@@ -202,7 +203,7 @@ func (k *keeper) renew(ctx context.Context, g Generation) error {
 	return nil
 }
 
-// tend is the step for an open primary.
+// tend attaches units to this primary's generation, and starts a new generation when necessary, as after a membership change.
 func (k *keeper) tend(ctx context.Context) error {
 	own, err := k.unit.refreshUser(ctx, k.cluster)
 	if err != nil || !own.IsOpen {
@@ -212,13 +213,13 @@ func (k *keeper) tend(ctx context.Context) error {
 	votes := all.votes()
 	k.report(&Finding{Silent: votes.silent(intersect(g.Members, k.existing())), Unadmitted: k.admitBlank(ctx, all, g)})
 
-	// A unit that has promised a later generation replicates only in one after that.
+	// A unit that has promised a later generation cannot rejoin this one, so the next must be higher still.
 	next := Generation{votes.latest() + 1, g.Primary, votes.NextMembers(g, k.existing())}
 	if votes.latest() == g.Number && slices.Equal(next.Members, g.Members) {
 		return nil
 	}
 	canRenew := k.isProven(all) && votes.coveredBy(own.Vote).isMajority(next.Members, k.existing())
-	// A primary that leaves is about to hand over.
+	// A departing primary is about to hand over anyway.
 	if !canRenew || !k.cluster.IsPlanned() || !k.isNamed(ctx) {
 		return nil
 	}
@@ -265,7 +266,7 @@ func (k *keeper) admit(ctx context.Context, c *config.Cluster, other Answer, g G
 	} else if !own.IsOpen || own.Vote.Record.Joined.Number != g.Number {
 		return Answer{}, fmt.Errorf("generation %d has ended", g.Number)
 	}
-	// Where one replica completes a majority, counting it twice does no harm.
+	// Double counting is harmless if one replica is enough for a majority.
 	if replicasOfMajority := len(g.Members) / 2; replicasOfMajority > 1 {
 		if err := closeDeadLink(ctx, c, other.Vote.Host); err != nil {
 			return Answer{}, err
@@ -274,8 +275,8 @@ func (k *keeper) admit(ctx context.Context, c *config.Cluster, other Answer, g G
 	return ask(ctx, c, other.Vote.Host, verbJoin, request{Generation: g, Process: other.Process, Floor: own.Vote.Confirmed.Offset})
 }
 
-// closeDeadLink closes the link that this primary still has from an earlier Redis of a host. WAIT counts links, so it would count
-// that host twice. Redis cannot close a link by the name of its replica, so all of them reconnect.
+// closeDeadLink closes a stale link from a previous Redis process on host, which WAIT would count as a second replica. Redis
+// cannot close a link by replica name, so all replicas reconnect.
 func closeDeadLink(ctx context.Context, c *config.Cluster, host string) error {
 	local := node.LocalRedis(c)
 	own, err := local.Info(ctx, node.Replication)
@@ -290,7 +291,7 @@ func closeDeadLink(ctx context.Context, c *config.Cluster, host string) error {
 	return local.Disconnect(ctx, node.ReplicaLinks)
 }
 
-// whilePaused runs a change for which the replicas of a serving primary reconnect. Clients wait, and get no NOREPLICAS.
+// whilePaused pauses writes during a change that reconnects the replicas, so that clients block instead of getting NOREPLICAS.
 func (k *keeper) whilePaused(ctx context.Context, change func() error) error {
 	c, redis := k.cluster, node.LocalRedis(k.cluster)
 	release, err := redis.LockHandover(ctx, config.WithdrawalName)
@@ -309,18 +310,18 @@ func (k *keeper) whilePaused(ctx context.Context, change func() error) error {
 	if err = redis.Suspend(ctx); err == nil {
 		err = change()
 		poll.Until(c.Limits.Offsets, poll.Fast, func() bool {
-			now, _ := redis.Info(ctx, node.Replication) // Without a reply no replica counts as online.
+			now, _ := redis.Info(ctx, node.Replication) // On error, no replica counts as online.
 			return len(now.OnlineUnits(c)) >= min(c.MinReplicas, len(info.OnlineUnits(c)))
 		})
 	}
-	// After a longer pause the Sentinels may be failing over. watch then lifts the guard as after a start.
+	// After a long pause the Sentinels may be failing over, so leave it to the supervisor to unfence the primary.
 	if time.Since(pausedAt) < c.Pause() {
 		err = errlog.Join(err, redis.SetGuard(ctx, guard))
 	}
 	return errlog.Join(err, redis.Resume(ctx))
 }
 
-// report keeps what this primary has found, and tells the charm and the exporter when it waits. nil: this unit is no primary.
+// report stores the primary's quorum status, and informs the charm and the exporter if it is blocked. found is nil on a replica.
 func (k *keeper) report(found *Finding) {
 	before := k.unit.finding.Swap(found)
 	if reflect.DeepEqual(before, found) || !before.needsAttention() && !found.needsAttention() {

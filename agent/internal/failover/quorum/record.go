@@ -10,11 +10,12 @@ import (
 
 // storedRecord is the format of config.QuorumRecord.
 type storedRecord struct {
-	Activation string // config.Cluster.FailoverQuorum
+	Activation string // value of config.Cluster.FailoverQuorum when the record was written
 	Record     Record
 }
 
-// loadRecord returns the record of an activation. That of another one is out of date, because the rule did not apply in between.
+// loadRecord reads the stored record. It deletes a record from an earlier activation of failover-quorum, which is stale because
+// the option was off in between.
 func loadRecord(activation string) (Record, error) {
 	text, err := files.ReadIfExists(config.QuorumRecord)
 	if err != nil || text == "" {

@@ -21,7 +21,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// The agents ask each other on config.QuorumPort, in the protocol of Redis, and with its TLS settings and the charm's password.
+// Agents exchange RESP requests on config.QuorumPort, using Redis's TLS settings and the charm's password.
 
 type verb string
 
@@ -33,7 +33,7 @@ const (
 	verbForce     verb = "FORCE"
 )
 
-// request has the arguments of all verbs.
+// request holds the arguments of all request types.
 type request struct {
 	Activation string
 	Generation Generation
@@ -46,7 +46,7 @@ const (
 	mostWordBytes   = 64 << 10
 	mostConnections = 64
 
-	// A request that stores the record may take this many times Limits.Answer, because the volume may be slow.
+	// Multiplier of Limits.ReplyTimeout for requests that write the record, because the volume may be slow.
 	storePatience = 5
 )
 
@@ -70,13 +70,13 @@ func ask(ctx context.Context, c *config.Cluster, host string, what verb, r reque
 	if err := json.Unmarshal([]byte(text), &answer); err != nil {
 		return Answer{}, fmt.Errorf("%s to the agent of %s: %w", what, config.ShortName(host), err)
 	} else if answer.Vote.Host != host {
-		// Another pod may have got the address of a lost one.
+		// A lost pod's address may have been reassigned to another pod.
 		return Answer{}, fmt.Errorf("%s answers in place of %s", answer.Vote.Host, host)
 	}
 	return answer, nil
 }
 
-// answers are those of several units.
+// answers holds one Response per unit that replied.
 type answers []Answer
 
 func (all answers) votes() (votes Votes) {
@@ -86,12 +86,13 @@ func (all answers) votes() (votes Votes) {
 	return votes
 }
 
-// ready returns the answers of the units whose Redis runs and has loaded its data.
+// ready returns the responses of the units whose Redis is running and has loaded its data.
 func (all answers) ready() answers {
 	return slices.DeleteFunc(slices.Clone(all), func(each Answer) bool { return !each.IsReady })
 }
 
-// gather asks all hosts at once, and returns as soon as the answers are enough. The remaining requests continue.
+// gather queries all hosts concurrently and returns as soon as isEnough is satisfied. The remaining requests continue in the
+// background.
 func gather(known answers, hosts []string, failures *errlog.Log, ask func(host string) (Answer, error), isEnough func(answers) bool) answers {
 	incoming := make(chan *Answer, len(hosts))
 	for _, host := range hosts {
@@ -116,9 +117,9 @@ func gather(known answers, hosts []string, failures *errlog.Log, ask func(host s
 	return known
 }
 
-// listen opens the port, and answers requests until it is closed.
+// listen opens the quorum port and serves requests in the background until the listener is closed.
 func (u *Unit) listen(ctx context.Context, c *config.Cluster) (net.Listener, error) {
-	// The port is open on all addresses of the pod, as that of Redis is, unless the host is itself an address.
+	// Like Redis, listen on all addresses unless the host is an IP address.
 	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(c.Host), Port: config.QuorumPort})
 	if err != nil {
 		return nil, err
@@ -145,7 +146,7 @@ func (u *Unit) listen(ctx context.Context, c *config.Cluster) (net.Listener, err
 	return port, nil
 }
 
-// serve answers the commands of one connection. Anybody in the cluster may connect, so what a client does is no error.
+// serve handles one connection. Any pod may connect, so client misbehaviour is not an error.
 func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn) error {
 	if err := connection.SetDeadline(time.Now().Add(storePatience * c.Limits.Answer)); err != nil {
 		return err
@@ -180,7 +181,8 @@ func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn
 	}
 }
 
-// isCharmsPassword also accepts what the local Redis does, because units change the password at different times.
+// isCharmsPassword checks the charm's password. It also accepts any password that the local Redis accepts, because units rotate
+// it at different times.
 func isCharmsPassword(ctx context.Context, c *config.Cluster, password string) bool {
 	return subtle.ConstantTimeCompare([]byte(password), []byte(c.Password)) == 1 || node.LocalRedis(c).Accepts(ctx, password)
 }

@@ -1,7 +1,7 @@
-// Package quorum implements the option failover-quorum: a primary gets replicas only with evidence that it has every write that a
-// majority of the units may have confirmed. docs/explanation/failover-quorum.md has the rule and the argument for it.
+// Package quorum implements the failover-quorum option: replicas attach to a primary only after a vote proves that it has every
+// write that a majority may have confirmed. See docs/explanation/failover-quorum.md for the protocol and its proof.
 //
-// rules.go and state.go are pure, and model_test.go checks them exhaustively.
+// rules.go and state.go do no I/O, and model_test.go checks them exhaustively.
 package quorum
 
 import (
@@ -10,14 +10,14 @@ import (
 	"slices"
 )
 
-// Generation is the time in which one Redis process is the primary of a fixed set of units.
+// Generation is a period during which one Redis process is the primary of a fixed set of units.
 type Generation struct {
 	Number  int
 	Primary string
-	Members []string // the units that may replicate, and the primary; sorted
+	Members []string // sorted hosts of the primary and its permitted replicas
 }
 
-// Position is a place in the history of all writes.
+// Position orders writes across generations.
 type Position struct {
 	Generation int
 	Offset     int64
@@ -30,15 +30,15 @@ func (p Position) compare(other Position) int {
 	return cmp.Or(cmp.Compare(p.Generation, other.Generation), cmp.Compare(p.Offset, other.Offset))
 }
 
-// Vote is what a unit tells the others about its data.
+// Vote describes which writes a unit has, and which it may have confirmed.
 type Vote struct {
 	Host      string
 	Record    Record
-	Confirmed Position // it has confirmed no write after this position
-	Has       Position // it has every confirmed write up to this position; zero: not known
+	Confirmed Position // the unit has confirmed no write after this position
+	Has       Position // the unit has every confirmed write up to this position; zero if unknown
 }
 
-// Votes are those of the units that have answered.
+// Votes holds one Vote per unit that replied.
 type Votes []Vote
 
 func (all Votes) of(host string) (vote Vote, hasAnswered bool) {
@@ -49,7 +49,7 @@ func (all Votes) of(host string) (vote Vote, hasAnswered bool) {
 	return all[i], true
 }
 
-// silent returns the hosts that have not answered.
+// silent returns the hosts that have not voted.
 func (all Votes) silent(hosts []string) []string {
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
 		_, hasAnswered := all.of(host)
@@ -57,7 +57,7 @@ func (all Votes) silent(hosts []string) []string {
 	})
 }
 
-// latest returns the highest generation number that any unit has promised or joined; 0 if no unit has a record.
+// latest returns the highest generation number that any unit has promised or joined, or 0 if no unit has a record.
 func (all Votes) latest() (number int) {
 	for _, each := range all {
 		number = max(number, each.Record.latest())
@@ -73,16 +73,16 @@ func (all Votes) coveredBy(candidate Vote) Votes {
 	})
 }
 
-// isMajority returns whether these units are a majority of members. Units that Juju has removed never answer again, so if too few
-// are left for a majority, it takes all that are left.
+// isMajority reports whether the voters are a majority of members. Removed units can never vote, so if too few members remain for
+// a majority, all remaining ones are required.
 func (all Votes) isMajority(members, existing []string) bool {
 	left := intersect(members, existing)
 	return len(left)-len(all.silent(left)) >= min(len(members)/2+1, len(left))
 }
 
-// Prove returns whether the votes are evidence that a host has every confirmed write. They are final once the units have promised.
+// Prove reports whether the votes prove that host has every confirmed write. Votes are final only once the units have promised.
 func (all Votes) Prove(host string, existing []string) bool {
-	candidate, _ := all.of(host) // Without its vote, it covers no unit.
+	candidate, _ := all.of(host) // A missing vote fails the check below.
 	covered := all.coveredBy(candidate)
 	if _, isCovered := covered.of(host); !isCovered {
 		return false
@@ -99,7 +99,7 @@ func (all Votes) Prove(host string, existing []string) bool {
 	return covered.isMajority(joined.Members, existing)
 }
 
-// Successor returns the unit with the most data among those for which the votes are evidence.
+// Successor returns the most up-to-date unit that provably has every confirmed write.
 func (all Votes) Successor(existing []string) (host string, exists bool) {
 	proven := slices.DeleteFunc(slices.Clone(all), func(each Vote) bool { return !all.Prove(each.Host, existing) })
 	if len(proven) == 0 {
@@ -108,24 +108,24 @@ func (all Votes) Successor(existing []string) (host string, exists bool) {
 	return slices.MaxFunc(proven, func(a, b Vote) int { return a.Has.compare(b.Has) }).Host, true
 }
 
-// AdmitBlank returns whether a unit without a record may join a generation. It may have lost its volume, and with it the promise to
-// a later one. So enough members must answer that one of them would know of that.
+// AdmitBlank reports whether a unit without a record may join g. It may have lost a promise to a later generation along with its
+// volume, so enough members must vote to reveal any such generation.
 func (all Votes) AdmitBlank(g Generation, existing []string) bool {
 	recorded := slices.DeleteFunc(slices.Clone(all), func(each Vote) bool { return each.Record.isBlank() })
 	isEnough := 2*len(recorded.silent(g.Members)) <= len(g.Members) || len(all.silent(intersect(g.Members, existing))) == 0
 	return isEnough && all.latest() == g.Number
 }
 
-// AllowFirstGeneration returns whether the rule has never applied to these units.
+// AllowFirstGeneration reports whether all units have voted and none has a record.
 func (all Votes) AllowFirstGeneration(existing []string) bool {
 	return all.latest() == 0 && len(all.silent(existing)) == 0
 }
 
-// NextMembers returns the members that the primary of a generation should have: without the units that Juju has removed, and with
-// the new ones that have joined it.
+// NextMembers returns the members for the generation after g: removed units are dropped, and new units that have joined g are
+// added.
 func (all Votes) NextMembers(g Generation, existing []string) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(existing)), func(host string) bool {
-		vote, _ := all.of(host) // A unit that does not answer has joined nothing.
+		vote, _ := all.of(host) // A missing vote counts as not joined.
 		return !slices.Contains(g.Members, host) && vote.Record.Joined.Number != g.Number
 	})
 }

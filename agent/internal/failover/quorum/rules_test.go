@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The model has no units that Juju removes.
+// The exhaustive model does not cover unit removal.
 func TestARemovedUnitLowersTheMajorityOnlyIfTooFewAreLeft(t *testing.T) {
 	for _, each := range []struct {
 		members, existing, answering string

@@ -8,13 +8,13 @@ import (
 	"pod-agent/internal/failover/topology"
 )
 
-// Record is what a unit keeps on its volume.
+// Record is a unit's persistent quorum state.
 type Record struct {
-	Joined   Generation   // the latest whose primary it was, or was allowed to replicate from; zero: none
-	Promised []Generation // since then; the latest for each set of members
+	Joined   Generation   // latest generation joined, as primary or replica; zero if none
+	Promised []Generation // promises since Joined, the latest for each member set
 }
 
-// isBlank returns whether the unit is new or has lost its volume.
+// isBlank reports whether the unit is new or has lost its volume.
 func (r Record) isBlank() bool { return r.Joined.Number == 0 }
 
 func (r Record) latest() int {
@@ -24,7 +24,7 @@ func (r Record) latest() int {
 	return r.Promised[len(r.Promised)-1].Number
 }
 
-// Promise returns the record of a unit that confirms no more writes of the generations before g.
+// Promise returns the record after promising to confirm no more writes of generations before g.
 func (r Record) Promise(g Generation) (Record, error) {
 	if r.isBlank() {
 		return r, errors.New("it has no record of the writes that it has confirmed")
@@ -35,7 +35,7 @@ func (r Record) Promise(g Generation) (Record, error) {
 	return Record{Joined: r.Joined, Promised: append(others, g)}, nil
 }
 
-// Join returns the record of a unit that may confirm writes of g, whose primary has the evidence.
+// Join returns the record after joining g, whose primary has won its election. The unit may then confirm writes of g.
 func (r Record) Join(g Generation) (Record, error) {
 	if g.Number < r.latest() {
 		return r, r.errLater()
@@ -45,19 +45,19 @@ func (r Record) Join(g Generation) (Record, error) {
 
 func (r Record) errLater() error { return fmt.Errorf("it has promised generation %d", r.latest()) }
 
-// Progress is how far the running Redis is in the generation that its unit has joined. An append-only file has no offset, so
-// nothing is known after a restart: that is the zero value.
+// Progress is the running Redis's replication position in the joined generation. An AOF stores no offset, so a restart resets it
+// to the zero value.
 type Progress struct {
-	HasJoined  bool  // this process has
-	Floor      int64 // the primary's offset at that time: an earlier process of this unit has confirmed nothing after it
-	IsAttached bool  // any link to a primary is one of this generation
+	HasJoined  bool  // the current Redis process has joined the generation
+	Floor      int64 // primary's offset at the join; earlier processes of this unit confirmed nothing after it
+	IsAttached bool  // any replication link belongs to this generation
 
 	Offset  int64
-	History string // the replication ID for which Offset is exact; empty: Offset is an upper bound
-	HasLeft bool   // Redis has a stream of its own since Offset, in which it has confirmed nothing
+	History string // the replication ID for which Offset is exact; empty if Offset is an upper bound
+	HasLeft bool   // Redis diverged from the generation's stream at Offset, and has confirmed nothing since
 }
 
-// Observe learns from the replication section of the local Redis.
+// Observe updates the progress from the local Redis's INFO replication.
 func (p *Progress) Observe(info topology.Info) {
 	s := info.Stream
 	switch {
@@ -78,12 +78,12 @@ func (p *Progress) Observe(info topology.Info) {
 	}
 }
 
-// Leave notes that a primary has closed the links of its replicas. Its offset still grows, with the messages of Sentinel.
+// Leave freezes the offset of a primary that has disconnected its replicas. Sentinel's messages would keep advancing it.
 func (p *Progress) Leave(info topology.Info) {
 	p.Offset, p.History, p.HasLeft = info.Stream.Offset, info.Stream.History, true
 }
 
-// voteOf returns the vote of a unit. isLoaded is whether Redis has the data of the volume in memory.
+// voteOf builds a unit's vote. isLoaded is true if Redis has loaded the data from its volume.
 func voteOf(host string, r Record, p Progress, isLoaded bool) Vote {
 	number := r.Joined.Number
 	vote := Vote{Host: host, Record: r, Confirmed: Position{number, endOfGeneration}}
@@ -92,7 +92,7 @@ func voteOf(host string, r Record, p Progress, isLoaded bool) Vote {
 	}
 	switch {
 	case r.Joined.Primary == host && isLoaded:
-		// A primary appends each write to its file before it replies or replicates. If that fails, it loses its stored record.
+		// A primary appends each write to its AOF before it replies or replicates. If that fails, its stored record is deleted.
 		vote.Has = Position{number, endOfGeneration}
 	case p.HasJoined && p.History != "" && p.Offset >= p.Floor:
 		vote.Has = Position{number, p.Offset}

@@ -20,14 +20,14 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Unit is the part of this unit in the rule: its record, and what it lets the local Redis do. The zero value is ready.
+// Unit holds this unit's quorum state and controls replication on the local Redis. The zero value is ready to use.
 //
-// A unit is blank while it has no record: it is new, or has lost its volume. A primary is open while replicas can log in to it,
-// that is, while it has the ACL user of its own generation, and closed otherwise.
+// A unit is blank if it has no record, because it is new or has lost its volume. A primary is open while it has the ACL user of
+// its own generation, so that replicas can attach, and closed otherwise.
 type Unit struct {
 	lock       sync.Mutex
 	host       string
-	activation string // empty: the rule does not apply
+	activation string // empty while failover-quorum is off
 	record     Record
 	isUnstored bool // the record is only in memory, see mayLackWrites
 	redis      process
@@ -37,26 +37,26 @@ type Unit struct {
 	failures errlog.Log
 }
 
-// process is what is known of the running Redis.
+// process is the known state of the running Redis process.
 type process struct {
-	id       string // empty: none runs
+	id       string // empty if Redis is not running
 	client   *redis.Client
 	progress Progress
-	info     topology.Info // its last reply
+	info     topology.Info // latest INFO reply
 
-	isLoaded bool // it has not skipped the data on the volume
-	isLogged bool // its append-only file has all its data
-	isOpen   bool // it has the user of its own generation
-	isChosen bool // Sentinel or the guarded start has just made it the primary
+	isLoaded bool // false if Redis skipped loading its data and has not synced yet
+	isLogged bool // the AOF contains the whole dataset
+	isOpen   bool // Redis has its generation's ACL user, so replicas can attach
+	isChosen bool // Redis was just promoted, or started as the primary
 
-	hasFailedFsync bool // since then it may acknowledge writes before they are in its append-only file
+	hasFailedFsync bool // after a failed fsync, Redis may acknowledge writes that are not in the AOF
 }
 
-// Answer is the reply to every request of another agent.
+// Answer is an agent's reply to any quorum request.
 type Answer struct {
 	Vote       Vote
 	Process    string
-	IsReady    bool // Redis has answered, and does not load
+	IsReady    bool // Redis is reachable and not loading
 	IsAttached bool
 	IsOpen     bool
 	Finding    *Finding
@@ -67,8 +67,8 @@ var (
 	errRestarted = errors.New("its Redis has restarted")
 )
 
-// Prepare is called before Redis starts, and returns lines for its configuration. Without an append-only file, the unit no longer
-// has the writes that its record speaks of.
+// Prepare must be called before Redis starts, and returns extra redis.conf lines. Without an AOF it deletes the record, because
+// the writes that it refers to are gone.
 func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -89,7 +89,7 @@ func (u *Unit) Prepare(hasAOF, skipsLoad bool) (settings []string, err error) {
 	return []string{loginSetting + " " + config.FencedUser}, nil
 }
 
-// NoteExit is called when Redis has exited.
+// NoteExit resets the process state after Redis has exited.
 func (u *Unit) NoteExit() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -100,7 +100,8 @@ func (u *Unit) NoteExit() {
 	u.reset(process{})
 }
 
-// NoteFailedFsync is called before Redis is told to fsync by itself, and so to acknowledge writes that are not in its file.
+// NoteFailedFsync must be called before switching to appendfsync everysec, with which Redis may acknowledge writes that are not
+// in the AOF.
 func (u *Unit) NoteFailedFsync() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -108,17 +109,17 @@ func (u *Unit) NoteFailedFsync() {
 	u.followVolume()
 }
 
-// Forget makes this unit count as one that has lost its volume. Redis must not run.
+// Forget deletes the record, as if the volume were lost. Redis must not be running.
 func (u *Unit) Forget() error {
 	u.lock.Lock()
 	defer u.lock.Unlock()
 	return u.forget()
 }
 
-// IsClosed returns whether the local Redis, if it is a primary, cannot get replicas yet.
+// IsClosed reports whether the quorum still prevents replicas from attaching to the local Redis.
 func (u *Unit) IsClosed() bool { return u.isClosed.Load() || u.IsWaiting() }
 
-// IsWaiting returns whether the local Redis is a primary that has looked for the evidence, and lacks it.
+// IsWaiting reports whether the local Redis is a primary that could not prove that it has every confirmed write.
 func (u *Unit) IsWaiting() bool {
 	found := u.finding.Load()
 	return found != nil && found.IsWaiting
@@ -148,9 +149,8 @@ func (u *Unit) activate(c *config.Cluster) error {
 	return err
 }
 
-// mayLackWrites returns whether a record names this unit as the primary while its append-only file is not reliable, as on a full
-// volume: Redis has replicated the missing writes all the same. Such a record is not stored, so after a restart the unit counts as
-// one that has lost its volume.
+// mayLackWrites reports whether this unit is the record's primary while its AOF may lack replicated writes, as on a full volume.
+// Such a record is kept only in memory, so that a restart counts as a lost volume.
 func (u *Unit) mayLackWrites(record Record) bool {
 	isUnreliable := u.redis.info.LastAOFWrite == topology.WriteFailed || u.redis.hasFailedFsync
 	return isUnreliable && !record.isBlank() && record.Joined.Primary == u.host
@@ -177,7 +177,7 @@ func (u *Unit) store(record Record, err error) error {
 	return nil
 }
 
-// followVolume removes or restores the stored record when the append-only file has failed or recovered.
+// followVolume removes or restores the stored record when the AOF has failed or recovered.
 func (u *Unit) followVolume() {
 	var err error
 	// The removal is repeated, because an attempt to restore the record may have failed after its rename.
@@ -187,7 +187,7 @@ func (u *Unit) followVolume() {
 	u.failures.Note(err, "quorum: the record cannot be kept in line with the append-only file")
 }
 
-// followOption applies a change of the option, and returns the present settings.
+// followOption reloads the configuration, applies any change of failover-quorum, and returns the configuration.
 func (u *Unit) followOption(ctx context.Context) (*config.Cluster, error) {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -203,7 +203,7 @@ func (u *Unit) followOption(ctx context.Context) (*config.Cluster, error) {
 	return c, u.activate(c)
 }
 
-// release lets Redis replicate as without the option. The links that exist stay up.
+// release restores normal replication after failover-quorum is turned off. Existing links stay up.
 func (u *Unit) release(ctx context.Context, c *config.Cluster) error {
 	if err := u.forget(); err != nil {
 		return err
@@ -222,7 +222,7 @@ func (u *Unit) release(ctx context.Context, c *config.Cluster) error {
 	return nil
 }
 
-// look asks the local Redis how far it is. A primary that has been demoted loses its replicas.
+// look updates the process state from INFO. If the primary was demoted, it disconnects its replicas.
 func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
 	p := &u.redis
 	if p.id == "" {
@@ -237,7 +237,7 @@ func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
 		text, err = p.client.Info(ctx, sections...).Result()
 	}
 	if node.IsRefused(err) {
-		// This client would not reconnect for a second, see Connect.
+		// Replace the client, which caches dial errors for a second; see node.Connect.
 		files.Release(p.client)
 		p.client = nil
 	}
@@ -259,7 +259,7 @@ func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
 	return err
 }
 
-// close takes the replicas from an open primary, so that it collects no more confirmations.
+// close disconnects and locks out a primary's replicas, so that no more writes can be confirmed.
 func (u *Unit) close(ctx context.Context, c *config.Cluster) error {
 	if !u.redis.isOpen {
 		return nil
@@ -273,7 +273,7 @@ func (u *Unit) close(ctx context.Context, c *config.Cluster) error {
 	return err
 }
 
-// fence makes Redis confirm nothing, and get no data, until the unit joins a generation.
+// fence stops replication to and from the local Redis until the unit joins a generation.
 func (u *Unit) fence(ctx context.Context, c *config.Cluster, primary string) error {
 	if err := u.close(ctx, c); err != nil {
 		return err
@@ -286,10 +286,10 @@ func (u *Unit) fence(ctx context.Context, c *config.Cluster, primary string) err
 	return err
 }
 
-// change is a request. isReady is whether the local Redis has just answered, and does not load.
+// change is a state change that runs under the unit's lock. isReady is true if Redis is reachable and not loading.
 type change func(isReady bool) error
 
-// apply runs a request under the lock, and returns the state after it.
+// apply runs a change under the lock and returns the resulting state.
 func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Answer, error) {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -297,7 +297,7 @@ func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Answer,
 		return Answer{}, errors.New("the option does not apply on this unit yet")
 	}
 	p, err := &u.redis, u.look(ctx, c)
-	// A Redis that has joined nothing since its start is fenced, and its vote needs no reply.
+	// A Redis that has not joined since it started is fenced, so the unit can vote even if Redis is unreachable.
 	if err != nil && p.progress.HasJoined {
 		return Answer{}, err
 	}
@@ -315,7 +315,7 @@ func (u *Unit) vote(ctx context.Context, c *config.Cluster) (Answer, error) {
 	return u.apply(ctx, c, nil)
 }
 
-// inspect returns the vote of this unit, and what is known of its Redis at the same moment.
+// inspect returns this unit's vote and a consistent snapshot of its Redis state.
 func (u *Unit) inspect(ctx context.Context, c *config.Cluster) (own Answer, local process, err error) {
 	own, err = u.apply(ctx, c, func(bool) error {
 		local = u.redis
@@ -324,7 +324,7 @@ func (u *Unit) inspect(ctx context.Context, c *config.Cluster) (own Answer, loca
 	return own, local, err
 }
 
-// dropClaim notes that a promotion has found no evidence. The next claim needs the Sentinels to name this unit.
+// dropClaim records a failed election. The next attempt requires the Sentinels to advertise this unit as the primary.
 func (u *Unit) dropClaim() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
@@ -345,7 +345,8 @@ func (u *Unit) promise(ctx context.Context, c *config.Cluster, g Generation) (An
 	})
 }
 
-// join lets a member replicate from the primary of g. floor is an offset that the primary had after processID had started.
+// join joins g and, if this unit is a member, replicates from its primary. floor is the primary's offset at some time after
+// processID started.
 func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, processID string, floor int64) (Answer, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		p := &u.redis
@@ -375,7 +376,7 @@ func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, proces
 	})
 }
 
-// open begins a generation with the local Redis as its primary, unless that has changed since it gave its vote.
+// open starts generation g with the local Redis as primary. It fails if Redis has restarted or been demoted since it voted.
 func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted Answer) (Answer, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		p := &u.redis
@@ -393,14 +394,14 @@ func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted 
 		if err := u.store(u.record.Join(g)); err != nil {
 			return err
 		}
-		// Even without a reply the user may exist.
+		// Set isOpen first: the user may be created even if the request fails.
 		p.progress, p.isOpen = Progress{HasJoined: true, Offset: p.info.Stream.Offset}, true
 		u.publish()
 		return grantUser(ctx, node.LocalRedis(c), userOf(u.activation, g))
 	})
 }
 
-// refreshUser gives the user of an open generation the present passwords.
+// refreshUser copies the current replication passwords to the generation's user.
 func (u *Unit) refreshUser(ctx context.Context, c *config.Cluster) (Answer, error) {
 	return u.apply(ctx, c, func(bool) error {
 		if !u.redis.isOpen {
@@ -410,7 +411,7 @@ func (u *Unit) refreshUser(ctx context.Context, c *config.Cluster) (Answer, erro
 	})
 }
 
-// replicateUnchecked lets a unit without a record log in as without the option: the first generation has not begun.
+// replicateUnchecked lets a unit without a record use the default replication user, before the first generation starts.
 func (u *Unit) replicateUnchecked(ctx context.Context, c *config.Cluster) error {
 	_, err := u.apply(ctx, c, func(isReady bool) error {
 		if !isReady || !u.record.isBlank() {
@@ -422,8 +423,8 @@ func (u *Unit) replicateUnchecked(ctx context.Context, c *config.Cluster) error 
 	return err
 }
 
-// volunteer makes this replica one that Sentinel will promote. Sentinel skips a replica whose link has been down for ten times
-// down-after, and Redis forgets that time when it takes the role master.
+// volunteer makes this replica promotable. Sentinel skips a replica whose link has been down for ten times down-after, so it
+// briefly becomes a master to reset that timer.
 func (u *Unit) volunteer(ctx context.Context, c *config.Cluster, primary string) (Answer, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		if !isReady {

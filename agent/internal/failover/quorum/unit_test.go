@@ -22,7 +22,7 @@ func TestAPromiseAfterAnExitDoesNotBringBackARemovedRecord(t *testing.T) {
 }
 
 func TestALookConnectsAsSoonAsRedisListens(t *testing.T) {
-	// A port that is free, at an address that nothing else uses.
+	// Find a free port on an otherwise unused loopback address.
 	const host = "127.255.0.1"
 	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(host)})
 	if err != nil {

@@ -15,11 +15,11 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Finding is what a primary has learnt from the other units.
+// Finding is the result of the primary's latest poll of the other units.
 type Finding struct {
-	IsWaiting  bool     `json:"isWaiting"`            // it lacks the evidence, and refuses writes
-	Silent     []string `json:"silent,omitempty"`     // units that give no final answer yet
-	Successor  string   `json:"successor,omitempty"`  // the unit that has the evidence instead
+	IsWaiting  bool     `json:"isWaiting"`            // the primary may lack confirmed writes, and is fenced
+	Silent     []string `json:"silent,omitempty"`     // units without a final vote
+	Successor  string   `json:"successor,omitempty"`  // unit that provably has every confirmed write
 	Unadmitted []string `json:"unadmitted,omitempty"` // units without a record, which cannot replicate yet
 }
 
@@ -32,7 +32,7 @@ func shortNames(hosts []string) (names []string) {
 	return names
 }
 
-// wait is for a primary without the evidence. If another unit has that, Sentinel is asked to promote it.
+// wait handles a primary that may lack confirmed writes. If another unit provably has them, it fails over to that unit.
 func (k *keeper) wait(ctx context.Context, all answers) error {
 	successor, exists := all.votes().Successor(k.existing())
 	k.report(&Finding{IsWaiting: true, Silent: all.ready().votes().silent(k.existing()), Successor: successor})
@@ -74,7 +74,7 @@ func (k *keeper) restoreBacklogTTL(ctx context.Context) error {
 	return err
 }
 
-// yield has Sentinel promote the successor. The handover lock keeps the agents of the replicas from changing their priorities.
+// yield makes Sentinel promote successor. The handover lock stops the replicas' agents from changing their priorities.
 func yield(ctx context.Context, c *config.Cluster, successor string, sentinels []topology.Sentinel) error {
 	own := node.LocalRedis(c)
 	release, err := own.LockHandover(ctx, config.WithdrawalName)
@@ -86,11 +86,11 @@ func yield(ctx context.Context, c *config.Cluster, successor string, sentinels [
 		return err
 	}
 	poll.Each(config.Without(c.PeersAndLeaving(), c.Host, successor), func(host string) {
-		// One that does not reply is not promoted either. If it is after all, it yields in turn.
+		// An unreachable replica is unlikely to be promoted. If it is, it hands over in turn.
 		_ = node.RedisAt(c, host).SetPriority(ctx, config.NotEligible)
 	})
 	executor := node.SentinelAt(c, topology.WithLatestEpoch(sentinels).Host)
-	// Sentinel must have read the INFO of the successor since it has volunteered.
+	// Wait until Sentinel has refreshed the successor's INFO.
 	err = poll.Retry(config.SentinelWait, poll.Short, func() error {
 		state, err := executor.State(ctx)
 		if err != nil {
@@ -110,14 +110,14 @@ func yield(ctx context.Context, c *config.Cluster, successor string, sentinels [
 	return nil
 }
 
-// Report is the state of the rule, for the charm.
+// Report is the quorum status for the charm.
 type Report struct {
 	Finding
-	HasRecord bool     `json:"hasRecord"`         // false: the first generation has not begun, or the volume is new
-	Members   []string `json:"members,omitempty"` // empty: the primary is in no generation of its own
+	HasRecord bool     `json:"hasRecord"`         // false before the first generation, or on a new volume
+	Members   []string `json:"members,omitempty"` // empty unless the primary has started its generation
 }
 
-// Show returns what the agent of the primary reports.
+// Show fetches the quorum status from the primary's agent.
 func Show(ctx context.Context, c *config.Cluster, primary string) (report Report, err error) {
 	answer, err := ask(ctx, c, primary, verbVote, request{})
 	report.HasRecord = !answer.Vote.Record.isBlank()
@@ -130,7 +130,7 @@ func Show(ctx context.Context, c *config.Cluster, primary string) (report Report
 	return report, err
 }
 
-// Serves returns whether a primary gives its data to replicas, or soon will. No reply counts as no.
+// Serves reports whether a primary accepts replicas, or soon will. It returns false if the request fails.
 func Serves(ctx context.Context, c *config.Cluster, primary string) bool {
 	if c.FailoverQuorum == "" || usesReplicationUser(ctx, node.RedisAt(c, primary)) {
 		return true
@@ -139,7 +139,7 @@ func Serves(ctx context.Context, c *config.Cluster, primary string) bool {
 	return err == nil && answer.IsOpen
 }
 
-// A forced generation is this far ahead, so that it is also later than any that only the silent units know.
+// A forced generation skips this many numbers, to supersede any generation known only to unreachable units.
 const forcedLead = 1 << 20
 
 // The failover to the waiting primary has to time out before Sentinel starts the next.
@@ -147,12 +147,12 @@ const forceLimit = 60 * time.Second
 
 // Forced is the result of Force.
 type Forced struct {
-	Units      []string `json:"units,omitempty"` // those that may have confirmed writes which the chosen unit lacks
+	Units      []string `json:"units,omitempty"` // units that may have confirmed writes which the chosen unit lacks
 	IsPromoted bool     `json:"isPromoted"`      // the chosen unit was seen as the primary of a new generation
 }
 
-// Force says what the promotion of a host in place of a waiting primary may lose. If isConfirmed, it also causes that promotion,
-// and waits for it.
+// Force reports which units' writes may be lost if host replaces a primary that is waiting for the quorum. If isConfirmed, it
+// also promotes host and waits for the result.
 func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfirmed bool) (Forced, error) {
 	existing := c.PeersAndLeaving()
 	all := gather(nil, existing, &errlog.Log{}, func(each string) (Answer, error) { return ask(ctx, c, each, verbVote, request{}) }, nil)
@@ -176,7 +176,7 @@ func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfi
 	}
 	errlog.Warn(err, "quorum: the chosen unit has not replied, and may be promoted all the same")
 	forced.IsPromoted = poll.Until(forceLimit, poll.Short, func() bool {
-		answer, _ := ask(ctx, c, host, verbVote, request{}) // Without a reply it is not promoted.
+		answer, _ := ask(ctx, c, host, verbVote, request{}) // On error, keep polling.
 		return answer.IsOpen
 	})
 	return forced, nil

@@ -56,11 +56,11 @@ func checkIsOther(ctx context.Context, c *config.Cluster, source topology.Info) 
 	return nil
 }
 
-// refusedCopy says why the local Redis must not get a full sync. Another attempt would probably end the same way.
+// refusedCopy is the reason for rejecting a full sync. A retry would probably fail too.
 type refusedCopy struct{ error }
 
-// checkReplication returns an error unless a Redis lets this application replicate, in a format that it reads. Only a copy shows
-// the format, and costs the source a fork. So a release that is not newer than this one is taken at its word.
+// checkReplication verifies that the source allows replication and sends a readable RDB format. Checking the format takes a full
+// sync, which forks the source, so it is skipped if the source's release is not newer than the local one.
 func checkReplication(ctx context.Context, c *config.Cluster, source remote, sender string) error {
 	upstream, end, err := greet(ctx, c, sender)
 	if err != nil {
@@ -78,10 +78,10 @@ func covers(c *config.Cluster, source topology.Info) bool {
 	return err == nil && topology.ReleaseOf(own).Covers(topology.ReleaseOf(source.Server))
 }
 
-// checkCopy is a replication.CopyCheck for the format.
+// checkCopy returns an error if a full sync failed or its RDB format is unreadable.
 func checkCopy(c *config.Cluster, source topology.Info, head []byte, err error) error {
 	if errors.Is(err, io.EOF) && !covers(c, source) {
-		// Valkey writes the format of an older replica, and gives up at a value that this format lacks.
+		// Valkey sends an older replica its RDB format, and aborts on a value that the format cannot encode.
 		return fmt.Errorf("it aborted the full sync, perhaps because its data needs a newer RDB format: %s", useImageOf(source))
 	} else if err != nil {
 		return err
@@ -105,7 +105,7 @@ func checkStreamDatabase(sender topology.Info, head []byte, databases int) error
 	return nil
 }
 
-// warningAbout returns what may go wrong later with a source that can be replicated; empty: nothing is known.
+// warningAbout returns non-fatal compatibility warnings about a source, or "".
 func warningAbout(source remote, own topology.Info) string {
 	var warnings []string
 	if theirs := topology.ReleaseOf(source.info.Server); !topology.ReleaseOf(own.Server).Covers(theirs) {
@@ -118,7 +118,7 @@ func warningAbout(source remote, own topology.Info) string {
 	return strings.Join(warnings, "; ")
 }
 
-// greet opens a connection as a replica. end closes it, and so does the end of ctx.
+// greet connects to the source as a replica. Calling end or cancelling ctx closes the connection.
 func greet(ctx context.Context, c *config.Cluster, address string) (upstream *replication.Upstream, end func(), err error) {
 	connection, err := dial(ctx, c.Source, address)
 	if err != nil {
@@ -139,7 +139,7 @@ func greet(ctx context.Context, c *config.Cluster, address string) (upstream *re
 
 var isBusy = regexp.MustCompile(`\b(NOMASTERLINK|LOADING|BUSY)\b`)
 
-// explainSync says what a refusal of REPLCONF or PSYNC means for the operator.
+// explainSync turns an error reply to REPLCONF or PSYNC into an actionable error.
 func explainSync(err error) error {
 	if replication.IsRefusal(err) && isBusy.MatchString(err.Error()) {
 		return passingError{err}

@@ -17,7 +17,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// answerLimit is for each request to the source, which may be far away.
+// answerLimit is the timeout of each request to the source, which may have high latency.
 const answerLimit = 3 * time.Second
 
 // connect returns a client that never reconnects. Behind a load balancer, a second connection may reach another server.
@@ -46,7 +46,7 @@ func connect(source *config.Source, address, user, password string) *redis.Clien
 	})
 }
 
-// handshakeError is a failure of TLS. It does not wrap its cause, because go-redis would pass on only that.
+// handshakeError is a TLS handshake failure. It has no Unwrap method, because go-redis would return only the cause.
 type handshakeError struct{ cause error }
 
 func (e handshakeError) Error() string {
@@ -71,7 +71,8 @@ func dial(ctx context.Context, source *config.Source, address string) (net.Conn,
 	return nil, handshakeError{err}
 }
 
-// tlsSettings trusts the CAs of the secret, or else those of the container, which include the public ones.
+// tlsSettings returns the TLS configuration for the source. It trusts the CAs in the secret, or else the container's trust store,
+// which includes the public CAs.
 func tlsSettings(source *config.Source, address string) (*tls.Config, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

@@ -16,23 +16,23 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Hold says how the writes of a source were stopped.
+// Hold is the way in which writes to a source were stopped.
 type Hold string
 
 const (
 	NotHeld Hold = "none"
-	Yielded Hold = "yielded" // a source of this charm has begun a term in which it is read-only
-	Guarded Hold = "guarded" // by min-replicas-to-write
-	Paused  Hold = "paused"  // by CLIENT PAUSE
+	Yielded Hold = "yielded" // the source runs this charm and has made itself read-only
+	Guarded Hold = "guarded" // fenced with min-replicas-to-write
+	Paused  Hold = "paused"  // fenced with CLIENT PAUSE
 
-	// These two do not keep every client from writing. None was seen to write.
-	PartlyGuarded Hold = "partly-guarded" // by a min-replicas-to-write that does not apply to scripts
-	Quiet         Hold = "quiet"          // not at all
+	// With the following methods, writes remain possible but none was observed.
+	PartlyGuarded Hold = "partly-guarded" // min-replicas-to-write is set, but does not apply to scripts
+	Quiet         Hold = "quiet"          // the source is idle but not fenced
 )
 
 const (
 	yieldLimit = 10 * time.Second
-	// A pause ends soon unless the promotion takes place: that may be cut off, or its user may not run CLIENT UNPAUSE.
+	// The first pause is short, because the promotion may be interrupted or the ACL may forbid CLIENT UNPAUSE.
 	firstPauseTime, pauseTime = 30 * time.Second, 24 * time.Hour
 	// The default of min-replicas-max-lag, in seconds. With 0, min-replicas-to-write has no effect.
 	defaultMaxLag = 10
@@ -41,27 +41,27 @@ const (
 // fence stops the writes of one server.
 type fence struct {
 	hold Hold
-	// verify returns an error unless the server is seen to have taken no write since it was fenced.
+	// verify checks that the server has accepted no write since it was fenced.
 	verify func() error
-	// lift lets the server accept writes again, or says that it may not.
+	// lift removes the fence. An error means that the server may still be fenced.
 	lift func() error
-	// prolong makes a fence last that would end by itself; nil for any other.
+	// prolong extends a fence that expires. It is nil for permanent fences.
 	prolong func() error
 }
 
-// noFence returns a fence that needs no verification and no lifting yet.
+// noFence returns a fence whose verify and lift are no-ops.
 func noFence(hold Hold) fence { return fence{hold: hold, verify: nothingToDo, lift: nothingToDo} }
 
 func nothingToDo() error { return nil }
 
-// raiseFence stops the writes of the source's primary, in the best way that works for this server and that its user may use. After
-// an error, the fence is still to be lifted.
+// raiseFence fences the source's primary with the best method that its version and ACL allow. The returned fence must be lifted
+// even on error.
 func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, error) {
 	if source.source.IsThisCharm() {
 		return yield(ctx, source)
 	}
 	if source.info.RunsThisCharm {
-		// Its agent would lift any other fence within a second.
+		// The source's agent would lift any other fence within a second.
 		return awaitQuiet(ctx, c, source, noFence(Quiet), useFollowerCredentials)
 	}
 	remedy := "give its user +config|get +config|set"
@@ -91,10 +91,11 @@ func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, e
 
 const useFollowerCredentials = "put the results of its action get-follower-credentials into the secret, since it runs this charm"
 
-// yield subscribes to a channel of a source of this charm, whose agent answers there once no failover can make it writable again.
+// yield makes a source that runs this charm fence itself, by subscribing to config.FenceChannel. The source's agent publishes a
+// reply once no failover can make it writable again.
 func yield(ctx context.Context, source remote) (fence, error) {
 	raised := noFence(Yielded)
-	// It cannot know that this application has not been promoted, so only its operator lifts the fence.
+	// The source cannot know that the promotion failed, so only its operator can lift the fence.
 	raised.lift = func() error { return errors.New("the source may be read-only now; see its status") }
 	client := connect(source.source, source.address, source.source.User, source.source.Password)
 	defer files.Release(client)
@@ -109,7 +110,7 @@ func yield(ctx context.Context, source remote) (fence, error) {
 	return raised, nil
 }
 
-// guard sets min-replicas-to-write out of reach. An error reply means that nothing has changed.
+// guard sets an unreachable min-replicas-to-write on the source. After an error reply, the source is unchanged.
 func guard(ctx context.Context, source remote) (fence, error) {
 	raised := noFence(Guarded)
 	before, err := source.guardSettings(ctx)
@@ -117,7 +118,7 @@ func guard(ctx context.Context, source remote) (fence, error) {
 		return raised, err
 	}
 	raisedValue := strconv.Itoa(config.StartGuard)
-	// One setting in each command, as Redis 6 needs it.
+	// Redis 6 accepts only one setting per CONFIG SET.
 	reset := []node.Command{node.ConfigSet(config.GuardSetting, before[config.GuardSetting])}
 	isOff := before[config.MaxLagSetting] == "0"
 	if isOff {
@@ -141,7 +142,7 @@ func (r remote) guardSettings(ctx context.Context) (map[string]string, error) {
 	return topology.ParsePairs(reply), err
 }
 
-// checkGuard returns an error unless a server has the settings that guard gives it.
+// checkGuard returns an error unless the server is still fenced by min-replicas-to-write.
 func (r remote) checkGuard(ctx context.Context) error {
 	now, err := r.guardSettings(ctx)
 	if err == nil && (now[config.GuardSetting] != strconv.Itoa(config.StartGuard) || now[config.MaxLagSetting] == "0") {
@@ -150,7 +151,7 @@ func (r remote) checkGuard(ctx context.Context) error {
 	return err
 }
 
-// pause blocks every command that could write. An error reply means that nothing has changed.
+// pause runs CLIENT PAUSE WRITE on the source. After an error reply, the source is unchanged.
 func pause(ctx context.Context, c *config.Cluster, source remote) (raised fence, err error) {
 	pauseFor := func(length time.Duration) error {
 		return source.client.Do(ctx, "CLIENT", "PAUSE", length.Milliseconds(), "WRITE").Err()
@@ -160,7 +161,7 @@ func pause(ctx context.Context, c *config.Cluster, source remote) (raised fence,
 	if err := pauseFor(firstPauseTime); err != nil {
 		return raised, err
 	}
-	// Redis does not tell whether it is paused.
+	// Redis does not report whether it is paused, so watch for writes instead.
 	raised.verify, err = noWritesFromNow(ctx, c, source, "find out what cancels its CLIENT PAUSE")
 	raised.prolong = func() error {
 		if err := cmp.Or(pauseFor(pauseTime), raised.verify()); err != nil {
@@ -171,7 +172,7 @@ func pause(ctx context.Context, c *config.Cluster, source remote) (raised fence,
 	return raised, afterChange(err)
 }
 
-// afterChange keeps an error reply from passing for a refusal that has left the source as it was.
+// afterChange converts an error reply to a plain error, because callers take an error reply to mean that the source is unchanged.
 func afterChange(err error) error {
 	if node.IsReply(err) {
 		return errors.New(err.Error())
@@ -179,7 +180,8 @@ func afterChange(err error) error {
 	return err
 }
 
-// mayHaveSentinels is false only if the source shows that no Sentinel is connected. Each subscribes to one channel.
+// mayHaveSentinels reports whether Sentinels may be monitoring the source. It is false only if the hello channel is known to have
+// no subscribers.
 func mayHaveSentinels(ctx context.Context, source remote) bool {
 	if len(source.source.Sentinels) > 0 {
 		return true
@@ -190,7 +192,8 @@ func mayHaveSentinels(ctx context.Context, source remote) bool {
 	return err != nil || subscribers[config.HelloChannel] > 0
 }
 
-// awaitQuiet adds to a fence that lets writes through: the source must get none for a while, and until each later verification.
+// awaitQuiet supplements an incomplete fence: the source must receive no writes for Limits.QuietPeriod, nor before any later
+// verify.
 func awaitQuiet(ctx context.Context, c *config.Cluster, source remote, leaky fence, remedy string) (fence, error) {
 	noWrites, err := noWritesFromNow(ctx, c, source, "stop its writers, or "+remedy)
 	if err != nil {
@@ -205,7 +208,7 @@ func awaitQuiet(ctx context.Context, c *config.Cluster, source remote, leaky fen
 	return raised, err
 }
 
-// noWritesFromNow returns a check that fails if the source has taken a write.
+// noWritesFromNow returns a check that fails if the source has accepted a write since this call.
 func noWritesFromNow(ctx context.Context, c *config.Cluster, source remote, remedy string) (func() error, error) {
 	writes, err := writeCommands(ctx, c)
 	if err != nil {

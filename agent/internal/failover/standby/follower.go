@@ -18,36 +18,36 @@ import (
 )
 
 const (
-	// How often the source is asked, and how often cluster.json is read while there is none.
+	// Polling intervals for the source, and for cluster.json while no source is configured.
 	lookInterval, idleInterval = time.Second, 250 * time.Millisecond
-	// How often a former source is asked. A probe that is refused shows in its statistics.
+	// Polling interval for a former source. It is longer, because rejected probes show up in the source's statistics.
 	formerInterval = 3 * time.Second
-	// For the source to begin the copy that shows its format.
+	// Time allowed for the source to start the full sync that reveals its RDB format.
 	sampleLimit = 2 * time.Minute
 )
 
-// Follower looks at the source, reports how it is, and relays its data when the local Redis asks for it. The zero value is ready.
+// Follower monitors the source, reports its state, and relays its stream to the local Redis. The zero value is ready to use.
 type Follower struct {
 	failures  errlog.Log
 	lag       lagMeter
 	former    writeWatch
-	isSampled string // the source and server whose replication was checked with a lasting result
+	isSampled string // source ID and server version for which sampleErr is cached
 	sampleErr error
 	tail      replication.Tail
 
-	lock          sync.Mutex // for the rest, which the relay shares
+	lock          sync.Mutex // guards the fields below, which the relay also uses
 	report        Report
-	lineage       topology.Lineage // in lineageTerm
+	lineage       topology.Lineage // valid for lineageTerm
 	lineageTerm   config.Term
-	failedCommand string // the first in the log of the local Redis, for Memory.Failure
+	failedCommand string // first failed replicated command in the local Redis log
 	listens       bool
 	current       *link
-	linkErr       error     // why the last link has ended before Redis had the data
-	wasted        int       // full syncs in a row that Redis has not loaded
-	notBefore     time.Time // the next link
+	linkErr       error     // why the last link failed before the sync completed
+	wasted        int       // consecutive full syncs that Redis did not load
+	notBefore     time.Time // earliest time for the next connection to the source
 }
 
-// Run never returns.
+// Run polls the source and publishes reports. It never returns.
 func (f *Follower) Run(ctx context.Context, c *config.Cluster) {
 	report, err := ReadReport()
 	errlog.Warn(err, "source: its saved state cannot be read")
@@ -77,20 +77,20 @@ func (f *Follower) Run(ctx context.Context, c *config.Cluster) {
 
 func isSameOrder(a, b *config.Source) bool { return b != nil && a.ID == b.ID && a.Term == b.Term }
 
-// Admits returns whether the local Redis may start to replicate from the source.
+// Admits reports whether the local Redis may start to replicate from the source.
 func (f *Follower) Admits(source *config.Source) bool {
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	return f.listens && f.report.ID == source.ID && f.report.Term == source.Term && f.report.Problem == ""
 }
 
-// HasDiverged returns whether the source was last found to lack writes of this application.
+// HasDiverged reports whether the source was last found to lack writes of this application.
 func (f *Follower) HasDiverged(source *config.Source) bool {
 	report := f.lastReport()
 	return report.ID == source.ID && report.Term == source.Term && report.IsDiverged
 }
 
-// ReadLog takes output of the local Redis. Only there does Redis say which replicated command has failed.
+// ReadLog scans the local Redis's output for failed replicated commands, which Redis names only in its log.
 func (f *Follower) ReadLog(output string) {
 	if !strings.Contains(output, "== CRITICAL ==") {
 		return
@@ -100,7 +100,7 @@ func (f *Follower) ReadLog(output string) {
 	f.failedCommand = cmp.Or(f.failedCommand, rdb.FailedCommand(output))
 }
 
-// withLineage gives access to what is known of the data in a term.
+// withLineage calls use with the lineage, under the lock. A change of standby epoch resets the lineage first.
 func (f *Follower) withLineage(term config.Term, use func(*topology.Lineage)) {
 	f.lock.Lock()
 	defer f.lock.Unlock()
@@ -123,7 +123,7 @@ func (f *Follower) setReport(report Report) {
 	f.report = report
 }
 
-// retract marks the report as outdated. What it knows of the source stays.
+// retract marks the report as outdated by clearing its ID. The other fields are kept.
 func (f *Follower) retract() {
 	if report := f.lastReport(); report.ID != "" {
 		report.ID = ""
@@ -132,7 +132,7 @@ func (f *Follower) retract() {
 	}
 }
 
-// publish writes a report, and wakes the charm if a status may change by it.
+// publish writes the report, and notifies the charm if the change may affect a status.
 func (f *Follower) publish(report Report) {
 	before := f.lastReport()
 	f.setReport(report)
@@ -156,5 +156,5 @@ func (f *Follower) publish(report Report) {
 	}
 }
 
-// gist is the beginning of a problem, without the figures and causes that may change with each look.
+// gist returns the start of an error message, without the numbers and causes that vary between polls.
 func gist(problem string) string { return problem[:min(len(problem), 12)] }

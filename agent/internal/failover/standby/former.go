@@ -12,14 +12,15 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// writeWatch finds out whether the former source of a promoted application accepts writes. A fence ends with a restart or a
-// failover, and a forced promotion may have none.
+// writeWatch detects whether the former source of a promoted standby accepts writes. A restart or failover removes its fence, and
+// a forced promotion may not have set one.
 type writeWatch struct {
 	last       topology.Activity
-	hasWritten bool // since it was last seen to be down, a replica, or fenced
+	hasWritten bool // writes were seen since the source was last down, a replica or fenced
 }
 
-// acceptsWrites returns an error only if that cannot be told from this pod. A source that does not answer accepts none.
+// acceptsWrites reports whether the former source accepts writes. An unreachable source does not. An error means that this pod
+// cannot determine the result.
 func (w *writeWatch) acceptsWrites(ctx context.Context, c *config.Cluster) (bool, error) {
 	source, err := findPrimary(ctx, c.Source)
 	if err != nil {
@@ -30,7 +31,7 @@ func (w *writeWatch) acceptsWrites(ctx context.Context, c *config.Cluster) (bool
 		return false, err
 	}
 	defer files.Release(source)
-	// Its name may lead to this application by now.
+	// The source's address may now point to this application.
 	if !source.info.IsMaster() || checkIsOther(ctx, c, source.info) != nil {
 		*w = writeWatch{}
 		return false, nil
@@ -48,16 +49,16 @@ func (w *writeWatch) acceptsWrites(ctx context.Context, c *config.Cluster) (bool
 	case err == nil:
 		*w = writeWatch{} // The probe itself counts as a write.
 		return true, nil
-	case os.IsTimeout(err): // It is paused.
+	case os.IsTimeout(err): // The source is paused.
 		*w = writeWatch{}
 	case topology.ReleaseOf(source.info.Server).GuardsScripts() && (node.IsReplyOf(err, "NOREPLICAS") || source.checkGuard(ctx) == nil):
 		*w = writeWatch{}
 	}
-	// Otherwise the user may not probe, or scripts can still write, so only actual writes tell.
+	// If the ACL forbids the probe or scripts can still write, rely on observed writes.
 	return w.hasWritten, nil
 }
 
-// replicatesApplication returns whether findPrimary has failed since the address leads to replicas of this application.
+// replicatesApplication reports whether findPrimary failed because the address points to replicas of this application.
 func replicatesApplication(ctx context.Context, c *config.Cluster, err error) bool {
 	var found onlyReplicas
 	if !errors.As(err, &found) {
@@ -67,8 +68,8 @@ func replicatesApplication(ctx context.Context, c *config.Cluster, err error) bo
 	return err == nil && own.Stream.History == found.history
 }
 
-// writeCommands returns the names of the commands that write, according to the local Redis. Blocking ones are left out: they count
-// when they time out, which may be long after they were sent.
+// writeCommands lists the write commands known to the local Redis. It omits blocking commands, because commandstats counts them
+// when they time out, possibly long after they were sent.
 func writeCommands(ctx context.Context, c *config.Cluster) (names []string, err error) {
 	replies, err := node.LocalRedis(c).Ask(ctx, node.Command{"ACL", "CAT", "write"}, node.Command{"ACL", "CAT", "blocking"})
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// look returns a new report.
+// look polls the source once and returns a new report.
 func (f *Follower) look(ctx context.Context, c *config.Cluster) Report {
 	before := f.lastReport()
 	report := Report{ID: c.Source.ID, Term: c.Source.Term, Link: LinkDown, IsAlone: before.IsAlone}
@@ -33,7 +33,7 @@ func (f *Follower) look(ctx context.Context, c *config.Cluster) Report {
 		err = cmp.Or(f.listen(ctx, c), f.measure(ctx, c, &report))
 	}
 	if errors.As(err, new(*node.RequestError)) {
-		// A Redis of this application does not answer, which watch logs. So there is no verdict on the source.
+		// One of this application's own servers failed, which the supervisor logs. The source's state is unknown.
 		report.ID = ""
 		return report
 	}
@@ -54,12 +54,12 @@ var quotedArguments = regexp.MustCompile(", with args beginning with:( *['`].*['
 
 func withoutArguments(err error) string { return quotedArguments.ReplaceAllString(err.Error(), "") }
 
-// describe adds to a report what the source says of itself.
+// describe fills in the report fields that derive from the source's INFO.
 func (r *Report) describe(source remote, own topology.Info) {
 	r.RunID, r.IsAlone, r.Warning = source.info.RunID, isAlone(source.info, r.IsAlone), warningAbout(source, own)
 }
 
-// check is look for a source before replication starts.
+// check validates a source before replication starts.
 func (f *Follower) check(ctx context.Context, c *config.Cluster, report *Report) error {
 	f.dropLinkIf(func(*link) bool { return true })
 	source, err := findSource(ctx, c.Source)
@@ -89,7 +89,7 @@ func (f *Follower) check(ctx context.Context, c *config.Cluster, report *Report)
 	return f.sampleErr
 }
 
-// measure is look for a source during replication.
+// measure updates the report with the link state and lag during replication.
 func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Report) error {
 	asked := time.Now()
 	source, err := findSource(ctx, c.Source)
@@ -103,7 +103,7 @@ func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Repor
 	if err != nil {
 		return err
 	} else if primaryErr != nil || primary.Loading {
-		// That is no problem of the source, and watch logs it. What was refused stays so, until it can be compared again.
+		// This is a local problem, which the supervisor logs. Keep reporting a known divergence until it can be rechecked.
 		if report.RunID = source.info.RunID; f.HasDiverged(c.Source) {
 			return topology.ErrDiverged
 		}
@@ -126,13 +126,13 @@ func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Repor
 	case !primary.FollowsSource:
 		return err
 	case !isLocal && errors.Is(err, topology.ErrDiverged):
-		// The agent of the primary knows where the last write was. If it agrees, the primary takes the role master.
+		// Only the primary's agent knows the last write's offset. It detaches the primary if the source has really diverged.
 		return nil
 	}
 	return cmp.Or(err, f.lastLinkErr())
 }
 
-// remember keeps what the primary will forget when it restarts. A primary that did not reply is a zero value.
+// remember saves the replication state that the primary loses on restart. primary is zero if it was unreachable.
 func (f *Follower) remember(term config.Term, primary topology.Info, memory *Memory) {
 	f.withLineage(term, func(lineage *topology.Lineage) {
 		lineage.Observe(primary, f.tail.Span())
@@ -144,7 +144,7 @@ func (f *Follower) remember(term config.Term, primary topology.Info, memory *Mem
 		// A replica applies the same stream, so its log has the same failure.
 		memory.Failure = cmp.Or(f.failedCommand, memory.Failure, "see the log of Redis on the primary")
 	} else if linkOf(primary) == LinkUp && memory.Failure != "" {
-		// A primary with a failed command takes the role master, so this link began with a full sync.
+		// A failed command detaches the primary, so this link must have started with a full sync.
 		memory.Failure, f.failedCommand = "", ""
 	}
 }
@@ -160,8 +160,8 @@ func (f *Follower) admit(ctx context.Context, c *config.Cluster, source, primary
 	return cmp.Or(checkIsOther(ctx, c, source), checkFit(ctx, c, source))
 }
 
-// ownPrimary returns what the primary of this application says: the local Redis, or the one from which that replicates. It fails
-// during a handover, and while the link and the counters of the primary are those of another term.
+// ownPrimary returns the INFO of this application's primary: the local Redis or the one it replicates from. It fails during a
+// handover, or if the primary is in a different standby epoch.
 func ownPrimary(ctx context.Context, c *config.Cluster) (_ topology.Info, isLocal bool, _ error) {
 	primary := node.LocalRedis(c)
 	own, err := primary.Info(ctx, node.Replication)

@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// For the standby to be ready while the source still takes writes, and for the last byte while it does not.
+	// Timeouts for the standby to catch up before and after the source is fenced.
 	readyLimit, lastByteLimit = 20 * time.Second, 5 * time.Second
-	// For the primary to accept writes in the new term.
+	// Timeout for the promoted primary to accept writes.
 	serveLimit = 15 * time.Second
 )
 
@@ -27,13 +27,13 @@ const (
 type Promotion struct {
 	Term    config.Term `json:"term"`
 	Hold    Hold        `json:"hold"`
-	Skipped string      `json:"skipped"` // why a forced promotion may have lost writes; empty: it has the last byte
-	Checked int64       `json:"checked"` // until then the source took no other write, in seconds since 1970; 0 with Skipped
-	Serves  bool        `json:"serves"`  // false: the primary does not accept writes yet
+	Skipped string      `json:"skipped"` // why a forced promotion may have lost writes; empty if none were lost
+	Checked int64       `json:"checked"` // Unix time at which the fence was verified; 0 if Skipped is set
+	Serves  bool        `json:"serves"`  // whether the primary already accepts writes
 }
 
-// Promote ends a term in which the application is read-only. Unless it is forced, the application must be a standby, whose source
-// is fenced first. An error means that the application is still read-only, unless it says otherwise.
+// Promote makes a read-only application writable by starting a new standby epoch. Unless forced, the application must be a
+// standby, and its source is fenced first. On error it remains read-only, unless the message states otherwise.
 func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, error) {
 	host, err := node.FindPrimary(ctx, c)
 	if err != nil {
@@ -68,8 +68,8 @@ func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, 
 	return result, nil
 }
 
-// takeOver fences the primary of the source, waits until this application has all its writes, and verifies the fence. All requests
-// go to one server. It sets Hold and Checked of the result.
+// takeOver fences the source's primary, waits until this application has all its writes, and verifies the fence. All requests go
+// to the same server. It sets result.Fence and result.VerifiedAt.
 func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForced bool, result *Promotion) error {
 	source, err := findPrimary(ctx, c.Source)
 	if err != nil {
@@ -78,7 +78,7 @@ func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForc
 	defer files.Release(source)
 	slog.Info("promotion: found the primary of the source",
 		"address", source.address, "server", source.info.Server, "run_id", source.info.RunID, "offset", source.info.Offset)
-	// A forced promotion takes place anyway, so the source had better stop.
+	// A forced promotion happens regardless, so fence the source even if the standby is not ready.
 	if !isForced {
 		if err := retryWhilePassing(readyLimit, poll.Short, func() error { return checkReady(ctx, c, primary, source) }); err != nil {
 			return err
@@ -98,7 +98,7 @@ func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForc
 	return err
 }
 
-// catchUp is the part of takeOver during which the source is fenced.
+// catchUp waits for the fenced source's last write, and then verifies and extends the fence.
 func catchUp(ctx context.Context, c *config.Cluster, primary node.Redis, source remote, raised fence, isForced bool, result *Promotion) error {
 	lastByteErr := waitForLastByte(ctx, c, primary, source)
 	checked := time.Now()
@@ -124,7 +124,7 @@ func lift(raised fence) error {
 	return err
 }
 
-// retryWhilePassing is poll.Retry that gives up at once for an error that needs the operator.
+// retryWhilePassing is like poll.Retry, but stops at the first permanent error.
 func retryWhilePassing(limit, pause time.Duration, attempt func() error) (err error) {
 	poll.Until(limit, pause, func() bool {
 		err = attempt()
@@ -133,10 +133,10 @@ func retryWhilePassing(limit, pause time.Duration, attempt func() error) (err er
 	return err
 }
 
-// findPrimary returns the server that takes the writes of a source.
+// findPrimary connects to the source's primary.
 func findPrimary(ctx context.Context, source *config.Source) (remote, error) {
 	var replicas onlyReplicas
-	// findSource takes an address for that of a replica after a few tries, which chance may explain.
+	// Retry, because behind a load balancer findSource may hit the same replica several times by chance.
 	for range mostTries / triesOfOneServer {
 		found, err := findSource(ctx, source)
 		if err != nil {
@@ -157,7 +157,7 @@ func (onlyReplicas) Error() string {
 	return "the address of the source reaches only replicas: name its primary or its Sentinels in the secret"
 }
 
-// checkReady returns an error unless writes would stand still only for a moment.
+// checkReady returns an error unless the standby is healthy and caught up, so that the write outage will be brief.
 func checkReady(ctx context.Context, c *config.Cluster, primary node.Redis, source remote) error {
 	info, err := primary.Info(ctx, node.DefaultSections)
 	if err != nil {
@@ -182,7 +182,7 @@ func checkReady(ctx context.Context, c *config.Cluster, primary node.Redis, sour
 	if err := topology.CheckMemory(info, info.MaxMemory); err != nil {
 		return fmt.Errorf("the source has grown: %w", err)
 	}
-	// The offset from the start is one that the application can reach while the source takes writes.
+	// Compare with the source's initial offset, because its current offset keeps moving.
 	return checkHas(info, topology.Position{History: now.Stream.History, Offset: source.info.Stream.Offset})
 }
 
@@ -203,7 +203,7 @@ func waitForLastByte(ctx context.Context, c *config.Cluster, primary node.Redis,
 		} else if err := checkHas(info, last); err != nil {
 			return err
 		}
-		// As many units must have the last write as any write needs.
+		// The last write must reach MinReplicas replicas, like any other write.
 		have := poll.Filter(info.OnlineUnits(c), func(host string) bool {
 			replica, err := node.RedisAt(c, host).Info(ctx, node.Replication)
 			return err == nil && checkHas(replica, last) == nil
@@ -219,7 +219,7 @@ func waitForLastByte(ctx context.Context, c *config.Cluster, primary node.Redis,
 	return err
 }
 
-// checkHas returns an error unless a Redis has the stream of a source up to a position.
+// checkHas returns an error unless a Redis has replicated the source's stream up to the given position.
 func checkHas(own topology.Info, source topology.Position) error {
 	if own.Stream.History != source.History {
 		return passing("the application is not in sync with the source")
@@ -229,7 +229,7 @@ func checkHas(own topology.Info, source topology.Position) error {
 	return nil
 }
 
-// verify returns an error unless the fence has held, and the source takes its writes nowhere else.
+// verify returns an error if the fence was breached or the source has failed over.
 func verify(ctx context.Context, fenced remote, raised fence) error {
 	if err := raised.verify(); err != nil {
 		return fmt.Errorf("the source cannot be fenced: %w", err)
@@ -252,7 +252,7 @@ func verify(ctx context.Context, fenced remote, raised fence) error {
 	return nil
 }
 
-// acceptsWrites returns whether a Redis would acknowledge a write. No reply counts as no.
+// acceptsWrites reports whether a Redis would acknowledge a write. It returns false if the request fails.
 func acceptsWrites(ctx context.Context, primary node.Redis) bool {
 	guard, err := primary.Guard(ctx)
 	if err != nil {

@@ -20,26 +20,26 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Each full sync costs the source a fork. After one that Redis has not loaded, the pause doubles from the first to the last.
+// Bounds of the exponential backoff after a full sync that Redis did not load. Each full sync forks the source.
 const firstPause, lastPause = 2 * time.Second, 5 * time.Minute
 
-// link is the connection by which the relay reads from the source.
+// link is the relay's connection to the source.
 type link struct {
 	sourceID string
 	sender   topology.Info
 	end      context.CancelFunc
 }
 
-// isOutdated returns whether a link must end, given what findSource has just returned for the source that is wanted.
+// isOutdated reports whether the link must be closed. source and err are the latest result of findSource.
 func (l *link) isOutdated(wanted *config.Source, source topology.Info, err error, wasAlone bool) bool {
 	switch {
 	case wanted.ID != l.sourceID:
 		return true
 	case err != nil:
-		// A connection to a host that is gone would stay open until Redis gives up. A replica may still have data to send.
+		// A link to a dead host would stay open until repl-timeout. Keep a link to a replica, which may still have data to send.
 		return errors.Is(err, errSilent) && l.sender.IsPrimary()
 	case source.RunID == l.sender.RunID:
-		// A primary gets a new replication ID with its first replica.
+		// Skip the replication ID check: a primary's ID changes when its first replica connects.
 		return wouldCountStandby(wanted, source, wasAlone)
 	}
 	return source.Stream.History != l.sender.Stream.History
@@ -59,7 +59,7 @@ func (f *Follower) lastLinkErr() error {
 	return f.linkErr
 }
 
-// listen opens the port of the relay, once.
+// listen opens the relay port, unless it is already open.
 func (f *Follower) listen(ctx context.Context, c *config.Cluster) error {
 	f.lock.Lock()
 	defer f.lock.Unlock()
@@ -86,7 +86,8 @@ func (f *Follower) listen(ctx context.Context, c *config.Cluster) error {
 	return nil
 }
 
-// serve answers one connection of the local Redis. If that ends without an answer, Redis keeps its data and asks again.
+// serve relays the source's stream to one connection from the local Redis. If it closes without replying, Redis keeps its data
+// and retries.
 func (f *Follower) serve(ctx context.Context, c *config.Cluster, connection net.Conn) {
 	defer files.Release(connection)
 	downstream, err := welcome(ctx, c, connection)
@@ -94,7 +95,7 @@ func (f *Follower) serve(ctx context.Context, c *config.Cluster, connection net.
 	if err != nil {
 		return
 	}
-	// Redis asks again at once after a link has ended, and would wait a second after a refusal.
+	// Wait rather than reject: Redis reconnects immediately after a lost link, but waits a second after a rejection.
 	if !poll.Until(replication.StallLimit, poll.Short, func() bool { return f.mayLink(c.Reload().Source) }) {
 		return
 	}
@@ -125,7 +126,7 @@ func welcome(ctx context.Context, c *config.Cluster, connection net.Conn) (*repl
 	return replication.Welcome(connection, password)
 }
 
-// open connects to the source, if that is admitted now: it may have changed since the last look.
+// open connects to the source and validates it again, because it may have changed since the last poll.
 func (f *Follower) open(ctx context.Context, c *config.Cluster, end context.CancelFunc) (*replication.Relay, error) {
 	if c.Source == nil {
 		return nil, passing("the application no longer replicates from the source")
@@ -140,11 +141,11 @@ func (f *Follower) open(ctx context.Context, c *config.Cluster, end context.Canc
 	if err != nil {
 		return nil, err
 	}
-	upstream, _, err := greet(ctx, c, address) // The end of ctx closes it.
+	upstream, _, err := greet(ctx, c, address) // Closed when ctx is cancelled.
 	if err != nil {
 		return nil, err
 	}
-	// A server that restarts from here on closes the connection. So the one that answers now is the one that sends.
+	// A restart would close this connection, so this INFO describes the process that will send the data.
 	sender, err := upstream.Info()
 	if err != nil {
 		return nil, passing("%w: %w", errSilent, errlog.RootCause(err))
@@ -169,7 +170,7 @@ func (f *Follower) open(ctx context.Context, c *config.Cluster, end context.Canc
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	if f.lineage.IsAheadOf(sender) || sender.Stream.History == own.Stream.History && sender.Offset < own.Offset {
-		// It would answer with a full sync, and perhaps one of older data.
+		// The sender would start a full sync, possibly with older data.
 		return nil, passing("the server that sends its data is behind this application")
 	}
 	f.current, f.linkErr = &link{c.Source.ID, sender, end}, nil
@@ -184,7 +185,7 @@ func (f *Follower) open(ctx context.Context, c *config.Cluster, end context.Canc
 	}, nil
 }
 
-// noteEnd records how a link has ended; relay is nil if it has not begun. The next look reports and logs a problem.
+// noteEnd records why a link closed, for the next report. relay is nil if the link was never established.
 func (f *Follower) noteEnd(relay *replication.Relay, err error) {
 	f.lock.Lock()
 	defer f.lock.Unlock()

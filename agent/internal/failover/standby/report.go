@@ -19,39 +19,39 @@ const (
 	LinkUp      Link = "up"
 )
 
-// Report tells the charm and the exporter how the source is. It is on the volume, because a new pod needs Memory.
+// Report is the standby status for the charm and the exporter. It is stored on the volume, so that SavedState survives the pod.
 type Report struct {
-	ID         string      `json:"id"`   // of the config.Source
-	Term       config.Term `json:"term"` // of the config.Source
+	ID         string      `json:"id"`   // copied from config.Source
+	Term       config.Term `json:"term"` // copied from config.Source
 	Link       Link        `json:"link"`
-	Problem    string      `json:"problem"`   // why replication from the source is impossible; empty: it is possible
-	MayPass    bool        `json:"mayPass"`   // that problem may end without the operator
-	IsDiverged bool        `json:"isEmptied"` // it is topology.ErrDiverged
-	Warning    string      `json:"warning"`   // what may go wrong later
-	RunID      string      `json:"runId"`     // of the source
+	Problem    string      `json:"problem"`   // why replication is impossible, or empty
+	MayPass    bool        `json:"mayPass"`   // Problem may resolve without intervention
+	IsDiverged bool        `json:"isEmptied"` // Problem is topology.ErrDiverged
+	Warning    string      `json:"warning"`   // non-fatal compatibility warning
+	RunID      string      `json:"runId"`     // the source's run ID
 	LagBytes   int         `json:"lagBytes"`
 
-	// AcceptsWrites is for the former source of a promoted application.
+	// AcceptsWrites is true if the former source accepts writes after a promotion.
 	AcceptsWrites bool `json:"acceptsWrites"`
-	// IsAlone says that the primary of the source has had no replica since it was last seen without a write guard.
+	// IsAlone is true if the source's primary has had no replica since it was last seen without min-replicas-to-write.
 	IsAlone bool `json:"isAlone"`
 
 	Memory
 }
 
-// Memory is what cannot be asked for after a restart of Redis. It is valid for one term.
+// Memory is the replication state that Redis loses on restart. It is valid for one standby epoch.
 type Memory struct {
-	InSync int64 `json:"inSync"` // the primary has all writes until then, in seconds since 1970; 0: not known
+	InSync int64 `json:"inSync"` // Unix time up to which the primary has all source writes; 0 if unknown
 	// Failure is a replicated command that has failed since the last full sync, so that the data differs from that of the source.
 	Failure string `json:"failure"`
-	// Known is from topology.Lineage.
+	// Known holds the persistent fields of topology.Lineage.
 	Known struct {
 		History string `json:"history"`
 		Seen    int64  `json:"offset"`
 	} `json:"known"`
 }
 
-// ReadReport returns the latest report; an empty one if there is none.
+// ReadReport returns the latest report, or an empty one if there is none.
 func ReadReport() (report Report, err error) {
 	text, err := files.ReadIfExists(config.SourceReport)
 	if err != nil || text == "" {
@@ -75,19 +75,19 @@ func linkOf(primary topology.Info) Link {
 	return LinkDown
 }
 
-// sample is the offset that the source had at one time.
+// sample is the source's replication offset at a point in time.
 type sample struct {
 	offset int
 	time   time.Time
 }
 
-// lagMeter finds the last time until which a standby has all writes.
+// lagMeter tracks the time up to which a standby has all of the source's writes.
 type lagMeter struct{ pending []sample }
 
-// Beyond this many samples, a standby that catches up is shown as further behind than it is.
+// Further samples are dropped, which overstates the lag while a standby catches up.
 const mostSamples = 3600
 
-// note takes a sample of the source and the standby's offset after it. isReached is false if the standby has reached no sample.
+// note adds a sample of the source and returns the time of the newest sample that the standby's offset has reached, if any.
 func (m *lagMeter) note(source sample, follower int) (inSync time.Time, isReached bool) {
 	if len(m.pending) < mostSamples {
 		m.pending = append(m.pending, source)

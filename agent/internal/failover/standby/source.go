@@ -1,5 +1,5 @@
-// Package standby keeps a read-only copy of another Redis, the source, and ends that by a promotion.
-// docs/explanation/following.md has the design.
+// Package standby replicates from an external Redis, the source, and promotes the application on request. See
+// docs/explanation/following.md.
 package standby
 
 import (
@@ -23,10 +23,10 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// errSilent marks the failure to reach a source.
+// errSilent means that the source is unreachable.
 var errSilent = errors.New("it does not answer")
 
-// passingError is a problem that may end without the operator, as in a failover of the source.
+// passingError is an error that may resolve without intervention, such as a failover of the source.
 type passingError struct{ error }
 
 func (e passingError) Unwrap() error { return e.error }
@@ -35,22 +35,22 @@ func passing(format string, values ...any) error { return passingError{fmt.Error
 
 func isPassing(err error) bool { return errors.As(err, new(passingError)) }
 
-// remote is a connection to one Redis of the source. Whoever gets one closes it.
+// remote is a connection to one Redis of the source. The caller must close it.
 type remote struct {
 	source  *config.Source
 	address string
 	client  *redis.Client
-	info    topology.Info // as of the first request
+	info    topology.Info // INFO at connection time
 }
 
 func (r remote) Close() error { return r.client.Close() }
 
-// An address may be that of a Service in front of all servers of the source. It is tried so often for a certain one, and is taken
-// for that of a single server when only that one has answered the first tries.
+// An address may be load-balanced over all servers of the source. mostTries limits the attempts to reach a specific one. If the
+// first triesOfOneServer attempts reach the same server, it is assumed to be the only one.
 const mostTries, triesOfOneServer = 40, 6
 
-// findSource returns the primary that the Sentinels of the secret name, or that its address reaches. If the address reaches no
-// primary, it returns a replica that is in sync.
+// findSource connects to the source's primary, through its Sentinels or its address. If the address reaches no primary, it
+// returns an in-sync replica.
 func findSource(ctx context.Context, source *config.Source) (remote, error) {
 	if source.Address == "" {
 		return findBySentinels(ctx, source)
@@ -111,7 +111,7 @@ func askRemote(ctx context.Context, source *config.Source, address string) (foun
 	return found, nil
 }
 
-// askAgain returns what the same server says now.
+// askAgain runs INFO on the existing connection.
 func (r remote) askAgain(ctx context.Context) (topology.Info, error) {
 	text, err := r.client.Info(ctx).Result()
 	if err != nil {
@@ -120,7 +120,8 @@ func (r remote) askAgain(ctx context.Context) (topology.Info, error) {
 	return topology.ParseInfo(text), nil
 }
 
-// undo sends the commands that lift a fence, to the server that has it and to no other.
+// undo sends the commands that lift a fence. After a reconnect, it checks the run ID so that only the fenced server receives
+// them.
 func (r remote) undo(ctx context.Context, commands ...node.Command) error {
 	for _, command := range commands {
 		err := r.client.Do(ctx, command...).Err()
@@ -153,7 +154,7 @@ func checkServes(source *config.Source, info topology.Info) error {
 	case info.Loading:
 		return passing("it is loading its data")
 	case info.ShutsDown && source.IsThisCharm():
-		// It would wait for a relay that acknowledges nothing, and a silent source ends the link.
+		// Report the source as unreachable to close the link, or its shutdown would wait for an ACK that the relay never sends.
 		return passing("%w: it is shutting down", errSilent)
 	case info.FollowsSource:
 		return errIsStandby
@@ -163,7 +164,7 @@ func checkServes(source *config.Source, info topology.Info) error {
 	return nil
 }
 
-// explain says what a failed request means for the operator.
+// explain turns a failed request to the source into an actionable error.
 func explain(err error) error {
 	switch {
 	case node.IsReplyOf(err, "NOPERM"):
@@ -181,7 +182,8 @@ func explain(err error) error {
 	return passing("%w: %w", errSilent, errlog.RootCause(err))
 }
 
-// askSentinels returns the primary that the Sentinel with the latest epoch names, and whether any is about to replace its primary.
+// askSentinels returns the primary's address from the Sentinel with the highest config epoch, and whether a failover is imminent
+// or running.
 func askSentinels(ctx context.Context, source *config.Source) (address string, isFailingOver bool, err error) {
 	type answer struct {
 		primary map[string]string
@@ -208,7 +210,7 @@ func askSentinels(ctx context.Context, source *config.Source) (address string, i
 	}
 	err = fmt.Errorf("none of its Sentinels names the primary %s: %w", source.PrimaryName, errlog.RootCause(refusal))
 	if node.IsReply(refusal) {
-		// A wrong name or password needs the operator.
+		// A wrong master name or password is a permanent error.
 		return "", false, err
 	}
 	return "", false, passingError{err}
@@ -226,7 +228,7 @@ func chooseSender(ctx context.Context, primary remote, wasAlone bool) (string, e
 		}
 	}
 	for _, address := range addresses {
-		// One that does not answer is like one that is not in sync: the next may do.
+		// Skip unreachable replicas.
 		replica, err := askRemote(ctx, primary.source, address)
 		if err != nil {
 			continue
@@ -239,7 +241,7 @@ func chooseSender(ctx context.Context, primary remote, wasAlone bool) (string, e
 	return "", passing("none of its replicas is reachable and in sync; from another cluster the secret needs the key replicas")
 }
 
-// checkSends returns an error unless a server may send the data of the source that was found.
+// checkSends returns an error unless it is safe to replicate the source's stream from sender.
 func checkSends(found remote, sender topology.Info, wasAlone bool) error {
 	if err := checkServes(found.source, sender); err != nil {
 		return err
@@ -249,13 +251,13 @@ func checkSends(found remote, sender topology.Info, wasAlone bool) error {
 	return nil
 }
 
-// wouldCountStandby returns whether a server of this charm could accept writes only because a standby replicates from it: a
-// primary counts every replica for its write guard. A single unit has a guard only to be read-only, and no replica satisfies that.
+// wouldCountStandby reports whether the standby could satisfy min-replicas-to-write on a source primary that runs this charm,
+// because Redis counts every replica. A single unit is exempt: it only ever sets an unreachable value, to be read-only.
 func wouldCountStandby(source *config.Source, server topology.Info, wasAlone bool) bool {
 	return source.IsThisCharm() && server.IsPrimary() && server.HasGuard && !isAlone(server, wasAlone)
 }
 
-// isAlone returns whether a primary has had no replica since it was last seen without a write guard.
+// isAlone reports whether a primary has had no replica since it was last seen without a write guard.
 func isAlone(primary topology.Info, wasAlone bool) bool {
 	return !primary.HasReplicas() && (wasAlone || !primary.HasGuard)
 }

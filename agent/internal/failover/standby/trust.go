@@ -11,8 +11,8 @@ import (
 	"pod-agent/internal/config"
 )
 
-// publicCAs returns the roots that the charm has installed, or else nil, which x509 takes for the image's trust store.
-// That store is only the fallback, because a custom image may have private CAs in it.
+// publicCAs returns the public roots installed by the charm, or nil to use the image's trust store. That store is only a
+// fallback, because a custom image may include private CAs.
 var publicCAs = sync.OnceValue(func() *x509.CertPool {
 	text, err := os.ReadFile(config.PublicCAs)
 	if err != nil {
@@ -24,10 +24,10 @@ var publicCAs = sync.OnceValue(func() *x509.CertPool {
 	return roots
 })
 
-// verifySource checks the certificates that a source presents against those of tls-ca.
+// verifySource verifies the source's certificate chain against tls-ca.
 //
-// A private CA is trusted for any host, as in Redis: Sentinels and replicas announce addresses that certificates rarely name.
-// Anybody can get a certificate from a public CA, so that must name the host, unless tls-ca has that very certificate.
+// As in Redis, a private CA is trusted for any host, because Sentinels and replicas announce addresses that certificates rarely
+// include. Anyone can get a certificate from a public CA, so such a certificate must match the host or be pinned in tls-ca.
 func verifySource(presented, trusted []*x509.Certificate, host string) error {
 	leaf := presented[0]
 	verify := func(roots, intermediates *x509.CertPool) ([][]*x509.Certificate, error) {
@@ -41,7 +41,7 @@ func verifySource(presented, trusted []*x509.Certificate, host string) error {
 	if mismatch == nil || slices.ContainsFunc(trusted, leaf.Equal) {
 		return nil
 	}
-	// Only verified certificates: a server could otherwise hide the path to a public root by omitting or adding some.
+	// Use only verified certificates, or a server could hide its path to a public root by omitting or adding some.
 	if _, err := verify(publicCAs(), poolOf(slices.Concat(chains[0], trusted))); err == nil {
 		return mismatch
 	}

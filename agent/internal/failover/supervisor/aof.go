@@ -15,14 +15,14 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// maintainAOF fsyncs the append-only file once a second, and turns it off or on when the persistence option changes.
+// maintainAOF fsyncs the AOF once a second, and turns it off or on when the persistence option changes.
 //
 // Redis can fsync by itself (appendfsync everysec). But while the disk is busy, Redis then acknowledges writes before they are in
 // the file, and loses them if it is killed. With "no", each write is in the kernel's page cache before it is acknowledged, and
 // this loop flushes the cache, even while Redis is stalled. It then has Redis repeat the fsync, for WAITAOF.
 func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	var failures errlog.Log
-	hasFailed := false // an fsync has failed, and Redis has not taken over yet
+	hasFailed := false // an fsync failed, and Redis is not yet set to fsync by itself
 	for server.isRunning() {
 		time.Sleep(time.Second)
 		cluster, err := config.Load()
@@ -49,7 +49,7 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 		}
 		if hasFailed {
 			voter.NoteFailedFsync()
-			// The data of a failed fsync are lost. Redis then has to refuse writes, but detects only failures of its own fsync.
+			// The data of a failed fsync is lost. Redis then has to refuse writes, but detects only failures of its own fsync.
 			err := own.Set(ctx, node.FsyncSetting, "everysec")
 			failures.Note(err, "sync: Redis cannot be told to fsync")
 			hasFailed = err != nil
@@ -62,7 +62,7 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 func repeatFsync(ctx context.Context, server *process, cluster *config.Cluster, failures *errlog.Log) error {
 	own := node.LocalRedis(cluster)
 	info, policy, err := own.FsyncState(ctx)
-	// watch logs a Redis that does not answer. With another policy, Redis fsyncs by itself.
+	// The watcher logs an unreachable Redis. With any other policy, Redis fsyncs by itself.
 	if err != nil || policy != "no" || !info.AOFEnabled || info.PendingFsyncs > 0 {
 		return nil
 	}
@@ -71,15 +71,15 @@ func repeatFsync(ctx context.Context, server *process, cluster *config.Cluster, 
 	}
 	err = own.StartFsync(ctx)
 	failures.Note(err, "sync: Redis cannot be told to fsync, so WAITAOF is delayed")
-	// The charm may just have set "always". It writes the option to the agent's settings first.
+	// The charm may have just set "always", which StartFsync would overwrite. It updates cluster.json first, so check there.
 	if err != nil || fsyncPolicy(cluster) != "no" {
 		return resetFsyncPolicy(ctx, server, cluster, failures)
 	}
 	return nil
 }
 
-// resetFsyncPolicy returns when Redis has the appendfsync of the persistence option, or has exited. It keeps fsyncing
-// meanwhile, and returns the error of a failed fsync.
+// resetFsyncPolicy retries until appendfsync matches the persistence option or Redis exits. It keeps fsyncing meanwhile, and
+// returns any fsync error.
 func resetFsyncPolicy(ctx context.Context, server *process, cluster *config.Cluster, failures *errlog.Log) error {
 	for server.isRunning() {
 		policy := fsyncPolicy(cluster)

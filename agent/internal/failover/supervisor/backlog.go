@@ -11,11 +11,11 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Redis counts the backlog against maxmemory, so it gets this fraction at most.
+// The backlog counts against maxmemory, so it is capped at maxmemory divided by this value.
 const backlogsInMaxMemory = 8
 
-// backlogBytes returns the size of the backlog without maxmemory. It keeps writes for a replica that is disconnected or loading:
-// a sixteenth of the memory limit, or else of the data files, within bounds.
+// backlogBytes returns the replication backlog size before the maxmemory cap: a sixteenth of the memory limit, or else of the
+// data files, within bounds. The backlog holds writes for replicas that are disconnected or loading.
 func backlogBytes() int64 {
 	const mib = 1 << 20
 	least, most := int64(64*mib), int64(512*mib)
@@ -26,8 +26,8 @@ func backlogBytes() int64 {
 	return min(max(size, least), most)
 }
 
-// replicationBuffers returns two settings for the start. The output buffer limit sets how far a slow replica may lag before Redis
-// drops it, and does not count against maxmemory. Redis allocates this memory only as it fills.
+// replicationBuffers returns the redis.conf lines for the backlog and the replica output buffer. The latter limits how far a
+// replica may lag before Redis drops it, and does not count against maxmemory. Redis allocates this memory on demand.
 func replicationBuffers() []string {
 	size := backlogBytes()
 	return []string{
@@ -36,7 +36,7 @@ func replicationBuffers() []string {
 	}
 }
 
-// fitBacklog resizes the backlog whenever maxmemory changes, whoever has set that.
+// fitBacklog resizes the replication backlog whenever maxmemory changes.
 func (w *watch) fitBacklog(ctx context.Context, info topology.Info) {
 	if info.MaxMemory == w.backlogFits {
 		return

@@ -41,7 +41,7 @@ func limitClients(ctx context.Context, server *process, locate func(*config.Clus
 	}
 }
 
-// noteRefusal logs an error reply. A kept connection also fails whenever the server starts, stops or is demoted, which is no news.
+// noteRefusal logs only error replies. Connection errors are expected whenever the server starts, stops or is demoted.
 func noteRefusal(failures *errlog.Log, err error, message string) {
 	if err == nil || node.IsReply(err) {
 		failures.Note(err, message)
@@ -87,7 +87,7 @@ func closeNewest(ctx context.Context, client *redis.Client, cluster *config.Clus
 	return 2 * soon, nil
 }
 
-// Between two checks for refused writes: at rest, and after a check that found some.
+// Intervals between checks for READONLY errors: normally, and after finding some.
 const writersCheckInterval, writersRecheckInterval = 250 * time.Millisecond, 50 * time.Millisecond
 
 // These commands may write, although Redis does not list them in the category "write".
@@ -103,13 +103,13 @@ func closeRefusedWriters(ctx context.Context, server *process, cluster *config.C
 	refused := 0 // the counter of READONLY errors at the last check
 	for server.isRunning() {
 		began, pause := time.Now(), writersCheckInterval
-		// watch logs a Redis that does not answer INFO. The next check tries again.
+		// The watcher logs an unreachable Redis, and the next check retries.
 		text, err := client.Info(ctx, "errorstats").Result()
 		if now := topology.ParseInfo(text).ReadOnlyErrors; err == nil && now != refused {
 			err = closeWriters(ctx, client, cluster)
 			noteRefusal(&failures, err, "clients: those that write to this replica cannot be disconnected")
 			if err == nil {
-				// Listing thousands of clients takes Redis a while, and must not keep it busy.
+				// CLIENT LIST is slow with thousands of clients, so back off in proportion.
 				refused, pause = now, max(writersRecheckInterval, 5*time.Since(began))
 			}
 		}

@@ -18,8 +18,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Sentinel calls these two as scripts, and their lines appear in its log. They never fail, because Sentinel would repeat the call
-// 30 s later, when the arguments may be out of date.
+// Sentinel runs OnEvent and OnSwitch as scripts, and their output appears in its log. They never fail, because Sentinel would
+// retry 30 s later with stale arguments.
 
 // OnEvent is Sentinel's notification-script.
 func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
@@ -49,8 +49,8 @@ func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
 	}
 }
 
-// guardDuringFailover makes the old primary refuse writes from its first reply until it is a replica or the failover is aborted.
-// Otherwise a primary that was only stalled would resume, and acknowledge writes that are then lost.
+// guardDuringFailover fences the old primary, as soon as it responds, until it is demoted or the failover is aborted. Otherwise a
+// stalled primary could resume and acknowledge writes that are then lost.
 func guardDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 	primary := node.RedisAt(c, host)
 	before, err := primary.SwapGuard(ctx, config.FailoverGuard)
@@ -59,7 +59,7 @@ func guardDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 		return
 	}
 	after := before
-	// A primary that has just restarted or hands over already refuses writes, and the agent that set that guard lifts it.
+	// A primary that is restarting or handing over is already fenced, and the agent that fenced it will unfence it.
 	if before != config.StartGuard {
 		slog.Info("failover: the old primary answers, and refuses writes until the failover ends", "host", host)
 		after = c.MinReplicas
@@ -97,7 +97,7 @@ func recordLastReply(ctx context.Context, c *config.Cluster) error {
 
 func recordFailover() error {
 	nowMS := time.Now().UnixMilli()
-	// The calls run side by side, so on a slow disk the first may still be writing.
+	// Sentinel runs scripts concurrently, so on a slow disk recordLastReply may still be writing.
 	poll.Until(config.SentinelWait, poll.Short, func() bool { return files.Exists(failoverSinceFile) })
 	defer files.Discard(failoverSinceFile)
 	text, err := os.ReadFile(failoverSinceFile)
@@ -137,11 +137,11 @@ func demoteOwn(ctx context.Context, c *config.Cluster, primary string) error {
 	case !own.IsPrimary(ctx):
 		return nil
 	case own.IsSuspended(ctx) && own.IsLocked(ctx):
-		// It acknowledges no write. The handover demotes it when clients are no longer sent here.
+		// Writes are paused. The handover will demote this Redis once clients are redirected.
 		return nil
 	case c.IsUnit(primary):
 		return own.StepDown(ctx, primary)
 	}
-	// It stays eligible: the external Redis is about to be replaced, and this one has the most data.
+	// Stay eligible: the promoted external Redis is about to be replaced, and this one has the most data.
 	return own.Demote(ctx, primary)
 }

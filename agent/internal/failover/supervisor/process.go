@@ -21,7 +21,7 @@ type process struct {
 	command *exec.Cmd
 	started time.Time
 	exited  chan struct{} // closed when the process exits
-	exit    error         // how it ended; valid once exited is closed
+	exit    error         // result of Wait; valid once exited is closed
 	last    lastLines
 }
 
@@ -57,8 +57,8 @@ func (p *process) isRunning() bool {
 	}
 }
 
-// stop terminates the server and waits for its exit. It repeats SIGTERM, which Redis refuses while it writes its first
-// append-only file. On a full volume Redis would refuse forever, so it is killed in the end.
+// stop terminates the server and waits for its exit. It repeats SIGTERM, which Redis refuses while it writes its first AOF. On a
+// full volume Redis would refuse forever, so it is killed in the end.
 func (p *process) stop() {
 	force := time.AfterFunc(config.DefaultLimits.Patient, func() {
 		p.kill()
@@ -66,7 +66,7 @@ func (p *process) stop() {
 	})
 	defer force.Stop()
 	for p.isRunning() {
-		_ = p.command.Process.Signal(syscall.SIGTERM) // It fails only once the server has exited.
+		_ = p.command.Process.Signal(syscall.SIGTERM) // Fails only once the server has exited.
 		select {
 		case <-p.exited:
 		case <-time.After(500 * time.Millisecond):
@@ -75,10 +75,10 @@ func (p *process) stop() {
 }
 
 func (p *process) kill() {
-	_ = p.command.Process.Kill() // It fails only once the server has exited.
+	_ = p.command.Process.Kill() // Fails only once the server has exited.
 }
 
-// hasFailed returns whether a process that has exited did so with an error of its own, and was not killed.
+// hasFailed reports whether the process exited with an error, other than by SIGKILL.
 func (p *process) hasFailed() bool {
 	state := p.command.ProcessState
 	return state != nil && !state.Success() && state.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL
@@ -111,8 +111,8 @@ func (p *process) lastLogLine() string {
 type lastLines struct {
 	lock sync.Mutex
 	text []byte
-	read func(output string) // may be nil
-	sink io.Writer           // if not nil, it alone gets the output
+	read func(output string) // optional callback for each chunk of output
+	sink io.Writer           // if set, receives all output instead
 }
 
 func (l *lastLines) divert(sink io.Writer) {

@@ -23,9 +23,9 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// RunRedis starts Redis in its role, and again whenever it exits, until ctx is done.
+// RunRedis starts Redis in the correct role and restarts it whenever it exits, until ctx is done.
 func RunRedis(ctx context.Context, cluster *config.Cluster) error {
-	// A stopping pod has requests of its own to send.
+	// Detach from ctx, because a graceful shutdown still sends requests.
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
 	syscall.Umask(0o077)
@@ -93,11 +93,11 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	}
 }
 
-// syncedFile has the run ID of the last Redis of this pod that had the data.
+// syncedFile holds the run ID of the last local Redis process that was loaded or in sync.
 const syncedFile = config.LiveDir + "synced"
 
-// CheckReady returns an error unless the local Redis has the data. A replica that loses its primary still has them, so its pod
-// stays ready for the next primary. The run ID restricts this to the process that was in sync.
+// CheckReady is the readiness check: Redis must be a loaded primary or a synced replica. A replica that loses its primary stays
+// ready, as long as it is the same process that was in sync.
 func CheckReady(ctx context.Context, c *config.Cluster) error {
 	info, err := node.LocalRedis(c).Info(ctx, node.DefaultSections)
 	if err != nil {
@@ -118,7 +118,7 @@ func CheckReady(ctx context.Context, c *config.Cluster) error {
 	return errors.New("Redis is waiting for its data")
 }
 
-// requestFailover asks the Sentinel of a host to fail over. It logs a request that is accepted, and a lasting refusal once.
+// requestFailover sends SENTINEL FAILOVER to host and logs the result. Repeated errors are logged once.
 func requestFailover(ctx context.Context, c *config.Cluster, host, why string, failures *errlog.Log) (isAccepted bool) {
 	err := node.SentinelAt(c, host).FailOver(ctx)
 	failures.Note(err, why+"; a Sentinel does not fail over", "sentinel", host)

@@ -58,7 +58,7 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 		return errlog.Join(fmt.Errorf("Sentinel exited: %s", sentinel.exitStatus()), dropRefusedLine(sentinel.lines()))
 	case <-stopped:
 	}
-	// While the local Redis delays its exit, clients still need Sentinel, and Sentinel records which replicas have withdrawn.
+	// During Redis's delayed shutdown, Sentinel must still serve clients and track which replicas are ineligible.
 	for node.LocalRedis(c).DelaysExit(ctx) {
 		time.Sleep(poll.Short)
 	}
@@ -66,10 +66,11 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	return nil
 }
 
-// A Sentinel that has run for so long has started.
+// An exit within this time counts as a failed start.
 const sentinelStartTime = 10 * time.Second
 
-// reportFailedStart tells the charm the cause from the second failure in a row on. The first only leaves an empty report.
+// reportFailedStart reports a failed Sentinel start to the charm. The first failure writes an empty report; consecutive ones
+// write the cause.
 func reportFailedStart(cause string) error {
 	if !files.Exists(config.SentinelEnded) {
 		cause = ""
@@ -77,7 +78,7 @@ func reportFailedStart(cause string) error {
 	return files.WriteAtomic(config.SentinelEnded, cause)
 }
 
-// hasNames returns whether every peer has a line in /etc/hosts. IP addresses need none.
+// hasNames reports whether every peer has a line in /etc/hosts. IP addresses need none.
 func hasNames(c *config.Cluster) bool {
 	return !slices.ContainsFunc(c.Others(c.Host), func(host string) bool {
 		_, isKnown := hosts.Address(host)

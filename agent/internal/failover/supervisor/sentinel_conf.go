@@ -43,7 +43,7 @@ func dropRefusedLine(output []string) error {
 		if err != nil {
 			return err
 		}
-		// The line is not logged, because it may have a password.
+		// Do not log the line, which may contain a password.
 		slog.Warn("sentinel: the line that it refuses is removed from its saved state")
 		return files.WriteAtomic(config.SentinelConf, strings.Replace(text, strings.TrimSuffix(quoted, "'")+"\n", "", 1))
 	}
@@ -65,8 +65,8 @@ func mergeSentinelConf(c *config.Cluster, base, before string) string {
 		}
 		return config.WithoutUnitNumber(host)
 	}
-	// On an empty volume in a running application, the charm writes a file that lists the replicas and has no ID yet. Its usual
-	// down-after overrides the longer one of the base, because a failover may be waiting for this Sentinel's vote.
+	// For an empty volume in a running application, the charm seeds a file with replicas but no ID. Keep its normal down-after
+	// instead of the base file's longer one, because a failover may be waiting for this Sentinel's vote.
 	keepsDownAfter := !strings.Contains(before, "sentinel myid ") && strings.Contains(before, "sentinel known-replica ")
 	primary, kept, known := "", []string{}, map[string]bool{}
 	keep := func(key, line string) {

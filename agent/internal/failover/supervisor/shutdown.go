@@ -17,15 +17,14 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// shutdown stops Redis when its pod stops. A Redis that has the data keeps running until its peers have them too, for as long as
-// Kubernetes allows, because a rollout counts a new pod as ready too early and then stops the next. A Redis that is still the
-// primary then hands over to a replica.
+// shutdown stops Redis gracefully when its pod terminates. Redis keeps running until its peers are in sync, within the grace
+// period, because a rollout counts new pods as ready too early. A primary then hands over to a replica.
 type shutdown struct {
 	cluster  *config.Cluster
 	server   *process
 	since    time.Time
 	served   time.Time // when this Redis was last seen as a replica, or as a primary that accepts writes
-	absent   []string  // the replicas that had withdrawn and were down when this node last tried a handover
+	absent   []string  // replicas that were ineligible and down at the last handover attempt
 	failures errlog.Log
 }
 
@@ -54,15 +53,16 @@ func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 	server.stop()
 }
 
-// withdrawalTime is what a replica may need after its wait. A silent peer costs one timeout in the last check of that wait, and two
-// when the write guard is lowered. Sentinel reads the priority once a second.
+// withdrawalTime returns the time that a stopping replica needs after waiting for its peers. An unreachable peer costs one
+// timeout in the last check and two when lowering the write guard, and Sentinel reads the priority once a second.
 func withdrawalTime(limits config.Limits) time.Duration { return 3*limits.Answer + 2*time.Second }
 
 func (s *shutdown) own() node.Redis { return node.LocalRedis(s.cluster) }
 
-// waitForPeers waits until this pod may exit or time is up. keep-names keeps running: the handover target may have a new address.
+// waitForPeers waits until this pod may exit or time is up. The keep-names service runs meanwhile, because the handover target
+// may get a new address.
 func (s *shutdown) waitForPeers(ctx context.Context) {
-	// For a leaving unit, the charm does the waiting.
+	// For a departing unit, the charm waits instead.
 	if !s.cluster.IsPlanned() || !s.own().HasData(ctx) {
 		return
 	}
@@ -81,7 +81,7 @@ func (s *shutdown) waitForPeers(ctx context.Context) {
 	slog.Warn("handover: proceeding, although not all other units have the data", "reason", obstacle)
 }
 
-// mayWait returns whether peers may need this pod and there is time left before Kubernetes kills it.
+// mayWait reports whether peers may need this pod and there is time left before Kubernetes kills it.
 func (s *shutdown) mayWait(ctx context.Context) bool {
 	c := s.cluster
 	limit := c.Limits.Stay
@@ -91,10 +91,10 @@ func (s *shutdown) mayWait(ctx context.Context) bool {
 	return s.server.isRunning() && c.IsPlanned() && len(c.Peers) > 1 && time.Since(s.since) < limit && !s.waitsInVain(ctx)
 }
 
-// waitsInVain returns whether this is a primary that refuses writes. Its wait would serve nobody and only delay its next pod,
-// which has the same data. Without persistence the next pod has none.
+// waitsInVain reports whether this primary is refusing writes, so that waiting would only delay its replacement pod. Without
+// persistence it returns false, because the replacement would start empty.
 func (s *shutdown) waitsInVain(ctx context.Context) bool {
-	// A replica that stops lowers the write guard, which takes a moment.
+	// Give a stopping replica time to lower the write guard.
 	const patience = time.Second
 	if !s.refusesWrites(ctx) {
 		s.served = time.Now()
@@ -102,14 +102,14 @@ func (s *shutdown) waitsInVain(ctx context.Context) bool {
 	return s.cluster.Persists() && time.Since(s.served) > patience
 }
 
-// refusesWrites returns whether this is a primary whose write guard is not met. No reply counts as no.
+// refusesWrites reports whether this is a primary whose write guard is not met. It returns false if the request fails.
 func (s *shutdown) refusesWrites(ctx context.Context) bool {
 	info, err := s.own().Info(ctx, node.Replication)
 	if err != nil || !info.IsPrimary() {
 		return false
 	}
 	if term, err := s.own().Term(ctx); err != nil || term.HoldsWrites() {
-		// It serves reads, which is all that its clients expect.
+		// A read-only application is expected to refuse writes.
 		return false
 	}
 	needs, err := s.own().Guard(ctx)
@@ -132,10 +132,10 @@ func (s *shutdown) checkMayExit(ctx context.Context) error {
 	return err
 }
 
-// findAbsent returns the replicas that have withdrawn and are down. It asks before a handover, because Sentinel forgets the
-// priorities of the replicas at a failover.
+// findAbsent returns the replicas that are ineligible and down. Call it before a handover, because Sentinel forgets replica
+// priorities on failover.
 func (s *shutdown) findAbsent(ctx context.Context) (absent []string) {
-	state, _ := node.LocalSentinel(s.cluster).State(ctx) // Without a reply no replica is known to be absent.
+	state, _ := node.LocalSentinel(s.cluster).State(ctx) // On error, the result is empty.
 	for _, each := range state.Replicas {
 		if !each.IsEligible() && !each.IsUp() {
 			absent = append(absent, each.Host)
@@ -166,10 +166,11 @@ func (s *shutdown) handOver(ctx context.Context) {
 	}
 }
 
-// withdraw makes this replica ineligible, and waits until the primary's Sentinel has read that: once the pod is gone, that
-// Sentinel is the only source. The remaining replicas may be too few for the write guard, as in a rollout with a long sync or
-// when all pods stop. In that case it lowers the guard and holds the handover lock, which keeps the charm from counting this
-// replica until it has exited. The returned function releases the lock.
+// withdraw makes this replica ineligible and waits until the primary's Sentinel has seen that, because only Sentinel can report
+// the priority once the pod is gone.
+//
+// If too few replicas remain for min-replicas-to-write, as in a slow rollout or when all pods stop, it lowers that setting. It
+// then holds the handover lock until release is called, so that the charm does not count this replica.
 func (s *shutdown) withdraw(ctx context.Context) (release func()) {
 	c := s.cluster
 	release = func() {}
@@ -185,7 +186,7 @@ func (s *shutdown) withdraw(ctx context.Context) (release func()) {
 	}
 	errlog.Warn(s.own().SetPriority(ctx, config.NotEligible), "shutdown: this replica cannot be made ineligible")
 	if !poll.Until(config.SentinelWait, poll.Fast, func() bool {
-		state, _ := node.SentinelAt(c, primary.Host).State(ctx) // A Sentinel that does not reply is not waited for.
+		state, _ := node.SentinelAt(c, primary.Host).State(ctx) // Do not wait for an unreachable Sentinel.
 		seen, isKnown := state.Replica(c.Host)
 		return !isKnown || !seen.IsEligible()
 	}) {

@@ -17,12 +17,13 @@ import (
 	"pod-agent/internal/redis/node"
 )
 
-// A command that never ends does not reach SLOWLOG, and a stalled Redis answers nobody. But its crash report names the client.
+// A command that never finishes is not in SLOWLOG, and a stalled Redis cannot be queried. Its crash report, however, identifies
+// the client.
 
-// The kill waits for this long at most, since a Redis that continues acknowledges writes.
+// Maximum delay of the kill for reading SLOWLOG. A Redis that resumes meanwhile would acknowledge writes.
 const slowlogLimit = 100 * time.Millisecond
 
-// killStalled kills a stalled Redis within a limit, and returns for slog what had stalled it at the time askedAt.
+// killStalled kills a stalled Redis within limit, and returns slog fields with the cause of the stall at askedAt.
 func (p *process) killStalled(ctx context.Context, redis node.Redis, askedAt time.Time, limit time.Duration) []any {
 	defer p.kill()
 	pid := p.command.Process.Pid
@@ -42,10 +43,10 @@ func (p *process) killStalled(ctx context.Context, redis node.Redis, askedAt tim
 	if err := unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{}, nil); err != nil {
 		return []any{"cause", "unknown", "error", err}
 	}
-	// The report has the arguments of the command, so it stays out of the log.
+	// Keep the crash report out of the log, because it contains command arguments.
 	report := &crashReport{client: make(chan topology.Client, 1)}
 	p.last.divert(report)
-	// Sent to the main thread, which then acknowledges no more writes.
+	// Signal the main thread, so that it acknowledges no more writes.
 	if err := syscall.Tgkill(pid, pid, syscall.SIGABRT); err != nil {
 		return []any{"cause", "unknown", "error", err}
 	}
@@ -58,9 +59,9 @@ func (p *process) killStalled(ctx context.Context, redis node.Redis, askedAt tim
 	return []any{"cause", "unknown"}
 }
 
-// stateOf returns the state of a process as ps shows it; empty: it has exited.
+// stateOf returns the process state as shown by ps, or "" if the process has exited.
 func stateOf(pid int) string {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // It fails only once the process has exited.
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)) // Fails only once the process has exited.
 	_, rest, _ := strings.Cut(string(text), ") ")
 	state, _, _ := strings.Cut(rest, " ")
 	return state
@@ -68,7 +69,7 @@ func stateOf(pid int) string {
 
 var currentClient = regexp.MustCompile(`-- CURRENT CLIENT INFO -+\n(id=.*)\n`)
 
-// crashReport looks for the client whose command is running, in the output of Redis.
+// crashReport scans a Redis crash report for the client whose command was running.
 type crashReport struct {
 	tail   []byte
 	client chan topology.Client
@@ -81,7 +82,7 @@ func (r *crashReport) Write(text []byte) (int, error) {
 			r.client <- client
 		}
 	}
-	// The report lists all clients first.
+	// Keep only the tail, because the report first lists all clients.
 	r.tail = bytes.Clone(r.tail[max(0, len(r.tail)-keptBytes):])
 	return len(text), nil
 }

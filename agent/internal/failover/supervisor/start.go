@@ -21,24 +21,24 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// start is one guarded start of Redis, from finding the primary until Redis is configured.
+// start holds the state of a guarded start, which finds the primary and configures Redis before launching it.
 type start struct {
 	cluster     *config.Cluster
 	volume      volume.Volume
 	voter       *quorum.Unit
-	crashed     *process         // the previous Redis of this pod, if it exited before it served
-	isSlow      bool             // the data load slowly, whatever their size
-	yieldReason string           // why a replica should replace this node, if possible; empty: no reason
-	waitReason  string           // the last one that was logged
-	unreadable  UnreadableReport // the last one
-	term        config.Term      // with which Redis starts
+	crashed     *process         // previous Redis process, if it exited before it was ready
+	isSlow      bool             // loading was found to be slow, regardless of the data size
+	yieldReason string           // why a replica should replace this node, or empty
+	waitReason  string           // last logged reason for waiting
+	unreadable  UnreadableReport // last report written
+	term        config.Term      // standby epoch to start Redis with
 	failures    errlog.Log
 }
 
 // role is the configuration with which Redis starts.
 type role struct {
 	settings  []string
-	guarded   bool // a primary that refuses writes until most Sentinels have reached it
+	guarded   bool // the primary is fenced until a majority of Sentinels has reached it
 	skipsLoad bool // a replica that has not loaded its own data
 }
 
@@ -104,7 +104,7 @@ func (s *start) waitForRole(ctx context.Context, stopped <-chan struct{}) (r rol
 	}
 }
 
-// repair truncates a damaged append-only file if the operator has permitted that. The unit may then lack writes that it confirmed.
+// repair truncates a damaged AOF if the operator has permitted that. The unit may then lack writes that it confirmed.
 func (s *start) repair() error {
 	if s.volume.Data() == topology.Damaged && files.Exists(config.RepairPermit) {
 		if err := s.voter.Forget(); err != nil {
@@ -121,7 +121,7 @@ func (s *start) examineVolume() {
 	if s.isLarge() {
 		s.yieldReason = "which has a large dataset to load and sync"
 	} else if s.cluster.ContinuousBackup {
-		// An append-only file has no place in the stream, so a Redis that has loaded one begins another.
+		// An AOF stores no replication offset, so loading one starts a new stream.
 		s.yieldReason = "whose restart would leave a gap in continuous backup"
 	}
 	if s.crashed != nil && !s.volume.IsForeign() {
@@ -139,12 +139,12 @@ func (s *start) logWait(reason string) {
 	}
 }
 
-// isLarge returns whether the append-only file takes long to load.
+// isLarge reports whether the AOF is expected to load slowly.
 func (s *start) isLarge() bool { return s.isSlow || volume.AOFSize() > s.cluster.Limits.LargeBytes }
 
-// asReplica configures Redis as a replica. A starting replica always does a full sync, because the append-only file has no
-// replication offset. So while the primary has the data, Redis skips a file that is slow to load or that it has just failed to
-// load. The file stays on the volume until a new file has the synced data.
+// asReplica configures Redis as a replica. A starting replica always does a full sync, because the AOF has no replication offset.
+// So while the primary has the data, Redis skips a file that is slow to load or that it has just failed to load. The file stays
+// on the volume until a new file has the synced data.
 func (s *start) asReplica(ctx context.Context, host string) (r role, isReady bool) {
 	primary := node.RedisAt(s.cluster, host)
 	if theirs, canRead := s.canFollow(ctx, primary); !canRead {
@@ -186,14 +186,13 @@ func (s *start) asReplica(ctx context.Context, host string) (r role, isReady boo
 	return r, isReady
 }
 
-// givesData returns whether a Redis is a primary from which replicas may sync. No reply counts as no.
+// givesData reports whether a Redis is a primary from which replicas may sync. It returns false if the request fails.
 func givesData(ctx context.Context, c *config.Cluster, primary node.Redis) bool {
 	return primary.IsPrimary(ctx) && quorum.Serves(ctx, c, primary.Host)
 }
 
-// canFollow returns whether this server can read the RDB format of a primary, and the origin of that format. If it cannot, Redis
-// would retry forever, make the primary fork each time, and lose the data in its own memory. No reply counts as yes: it is no
-// reason to delay the start.
+// canFollow returns the primary's RDB format and whether this server can read it. If not, Redis would retry forever, fork the
+// primary each time, and lose its in-memory data. Errors count as readable, so as not to delay the start.
 func (s *start) canFollow(ctx context.Context, primary node.Redis) (theirs rdb.Origin, canRead bool) {
 	info, err := primary.Info(ctx, node.General)
 	if err != nil || s.volume.Server.Is(info.Server) {
@@ -222,7 +221,7 @@ func (s *start) asPrimary(decision topology.Decision) (r role, isReady bool) {
 	return r, isReady
 }
 
-// configure returns whether Redis can be started in a role, and logs why not.
+// configure writes the configuration for a role and reports whether that succeeded. Errors are logged.
 func (s *start) configure(r role) bool {
 	err := s.writeConf(r)
 	s.failures.Note(err, "guarded start: Redis cannot be configured")
@@ -231,9 +230,9 @@ func (s *start) configure(r role) bool {
 	return err == nil
 }
 
-// writeConf generates Redis' own copy of the charm's redis.conf, which Redis must not rewrite. With appendonly on and no
-// append-only file, Redis creates an empty one and ignores the snapshot; so appendonly is off until watch turns it on. An
-// existing append-only file is always loaded, even if persistence has since been turned off.
+// writeConf generates a writable copy of the charm's redis.conf for Redis. With appendonly on and no AOF, Redis would ignore the
+// snapshot, so appendonly stays off until the watcher enables it. An existing AOF is always loaded, even if persistence is now
+// off.
 func (s *start) writeConf(r role) error {
 	text, err := os.ReadFile(config.RedisBase)
 	if err != nil {
@@ -279,7 +278,7 @@ func (s *start) askFailover(ctx context.Context, hosts []string) (isAccepted boo
 	return false
 }
 
-// UnreadableReport tells the charm that this server cannot read some data.
+// UnreadableReport reports an unsupported RDB format to the charm.
 type UnreadableReport struct {
 	Source string `json:"source"` // ownVolume, or the host of the primary
 	Format string `json:"format"`

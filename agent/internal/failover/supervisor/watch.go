@@ -18,50 +18,53 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// watch supervises one Redis process. Until Redis serves, watch makes a replica eligible once it is in sync, requests a failover
-// from a primary that loads slowly, lifts the write guard of a restarted primary once no Sentinel reports it down, and turns on
-// the append-only file if Redis started without it. After that, watch reverts the settings of an interrupted handover, guards a
-// primary that is cut off or cannot write to its volume, kills one that is stalled and replaced, and adjusts the write guard to
-// the number of units. The checks for each role are in watch_primary.go and watch_replica.go, and those for a
-// standby in watch_term.go.
+// watch supervises one Redis process.
+//
+// During startup, it makes a synced replica eligible, requests a failover from a slowly loading primary, unfences a restarted
+// primary once no Sentinel reports it down, and enables the AOF if necessary.
+//
+// Afterwards, it cleans up interrupted handovers, fences a primary that is partitioned or cannot write to its volume, kills a
+// stalled primary that was replaced, and adjusts min-replicas-to-write to the number of units.
+//
+// See watch_primary.go, watch_replica.go and watch_standby.go for the checks of each role.
 type watch struct {
 	cluster    *config.Cluster
 	redis      *process
 	role       role
 	voter      *quorum.Unit
-	wakesCharm bool // wake the charm when Redis begins to serve
+	wakesCharm bool // notify the charm when Redis becomes ready
 	failures   errlog.Log
 
-	hasLoaded atomic.Bool // Redis did not exit because of its data
+	hasLoaded atomic.Bool // if set, an exit is not blamed on unloadable data
 	isSlow    atomic.Bool // Redis was replaced as primary because it loads slowly
 
 	serves              bool
-	wasPrimary          bool      // at its last reply
-	aofComplete         bool      // the append-only file has been complete since the last sync
-	lastDown            time.Time // when the Sentinels last had no valid reply: at the start, in a cut, or with a failing volume
-	hasClosedLinks      bool      // the replicas are silent, and their links were closed once
-	reachedSince        time.Time // since when most Sentinels get replies from Redis
+	wasPrimary          bool      // role at the last successful INFO
+	aofComplete         bool      // the AOF has been complete since the last sync
+	lastDown            time.Time // last time the Sentinels could get no valid reply: startup, partition or volume failure
+	hasClosedLinks      bool      // the links of unresponsive replicas have already been closed
+	reachedSince        time.Time // when a majority of Sentinels began to reach Redis
 	lastFailoverRequest time.Time
 	outsiders           []string // the external replicas that were last reported
 	relaxed             bool
-	backlogFits         int // the maxmemory for which the backlog has its size
+	backlogFits         int // maxmemory that the backlog was last sized for
 	noPrimarySince      time.Time
-	behindSince         time.Time // since when Redis is out of sync with a serving primary
+	behindSince         time.Time // when this replica fell out of sync with a healthy primary
 
 	restoring      bool // Redis has synced from a backup and accepted no write since
 	transfer       transfer
 	isUncompressed bool // compression is off until the rewrite after a restore has started
 
 	follower      *standby.Follower
-	term          config.Term // the latest that is known
+	term          config.Term // latest known standby epoch
 	storedTerm    config.Term
-	joinedTerm    config.Term // in which this primary last began to replicate from the source
-	hadKeys       bool        // when Redis last had the data
-	linkDownSince time.Time   // since when the primary waits for its source
+	joinedTerm    config.Term // epoch in which this primary last attached to the source
+	hadKeys       bool        // Redis had keys when it was last loaded or in sync
+	linkDownSince time.Time   // when the link to the source went down
 }
 
 const (
-	// After loadSampleTime, watch estimates the remaining load time. Above slowLoadTime, promoting a replica is faster.
+	// The remaining load time is estimated after loadSampleTime. Above slowLoadTime, promoting a replica is faster.
 	loadSampleTime = 400 * time.Millisecond
 	slowLoadTime   = 2 * time.Second
 )
@@ -93,13 +96,13 @@ func (w *watch) run(ctx context.Context) {
 
 func (w *watch) own() node.Redis { return node.LocalRedis(w.cluster) }
 
-// succeeded takes the result of a request that a later step repeats if need be, and logs a lasting failure once.
+// succeeded reports whether err is nil, and logs repeated errors once. Use it for requests that a later step retries.
 func (w *watch) succeeded(err error, message string, fields ...any) bool {
 	w.failures.Note(err, message, fields...)
 	return err == nil
 }
 
-// step runs one check. It returns the delay until the next, and whether Redis serves with the right settings.
+// step runs one check. It returns the delay until the next, and whether Redis is ready and correctly configured.
 func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 	if w.serves && w.cluster.Limits.Tend == 0 {
 		return poll.Long, true
@@ -164,8 +167,8 @@ func (w *watch) step(ctx context.Context) (pause time.Duration, serves bool) {
 	return poll.Long, false
 }
 
-// endAbandonedPause ends the pause of a handover whose agent is gone. A failover may still be running, so a primary then refuses
-// writes as after a start, by the guard that the handover has raised.
+// endAbandonedPause unpauses writes after a handover's agent has died. A failover may still be running, so the primary keeps the
+// fence that the handover raised.
 func (w *watch) endAbandonedPause(ctx context.Context, info topology.Info) {
 	if info.IsPrimary() {
 		w.followSuccessor(ctx)
@@ -182,7 +185,7 @@ func (w *watch) restart(why string) {
 	w.redis.stop()
 }
 
-// ensureAOF turns on the append-only file if persistence requires it, and returns whether the file has all data.
+// ensureAOF turns on the AOF if persistence requires it, and reports whether the file has all data.
 func (w *watch) ensureAOF(ctx context.Context, info topology.Info) bool {
 	if w.cluster.Persists() && !info.AOFEnabled {
 		w.aofComplete = false
@@ -190,7 +193,7 @@ func (w *watch) ensureAOF(ctx context.Context, info topology.Info) bool {
 		return false
 	}
 	isComplete := w.aofComplete || info.IsPersisted(w.cluster)
-	// The file is complete with the old data until a full sync has been loaded.
+	// During a full sync, the AOF looks complete but holds the old data.
 	w.aofComplete = isComplete && !info.Syncing
 	return isComplete
 }
@@ -202,7 +205,7 @@ func (w *watch) loadsSlowly(info topology.Info) bool {
 }
 
 // yieldToReplica asks a Sentinel to promote a replica in place of this loading Redis. That is safe, because the primary refuses
-// writes until most Sentinels have reached it. Sentinel rejects the request if no replica is eligible.
+// writes until a majority of Sentinels has reached it. Sentinel rejects the request if no replica is eligible.
 func (w *watch) yieldToReplica(ctx context.Context) {
 	c := w.cluster
 	sentinels := node.AskSentinels(ctx, c, c.Peers)

@@ -17,23 +17,23 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// An outsider is an external Redis, not one of the units. It may replicate from the primary, and Sentinel then monitors it
-// like any replica. These rules keep it from mattering:
+// An external Redis is one that is not a unit. It may replicate from the primary, and Sentinel then monitors it
+// like any replica. These rules make that harmless:
 //
-//   - Eligible units have the lowest priority number, so Sentinel promotes an outsider only if no unit is eligible.
+//   - Eligible units have the lowest priority number, so Sentinel promotes an external Redis only if no unit is eligible.
 //   - If Sentinel does promote one, the first eligible unit asks for another failover.
-//   - An outsider does not count for the write guard.
-//   - No unit keeps replicating from an outsider after an operator's REPLICAOF.
-//   - The agent never logs in to one.
+//   - An external Redis does not count for the write guard.
+//   - No unit keeps replicating from an external Redis after an operator's REPLICAOF.
+//   - The agent never authenticates to an external Redis.
 
 // UndoneReplicaOf tells the charm that the agent has undone an operator's REPLICAOF on the primary.
 type UndoneReplicaOf struct {
-	Time    int64  `json:"time"`    // in seconds since 1970
-	Address string `json:"address"` // of the Redis that the primary replicated from
-	Copied  bool   `json:"copied"`  // the data of that Redis have replaced those of the application
+	Time    int64  `json:"time"`    // Unix time in seconds
+	Address string `json:"address"` // address given to REPLICAOF
+	Copied  bool   `json:"copied"`  // the external data has replaced the application's data
 }
 
-// reportOutsiders logs which outsiders replicate from the primary and wakes the charm, when that changes.
+// reportOutsiders logs changes to the set of external replicas and notifies the charm.
 func (w *watch) reportOutsiders(info topology.Info) {
 	now := info.Outsiders(w.cluster)
 	if slices.Equal(now, w.outsiders) {
@@ -48,7 +48,7 @@ func (w *watch) reportOutsiders(info topology.Info) {
 	notify.Charm(notify.Soon)
 }
 
-// guardIfOutsidersCount guards a primary that accepts writes only because Redis counts outsiders for its write guard.
+// guardIfOutsidersCount fences a primary that satisfies min-replicas-to-write only because of external replicas.
 func (w *watch) guardIfOutsidersCount(ctx context.Context, info topology.Info) error {
 	if w.role.guarded || len(info.Outsiders(w.cluster)) == 0 {
 		return nil
@@ -66,11 +66,11 @@ func (w *watch) guardIfOutsidersCount(ctx context.Context, info topology.Info) e
 		return nil
 	}
 	w.guardAsRestarted(ctx, "external replicas do not count for this primary", "units", unitsInSync, "required", needs)
-	// The guard is lifted when enough units are online, and a unit with a stalled link still counts as online.
+	// Close the links, or units with stalled links would count as online and get the primary unfenced.
 	return w.own().Disconnect(ctx, node.ReplicaLinks)
 }
 
-// leaveOutsider is step for a Redis that replicates from an outsider.
+// leaveOutsider handles a local Redis that replicates from an external Redis.
 func (w *watch) leaveOutsider(ctx context.Context, info topology.Info) {
 	c := w.cluster
 	sentinels := node.AskSentinels(ctx, c, c.Peers)
@@ -91,8 +91,8 @@ func (w *watch) leaveOutsider(ctx context.Context, info topology.Info) {
 	}
 }
 
-// replaceOutsider asks for a failover from an outsider that Sentinel has promoted. Only the first eligible unit asks, because two
-// Sentinels would each run a failover. If no unit is eligible, the charm chooses one.
+// replaceOutsider requests a failover from an external Redis that Sentinel has promoted. Only the first eligible unit does so, to
+// avoid concurrent failovers. If no unit is eligible, the charm chooses one.
 func (w *watch) replaceOutsider(ctx context.Context, outsider string, sentinels []topology.Sentinel) {
 	c := w.cluster
 	eligible := poll.Filter(c.Peers, func(host string) bool {
@@ -108,13 +108,13 @@ func (w *watch) replaceOutsider(ctx context.Context, outsider string, sentinels 
 	}
 }
 
-// undoReplicaOf makes the primary a primary again after an operator's REPLICAOF. Until Redis has received all data of the
-// outsider, it still has its own.
+// undoReplicaOf reverts an operator's REPLICAOF on the primary. Redis keeps its own data until it has received the whole RDB
+// file.
 func (w *watch) undoReplicaOf(ctx context.Context, address string) {
 	// Sentinel reports a primary that has become a replica as down, and may be about to replace it.
 	w.guardAsRestarted(ctx, "this primary was made a replica")
 	before, err := w.own().Promote(ctx)
-	// Redis refuses while it loads the data of the outsider.
+	// Redis rejects the command while it loads the external data.
 	if !w.succeeded(err, "external Redis: REPLICAOF cannot be undone yet") {
 		return
 	}

@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	// How long a restarted primary waits for replicas before it checks whether any is promotable. Small data sync sooner.
+	// How long a restarted primary waits for replicas before it checks whether any is promotable. Small datasets sync within this
+	// time.
 	replicaWait = time.Second
 	// Sentinel keeps the other Sentinels' sdown reports for 5 s.
 	sdownGrace = 6 * time.Second
 )
 
-// stepPrimary is step for a primary that has loaded its data. It decides when the primary accepts writes.
+// stepPrimary runs one check of a primary that has loaded its data, and decides whether it may accept writes.
 func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time.Duration, serves bool) {
 	if w.role.skipsLoad {
 		w.restart("this node has no data in memory, and was promoted")
@@ -72,17 +73,17 @@ func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time
 	return w.cluster.Limits.Tend, true
 }
 
-// isHandingOver returns whether somebody other than a stopping replica is known to hold the handover lock.
+// isHandingOver reports whether the handover lock is known to be held, other than by a stopping replica.
 func (w *watch) isHandingOver(ctx context.Context) bool {
 	holders, err := w.own().LockHolders(ctx, config.WithdrawalName)
 	return err == nil && holders > 0
 }
 
-// guardAsRestarted makes the primary refuse writes until most Sentinels have had a new reply from it, and none replaces it.
+// guardAsRestarted fences the primary until a majority of Sentinels has reached it again and none is failing over.
 func (w *watch) guardAsRestarted(ctx context.Context, why string, fields ...any) {
 	wasGuarded := w.role.guarded
 	w.role.guarded, w.lastDown = true, time.Now()
-	// After a restore with two units, step would lift the guard without asking the Sentinels.
+	// Otherwise, after a restore with two units, stepPrimary would unfence without consulting the Sentinels.
 	w.restoring = false
 	w.failures.Note(w.own().RaiseGuard(ctx, config.StartGuard), "write guard: it cannot be raised")
 	if !wasGuarded {
@@ -90,20 +91,21 @@ func (w *watch) guardAsRestarted(ctx context.Context, why string, fields ...any)
 	}
 }
 
-// guardIfVolumeFails guards a primary that cannot write to its volume. It replies to PING with an error, so the Sentinels replace
-// it, and its volume may recover in the middle of that failover.
+// guardIfVolumeFails fences a primary that cannot write to its volume. Its PING errors trigger a failover, during which the
+// volume may recover.
 func (w *watch) guardIfVolumeFails(ctx context.Context) {
 	if err := w.own().Ping(ctx); node.IsReplyOf(err, "MISCONF") && !w.cluster.IsAlone() {
 		w.guardAsRestarted(ctx, "this primary cannot write to its volume", "error", err)
 	}
 }
 
-// guardIfCutOff guards a primary that has been cut off for half of down-after, and returns whether a partition may have begun.
-// A partition may end just as the Sentinels fail over. Clients then reach this primary sooner than its writes reach the replicas.
-// It also closes the links of the replicas once they are silent for that long, even if no failover is possible.
+// guardIfCutOff fences a primary that has been partitioned for half of down-after, and reports whether a partition may be
+// starting. If the partition healed during a failover, clients would reach this primary before its writes reach the replicas.
+//
+// It also closes the links of replicas that are unresponsive for that long, even if no failover is possible.
 func (w *watch) guardIfCutOff(ctx context.Context) bool {
 	c, sentinel := w.cluster, node.LocalSentinel(w.cluster)
-	// A Sentinel that does not reply reports nothing as lost. The write guard then acts alone, a few seconds later.
+	// If the local Sentinel is unreachable, min-replicas-to-write still stops writes, a few seconds later.
 	own, stateErr := sentinel.State(ctx)
 	others, othersErr := sentinel.OtherSentinels(ctx)
 	w.failures.Note(cmp.Or(stateErr, othersErr), "watch: the local Sentinel does not report whether this primary is partitioned")
@@ -127,8 +129,8 @@ func (w *watch) guardIfCutOff(ctx context.Context) bool {
 	return topology.IsCutOff(c, own, others, 1) || topology.HasLostReplicas(c, own, 1) && !hasLost
 }
 
-// isAccepted returns whether most planned Sentinels have had a reply from this Redis since lastDown, and no failover is running
-// or imminent. A Sentinel that has had no reply yet uses the others' sdown reports for five seconds.
+// isAccepted reports whether a majority of planned Sentinels has had a reply from this Redis since lastDown, and no failover is
+// running or imminent. A Sentinel that has had no reply yet uses the others' sdown reports for five seconds.
 func (w *watch) isAccepted(ctx context.Context) bool {
 	c := w.cluster
 	upMS := int(time.Since(w.lastDown).Milliseconds())
@@ -141,12 +143,12 @@ func (w *watch) isAccepted(ctx context.Context) bool {
 	return standing == topology.Accepted || standing == topology.ReportedDown && time.Since(w.reachedSince) >= sdownGrace
 }
 
-// allowWrites lifts the write guard of a restarted primary once MinReplicas replicas are online. It also lowers the guard if no
-// missing replica is promotable, as after a restart of all pods, because syncing much data takes long. A replica that does not
-// reply may be promotable.
+// allowWrites unfences a restarted primary once MinReplicas replicas are online. If no missing replica is promotable, as after a
+// restart of all pods, it lowers min-replicas-to-write instead of waiting for long syncs. An unreachable replica may be
+// promotable.
 func (w *watch) allowWrites(ctx context.Context) {
 	c := w.cluster
-	info, _ := w.own().Info(ctx, node.Replication) // Without a reply no replica counts as online. The next step logs it.
+	info, _ := w.own().Info(ctx, node.Replication) // On error, no replica counts as online. The next step logs it.
 	online := info.OnlineUnits(c)
 	lacking := config.Without(c.Others(c.Host), online...)
 	if len(online) >= c.MinReplicas {
@@ -168,7 +170,7 @@ func (w *watch) allowWrites(ctx context.Context) {
 	}
 }
 
-// liftGuard gives a guarded Redis the usual write guard, and returns whether it is now unguarded.
+// liftGuard restores the normal min-replicas-to-write on a fenced Redis, and reports whether it is now unfenced.
 func (w *watch) liftGuard(ctx context.Context) bool {
 	if w.role.guarded {
 		w.role.guarded = !w.succeeded(w.own().SetGuard(ctx, w.cluster.MinReplicas), "write guard: it cannot be lifted")
@@ -210,8 +212,8 @@ func (w *watch) tendPrimary(ctx context.Context, info topology.Info) {
 	w.followSuccessor(ctx)
 }
 
-// makePrimaryEligible restores the priority of a primary. It asks for the role again, after the priority: Redis may have been
-// demoted and made ineligible since this check began, and then lacks writes.
+// makePrimaryEligible restores a primary's replica-priority. It rechecks the role after reading the priority, because Redis may
+// have just been demoted and made ineligible, and would then lack writes.
 func (w *watch) makePrimaryEligible(ctx context.Context) error {
 	priority, err := w.own().Priority(ctx)
 	if err != nil || priority == config.Eligible || !w.own().IsPrimary(ctx) {
@@ -220,7 +222,8 @@ func (w *watch) makePrimaryEligible(ctx context.Context) error {
 	return w.own().SetPriority(ctx, config.Eligible)
 }
 
-// enoughStay counts the replicas again, without those that stop: the last of them lowers the guard while it is still online.
+// enoughStay reports whether MinReplicas replicas are online and not stopping. A stopping replica lowers the write guard while it
+// is still online.
 func (w *watch) enoughStay(ctx context.Context) bool {
 	return len(guard.StayingReplicas(ctx, w.cluster, w.cluster.Host)) >= w.cluster.MinReplicas
 }
@@ -245,7 +248,7 @@ func (w *watch) killIfReplaced(ctx context.Context, askedAt time.Time) {
 	}
 }
 
-// servingSuccessor returns the host that has replaced this one and answers as the primary.
+// servingSuccessor returns the host that has replaced this one, if it is reachable and a primary.
 func (w *watch) servingSuccessor(ctx context.Context) (host string, isReplaced bool) {
 	c := w.cluster
 	if node.LocalSentinel(c).Advertises(ctx, c.Host) {

@@ -13,14 +13,14 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// tendReplica makes a replica eligible once it is in sync, and returns whether it is in sync with the right priority. A replica
+// tendReplica makes a replica eligible once it is in sync, and reports whether it is in sync with the right priority. A replica
 // that is leaving or needs a full sync must not be promoted.
 func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
-	// A guarded primary may have been demoted meanwhile, and must accept writes if it is promoted again.
+	// A fenced primary may have been demoted, and must accept writes if it is promoted again.
 	w.liftGuard(ctx)
 	primary := node.RedisAt(w.cluster, info.PrimaryHost)
 	if info.Link != topology.LinkUp {
-		// The data of a full sync is not in the append-only file until that is rewritten.
+		// After a full sync, the AOF is incomplete until it is rewritten.
 		w.aofComplete = false
 	}
 	if w.role.skipsLoad {
@@ -37,14 +37,14 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 		return false
 	}
 	w.behindSince = time.Time{}
-	// During a refresh, the agent beside the primary may be of a revision that does not end such a pause. The guard stays raised.
+	// During a refresh, the primary's agent may be too old to end an abandoned pause. The primary stays fenced.
 	if primary.IsSuspended(ctx) && !primary.IsLocked(ctx) {
 		w.failures.Note(primary.Resume(ctx), "watch: the write pause of an interrupted handover cannot be lifted on the primary")
 	}
 	if !w.cluster.IsPlanned() {
 		return !info.IsEligible() || w.withdraw(ctx, info, "its unit is being removed")
 	}
-	// A unit of an earlier revision may have given it another number.
+	// Compare exactly: an older revision may have set a different non-zero priority.
 	if info.Priority == config.Eligible {
 		w.failures.Note(w.resetGuard(ctx, primary), "write guard: it cannot be set")
 		return true
@@ -72,7 +72,7 @@ func (w *watch) resetGuard(ctx context.Context, primary node.Redis) error {
 	return w.own().SetGuard(ctx, w.cluster.MinReplicas)
 }
 
-// withdraw makes this replica ineligible, and returns whether Redis has confirmed that.
+// withdraw sets this replica's priority to 0 and reports whether that succeeded.
 func (w *watch) withdraw(ctx context.Context, info topology.Info, why string) bool {
 	isDone := w.succeeded(w.own().SetPriority(ctx, config.NotEligible), "watch: this replica cannot be made ineligible")
 	if isDone && info.IsEligible() {
@@ -81,21 +81,21 @@ func (w *watch) withdraw(ctx context.Context, info topology.Info, why string) bo
 	return isDone
 }
 
-// isLeftBehind returns whether this replica is partitioned from a primary that still serves another one. Sentinel would promote it
-// if both of those fail, whatever it has missed.
+// isLeftBehind reports whether this replica is partitioned from a primary that still feeds another replica. If both of them
+// failed, Sentinel would promote this one however stale it is.
 func (w *watch) isLeftBehind(ctx context.Context, info topology.Info) bool {
 	if !info.IsEligible() || !w.missesPings(info) {
 		return false
 	}
 	ahead := poll.Filter(w.cluster.Others(w.cluster.Host, info.PrimaryHost), func(host string) bool {
-		other, _ := node.RedisAt(w.cluster, host).Info(ctx, node.Replication) // Without a reply it is not in sync.
+		other, _ := node.RedisAt(w.cluster, host).Info(ctx, node.Replication) // An unreachable replica counts as not in sync.
 		return topology.IsLeftBehind(info, other)
 	})
 	return len(ahead) > 0
 }
 
-// missesPings returns whether the primary has been silent for too long. That of a standby only passes on the PINGs of its source,
-// so its silence means nothing.
+// missesPings reports whether the primary's PINGs are overdue. It is false on a standby, whose primary only forwards the source's
+// PINGs.
 func (w *watch) missesPings(info topology.Info) bool { return info.IsStale() && !w.term.HoldsWrites() }
 
 // withdrawIfBehind makes a replica ineligible while it lacks data of its primary, and lowers the primary's guard. The full sync
@@ -115,7 +115,7 @@ func (w *watch) withdrawIfBehind(ctx context.Context, info topology.Info, primar
 }
 
 // raisePrimaryGuard raises the primary's guard, which may have been lowered, to the number of online replicas, up to MinReplicas.
-// It returns whether that is confirmed and this replica is among them.
+// It reports whether that is confirmed and this replica is among them.
 func (w *watch) raisePrimaryGuard(ctx context.Context, primary node.Redis) bool {
 	info, err := primary.Info(ctx, node.Replication)
 	if !w.succeeded(err, "watch: the primary does not report whether this replica is online") {

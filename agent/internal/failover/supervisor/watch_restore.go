@@ -13,7 +13,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// The part of a restore that the primary's own agent does, even if the restore command dies.
+// The primary's agent runs these steps of a restore, even if the restore command dies.
 
 // transfer records how many bytes of a backup Redis has received, and when that number last grew.
 type transfer struct {
@@ -39,26 +39,26 @@ func (w *watch) endTransfer(ctx context.Context, info topology.Info) {
 		return
 	}
 	if !hasBackup && !hasOldData {
-		// The append-only file still has the old data.
+		// The AOF still has the old data.
 		w.restart("Redis has dropped its data, and has not loaded the backup")
 		return
 	}
 	if w.succeeded(w.own().TakeMasterRole(ctx), "restore: this Redis cannot become the primary again") {
-		// Redis stored the received backup in this file, and the append-only file needs the space.
+		// Redis stored the received backup in this file, and the AOF needs the space.
 		files.Discard(config.Snapshot)
 		slog.Info("restore: this Redis is the primary again", "restored", hasBackup)
 	}
 }
 
-// fitCompression turns compression off for the rewrite of the append-only file that follows the load of a backup. Writes are
-// refused until that rewrite ends, and most of its time would go to compression.
+// fitCompression turns compression off for the rewrite of the AOF that follows the load of a backup. Writes are refused until
+// that rewrite ends, and most of its time would go to compression.
 func (w *watch) fitCompression(ctx context.Context, info topology.Info) error {
 	const setting = "rdbcompression"
 	if w.isUncompressed {
 		if info.Loading || info.AOFRewriteDue {
 			return nil
 		}
-		// The child that rewrites has its own copy of the setting.
+		// The rewrite child has already forked, with its own copy of the setting.
 		err := w.own().Set(ctx, setting, "yes")
 		w.isUncompressed = err != nil
 		return err
@@ -72,13 +72,13 @@ func (w *watch) fitCompression(ctx context.Context, info topology.Info) error {
 	if found, err := w.own().Settings(ctx, setting); err != nil || found[setting] != "yes" {
 		return err
 	}
-	// Redis may take the setting even if its reply is lost.
+	// The setting may apply even if the reply is lost.
 	w.isUncompressed = true
 	return w.own().Set(ctx, setting, "no")
 }
 
-// fitsUncompressed returns whether the volume has space for an append-only file as large as the data in memory. That file is
-// written beside the old one. Later it grows to twice its size, and is then rewritten beside itself.
+// fitsUncompressed reports whether the volume can hold an uncompressed AOF. It must fit next to the old AOF now, and needs three
+// times its size later, when it has doubled and is rewritten.
 func fitsUncompressed(dataBytes int64) (bool, error) {
 	const reserve = 64 << 20
 	_, free, err := files.Space(config.DataDir)
@@ -89,8 +89,8 @@ func fitsUncompressed(dataBytes int64) (bool, error) {
 	return err == nil && room >= 3*dataBytes, err
 }
 
-// dropUnwrittenBackup kills a Redis that cannot write a restored backup to its append-only file, and so would never accept
-// writes. The existing file still has the old data.
+// dropUnwrittenBackup kills a Redis that cannot write a restored backup to its AOF, and so would never accept writes. The
+// existing file still has the old data.
 func (w *watch) dropUnwrittenBackup(info topology.Info) {
 	if w.restoring && info.LastAOFRewrite == topology.WriteFailed && !info.AOFRewriting {
 		slog.Error("restore: the backup cannot be written to the volume; starting again with the old data")

@@ -16,32 +16,32 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// The part of watch for an application that is a standby or read-only; docs/explanation/following.md has the rules.
+// Checks for a standby or read-only application. See docs/explanation/following.md.
 
-// startTerm returns the latest term that is known before Redis runs.
+// startTerm returns the latest standby epoch from the volume and cluster.json.
 func startTerm(c *config.Cluster) config.Term {
 	stored, err := volume.Term()
 	errlog.Warn(err, "term: it cannot be read from the volume")
 	return max(stored, c.Term)
 }
 
-// syncTerm finds the latest term, stores it and gives it to Redis.
+// syncTerm finds the latest standby epoch, persists it and sets it on Redis.
 func (w *watch) syncTerm(ctx context.Context, info topology.Info) error {
 	told, err := w.own().Term(ctx)
 	if err != nil {
 		return err
 	}
 	term := max(w.term, w.cluster.Term, told)
-	// A replica may have missed the order to promote, and one that was away must know the term before it is eligible.
+	// Check the primary too: a replica may have missed a promotion, and must know the epoch before it becomes eligible.
 	if info.IsReplica() && (term.HoldsWrites() || !info.IsEligible()) {
-		theirs, _ := node.RedisAt(w.cluster, info.PrimaryHost).Term(ctx) // Without a reply this replica is not in sync either.
+		theirs, _ := node.RedisAt(w.cluster, info.PrimaryHost).Term(ctx) // If the primary is unreachable, this replica is not in sync anyway.
 		term = max(term, theirs)
 	}
 	if term != told && term.HoldsWrites() {
-		// The link and the failed commands of an earlier term must not pass for those of this one.
+		// Do not carry the source link or failed commands over from an earlier epoch.
 		if info.FollowsSource {
 			w.leaveSource(ctx, info, "a new term has started")
-			return nil // The next step finds the role master, and enters the new term.
+			return nil // The next step enters the new epoch, once Redis is a master.
 		}
 		if err := w.forgetFailedCommands(ctx, info); err != nil {
 			return err
@@ -50,14 +50,15 @@ func (w *watch) syncTerm(ctx context.Context, info topology.Info) error {
 	return w.enterTerm(ctx, term, told)
 }
 
-// enterTerm stores a term before Redis gets it; told is the one that Redis has. A full volume must not keep writes from being held.
+// enterTerm persists a standby epoch and then sets it on Redis, whose current one is redisEpoch. It continues after a write
+// error, so that a full volume cannot prevent fencing.
 func (w *watch) enterTerm(ctx context.Context, term, told config.Term) error {
 	if term > w.storedTerm && w.succeeded(volume.StoreTerm(term), "term: it cannot be stored") {
 		w.storedTerm = term
 	}
 	if term > w.term {
 		slog.Info("term: a new term has started", "term", term, "holds_writes", term.HoldsWrites())
-		// The charm itself knows the terms that it has recorded.
+		// Notify the charm only of epochs that it has not recorded itself.
 		if term > w.cluster.Term {
 			notify.Charm(notify.Soon)
 		}
@@ -69,20 +70,20 @@ func (w *watch) enterTerm(ctx context.Context, term, told config.Term) error {
 	return w.own().RaiseTerm(ctx, term)
 }
 
-// stepHeld is step for a primary in a read-only term.
+// stepHeld runs one check of the primary of a read-only application.
 func (w *watch) stepHeld(ctx context.Context, info topology.Info) (pause time.Duration, serves bool) {
 	c, own := w.cluster, w.own()
-	// When the term ends, the guard is lifted as after a start.
+	// When the application becomes writable, the primary is unfenced as after a restart.
 	w.role.guarded = true
 	w.failures.Note(own.RaiseGuard(ctx, config.StartGuard), "write guard: it cannot be raised")
 	if info.FollowsSource && info.Link != topology.LinkUp {
-		// The data of a full sync is not in the append-only file until that is rewritten.
+		// After a full sync, the AOF is incomplete until it is rewritten.
 		w.aofComplete = false
 	}
 	if info.FollowsSource && !c.FollowsIn(w.term) {
 		w.leaveSource(ctx, info, "the application is read-only, and not a standby")
 	} else if info.FollowsSource && info.FailedCommands > 0 {
-		// That also changes its replication ID, so only a full sync can follow.
+		// Detaching changes the replication ID, which forces a full sync later.
 		w.leaveSource(ctx, info, "a replicated command has failed")
 	} else if info.Progress() == topology.Waits && w.follower.HasDiverged(c.Source) {
 		w.leaveSource(ctx, info, "it may lack writes that this application has")
@@ -97,7 +98,7 @@ func (w *watch) stepHeld(ctx context.Context, info topology.Info) (pause time.Du
 	if !own.IsLocked(ctx) {
 		w.failures.Note(own.SetPriority(ctx, config.Eligible), "watch: the priority cannot be set")
 		w.followSuccessor(ctx)
-		// Sentinel must see the role master before it ends a failover.
+		// Sentinel must see this Redis as a master before it can complete a failover.
 		if !info.FollowsSource && c.FollowsIn(w.term) && w.follower.Admits(c.Source) && w.isAccepted(ctx) {
 			w.joinSource(ctx, info)
 		}
@@ -107,7 +108,8 @@ func (w *watch) stepHeld(ctx context.Context, info topology.Info) (pause time.Du
 	return 0, true
 }
 
-// waitForTerm is the pause between two steps. It ends early at a promotion, for which clients wait.
+// waitForTerm sleeps between steps. It returns early if the standby epoch changes, because clients are waiting during a
+// promotion.
 func (w *watch) waitForTerm(ctx context.Context) {
 	poll.Until(time.Second/2, poll.Short, func() bool {
 		told, err := w.own().Term(ctx)
@@ -115,8 +117,8 @@ func (w *watch) waitForTerm(ctx context.Context) {
 	})
 }
 
-// joinSource points the primary at the relay. After a failed command that takes a new term or another process, since the same
-// command would probably come again.
+// joinSource points the primary at the relay. After a failed replicated command, which would probably recur, it does so only in a
+// new standby epoch or after a restart.
 func (w *watch) joinSource(ctx context.Context, info topology.Info) {
 	if info.FailedCommands > 0 && w.joinedTerm == w.term {
 		return
@@ -131,7 +133,7 @@ func (w *watch) joinSource(ctx context.Context, info topology.Info) {
 	}
 }
 
-// forgetFailedCommands resets their counter, before a full sync replaces the data on which they failed.
+// forgetFailedCommands resets the counter of failed replicated commands before a full sync replaces the data.
 func (w *watch) forgetFailedCommands(ctx context.Context, info topology.Info) error {
 	if info.FailedCommands == 0 {
 		return nil
@@ -139,10 +141,10 @@ func (w *watch) forgetFailedCommands(ctx context.Context, info topology.Info) er
 	return w.own().Do(ctx, node.Command{"CONFIG", "RESETSTAT"})
 }
 
-// leaveSource gives the primary the role master. Its write guard stays.
+// leaveSource detaches the primary from the source. It stays fenced.
 func (w *watch) leaveSource(ctx context.Context, info topology.Info, why string) {
 	if info.Link != topology.LinkUp && !info.HasKeys && w.hadKeys {
-		// As a master it would empty its replicas. Its volume or a replica still has the data.
+		// An empty master would wipe its replicas. The volume or a replica still has the data.
 		w.restart("Redis has dropped its data, and has not loaded that of the source")
 		return
 	}
@@ -151,10 +153,11 @@ func (w *watch) leaveSource(ctx context.Context, info topology.Info, why string)
 	}
 }
 
-// stepPromoted is step for a primary that still replicates from its source, in a term that accepts writes.
+// stepPromoted detaches a primary that still replicates from the source after a promotion.
 func (w *watch) stepPromoted(ctx context.Context, info topology.Info) (pause time.Duration, serves bool) {
 	c := w.cluster
-	// A replica that is promoted later must not sync with the source again. An unresponsive one asks for the term on its return.
+	// Send the epoch to the replicas, so that none reattaches to the source after a failover. Unreachable ones fetch it when they
+	// return.
 	poll.Each(info.OnlineUnits(c), func(host string) {
 		errlog.Warn(node.RedisAt(c, host).RaiseTerm(ctx, w.term), "term: it cannot be sent to a replica", "replica", host)
 	})
@@ -163,8 +166,8 @@ func (w *watch) stepPromoted(ctx context.Context, info topology.Info) (pause tim
 	return poll.Fast, false
 }
 
-// yieldIfAsked fences this application for a standby that is being promoted, and tells the standby once no failover
-// can undo that.
+// yieldIfAsked fences this application for a standby that is being promoted, and confirms that to the standby once no failover
+// can undo it.
 func (w *watch) yieldIfAsked(ctx context.Context) error {
 	c := w.cluster
 	if isAsked, err := w.own().IsAskedToYield(ctx); err != nil || !isAsked {
@@ -190,8 +193,8 @@ func (w *watch) yieldIfAsked(ctx context.Context) error {
 	return w.own().Do(ctx, node.Command{"PUBLISH", config.YieldChannel, int(w.term)})
 }
 
-// turnToPrimary points a replica at the primary after a failover that it has missed. Sentinel does that only for a primary with the
-// role master.
+// turnToPrimary repoints a replica that has missed a failover. Sentinel does not do that on a standby, whose primary is itself a
+// replica.
 func (w *watch) turnToPrimary(ctx context.Context, info topology.Info) {
 	if node.LocalSentinel(w.cluster).Advertises(ctx, info.PrimaryHost) {
 		return

@@ -2,15 +2,16 @@ package topology
 
 import "strings"
 
-// Activity has the counters by which the writes of a Redis show. Its offset does not tell, because PINGs and expiry advance it too.
+// Activity holds the counters used to detect client writes. The replication offset is unsuitable, because PINGs and expiry also
+// advance it.
 type Activity struct {
-	stream   string // counters of another process, or from before another role, do not compare
+	stream   string // identifies the process and role; counters are only comparable if it matches
 	calls    int
 	changes  int
 	lastSave int
 }
 
-// ActivityOf reads INFO, its section commandstats, and the names of the commands that count as writes.
+// ActivityOf builds an Activity from INFO, INFO commandstats and the names of the write commands.
 func ActivityOf(info Info, commandStats string, writes []string) Activity {
 	activity := Activity{stream: info.RunID + info.Stream.Former, changes: info.Changes - info.ExpiredFields, lastSave: info.LastSave}
 	f := splitFields(strings.Split(commandStats, "\n"), ":")
@@ -20,8 +21,8 @@ func ActivityOf(info Info, commandStats string, writes []string) Activity {
 	return activity
 }
 
-// HasWritesSince returns whether the Redis has accepted a write after an earlier sample. The number of changes also has the
-// commands that are not known here, but each save resets it.
+// HasWritesSince reports whether Redis has accepted a write since an earlier sample. The changes counter also covers unknown
+// commands, but every save resets it.
 func (a Activity) HasWritesSince(before Activity) bool {
 	return a.stream == before.stream && (a.calls > before.calls || a.lastSave == before.lastSave && a.changes > before.changes)
 }

@@ -35,5 +35,5 @@ func ParseClients(list string) (clients []Client) {
 	return clients
 }
 
-// IsNew returns whether the connection has just been opened, and has sent nothing yet.
+// IsNew reports whether the connection has just been opened, and has sent nothing yet.
 func (c Client) IsNew() bool { return c.Age == 0 && c.LastCommand == "NULL" }

@@ -13,23 +13,23 @@ type Data string
 const (
 	NoData   Data = "none"
 	Snapshot Data = "snapshot" // only dump.rdb, put there by an operator to restore it
-	AOF      Data = "log"      // an append-only file
-	Damaged  Data = "damaged"  // an append-only file that Redis cannot load
+	AOF      Data = "log"      // an AOF
+	Damaged  Data = "damaged"  // an AOF that Redis cannot load
 	Foreign  Data = "foreign"  // data of another version, which Redis cannot read
 )
 
 // Facts are the input of Decide.
 type Facts struct {
 	Cluster       *config.Cluster
-	Sentinels     []Sentinel // of planned and leaving units; only those that replied
+	Sentinels     []Sentinel // replies from the Sentinels of planned and departing units
 	Data          Data
 	MayStartEmpty bool          // the charm allows this node to be primary without data
 	ShouldYield   bool          // a replica should replace this node, if possible
-	DownFor       time.Duration // how long, without a break, at least one Sentinel has reported this node down
-	SinceRequest  time.Duration // since the last failover request; 0: no request yet
+	DownFor       time.Duration // how long at least one Sentinel has continuously reported this node down
+	SinceRequest  time.Duration // time since the last failover request; 0 if there was none
 }
 
-// Action is what a starting Redis does next.
+// Action is the next step of a starting Redis.
 type Action int
 
 const (
@@ -51,8 +51,8 @@ type Decision struct {
 // FailoverRetry is the time between failover requests: about the duration of a failover.
 const FailoverRetry = 4 * time.Second
 
-// Decide returns the role of a starting Redis. A node becomes primary only if a majority of the planned Sentinels names it and it
-// has its data; otherwise it replicates from the node that they name.
+// Decide chooses the role of a starting Redis. A node becomes primary only if it has its data and a majority of the planned
+// Sentinels advertises it. If they advertise another node, it replicates from that node.
 func Decide(f Facts) Decision {
 	c := f.Cluster
 	isLeaving := func(s Sentinel) bool { return !slices.Contains(c.Peers, s.Host) }
@@ -69,7 +69,7 @@ func Decide(f Facts) Decision {
 
 	switch {
 	case isNamed && LatestEpoch(f.Sentinels) > LatestEpoch(majority):
-		// The later failover reaches the majority in a moment, and may have promoted this node.
+		// The majority will soon learn of the newer failover, which may have promoted this node.
 		return Decision{ToWait, nil, "a Sentinel knows of a later failover"}
 	case isNamed && primary != c.Host:
 		return Decision{ToFollow, []string{primary}, ""}
@@ -84,7 +84,7 @@ func Decide(f Facts) Decision {
 		// this node remains the primary.
 		return Decision{ToWait, nil, "the Sentinels have noticed the absence of this node"}
 	case f.Data == AOF && f.ShouldYield && isReplaceable && f.SinceRequest == 0 && !isDown && len(askable) > 0:
-		// A loading Redis replies to the Sentinels, so they would detect late, or never, that it does not serve.
+		// A loading Redis still replies to the Sentinels, so they would detect the outage late or never.
 		return Decision{ToAskFailover, askable, ""}
 	case f.Data == AOF && f.ShouldYield && f.SinceRequest > 0 && f.SinceRequest < FailoverRetry:
 		return Decision{ToWait, nil, "a replica is about to replace this node"}
@@ -92,7 +92,7 @@ func Decide(f Facts) Decision {
 		return Decision{ToBePrimary, nil, "named by a majority, with its data"}
 	case hasData:
 		// A Sentinel may count the downtime of the previous process, and fail over while the new process serves. A Redis that
-		// starts from a snapshot also has no append-only file for new writes yet.
+		// starts from a snapshot also has no AOF for new writes yet.
 		return Decision{ToBeGuardedPrimary, nil, "named by a majority, with its data"}
 	case f.Data == NoData && f.MayStartEmpty:
 		return Decision{ToBePrimary, nil, "the first in this application"}
@@ -109,7 +109,7 @@ func Decide(f Facts) Decision {
 	return Decision{ToRefuse, nil, ""}
 }
 
-// AnyReportsDown returns whether a Sentinel reports the primary as down and has not started a failover yet.
+// AnyReportsDown reports whether a Sentinel reports the primary as down and has not started a failover yet.
 func AnyReportsDown(sentinels []Sentinel, primary string) bool {
 	return slices.ContainsFunc(sentinels, func(s Sentinel) bool {
 		return s.Recorded == primary && s.ReportsDown() && !s.IsFailingOver()

@@ -55,7 +55,7 @@ func TestDecide(t *testing.T) {
 		peers     []string
 		wanted    string
 	}{
-		// The majority names a primary, or none.
+		// Cases with and without a Sentinel majority.
 		"nobody answers":              {nil, Facts{}, nil, nobody},
 		"a minority names it":         {all[:1], Facts{}, nil, nobody},
 		"half of four is no majority": {all[:2], Facts{}, []string{a, b, c, d}, nobody},
@@ -90,7 +90,7 @@ func TestDecide(t *testing.T) {
 		"missed, and one fails over already": {
 			[]Sentinel{reports(a, a), reports(b, a, down), reports(c, a, flags("s_down", "master", "failover_in_progress"))},
 			Facts{DownFor: time.Hour}, nil, switching},
-		// The node has no usable data, or should yield.
+		// The node has no usable data, or should be replaced by a replica.
 		"empty":               {all, Facts{Data: NoData}, nil, asks},
 		"empty, asked lately": {all, Facts{Data: NoData, SinceRequest: lately}, nil, empty},
 		"empty, asked before": {all, Facts{Data: NoData, SinceRequest: again}, nil, asks},

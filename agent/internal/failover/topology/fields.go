@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// fields are the named values of a reply, before they become a struct.
+// fields holds the raw name-value pairs of a reply.
 type fields map[string]string
 
 // splitFields parses items of the form name, separator, value.
@@ -30,7 +30,7 @@ func ParsePairs(reply any) map[string]string {
 	return pairs
 }
 
-// number returns the whole part of a field; 0 if it is missing or not numeric.
+// number returns the integer part of a field, or 0 if it is missing or not numeric.
 func (f fields) number(name string) int {
 	number, err := strconv.ParseFloat(f[name], 64)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package topology has the replies of Redis and Sentinel as values, and the rules that follow from them. It sends no request.
-// A server that did not reply is a zero value, which no rule takes for a primary, a replica or a vote.
+// Package topology parses Redis and Sentinel replies and makes decisions from them, without any I/O. An unreachable server is
+// represented by a zero value, which never counts as a primary, a replica or a vote.
 package topology
 
 import (
@@ -12,8 +12,8 @@ import (
 	"pod-agent/internal/config"
 )
 
-// Role is the place of a Redis in its application. The primary is the one from which the others replicate. Redis itself calls it
-// master, unless it replicates from a source.
+// Role is the role of a Redis within its application. It matches the role in INFO, except that a standby's primary is RolePrimary
+// although Redis reports it as a replica.
 type Role string
 
 const (
@@ -21,7 +21,7 @@ const (
 	RoleReplica Role = "slave"
 )
 
-// Link is the state of the link from a replica to its primary. A primary has a value only if it replicates from a source.
+// Link is the master_link_status of a replica, or of a standby's primary.
 type Link string
 
 const (
@@ -39,32 +39,32 @@ const (
 
 // Info is an INFO reply. The fields of a section that was not requested are zero.
 type Info struct {
-	// Section server.
+	// INFO server
 	RunID  string
 	Server string // such as "Redis 7.0.15"
 	Uptime time.Duration
-	// Its configuration file is that of a unit, of whichever application.
+	// RunsThisCharm is true if the server's config_file is the one this charm uses.
 	RunsThisCharm bool
-	// It waits for its replicas, and then exits.
+	// ShutsDown is true while Redis waits for its replicas before exiting.
 	ShutsDown bool
 
 	IsCluster bool
 
-	// Section clients.
+	// INFO clients
 	Clients, MaxClients int
 
-	// Section memory, in bytes.
+	// INFO memory; sizes are in bytes
 	UsedMemory, ResidentMemory, DatasetMemory, MaxMemory int
-	Libraries                                            int // of functions
+	Libraries                                            int // number of function libraries
 
-	// Section persistence.
+	// INFO persistence
 	Loading          bool
 	LoadedPercent    int
 	HasLoadedPercent bool
-	LoadingMemory    int  // used by the server that wrote the file being loaded
-	Saving           bool // a child writes an RDB file
-	ForkPercent      int  // progress of the current child
-	Changes          int  // to keys, since LastSave
+	LoadingMemory    int  // used_memory of the server that wrote the file being loaded
+	Saving           bool // a background save is in progress
+	ForkPercent      int  // progress of the current child process
+	Changes          int  // key changes since LastSave
 	LastSave         int
 	AOFEnabled       bool
 	AOFRewriting     bool
@@ -74,53 +74,53 @@ type Info struct {
 	AOFBufferBytes   int
 	PendingFsyncs    int
 
-	// Section stats.
-	FailedCommands int // of the replication stream or the append-only file; Redis only logs these, and continues
+	// INFO stats
+	FailedCommands int // replicated or AOF commands that failed; Redis logs them and continues
 	ErrorReplies   int
-	ExpiredFields  int // of hashes
-	Channels       int // that have a subscriber
+	ExpiredFields  int // expired hash fields
+	Channels       int // Pub/Sub channels with a subscriber
 
-	// Section replication.
+	// INFO replication
 	Role          Role
-	FollowsSource bool // a primary that replicates from the relay in its agent
+	FollowsSource bool // true for a standby's primary that replicates through the agent's relay
 	Offset        int
 	Stream        Stream
-	Replicas      []Replica // without the recorder of continuous backup
+	Replicas      []Replica // excludes the archiver
 	HasGuard      bool
-	GoodReplicas  int // Redis counts them only with a write guard
+	GoodReplicas  int // only reported while min-replicas-to-write is set
 
-	// Section replication, of a replica.
+	// INFO replication, on replicas only
 	PrimaryHost   string
 	PrimaryPort   int
 	Link          Link
 	LinkNeverUp   bool
-	SilentSeconds int  // since the last byte from the primary, or since the link broke
+	SilentSeconds int  // time since the last byte from the primary, or since the link broke
 	Syncing       bool // a full sync is in progress
 	SyncedBytes   int
 	ReplicaOffset int
 	Priority      int
 
-	// Section errorstats.
+	// INFO errorstats
 	ReadOnlyErrors int
 
-	// Section modules.
+	// INFO modules
 	Modules []string
 
-	// Section keyspace.
+	// INFO keyspace
 	HasKeys      bool
 	Keys         int
-	LastDatabase int // the highest that has keys
+	LastDatabase int // highest non-empty database
 }
 
-// Replica is an entry in the list of a primary.
+// Replica is a connected replica, as listed in INFO replication.
 type Replica struct {
 	Host       string
 	Port       int
-	Online     bool // it is past its full sync
+	Online     bool // the full sync has finished
 	LagSeconds int
 }
 
-// HasValidPort returns whether a replica is a Redis. What only reads like one, such as a backup, announces an invalid port.
+// HasValidPort reports whether the replica is a real Redis. Backups and relays announce an invalid port.
 func (r Replica) HasValidPort() bool { return r.Port < 1<<16 }
 
 // ParseInfo parses the reply to INFO.
@@ -183,7 +183,7 @@ func ParseInfo(text string) Info {
 
 		ReadOnlyErrors: f.nested("errorstat_READONLY").number("count"),
 	}
-	// Valkey reports a version of Redis too.
+	// Valkey also reports redis_version, so check for Valkey first.
 	if version := f["valkey_version"]; version != "" {
 		info.Server = "Valkey " + version
 	} else if version := f["redis_version"]; version != "" {
@@ -212,7 +212,7 @@ func ParseInfo(text string) Info {
 	}
 	for line := range strings.Lines(text) {
 		module, isModule := strings.CutPrefix(line, "module:name=")
-		// Valkey lists its engine for scripts, which Redis has built in.
+		// Skip Lua, which Valkey lists as a module but Redis has built in.
 		if name, _, _ := strings.Cut(module, ","); isModule && name != "lua" {
 			info.Modules = append(info.Modules, name)
 		}
@@ -223,53 +223,55 @@ func ParseInfo(text string) Info {
 func (i Info) IsPrimary() bool { return i.Role == RolePrimary }
 func (i Info) IsReplica() bool { return i.Role == RoleReplica }
 
-// IsMaster returns whether this Redis replicates from nobody. Only then can it accept writes.
+// IsMaster reports whether Redis itself has the master role, which it needs to accept writes.
 func (i Info) IsMaster() bool { return i.IsPrimary() && !i.FollowsSource }
 
-// MayBePrimaryOf returns whether this Redis may be the primary of a stream that it has sent since. A promotion changes its ID.
+// MayBePrimaryOf reports whether this Redis may have been a primary when it later sent a stream with the given replication ID. A
+// changed ID may mean that it was promoted after this INFO.
 func (i Info) MayBePrimaryOf(history string) bool {
 	return i.IsPrimary() || history != i.Stream.History
 }
 
-// IsEligible returns whether the priority of this replica lets Sentinel promote it.
+// IsEligible reports whether the priority of this replica lets Sentinel promote it.
 func (i Info) IsEligible() bool { return i.Priority != config.NotEligible }
 
-// Follows returns whether this Redis is a replica in sync with a host.
+// Follows reports whether this Redis is a replica in sync with a host.
 func (i Info) Follows(primary string) bool {
 	return i.IsReplica() && i.PrimaryHost == primary && i.Link == LinkUp
 }
 
-// IsStale returns whether this replica has missed several PINGs of its primary.
+// IsStale reports whether this replica has missed several PINGs of its primary.
 func (i Info) IsStale() bool { return i.SilentSeconds >= 3*config.PingSeconds }
 
-// FollowsBackup returns whether this Redis replicates from a restore, and not from an external Redis on the same port.
+// FollowsBackup reports whether this Redis is syncing from a restore, as opposed to an external Redis on the same port.
 func (i Info) FollowsBackup(c *config.Cluster) bool {
 	return i.PrimaryPort == config.BackupPort && c.IsUnit(i.PrimaryHost)
 }
 
-// IsBeingDumped returns whether a backup copies this Redis.
+// IsBeingDumped reports whether a backup is being taken from this Redis.
 func (i Info) IsBeingDumped() bool {
 	return slices.ContainsFunc(i.Replicas, func(r Replica) bool { return r.Port == config.DumpPort })
 }
 
-// HasFailedFsync returns whether Redis's last background fsync failed. A failed write has the same status, but stays in the buffer.
+// HasFailedFsync reports whether Redis's last background fsync failed. A failed write has the same status, but stays in the
+// buffer.
 func (i Info) HasFailedFsync() bool {
 	return i.AOFEnabled && i.LastAOFWrite == WriteFailed && i.AOFBufferBytes == 0
 }
 
-// HasCompleteAOF returns whether the append-only file has all data.
+// HasCompleteAOF reports whether the AOF is enabled and no rewrite is running or scheduled.
 func (i Info) HasCompleteAOF() bool { return i.AOFEnabled && !i.AOFRewriting && !i.AOFRewriteDue }
 
-// IsPersisted returns whether the append-only file has all data, or persistence is off.
+// IsPersisted reports whether the AOF is complete or persistence is off.
 func (i Info) IsPersisted(c *config.Cluster) bool { return !c.Persists() || i.HasCompleteAOF() }
 
-// AcceptsWrites returns whether this Redis is a primary whose write guard is met.
+// AcceptsWrites reports whether this Redis is a primary whose write guard is met.
 func (i Info) AcceptsWrites(guard int) bool { return i.IsMaster() && i.GoodReplicas >= guard }
 
-// HasReplicas returns whether any Redis replicates from this one, or is about to.
+// HasReplicas reports whether any Redis replicates from this one, or is about to.
 func (i Info) HasReplicas() bool { return slices.ContainsFunc(i.Replicas, Replica.HasValidPort) }
 
-// OnlineReplicas returns the hosts of the online replicas, units or not.
+// OnlineReplicas returns the hosts of all online replicas, including external ones.
 func (i Info) OnlineReplicas() (hosts []string) {
 	for _, replica := range i.Replicas {
 		if replica.Online {
@@ -295,18 +297,18 @@ func (i Info) Outsiders(c *config.Cluster) (addresses []string) {
 	return addresses
 }
 
-// Progress is how far a Redis is from having the data.
+// Progress is the loading or sync state of a Redis.
 type Progress int
 
 const (
 	ProgressUnknown Progress = iota
-	Loads                    // it loads data from a file
+	Loads                    // loading data from disk
 	Waits                    // a replica without a link to its primary
 	Copies                   // a replica during a full sync
 	HasData                  // a primary, or a replica in sync
 )
 
-// Progress needs the sections persistence and replication.
+// Progress returns the loading or sync state. It requires the persistence and replication sections.
 func (i Info) Progress() Progress {
 	switch {
 	case i.Role == "":

@@ -2,13 +2,13 @@ package topology
 
 import "errors"
 
-// The rule for whether the data of a source may replace that of a standby: only if the source has every write that the standby has.
-// The evidence is the replication ID and the offset. The number of keys says nothing about their contents.
+// A source may overwrite a standby's data only if it has every write that the standby has. This file checks that by replication
+// ID and offset; key counts would prove nothing about the contents.
 
-// ErrDiverged means that there is no such evidence.
+// ErrDiverged means that the source cannot be shown to have all of the standby's writes.
 var ErrDiverged = errors.New("it may lack writes that this application has, after a restart, a restore or a failover that lost some")
 
-// Span is a part of a replication stream that has no write, only PINGs and messages.
+// Span is a range of a replication stream that contains no writes, only PINGs and Pub/Sub messages.
 type Span struct {
 	History  string
 	From, To int64
@@ -22,24 +22,27 @@ func (s Span) LastWrite(p Position) Position {
 	return p
 }
 
-// Lineage is what a standby knows of where its data comes from. The zero value is that of a term without a sync so far.
+// Lineage tracks the position of a standby's data in the source's stream. The zero value means that there has been no sync in
+// this standby epoch.
 type Lineage struct {
 	// History is the replication ID of the source at the last sync. Redis forgets it when it restarts.
 	History string
-	// Seen is the offset in that history at which the primary was last seen to have all its writes. It may have got more since.
+	// Seen is the offset of the last write observed on the standby's primary. More writes may have arrived since.
 	Seen int64
 
-	// The Redis with the run ID lastOf has no write after last. It forgets that when it takes the role master for the second time.
+	// lastWrite is the position of the last write on the Redis with run ID lastWriteRunID. Redis keeps only one former
+	// replication ID, so it loses this position the second time it becomes a master.
 	last   Position
 	lastOf string
 
-	// While the primary has the replication ID admittedAt, all its data is before admitted, where a source was when it was admitted.
+	// admitted is the source's position when it was admitted. It is an upper bound for the primary's data while the primary's
+	// replication ID is admittedReplID.
 	admitted   Position
 	admittedAt string
 }
 
-// Observe learns from the standby's primary. Once its link has been up, it has the replication ID of the source. tail is the end of
-// what was relayed.
+// Observe updates the lineage from the INFO of the standby's primary, which shares the source's replication ID once its link has
+// been up. tail is the write-free end of the relayed stream.
 func (l *Lineage) Observe(primary Info, tail Span) {
 	own := primary.Stream
 	if primary.FollowsSource && !primary.LinkNeverUp && !primary.Loading {
@@ -51,7 +54,7 @@ func (l *Lineage) Observe(primary Info, tail Span) {
 	case own.History == l.History:
 		l.last = tail.LastWrite(Position{l.History, own.Offset})
 	case own.Former == l.History:
-		// It has taken the role master, or has replaced another primary.
+		// The primary has detached from the source, or was promoted in a failover.
 		l.last = tail.LastWrite(Position{l.History, own.FormerUntil})
 	default:
 		return
@@ -59,17 +62,17 @@ func (l *Lineage) Observe(primary Info, tail Span) {
 	l.Seen, l.lastOf = l.last.Offset, primary.RunID
 }
 
-// position returns a place in the stream of the source after which the primary has no write.
+// position returns an upper bound for the primary's last write in the source's stream.
 func (l *Lineage) position(primary Info) Position {
 	if l.last.History == l.History && l.lastOf == primary.RunID {
 		return l.last
 	}
-	// An append-only file has no offset.
+	// An AOF stores no replication offset, so assume the worst case.
 	const anyOffset = 1 << 62
 	return Position{l.History, anyOffset}
 }
 
-// IsAheadOf returns whether a server of the source has not reached the last write of the standby yet, as a replica that lags.
+// IsAheadOf reports whether the standby has writes that a source server, such as a lagging replica, has not received yet.
 func (l *Lineage) IsAheadOf(server Info) bool {
 	return server.Stream.History == l.History && server.Stream.Offset < l.Seen
 }
@@ -79,7 +82,7 @@ func (l *Lineage) IsAheadOf(server Info) bool {
 func (l *Lineage) Admit(source, primary Info, tail Span, confirmed string) error {
 	l.Observe(primary, tail)
 	isFirstSync := l.History == ""
-	// A Redis that has dropped its data for a full sync is empty too, but its volume and its replicas are not.
+	// A Redis that flushed its data for a full sync looks empty, but its volume and replicas still have data.
 	hasNothing := !primary.HasKeys && primary.Libraries == 0 && (isFirstSync || primary.IsMaster())
 	switch {
 	case hasNothing, isFirstSync && confirmed != "" && source.RunID == confirmed:

@@ -18,27 +18,27 @@ func ReleaseOf(text string) Release {
 	server, version, _ := strings.Cut(text, " ")
 	release := Release{Server: server}
 	for i, part := range strings.SplitN(version, ".", len(release.Version)) {
-		release.Version[i], _ = strconv.Atoi(part) // What is not a number counts as 0.
+		release.Version[i], _ = strconv.Atoi(part) // A non-numeric part counts as 0.
 	}
 	return release
 }
 
 func (r Release) isAtLeast(version ...int) bool { return slices.Compare(r.Version[:], version) >= 0 }
 
-// Covers returns whether this release has the data format and all commands of another. A patch adds neither, and Valkey was forked
-// from Redis 7.2.
+// Covers reports whether this release supports the RDB format and all commands of other. Patch releases change neither, and
+// Valkey was forked from Redis 7.2.
 func (r Release) Covers(other Release) bool {
 	isRelated := other.Server == r.Server || other.Server != "" && !other.isAtLeast(7, 3)
 	return isRelated && r.isAtLeast(other.Version[:2]...)
 }
 
-// GuardsScripts returns whether min-replicas-to-write also refuses the writes of scripts. Only KeyDB calls itself 6.3, and it
-// was forked from 6.2.6.
+// GuardsScripts reports whether min-replicas-to-write also applies to scripts. Version 6.3 is KeyDB, which was forked from 6.2.6.
 func (r Release) GuardsScripts() bool {
 	return r.isAtLeast(7) || r.isAtLeast(6, 2, 7) && !r.isAtLeast(6, 3)
 }
 
-// Image returns the official image of this series, or the first one from then on that ships modules.
+// Image returns the official image for this release series. With withModules, it returns the earliest compatible image that ships
+// modules.
 func (r Release) Image(withModules bool) string {
 	series := fmt.Sprintf("%d.%d", r.Version[0], r.Version[1])
 	switch isValkey := r.Server == "Valkey"; {

@@ -6,19 +6,19 @@ import (
 	"pod-agent/internal/config"
 )
 
-// The rules for a Redis that runs. decide.go has those for the start, and takeover.go those for a handover.
+// Decisions about a running Redis. See decide.go for startup and takeover.go for handovers.
 
 // Standing is the Sentinels' view of a primary that has just restarted.
 type Standing int
 
 const (
-	Unreached    Standing = iota // no majority has had a reply from this process yet
+	Unreached    Standing = iota // a majority of Sentinels has not reached this process yet
 	Contested                    // a Sentinel is failing over, or names a newer primary
 	ReportedDown                 // a Sentinel still reports the primary as down
 	Accepted
 )
 
-// StandingOf returns the Standing of the local Redis, which has been able to reply for upMS milliseconds.
+// StandingOf returns the Sentinels' view of the local primary, which has been reachable for upMS milliseconds.
 func StandingOf(c *config.Cluster, sentinels []Sentinel, upMS int) Standing {
 	reached := count(sentinels, func(s Sentinel) bool {
 		return slices.Contains(c.Peers, s.Host) && s.IsSteady(c.Host) && s.PongAgeMS < upMS
@@ -57,7 +57,8 @@ func Successor(c *config.Cluster, sentinels []Sentinel) (host string, isReplaced
 	return "", false
 }
 
-// IsUndisputed returns whether most Sentinels name this host as the primary, and none is replacing it or knows a later failover.
+// IsUndisputed reports whether a majority of Sentinels advertises this host as the primary, and none is replacing it or knows of
+// a newer failover.
 func IsUndisputed(c *config.Cluster, sentinels []Sentinel) bool {
 	named, _ := MajorityPrimary(c.Peers, sentinels)
 	latest := LatestEpoch(sentinels)
@@ -66,13 +67,14 @@ func IsUndisputed(c *config.Cluster, sentinels []Sentinel) bool {
 	return named == c.Host && slices.ContainsFunc(sentinels, isCurrent) && !slices.ContainsFunc(sentinels, isReplacing)
 }
 
-// IsLeftBehind returns whether a replica has heard nothing from its primary for seconds, while another is in sync with it.
+// IsLeftBehind reports whether a replica has received nothing from its primary for several seconds, while another replica is in
+// sync.
 func IsLeftBehind(own, other Info) bool {
 	isCurrent := other.Follows(own.PrimaryHost) && other.SilentSeconds <= 1 && other.IsEligible()
 	return own.IsStale() && isCurrent && other.Stream.History == own.Stream.History && other.Offset > own.Offset
 }
 
-// HasLostReplicas returns whether the local primary has too few replicas left, while a promotable one may be behind a network
+// HasLostReplicas reports whether the local primary has too few replicas left, while a promotable one may be behind a network
 // partition. A node counts as lost once the local Sentinel, own, has waited limitMS for its reply.
 func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
 	planned := slices.DeleteFunc(slices.Clone(own.Replicas), func(r KnownNode) bool { return !slices.Contains(c.Peers, r.Host) })
@@ -81,8 +83,9 @@ func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
 	return left < c.MinReplicas && promotable > 0
 }
 
-// SeenEligible returns replicas as they are to be judged while the write guard is 0. Sentinel assumes its default priority for
-// one that it has not reached since the last failover. That one is ineligible: it would have raised the guard otherwise.
+// SeenEligible returns a copy of replicas in which only an observed config.Eligible counts as eligible. Use it while
+// min-replicas-to-write is 0. Sentinel assumes the default priority for a replica that it has not reached since the last
+// failover, but an eligible replica would have raised min-replicas-to-write.
 func SeenEligible(replicas []KnownNode) []KnownNode {
 	seen := slices.Clone(replicas)
 	for i := range seen {
@@ -93,8 +96,8 @@ func SeenEligible(replicas []KnownNode) []KnownNode {
 	return seen
 }
 
-// IsCutOff returns whether the other side of a network partition could replace the local primary: it has the replicas, and enough
-// Sentinels for a failover. others are the Sentinels that own knows.
+// IsCutOff reports whether the other side of a network partition has the replicas and enough Sentinels to replace the local
+// primary. others are the peers of the local Sentinel, own.
 func IsCutOff(c *config.Cluster, own Sentinel, others []KnownNode, limitMS int) bool {
 	lost := count(others, func(each KnownNode) bool { return each.SilentMS >= limitMS })
 	return HasLostReplicas(c, own, limitMS) && lost >= own.Quorum && 2*lost > len(others)
@@ -114,10 +117,10 @@ const (
 	Unpromotable
 )
 
-// Eligibilities are those of several hosts, in their order.
+// Eligibilities holds one Eligibility per host, in host order.
 type Eligibilities []Eligibility
 
-// Count returns how many have the given Eligibility.
+// Count returns the number of hosts with the given Eligibility.
 func (all Eligibilities) Count(wanted Eligibility) int {
 	return count(all, func(each Eligibility) bool { return each == wanted })
 }

@@ -9,7 +9,7 @@ import (
 	"pod-agent/internal/config"
 )
 
-// Flag is a state that Sentinel gives a node.
+// Flag is a Sentinel instance flag, such as s_down.
 type Flag string
 
 const (
@@ -28,22 +28,22 @@ type Sentinel struct {
 	Recorded          string // the primary that the fields below describe; differs from Advertised during a failover
 	Flags             []Flag
 	Epoch             int
-	PongAgeMS         int // since the last valid PING reply of the recorded primary
-	Quorum            int // without config.HeldQuorum
+	PongAgeMS         int // time since the recorded primary's last valid PING reply
+	Quorum            int // configured quorum, excluding config.HeldQuorum
 	DownAfterMS       int
 	Replicas          []KnownNode
 	NumOtherSentinels int
 	NumReplicas       int
 }
 
-// KnownNode is what a Sentinel knows of a Redis or of another Sentinel.
+// KnownNode is a Sentinel's view of a Redis or of another Sentinel.
 type KnownNode struct {
 	Host       string
 	Priority   int
 	Flags      []Flag
 	InfoAgeMS  int
-	ReplyAgeMS int // since the last PING reply, valid or not
-	SilentMS   int // for how long the Sentinel has waited for a reply
+	ReplyAgeMS int // time since the last PING reply, valid or not
+	SilentMS   int // how long the Sentinel has been waiting for a reply
 }
 
 // ParseSentinel parses the replies to SENTINEL GET-MASTER-ADDR-BY-NAME, MASTER and REPLICAS.
@@ -77,7 +77,7 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 	return s, nil
 }
 
-// IsInTilt returns whether the INFO reply of a Sentinel reports TILT mode.
+// IsInTilt reports whether the INFO reply of a Sentinel reports TILT mode.
 func IsInTilt(info string) bool {
 	return splitFields(strings.Split(info, "\n"), ":").flag("sentinel_tilt")
 }
@@ -111,24 +111,24 @@ func parseFlags(text string) (flags []Flag) {
 	return flags
 }
 
-// ReportsDown returns whether this Sentinel reports the primary as sdown.
+// ReportsDown reports whether this Sentinel reports the primary as sdown.
 func (s Sentinel) ReportsDown() bool { return slices.Contains(s.Flags, flagDown) }
 
 func (s Sentinel) IsFailingOver() bool { return slices.Contains(s.Flags, flagFailingOver) }
 
-// LacksOnlyHeldQuorum returns whether SENTINEL CKQUORUM has refused only because of config.HeldQuorum.
+// LacksOnlyHeldQuorum reports whether SENTINEL CKQUORUM failed only because the quorum is raised by config.HeldQuorum.
 func (s Sentinel) LacksOnlyHeldQuorum(refusal string) bool {
 	var usable int
 	_, err := fmt.Sscanf(refusal, "NOQUORUM %d usable", &usable)
 	return err == nil && usable >= s.Quorum && !strings.Contains(refusal, "majority")
 }
 
-// IsSteady returns whether this Sentinel records the given primary with no flag for a fault or a failover.
+// IsSteady reports whether this Sentinel monitors the given primary and has no failure or failover flag on it.
 func (s Sentinel) IsSteady(primary string) bool {
 	return s.Recorded == primary && slices.Equal(s.Flags, []Flag{flagPrimary})
 }
 
-// Replica returns what this Sentinel knows of the replica on a host.
+// Replica returns this Sentinel's view of the replica on host.
 func (s Sentinel) Replica(host string) (replica KnownNode, isKnown bool) {
 	for _, each := range s.Replicas {
 		if each.Host == host {
@@ -138,7 +138,7 @@ func (s Sentinel) Replica(host string) (replica KnownNode, isKnown bool) {
 	return KnownNode{}, false
 }
 
-// Chosen returns the primary that this Sentinel has settled on, or has promoted in a failover that still runs.
+// Chosen returns this Sentinel's current primary or, during a failover, the replica that it has promoted.
 func (s Sentinel) Chosen() (host string, hasChosen bool) {
 	if s.Recorded != "" && !s.IsFailingOver() {
 		return s.Recorded, true
@@ -151,7 +151,7 @@ func (s Sentinel) Chosen() (host string, hasChosen bool) {
 	return "", false
 }
 
-// IsUp returns whether the Sentinel has a link to the node, and does not report it down.
+// IsUp reports whether the Sentinel has a link to the node, and does not report it down.
 func (n KnownNode) IsUp() bool {
 	return !slices.ContainsFunc(n.Flags, func(flag Flag) bool {
 		return flag == flagDown || flag == flagAgreedDown || flag == flagDisconnected
@@ -171,7 +171,7 @@ func LatestEpoch(sentinels []Sentinel) (latest int) {
 	return latest
 }
 
-// WithLatestEpoch returns the first of the Sentinels that know of the latest failover. There must be one.
+// WithLatestEpoch returns the first Sentinel with the highest config epoch. sentinels must not be empty.
 func WithLatestEpoch(sentinels []Sentinel) Sentinel {
 	return slices.MaxFunc(sentinels, func(a, b Sentinel) int { return a.Epoch - b.Epoch })
 }

@@ -6,12 +6,10 @@ import (
 	"strings"
 )
 
-// The rules for whether this application can hold the data of a source.
-
-// Capacity is what the local Redis can hold.
+// Capacity describes the resources and features of the local Redis.
 type Capacity struct {
 	Server      Release
-	MemoryBytes int // 0: no limit
+	MemoryBytes int // 0 means unlimited
 	VolumeBytes int
 	Databases   int
 	Modules     []string
@@ -22,7 +20,7 @@ func CheckFit(source Info, own Capacity) error {
 	if err := CheckMemory(source, own.MemoryBytes); err != nil {
 		return err
 	}
-	// Redis stores the copy, and then writes its append-only file.
+	// Redis stores the received RDB file and then writes its AOF.
 	if needed := 2 * source.DatasetMemory; needed > own.VolumeBytes {
 		return fmt.Errorf("its data needs up to %d MiB of the volume, which has room for %d", needed>>20, own.VolumeBytes>>20)
 	}
@@ -40,9 +38,9 @@ func CheckFit(source Info, own Capacity) error {
 	return fmt.Errorf("%s: add them to the option modules, with an image that has them, such as %s", problem, own.Server.Image(true))
 }
 
-// CheckMemory returns an error unless the data of a Redis fits in so many bytes; 0 is no limit.
+// CheckMemory returns an error if the dataset exceeds limitBytes. A limit of 0 means unlimited.
 func CheckMemory(data Info, limitBytes int) error {
-	// The used memory includes buffers, which are not copied.
+	// Allow 10% for buffers, which used_memory includes but replication does not copy.
 	if limitBytes > 0 && data.UsedMemory*9/10 > limitBytes {
 		return fmt.Errorf("its data needs %d MiB of memory, and Redis is limited to %d: raise maxmemory or the memory limit",
 			data.UsedMemory>>20, limitBytes>>20)

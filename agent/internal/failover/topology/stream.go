@@ -1,10 +1,10 @@
 package topology
 
-// Stream is the replication stream of a Redis. An offset is the number of bytes before a place in it.
+// Stream holds the replication IDs, offsets and backlog range of a Redis. An offset is the number of bytes before a position.
 type Stream struct {
-	History     string // the replication ID
+	History     string
 	Offset      int64
-	Former      string // the ID before the last failover
+	Former      string // replication ID before the last failover
 	FormerUntil int64
 	HasBacklog  bool
 	BacklogFrom int64
@@ -21,24 +21,24 @@ func parseStream(f fields) Stream {
 	}
 }
 
-// Continues returns whether PSYNC would continue from a place, without a full sync.
+// Continues reports whether PSYNC from the given position would get a partial resync.
 func (s Stream) Continues(history string, offset int64) bool {
 	return s.Keeps(offset) && (history == s.History || history == s.Former && offset <= s.FormerUntil)
 }
 
-// Keeps returns whether PSYNC with the current replication ID would continue from an offset, without a full sync.
+// Keeps reports whether PSYNC with the current replication ID would continue from an offset, without a full sync.
 func (s Stream) Keeps(offset int64) bool {
 	return s.HasBacklog && s.BacklogFrom <= offset && offset <= s.Offset
 }
 
-// Position is a place in a replication stream.
+// Position identifies a point in a replication stream.
 type Position struct {
 	History string
 	Offset  int64
 }
 
-// Includes returns whether a primary with this stream has every write up to a position. It may have a backlog or not. A replica
-// with the same stream may lag.
+// Includes reports whether a primary with this stream has every write up to p, regardless of its backlog. The result does not
+// hold for a replica, which may lag.
 func (s Stream) Includes(p Position) bool {
 	return p.History != "" && (p.History == s.History || p.History == s.Former && p.Offset <= s.FormerUntil)
 }

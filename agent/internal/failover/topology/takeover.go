@@ -6,8 +6,8 @@ import (
 	"pod-agent/internal/config"
 )
 
-// Verdict is Fit, or the first thing that keeps a replica from taking over. The charm has the same rule, and both are tested by
-// tests/contract/take_over.json.
+// Verdict is either Fit or the first reason why a replica cannot take over. The charm implements the same rule;
+// tests/contract/take_over.json tests both.
 type Verdict string
 
 const (
@@ -23,8 +23,8 @@ const (
 	Stopping          Verdict = "stopping"
 )
 
-// JudgeTarget says whether the Redis of host may be the target of a handover from source. Eligible implies that its append-only
-// file has all data. isStopping costs a request, so it is called last, and only if it matters.
+// JudgeTarget decides whether the replica on host can take over from source. An eligible replica always has a complete AOF.
+// isStopping sends a request, so it is evaluated last.
 func JudgeTarget(host string, info Info, source string, sentinels []Sentinel, isStopping func() bool) Verdict {
 	own := slices.IndexFunc(sentinels, func(s Sentinel) bool { return s.Host == host })
 	switch {
@@ -50,8 +50,8 @@ func JudgeTarget(host string, info Info, source string, sentinels []Sentinel, is
 	return Fit
 }
 
-// PromotesOnly returns whether a Sentinel would promote the target, and no other replica. Every other unit has to be ineligible.
-// The agent cannot do that to an outsider, which has to rank after the target.
+// PromotesOnly reports whether target is the only replica that a Sentinel would promote. Other units must be ineligible. External
+// replicas, which the agent cannot configure, must rank after the target.
 func PromotesOnly(c *config.Cluster, s Sentinel, target string) bool {
 	known, isKnown := s.Replica(target)
 	competes := func(r KnownNode) bool {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The charm is tested by the same cases.
+// The charm's tests use the same cases.
 func TestJudgeTarget(t *testing.T) {
 	var contract struct {
 		Source, Host string

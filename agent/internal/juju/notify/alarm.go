@@ -10,15 +10,15 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// alarm wakes the charm at a time that the charm has written to a file, so it outlives this process. It rings again and again
-// until a hook sets another time, because a hook may be cut off.
+// alarm notifies the charm at a scheduled time, which is kept in a file to survive restarts. It fires repeatedly until a hook
+// reschedules it, because a hook may be interrupted.
 type alarm struct {
 	rang time.Time
 }
 
 const alarmRepeat = 30 * time.Second
 
-// rings returns whether a notice is due. The setting is in seconds since 1970; an empty one never rings.
+// rings reports whether a notice is due. setting is a Unix time in seconds, or empty to disable the alarm.
 func (a *alarm) rings(setting string, now time.Time) bool {
 	seconds, err := strconv.ParseInt(strings.TrimSpace(setting), 10, 64)
 	due := time.Unix(seconds, 0)
@@ -29,8 +29,8 @@ func (a *alarm) rings(setting string, now time.Time) bool {
 	return true
 }
 
-// recorderOverdue returns the setting of an alarm for when continuous backup should have stored more. Its process may have died,
-// and a hook starts the next one.
+// recorderOverdue returns the alarm time at which continuous backup counts as stalled. The archiver may have died, and only a
+// hook restarts it.
 func recorderOverdue(progress *archiver.Progress) string {
 	const patience = 15 * time.Second
 	if progress == nil {

@@ -11,17 +11,16 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Below the time after which Pebble kills a service.
+// lingerLimit is shorter than Pebble's kill-delay.
 const lingerLimit = 22 * time.Second
 
-// Linger keeps Pebble running from the end of ctx until Juju's unit agent has exited. That agent polls Pebble, and does not exit
-// during a poll. A poll of a Pebble that is gone takes as long as the interval, so the pod would often stay to the end of its
-// grace period.
+// Linger keeps Pebble running after ctx is done, until Juju's unit agent has exited. The unit agent cannot exit while it polls
+// Pebble, and polling a stopped Pebble takes the whole interval, so the pod would often use up its grace period.
 func Linger(ctx context.Context) error {
 	files.Discard(config.StoppingMarker)
 	<-ctx.Done()
 	if err := files.WriteAtomic(config.StoppingMarker, ""); err != nil {
-		// Without it a hook would start the services again.
+		// Do not linger without the marker: a hook would restart the services.
 		return err
 	}
 	if !poll.Until(lingerLimit, 100*time.Millisecond, unitagent.HasExited) {

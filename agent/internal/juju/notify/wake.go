@@ -1,4 +1,5 @@
-// Package notify wakes the charm by a Pebble notice. One service sends all notices, and the others ask it through a pipe.
+// Package notify triggers charm hooks with Pebble notices. The wake-charm service sends the notices; other processes request them
+// through a named pipe.
 package notify
 
 import (
@@ -13,27 +14,28 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// When says how urgent a notice is.
+// When is the urgency of a notice.
 type When string
 
 const (
 	Now   When = "now"
-	Soon  When = "soon"  // merges the events of one second, because hooks are expensive
-	Later When = "later" // after a pause
-	Again When = "again" // after a pause as long as the last hook took
+	Soon  When = "soon"  // coalesces events for one second, because hooks are expensive
+	Later When = "later" // after a delay
+	Again When = "again" // after a delay equal to the last hook's duration
 	Here  When = "here"  // once this pod is healthy
 )
 
 var failures errlog.Log
 
-// Charm requests a notice, or sends it at once if the service does not run.
+// Charm requests a notice, or sends it directly if the wake-charm service is not running.
 func Charm(when When) {
 	if Request(string(when)) != nil {
 		sendNotice()
 	}
 }
 
-// Request passes a When, and for Here a number of units, to the service. It fails at once if that is not reading the pipe.
+// Request sends a When, plus a unit count for OnceHealthy, to the wake-charm service. It fails immediately if the service is not
+// running.
 func Request(words ...string) error {
 	pipe, err := os.OpenFile(config.RequestPipe, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -44,7 +46,7 @@ func Request(words ...string) error {
 	return err
 }
 
-// sendNotice sends none in a pod that is stopping: Juju would run its hook before it lets the pod go.
+// sendNotice sends a Pebble notice, unless the pod is stopping: the hook would delay its termination.
 func sendNotice() {
 	if files.Exists(config.StoppingMarker) {
 		return

@@ -16,7 +16,7 @@ import (
 	"pod-agent/internal/redis/node"
 )
 
-// request is a line in the pipe.
+// request is a parsed line from the request pipe.
 type request struct {
 	when     When
 	units    int
@@ -29,22 +29,22 @@ func parseRequest(line string) (r request) {
 		r.when = When(words[0])
 	}
 	if r.hasUnits = len(words) == 2; r.hasUnits {
-		r.units, _ = strconv.Atoi(words[1]) // With 0 the pod is not polled, and the notice comes after the pause.
+		r.units, _ = strconv.Atoi(words[1]) // 0 disables polling, so the notice is sent after the delay.
 	}
 	return r
 }
 
 // waker decides when the charm gets a notice.
 type waker struct {
-	due         time.Time // time of the next notice; zero: none is requested
+	due         time.Time // time of the next notice; zero if none is requested
 	lastNotice  time.Time
 	lastRequest time.Time // last request from a hook
-	hooks       int       // requests from hooks since the last quiet minute
-	units       int       // poll this pod until it is healthy with this many units; 0: do not poll
+	hooks       int       // requests from hooks; reset after a minute without any
+	units       int       // expected unit count while polling the pod's health; 0 disables polling
 	baseline    string    // state of the pod when polling began
 }
 
-// Serve reads requests from the pipe and sends the notices, until the process is ended.
+// Serve reads requests from the pipe and sends notices. It returns only on error.
 func Serve(ctx context.Context) error {
 	// The permissions of the directory control access to the pipe.
 	if err := syscall.Mkfifo(config.RequestPipe, 0o666); err != nil && !errors.Is(err, os.ErrExist) {
@@ -149,7 +149,7 @@ func observePod(ctx context.Context, units int) (state string, isHealthy bool) {
 	if err != nil {
 		return "", false
 	}
-	// A server that does not reply is one more state, and not a healthy one.
+	// An unreachable server yields a zero value, which counts as unhealthy.
 	redis, _ := node.LocalRedis(cluster).Info(ctx, node.DefaultSections)
 	sentinel, _ := node.LocalSentinel(cluster).State(ctx)
 	hasQuorum := node.LocalSentinel(cluster).HasQuorum(ctx)

@@ -1,4 +1,4 @@
-// Package unitagent observes Juju's unit agent in this pod, at the port where it answers the kubelet's probes.
+// Package unitagent checks Juju's unit agent in this pod through its health probe port.
 package unitagent
 
 import (
@@ -20,7 +20,7 @@ const (
 	timeout = time.Second
 )
 
-// HasExited returns whether the port is certain to be closed.
+// HasExited reports whether the unit agent's probe port refuses connections.
 func HasExited() bool {
 	connection, err := net.DialTimeout("tcp", address, timeout)
 	if err == nil {
@@ -29,8 +29,8 @@ func HasExited() bool {
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// RunsHooks returns whether its uniter runs, which is the worker that runs hooks and actions. The agent and its container outlive
-// that worker, so Kubernetes does not show its end.
+// RunsHooks reports whether the uniter, the worker that runs hooks and actions, is running. The unit agent outlives it, so
+// Kubernetes does not show when it stops.
 func RunsHooks(ctx context.Context) (bool, error) { return runsHooks(ctx, "http://"+address) }
 
 func runsHooks(ctx context.Context, server string) (bool, error) {
@@ -38,7 +38,7 @@ func runsHooks(ctx context.Context, server string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	// No proxy of the environment, and no idle connection.
+	// Ignore proxy variables and keep no idle connection.
 	client := http.Client{Timeout: timeout, Transport: &http.Transport{DisableKeepAlives: true}}
 	response, err := client.Do(request)
 	if err != nil {
@@ -52,6 +52,6 @@ func runsHooks(ctx context.Context, server string) (bool, error) {
 	if !strings.Contains(string(body), "probe liveness") {
 		return false, fmt.Errorf("unexpected reply to the liveness probe: %s", response.Status)
 	}
-	// One line follows for each worker that takes part in the probe.
+	// The reply has one line for each probed worker.
 	return strings.Contains(string(body), " uniter"), nil
 }

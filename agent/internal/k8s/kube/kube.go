@@ -1,4 +1,4 @@
-// Package kube sends the few requests to Kubernetes that the agent needs.
+// Package kube is a minimal Kubernetes API client.
 package kube
 
 import (
@@ -23,16 +23,16 @@ import (
 
 const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount/"
-	// NameLabel has the name of the application, on each of its objects.
+	// NameLabel is the label that carries the application name.
 	NameLabel = "app.kubernetes.io/name"
 
-	// Short, so that an API that comes back is found soon.
+	// Kept short, to reconnect quickly after an API outage.
 	connectTimeout = 2 * time.Second
 	// Kubernetes waits up to 10 s for Juju's admission webhook, and drops a change whose client has given up by then.
 	requestTimeout = 15 * time.Second
 )
 
-// ErrForbidden means that the pod has no service account, or that it lacks a right.
+// ErrForbidden means that the pod has no service account or lacks a permission.
 var ErrForbidden = errors.New("no access to Kubernetes")
 
 // Client is an API client for one application. It uses the pod's service account, which without "juju trust" may get, list
@@ -58,10 +58,10 @@ type Object struct {
 // Fields is a JSON object in a request.
 type Fields = map[string]any
 
-// Open reads the service account of the pod.
+// Open returns a client that uses the pod's service account.
 func Open(app string) (*Client, error) {
 	read := func(name string) string {
-		text, _ := os.ReadFile(serviceAccountDir + name) // Empty, which is refused below.
+		text, _ := os.ReadFile(serviceAccountDir + name) // Empty values are rejected below.
 		return strings.TrimSpace(string(text))
 	}
 	host, token, namespace, roots := os.Getenv("KUBERNETES_SERVICE_HOST"), read("token"), read("namespace"), x509.NewCertPool()
@@ -88,7 +88,7 @@ func (k *Client) List(ctx context.Context, kind string) (map[string]Object, erro
 	return objects, err
 }
 
-// Patch merges a change into the object at a path such as "pods/NAME".
+// Patch applies a JSON merge patch to the object at a path such as "pods/NAME".
 func (k *Client) Patch(ctx context.Context, path string, change Fields) error {
 	return k.ask(ctx, "PATCH", path, change, nil)
 }
@@ -98,7 +98,7 @@ func (k *Client) Create(ctx context.Context, kind string, object Fields) error {
 	return k.ask(ctx, "POST", kind, object, nil)
 }
 
-// CloseIdleConnections leaves the client usable.
+// CloseIdleConnections closes idle connections. The client remains usable.
 func (k *Client) CloseIdleConnections() { k.client.CloseIdleConnections() }
 
 func (k *Client) ask(ctx context.Context, method, path string, body Fields, answer any) error {
@@ -108,7 +108,7 @@ func (k *Client) ask(ctx context.Context, method, path string, body Fields, answ
 			return err
 		}
 	}
-	// A path with a leading slash is not within the namespace.
+	// Relative paths are namespaced; absolute paths are not.
 	base, err := url.Parse(k.url)
 	if err != nil {
 		return err

@@ -8,16 +8,16 @@ import (
 	"strings"
 )
 
-// Refusal is an answer of Kubernetes with an error code.
+// Refusal is an error response from the Kubernetes API.
 type Refusal struct {
 	Code    int
-	Message string // the reason, in the words of Kubernetes; it may be empty
+	Message string // message of the Status object; may be empty
 	text    string
 }
 
 func newRefusal(method, path string, response *http.Response, body []byte) *Refusal {
 	var status struct{ Message string }
-	_ = json.Unmarshal(body, &status) // A proxy answers with any text, and the code is enough then.
+	_ = json.Unmarshal(body, &status) // A proxy may not return JSON; the status code is enough then.
 	return &Refusal{response.StatusCode, status.Message, fmt.Sprintf("%s %s: %s", method, path, response.Status)}
 }
 
@@ -28,23 +28,23 @@ func (r *Refusal) Error() string {
 	return "Kubernetes refuses " + r.text
 }
 
-// Is makes the codes 401 and 403 an ErrForbidden.
+// Is matches ErrForbidden for status 401 and 403.
 func (r *Refusal) Is(target error) bool {
 	return target == ErrForbidden && (r.Code == http.StatusUnauthorized || r.Code == http.StatusForbidden)
 }
 
-// HasCode returns whether Kubernetes has answered with this HTTP code.
+// HasCode reports whether err is an API error with the given HTTP status.
 func HasCode(err error, code int) bool {
 	var refusal *Refusal
 	return errors.As(err, &refusal) && refusal.Code == code
 }
 
-// IsOutdated returns whether a request has failed because its object has changed or gone since it was read.
+// IsOutdated reports whether a request failed because the object was modified or deleted after it was read.
 func IsOutdated(err error) bool {
 	return HasCode(err, http.StatusConflict) || HasCode(err, http.StatusNotFound)
 }
 
-// LacksRight returns whether the role of the service account forbids a request. A quota or a policy has the same code.
+// LacksRight reports whether RBAC denied the request, as opposed to a quota or an admission policy, which also return 403.
 func LacksRight(err error) bool {
 	var refusal *Refusal
 	return errors.As(err, &refusal) && refusal.Code == http.StatusForbidden && strings.Contains(refusal.Message, `" cannot `)

@@ -5,7 +5,7 @@ import (
 	"net/url"
 )
 
-// Service has the fields that say where a Service is reached from outside the cluster.
+// Service holds the Service fields needed to find its external addresses.
 type Service struct {
 	Metadata Metadata
 	Spec     struct {
@@ -27,21 +27,21 @@ type ServicePort struct {
 	TargetPort     any // a number, or the name of a port
 }
 
-// ScheduledPod has the fields that say where a pod runs.
+// ScheduledPod holds the node and owners of a pod.
 type ScheduledPod struct {
 	Metadata struct{ OwnerReferences []any }
 	Spec     struct{ NodeName string }
 	Status   struct{ HostIP string }
 }
 
-// AllServices returns the Services of the namespace, whatever their labels, sorted by name.
+// AllServices returns all Services in the namespace, sorted by name.
 func (k *Client) AllServices(ctx context.Context) ([]Service, error) {
 	var found struct{ Items []Service }
 	err := k.ask(ctx, "GET", "services", nil, &found)
 	return found.Items, err
 }
 
-// DeleteService needs trust.
+// DeleteService deletes a Service. It requires "juju trust".
 func (k *Client) DeleteService(ctx context.Context, name string) error {
 	return k.ask(ctx, "DELETE", "services/"+name, nil, nil)
 }
@@ -53,7 +53,7 @@ func (k *Client) ScheduledPods(ctx context.Context) ([]ScheduledPod, error) {
 	return found.Items, err
 }
 
-// ExternalIP returns that address of a node; it is empty if the node has none. It needs trust.
+// ExternalIP returns a node's external IP, or "" if it has none. It requires "juju trust".
 func (k *Client) ExternalIP(ctx context.Context, node string) (string, error) {
 	var found struct {
 		Status struct {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Metadata is what all objects have.
+// Metadata is a subset of ObjectMeta.
 type Metadata struct {
 	Name, UID         string
 	ResourceVersion   string
@@ -16,17 +16,17 @@ type Metadata struct {
 	Annotations       map[string]string
 	OwnerReferences   []any
 	CreationTimestamp time.Time
-	DeletionTimestamp string // empty: it is not being deleted
+	DeletionTimestamp string // empty unless the object is being deleted
 }
 
-// PodSpec is that of a pod, or of the template for pods.
+// PodSpec is the spec of a pod or pod template.
 type PodSpec struct {
-	NodeName       string // empty: it is not scheduled
+	NodeName       string // empty until the pod is scheduled
 	Containers     []struct{ Name, Image string }
 	InitContainers []struct{ Args []string }
 }
 
-// CharmVersion returns Juju's count of refreshes at the time the spec was written; empty: it has none.
+// CharmVersion returns the spec's --charm-modified-version, which Juju increments on each refresh, or "" if it is missing.
 func (s PodSpec) CharmVersion() string {
 	for _, each := range s.InitContainers {
 		if at := slices.Index(each.Args, "--charm-modified-version"); at >= 0 && at+1 < len(each.Args) {
@@ -36,7 +36,7 @@ func (s PodSpec) CharmVersion() string {
 	return ""
 }
 
-// Pod says where a pod runs, and what.
+// Pod is a subset of the Kubernetes Pod object.
 type Pod struct {
 	Metadata Metadata
 	Spec     PodSpec
@@ -50,10 +50,10 @@ type Pod struct {
 	}
 }
 
-// IsTerminating returns whether the pod is being deleted.
+// IsTerminating reports whether the pod is being deleted.
 func (p Pod) IsTerminating() bool { return p.Metadata.DeletionTimestamp != "" }
 
-// startOf returns when a container was started; zero: it does not run.
+// startOf returns a container's start time, or zero if it is not running.
 func (p Pod) startOf(container string) time.Time {
 	for _, each := range p.Status.ContainerStatuses {
 		if each.Name == container && each.State.Running != nil {
@@ -63,18 +63,18 @@ func (p Pod) startOf(container string) time.Time {
 	return time.Time{}
 }
 
-// Runs returns whether a container runs.
+// Runs reports whether a container is running.
 func (p Pod) Runs(container string) bool { return !p.startOf(container).IsZero() }
 
-// RunsSince returns whether a container was started before a time, and still runs.
+// RunsSince reports whether a container has been running since before the given time.
 func (p Pod) RunsSince(container string, at time.Time) bool {
 	return p.Runs(container) && p.startOf(container).Before(at)
 }
 
-// Revision returns the revision of the StatefulSet that the pod was made of.
+// Revision returns the StatefulSet revision that the pod was created from.
 func (p Pod) Revision() string { return p.Metadata.Labels["controller-revision-hash"] }
 
-// Image returns the image of a container; empty: the pod has no such container.
+// Image returns the image of a container, or "" if the pod has no such container.
 func (p Pod) Image(container string) string {
 	for _, each := range p.Spec.Containers {
 		if each.Name == container {
@@ -84,7 +84,7 @@ func (p Pod) Image(container string) string {
 	return ""
 }
 
-// StatefulSet is that of the application.
+// StatefulSet is a subset of the Kubernetes StatefulSet object.
 type StatefulSet struct {
 	Metadata Metadata
 	Spec     struct {
@@ -102,12 +102,12 @@ type StatefulSet struct {
 	}
 }
 
-// Partition returns how many pods, from the lowest, keep the current revision.
+// Partition returns the rolling update partition. Pods below it keep the current revision.
 func (s StatefulSet) Partition() int { return s.Spec.UpdateStrategy.RollingUpdate.Partition }
 
 const onDelete = "OnDelete"
 
-// IsOnDelete returns whether Kubernetes replaces no pod by itself, and gives the new revision to each that is deleted.
+// IsOnDelete reports whether the update strategy is OnDelete, which updates a pod only when it is deleted.
 func (s StatefulSet) IsOnDelete() bool { return s.Spec.UpdateStrategy.Type == onDelete }
 
 // Budget is a PodDisruptionBudget.
@@ -128,7 +128,7 @@ type Selector struct {
 	}
 }
 
-// Matches returns whether an object with these labels is selected. A missing selector selects none, an empty one all.
+// Matches reports whether an object with these labels is selected. A missing selector selects none, an empty one all.
 func (s *Selector) Matches(labels map[string]string) bool {
 	if s == nil {
 		return false
@@ -157,15 +157,15 @@ func (k *Client) Pods(ctx context.Context) ([]Pod, error) {
 // PodsOfModel returns the pods of all applications in the namespace.
 func (k *Client) PodsOfModel(ctx context.Context) ([]Pod, error) { return items[Pod](ctx, k, "pods") }
 
-// The requests below need trust.
+// The methods below require "juju trust".
 
-// HasSeveralNodes returns whether the cluster has more than one node.
+// HasSeveralNodes reports whether the cluster has more than one node.
 func (k *Client) HasSeveralNodes(ctx context.Context) (bool, error) {
 	nodes, err := items[struct{}](ctx, k, "/api/v1/nodes?limit=2")
 	return len(nodes) > 1, err
 }
 
-// StatefulSet returns that of the application.
+// StatefulSet returns the application's StatefulSet.
 func (k *Client) StatefulSet(ctx context.Context) (set StatefulSet, err error) {
 	err = k.inGroup("apps").ask(ctx, "GET", "statefulsets/"+k.app, nil, &set)
 	return set, err
@@ -178,12 +178,13 @@ func (k *Client) RevisionTime(ctx context.Context, name string) (time.Time, erro
 	return revision.Metadata.CreationTimestamp, err
 }
 
-// SetPartition lets Kubernetes replace all pods but so many of the lowest, unless the StatefulSet has changed since it was read.
+// SetPartition sets the RollingUpdate strategy with the given partition. It fails if the StatefulSet has changed since it was
+// read.
 func (k *Client) SetPartition(ctx context.Context, set StatefulSet, partition int) error {
 	return k.setStrategy(ctx, set, Fields{"type": "RollingUpdate", "rollingUpdate": Fields{"partition": partition}})
 }
 
-// SetOnDelete sets that update strategy, unless the StatefulSet has changed since it was read.
+// SetOnDelete sets the OnDelete strategy. It fails if the StatefulSet has changed since it was read.
 func (k *Client) SetOnDelete(ctx context.Context, set StatefulSet) error {
 	return k.setStrategy(ctx, set, Fields{"type": onDelete, "rollingUpdate": nil})
 }
@@ -196,45 +197,45 @@ func (k *Client) setStrategy(ctx context.Context, set StatefulSet, strategy Fiel
 	return k.inGroup("apps").Patch(ctx, "statefulsets/"+k.app, change)
 }
 
-// DeletePod deletes this pod, and no successor of the same name.
+// DeletePod deletes a pod by UID, so that it cannot delete a replacement with the same name.
 func (k *Client) DeletePod(ctx context.Context, pod Pod) error {
 	return k.ask(ctx, "DELETE", "pods/"+pod.Metadata.Name, Fields{"preconditions": Fields{"uid": pod.Metadata.UID}}, nil)
 }
 
 const budgets = "poddisruptionbudgets"
 
-// Budgets returns all budgets of the namespace.
+// Budgets returns all PodDisruptionBudgets in the namespace.
 func (k *Client) Budgets(ctx context.Context) ([]Budget, error) {
 	return items[Budget](ctx, k.inGroup("policy"), budgets)
 }
 
-// CreateBudget creates a budget from its metadata and its spec.
+// CreateBudget creates a PodDisruptionBudget.
 func (k *Client) CreateBudget(ctx context.Context, metadata, spec Fields) error {
 	budget := Fields{"apiVersion": "policy/v1", "kind": "PodDisruptionBudget", "metadata": metadata, "spec": spec}
 	return k.inGroup("policy").Create(ctx, budgets, budget)
 }
 
-// PatchBudget merges a change into the spec of a budget.
+// PatchBudget patches the spec of a PodDisruptionBudget.
 func (k *Client) PatchBudget(ctx context.Context, name string, spec Fields) error {
 	return k.inGroup("policy").Patch(ctx, budgets+"/"+name, Fields{"spec": spec})
 }
 
-// DeleteBudget deletes a budget.
+// DeleteBudget deletes a PodDisruptionBudget.
 func (k *Client) DeleteBudget(ctx context.Context, name string) error {
 	return k.inGroup("policy").ask(ctx, "DELETE", budgets+"/"+name, nil, nil)
 }
 
-// AdoptService makes a StatefulSet the owner of a Service, unless that has changed since it was read.
+// AdoptService sets the owner of a Service. It fails if the Service has changed since it was read.
 func (k *Client) AdoptService(ctx context.Context, service Metadata, owner StatefulSet) error {
 	return k.Patch(ctx, "services/"+service.Name, adoption(service, owner))
 }
 
-// AdoptBudget makes a StatefulSet the owner of a budget, unless that has changed since it was read.
+// AdoptBudget sets the owner of a PodDisruptionBudget. It fails if the budget has changed since it was read.
 func (k *Client) AdoptBudget(ctx context.Context, budget Metadata, owner StatefulSet) error {
 	return k.inGroup("policy").Patch(ctx, budgets+"/"+budget.Name, adoption(budget, owner))
 }
 
-// adoption returns the patch that gives an object the owner that the pods of a StatefulSet have.
+// adoption returns a patch that gives an object the same owner reference as the StatefulSet's pods.
 func adoption(object Metadata, owner StatefulSet) Fields {
 	reference := Fields{
 		"apiVersion": "apps/v1", "kind": "StatefulSet", "name": owner.Metadata.Name, "uid": owner.Metadata.UID,

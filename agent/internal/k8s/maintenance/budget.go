@@ -9,12 +9,12 @@ import (
 	"pod-agent/internal/k8s/kube"
 )
 
-// evictable returns how many of so many units may be evicted at once: those that a majority can spare, and at least one.
+// evictable returns how many units can be evicted at once without losing the majority, but at least one.
 func evictable(units int) int { return max(1, (units-1)/2) }
 
 func budgetName(c *config.Cluster) string { return c.App + "-majority" }
 
-// keepBudget creates or adjusts the application's PodDisruptionBudget. It gives way to one of the operator, because Kubernetes
+// keepBudget creates or updates the application's PodDisruptionBudget. A user-created budget takes precedence, because Kubernetes
 // never evicts a pod that two budgets select.
 func keepBudget(ctx context.Context, api *kube.Client, c *config.Cluster, limit int) error {
 	pods, err := api.Pods(ctx)
@@ -43,7 +43,7 @@ func keepBudget(ctx context.Context, api *kube.Client, c *config.Cluster, limit 
 		return nil
 	case own < 0:
 		labels := kube.Fields{kube.NameLabel: c.App}
-		// With the owner of the pod, it is deleted with the application.
+		// Share the pod's owner, so that the budget is deleted with the application.
 		metadata := kube.Fields{"name": name, "labels": labels, "ownerReferences": pod.Metadata.OwnerReferences}
 		return api.CreateBudget(ctx, metadata, kube.Fields{
 			"selector":       kube.Fields{"matchLabels": labels},

@@ -1,7 +1,7 @@
-// Package maintenance keeps drains and refreshes from taking more pods than the application can spare.
+// Package maintenance limits how many pods a node drain or a refresh takes down at once.
 //
-// The agent of every pod reports where the pods run and how far a refresh is. For who keeps the budget and the
-// partition, see keeper.followBudget and rollout.mayChange.
+// Every agent reports pod placement and refresh progress. See controller.followBudget and rollout.mayChange for which agents
+// update the PodDisruptionBudget and the StatefulSet partition.
 package maintenance
 
 import (
@@ -18,35 +18,35 @@ import (
 )
 
 const (
-	// The lowest unit has to raise the partition before the first new pod of a refresh is ready. During a refresh every
-	// agent looks this often.
+	// Polling interval of the lowest unit, which must raise the partition before the first refreshed pod is ready. All agents use
+	// it during a refresh.
 	keeperInterval   = time.Second
 	observerInterval = 5 * time.Second
-	// Between two looks at the nodes, the budget and the owners.
+	// Interval between checks of the nodes, the disruption budget and the owner references.
 	nodesInterval = 15 * time.Second
 )
 
-// Report is what the charm shows.
+// Report is the maintenance state that the charm shows in its status.
 type Report struct {
 	Forbidden  bool        `json:"forbidden"`  // Kubernetes denies access to the StatefulSet
-	Refresh    *Refresh    `json:"refresh"`    // nil: the partition leads none
-	SharedNode *SharedNode `json:"sharedNode"` // nil: no node has a majority of the units
+	Refresh    *Refresh    `json:"refresh"`    // nil unless a partitioned refresh is in progress
+	SharedNode *SharedNode `json:"sharedNode"` // nil if no node has a majority of the units
 }
 
-// keeper is the state of the loop.
+// keeper holds the state of the maintenance loop.
 type keeper struct {
 	cluster                            *config.Cluster
 	api                                *kube.Client
 	statefulSet, budget, nodes, owners permission
 	published                          Report
-	stopsEvictions, hasStopped         bool // as last observed, and as last written to the budget
+	stopsEvictions, hasStopped         bool // whether evictions should be blocked, and whether the budget blocks them
 	failures                           errlog.Log
 }
 
-// Keep runs until ctx is done.
+// Keep runs the maintenance loop until ctx is done.
 func Keep(ctx context.Context, cluster *config.Cluster) {
 	k := keeper{cluster: cluster}
-	// An earlier process may have left one.
+	// Overwrite any report from a previous process.
 	files.WriteReport(config.MaintenanceReport, k.published)
 	var nodesSeenAt time.Time
 	for ctx.Err() == nil {
@@ -79,7 +79,7 @@ func Keep(ctx context.Context, cluster *config.Cluster) {
 
 func isKeeper(c *config.Cluster) bool { return len(c.Peers) > 0 && c.Peers[0] == c.Host }
 
-// connect reads the service account again, because Kubernetes replaces its token from time to time.
+// connect recreates the API client, because Kubernetes rotates the service account token.
 func (k *keeper) connect() (err error) {
 	if k.api != nil {
 		k.api.CloseIdleConnections()
@@ -106,10 +106,10 @@ func (k *keeper) followRefresh(ctx context.Context, report *Report) {
 	k.failures.Note(err, "refresh: the StatefulSet partition cannot be reconciled; trying again")
 }
 
-// followBudget keeps the budget in the lowest unit. Every agent stops and resumes evictions, because that unit may be the one
-// whose pod is replaced.
+// followBudget reconciles the disruption budget, normally only on the lowest unit. Every agent blocks and unblocks evictions,
+// because the lowest unit's pod may be the one being replaced.
 func (k *keeper) followBudget(ctx context.Context, isDue bool) {
-	// While evictions are stopped it looks each time, because the agent of an earlier revision may resume them.
+	// While evictions are blocked, check on every pass, because an older agent may unblock them.
 	if !k.stopsEvictions && !k.hasStopped && (!isDue || !isKeeper(k.cluster)) {
 		return
 	}
@@ -140,7 +140,7 @@ func (k *keeper) followNodes(ctx context.Context, report *Report) {
 	}
 }
 
-// followOwners runs in every pod, so that it does not depend on the lowest one.
+// followOwners restores missing owner references. It runs in every pod, in case the lowest one is down.
 func (k *keeper) followOwners(ctx context.Context, report Report) {
 	if !report.Forbidden {
 		err := k.owners.try(func() error { return restoreOwners(ctx, k.api, k.cluster) })
@@ -148,7 +148,7 @@ func (k *keeper) followOwners(ctx context.Context, report Report) {
 	}
 }
 
-// isOnlyNode returns whether no other node is known. Without trust, only nodes with a pod of the model are.
+// isOnlyNode reports whether name is the only known node. Without trust, only nodes that run a pod of this model are visible.
 func (k *keeper) isOnlyNode(ctx context.Context, name string, pods []kube.Pod, isTrusted bool) (bool, error) {
 	if !allRunOn(name, pods) {
 		return false, nil
@@ -167,7 +167,7 @@ func (k *keeper) isOnlyNode(ctx context.Context, name string, pods []kube.Pod, i
 	return allRunOn(name, pods), err
 }
 
-// publish writes a report that has changed, and wakes the charm if a status changes with it.
+// publish writes the report if it has changed, and notifies the charm if the change affects a status.
 func (k *keeper) publish(report Report) {
 	before := k.published
 	if reflect.DeepEqual(report, before) {
@@ -180,7 +180,7 @@ func (k *keeper) publish(report Report) {
 	}
 }
 
-// inStatus returns the report without what no status shows.
+// inStatus returns the report with only the values that affect a Juju status.
 func (r Report) inStatus(pause config.PauseAfter) Report {
 	r.Forbidden = r.Forbidden && pause.Pauses()
 	if r.SharedNode != nil && r.SharedNode.IsOnlyNode {

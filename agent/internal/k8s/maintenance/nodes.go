@@ -14,7 +14,7 @@ type SharedNode struct {
 	IsOnlyNode bool     `json:"isOnlyNode"` // no other node is known
 }
 
-// findSharedNode returns the node with a majority of several hosts; nil: there is none.
+// findSharedNode returns the node that runs a majority of the hosts (at least two), or nil.
 func findSharedNode(pods []kube.Pod, hosts []string) *SharedNode {
 	byNode := map[string][]string{}
 	for _, host := range hosts {

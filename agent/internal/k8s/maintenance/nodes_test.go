@@ -8,7 +8,7 @@ import (
 )
 
 func TestFindSharedNode(t *testing.T) {
-	// A letter for the node of each pod; "-" is not scheduled.
+	// Each letter is the node of one pod; "-" is an unscheduled pod.
 	for nodes, wanted := range map[string]string{
 		"a": "", "ab": "", "aa": "a", "abc": "", "abb": "b", "a--": "", "aabb": "", "aabbc": "", "ababa": "a",
 	} {

@@ -11,7 +11,7 @@ import (
 	"pod-agent/internal/k8s/service"
 )
 
-// orphan is an object of the charm that has no owner.
+// orphan is a charm-created object without an owner reference.
 type orphan struct {
 	metadata kube.Metadata
 	adopt    func(context.Context, kube.Metadata, kube.StatefulSet) error
@@ -34,14 +34,14 @@ func restoreOwners(ctx context.Context, api *kube.Client, c *config.Cluster) err
 		switch failed := each.adopt(ctx, each.metadata, owner); {
 		case failed == nil:
 			slog.Info("owner: restored", "name", each.metadata.Name)
-		case !kube.HasCode(failed, http.StatusConflict): // After a conflict, another agent was first or the next pass tries again.
+		case !kube.HasCode(failed, http.StatusConflict): // On conflict, another agent has done it or the next pass retries.
 			err = cmp.Or(err, failed)
 		}
 	}
 	return cmp.Or(listErr, err)
 }
 
-// findOrphans returns what it has found, also after an error.
+// findOrphans lists the charm's Services and budget that have no owner. On error it returns partial results.
 func findOrphans(ctx context.Context, api *kube.Client, c *config.Cluster) ([]orphan, error) {
 	var found []orphan
 	services, servicesErr := api.AllServices(ctx)

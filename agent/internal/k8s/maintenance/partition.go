@@ -6,20 +6,20 @@ import (
 	"pod-agent/internal/config"
 )
 
-// Phase is where a refresh stands.
+// Phase is the current stage of a refresh.
 type Phase string
 
 const (
 	Replacing Phase = "replacing" // Kubernetes may replace the pod
-	Starting  Phase = "starting"  // Redis or Sentinel does not answer in the pod
-	Copying   Phase = "copying"   // the refreshed pod lacks the data
-	Paused    Phase = "paused"    // the pod is replaced when the operator says so
+	Starting  Phase = "starting"  // the pod's Redis or Sentinel is unreachable
+	Copying   Phase = "copying"   // the refreshed pod is not in sync yet
+	Paused    Phase = "paused"    // waiting for the operator to resume the refresh
 )
 
-// rollout is what the partition follows from. Pods count from 0, as the partition does.
+// rollout is the state from which the StatefulSet partition is computed. Pods are indexed from 0, like the partition.
 type rollout struct {
-	partition  int  // with isOnDelete: the number of pods
-	isOnDelete bool // the update strategy, while stranded pods are replaced
+	partition  int  // equals the number of pods if isOnDelete
+	isOnDelete bool // the strategy is OnDelete, used to replace stranded pods
 	isFinished bool // Kubernetes has made the new revision the current one
 	pods       []podState
 	staying    int // units that are not being removed
@@ -32,26 +32,26 @@ type podState struct {
 	isRefreshed   bool
 	isMissing     bool
 	isTerminating bool
-	lacks         Phase // Starting, or for a refreshed pod Copying; empty: nothing
+	lacks         Phase // Starting, or Syncing for a refreshed pod; empty if the pod is healthy
 
-	// Juju's uniter exits at its start if the pod is older than the last refresh. So a held pod runs no hook once it is
-	// recreated, or once its unit agent has reconnected to the controller.
+	// Juju's uniter exits on startup in a pod that predates the last refresh. So a pod held at the old revision runs no hooks
+	// once it is recreated, or once its unit agent reconnects to the controller.
 	lacksHooks bool
-	// It has no Redis, and only the new revision can bring one: it lacks hooks, or has a revision that was rolled back.
+	// A stranded pod cannot start Redis until it gets the new revision, because it runs no hooks or its revision was rolled back.
 	isStranded bool
 }
 
-// verdict is the update strategy that a rollout should have, and why.
+// verdict is the desired update strategy, with the phase and pod that explain it.
 type verdict struct {
-	partition int   // or onDelete
-	phase     Phase // empty: no pod is left to replace
+	partition int   // a partition, or the constant onDelete
+	phase     Phase // empty if no pod is left to replace
 	pod       string
 }
 
-// onDelete stands for that update strategy. A partition cannot release one pod without all those above it.
+// onDelete is a pseudo-partition that selects the OnDelete strategy. A partition cannot update one pod without all pods above it.
 const onDelete = -1
 
-// next returns the highest pod that is not refreshed; -1: there is none.
+// next returns the index of the highest pod that is not refreshed, or -1.
 func (r rollout) next() int {
 	for index, pod := range slices.Backward(r.pods) {
 		if !pod.isRefreshed {
@@ -61,8 +61,9 @@ func (r rollout) next() int {
 	return -1
 }
 
-// decide never holds the highest pod, so that going back always begins at once. Any other pod waits until the refreshed pods have
-// the data. It also waits for an old pod that is down, unless it is down itself: a refresh may be what repairs the old pods.
+// decide returns the desired update strategy. The highest pod is never held back, so a rollback starts immediately. Other pods
+// wait until the refreshed pods are in sync. They also wait for old pods that are down, unless they are down themselves, because
+// the refresh may be the fix.
 func (r rollout) decide() verdict {
 	for _, pod := range r.pods {
 		if pod.isStranded {
@@ -71,7 +72,7 @@ func (r rollout) decide() verdict {
 	}
 	for _, pod := range r.pods {
 		if r.isOnDelete && pod.isMissing {
-			// Kubernetes has yet to create its successor.
+			// Kubernetes has not recreated the pod yet.
 			return verdict{onDelete, Replacing, pod.name}
 		}
 	}
@@ -97,20 +98,22 @@ func (r rollout) decide() verdict {
 
 func (r rollout) isPausedAfterFirst() bool { return r.pause == config.PauseFirst && !r.isResumed }
 
-// mayChange returns whether the agent of a pod applies the verdict. During a refresh all do, so that it depends on no single
-// pod; they cannot undo each other's work, because a released pod stays released. But a refreshed pod begins no hold: the old
-// revision may be one that it cannot work with. At rest only the lowest does, because the units learn of an option one by one.
+// mayChange reports whether this pod's agent may change the update strategy.
+//
+// During a refresh all agents may, so that no single pod is required. They cannot conflict, because a released pod stays
+// released. However, a refreshed pod never starts holding others back, as it may be incompatible with the old revision. Outside a
+// refresh only the lowest unit may, because units see option changes at different times.
 func (r rollout) mayChange(pod string, isLowest bool) bool {
 	at := slices.IndexFunc(r.pods, func(p podState) bool { return p.name == pod })
 	if at >= 0 && r.pods[at].isStranded {
-		// It would delete its own pod, and maybe leave no agent that ends OnDelete.
+		// The agent would delete its own pod, possibly leaving no agent to revert OnDelete.
 		return false
 	}
 	isOld := at >= 0 && !r.pods[at].isRefreshed
 	return isLowest || isOld || r.isOnDelete || !r.isFinished && r.partition > 0
 }
 
-// isAhead returns whether a pod has the new revision although the refresh has not released it.
+// isAhead reports whether a pod has the new revision although the refresh has not released it.
 func (r rollout) isAhead(index int) bool {
 	return r.pods[index].isRefreshed && (index < r.next() || r.isPausedAfterFirst() && index < len(r.pods)-1)
 }
@@ -121,9 +124,9 @@ func (r rollout) restingPartition() int {
 		// A pod below a higher partition would come back with the old revision.
 		return 0
 	case r.pause.Pauses():
-		// The pause then holds even if no agent reaches Kubernetes when the refresh begins.
+		// Set the partition in advance, so that the pause works even if no agent can reach the API when a refresh starts.
 		return max(0, r.staying-1)
 	}
-	// Nothing is left behind that would stop a refresh once trust is taken away.
+	// Leave no partition that would block a refresh after trust is revoked.
 	return 0
 }

@@ -9,18 +9,18 @@ import (
 	"pod-agent/internal/k8s/kube"
 )
 
-// Juju may tell the charm of trust before Kubernetes knows of it, so a denied request is repeated after these delays.
+// Juju may report trust before RBAC is updated, so denied requests are retried after these delays.
 var retryDelays = []time.Duration{3 * time.Second, 15 * time.Second, time.Minute}
 
-// permission keeps a loop from repeating requests that Kubernetes denies: each is a line in the audit log of the cluster.
+// permission stops a loop from repeating forbidden requests, which would flood the cluster's audit log.
 type permission struct {
-	denial   error // nil: the last attempt was not denied
+	denial   error // nil if the last attempt was not denied
 	deniedAt time.Time
-	denials  int       // since the last signal
+	denials  int       // number of denials since the last trust signal
 	signal   time.Time // when the charm last signalled that trust may have changed
 }
 
-// try calls attempt if that is due, and otherwise returns the last denial.
+// try calls attempt, or returns the last denial while backing off.
 func (p *permission) try(attempt func() error) error {
 	var signal time.Time
 	if info, err := os.Stat(config.TrustSignal); err == nil {

@@ -11,23 +11,23 @@ import (
 	"pod-agent/internal/redis/node"
 )
 
-// probe is what the servers of a pod show.
+// probe is the health of a pod's Redis and Sentinel.
 type probe struct {
 	lacks                         Phase
-	redisRefuses, sentinelRefuses bool // connections
-	isNew                         bool // Redis has just started, so a handover passes over it
+	redisRefuses, sentinelRefuses bool // the connection was refused
+	isNew                         bool // Redis has just started, so a handover avoids it
 }
 
-// canTakeOver returns whether the pod counts for the majority, and would be chosen in a handover.
+// canTakeOver reports whether the pod counts for the majority, and would be chosen in a handover.
 func (p probe) canTakeOver() bool { return p.lacks == "" && !p.isNew }
 
-// probePod asks Redis and Sentinel themselves, because a new pod is ready for Kubernetes before its Redis has started.
+// probePod queries Redis and Sentinel directly, because Kubernetes marks a new pod ready before Redis has started.
 func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) probe {
 	if pod, exists := find(pods, name); !exists || pod.IsTerminating() {
 		return probe{lacks: Starting}
 	}
 	host := name + strings.TrimPrefix(c.Host, config.PodOf(c.Host))
-	// No answer is a state of the pod, which the report names.
+	// Errors are reported as the Starting phase.
 	info, redisErr := node.RedisAt(c, host).Info(ctx, node.DefaultSections)
 	if _, sentinelErr := node.SentinelAt(c, host).State(ctx); redisErr != nil || sentinelErr != nil {
 		return probe{lacks: Starting, redisRefuses: node.IsRefused(redisErr), sentinelRefuses: node.IsRefused(sentinelErr)}
@@ -38,8 +38,8 @@ func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name stri
 	return probe{isNew: info.Uptime < c.Limits.Ready}
 }
 
-// hasNoRedis returns whether Redis is certain not to run, and no pod agent is about to restart it. A timeout or an error reply is
-// no evidence, because the pod is deleted for it.
+// hasNoRedis reports whether Redis is definitely down and no agent is about to restart it. Timeouts and error replies do not
+// count, because a true result can get the pod deleted.
 func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
 	if pod.IsTerminating() {
 		return false

@@ -16,39 +16,39 @@ import (
 )
 
 const (
-	// On the pods: the revision whose refresh the operator has resumed.
+	// Pod label with the revision whose refresh the operator has resumed.
 	resumedLabel = "redis-k8s/resumed-revision"
-	// On an old pod, by its own agent: Juju's uniter has stopped there, and will not start again.
+	// Label that an agent sets on its own pod when Juju's uniter has stopped permanently.
 	noHooksLabel   = "redis-k8s/hooks-stopped"
 	charmContainer = "charm"
 	redisContainer = "redis"
 )
 
-// Refresh tells the charm where a refresh stands.
+// Refresh reports the progress of a refresh to the charm.
 type Refresh struct {
 	Phase        Phase    `json:"phase"`
-	Pod          string   `json:"pod"` // the pod that the phase is about
+	Pod          string   `json:"pod"` // pod that Phase refers to
 	Refreshed    []string `json:"refreshed"`
-	Ahead        []string `json:"ahead,omitempty"` // refreshed before their turn
+	Ahead        []string `json:"ahead,omitempty"` // pods refreshed out of order
 	WithoutHooks []string `json:"withoutHooks,omitempty"`
 	Pods         int      `json:"pods"`
-	OldImage     string   `json:"oldImage"` // empty: the refresh keeps the image
+	OldImage     string   `json:"oldImage"` // empty if the refresh keeps the image
 }
 
-// observation is a rollout with what Kubernetes says beyond it.
+// observation is a rollout plus the Kubernetes objects and probes that it was derived from.
 type observation struct {
 	rollout
 	set      kube.StatefulSet
 	oldImage string
 	listed   []kube.Pod // nil outside a refresh
-	probes   []probe    // likewise
+	probes   []probe    // nil outside a refresh
 }
 
-// keepPartition applies the verdict, and returns what it has observed.
+// keepPartition updates the StatefulSet's update strategy and returns the observed state.
 func keepPartition(ctx context.Context, api *kube.Client, c *config.Cluster) (observation, error) {
 	seen, err := observe(ctx, api, c)
 	if err == nil && seen.mayChange(config.PodOf(c.Host), isKeeper(c)) {
-		// Where another agent was first, the next pass sees its change.
+		// On a conflict with another agent, the next pass sees that agent's change.
 		if err = seen.apply(ctx, api); kube.IsOutdated(err) {
 			err = nil
 		}
@@ -56,8 +56,8 @@ func keepPartition(ctx context.Context, api *kube.Client, c *config.Cluster) (ob
 	return seen, err
 }
 
-// stopsEvictions returns whether a refresh is in progress and a pod cannot take over. Kubernetes counts a pod as ready for its
-// first half minute even without Redis, and would evict the next one while a recreated held pod is replaced once more.
+// stopsEvictions reports whether a refresh is in progress and some pod could not become primary. Kubernetes counts a new pod as
+// ready for 30 s even without Redis, so it would evict the next pod while a stranded one is still being replaced.
 func (o observation) stopsEvictions() bool {
 	return slices.ContainsFunc(o.probes, func(p probe) bool { return !p.canTakeOver() })
 }
@@ -65,7 +65,7 @@ func (o observation) stopsEvictions() bool {
 func (o *observation) apply(ctx context.Context, api *kube.Client) error {
 	switch wanted := o.decide(); {
 	case wanted.partition == onDelete && o.isOnDelete:
-		// One pass after the change of strategy, so that the StatefulSet controller has seen it.
+		// Delete one pass after changing the strategy, so that the StatefulSet controller has seen the change.
 		return o.deleteStranded(ctx, api)
 	case wanted.partition == onDelete:
 		if err := api.SetOnDelete(ctx, o.set); err != nil {
@@ -94,12 +94,12 @@ func (o *observation) deleteStranded(ctx context.Context, api *kube.Client) erro
 	return nil
 }
 
-// predatesRefresh returns whether a pod is older than the last refresh of the charm or of a resource, so that no uniter starts in it.
+// predatesRefresh reports whether a pod predates the last charm or resource refresh. The uniter cannot start in such a pod.
 func (o observation) predatesRefresh(pod kube.Pod) bool {
 	return pod.Spec.CharmVersion() != o.set.Spec.Template.Spec.CharmVersion()
 }
 
-// labelStoppedHooks tells the other pods when this one runs no more hooks; only from inside the pod can that be seen.
+// labelStoppedHooks labels this pod if its uniter has stopped, which other pods cannot detect themselves.
 func (o observation) labelStoppedHooks(ctx context.Context, api *kube.Client, name string) error {
 	pod, exists := find(o.listed, name)
 	if !exists || pod.IsTerminating() || !o.predatesRefresh(pod) || pod.Metadata.Labels[noHooksLabel] != "" {
@@ -108,7 +108,7 @@ func (o observation) labelStoppedHooks(ctx context.Context, api *kube.Client, na
 	if runs, err := unitagent.RunsHooks(ctx); runs || err != nil {
 		return err
 	}
-	// The version keeps the label off a successor of this pod.
+	// resourceVersion prevents labelling a replacement pod.
 	metadata := kube.Fields{"resourceVersion": pod.Metadata.ResourceVersion, "labels": kube.Fields{noHooksLabel: "true"}}
 	if err := api.Patch(ctx, "pods/"+name, kube.Fields{"metadata": metadata}); kube.IsOutdated(err) {
 		return nil
@@ -119,7 +119,7 @@ func (o observation) labelStoppedHooks(ctx context.Context, api *kube.Client, na
 	return nil
 }
 
-// Show returns a report with the refresh as it is now.
+// Show returns the current refresh state.
 func Show(ctx context.Context, c *config.Cluster) (Report, error) {
 	_, seen, err := openAndObserve(ctx, c)
 	if errors.Is(err, kube.ErrForbidden) {
@@ -130,8 +130,8 @@ func Show(ctx context.Context, c *config.Cluster) (Report, error) {
 	return Report{Refresh: seen.refresh()}, nil
 }
 
-// Release lets Kubernetes replace the next pod whatever holds it, and returns its name. With resume, the pause after the first
-// unit is over too.
+// Release lets Kubernetes replace the next pod unconditionally, and returns its name. resume also ends the pause after the first
+// unit.
 func Release(ctx context.Context, c *config.Cluster, resume bool) (pod string, err error) {
 	api, seen, err := openAndObserve(ctx, c)
 	if err != nil {
@@ -149,7 +149,7 @@ func Release(ctx context.Context, c *config.Cluster, resume bool) (pod string, e
 			}
 		}
 	}
-	// The operator's order holds whatever has changed meanwhile.
+	// Apply the operator's request regardless of concurrent changes.
 	seen.set.Metadata.ResourceVersion = ""
 	return seen.pods[next].name, api.SetPartition(ctx, seen.set, next)
 }
@@ -190,7 +190,8 @@ func podNames(c *config.Cluster, set kube.StatefulSet) (names []string) {
 	return names
 }
 
-// newObservation takes when the refresh began, and a probe of each pod; outside a refresh these and the pods are zero.
+// newObservation derives the rollout state. began is the start time of the refresh. Outside a refresh, pods, began and probes are
+// zero.
 func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, began time.Time, probes []probe) observation {
 	revision := set.Status.UpdateRevision
 	seen := observation{set: set, listed: pods, probes: probes}
@@ -211,7 +212,7 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 		state := podState{name: name, isMissing: !exists, isTerminating: pod.IsTerminating(), isRefreshed: pod.Revision() == revision}
 		switch {
 		case !exists:
-			// It counts as what it will be made of.
+			// A missing pod counts as having the revision that it will be recreated with.
 			state.isRefreshed = seen.isFinished || seen.isOnDelete || index >= seen.partition
 		case state.isRefreshed:
 			newImage = pod.Image(redisContainer)
@@ -226,19 +227,20 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			}
 			isSuperseded := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
 			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete
-			// The highest pod is never held.
+			// The partition never holds back the highest pod.
 			state.isStranded = (state.lacksHooks || isSuperseded) && isDown && index < set.Spec.Replicas-1
 		}
 		seen.pods = append(seen.pods, state)
 	}
-	// Until a pod is new, nobody knows whether the image changes.
+	// The new image is unknown until one pod has been refreshed.
 	if seen.oldImage == newImage {
 		seen.oldImage = ""
 	}
 	return seen
 }
 
-// refresh returns nil if the partition leads no refresh, as when the lowest unit has a revision that keeps none.
+// refresh returns the refresh progress, or nil if no partition controls it, as when the lowest unit runs a revision that sets
+// none.
 func (o observation) refresh() *Refresh {
 	wanted := o.decide()
 	if o.next() < 0 || o.partition < o.next() {

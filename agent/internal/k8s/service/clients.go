@@ -16,7 +16,7 @@ const probeInterval = 200 * time.Millisecond
 // replica, so it would not notice the change.
 func closeClientsAfterSwitch(ctx context.Context, c *config.Cluster) {
 	own := node.LocalRedis(c)
-	// A Redis that does not answer is restarted, and so loses its clients.
+	// An unresponsive Redis gets restarted, which disconnects its clients anyway.
 	probe, err := own.ProbeService(ctx)
 	if probe == nil {
 		errlog.Warn(err, "primary Service: the former primary does not answer; its clients are not disconnected")
@@ -25,7 +25,7 @@ func closeClientsAfterSwitch(ctx context.Context, c *config.Cluster) {
 	for !probe.HasSettled(ctx) {
 		time.Sleep(probeInterval)
 		if node.LocalSentinel(c).Advertises(ctx, c.Host) {
-			return // It is the primary again.
+			return // This unit is the primary again.
 		}
 	}
 	if own.IsReplica(ctx) {

@@ -11,31 +11,31 @@ import (
 	"pod-agent/internal/util/errlog"
 )
 
-// Between two comparisons while a Service is about to get its address, or to go.
+// Reconcile interval while a Service is waiting for an address or being deleted.
 const pendingInterval = 2 * time.Second
 
 // ExternalReport tells the charm how clients outside the cluster reach the application.
 type ExternalReport struct {
-	ID         string   `json:"id"`       // of the config.External that it answers
-	IsKnown    bool     `json:"isKnown"`  // false: Kubernetes did not list the Services, and only the error counts
-	IsClosed   bool     `json:"isClosed"` // no Service of the charm leads outside
+	ID         string   `json:"id"`       // ID of the config.External that was reconciled
+	IsKnown    bool     `json:"isKnown"`  // false if listing the Services failed; only Error is valid then
+	IsClosed   bool     `json:"isClosed"` // none of the charm's Services is exposed
 	Primary    []string `json:"primary"`  // addresses as HOST:PORT
 	Replicas   []string `json:"replicas"`
 	Pending    string   `json:"pending"`    // a Service that has no address yet
-	NeedsTrust bool     `json:"needsTrust"` // there is none for the primary, and the application may not create one
+	NeedsTrust bool     `json:"needsTrust"` // the primary has no external Service, and creating one is forbidden
 	Error      string   `json:"error"`
-	IsRefused  bool     `json:"isRefused"` // the error will not pass by itself
+	IsRefused  bool     `json:"isRefused"` // the error is permanent
 }
 
-// externalKeeper keeps the Services for clients outside the cluster. They select pods by the same labels as the inner ones, so
-// a failover changes nothing in them. It has a loop of its own, so that no label waits while a Service passes the webhook.
+// externalKeeper manages the external Services. They use the same selectors as the internal ones, so a failover does not change
+// them. It runs in a separate loop, so that a slow admission webhook cannot delay pod labels.
 type externalKeeper struct {
 	file         *reportFile
-	id           string // of the last config.External; empty: there is none
+	id           string // ID of the last config.External, if any
 	dueAt        time.Time
-	failingSince time.Time // zero: the last comparison succeeded
+	failingSince time.Time // zero if the last reconcile succeeded
 	failures     errlog.Log
-	hasSearched  bool // it has kept the Services, or has seen that none is open
+	hasSearched  bool // no search for leftover Services is needed
 }
 
 func (k *externalKeeper) run(ctx context.Context, c *config.Cluster) {
@@ -59,8 +59,8 @@ func (k *externalKeeper) run(ctx context.Context, c *config.Cluster) {
 	}
 }
 
-// search reports an open Service that this agent does not keep. A removed application of the same name may have left it, and
-// only the leader knows whether it is wanted.
+// search reports exposed Services that this agent does not manage. They may be left over from a removed application of the same
+// name, and only the leader knows whether they are wanted.
 func (k *externalKeeper) search(ctx context.Context, c *config.Cluster) {
 	isFound, err := findExternal(ctx, c)
 	k.failures.Note(explained(err), "external Services: they cannot be listed; trying again")
@@ -68,7 +68,7 @@ func (k *externalKeeper) search(ctx context.Context, c *config.Cluster) {
 	k.file.setHasExternal(isFound)
 }
 
-// step compares once, and returns the delay until the next step.
+// step reconciles once and returns the delay until the next step.
 func (k *externalKeeper) step(ctx context.Context, c *config.Cluster) time.Duration {
 	report := ExternalReport{ID: c.External.ID, Primary: []string{}, Replicas: []string{}}
 	err := reconcileExternal(ctx, c, &report)
@@ -96,7 +96,7 @@ func (k *externalKeeper) step(ctx context.Context, c *config.Cluster) time.Durat
 	return pendingInterval
 }
 
-// explained returns the cause of a failure in words that stay the same from one attempt to the next.
+// explained reduces err to a message that does not change between attempts.
 func explained(err error) error {
 	var refusal *kube.Refusal
 	switch {

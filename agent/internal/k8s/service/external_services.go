@@ -18,14 +18,14 @@ import (
 
 const (
 	clusterIP, nodePort, loadBalancer = "ClusterIP", "NodePort", "LoadBalancer"
-	// ownAnnotation marks a Service as the charm's. It lists the annotations that came from the option, so that those can be
-	// removed again while those of a load balancer's controller stay.
+	// ownAnnotation marks a Service as charm-managed. It lists the annotations set through the charm option, so that they can be
+	// removed without touching those of a load balancer controller.
 	ownAnnotation = "redis-k8s/annotations"
 )
 
 var externalSuffixes = map[string]string{primaryRole: "-primary-external", replicaRole: "-replicas-external"}
 
-// external is one comparison of the Services with what the charm wants.
+// external holds the state of one reconcile pass over the external Services.
 type external struct {
 	cluster  *config.Cluster
 	api      *kube.Client
@@ -33,11 +33,11 @@ type external struct {
 	pods     []kube.ScheduledPod
 }
 
-// reconcileExternal makes the Services what the charm wants, and fills in what it knows of them, also after an error.
+// reconcileExternal brings the external Services to the desired state. It fills in report as far as possible, even on error.
 func reconcileExternal(ctx context.Context, c *config.Cluster, report *ExternalReport) error {
 	api, err := kube.Open(c.App)
 	if err != nil {
-		// Without a service account the application has made no Service.
+		// Without a service account, the application cannot have created a Service.
 		report.IsClosed = true
 		if c.External.Type == "" {
 			return nil
@@ -58,11 +58,11 @@ func reconcileExternal(ctx context.Context, c *config.Cluster, report *ExternalR
 	return e.open(ctx, report)
 }
 
-// findExternal returns whether a Service that the charm has made is reachable from outside. It changes nothing.
+// findExternal reports whether any charm-created Service is exposed. It is read-only.
 func findExternal(ctx context.Context, c *config.Cluster) (bool, error) {
 	api, err := kube.Open(c.App)
 	if err != nil {
-		// Without a service account it could not be closed either.
+		// Without a service account, a leftover Service could not be removed anyway.
 		return false, nil
 	}
 	defer api.CloseIdleConnections()
@@ -73,13 +73,13 @@ func findExternal(ctx context.Context, c *config.Cluster) (bool, error) {
 	return e.isOpen(primaryRole) || e.isOpen(replicaRole), nil
 }
 
-// close deletes the Services of the charm. They count as closed once a later comparison misses them.
+// close deletes the charm's external Services. They are reported as closed once a later pass no longer finds them.
 func (e *external) close(ctx context.Context, report *ExternalReport) error {
 	report.IsKnown, report.IsClosed = true, !e.isOpen(primaryRole) && !e.isOpen(replicaRole)
 	return cmp.Or(e.remove(ctx, primaryRole), e.remove(ctx, replicaRole))
 }
 
-// isOpen returns whether the charm's Service of a role exists and is reachable from outside.
+// isOpen reports whether the charm's Service of a role exists and is reachable from outside.
 func (e *external) isOpen(role string) bool {
 	service := e.own(role)
 	return service != nil && service.Spec.Type != clusterIP
@@ -97,7 +97,7 @@ func (e *external) remove(ctx context.Context, role string) error {
 	case err == nil:
 		slog.Info("external Services: deleted a Service", "name", name)
 	case kube.LacksRight(err) && e.isOpen(role):
-		// The trust is gone, and a patch needs none.
+		// Trust was revoked, but patching the type to ClusterIP is still allowed.
 		inner := kube.Fields{"type": clusterIP, "loadBalancerSourceRanges": nil}
 		return e.api.Patch(ctx, "services/"+name, kube.Fields{"spec": inner})
 	case kube.LacksRight(err) || kube.HasCode(err, http.StatusNotFound):
@@ -106,7 +106,7 @@ func (e *external) remove(ctx context.Context, role string) error {
 	return err
 }
 
-// open keeps a Service for each role that is exposed, and reports their addresses.
+// open ensures a Service for each exposed role and reports the addresses.
 func (e *external) open(ctx context.Context, report *ExternalReport) error {
 	isPrimaryOnly := e.cluster.External.IsPrimaryOnly
 	var replicasErr error
@@ -115,7 +115,7 @@ func (e *external) open(ctx context.Context, report *ExternalReport) error {
 	}
 	primaryErr := e.keep(ctx, primaryRole)
 	if !isPrimaryOnly {
-		// Without trust the operator's Service for the replicas is optional.
+		// Without trust, the replicas' Service is optional.
 		if replicasErr = e.keep(ctx, replicaRole); kube.LacksRight(replicasErr) {
 			replicasErr = nil
 		}
@@ -140,14 +140,14 @@ func (e *external) open(ctx context.Context, report *ExternalReport) error {
 	} else if replicas != nil && len(report.Replicas) == 0 {
 		report.Pending = replicas.Metadata.Name
 	}
-	// Without trust the operator's Service is enough.
+	// Without trust, a user-created Service is sufficient.
 	if kube.LacksRight(primaryErr) {
 		report.NeedsTrust, primaryErr = primary == nil, nil
 	}
 	return cmp.Or(primaryErr, replicasErr)
 }
 
-// keep creates or mends the Service of a role, unless the operator has made one of the wanted type.
+// keep creates or updates the Service for a role, unless the user has created one of the desired type.
 func (e *external) keep(ctx context.Context, role string) error {
 	c := e.cluster
 	name, own := c.App+externalSuffixes[role], e.own(role)
@@ -173,7 +173,7 @@ func (e *external) keep(ctx context.Context, role string) error {
 		"name":        name,
 		"labels":      kube.Fields{kube.NameLabel: c.App, noWebhookLabel: "true"},
 		"annotations": wantedAnnotations(c, role),
-		// So that it is deleted with the application.
+		// Share the pod's owner, so that the Service is deleted with the application.
 		"ownerReferences": e.pods[0].Metadata.OwnerReferences,
 	}
 	err := e.api.Create(ctx, "services", service)
@@ -183,7 +183,7 @@ func (e *external) keep(ctx context.Context, role string) error {
 	return err
 }
 
-// own returns the Service that the charm has made for a role; nil: there is none.
+// own returns the charm-created Service for a role, or nil.
 func (e *external) own(role string) *kube.Service {
 	for i, service := range e.services {
 		if isOwnExternal(e.cluster, service.Metadata, role) {
@@ -198,8 +198,8 @@ func isOwnExternal(c *config.Cluster, service kube.Metadata, role string) bool {
 	return isMarked && service.Name == c.App+externalSuffixes[role]
 }
 
-// leadingTo returns the Service by which clients outside reach a role: the charm's, or else one of the operator, of the wanted
-// type if there is one. It returns nil if there is none.
+// leadingTo returns the Service that exposes a role, or nil. It prefers the charm's own, then a user-created one of the desired
+// type.
 func (e *external) leadingTo(role string) (found *kube.Service) {
 	c := e.cluster
 	if own := e.own(role); own != nil && leadsOutside(c, own, role) {
@@ -218,7 +218,7 @@ func (e *external) leadingTo(role string) (found *kube.Service) {
 	return found
 }
 
-// addresses returns where a Service is reached: at its load balancer, or at the nodes that run units.
+// addresses returns a Service's load balancer addresses, or its node port on each node that runs a unit.
 func (e *external) addresses(ctx context.Context, service *kube.Service) ([]string, error) {
 	found := []string{}
 	if service == nil {
@@ -266,7 +266,7 @@ func leadsOutside(c *config.Cluster, service *kube.Service, role string) bool {
 	return isExternal && spec.Selector[kube.NameLabel] == c.App && spec.Selector[roleLabel] == role && redisPort(c, service) != nil
 }
 
-// redisPort returns the port of a Service that leads to Redis; nil: it has none.
+// redisPort returns the Service port that targets Redis, or nil.
 func redisPort(c *config.Cluster, service *kube.Service) *kube.ServicePort {
 	for i, port := range service.Spec.Ports {
 		if port.TargetPort == float64(c.RedisPort) {
@@ -298,7 +298,8 @@ func wantedAnnotations(c *config.Cluster, role string) map[string]string {
 	return wanted
 }
 
-// externalFields returns the merge patch that makes a Service as wanted. Kubernetes keeps the node port of a port's name.
+// externalFields returns the merge patch for the desired Service. Kubernetes preserves the node port as long as the port name is
+// unchanged.
 func externalFields(c *config.Cluster, role string, before *kube.Service) kube.Fields {
 	annotations, selector := kube.Fields{}, kube.Fields{}
 	for key := range strings.FieldsFuncSeq(before.Metadata.Annotations[ownAnnotation], func(r rune) bool { return r == ',' }) {

@@ -9,13 +9,13 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// reportFile is the one report to the charm, of which each loop has a part.
+// reportFile is the report to the charm, shared by the internal and external Service loops.
 type reportFile struct {
 	lock    sync.Mutex
 	content struct {
 		Report
 		External *ExternalReport `json:"external,omitempty"`
-		// A Service of the charm is open, and this agent does not keep it.
+		// HasExternal is true if a charm-created Service is exposed but not managed by this agent.
 		HasExternal bool `json:"hasExternal,omitempty"`
 	}
 }
@@ -27,7 +27,7 @@ func (f *reportFile) setPrimary(report Report) {
 	files.WriteReport(config.ServiceReport, f.content)
 }
 
-// setExternal writes a report that has changed, and wakes the charm for it. With nil it removes that part.
+// setExternal updates the external part of the report and notifies the charm of a change. nil removes that part.
 func (f *reportFile) setExternal(report *ExternalReport) {
 	f.lock.Lock()
 	defer f.lock.Unlock()
@@ -41,7 +41,7 @@ func (f *reportFile) setExternal(report *ExternalReport) {
 	}
 }
 
-// setHasExternal writes that claim if it has changed, and wakes the charm when it becomes true.
+// setHasExternal updates HasExternal and notifies the charm when it becomes true.
 func (f *reportFile) setHasExternal(hasExternal bool) {
 	f.lock.Lock()
 	defer f.lock.Unlock()

@@ -1,7 +1,7 @@
-// Package service keeps the primary Service leading to the primary, and the Services for clients outside the cluster.
+// Package service manages the pods' role labels and the internal and external Services.
 //
-// The primary Service routes clients to the pod with the label role=primary. The agent of every pod runs the same loop, which
-// compares labels and Services with the primary that most Sentinels name. So one pod that reaches Kubernetes is enough.
+// The primary Service selects the pod labelled role=primary. Every agent reconciles labels and Services with the primary that a
+// majority of Sentinels advertises, so one pod with API access is enough.
 package service
 
 import (
@@ -29,35 +29,35 @@ const (
 	// this label. Setting it passes the webhook too, so each pod sets it as soon as it starts.
 	noWebhookLabel = "model.juju.is/disable-webhook"
 
-	// Between two questions to the local Sentinel, and between two attempts that Kubernetes refuses or does not answer.
+	// Interval for polling the local Sentinel and retrying failed API requests.
 	checkInterval = time.Second
-	// Between two comparisons while the primary stays the same; somebody else may change a label or a Service.
+	// Reconcile interval while the primary is unchanged, to revert outside changes to labels and Services.
 	resyncInterval = 10 * time.Second
-	// Between two attempts to create the Services that need trust. Each refusal is a line in the audit log of the cluster.
+	// Retry interval for creating the Services that require trust. Each denial adds to the cluster's audit log.
 	createInterval = time.Minute
-	// A failure is reported to the charm after this long, because the charm then gives its clients another address.
+	// How long a failure must last before it is reported, because the charm then publishes a different address to clients.
 	reportDelay = 5 * time.Second
 )
 
-// Report tells the charm where the primary Service leads.
+// Report is the routing state of the primary Service, for the charm.
 type Report struct {
-	LeadsTo   string `json:"leadsTo"`   // the host to which this agent last saw it lead; empty: none yet
-	Error     string `json:"error"`     // why it does not lead to the current primary; empty: it does, or will in a moment
+	LeadsTo   string `json:"leadsTo"`   // host that the Service was last seen routing to, if any
+	Error     string `json:"error"`     // why the Service cannot be routed to the current primary, if so
 	Forbidden bool   `json:"forbidden"` // Kubernetes denies access
 }
 
-// keeper is the state of the loop.
+// keeper holds the state of the primary Service loop.
 type keeper struct {
 	cluster      *config.Cluster
 	report       Report
 	file         *reportFile
-	comparedAt   time.Time // of the last comparison that succeeded
-	createdAt    time.Time // of the last attempt to create Services
-	failingSince time.Time // zero: the last comparison succeeded
+	comparedAt   time.Time // time of the last successful reconcile
+	createdAt    time.Time // time of the last attempt to create Services
+	failingSince time.Time // zero if the last reconcile succeeded
 	failures     errlog.Log
 }
 
-// Keep runs until ctx is done and the local Redis has exited.
+// Keep reconciles labels and Services until ctx is done and the local Redis has exited.
 func Keep(ctx context.Context, cluster *config.Cluster) error {
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
@@ -84,13 +84,13 @@ func (k *keeper) run(ctx context.Context) {
 	}
 }
 
-// step compares once if that is due, and returns the delay until the next step.
+// step reconciles if necessary and returns the delay until the next step.
 func (k *keeper) step(ctx context.Context) time.Duration {
 	c := k.cluster
 	isCurrent := func(primary string) bool {
 		return primary == k.report.LeadsTo && k.failingSince.IsZero() && time.Since(k.comparedAt) < resyncInterval
 	}
-	own, _ := node.LocalSentinel(c).State(ctx) // Without a reply it names no primary, and the others are asked.
+	own, _ := node.LocalSentinel(c).State(ctx) // On error, fall through to querying all Sentinels.
 	if isCurrent(own.Advertised) {
 		return checkInterval
 	}
@@ -134,14 +134,14 @@ func (k *keeper) recordFailure(primary string, err error) {
 	}
 	switch {
 	case primary == k.report.LeadsTo:
-		// The labels were right when Kubernetes last answered.
+		// The labels were correct when the API was last reachable.
 		k.publish(Report{LeadsTo: primary})
 	case isForbidden || time.Since(k.failingSince) >= reportDelay:
 		k.publish(Report{LeadsTo: k.report.LeadsTo, Error: err.Error(), Forbidden: isForbidden})
 	}
 }
 
-// publish writes a report that has changed. It wakes the charm when a failure begins or ends.
+// publish writes the report if it has changed, and notifies the charm when an error appears or clears.
 func (k *keeper) publish(report Report) {
 	before := k.report
 	if k.report = report; report == before {
@@ -153,10 +153,10 @@ func (k *keeper) publish(report Report) {
 	}
 }
 
-// reconcile makes the labels and the Services lead to the primary.
+// reconcile updates the pod labels and Services to route to the primary.
 func (k *keeper) reconcile(ctx context.Context, primary string) error {
 	c := k.cluster
-	// For each attempt, because Kubernetes replaces the token from time to time.
+	// Create a new client each time, because Kubernetes rotates the token.
 	api, err := kube.Open(c.App)
 	if err != nil {
 		return err
@@ -187,7 +187,7 @@ func (k *keeper) reconcile(ctx context.Context, primary string) error {
 	}
 	if primary == c.Host && time.Since(k.createdAt) >= createInterval {
 		k.createdAt = time.Now()
-		// In the background, because each creation passes the webhook.
+		// Create them in the background, because the admission webhook may be slow.
 		go k.createServices(ctx, c, api, services, pod)
 	}
 	return nil
@@ -216,18 +216,18 @@ func (k *keeper) createServices(
 			"spec": spec,
 		})
 		if errors.Is(err, kube.ErrForbidden) {
-			return // The application is not trusted, and works without them.
+			return // These Services are optional without trust.
 		}
 		k.failures.Note(err, "primary Service: a Service cannot be created", "name", name)
 	}
 }
 
-// innerRoles returns the roles of the Services that the agent creates for clients in the cluster, by name.
+// innerRoles maps the names of the agent's internal Services to their roles.
 func innerRoles(c *config.Cluster) map[string]string {
 	return map[string]string{c.App + "-primary": primaryRole, c.App + "-replicas": replicaRole}
 }
 
-// IsOwn returns whether a Service is one that the agent creates, and so is to be deleted with the application.
+// IsOwn reports whether the agent created a Service, which must then be deleted with the application.
 func IsOwn(c *config.Cluster, service kube.Metadata) bool {
 	_, isInner := innerRoles(c)[service.Name]
 	return isInner && service.Labels[kube.NameLabel] == c.App ||

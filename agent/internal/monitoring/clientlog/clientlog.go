@@ -1,6 +1,6 @@
-// Package clientlog copies the slow commands and the ACL denials of a server to the log, where they outlive the server.
+// Package clientlog copies SLOWLOG and ACL LOG entries to the service log, so that they survive a restart.
 //
-// It logs no argument and no key, since these may be secret. slog quotes what a client has chosen, such as its name.
+// It never logs arguments or keys, which may be secret. slog quotes client-controlled values such as the client name.
 package clientlog
 
 import (
@@ -14,17 +14,17 @@ import (
 
 const (
 	pollInterval = time.Second
-	// The default length of both logs in Redis.
+	// The default length of SLOWLOG and ACL LOG.
 	mostEntries    = 128
 	linesPerMinute = 20
 )
 
-// Reader logs what is new in one log of a server.
+// Reader logs the new entries of SLOWLOG or ACL LOG.
 type Reader interface {
 	read(ctx context.Context, server node.Server, now time.Time) error
 }
 
-// Copy reads some logs of one server process until that has exited.
+// Copy polls each reader until the server exits.
 func Copy(ctx context.Context, server node.Server, exited <-chan struct{}, readers ...Reader) {
 	failures := make([]errlog.Log, len(readers))
 	for {
@@ -33,7 +33,7 @@ func Copy(ctx context.Context, server node.Server, exited <-chan struct{}, reade
 			return
 		case now := <-time.After(pollInterval):
 			for i, each := range readers {
-				// The supervisor logs a server that does not answer, is loading or is busy.
+				// The supervisor already logs an unreachable, loading or busy server.
 				if err := each.read(ctx, server, now); err == nil || isLasting(err) {
 					failures[i].Note(err, "clients: slow or denied commands cannot be logged")
 				}
@@ -46,13 +46,13 @@ func isLasting(err error) bool {
 	return node.IsReply(err) && !node.IsReplyOf(err, "LOADING") && !node.IsReplyOf(err, "BUSY")
 }
 
-// limit allows linesPerMinute lines in each minute, and then says how many events it has left out.
+// limit allows linesPerMinute log lines a minute, and counts the suppressed events.
 type limit struct {
 	since          time.Time
 	lines, omitted int
 }
 
-// advance starts the next minute when it is due.
+// advance starts a new window after a minute, and logs the number of suppressed events.
 func (l *limit) advance(now time.Time, topic string) {
 	if now.Sub(l.since) < time.Minute {
 		return
@@ -63,7 +63,7 @@ func (l *limit) advance(now time.Time, topic string) {
 	*l = limit{since: now}
 }
 
-// allows returns whether a line for some events may be logged.
+// allows reports whether another line may be logged. If not, it counts the events as suppressed.
 func (l *limit) allows(events int) bool {
 	if l.lines >= linesPerMinute {
 		l.omitted += events

@@ -20,7 +20,7 @@ func TestEachDenialIsCountedOnce(t *testing.T) {
 		{[]any{entry(1, "b"), entry(5, "a")}, 4},
 		// After a minute Redis starts another entry of the same kind.
 		{[]any{entry(1, "a"), entry(1, "b"), entry(5, "a")}, 1},
-		// ACL LOG RESET
+		// The operator runs ACL LOG RESET.
 		{nil, 0},
 		{[]any{entry(3, "a")}, 3},
 	} {

@@ -15,21 +15,22 @@ import (
 
 const deniedTopic = "access denied"
 
-// Denied reads ACL LOG, and leaves it as it is for the operator.
+// Denied reads ACL LOG without resetting it.
 type Denied struct {
 	errorReplies int
 	counts       map[kind]int
 	limit        limit
 }
 
-// kind is a digest of that by which Redis groups denials: reason, context, object and user. Before 7.2 an entry has no ID.
+// kind is a hash of the fields that Redis groups denials by: reason, context, object and user. Entries have no ID before Redis
+// 7.2.
 type kind [sha256.Size]byte
 
 type denial struct {
 	kind   kind
 	reason string // auth, command, key or channel
 	count  int
-	client topology.Client // the latest
+	client topology.Client // most recently denied client
 }
 
 func (d *Denied) read(ctx context.Context, server node.Server, now time.Time) error {
@@ -46,9 +47,9 @@ func (d *Denied) read(ctx context.Context, server node.Server, now time.Time) er
 	d.errorReplies = errorReplies
 	for _, each := range d.news(at[[]any](replies, 0)) {
 		if each.client.User == config.FencedUser {
-			continue // A replica waits for a generation.
+			continue // Expected: failover-quorum has fenced this replica.
 		}
-		// Another name may be a password that was typed in the wrong place.
+		// An unknown user name may be a password typed in the wrong field.
 		if !slices.Contains(at[[]any](replies, 1), any(each.client.User)) {
 			each.client.User = "(unknown)"
 		}
@@ -60,7 +61,7 @@ func (d *Denied) read(ctx context.Context, server node.Server, now time.Time) er
 	return nil
 }
 
-// news takes the entries, the newest first. It returns each kind of denial that has occurred since the last call, and how often.
+// news returns the denials since the last call, grouped and counted. entries is the ACL LOG reply, newest first.
 func (d *Denied) news(entries []any) (found []denial) {
 	counts := map[kind]int{}
 	for _, entry := range entries {
@@ -90,7 +91,7 @@ func parseDenial(entry any) denial {
 	}
 	found.client.User = f["username"]
 	if found.reason == "command" {
-		// That of the client may be a script.
+		// Report the denied command, rather than the script that called it.
 		found.client.LastCommand = f["object"]
 	}
 	return found

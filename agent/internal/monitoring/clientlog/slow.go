@@ -14,9 +14,9 @@ import (
 
 const (
 	slowTopic = "slow command"
-	// Such a command may have caused a failover, and cannot occur more than once a second. So it is logged past the limit.
+	// Commands this slow bypass the rate limit: they may cause a failover, and occur at most once a second.
 	stall = time.Second
-	// The name of the connections that read the log.
+	// Client name of the connections that read SLOWLOG.
 	readerName = "pod-agent-slowlog"
 )
 
@@ -32,7 +32,7 @@ func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) erro
 	if err != nil || len(entries) == 0 {
 		return err
 	}
-	// The IDs count on while Redis drops old entries.
+	// A gap in the IDs means that Redis has dropped entries.
 	s.limit.omitted += int(at[int64](entries[0], 0) - s.nextID)
 	s.nextID = at[int64](entries[len(entries)-1], 0) + 1
 	entries = slices.DeleteFunc(entries, func(each any) bool {
@@ -41,7 +41,7 @@ func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) erro
 	if len(entries) == 0 {
 		return nil
 	}
-	// SLOWLOG has no user. That of a client that has disconnected is not known.
+	// SLOWLOG does not record the user, so look it up for clients that are still connected.
 	users := map[string]string{}
 	list, err := ask(ctx, server, node.Command{"CLIENT", "LIST"})
 	text, _ := list.(string)
@@ -54,7 +54,7 @@ func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) erro
 	return err
 }
 
-// StallSince describes for slog a command that has stalled Redis, and has ended after a time. No reply counts as none.
+// StallSince returns slog fields for a command that stalled Redis and finished after since. exists is false if the request fails.
 func StallSince(ctx context.Context, server node.Server, since time.Time) (fields []any, exists bool) {
 	reply, _ := ask(ctx, server, node.Command{"SLOWLOG", "GET", mostEntries})
 	entries, _ := reply.([]any)
@@ -71,7 +71,8 @@ func describe(entry any, user string) []any {
 	return append([]any{"duration", durationOf(entry), "command", shortened(commandOf(entry))}, Fields(client)...)
 }
 
-// newEntries returns those that were not read yet, the oldest first. An entry is ID, time, microseconds, words, address and name.
+// newEntries returns the unread SLOWLOG entries, oldest first. An entry is: ID, time, microseconds, arguments, address, client
+// name.
 func (s *Slow) newEntries(ctx context.Context, server node.Server) ([]any, error) {
 	latest := func(count int) ([]any, error) {
 		reply, err := ask(ctx, server, node.Command{"SLOWLOG", "GET", count})
@@ -91,7 +92,7 @@ func ask(ctx context.Context, server node.Server, command node.Command) (any, er
 	return at[any](replies, 1), err
 }
 
-// isOwn returns whether an entry is of this reader. With many clients CLIENT LIST is slow itself, and would cause the next one.
+// isOwn reports whether this reader caused the entry. With many clients, its CLIENT LIST is slow and would cause a feedback loop.
 func isOwn(entry any) bool {
 	return at[string](entry, 5) == readerName && slices.Contains([]string{"client", "slowlog"}, commandOf(entry))
 }

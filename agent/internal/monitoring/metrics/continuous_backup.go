@@ -13,7 +13,7 @@ var (
 	backupGaps = prometheus.NewDesc("redis_continuous_backup_gaps_total", "Gaps between the recovery windows", nil, nil)
 )
 
-// continuousBackup is measured only in the pod that records.
+// continuousBackup collects the continuous backup metrics, only in the pod that runs the archiver.
 type continuousBackup struct{}
 
 func (continuousBackup) Describe(names chan<- *prometheus.Desc) {
@@ -22,7 +22,7 @@ func (continuousBackup) Describe(names chan<- *prometheus.Desc) {
 }
 
 func (continuousBackup) Collect(metrics chan<- prometheus.Metric) {
-	progress, _ := archiver.ReadProgress() // The service wake logs a failure.
+	progress, _ := archiver.ReadProgress() // The wake-charm service logs this error.
 	if progress == nil {
 		return
 	}

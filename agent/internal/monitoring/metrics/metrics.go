@@ -16,7 +16,7 @@ import (
 	"pod-agent/internal/config"
 )
 
-// Serve exits the process when the charm changes its settings; Pebble starts it again.
+// Serve runs the exporter. It exits when the charm changes the exporter's settings, so that Pebble restarts it.
 func Serve(cluster *config.Cluster) error {
 	m, passwords := cluster.Metrics, map[string]string{}
 	for _, address := range append([]string{m.Address}, m.Sentinels...) {

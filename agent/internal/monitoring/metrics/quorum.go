@@ -10,7 +10,7 @@ import (
 var failoverWaiting = prometheus.NewDesc(
 	"redis_failover_waiting", "1 if this primary refuses writes because it may lack some that WAIT has confirmed.", nil, nil)
 
-// failoverQuorum has the metric of the option failover-quorum.
+// failoverQuorum collects the failover-quorum metric.
 type failoverQuorum struct{}
 
 func (failoverQuorum) Describe(names chan<- *prometheus.Desc) { names <- failoverWaiting }

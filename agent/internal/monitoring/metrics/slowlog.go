@@ -12,8 +12,8 @@ import (
 
 var slowlogLength = prometheus.NewDesc("redis_slowlog_length", "Number of entries in SLOWLOG", nil, nil)
 
-// slowlog replaces the library's collector, which also sends SLOWLOG GET. The exporter's user may not read arguments, and
-// a denial in every scrape would hide those of clients in the log, and raise RedisAccessDenied.
+// slowlog replaces the library's collector, which also sends SLOWLOG GET. The exporter's ACL forbids that, and a denial on every
+// scrape would bury real denials and fire RedisAccessDenied.
 type slowlog struct {
 	cluster  *config.Cluster
 	failures errlog.Log
@@ -24,7 +24,7 @@ func (*slowlog) Describe(chan<- *prometheus.Desc) {}
 
 func (s *slowlog) Collect(metrics chan<- prometheus.Metric) {
 	replies, err := node.LocalRedis(s.cluster).Ask(context.Background(), node.Command{"SLOWLOG", "LEN"})
-	// The library logs a Redis that does not answer, and sets redis_up.
+	// The library logs an unreachable Redis and sets redis_up.
 	if err == nil || node.IsReply(err) {
 		s.failures.Note(err, "metrics: redis_slowlog_length is missing")
 	}

@@ -20,7 +20,7 @@ var (
 	lagSeconds = prometheus.NewDesc("redis_source_lag_seconds", "Time since the primary last had all source writes.", nil, nil)
 )
 
-// sourceCollector has the metrics of an application that replicates from another Redis.
+// sourceCollector collects the standby replication metrics.
 type sourceCollector struct {
 	cluster  *config.Cluster
 	failures errlog.Log

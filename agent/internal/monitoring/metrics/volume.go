@@ -13,7 +13,7 @@ var (
 	volumeFree = prometheus.NewDesc("redis_volume_free_bytes", "Space on that volume that Redis can still use", nil, nil)
 )
 
-// volumeSpace is measured even while Redis is down, which a full volume may cause.
+// volumeSpace collects volume usage. It works while Redis is down, which a full volume can cause.
 type volumeSpace struct{ failures errlog.Log }
 
 func (*volumeSpace) Describe(names chan<- *prometheus.Desc) {

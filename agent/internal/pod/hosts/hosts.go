@@ -1,4 +1,4 @@
-// Package hosts reads and writes the lines of the peers in /etc/hosts.
+// Package hosts reads and writes the peer entries in /etc/hosts.
 package hosts
 
 import (
@@ -16,7 +16,7 @@ const (
 	mark = "# redis-k8s"
 )
 
-// Address returns the address that Write has written for a host. An IP address is its own.
+// Address looks up a peer in /etc/hosts. An IP address is returned unchanged.
 func Address(host string) (address string, isKnown bool) {
 	if net.ParseIP(host) != nil {
 		return host, true
@@ -26,8 +26,7 @@ func Address(host string) (address string, isKnown bool) {
 	return address, isKnown && err == nil
 }
 
-// Read returns the addresses that Write has written, by host, and those that Kubernetes has written for this pod: one, or two
-// in a dual-stack cluster.
+// Read returns the peer addresses by host, and this pod's addresses as written by Kubernetes (two in a dual-stack cluster).
 func Read(ownHost string) (peers map[string]string, ownAddresses []string, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -1,13 +1,11 @@
-// Package hostsync keeps a line for each peer in /etc/hosts.
+// Package hostsync keeps the peer entries in /etc/hosts in sync with the cluster DNS.
 //
-// Sentinel and Redis block while they resolve a name. The resolver also tries an unknown name in the search domains of the
-// Kubernetes node, and if no server replies, each lookup takes seconds. Sentinel then enters TILT mode and does not fail over. So
-// every peer has a line in /etc/hosts, which depends on the DNS answer:
+// Sentinel and Redis block while they resolve a name. The resolver also tries an unknown name in the node's search domains, which
+// can take seconds. Sentinel then enters TILT mode and does not fail over. So every peer always has an entry.
 //
-//	an address    the line follows within a second or two;
-//	no such name  after some seconds the line gets a blackhole address: connections to a peer send a password, and
-//	              the old address may belong to another pod by now;
-//	no answer     the last known address stays.
+// A new address is applied within a second or two. After several seconds of NXDOMAIN, the entry gets a blackhole address, because
+// the old address may now belong to another pod, which must not receive the password. If DNS is unavailable, the last known
+// address is kept.
 package hostsync
 
 import (
@@ -20,14 +18,14 @@ const (
 	// A multicast prefix: the kernel refuses such connections at once, on any network. Each peer gets its own blackhole address,
 	// because Sentinel distinguishes peers by address.
 	blackhole = "239.255."
-	// Consecutive "no such name" answers, about one a second, after which a peer gets a blackhole address.
+	// Consecutive NXDOMAIN answers, about one a second, after which a peer gets a blackhole address.
 	maxDenials = 3
-	// Extra denials ignored after an address changes: the cluster DNS caches answers for 5 s, and one DNS server may still deny a
-	// name that another already resolves.
+	// Extra NXDOMAIN answers tolerated after an address change. The cluster DNS caches answers for 5 s, so its servers may
+	// disagree.
 	graceDenials = 3
 )
 
-// answer is what the DNS says of a name: an address, or one of the constants.
+// answer is the result of a DNS lookup: an address, or one of the constants below.
 type answer string
 
 const (
@@ -40,7 +38,7 @@ func (a answer) isAddress() bool { return a != noAnswer && a != denied }
 // entry is the DNS state of a peer.
 type entry struct {
 	address    string
-	denials    int // consecutive; negative while graceDenials apply
+	denials    int // consecutive NXDOMAIN answers; negative during the grace period
 	lastAnswer answer
 }
 
@@ -49,7 +47,7 @@ type entry struct {
 // under two names counts its vote twice, and may count itself as a peer.
 func decideNames(ownHost string, ownAddresses, hosts []string, before map[string]entry,
 	answers map[string]answer) map[string]entry {
-	// A DNS server that has just started denies every name.
+	// A DNS server that has just started returns NXDOMAIN for every name.
 	isServing := false
 	owner := map[string]string{}
 	rank := func(host string) int {

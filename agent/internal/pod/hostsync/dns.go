@@ -10,7 +10,7 @@ import (
 	"pod-agent/internal/util/errlog"
 )
 
-// lookUp queries the DNS, bypassing /etc/hosts. With an error the answer is noAnswer.
+// lookUp queries DNS, bypassing /etc/hosts. On error it returns noAnswer.
 func lookUp(host string) (answer, error) {
 	if net.ParseIP(host) != nil {
 		return answer(host), nil

@@ -18,7 +18,8 @@ import (
 
 var failures errlog.Log
 
-// Keep runs until ctx is done and the local Redis has exited: Redis may delay its exit in a stopping pod, and needs the names.
+// Keep updates /etc/hosts until ctx is done and the local Redis has exited. Redis still resolves its peers during a delayed
+// shutdown.
 func Keep(ctx context.Context, c *config.Cluster) error {
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
@@ -28,7 +29,7 @@ func Keep(ctx context.Context, c *config.Cluster) error {
 	for host, address := range written {
 		names[host] = entry{address: address, lastAnswer: answer(address)}
 	}
-	// An earlier run may have been killed in the middle of reconnectToPrimary. Most often Redis has just not started yet.
+	// A previous run may have been killed during reconnectToPrimary. An error usually means that Redis has not started yet.
 	go func(c *config.Cluster) { _ = resetReplTimeout(ctx, c) }(c)
 	for isStopped := false; !isStopped || node.LocalRedis(c).DelaysExit(ctx); {
 		c = c.Reload()
@@ -44,7 +45,7 @@ func Keep(ctx context.Context, c *config.Cluster) error {
 			if old, isKnown := before[host]; isKnown && old.address != address {
 				logChange(host, address)
 				changed = append(changed, host)
-				// In the background, so that the other names stay up to date.
+				// Reconnect in the background, so that the other entries stay up to date.
 				go func(c *config.Cluster) {
 					err := reconnectToPrimary(ctx, c, host, address, old.address)
 					errlog.Warn(err, "names: Redis may still wait at the former address of its primary")
@@ -56,7 +57,7 @@ func Keep(ctx context.Context, c *config.Cluster) error {
 		dropStaleLinks(ctx, c, changed)
 		select {
 		case <-stopped:
-			// Only the first turn after the signal skips its pause.
+			// Skip the delay only once after the stop signal.
 			isStopped, stopped = true, nil
 		case <-time.After(time.Second):
 		}
@@ -95,7 +96,7 @@ func resolveNames(ctx context.Context, c *config.Cluster, before map[string]entr
 	return decideNames(c.Host, ownAddresses, peers, before, answers)
 }
 
-// isMonitored returns whether the local Sentinel still lists a host. No reply counts as yes.
+// isMonitored reports whether the local Sentinel still lists a host. It returns true if the request fails.
 func isMonitored(ctx context.Context, c *config.Cluster, host string) bool {
 	known, err := node.LocalSentinel(c).ReplicasAndSentinels(ctx)
 	return err != nil || slices.ContainsFunc(known, func(each topology.KnownNode) bool { return each.Host == host })
@@ -107,13 +108,13 @@ func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, o
 	own := node.LocalRedis(c)
 	info, err := own.Info(ctx, node.Replication)
 	if node.IsRefused(err) {
-		return nil // A Redis that has not started waits nowhere.
+		return nil // Redis is not running, so it has no connection.
 	} else if err != nil || info.PrimaryHost != host {
 		return err
 	}
-	links, _ := own.Clients(ctx, node.PrimaryLink) // Without a reply, a connection attempt may be pending.
+	links, _ := own.Clients(ctx, node.PrimaryLink) // On error, assume that a connection attempt is pending.
 	if len(links) > 0 {
-		linked, _, _ := net.SplitHostPort(links[0].Address) // An address of another form is not the new one.
+		linked, _, _ := net.SplitHostPort(links[0].Address) // An unparsable address counts as outdated.
 		if linked != address && !isBlackhole(address) {
 			return own.Disconnect(ctx, node.PrimaryLink)
 		}
@@ -122,7 +123,7 @@ func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, o
 	if isBlackhole(oldAddress) {
 		return nil // No connection attempt is pending.
 	}
-	// No command aborts a pending connection attempt; only repl-timeout does. Redis may have taken it without a reply.
+	// Only repl-timeout aborts a pending connection attempt. Always reset it: the change may apply despite an error.
 	shortenErr := own.Set(ctx, "repl-timeout", 1)
 	poll.Until(4*time.Second, poll.Long, func() bool {
 		info, err := own.Info(ctx, node.Replication)
@@ -149,7 +150,7 @@ func dropStaleLinks(ctx context.Context, c *config.Cluster, peers []string) {
 		return
 	}
 	own := node.LocalSentinel(c)
-	// A Sentinel that does not reply lists nothing. One that has not started has no links.
+	// Ignore errors: a Sentinel that is not running has no links.
 	anyReplies := func(known []topology.KnownNode, err error) bool {
 		return err == nil && slices.ContainsFunc(known, func(each topology.KnownNode) bool {
 			return slices.Contains(peers, each.Host) && each.ReplyAgeMS < 1500

@@ -1,4 +1,4 @@
-// Package image finds out what the container offers: a server, a user, modules and memory.
+// Package image detects the container's server executable, user, modules and memory limit.
 package image
 
 import (
@@ -15,9 +15,9 @@ type Image struct {
 	Server  string   `json:"server"`
 	User    string   `json:"user"`
 	Group   string   `json:"group"`
-	Memory  int64    `json:"memory"` // limit in bytes; 0: none
+	Memory  int64    `json:"memory"` // limit in bytes; 0 if unlimited
 	Missing []string `json:"missing"`
-	Modules []string `json:"modules,omitempty"` // paths
+	Modules []string `json:"modules,omitempty"` // paths of the module files
 }
 
 // Inspect describes this container.
@@ -47,18 +47,18 @@ func Inspect() Image {
 // Modules returns the files that the entry points of redis:8 and valkey/valkey-bundle load. Pebble runs no entry point.
 func Modules() (paths []string) {
 	for _, dir := range []string{"/usr/local/lib/redis/modules", "/usr/lib/valkey"} {
-		found, _ := filepath.Glob(dir + "/*.so") // It fails only for a malformed pattern.
+		found, _ := filepath.Glob(dir + "/*.so") // Fails only for a malformed pattern.
 		paths = append(paths, found...)
 	}
 	return paths
 }
 
-// MemoryLimit returns the container's memory limit in bytes, from cgroup v2 or v1; 0: no limit.
+// MemoryLimit returns the container's cgroup v2 or v1 memory limit in bytes, or 0 if unlimited.
 func MemoryLimit() int64 {
 	for _, name := range []string{"memory.max", "memory/memory.limit_in_bytes"} {
 		text, err := os.ReadFile("/sys/fs/cgroup/" + name)
 		if err != nil {
-			continue // The file of the other version.
+			continue // Try the other cgroup version.
 		}
 		limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
 		if err == nil && limit < 1<<60 {

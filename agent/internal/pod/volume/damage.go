@@ -25,12 +25,12 @@ import (
 
 // damage describes the corrupt data that made Redis exit.
 type damage struct {
-	bytes, total int64 // bytes: from the first unreadable byte to the end; equals total if truncation cannot help
+	bytes, total int64 // bytes is the size of the unreadable tail; it equals total if truncation cannot help
 	reason       string
-	modules      string // of the configuration, when the damage was found
+	modules      string // loadmodule lines at the time of the failure
 }
 
-// DamageReport describes damage to the charm.
+// DamageReport reports a corrupt data file to the charm.
 type DamageReport struct {
 	Bytes  int64  `json:"bytes"`
 	Total  int64  `json:"total"`
@@ -75,7 +75,7 @@ func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
 	return true
 }
 
-// refusedFile returns the part of the append-only file that the output of Redis names, or else the file that Redis reads last.
+// refusedFile returns the AOF file named in Redis's output, or else the file that Redis loads last.
 func refusedFile(output string) string {
 	for _, path := range append(globAOFDir("*.rdb"), globAOFDir("*.aof")...) {
 		if strings.Contains(output, filepath.Base(path)) {
@@ -91,7 +91,7 @@ func refusedFile(output string) string {
 // damagedBytes returns the number of bytes from the first damaged byte to the end, according to the AOF checker. It returns total
 // if the damage is not in the last part, and 0 if the checker finds none.
 func (v *Volume) damagedBytes(last string, total int64) (bytes int64) {
-	// The checker fails when it finds damage. One that does not run finds none.
+	// The checker exits with an error on corruption. If it cannot run, no damage is reported.
 	output, _ := exec.Command(v.Server.AOFChecker(), aofEntryFile()).CombinedOutput()
 	for _, line := range analysed.FindAllString(string(output), -1) {
 		values := map[string]string{"filename": filepath.Base(last)}
@@ -110,8 +110,8 @@ func (v *Volume) damagedBytes(last string, total int64) (bytes int64) {
 	return bytes
 }
 
-// bytesFromCommand returns the number of bytes from the first command with this name to the end of the file. Redis rejects an
-// unknown command, but the checker accepts it. The log alters non-printable bytes, so they match any others.
+// bytesFromCommand returns the number of bytes from the first command with this name to the end of the file. Redis rejects
+// unknown commands, but the checker accepts them. The log mangles non-printable bytes, so they are matched as wildcards.
 func bytesFromCommand(name, path string) (int64, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -123,7 +123,7 @@ func bytesFromCommand(name, path string) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("map %s: %w", path, err)
 	}
-	defer func() { _ = syscall.Munmap(content) }() // It fails only for memory that is not mapped.
+	defer func() { _ = syscall.Munmap(content) }() // Fails only for memory that is not mapped.
 	pattern := nonPrintable.ReplaceAllLiteralString(regexp.QuoteMeta(name), nonPrintable.String())
 	command := regexp.MustCompile(`\*\d+\r\n\$\d+\r\n` + pattern + `\r\n`)
 	found := command.FindIndex(content)
@@ -139,7 +139,8 @@ func (v *Volume) ClearDamage() {
 	files.Discard(config.DamageReport)
 }
 
-// ModulesChanged returns whether Redis gets other modules than when it failed. Data of a missing module look like damage.
+// ModulesChanged reports whether the configured modules have changed since the load failed. A missing module looks like
+// corruption.
 func (v *Volume) ModulesChanged() bool {
 	if v.damage == nil {
 		return false
@@ -148,7 +149,7 @@ func (v *Volume) ModulesChanged() bool {
 	return err == nil && now != v.damage.modules
 }
 
-// DatabasesChanged returns whether Redis exited because the data needs more databases, and that setting has changed since.
+// DatabasesChanged reports whether Redis exited because the data needs more databases, and that setting has changed since.
 func (v *Volume) DatabasesChanged() bool {
 	if v.damage == nil {
 		return false
@@ -161,7 +162,7 @@ func (v *Volume) DatabasesChanged() bool {
 	return err == nil && now != had[1]
 }
 
-// Repair truncates the unreadable end of the append-only file if the operator has confirmed its size, and keeps a copy of it.
+// Repair truncates the unreadable end of the AOF if the operator has confirmed its size, and keeps a copy of it.
 func (v *Volume) Repair() error {
 	confirmed, err := os.ReadFile(config.RepairPermit)
 	if errors.Is(err, fs.ErrNotExist) {

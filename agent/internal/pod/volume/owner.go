@@ -50,7 +50,7 @@ func FirstInaccessible() (found string, exists bool) {
 	return found, true
 }
 
-// Own makes a user the owner of the files.
+// Own changes the owner of the Redis and Sentinel files to the named user.
 func Own(name string) error {
 	owner, err := user.Lookup(name)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Term returns the term that is stored on the volume; 0 if there is none.
+// Term returns the standby epoch stored on the volume, or 0 if there is none.
 func Term() (config.Term, error) {
 	text, err := files.ReadIfExists(config.TermFile)
 	if err != nil || text == "" {
@@ -22,7 +22,7 @@ func Term() (config.Term, error) {
 	return config.Term(number), nil
 }
 
-// StoreTerm writes the term so that it survives a loss of power.
+// StoreTerm durably writes the standby epoch to the volume.
 func StoreTerm(term config.Term) error {
 	return files.WriteDurably(config.TermFile, fmt.Sprintln(int(term)))
 }

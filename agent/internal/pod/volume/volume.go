@@ -1,4 +1,4 @@
-// Package volume knows the data files of this pod: what Redis would load, whether that is damaged, and who owns them.
+// Package volume inspects and repairs the data files on the pod's volume.
 package volume
 
 import (
@@ -15,9 +15,9 @@ import (
 
 const (
 	aofDir    = config.DataDir + "appendonlydir"
-	legacyAOF = config.DataDir + "appendonly.aof" // of Redis before 7
+	legacyAOF = config.DataDir + "appendonly.aof" // used before Redis 7
 
-	// An append-only file without keys has 88 to 90 bytes; with one key it has 98 at least.
+	// An empty AOF is 88 to 90 bytes; one with a key is at least 98.
 	emptyAOFBytes = 96
 )
 
@@ -25,10 +25,10 @@ const (
 type Volume struct {
 	Server  rdb.Server
 	Foreign rdb.Origin // set if this server cannot read the data
-	damage  *damage    // nil: no damage detected
+	damage  *damage    // nil if no damage was detected
 }
 
-// Data returns what Redis would load.
+// Data returns the kind of data that Redis would load.
 func (v *Volume) Data() topology.Data {
 	switch {
 	case v.damage != nil:
@@ -43,16 +43,16 @@ func (v *Volume) Data() topology.Data {
 	return topology.NoData
 }
 
-// IsForeign returns whether DetectForeign has found data that this server cannot read.
+// IsForeign reports whether DetectForeign has found data that this server cannot read.
 func (v *Volume) IsForeign() bool { return v.Foreign.Format != "" }
 
-// DetectForeign records the origin of the data on the volume if this server cannot read them. Redis would exit at every start.
+// DetectForeign records the origin of the data on the volume if this server cannot read it. Redis would exit at every start.
 func (v *Volume) DetectForeign() {
 	path := config.Snapshot
 	if aofEntryFile() != "" {
 		path = aofPart(basePart)
 	}
-	v.Foreign, _ = rdb.OriginOf(path) // There may be no such file. If it cannot be read, Redis says so.
+	v.Foreign, _ = rdb.OriginOf(path) // The file may not exist. Redis itself reports read errors.
 	if !v.IsForeign() || v.Server.Is(v.Foreign.Server) || v.Server.CanRead(v.Foreign.Format) {
 		v.Foreign = rdb.Origin{}
 	}
@@ -68,7 +68,7 @@ func FlushAOF() error {
 	return nil
 }
 
-// MarkOutdated records that the files on the volume fall behind the data in Redis.
+// MarkOutdated records that the files on the volume no longer track the data in memory.
 func MarkOutdated() error { return os.WriteFile(config.OutdatedMarker, nil, 0o600) }
 
 func globAOFDir(pattern string) []string {
@@ -76,10 +76,10 @@ func globAOFDir(pattern string) []string {
 	return found
 }
 
-// aofEntryFile returns the manifest or the legacy append-only file, which Redis reads first; "" if there is neither.
+// aofEntryFile returns the manifest or the legacy AOF, which Redis reads first, or "" if there is neither.
 func aofEntryFile() string {
 	for _, path := range append(globAOFDir("*.manifest"), legacyAOF) {
-		// An empty manifest beside parts with data is damage, which Redis reports. It does not make the volume empty.
+		// An empty manifest with non-empty AOF files is corruption, which Redis reports, not an empty volume.
 		if files.Size(path) > 0 || path != legacyAOF && AOFSize() > 0 {
 			return path
 		}
@@ -87,18 +87,18 @@ func aofEntryFile() string {
 	return ""
 }
 
-// AOFSize returns the bytes of all parts of the append-only file.
+// AOFSize returns the total size of the AOF files.
 func AOFSize() int64 {
 	return files.Size(append(append(globAOFDir("*.aof"), globAOFDir("*.rdb")...), legacyAOF)...)
 }
 
-// Room returns how many bytes the data files may take: those that are free, and those that they have.
+// Room returns the space available for data files: the free space plus their current size.
 func Room() (int64, error) {
 	_, free, err := files.Space(config.DataDir)
 	return free + AOFSize() + files.Size(config.Snapshot), err
 }
 
-// partKind is the type of a part in the manifest.
+// partKind is a file type in the AOF manifest.
 type partKind string
 
 const (
@@ -106,13 +106,13 @@ const (
 	incrementalPart partKind = "i"
 )
 
-// aofPart returns the last part of a kind that the manifest lists, or the legacy file; "" if there is none.
+// aofPart returns the manifest's last file of the given type, or the legacy AOF, or "" if there is neither.
 func aofPart(kind partKind) string {
 	begin := aofEntryFile()
 	if !strings.HasSuffix(begin, ".manifest") {
 		return begin
 	}
-	text, _ := os.ReadFile(begin) // Redis reports a manifest that cannot be read, as damage.
+	text, _ := os.ReadFile(begin) // Redis itself reports an unreadable manifest.
 	part := ""
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); len(words) >= 6 && words[0] == "file" && partKind(words[5]) == kind {
@@ -133,8 +133,8 @@ func RemoveStaleFiles() {
 	files.Discard(left...)
 }
 
-// ExposeLostManifest writes an empty manifest beside parts with data that have none. Without a manifest Redis would start empty
-// and overwrite the parts; an empty one it reports as damage.
+// ExposeLostManifest writes an empty manifest if non-empty AOF files have none, so that Redis reports corruption. Without a
+// manifest, Redis would start empty and overwrite them.
 func ExposeLostManifest() error {
 	if aofEntryFile() != "" || AOFSize() <= emptyAOFBytes {
 		return nil
@@ -142,7 +142,7 @@ func ExposeLostManifest() error {
 	return os.WriteFile(aofDir+"/appendonly.aof.manifest", nil, 0o600)
 }
 
-// newAsideDir creates an empty directory for data that are set aside. It removes earlier ones, which could fill the volume.
+// newAsideDir creates an empty directory for quarantined data. It removes earlier ones, which could fill the volume.
 func newAsideDir(kind topology.Data) (string, error) {
 	folders := map[topology.Data]string{
 		topology.Damaged: config.DataDir + "damaged-log",

@@ -8,7 +8,7 @@ import (
 	"pod-agent/internal/config"
 )
 
-// clientCertificates returns what the agent presents to Redis, Sentinel and other agents; nothing while none of them needs it.
+// clientCertificates returns the agent's client certificate for Redis, Sentinel and other agents, or nil if none is required.
 func clientCertificates(c *config.Cluster) ([]tls.Certificate, error) {
 	if c.ClientCert == "" {
 		return nil, nil
@@ -20,8 +20,8 @@ func clientCertificates(c *config.Cluster) ([]tls.Certificate, error) {
 	return []tls.Certificate{certificate}, nil
 }
 
-// ServerTLS returns the settings for a port of the agent. Its only clients are units, so while Redis requires a client certificate,
-// it accepts only theirs.
+// ServerTLS returns the TLS configuration for a port that the agent listens on. Only units connect to it, so with mutual TLS it
+// accepts only the units' client certificate.
 func ServerTLS(c *config.Cluster, certFile, keyFile string) (*tls.Config, error) {
 	certificate, err := tls.LoadX509KeyPair(certFile, keyFile)
 	if err != nil {

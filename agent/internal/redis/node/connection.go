@@ -17,10 +17,10 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Connect returns a client with a single connection, which it opens on the first command. After a failure to connect, it
-// repeats that error for up to a second, so a caller that waits for a server to start takes a new client for each attempt.
+// Connect returns a client with one lazily opened connection. The client caches a dial error for up to a second, so use a new
+// client for each attempt when waiting for a server to start.
 //
-// It is no method of Server, because each package that sees the type of the client takes seconds longer to compile.
+// Connect is not a method of Server, because exposing the client's type adds seconds to the compile time of each importer.
 func Connect(s Server, limit time.Duration, name string) *redis.Client {
 	return redis.NewClient(&redis.Options{
 		ClientName: name,
@@ -45,7 +45,8 @@ func Connect(s Server, limit time.Duration, name string) *redis.Client {
 	})
 }
 
-// Dial opens a connection, with TLS if the server uses it. Every caller then logs in, so it refuses a host that is not a unit.
+// Dial opens a connection, with TLS if the server uses it. Callers send the password next, so it rejects hosts that are not
+// units.
 func (s Server) Dial(ctx context.Context) (net.Conn, error) { return s.dialOver(ctx, s.dialTCP) }
 
 func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net.Conn, error)) (net.Conn, error) {
@@ -68,7 +69,8 @@ func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net
 	if err != nil {
 		return nil, err
 	}
-	// Certificates from files may name no hosts, so verify checks only the chain. The local certificate may have expired.
+	// User-supplied certificates may lack host names, so verify checks only the chain. It skips the local certificate, which may
+	// have expired.
 	secure := tls.Client(connection, &tls.Config{InsecureSkipVerify: true, VerifyConnection: s.verify, Certificates: certificates})
 	if err := secure.HandshakeContext(ctx); err != nil {
 		files.Release(connection)
@@ -77,7 +79,7 @@ func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net
 	return secure, nil
 }
 
-// dialTCP looks the address up again for each attempt: during a long one, a stranger may get the address of a lost pod.
+// dialTCP resolves the host again for each short attempt, because a lost pod's address may be reassigned to an unrelated pod.
 func (s Server) dialTCP(ctx context.Context) (net.Conn, error) {
 	dialer := net.Dialer{Timeout: 2 * time.Second}
 	for {
@@ -106,7 +108,7 @@ func (s Server) verify(state tls.ConnectionState) error {
 	return VerifyChain(state, roots)
 }
 
-// VerifyChain returns an error unless one of the roots vouches for a server, whatever hosts its certificate names.
+// VerifyChain verifies a server's certificate chain against roots, without checking the host name.
 func VerifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
 	options := x509.VerifyOptions{
 		Roots:         roots,
@@ -127,7 +129,7 @@ func (s Server) speaksTLS(ctx context.Context) bool {
 		return false
 	}
 	defer files.Release(probe)
-	// A port with TLS answers by an alert, by closing or not at all. So any failure counts as TLS.
+	// A TLS port sends an alert, closes the connection or stays silent, so treat any failure as TLS.
 	if err := probe.SetDeadline(time.Now().Add(s.cluster.Limits.Answer)); err != nil {
 		return true
 	}

@@ -14,10 +14,11 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// FsyncSetting says when Redis fsyncs its append-only file.
+// FsyncSetting is the Redis setting for the AOF fsync policy.
 const FsyncSetting = "appendfsync"
 
-// A command without effect, which MONITOR does not show. It is longer than one read of Redis (16 to 20 KiB), and shorter than two.
+// readBoundary is a no-op command, hidden from MONITOR, that pads a pipeline so that Redis needs exactly two reads (16 to 20 KiB
+// each).
 var readBoundary = resp.Encode("CONFIG", "GET", strings.Repeat("x", 24<<10))
 
 // FsyncState returns the persistence section and the value of appendfsync.
@@ -91,7 +92,7 @@ func sendAndConfirm(connection net.Conn, replies *bufio.Reader, commands ...stri
 // batchedConn holds writes back from the start of a batch until the next Read, and sends them in one system call.
 type batchedConn struct {
 	net.Conn
-	batch *bytes.Buffer // nil: writes are sent at once
+	batch *bytes.Buffer // nil when not batching
 }
 
 func (c *batchedConn) Write(data []byte) (int, error) {

@@ -14,8 +14,8 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// The handover lock is a subscription to a channel on the primary, so Redis releases it when the holder disconnects. A stopping
-// pod shows itself in the same way, on its own Redis.
+// The handover lock is a Pub/Sub subscription on the primary, so Redis releases it when the holder disconnects. A stopping pod is
+// marked by a similar subscription on its own Redis.
 
 const (
 	// A subscriber sends a PING at this interval. After silenceLimit without one, its pod counts as lost.
@@ -38,14 +38,14 @@ func (r Redis) subscribers(ctx context.Context, channel string) (int, error) {
 	return int(number), nil
 }
 
-// IsStopping returns whether this Redis is delaying its exit in a stopping pod. No reply counts as no.
+// IsStopping reports whether this Redis is delaying its exit in a stopping pod. It returns false if the request fails.
 func (r Redis) IsStopping(ctx context.Context) bool {
 	subscribed, err := r.subscribers(ctx, config.StoppingChannel)
 	return err == nil && subscribed > 0
 }
 
-// DelaysExit is IsStopping for a service of the same pod, which may get its signal first. It waits up to a second for a yes,
-// unless Redis has exited.
+// DelaysExit is like IsStopping, but polls for up to a second unless Redis has exited. Other services of the pod use it, because
+// they may receive SIGTERM before the Redis service does.
 func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
 	poll.Until(time.Second, poll.Short, func() bool {
 		err := r.Ping(ctx)
@@ -55,8 +55,8 @@ func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
 	return isStopping
 }
 
-// Subscribe subscribes to a channel, with the given client name, until release is called. An error means that Redis has not
-// confirmed it yet. The attempts go on, so release must be called in any case.
+// Subscribe subscribes to a channel under the given client name until release is called. An error means that Redis has not
+// confirmed the subscription yet. It keeps retrying, so always call release.
 func (r Redis) Subscribe(ctx context.Context, channel, name string) (release func(), err error) {
 	client := Connect(r.Server, r.cluster.Limits.Answer, name)
 	held := client.Subscribe(ctx, channel)
@@ -76,8 +76,8 @@ func (r Redis) Subscribe(ctx context.Context, channel, name string) (release fun
 	}, err
 }
 
-// LockHolders counts the holders of the handover lock on this Redis. It skips the holder whose client name is except, and holders
-// older than Limits.Claim.
+// LockHolders counts the holders of the handover lock on this Redis. It ignores clients named except, and holders older than
+// Limits.LockTTL.
 func (r Redis) LockHolders(ctx context.Context, except string) (int, error) {
 	if subscribed, err := r.subscribers(ctx, config.HandoverChannel); err != nil || subscribed == 0 {
 		return 0, err
@@ -98,7 +98,7 @@ func (r Redis) LockHolders(ctx context.Context, except string) (int, error) {
 	return holders, nil
 }
 
-// IsLocked returns whether the handover lock is held. No reply counts as yes.
+// IsLocked reports whether the handover lock is held. It returns true if the request fails.
 func (r Redis) IsLocked(ctx context.Context) bool {
 	holders, err := r.LockHolders(ctx, config.StoppingChannel)
 	return err != nil || holders > 0
@@ -126,8 +126,8 @@ func (r Redis) LockHandover(ctx context.Context, except string) (release func(),
 	return nil, errHeld
 }
 
-// DropSilentHolders releases the handover lock of agents whose pods are lost, because their connections stay open for minutes.
-// Holders without a client name are of an earlier revision, and send no PING.
+// DropSilentHolders disconnects lock holders that have stopped sending PINGs, because a lost pod's connection stays open for
+// minutes. It skips unnamed holders: older agents set no client name and send no PINGs.
 func (r Redis) DropSilentHolders(ctx context.Context) error {
 	if subscribed, err := r.subscribers(ctx, config.HandoverChannel); err != nil || subscribed == 0 {
 		return err

@@ -7,20 +7,21 @@ import (
 	"pod-agent/internal/config"
 )
 
-// handoverPause never expires in practice: an agent ends it. The write guard is off meanwhile, so a pod that was frozen for longer
-// than the pause would acknowledge writes after another had replaced it.
+// handoverPause is effectively infinite; an agent always ends the pause. min-replicas-to-write is disabled during the pause, so
+// if it expired, a frozen primary could acknowledge writes after being replaced.
 const handoverPause = 365 * 24 * time.Hour
 
-// Pause is the command that pauses writes for too short a time for Sentinel to report the node as down.
+// Pause returns a CLIENT PAUSE WRITE command that expires before Sentinel would report the node down.
 func Pause(c *config.Cluster) Command { return Command{"CLIENT", "PAUSE", c.PauseMS, "WRITE"} }
 
-// Unpause is the command that ends a pause.
+// Unpause returns the CLIENT UNPAUSE command.
 func Unpause() Command { return Command{"CLIENT", "UNPAUSE"} }
 
-// Suspend makes the writes to a primary wait, without an error reply, until Resume or Demote.
+// Suspend blocks writes on a primary, without error replies, until Resume or Demote.
 //
-// Redis checks the write guard before the pause, so the guard is turned off, by a maximum lag of 0. That also silences a guard that
-// another agent raises. The guard is raised all the same: it takes effect when the pause ends, whoever ends it.
+// Redis checks min-replicas-to-write before the pause, so Suspend disables that check with min-replicas-max-lag 0. This also
+// disables fences raised by other agents. It still raises min-replicas-to-write, so that the primary is fenced when any agent
+// ends the pause.
 func (r Redis) Suspend(ctx context.Context) error {
 	return r.Do(ctx,
 		ConfigSet(config.MaxLagSetting, 0),
@@ -29,13 +30,13 @@ func (r Redis) Suspend(ctx context.Context) error {
 	)
 }
 
-// IsSuspended returns whether Suspend is in effect. No reply counts as no.
+// IsSuspended reports whether Suspend is in effect. It returns false if the request fails.
 func (r Redis) IsSuspended(ctx context.Context) bool {
 	maxLag, err := r.Setting(ctx, config.MaxLagSetting)
 	return err == nil && maxLag == 0
 }
 
-// Resume turns the write guard on, at its current value, and ends the pause.
+// Resume re-enables min-replicas-to-write at its current value and unpauses writes.
 func (r Redis) Resume(ctx context.Context) error {
 	return r.Do(ctx, ConfigSet(config.MaxLagSetting, r.cluster.MaxLag), Unpause())
 }

@@ -11,18 +11,18 @@ import (
 	"pod-agent/internal/util/errlog"
 )
 
-// Redis is the Redis of one host.
+// Redis is a client for the Redis on one host.
 type Redis struct{ Server }
 
-// RedisAt returns the Redis of a host. It opens no connection.
+// RedisAt returns a client for the Redis on host, without connecting.
 func RedisAt(c *config.Cluster, host string) Redis {
 	return Redis{Server{Host: host, kind: "Redis", port: c.RedisPort, cluster: c}}
 }
 
-// LocalRedis returns the Redis of this pod.
+// LocalRedis returns a client for this pod's Redis.
 func LocalRedis(c *config.Cluster) Redis { return RedisAt(c, c.Local) }
 
-// Section is a part of the reply to INFO.
+// Section is the name of an INFO section.
 type Section string
 
 const (
@@ -33,7 +33,7 @@ const (
 	Replication     Section = "replication"
 )
 
-// Info returns a zero Info with an error, which the rules of topology take for "no reply".
+// Info returns a parsed INFO section. On error it returns the zero Info, which package topology treats as unreachable.
 func (r Redis) Info(ctx context.Context, section Section) (topology.Info, error) {
 	command := Command{"INFO", string(section)}
 	text, err := r.text(ctx, command)
@@ -46,7 +46,7 @@ func (r Redis) Info(ctx context.Context, section Section) (topology.Info, error)
 	return topology.ParseInfo(text), nil
 }
 
-// InfoAfter runs commands, and returns the replication section from just after them.
+// InfoAfter pipelines commands followed by INFO replication, and returns the parsed INFO.
 func (r Redis) InfoAfter(ctx context.Context, commands ...Command) (topology.Info, error) {
 	replies, err := r.Ask(ctx, append(commands, Command{"INFO", string(Replication)})...)
 	if err != nil {
@@ -56,33 +56,34 @@ func (r Redis) InfoAfter(ctx context.Context, commands ...Command) (topology.Inf
 	return topology.ParseInfo(text), nil
 }
 
-// IsPrimary returns whether this Redis answers as a primary. No reply counts as no.
+// IsPrimary reports whether this Redis is reachable and a primary.
 func (r Redis) IsPrimary(ctx context.Context) bool {
 	info, err := r.Info(ctx, Replication)
 	return err == nil && info.IsPrimary()
 }
 
-// IsReplica returns whether this Redis answers as a replica. No reply counts as no.
+// IsReplica reports whether this Redis is reachable and a replica.
 func (r Redis) IsReplica(ctx context.Context) bool {
 	info, err := r.Info(ctx, Replication)
 	return err == nil && info.IsReplica()
 }
 
-// HasData returns whether this Redis is a primary that has loaded its data, or a replica in sync. No reply counts as no.
+// HasData reports whether this Redis is a primary that has loaded its data, or a replica in sync. It returns false if the request
+// fails.
 func (r Redis) HasData(ctx context.Context) bool {
 	info, err := r.Info(ctx, DefaultSections)
 	return err == nil && info.Progress() == topology.HasData
 }
 
-// Set changes a setting.
+// Set runs CONFIG SET.
 func (r Redis) Set(ctx context.Context, name string, value any) error {
 	return r.confirm(ctx, ConfigSet(name, value))
 }
 
-// ConfigSet is the command that changes a setting.
+// ConfigSet returns a CONFIG SET command.
 func ConfigSet(name string, value any) Command { return Command{"CONFIG", "SET", name, value} }
 
-// Settings returns settings by their names.
+// Settings runs CONFIG GET for the given names.
 func (r Redis) Settings(ctx context.Context, names ...string) (map[string]string, error) {
 	command := Command{"CONFIG", "GET"}
 	for _, name := range names {
@@ -113,7 +114,7 @@ func (r Redis) parseSetting(command Command, reply any, name string) (int, error
 	return number, nil
 }
 
-// Modules returns the files from which this Redis has loaded modules. What is built into the server has none.
+// Modules returns the paths of the loaded modules, excluding built-in ones.
 func (r Redis) Modules(ctx context.Context) (paths []string, err error) {
 	command := Command{"MODULE", "LIST"}
 	replies, err := r.Ask(ctx, command)
@@ -142,10 +143,10 @@ func (r Redis) Priority(ctx context.Context) (int, error) {
 	return r.Setting(ctx, config.PrioritySetting)
 }
 
-// Guard returns the write guard.
+// Guard returns min-replicas-to-write.
 func (r Redis) Guard(ctx context.Context) (int, error) { return r.Setting(ctx, config.GuardSetting) }
 
-// SetGuard sets the write guard. In a term that holds writes, it stays raised.
+// SetGuard sets min-replicas-to-write. While the application is read-only, Redis stays fenced.
 func (r Redis) SetGuard(ctx context.Context, guard int) error {
 	if guard < config.StartGuard {
 		if term, err := r.Term(ctx); err != nil {
@@ -157,7 +158,7 @@ func (r Redis) SetGuard(ctx context.Context, guard int) error {
 	return r.Set(ctx, config.GuardSetting, guard)
 }
 
-// RaiseGuard raises the write guard to at least a number.
+// RaiseGuard raises min-replicas-to-write to the given value, unless it is already higher.
 func (r Redis) RaiseGuard(ctx context.Context, least int) error {
 	guard, err := r.Guard(ctx)
 	if err != nil || guard >= least {
@@ -166,8 +167,8 @@ func (r Redis) RaiseGuard(ctx context.Context, least int) error {
 	return r.SetGuard(ctx, least)
 }
 
-// SwapGuard sets the write guard of a Redis that may be stalled, and returns the former one. It is one pipeline, because a
-// stalled primary accepts writes again as soon as it replies.
+// SwapGuard sets min-replicas-to-write on a Redis that may be stalled, and returns the previous value. It uses one pipeline,
+// because a stalled primary accepts writes again as soon as it replies.
 func (r Redis) SwapGuard(ctx context.Context, guard int) (former int, err error) {
 	get := Command{"CONFIG", "GET", config.GuardSetting}
 	replies, err := r.askWithin(ctx, r.cluster.Limits.Patient, get, ConfigSet(config.GuardSetting, guard))
@@ -177,7 +178,7 @@ func (r Redis) SwapGuard(ctx context.Context, guard int) (former int, err error)
 	return r.parseSetting(get, replies[0], config.GuardSetting)
 }
 
-// IsUnguarded returns whether the write guard is one that replicas can meet. No reply counts as no.
+// IsUnguarded reports whether Redis is reachable and not fenced by min-replicas-to-write.
 func (r Redis) IsUnguarded(ctx context.Context) bool {
 	guard, err := r.Guard(ctx)
 	return err == nil && guard < config.StartGuard
@@ -215,12 +216,12 @@ func (r Redis) StepDown(ctx context.Context, primary string) error {
 	return errlog.Join(demoteErr, r.SetPriority(ctx, config.NotEligible))
 }
 
-// TakeMasterRole makes a primary stop replicating from its source, or from a backup.
+// TakeMasterRole runs REPLICAOF NO ONE, to detach a primary from its source or from a restore.
 func (r Redis) TakeMasterRole(ctx context.Context) error {
 	return r.Do(ctx, Command{"REPLICAOF", "NO", "ONE"})
 }
 
-// Promote makes a replica a primary, and returns its replication section from just before.
+// Promote runs REPLICAOF NO ONE and returns INFO replication from just before the promotion.
 func (r Redis) Promote(ctx context.Context) (before topology.Info, err error) {
 	replies, err := r.Ask(ctx, Command{"INFO", string(Replication)}, Command{"REPLICAOF", "NO", "ONE"})
 	if err != nil {
@@ -240,13 +241,13 @@ const (
 	ReplicaLinks  ClientType = "replica"
 )
 
-// Clients lists the connections of a type.
+// Clients lists the connections of the given type.
 func (r Redis) Clients(ctx context.Context, kind ClientType) ([]topology.Client, error) {
 	list, err := r.text(ctx, Command{"CLIENT", "LIST", "TYPE", string(kind)})
 	return topology.ParseClients(list), err
 }
 
-// Disconnect closes the connections of some types.
+// Disconnect closes all connections of the given types.
 func (r Redis) Disconnect(ctx context.Context, kinds ...ClientType) error {
 	var commands []Command
 	for _, kind := range kinds {
@@ -257,7 +258,7 @@ func (r Redis) Disconnect(ctx context.Context, kinds ...ClientType) error {
 
 func kill(kind ClientType) Command { return Command{"CLIENT", "KILL", "TYPE", string(kind)} }
 
-// CloseApplications is CloseClients without the connections of agents and Sentinels, so the handover lock stays.
+// CloseApplications is like CloseClients, but keeps agents and Sentinels connected, which preserves the handover lock.
 func (r Redis) CloseApplications(ctx context.Context) error {
 	var commands []Command
 	for _, kind := range []ClientType{NormalClients, Subscribers} {
@@ -266,7 +267,7 @@ func (r Redis) CloseApplications(ctx context.Context) error {
 			return err
 		}
 		for _, each := range clients {
-			// A connection that has sent nothing yet may be that of an agent.
+			// A connection that has not authenticated yet may belong to an agent.
 			if !each.IsNew() && !slices.Contains(r.cluster.OwnUsers, each.User) {
 				commands = append(commands, Command{"CLIENT", "KILL", "ID", each.ID})
 			}
@@ -278,7 +279,7 @@ func (r Redis) CloseApplications(ctx context.Context) error {
 	return r.Do(ctx, commands...)
 }
 
-// CloseClients closes all connections but those of replication.
+// CloseClients closes all connections except replication links.
 func (r Redis) CloseClients(ctx context.Context) error {
 	return r.Disconnect(ctx, NormalClients, Subscribers)
 }

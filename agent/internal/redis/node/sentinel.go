@@ -11,24 +11,24 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Sentinel is the Sentinel of one host.
+// Sentinel is a client for the Sentinel on one host.
 type Sentinel struct{ Server }
 
-// SentinelAt returns the Sentinel of a host. It opens no connection.
+// SentinelAt returns a client for the Sentinel on host, without connecting.
 func SentinelAt(c *config.Cluster, host string) Sentinel {
 	return Sentinel{Server{Host: host, kind: "Sentinel", port: c.SentinelPort, cluster: c}}
 }
 
-// LocalSentinel returns the Sentinel of this pod.
+// LocalSentinel returns a client for this pod's Sentinel.
 func LocalSentinel(c *config.Cluster) Sentinel { return SentinelAt(c, c.Local) }
 
-// command returns a subcommand of SENTINEL about the primary of this application.
+// command builds a SENTINEL subcommand for this application's master name.
 func (s Sentinel) command(name string) Command {
 	return Command{"SENTINEL", name, s.cluster.MasterName}
 }
 
-// State returns a zero value with an error, which the rules of topology take for "no reply". A reply that is not complete, as
-// during the startup of Sentinel, is an error too.
+// State returns this Sentinel's view of the primary and replicas. On error it returns the zero value, which package topology
+// treats as unreachable. An incomplete reply, as during startup, is an error.
 func (s Sentinel) State(ctx context.Context) (topology.Sentinel, error) {
 	replies, err := s.Ask(ctx, s.command("GET-MASTER-ADDR-BY-NAME"), s.command("MASTER"), s.command("REPLICAS"))
 	if err != nil {
@@ -41,7 +41,7 @@ func (s Sentinel) State(ctx context.Context) (topology.Sentinel, error) {
 	return state, nil
 }
 
-// Advertises returns whether this Sentinel gives clients a host as the primary. No reply counts as no.
+// Advertises reports whether this Sentinel is reachable and returns host as the primary's address.
 func (s Sentinel) Advertises(ctx context.Context, host string) bool {
 	state, err := s.State(ctx)
 	return err == nil && state.Advertised == host
@@ -62,7 +62,7 @@ func (s Sentinel) OtherSentinels(ctx context.Context) ([]topology.KnownNode, err
 	return s.list(ctx, s.command("SENTINELS"))
 }
 
-// ReplicasAndSentinels returns both lists, in one request.
+// ReplicasAndSentinels returns the known replicas and Sentinels, in one round trip.
 func (s Sentinel) ReplicasAndSentinels(ctx context.Context) ([]topology.KnownNode, error) {
 	return s.list(ctx, s.command("REPLICAS"), s.command("SENTINELS"))
 }
@@ -75,7 +75,7 @@ func (s Sentinel) list(ctx context.Context, commands ...Command) (nodes []topolo
 	return nodes, err
 }
 
-// HasQuorum returns whether this Sentinel can reach a majority. No reply counts as no.
+// HasQuorum reports whether this Sentinel can reach a majority. It returns false if the request fails.
 func (s Sentinel) HasQuorum(ctx context.Context) bool {
 	refusal := s.Do(ctx, s.command("CKQUORUM"))
 	if !IsReply(refusal) {
@@ -85,16 +85,17 @@ func (s Sentinel) HasQuorum(ctx context.Context) bool {
 	return err == nil && state.LacksOnlyHeldQuorum(errlog.RootCause(refusal).Error())
 }
 
-// IsInTilt returns whether this Sentinel is in TILT mode, as after a stall or a clock jump. No reply counts as no.
+// IsInTilt reports whether this Sentinel is in TILT mode, as after a stall or a clock jump. It returns false if the request
+// fails.
 func (s Sentinel) IsInTilt(ctx context.Context) bool {
 	info, err := s.text(ctx, Command{"INFO", "sentinel"})
 	return err == nil && topology.IsInTilt(info)
 }
 
-// FailOver sends SENTINEL FAILOVER. Unless the error is a reply, Sentinel may fail over all the same.
+// FailOver sends SENTINEL FAILOVER. After a timeout or connection error, the failover may still happen.
 func (s Sentinel) FailOver(ctx context.Context) error { return s.confirm(ctx, s.command("FAILOVER")) }
 
-// SurveySentinels queries the Sentinels of hosts concurrently. It returns the replies, and by host why the others gave none.
+// SurveySentinels queries the Sentinels on hosts concurrently. It returns the replies, and the errors keyed by host.
 func SurveySentinels(ctx context.Context, c *config.Cluster, hosts []string) ([]topology.Sentinel, map[string]error) {
 	var replies []topology.Sentinel
 	silent := map[string]error{}
@@ -108,9 +109,9 @@ func SurveySentinels(ctx context.Context, c *config.Cluster, hosts []string) ([]
 	return replies, silent
 }
 
-// AskSentinels is SurveySentinels for a caller that only counts the replies.
+// AskSentinels is like SurveySentinels, but discards the errors.
 func AskSentinels(ctx context.Context, c *config.Cluster, hosts []string) []topology.Sentinel {
-	replies, _ := SurveySentinels(ctx, c, hosts) // A Sentinel that does not reply has no vote, whatever the cause.
+	replies, _ := SurveySentinels(ctx, c, hosts) // An unreachable Sentinel has no vote.
 	return replies
 }
 
@@ -124,7 +125,7 @@ func askSentinel(ctx context.Context, c *config.Cluster, host string) sentinelRe
 	return sentinelReply{state, err}
 }
 
-// FindPrimary returns the primary as soon as a majority of Sentinels names it, counted with or without the leaving units. It does
+// FindPrimary returns the primary as soon as a majority of Sentinels agrees on it, with or without the departing units. It does
 // not wait for the remaining Sentinels, which may be gone.
 func FindPrimary(ctx context.Context, c *config.Cluster) (string, error) {
 	hosts := append(c.Others(c.Leaving...), c.Leaving...)

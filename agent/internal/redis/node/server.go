@@ -1,7 +1,6 @@
-// Package node sends requests to the Redis and the Sentinel of a host.
+// Package node provides clients for the Redis and Sentinel of a host.
 //
-// A request returns an error that names the server and the command. A method that answers yes or no says which answer stands for
-// "no reply".
+// Errors include the server and the command. Methods that return only a bool document their result for a failed request.
 package node
 
 import (
@@ -27,12 +26,12 @@ type Server struct {
 	cluster *config.Cluster
 }
 
-// AgentAt returns the agent beside the Redis of a host. It listens only with the option failover-quorum.
+// AgentAt returns a client for the pod agent on host, which listens only while failover-quorum is on.
 func AgentAt(c *config.Cluster, host string) Server {
 	return Server{Host: host, kind: "agent", port: config.QuorumPort, cluster: c}
 }
 
-// String names the server in a message.
+// String describes the server for messages.
 func (s Server) String() string {
 	if s.Host == s.cluster.Local {
 		return "local " + s.kind
@@ -40,7 +39,7 @@ func (s Server) String() string {
 	return s.kind + " of " + config.ShortName(s.Host)
 }
 
-// Command is the words of a request. They appear in errors, so none may be a secret.
+// Command is a command name and its arguments. It appears in errors, so it must not contain secrets.
 type Command []any
 
 func (c Command) String() string { return strings.TrimSpace(fmt.Sprintln([]any(c)...)) }
@@ -59,19 +58,19 @@ func (s Server) failed(command Command, err error) error {
 	return &RequestError{s.String(), command, err}
 }
 
-// IsReply returns whether err is an error reply, as opposed to a connection failure.
+// IsReply reports whether err is an error reply, as opposed to a connection failure.
 func IsReply(err error) bool { return errors.As(err, new(redis.Error)) }
 
-// IsReplyOf returns whether err is an error reply with a code such as "BUSY".
+// IsReplyOf reports whether err is an error reply with a code such as "BUSY".
 func IsReplyOf(err error, code string) bool { return redis.HasErrorPrefix(err, code) }
 
-// IsTimeout returns whether a server has not replied in time.
+// IsTimeout reports whether err is a request timeout.
 func IsTimeout(err error) bool {
 	var request *RequestError
 	return errors.As(err, &request) && os.IsTimeout(request.Err)
 }
 
-// IsRefused returns whether nothing listens on the port of a server.
+// IsRefused reports whether err is ECONNREFUSED.
 func IsRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
 // Ask pipelines commands over one connection and returns their replies, or the first error.
@@ -104,13 +103,13 @@ func (s Server) askWithin(ctx context.Context, limit time.Duration, commands ...
 	return replies, nil
 }
 
-// Do is Ask for commands whose replies do not matter.
+// Do is like Query, but discards the replies.
 func (s Server) Do(ctx context.Context, commands ...Command) error {
 	_, err := s.Ask(ctx, commands...)
 	return err
 }
 
-// Ping returns the error reply of a server that cannot serve, or why there is no reply.
+// Ping sends PING and returns any error.
 func (s Server) Ping(ctx context.Context) error { return s.Do(ctx, Command{"PING"}) }
 
 // text returns the string reply to a command.

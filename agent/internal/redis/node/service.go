@@ -11,18 +11,18 @@ import (
 const (
 	// The kube-proxy of a client's node may apply a change a little later than that of this node.
 	nodeSkew = 100 * time.Millisecond
-	// Each node applies a second change within a second only after 1.2 s, so another node may be that far behind this one.
+	// kube-proxy delays the second of two quick changes by up to 1.2 s, so another node may lag this one by that much.
 	serviceSettleTime = 1300 * time.Millisecond
 )
 
-// ServiceProbe observes how the primary Service moves away from a Redis.
+// ServiceProbe detects when the primary Service has switched to a new primary.
 type ServiceProbe struct {
 	service Redis
-	former  string    // run ID
-	since   time.Time // of the first probe in a row that reached another primary
+	former  string    // run ID of the old primary
+	since   time.Time // start of the current streak of probes that reached the new primary
 }
 
-// ProbeService returns a probe for the move away from this Redis. Without a primary Service it returns nil.
+// ProbeService returns a probe that treats this Redis as the old primary, or nil if there is no primary Service.
 func (r Redis) ProbeService(ctx context.Context) (*ServiceProbe, error) {
 	host, exists := r.cluster.ServiceHost()
 	if !exists {
@@ -35,8 +35,8 @@ func (r Redis) ProbeService(ctx context.Context) (*ServiceProbe, error) {
 	return &ServiceProbe{service: RedisAt(r.cluster, host), former: info.RunID}, nil
 }
 
-// reachesSuccessor opens connections to the Service concurrently, and returns whether all reach another primary. No reply counts
-// as no.
+// reachesSuccessor opens connections to the Service concurrently, and reports whether all reach another primary. It returns false
+// if the request fails.
 func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bool {
 	misses := poll.Filter(slices.Repeat([]string{p.service.Host}, connections), func(string) bool {
 		info, err := p.service.Info(ctx, DefaultSections)
@@ -52,7 +52,7 @@ func (p *ServiceProbe) reachesSuccessor(ctx context.Context, connections int) bo
 	return true
 }
 
-// RoutesOnlyToSuccessor returns whether the Service has another primary as its only endpoint. A Service with two endpoints picks
+// RoutesOnlyToSuccessor reports whether the Service has another primary as its only endpoint. A Service with two endpoints picks
 // one at random, so it passes these 20 probes once in a million times. Most checks fail, so the first batches are small.
 func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
 	for _, connections := range []int{1, 3, 16} {
@@ -64,7 +64,8 @@ func (p *ServiceProbe) RoutesOnlyToSuccessor(ctx context.Context) bool {
 	return true
 }
 
-// HasSettled probes once, and returns whether the probes have reached another primary long enough for all nodes to follow.
+// HasSettled probes once, and reports whether the Service has routed to the new primary long enough for every node's kube-proxy
+// to catch up.
 func (p *ServiceProbe) HasSettled(ctx context.Context) bool {
 	return p.reachesSuccessor(ctx, 1) && time.Since(p.since) >= serviceSettleTime
 }

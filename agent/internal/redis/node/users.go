@@ -7,7 +7,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// SetUser applies ACL rules to a user. They may have digests of passwords, so the error does not show them.
+// SetUser runs ACL SETUSER. Errors omit the rules, which may contain password hashes.
 func (r Redis) SetUser(ctx context.Context, name string, rules []string) error {
 	command := Command{"ACL", "SETUSER", name}
 	shown := len(command)
@@ -20,7 +20,7 @@ func (r Redis) SetUser(ctx context.Context, name string, rules []string) error {
 	return nil
 }
 
-// Accepts returns whether the charm's user can log in with a password. No reply counts as no.
+// Accepts reports whether the charm's user can log in with a password. It returns false if the request fails.
 func (r Redis) Accepts(ctx context.Context, password string) bool {
 	client := Connect(r.Server, r.cluster.Limits.Answer, "")
 	defer files.Release(client)

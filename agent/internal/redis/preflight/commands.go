@@ -8,13 +8,13 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// CommandsQuestion asks what ACL rules can name on a Redis with some module files.
+// CommandsQuestion is the input of ListCommands.
 type CommandsQuestion struct {
 	Modules []string `json:"modules"`
-	Lines   []string `json:"lines"` // of redis.conf, since a module's settings may decide which commands it has
+	Lines   []string `json:"lines"` // redis.conf lines; a module's commands may depend on its settings
 }
 
-// Commands are all commands and ACL categories of a Redis, and its modules.
+// Commands lists the commands, ACL categories and modules of a Redis.
 type Commands struct {
 	Commands   []string `json:"commands"`
 	Categories []string `json:"categories"`
@@ -28,7 +28,8 @@ type Module struct {
 	Commands []string `json:"commands"`
 }
 
-// ListCommands asks a helper, because the charm writes the ACL file before the Redis of the unit starts.
+// ListCommands returns the commands and categories available to ACL rules. It uses a temporary Redis, because the charm writes
+// the ACL file before the unit's Redis starts.
 func ListCommands(ctx context.Context, q CommandsQuestion) (Commands, error) {
 	dir, err := newDir()
 	if err != nil {

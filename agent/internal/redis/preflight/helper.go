@@ -1,4 +1,4 @@
-// Package preflight tries modules and settings on a helper Redis, before any unit gets them.
+// Package preflight validates modules and settings on a temporary Redis before they are applied to any unit.
 package preflight
 
 import (
@@ -16,12 +16,13 @@ import (
 
 const helperLimit = 10 * time.Second
 
-// refusal is the error of a helper that has exited at its start, in its own words.
+// refusal is the message with which a temporary Redis exited during startup.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }
 
-// startHelper starts a Redis with module files and lines of redis.conf, and waits until it answers. It loads the snapshot in dir.
+// startHelper starts a temporary Redis with the given modules and redis.conf lines, and waits until it has loaded any snapshot in
+// dir.
 func startHelper(ctx context.Context, dir string, modules, lines []string) (*tempredis.Server, error) {
 	helper, err := tempredis.Start(tempredis.Options{
 		Program: image.Inspect().Server, Socket: filepath.Join(dir, "socket"), Dir: dir,
@@ -40,7 +41,7 @@ func startHelper(ctx context.Context, dir string, modules, lines []string) (*tem
 	return nil, fmt.Errorf("a helper Redis does not respond: %w", err)
 }
 
-// newDir returns a directory for helpers, which the caller discards.
+// newDir creates a temporary directory. The caller must remove it.
 func newDir() (string, error) {
 	dir, err := os.MkdirTemp("", "preflight")
 	if err != nil {

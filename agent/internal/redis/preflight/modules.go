@@ -16,16 +16,16 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// ModulesQuestion asks whether the data of a primary can do with fewer module files.
+// ModulesQuestion is the input of CheckModulesOff: the module files before and after a change.
 type ModulesQuestion struct {
 	Primary string   `json:"primary"`
 	Before  []string `json:"before"`
 	After   []string `json:"after"`
-	LimitS  int      `json:"limitS"` // for looking at all keys
+	LimitS  int      `json:"limitS"` // time limit for scanning all keys, in seconds
 }
 
-// CheckModulesOff returns why a Redis with only the modules After could not have the data of the primary; empty: it could.
-// Redis does not tell which module owns a type, so a helper with those modules is given one value of each.
+// CheckModulesOff returns why the primary's data cannot be loaded with only the modules q.After, or "" if it can. Redis does not
+// report which module owns a type, so one value of each type is restored into a temporary Redis.
 func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesQuestion) (reason string, err error) {
 	dir, err := newDir()
 	if err != nil {
@@ -53,7 +53,7 @@ func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesQuestion) 
 	return s.allDatabases(ctx)
 }
 
-// saveEmpty leaves a snapshot in dir with what the modules store apart from keys.
+// saveEmpty writes a snapshot without keys to dir. It contains only the modules' auxiliary data.
 func saveEmpty(ctx context.Context, dir string, modules []string) error {
 	before, err := startHelper(ctx, dir, modules, nil)
 	if err != nil {
@@ -66,7 +66,7 @@ func saveEmpty(ctx context.Context, dir string, modules []string) error {
 	return nil
 }
 
-// findIndexes looks for indexes of a search module that goes. They are data, and no keys.
+// findIndexes checks for indexes of a search module that is being removed. Indexes are not keys, so SCAN misses them.
 func findIndexes(ctx context.Context, primary *redis.Client, after *tempredis.Server) (reason string, err error) {
 	if after.Do(ctx, "FT._LIST").Err() == nil {
 		return "", nil
@@ -80,12 +80,12 @@ func findIndexes(ctx context.Context, primary *redis.Client, after *tempredis.Se
 	return "", nil
 }
 
-// search looks through the keys of the primary for a value that the helper cannot load.
+// search scans the primary for a value that the temporary Redis cannot load.
 type search struct {
 	primary  *redis.Conn
 	after    *tempredis.Server
 	deadline time.Time
-	tried    map[string]bool // by type
+	tried    map[string]bool // types already tested
 }
 
 var database = regexp.MustCompile(`(?m)^db(\d+):`)
@@ -106,7 +106,7 @@ func (s *search) allDatabases(ctx context.Context) (reason string, err error) {
 	return "", nil
 }
 
-// samples is one step of a SCAN. It returns the cursor, and then a type and a key for each type that it has met.
+// samples runs one SCAN iteration. It returns the cursor, followed by a type name and a sample key for each type found.
 const samples = `
 local page = redis.call('SCAN', ARGV[1], 'COUNT', 1000)
 local found, met = {page[1]}, {}
@@ -120,7 +120,7 @@ for _, key in ipairs(page[2]) do
 end
 return found`
 
-// The name of every type of a module has this length, and that of no type of the server.
+// Module type names have exactly 9 characters, unlike any built-in type.
 const moduleTypeLength = 9
 
 func (s *search) oneDatabase(ctx context.Context, number int) (reason string, err error) {
@@ -150,7 +150,7 @@ func (s *search) oneDatabase(ctx context.Context, number int) (reason string, er
 	return "there are too many keys to rule out that it has data", nil
 }
 
-// loads returns whether the helper takes the value of a key. One that has gone meanwhile is no obstacle.
+// loads reports whether the temporary Redis can restore the key's value. It returns true if the key no longer exists.
 func (s *search) loads(ctx context.Context, kind, key string) (bool, error) {
 	value, err := s.primary.Dump(ctx, key).Result()
 	if errors.Is(err, redis.Nil) {
@@ -159,6 +159,6 @@ func (s *search) loads(ctx context.Context, kind, key string) (bool, error) {
 		return false, err
 	}
 	s.tried[kind] = true
-	// The helper refuses a value, or exits over it.
+	// An unsupported value is either rejected or crashes the temporary Redis.
 	return s.after.RestoreReplace(ctx, "sample", 0, value).Err() == nil, nil
 }

@@ -12,30 +12,30 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// SettingsQuestion asks whether the server takes module files and settings.
+// SettingsQuestion is the input of CheckSettings.
 type SettingsQuestion struct {
 	Modules  []string  `json:"modules"`
 	Settings []Setting `json:"settings"`
 }
 
-// Setting is one to try. Without a Line, only its default is asked for.
+// Setting is a setting to validate. If Line is empty, only its default value is looked up.
 type Setting struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
-	Line  string `json:"line"` // as in redis.conf
+	Line  string `json:"line"` // the setting in redis.conf syntax
 }
 
-// Verdict is the answer. Taken counts only if there is no fault.
+// Verdict is the result of CheckSettings. Accepted is only valid if there are no faults.
 type Verdict struct {
 	Taken       map[string]Taken `json:"taken,omitempty"`
 	Faults      []string         `json:"faults,omitempty"`
 	ModuleFault string           `json:"moduleFault,omitempty"`
 }
 
-// Taken is a setting as the server has it after a start with all lines.
+// Taken is a setting's effective value after a start with all settings.
 type Taken struct {
 	Value  string `json:"value"`
-	IsLive bool   `json:"isLive"` // CONFIG SET can change it
+	IsLive bool   `json:"isLive"` // can be changed with CONFIG SET
 }
 
 var (
@@ -43,8 +43,8 @@ var (
 	setPrefix   = regexp.MustCompile(`^ERR (CONFIG SET failed \(.*?\) - )?`)
 )
 
-// CheckSettings tries each setting on a running helper, which finds all faults where a start stops at the first. A second helper
-// then starts with all of them, as the Redis of a unit will.
+// CheckSettings first applies each setting with CONFIG SET on a temporary Redis, to report all errors rather than only the first.
+// It then starts a second one with all settings, as a unit would.
 func CheckSettings(ctx context.Context, q SettingsQuestion) (Verdict, error) {
 	dir, err := newDir()
 	if err != nil {

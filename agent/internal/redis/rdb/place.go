@@ -5,24 +5,24 @@ import (
 	"strconv"
 )
 
-// PlaceBytes is enough of an RDB file for PlaceIn.
+// PlaceBytes is the length of the RDB prefix that PlaceIn needs.
 const PlaceBytes = 512
 
-// Place says where in the replication stream a copy was taken.
+// Place is the replication position at which an RDB file was created.
 type Place struct {
-	History  string `json:"history"`  // the replication ID; empty: the file does not say
-	Offset   int64  `json:"offset"`   // the bytes of the stream that the copy includes
-	Database int64  `json:"database"` // the one that is selected in the stream there
-	Copied   int64  `json:"copied"`   // in seconds since 1970
+	History  string `json:"history"`  // empty if the file does not record it
+	Offset   int64  `json:"offset"`   // replication offset
+	Database int64  `json:"database"` // database selected in the stream at Offset
+	Copied   int64  `json:"copied"`   // creation time, in Unix seconds
 }
 
-// UsedMemoryIn returns how many bytes the server used that wrote an RDB file, given PlaceBytes of it; 0: the file does not say.
+// UsedMemoryIn returns the used-mem field from the first PlaceBytes of an RDB file, or 0 if it is missing.
 func UsedMemoryIn(begin []byte) int64 {
 	bytes, _ := strconv.ParseInt(fieldsIn(begin)["used-mem"], 10, 64) // 0 on failure
 	return bytes
 }
 
-// fieldsIn reads the fields at the beginning of an RDB file.
+// fieldsIn parses the AUX fields at the start of an RDB file.
 func fieldsIn(begin []byte) map[string]string {
 	const magicBytes, fieldCode = 9, 0xfa
 	fields := map[string]string{}
@@ -34,7 +34,7 @@ func fieldsIn(begin []byte) map[string]string {
 	return fields
 }
 
-// PlaceIn reads the place at the beginning of an RDB file.
+// PlaceIn parses the replication position from the start of an RDB file.
 func PlaceIn(begin []byte) Place {
 	fields := fieldsIn(begin)
 	place := Place{History: fields["repl-id"]}
@@ -47,7 +47,7 @@ func PlaceIn(begin []byte) Place {
 	return place
 }
 
-// shortString reads a number, or a string of less than 64 bytes. After anything else nothing is left.
+// shortString decodes an RDB integer or a string shorter than 64 bytes. For other encodings, rest is nil.
 func shortString(from []byte) (text string, rest []byte) {
 	const int8Code, int16Code, int32Code = 0xc0, 0xc1, 0xc2
 	if len(from) < 5 {

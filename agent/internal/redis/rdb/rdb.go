@@ -1,4 +1,4 @@
-// Package rdb tells the formats of RDB data apart, and finds out which of them the server of this image reads.
+// Package rdb parses RDB headers and checks which RDB formats the image's server can load.
 package rdb
 
 import (
@@ -17,7 +17,7 @@ import (
 // Origin identifies RDB data: the format, such as REDIS0012, and the server that wrote it.
 type Origin struct{ Format, Server string }
 
-// String names an origin in a message. Not every file says which server wrote it.
+// String describes the origin for messages. Some files do not record the server.
 func (o Origin) String() string {
 	if o.Server == "" {
 		return "format " + o.Format
@@ -25,12 +25,12 @@ func (o Origin) String() string {
 	return o.Server + ", " + o.Format
 }
 
-// HeadBytes is enough of an RDB file for OriginIn.
+// HeadBytes is the length of the RDB prefix that OriginIn needs.
 const HeadBytes = 40
 
 var header = regexp.MustCompile(`^((?:REDIS|VALKEY)\d+)(?:\W+(\w+)-ver\W+([\w.]+))?`)
 
-// OriginOf parses the RDB header of a file. The result is empty if there is no header, as in a file of commands.
+// OriginOf parses the RDB header of a file. The result is empty if there is no header, as in a plain AOF.
 func OriginOf(path string) (Origin, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -41,7 +41,7 @@ func OriginOf(path string) (Origin, error) {
 	return OriginIn(begin), err
 }
 
-// OriginIn is OriginOf for the first bytes of a file.
+// OriginIn parses the RDB header in the first bytes of a file.
 func OriginIn(begin []byte) Origin {
 	found := header.FindSubmatch(begin)
 	if found == nil {
@@ -54,13 +54,14 @@ func OriginIn(begin []byte) Origin {
 	return Origin{string(found[1]), strings.ToUpper(name[:1]) + name[1:] + " " + string(found[3])}
 }
 
-// SyncHeadBytes is enough of a full sync for OriginIn and StreamDatabaseIn, and less than any has.
+// SyncHeadBytes is the prefix length that OriginIn and StreamDatabaseIn need. Every full sync is longer.
 const SyncHeadBytes = 128
 
-// StreamDatabaseIn returns the database for which the commands after a full sync are, given its first bytes. 0 if they name none.
+// StreamDatabaseIn returns repl-stream-db, the database selected after a full sync, from the start of an RDB file. It defaults to
+// 0.
 func StreamDatabaseIn(begin []byte) int {
 	_, value, _ := bytes.Cut(begin, []byte("\x0erepl-stream-db"))
-	// The first byte says whether the number has 1, 2 or 4 bytes.
+	// The first byte encodes the integer's width: 1, 2 or 4 bytes.
 	const int8Mark, int32Mark = 0xC0, 0xC2
 	var number [4]byte
 	if len(value) > len(number) && int8Mark <= value[0] && value[0] <= int32Mark {
@@ -69,9 +70,9 @@ func StreamDatabaseIn(begin []byte) int {
 	return int(binary.LittleEndian.Uint32(number[:]))
 }
 
-// FormatOfPayload returns the format in which a reply to DUMP or FUNCTION DUMP is written.
+// FormatOfPayload returns the RDB format of a DUMP or FUNCTION DUMP payload.
 func FormatOfPayload(payload string) (string, error) {
-	// Even an empty one ends with the RDB version in two bytes and a checksum in eight.
+	// Every payload ends with a 2-byte RDB version and an 8-byte checksum.
 	const trailerBytes = 10
 	if len(payload) < trailerBytes {
 		return "", fmt.Errorf("a payload of %d bytes has no RDB version", len(payload))

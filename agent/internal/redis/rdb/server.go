@@ -16,14 +16,14 @@ type Server string
 
 var (
 	version = regexp.MustCompile(`^(\w+) .*?v=(\S+)`)
-	// Some causes begin with a place in the source of Redis.
+	// Some errors are prefixed with a location in the Redis source code.
 	checkerError = regexp.MustCompile(`--- RDB ERROR DETECTED ---\n\[offset (\d+)\] (?:Internal error in RDB reading .*? -> )?(.*)`)
-	// The arguments of a command are data of users, and are left out.
+	// Command arguments are user data, so they are not captured.
 	failedCommand = regexp.MustCompile(`sending an error to its \w+: '-?(.*?)(?:, with args beginning .*)?' after processing the command '(.*?)'`)
 	logPrefix     = regexp.MustCompile(`^\d+:\w (\d+ \w+ \d+ )?[\d:.]+ [-.*#] `)
 )
 
-// Version returns a text such as "Redis 7.0.15".
+// Version returns the server's name and version, such as "Redis 7.0.15".
 func (s Server) Version() (string, error) {
 	output, err := exec.Command(string(s), "--version").Output()
 	if err != nil {
@@ -36,13 +36,13 @@ func (s Server) Version() (string, error) {
 	return string(found[1]) + " " + string(found[2]), nil
 }
 
-// Is returns whether this server is known to have a version, as Version returns it.
+// Is reports whether Version succeeds and returns the given version.
 func (s Server) Is(version string) bool {
 	own, err := s.Version()
 	return err == nil && own == version
 }
 
-// ValkeyVersion returns a version such as "9.1.2"; it is empty unless the server says that it is Valkey.
+// ValkeyVersion returns a version such as "9.1.2", or "" if the server is not Valkey.
 func (s Server) ValkeyVersion() string {
 	version, err := s.Version()
 	if number, isValkey := strings.CutPrefix(version, "Valkey "); err == nil && isValkey {
@@ -54,11 +54,11 @@ func (s Server) ValkeyVersion() string {
 // RDBChecker returns the executable that checks RDB files.
 func (s Server) RDBChecker() string { return strings.TrimSuffix(string(s), "-server") + "-check-rdb" }
 
-// AOFChecker returns the executable that checks append-only files.
+// AOFChecker returns the executable that checks AOFs.
 func (s Server) AOFChecker() string { return strings.TrimSuffix(string(s), "-server") + "-check-aof" }
 
-// CanRead returns whether this server can load a format, by running its checker on an empty file of that format. Valkey's checker
-// accepts more formats than its server, and prints a hint in that case. If the check is not possible, the server gets to try.
+// CanRead reports whether this server can load an RDB format, by running its checker on an empty file. Valkey's checker accepts
+// more formats than its server, and prints a hint in that case. If the check cannot run, CanRead returns true.
 func (s Server) CanRead(format string) bool {
 	checker, err := exec.LookPath(s.RDBChecker())
 	if err != nil {
@@ -72,16 +72,16 @@ func (s Server) CanRead(format string) bool {
 	return err == nil && !strings.Contains(string(output), "rdb-version-check relaxed")
 }
 
-// CheckReads is CanRead with an error that names both servers.
+// CheckReads is like CanRead, but returns an error that names both servers.
 func (s Server) CheckReads(origin Origin) error {
 	if s.CanRead(origin.Format) {
 		return nil
 	}
-	version, _ := s.Version() // The name of the executable stands in.
+	version, _ := s.Version() // Falls back to the executable's name.
 	return fmt.Errorf("%s cannot read the data of %s", cmp.Or(version, string(s)), origin)
 }
 
-// CheckerCause returns why the RDB checker has failed. Its last lines are statistics; the cause follows a heading.
+// CheckerCause extracts the error from the RDB checker's output, where it follows a heading and precedes the statistics.
 func CheckerCause(output string, exit error) string {
 	if found := checkerError.FindStringSubmatch(output); found != nil {
 		return fmt.Sprintf("%s, at byte %s", strings.TrimSpace(found[2]), found[1])
@@ -93,7 +93,8 @@ func CheckerCause(output string, exit error) string {
 // LogText returns a line of the server's log without the PID and timestamp.
 func LogText(line string) string { return logPrefix.ReplaceAllString(line, "") }
 
-// FailedCommand returns the replicated command and its error that a line of the server's log reports; empty for any other line.
+// FailedCommand extracts the command name and error from a log line about a failed replicated command. It returns "" for other
+// lines.
 func FailedCommand(line string) string {
 	found := failedCommand.FindStringSubmatch(line)
 	if found == nil {

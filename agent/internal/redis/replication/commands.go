@@ -12,16 +12,17 @@ import (
 	"pod-agent/internal/redis/resp"
 )
 
-// Sentinels find each other by messages on this channel, which are replicated. The other name is as long, so offsets stay valid.
+// Sentinel hello messages are replicated, so the relay renames their channel to keep the two sets of Sentinels apart. Both names
+// have the same length, which preserves offsets.
 const helloChannel, renamedChannel = config.HelloChannel, "__upstream__:hello"
 
-// Tail is the end of a relayed stream, from its last write on. The zero value is ready, also for concurrent use.
+// Tail tracks the part of a relayed stream after its last write. The zero value is ready to use and safe for concurrent use.
 type Tail struct {
 	lock sync.Mutex
 	span topology.Span
 }
 
-// Span returns the part of the stream that has no write.
+// Span returns the range relayed since the last write.
 func (t *Tail) Span() topology.Span {
 	t.lock.Lock()
 	defer t.lock.Unlock()
@@ -42,10 +43,10 @@ func (t *Tail) advance(size int, mayWrite bool) {
 	}
 }
 
-// passCommands copies a replication stream byte for byte, except for the name of the Sentinels' channel.
+// passCommands copies a replication stream byte for byte, except that it renames the Sentinel hello channel.
 //
-// After a SELECT that fails, Redis would apply the next commands to the previous database. So that SELECT is the last command that
-// it gets, and the failure shows in its statistics like any other.
+// It stops forwarding after a SELECT of a nonexistent database, because Redis would apply later commands to the previous
+// database. The failed SELECT then appears in INFO like any other failed command.
 func passCommands(to io.Writer, from io.Reader, databases int, tail *Tail) error {
 	output := bufio.NewWriterSize(to, bufferBytes)
 	input := bufio.NewReaderSize(flushingReader{from, output}, bufferBytes)
@@ -60,12 +61,12 @@ func passCommands(to io.Writer, from io.Reader, databases int, tail *Tail) error
 			continue
 		}
 		if isInTransaction {
-			// It was only queued, and EXEC would run the rest too.
+			// The SELECT was only queued. Run it outside the transaction, because EXEC would also run the other commands.
 			if _, err := output.WriteString(resp.Encode("DISCARD") + resp.Encode("SELECT", strconv.Itoa(command.database))); err != nil {
 				return err
 			}
 		}
-		// The link stays open, so that Redis reads all of this. Its agent then ends the replication.
+		// Keep the link open so that Redis reads the SELECT. The supervisor then stops replication.
 		for err == nil {
 			_, err = input.Discard(bufferBytes)
 		}
@@ -73,12 +74,12 @@ func passCommands(to io.Writer, from io.Reader, databases int, tail *Tail) error
 	}
 }
 
-// passedCommand is what passCommand has learnt of a command.
+// passedCommand summarises a forwarded command.
 type passedCommand struct {
 	size     int    // in bytes
 	name     string // one of nonWrites, or empty
 	isBlank  bool
-	database int // of SELECT
+	database int // argument of SELECT
 }
 
 // nonWrites are the replicated commands that change no data.
@@ -97,7 +98,7 @@ func passCommand(output *bufio.Writer, input *bufio.Reader) (command passedComma
 		if err != nil {
 			return command, err
 		}
-		// A longer word is none of those that matter here.
+		// No argument of interest is longer than the channel name.
 		word, err := input.Peek(min(length, len(helloChannel)+1))
 		if err != nil {
 			return command, err
@@ -153,12 +154,12 @@ func passBytes(output *bufio.Writer, input *bufio.Reader, count int) error {
 			return err
 		}
 		count -= len(part)
-		_, _ = input.Discard(len(part)) // These bytes are in the buffer.
+		_, _ = input.Discard(len(part)) // Cannot fail: the bytes are buffered.
 	}
 	return nil
 }
 
-// flushingReader passes on what was read before it waits for more.
+// flushingReader flushes output before each read, which may block.
 type flushingReader struct {
 	from   io.Reader
 	output *bufio.Writer

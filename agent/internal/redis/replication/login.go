@@ -9,8 +9,8 @@ import (
 	"pod-agent/internal/redis/node"
 )
 
-// PrimaryLogin returns what a Redis expects of its primary: that it takes a password, and speaks TLS unless the settings are nil.
-// The certificate is that of the local Redis: each unit may have its own, and only this unit's files are here.
+// PrimaryLogin returns the password and TLS configuration (nil for plain text) needed to act as the primary of replica. It uses
+// the local Redis's certificate, because other units' certificate files are not in this pod.
 func PrimaryLogin(ctx context.Context, c *config.Cluster, replica node.Redis) (password string, _ *tls.Config, err error) {
 	settings, err := replica.Settings(ctx, "masterauth", "tls-replication")
 	if err != nil || settings["tls-replication"] != "yes" {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// StallLimit is how long a Redis may take to connect. One that receives no byte for this long keeps its old data.
+	// StallLimit is how long Redis may take to connect. If a transfer stalls for this long, Redis keeps its old data.
 	StallLimit = 5 * time.Second
 
 	blockBytes = 1 << 20
@@ -25,8 +25,8 @@ type Source struct {
 	File      *os.File // closed as soon as it is sent
 	Size      int64
 	Offset    int64
-	Password  string      // with which Redis logs in as a replica
-	TLSConfig *tls.Config // nil: plain text
+	Password  string      // the replica's masterauth
+	TLSConfig *tls.Config // nil for plain text
 	Timeout   time.Duration
 }
 
@@ -43,7 +43,7 @@ func (s *Source) Serve(beforeLastBlock func() error) error {
 		if s.TLSConfig != nil {
 			connection = tls.Server(connection, s.TLSConfig)
 		}
-		// Anybody in the cluster may connect, so a refusal is no failure.
+		// Any pod may connect, so ignore failed handshakes.
 		if _, err := Welcome(connection, s.Password); err == nil {
 			defer files.Release(connection)
 			return s.send(connection, beforeLastBlock)
@@ -58,7 +58,7 @@ func (s *Source) send(connection net.Conn, beforeLastBlock func() error) error {
 	if err != nil {
 		return err
 	}
-	// Redis disconnects when it is a primary again, in whatever way. Closing first could drop data that are still in transit.
+	// Wait for Redis to disconnect when it becomes a primary again. Closing first could drop data in transit.
 	_, _ = io.Copy(io.Discard, timedConnection{connection, s.Timeout})
 	return nil
 }

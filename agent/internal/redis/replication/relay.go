@@ -19,21 +19,21 @@ import (
 )
 
 const (
-	// Redis ends a silent link itself, sooner than this.
+	// Longer than repl-timeout, so Redis closes an idle link first.
 	silenceLimit = 2 * time.Minute
 	bufferBytes  = 64 << 10
-	// The commands of a replica are short.
+	// Size limits for commands from a replica.
 	mostWords, mostWordBytes = 16, 1024
 	mostInfoBytes            = 1 << 20
 )
 
-// Upstream is a connection to another Redis, on which this side is a replica.
+// Upstream is a connection on which the agent acts as a replica of the source.
 type Upstream struct {
 	connection net.Conn
 	link       primaryLink
 }
 
-// Greet logs in and announces a replica. valkeyVersion is as for Fetch.
+// Greet authenticates and performs the replica handshake. See Fetch for valkeyVersion.
 func Greet(connection net.Conn, user, password, valkeyVersion string) (*Upstream, error) {
 	link := newPrimaryLink(connection, silenceLimit)
 	if err := link.greet(greeting{
@@ -45,10 +45,10 @@ func Greet(connection net.Conn, user, password, valkeyVersion string) (*Upstream
 	return &Upstream{connection, link}, nil
 }
 
-// IsRefusal returns whether err is an error reply, as opposed to a connection failure.
+// IsRefusal reports whether err is an error reply, as opposed to a connection failure.
 func IsRefusal(err error) bool { return errors.As(err, new(errorReply)) }
 
-// Info asks the Redis at the other end. Behind a load balancer, another connection may reach another one.
+// Info runs INFO on this connection. Behind a load balancer, a new connection could reach a different server.
 func (u *Upstream) Info() (topology.Info, error) {
 	header, err := u.link.ask("INFO")
 	if err != nil {
@@ -65,7 +65,7 @@ func (u *Upstream) Info() (topology.Info, error) {
 	return topology.ParseInfo(string(text)), nil
 }
 
-// CheckRight returns an error unless PSYNC is allowed. Its offset is no number, so Redis 7 and later make no copy.
+// CheckRight returns an error if the user may not run PSYNC. It sends an invalid offset, so Redis 7 and later start no full sync.
 func (u *Upstream) CheckRight() error {
 	if _, err := u.link.ask("PSYNC", "?", "none"); err != nil && !strings.Contains(err.Error(), "not an integer") {
 		return err
@@ -73,10 +73,10 @@ func (u *Upstream) CheckRight() error {
 	return nil
 }
 
-// CopyCheck judges a full sync by its first bytes, or by the error that came instead. It returns an error in that case too.
+// CopyCheck validates the first bytes of a full sync. If reading them failed, err is set and the check must return an error.
 type CopyCheck func(head []byte, err error) error
 
-// Sample starts a full sync, only to check it.
+// Sample starts a full sync only to validate its header.
 func (u *Upstream) Sample(check CopyCheck) error {
 	if _, err := u.link.ask("PSYNC", "?", "-1"); err != nil {
 		return err
@@ -85,7 +85,7 @@ func (u *Upstream) Sample(check CopyCheck) error {
 	return err
 }
 
-// nextLine returns the next line that has text. The empty lines before it keep a replica waiting, so they are passed on.
+// nextLine returns the next non-empty line. Empty lines are keepalives, and are forwarded to the replica.
 func (u *Upstream) nextLine(replica io.Writer) (string, error) {
 	for {
 		line, err := u.link.replies.ReadString('\n')
@@ -103,7 +103,7 @@ func (u *Upstream) nextLine(replica io.Writer) (string, error) {
 	}
 }
 
-// beginCopy reads the line with the size of a full sync, and checks the head of the file.
+// beginCopy reads the size line of a full sync and validates the RDB header.
 func (u *Upstream) beginCopy(replica io.Writer, check CopyCheck) (size string, err error) {
 	var head []byte
 	if size, err = u.nextLine(replica); err == nil {
@@ -112,14 +112,14 @@ func (u *Upstream) beginCopy(replica io.Writer, check CopyCheck) (size string, e
 	return size, check(head, err)
 }
 
-// Downstream is a connection from the local Redis, which has asked for data.
+// Downstream is a connection from the local Redis that has sent PSYNC.
 type Downstream struct {
 	connection net.Conn
 	commands   *bufio.Reader
 	psync      []string
 }
 
-// Welcome answers a replica's PING, AUTH and REPLCONF up to its PSYNC.
+// Welcome performs the primary's side of the handshake (PING, AUTH, REPLCONF), until the replica sends PSYNC.
 func Welcome(connection net.Conn, password string) (*Downstream, error) {
 	if err := connection.SetDeadline(time.Now().Add(StallLimit / 2)); err != nil {
 		return nil, err
@@ -146,17 +146,17 @@ func Welcome(connection net.Conn, password string) (*Downstream, error) {
 	}
 }
 
-// Relay passes the data of another Redis to the local one.
+// Relay forwards the source's replication stream to the local Redis.
 type Relay struct {
 	From *Upstream
 	To   *Downstream
-	// CheckCopy may refuse a full sync before Redis gets any of it.
+	// CheckCopy can reject a full sync before any of it is forwarded.
 	CheckCopy CopyCheck
-	// HidesOffset returns whether to acknowledge only offset 0 of a stream with this replication ID, so that WAIT never counts it.
+	// HidesOffset reports whether to always acknowledge offset 0 for this replication ID, so that WAIT never counts the relay.
 	HidesOffset func(history string) bool
-	// Databases is how many the local Redis has.
+	// Databases is the number of databases of the local Redis.
 	Databases int
-	// Tail follows the end of the stream, from one link to the next.
+	// Tail tracks the last relayed write across reconnects.
 	Tail *Tail
 
 	isFullCopy      bool
@@ -164,7 +164,7 @@ type Relay struct {
 	showsOffset     atomic.Bool
 }
 
-// Run ends when either side does, and closes the connection to the other Redis.
+// Run relays until either side disconnects, and then closes the upstream connection.
 func (r *Relay) Run() error {
 	defer files.Release(r.From.connection)
 	replica := timedConnection{r.To.connection, silenceLimit}
@@ -190,7 +190,7 @@ func (r *Relay) Run() error {
 	return passCommands(replica, r.From.link.replies, r.Databases, r.Tail)
 }
 
-// startOf returns where the stream starts, given PSYNC and its answer. The history is empty if they do not tell.
+// startOf derives the stream's start position from PSYNC and its reply. It returns the zero Position if that is unknown.
 func startOf(psync []string, answer string) topology.Position {
 	var start topology.Position
 	if _, err := fmt.Sscanf(answer, "+FULLRESYNC %s %d", &start.History, &start.Offset); err == nil {
@@ -199,11 +199,11 @@ func startOf(psync []string, answer string) topology.Position {
 	if _, err := fmt.Sscanf(strings.Join(psync[1:], " ")+answer, "%s %d+CONTINUE %s", new(string), &start.Offset, &start.History); err != nil {
 		return topology.Position{}
 	}
-	start.Offset-- // PSYNC names the first byte that is wanted.
+	start.Offset-- // The PSYNC offset is that of the next byte.
 	return start
 }
 
-// HasWastedCopy returns whether the other Redis has sent a full sync that the local one has not loaded.
+// HasWastedCopy reports whether the source sent a full sync that the local Redis did not load.
 func (r *Relay) HasWastedCopy() bool { return r.isFullCopy && !r.hasAcknowledged.Load() }
 
 func (r *Relay) passCopy(replica io.Writer) error {
@@ -223,7 +223,8 @@ func (r *Relay) passCopy(replica io.Writer) error {
 	return err
 }
 
-// passAcknowledgements sends on what Redis says to its primary. When Redis has gone, it ends Run, which reports that.
+// passAcknowledgements forwards the local Redis's REPLCONF ACKs upstream. When Redis disconnects, it closes the upstream
+// connection, which makes Run return an error.
 func (r *Relay) passAcknowledgements() {
 	defer files.Release(r.From.connection)
 	for {

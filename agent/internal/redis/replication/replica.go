@@ -1,4 +1,4 @@
-// Package replication speaks the part of Redis' replication protocol that the agent needs, as a replica and as a primary.
+// Package replication implements parts of the Redis replication protocol, both as a replica and as a primary.
 package replication
 
 import (
@@ -18,7 +18,8 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Fetch requests a full sync from a Redis and writes the RDB file. valkeyVersion is that of the file's reader; "" for Redis.
+// Fetch requests a full sync and writes the RDB file. valkeyVersion is the Valkey version that will load the file, or "" for
+// Redis.
 func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer, valkeyVersion string) error {
 	ctx, cancel := context.WithTimeout(ctx, c.Limits.Patient)
 	defer cancel()
@@ -42,27 +43,27 @@ func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer
 	return primary.copyFile(to, size)
 }
 
-// primaryLink is the connection of a replica.
+// primaryLink is the replica's end of a replication connection.
 type primaryLink struct {
 	commands io.Writer
 	replies  *bufio.Reader
 }
 
-// newPrimaryLink returns a link on which a read or a write fails after limit.
+// newPrimaryLink returns a link whose reads and writes time out after limit.
 func newPrimaryLink(connection net.Conn, limit time.Duration) primaryLink {
 	timed := timedConnection{connection, limit}
 	return primaryLink{timed, bufio.NewReaderSize(timed, bufferBytes)}
 }
 
-// greeting is what a replica says of itself before it asks for data.
+// greeting holds the parameters of the replica handshake.
 type greeting struct {
 	user, password string
-	port           int      // by which the primary's INFO tells this kind of replica
-	options        []string // of REPLCONF
+	port           int      // announced port, which identifies this kind of replica in INFO
+	options        []string // REPLCONF arguments
 	valkeyVersion  string
 }
 
-// greet logs in and announces a replica.
+// greet sends AUTH and REPLCONF.
 func (l primaryLink) greet(g greeting) error {
 	var commands [][]string
 	if g.user != "" {
@@ -80,8 +81,8 @@ func (l primaryLink) greet(g greeting) error {
 		}
 	}
 	if g.valkeyVersion != "" {
-		// Without it Valkey 9 sends the format of Valkey 7, and fails at a value which that format lacks. Servers that do not
-		// know the option have only one format.
+		// Without REPLCONF version, Valkey 9 sends the Valkey 7 format and fails on values that it cannot encode. Servers that
+		// reject the option have only one format.
 		if _, err := l.ask("REPLCONF", "version", g.valkeyVersion); err != nil && !IsRefusal(err) {
 			return err
 		}
@@ -89,10 +90,10 @@ func (l primaryLink) greet(g greeting) error {
 	return nil
 }
 
-// markerPrefix begins the line before a file that has a marker at its end, in place of a known size.
+// markerPrefix introduces a diskless transfer, which ends with an EOF marker instead of having a known size.
 const markerPrefix = "$EOF:"
 
-// copyFile copies the RDB file that the line size has announced, without its marker.
+// copyFile copies the RDB file announced by the header line size, without any EOF marker.
 func (l primaryLink) copyFile(to io.Writer, size string) error {
 	if marker, isMarker := strings.CutPrefix(size, markerPrefix); isMarker {
 		return copyUntil(to, l.replies, []byte(marker))
@@ -105,7 +106,7 @@ func (l primaryLink) copyFile(to io.Writer, size string) error {
 	return err
 }
 
-// ask sends a command and returns the first line of the reply. An error names only the first word, because AUTH has a password.
+// ask sends a command and returns the first line of the reply. Errors omit the arguments, which may include a password.
 func (l primaryLink) ask(words ...string) (string, error) {
 	if _, err := io.WriteString(l.commands, resp.Encode(words...)); err != nil {
 		return "", fmt.Errorf("%s: %w", words[0], err)
@@ -125,7 +126,7 @@ func (l primaryLink) ask(words ...string) (string, error) {
 	}
 }
 
-// errorReply is the reply of a Redis that refuses a command.
+// errorReply is a RESP error reply.
 type errorReply string
 
 func (e errorReply) Error() string { return string(e) }
@@ -150,7 +151,7 @@ func (t timedConnection) Write(block []byte) (int, error) {
 	return t.connection.Write(block)
 }
 
-// copyUntil copies everything before the marker that ends the source.
+// copyUntil copies data up to, but not including, the trailing EOF marker.
 func copyUntil(to io.Writer, from io.Reader, marker []byte) error {
 	block, kept := make([]byte, 256<<10), 0
 	for {

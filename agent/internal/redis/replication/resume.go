@@ -8,8 +8,8 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Resume acts as the primary of a Redis that has loaded its data: it grants the partial sync that the first client with the
-// password asks for. What is written to the connection is then the replication stream of that Redis.
+// Resume acts as a primary and grants a partial resync to the first authenticated replica. The caller writes the replication
+// stream to the returned connection.
 func Resume(port *net.TCPListener, password string, limit time.Duration) (net.Conn, error) {
 	if err := port.SetDeadline(time.Now().Add(limit)); err != nil {
 		return nil, err
@@ -27,7 +27,7 @@ func Resume(port *net.TCPListener, password string, limit time.Duration) (net.Co
 			files.Release(connection)
 			return nil, err
 		}
-		// The replica reports its offset each second. The next write shows if the connection has ended.
+		// Discard the replica's ACKs. The next write detects a closed connection.
 		go func() { _, _ = io.Copy(io.Discard, connection) }()
 		return connection, nil
 	}

@@ -15,15 +15,15 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Stream is the link of a replica that has no data, and only reads the writes from some offset on.
+// Stream is a replication link that reads commands from a given offset, without a full sync.
 type Stream struct {
-	History    string // the replication ID under which Redis continues
+	History    string // replication ID from the +CONTINUE reply
 	connection net.Conn
 	link       primaryLink
 	limit      time.Duration
 }
 
-// Continue asks a Redis for its stream after an offset.
+// Continue requests a partial resync that starts after offset.
 func Continue(ctx context.Context, c *config.Cluster, from node.Redis, history string, offset int64) (*Stream, error) {
 	s, err := openStream(ctx, c, from, "capa", "psync2")
 	if err != nil {
@@ -41,7 +41,7 @@ func Continue(ctx context.Context, c *config.Cluster, from node.Redis, history s
 	return s, nil
 }
 
-// StartBacklog makes a Redis that has had no replica keep a backlog, by asking it for a copy without any data.
+// StartBacklog requests an empty full sync, so that a Redis that has never had a replica creates its backlog.
 func StartBacklog(ctx context.Context, c *config.Cluster, from node.Redis) error {
 	s, err := openStream(ctx, c, from, "capa", "eof", "rdb-only", "1", "rdb-filter-only", "")
 	if err != nil {
@@ -51,7 +51,7 @@ func StartBacklog(ctx context.Context, c *config.Cluster, from node.Redis) error
 	if _, err := s.link.ask("SYNC"); err != nil {
 		return err
 	}
-	// Redis closes the connection after the copy.
+	// Redis closes the connection after the RDB file.
 	_, err = io.Copy(io.Discard, s.link.replies)
 	return err
 }
@@ -72,7 +72,7 @@ func openStream(ctx context.Context, c *config.Cluster, from node.Redis, options
 	return s, nil
 }
 
-// ReadWithin reads what has come, and waits for it at most for a while. A timeout leaves the stream usable.
+// ReadWithin reads the available bytes, waiting up to limit. The stream remains usable after a timeout.
 func (s *Stream) ReadWithin(block []byte, limit time.Duration) (int, error) {
 	if s.link.replies.Buffered() > 0 {
 		return s.link.replies.Read(block)
@@ -83,7 +83,7 @@ func (s *Stream) ReadWithin(block []byte, limit time.Duration) (int, error) {
 	return s.connection.Read(block)
 }
 
-// Read fails if nothing comes for as long as a reply may take.
+// Read implements io.Reader with the stream's default timeout.
 func (s *Stream) Read(block []byte) (int, error) { return s.ReadWithin(block, s.limit) }
 
 // Acknowledge keeps the link alive. WAIT counts this replica for the writes up to the offset.

@@ -1,4 +1,4 @@
-// Package resp reads and writes commands in the protocol of Redis, for the connections on which the agent is not a client.
+// Package resp encodes and parses RESP commands, for connections that cannot use a Redis client library.
 package resp
 
 import (
@@ -11,10 +11,10 @@ import (
 	"strings"
 )
 
-// ErrProtocol means that the bytes are not a command.
+// ErrProtocol means that the input is not a valid RESP command.
 var ErrProtocol = errors.New("this is not the Redis protocol")
 
-// Encode returns a command as it is sent.
+// Encode encodes a command as a RESP array.
 func Encode(words ...string) string {
 	var command strings.Builder
 	fmt.Fprintf(&command, "*%d\r\n", len(words))
@@ -37,7 +37,7 @@ func ParseHeader(line []byte, kind byte) (int, error) {
 	return number, nil
 }
 
-// ReadWords reads one command of at most mostWords words, each of at most mostBytes. An empty line has no words.
+// ReadWords reads one command, limiting the number and size of its arguments. An empty line yields an empty command.
 func ReadWords(input *bufio.Reader, mostWords, mostBytes int) ([]string, error) {
 	header := func(kind byte, most int) (int, error) {
 		line, err := input.ReadSlice('\n')

@@ -3,32 +3,32 @@ package resp
 import "bytes"
 
 const (
-	// A line such as "*3" is never longer.
+	// Maximum length of a header line such as "*3".
 	mostHeaderBytes = 24
-	// More than any name, channel or number that a caller looks for.
+	// Longer than any command name, channel or number that callers match.
 	keptWordBytes = 32
 )
 
-// Command is the outline of a command.
+// Command holds the size and first arguments of a scanned command.
 type Command struct {
 	Size  int64     // in bytes
-	Words [3][]byte // the first ones, each cut to keptWordBytes
+	Words [3][]byte // name and first two arguments, each truncated to keptWordBytes
 }
 
-// Is compares the name of the command, which has the case that the client gave it.
+// Is compares the command name case-insensitively.
 func (c Command) Is(name string) bool {
 	return len(c.Words[0]) == len(name) && bytes.EqualFold(c.Words[0], []byte(name))
 }
 
-// Scanner finds the commands in a stream, in fixed memory however large they are. The zero value is at the start of a command.
+// Scanner splits a stream into commands of any size, in constant memory. The zero value is ready to use.
 type Scanner struct {
 	command      Command
 	header       []byte // the start of a line that continues in the next block
-	words, begun int    // how many the command has, and how many of their headers were read
-	left         int    // bytes of the current word, with its CRLF
+	words, begun int    // number of arguments, and of argument headers read so far
+	left         int    // unread bytes of the current argument, including CRLF
 }
 
-// Scan takes the next bytes, and calls use for each command that ends in them. use must not keep the words.
+// Scan consumes a block and calls use for each completed command. use must not retain Command.Words.
 func (s *Scanner) Scan(block []byte, use func(Command) error) (err error) {
 	for len(block) > 0 {
 		var size int

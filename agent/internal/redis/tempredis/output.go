@@ -11,16 +11,16 @@ import (
 )
 
 var (
-	// A start without any fault logs these as warnings.
+	// Warnings that a successful start also logs.
 	routine = regexp.MustCompile(`(?i)warning|oO0Oo|version=|configuration loaded|server initialized|maximum number of open files`)
-	// What was logged before these lines has not stopped the start.
+	// Startup milestones. Warnings before them were not fatal.
 	progress      = regexp.MustCompile(`Server initialized|' loaded from|Ready to accept`)
 	moduleFailure = regexp.MustCompile(` # .*(?:[Mm]odule .* failed|module data)`)
-	// The reason follows in the next line.
+	// A rejected configuration line. The next line gives the reason.
 	refusedSetting = regexp.MustCompile(`^>>> '([^\s']+)`)
 )
 
-// causeIn reads the output of a helper to its end, and returns the most specific failure in it. It quotes no data of users.
+// causeIn reads the server's output until EOF and returns the most specific error, without any user data.
 func causeIn(output io.Reader) string {
 	var setting, command, module, warning, unformatted string
 	for lines := bufio.NewScanner(output); lines.Scan(); {
@@ -39,6 +39,6 @@ func causeIn(output io.Reader) string {
 			unformatted = cmp.Or(strings.TrimSpace(line), unformatted)
 		}
 	}
-	_, _ = io.Copy(io.Discard, output) // After a line that is too long. The helper would block on a full pipe.
+	_, _ = io.Copy(io.Discard, output) // Drain the pipe after an overlong line, or the server would block.
 	return cmp.Or(setting, command, module, warning, unformatted)
 }

@@ -12,14 +12,14 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// The rest of the container's memory is for Sentinel, the agent, and what the helper takes between two checks.
+// The remaining memory is reserved for Sentinel, the agent, and growth between two checks.
 const memoryPercent = 85
 
-// MemoryRoom returns how many bytes a helper may use in this container; 0: there is no limit.
+// MemoryRoom returns how many bytes a temporary Redis may use in this container, or 0 if unlimited.
 func MemoryRoom() int64 { return image.MemoryLimit() * memoryPercent / 100 }
 
-// WatchRoom kills the helper before it fills the container's memory or the volume, and returns when it has exited. At its memory
-// limit the kernel kills the whole container, and on a full volume Redis refuses writes.
+// WatchRoom kills the server before it exhausts the container's memory or the volume, and returns when it exits. An OOM kill
+// would hit the whole container, and a full volume makes Redis refuse writes.
 func (s *Server) WatchRoom(spareBytes int64) {
 	for room := MemoryRoom(); !s.HasExited(); time.Sleep(poll.Fast) {
 		if room > 0 && residentBytes(s.process.Pid) > room {
@@ -31,13 +31,13 @@ func (s *Server) WatchRoom(spareBytes int64) {
 	}
 }
 
-// refuse kills the helper for a reason, which Failure returns.
+// refuse kills the server and records the reason for Failure.
 func (s *Server) refuse(reason error) {
 	s.refusal.Store(&reason)
 	s.kill()
 }
 
-// residentBytes is 0 for a process that has exited.
+// residentBytes returns the RSS of a process, or 0 if it has exited.
 func residentBytes(pid int) int64 {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
 	if err != nil {

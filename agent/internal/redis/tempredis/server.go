@@ -1,4 +1,5 @@
-// Package tempredis runs a helper Redis without a TCP port, to try settings, to load a backup, or to replay writes.
+// Package tempredis runs a temporary Redis without a TCP port, to validate settings, load a backup or replay writes. Messages
+// call it a "helper Redis".
 package tempredis
 
 import (
@@ -20,31 +21,31 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Options say how to start a Server.
+// Options configures a Server.
 type Options struct {
-	Program  string // the server of the image
+	Program  string // server executable
 	Socket   string
-	Dir      string        // where it loads and saves its RDB file
-	Modules  []string      // files to load
+	Dir      string        // directory of the RDB file
+	Modules  []string      // module files to load
 	Settings []string      // lines of redis.conf
-	Timeout  time.Duration // for the start and for each request; 0: none
+	Timeout  time.Duration // startup and request timeout; 0 disables it
 }
 
-// Server is a running helper. The caller stops it.
+// Server is a running temporary Redis. The caller must call Stop.
 type Server struct {
 	*redis.Client
 	socket  string
 	limit   time.Duration
 	process *os.Process
 	exited  chan struct{}
-	cause   string                // of a failure, according to its output; set when it has exited
-	refusal atomic.Pointer[error] // why the agent has killed it
+	cause   string                // error found in the output; set on exit
+	refusal atomic.Pointer[error] // why the agent killed the server
 }
 
-// ErrExited means that a helper has exited before it was ready.
+// ErrExited means that the server exited before it was ready.
 var ErrExited = errors.New("it has exited")
 
-// These come after the caller's settings, so they override them.
+// ownSettings are appended to the caller's settings, and so override them.
 const ownSettings = `
 port 0
 unixsocket %s
@@ -53,7 +54,7 @@ dir %s
 save ""
 `
 
-// Start returns as soon as the process runs; see AwaitReady.
+// Start starts the server without waiting for it; see AwaitReady.
 func Start(o Options) (*Server, error) {
 	command := exec.Command(o.Program, "-")
 	var lines []string
@@ -66,7 +67,7 @@ func Start(o Options) (*Server, error) {
 		return nil, err
 	}
 	command.Stderr = command.Stdout
-	// The kernel kills the helper when the thread that started it exits.
+	// Pdeathsig fires when the parent thread exits, so pin the thread.
 	runtime.LockOSThread()
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := command.Start(); err != nil {
@@ -76,7 +77,7 @@ func Start(o Options) (*Server, error) {
 	s.Client = s.connect()
 	go func() {
 		s.cause = causeIn(output)
-		_ = command.Wait() // Its output has the cause.
+		_ = command.Wait() // The output explains any failure.
 		close(s.exited)
 	}()
 	return s, nil
@@ -89,10 +90,10 @@ func (s *Server) connect() *redis.Client {
 	})
 }
 
-// AwaitReady returns when the helper has loaded its data.
+// AwaitReady waits until the server has loaded its data.
 func (s *Server) AwaitReady(ctx context.Context) error {
 	for begun := time.Now(); !s.HasExited(); time.Sleep(poll.Fast) {
-		// A client that has often failed to connect tries only once a second, so each attempt has its own.
+		// Use a new client each time: after dial errors, go-redis retries only once a second.
 		client := s.connect()
 		err := client.Ping(ctx).Err()
 		files.Release(client)
@@ -103,7 +104,7 @@ func (s *Server) AwaitReady(ctx context.Context) error {
 	return ErrExited
 }
 
-// HasExited returns whether the process is gone.
+// HasExited reports whether the process has exited.
 func (s *Server) HasExited() bool {
 	select {
 	case <-s.exited:
@@ -113,7 +114,7 @@ func (s *Server) HasExited() bool {
 	}
 }
 
-// Stop kills the helper, and returns what its output says has failed, if anything. It may be called again.
+// Stop kills the server and returns any error found in its output. It is idempotent.
 func (s *Server) Stop() (cause string) {
 	s.kill()
 	<-s.exited
@@ -123,10 +124,11 @@ func (s *Server) Stop() (cause string) {
 }
 
 func (s *Server) kill() {
-	_ = s.process.Kill() // It fails only once the server has exited.
+	_ = s.process.Kill() // Fails only once the server has exited.
 }
 
-// Failure stops the helper, and returns the best explanation of an error in a task, such as "load it".
+// Failure stops the server and returns the most specific explanation of err. task describes the failed operation, such as "load
+// it".
 func (s *Server) Failure(task string, err error) error {
 	cause := s.Stop()
 	if reason := s.refusal.Load(); reason != nil {

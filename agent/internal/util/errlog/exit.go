@@ -11,10 +11,10 @@ const noRoomExitCode = 75
 
 type noRoomError struct{ error }
 
-// NoRoom returns an error for a lack of memory or disk space, which the charm tells from a damaged backup.
+// NoRoom returns an out-of-memory or out-of-space error. Its exit code lets the charm distinguish it from a corrupt backup.
 func NoRoom(format string, values ...any) error { return noRoomError{fmt.Errorf(format, values...)} }
 
-// Exit prints the error of a command, and ends the process.
+// Exit prints err and exits with the matching exit code.
 func Exit(err error) {
 	fmt.Fprintln(os.Stderr, err)
 	if errors.As(err, new(noRoomError)) {

@@ -1,4 +1,4 @@
-// Package errlog logs a lasting failure once, and keeps the text of errors on one line.
+// Package errlog deduplicates the logging of repeated errors, and keeps error messages on one line.
 package errlog
 
 import (
@@ -9,17 +9,17 @@ import (
 	"sync"
 )
 
-// maxCauses bounds the lines of one lasting failure, whose cause may alternate or read differently each time.
+// maxCauses limits the log lines for one failing step, whose error text may vary between attempts.
 const maxCauses = 3
 
-// Log remembers what a loop has logged. The zero value is ready, also for concurrent use.
+// Log deduplicates the errors that a loop logs. The zero value is ready to use and safe for concurrent use.
 type Log struct {
 	lock   sync.Mutex
-	causes map[string][]string // by message and fields
+	causes map[string][]string // logged causes, keyed by message and fields
 }
 
-// Note takes the result of every attempt at a step. It logs each cause of failure once, until the step has succeeded again.
-// The message and the fields name the step, so they must not change from one attempt to the next.
+// Note records the result of an attempt. It logs each distinct error once, until the step succeeds again. The message and fields
+// identify the step, so they must be the same for every attempt.
 func (l *Log) Note(err error, message string, fields ...any) {
 	step := fmt.Sprint(message, fields)
 	l.lock.Lock()
@@ -39,7 +39,7 @@ func (l *Log) Note(err error, message string, fields ...any) {
 	Warn(err, message, fields...)
 }
 
-// Warn logs the failure of a step that is not repeated; nothing if err is nil.
+// Warn logs err, if it is not nil, without deduplication.
 func Warn(err error, message string, fields ...any) {
 	if err != nil {
 		slog.With(fields...).Warn(message, "error", err)
@@ -54,7 +54,7 @@ func RootCause(err error) error {
 	return err
 }
 
-// Join is errors.Join with the text on one line, as a status or a log needs it.
+// Join is like errors.Join, but keeps the message on one line for statuses and logs.
 func Join(errs ...error) (joined error) {
 	for _, err := range errs {
 		if joined == nil {

@@ -1,4 +1,4 @@
-// Package files has the file operations that several packages need.
+// Package files provides shared file helpers.
 package files
 
 import (
@@ -14,7 +14,7 @@ import (
 	"pod-agent/internal/util/errlog"
 )
 
-// Loops write the same reports and remove the same files.
+// failures deduplicates errors, because loops write and remove the same files repeatedly.
 var failures errlog.Log
 
 // WriteAtomic replaces a file, so that a reader sees the old text or the new one.
@@ -28,7 +28,7 @@ func WriteAtomic(path, text string) error {
 	return os.Rename(path+".new", path)
 }
 
-// WriteDurably is WriteAtomic for a text that must survive a loss of power.
+// WriteDurably is like WriteAtomic, but also fsyncs the file and its directory.
 func WriteDurably(path, text string) error {
 	if err := os.WriteFile(path+".new", []byte(text), 0o600); err != nil {
 		return err
@@ -42,7 +42,7 @@ func WriteDurably(path, text string) error {
 	return Flush(filepath.Dir(path))
 }
 
-// RemoveDurably removes a file, if it exists, so that it is still gone after a loss of power.
+// RemoveDurably removes a file, if it exists, and fsyncs its directory.
 func RemoveDurably(path string) error {
 	if err := os.Remove(path); errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -52,7 +52,7 @@ func RemoveDurably(path string) error {
 	return Flush(filepath.Dir(path))
 }
 
-// WriteReport replaces a file with a value in JSON, for the charm. No work depends on a report, so a failure is only logged.
+// WriteReport atomically writes a JSON report for the charm. Reports are best effort, so errors are only logged.
 func WriteReport(path string, report any) {
 	text, err := json.Marshal(report)
 	if err == nil {
@@ -61,7 +61,7 @@ func WriteReport(path string, report any) {
 	failures.Note(err, "files: a report cannot be written for the charm", "path", path)
 }
 
-// ReadIfExists returns the text of a file; that of a missing file is empty.
+// ReadIfExists returns the content of a file, or "" if it does not exist.
 func ReadIfExists(path string) (string, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -77,7 +77,7 @@ func Discard(paths ...string) {
 	}
 }
 
-// Exists returns whether there is an entry at path, even a broken link.
+// Exists reports whether there is an entry at path, even a broken link.
 func Exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
@@ -108,12 +108,12 @@ func Flush(path string) error {
 	return nil
 }
 
-// Release closes a file or connection that has nothing left to write.
+// Release closes a file or connection and ignores the error. There must be no pending writes.
 func Release(open io.Closer) {
-	_ = open.Close() // Its work has succeeded or failed by now, and this error changes neither.
+	_ = open.Close() // With no pending writes, the error cannot affect the result.
 }
 
-// Space returns the size and the free bytes of the file system that has a directory.
+// Space returns the total and free bytes of the file system that contains dir.
 func Space(dir string) (size, free int64, err error) {
 	var found syscall.Statfs_t
 	if err := syscall.Statfs(dir, &found); err != nil {

@@ -1,4 +1,4 @@
-// Package poll asks again and again, or asks many hosts at once.
+// Package poll provides helpers for polling, retrying, and querying hosts concurrently.
 package poll
 
 import (
@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// Pauses between two checks.
+// Polling intervals.
 const (
-	// Fast is for a wait during which clients may be held.
+	// Fast is the interval for waits that may block clients.
 	Fast = 20 * time.Millisecond
-	// Short and Long are for a server that does not serve yet, or is about to change.
+	// Short and Long are the intervals for a server that is starting or changing state.
 	Short, Long = 100 * time.Millisecond, 200 * time.Millisecond
 )
 
@@ -35,7 +35,7 @@ func Retry(limit, pause time.Duration, attempt func() error) (err error) {
 	return err
 }
 
-// All calls ask for all hosts concurrently and returns the results in the order of hosts.
+// All calls a function for all hosts concurrently and returns the results in host order.
 func All[T any](hosts []string, ask func(host string) T) []T {
 	answers := make([]T, len(hosts))
 	var group sync.WaitGroup

@@ -1,4 +1,4 @@
-// Package spool holds any number of bytes in a fixed amount of memory, and the rest in a temporary file.
+// Package spool provides a byte buffer that spills to a temporary file above a memory limit.
 package spool
 
 import (
@@ -9,33 +9,33 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// A segment of the usual size fits, and never waits for a disk.
+// memoryBytes is large enough that a typical segment never touches the disk.
 const memoryBytes = 24 << 20
 
-// The container's own file system: on the volume, the file would take space that Redis needs.
+// dir is on the container's file system, so that spill files take no volume space from Redis.
 var dir = config.LiveDir
 
 // Buffer is a queue of bytes. The zero value is empty.
 type Buffer struct {
 	file       *os.File // unlinked, so that a crash leaves nothing behind
-	start, end int64    // the part of the file that has the first bytes
-	memory     []byte   // the bytes after those
+	start, end int64    // range of file that holds the oldest bytes
+	memory     []byte   // newest bytes, not yet spilled
 	fileErr    error
 }
 
-// Len returns the number of bytes.
+// Len returns the number of buffered bytes.
 func (b *Buffer) Len() int64 { return b.end - b.start + int64(len(b.memory)) }
 
-// FileError returns why the bytes are kept in memory beyond its limit, if they are.
+// FileError returns the error that prevented spilling to disk, if any.
 func (b *Buffer) FileError() error { return b.fileErr }
 
-// Append adds bytes at the end. If the disk is full they stay in memory, because a backup has to go on.
+// Append adds bytes to the buffer. If the disk is full they stay in memory, so that the backup can continue.
 func (b *Buffer) Append(block []byte) {
 	if len(b.memory)+len(block) > memoryBytes && b.fileErr == nil {
 		b.fileErr = b.spill()
 	}
 	if size := len(b.memory) + len(block); size > cap(b.memory) && size <= memoryBytes {
-		// The small steps of append would leave several times the limit as garbage.
+		// Grow in large steps: append's gradual growth would leave several times the limit as garbage.
 		capacity := memoryBytes
 		for capacity/8 >= size {
 			capacity /= 8
@@ -45,7 +45,7 @@ func (b *Buffer) Append(block []byte) {
 	b.memory = append(b.memory, block...)
 }
 
-// Write is Append for an io.Writer.
+// Write implements io.Writer. It never fails.
 func (b *Buffer) Write(block []byte) (int, error) {
 	b.Append(block)
 	return len(block), nil
@@ -85,7 +85,7 @@ func (b *Buffer) Truncate(size int64) {
 	b.memory = b.memory[:b.start+size-b.end]
 }
 
-// Discard removes the first size bytes, and the file when it has no others.
+// Discard removes the first size bytes, and closes the spill file once it is empty.
 func (b *Buffer) Discard(size int64) {
 	if b.start += size; b.start < b.end {
 		return
@@ -100,5 +100,5 @@ func (b *Buffer) Discard(size int64) {
 	*b = Buffer{memory: append(reused, b.memory[b.start-b.end:]...)}
 }
 
-// Reset removes all bytes, and the file.
+// Reset empties the buffer and closes the spill file.
 func (b *Buffer) Reset() { b.Discard(b.Len()) }
