@@ -2,24 +2,30 @@ package main
 
 import (
 	"go/build"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
 
-// documentedPackages returns the rows of the table in README.md, from the top.
-func documentedPackages(t *testing.T) (names []string) {
+// documentedLayers returns the layer of each package in the table of README.md.
+func documentedLayers(t *testing.T) map[string]int {
 	t.Helper()
 	text, err := os.ReadFile("README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)` \\|").FindAllStringSubmatch(string(text), -1) {
-		names = append(names, row[1])
+	layers := map[string]int{}
+	for _, row := range regexp.MustCompile("(?m)^\\| `([\\w/]+)` \\| (\\d+) \\|").FindAllStringSubmatch(string(text), -1) {
+		if layers[row[1]], err = strconv.Atoi(row[2]); err != nil {
+			t.Fatal(err)
+		}
 	}
-	return names
+	return layers
 }
 
 func importsOf(t *testing.T, name string) []string {
@@ -31,21 +37,26 @@ func importsOf(t *testing.T, name string) []string {
 	return found.Imports
 }
 
-func TestAPackageImportsOnlyPackagesAboveIt(t *testing.T) {
-	rows := documentedPackages(t)
-	entries, err := os.ReadDir("internal")
+func TestEveryPackageHasLayer(t *testing.T) {
+	layers := documentedLayers(t)
+	err := fs.WalkDir(os.DirFS("internal"), ".", func(path string, _ fs.DirEntry, err error) error {
+		if name := filepath.Dir(path); filepath.Ext(path) == ".go" && layers[name] == 0 {
+			t.Errorf("README.md does not list %s", name)
+			return fs.SkipDir
+		}
+		return err
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, entry := range entries {
-		row := slices.Index(rows, entry.Name())
-		if row < 0 {
-			t.Errorf("README.md lacks %s", entry.Name())
-			continue
-		}
-		for _, path := range importsOf(t, entry.Name()) {
-			if name, isOwn := strings.CutPrefix(path, "pod-agent/internal/"); isOwn && !slices.Contains(rows[:row], name) {
-				t.Errorf("%s imports %s, which is not above it", entry.Name(), name)
+}
+
+func TestPackagesImportOnlyLowerLayers(t *testing.T) {
+	layers := documentedLayers(t)
+	for name, layer := range layers {
+		for _, path := range importsOf(t, name) {
+			if imported, isInternal := strings.CutPrefix(path, "pod-agent/internal/"); isInternal && layers[imported] >= layer {
+				t.Errorf("%s (layer %d) imports %s (layer %d)", name, layer, imported, layers[imported])
 			}
 		}
 	}
@@ -53,7 +64,7 @@ func TestAPackageImportsOnlyPackagesAboveIt(t *testing.T) {
 
 func TestTopologyImportsNoClientAndNoLog(t *testing.T) {
 	allowed := []string{"cmp", "errors", "fmt", "maps", "net", "slices", "strconv", "strings", "time", "pod-agent/internal/config"}
-	for _, path := range importsOf(t, "topology") {
+	for _, path := range importsOf(t, "failover/topology") {
 		if !slices.Contains(allowed, path) {
 			t.Errorf("topology imports %s", path)
 		}

@@ -74,7 +74,7 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 	}
 	for name, value := range own {
 		if fmt.Sprint(value) != shared[name] {
-			t.Errorf("%s is %v, not %q", name, value, shared[name])
+			t.Errorf("%s is %v, want %q", name, value, shared[name])
 		}
 	}
 }

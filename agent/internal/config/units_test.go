@@ -6,7 +6,7 @@ import (
 
 func TestIsUnit(t *testing.T) {
 	cluster := Cluster{Host: "cache-1.cache-endpoints.shop.svc.cluster.local"}
-	for host, wanted := range map[string]bool{
+	for host, want := range map[string]bool{
 		"cache-1.cache-endpoints.shop.svc.cluster.local":  true,
 		"cache-12.cache-endpoints.shop.svc.cluster.local": true,
 		"cache-1.cache-endpoints.forum.svc.cluster.local": false,
@@ -15,8 +15,8 @@ func TestIsUnit(t *testing.T) {
 		"fd00::7":  false,
 		"":         false,
 	} {
-		if cluster.IsUnit(host) != wanted {
-			t.Errorf("%q: not %t", host, wanted)
+		if cluster.IsUnit(host) != want {
+			t.Errorf("%q: want %t", host, want)
 		}
 	}
 }

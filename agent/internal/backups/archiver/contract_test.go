@@ -37,6 +37,6 @@ func TestFramesAndOrdersAreThoseOfTheCharm(t *testing.T) {
 		t.Errorf("%s, %v", text, err)
 	}
 	if want := (Order{"t", []segment.Position{header.To}}); !reflect.DeepEqual(shared.Order, want) {
-		t.Errorf("%+v, not %+v", shared.Order, want)
+		t.Errorf("%+v, want %+v", shared.Order, want)
 	}
 }

@@ -58,7 +58,7 @@ func textUpTo(t *testing.T, s segment.Segment, offset int64) string {
 func wantAt(t *testing.T, s segment.Segment, timeMS int64, want string) {
 	t.Helper()
 	if got := textUpTo(t, s, s.OffsetAt(timeMS)); got != want {
-		t.Errorf("at %d: %q, not %q", timeMS, got, want)
+		t.Errorf("at %d: %q, want %q", timeMS, got, want)
 	}
 }
 
@@ -91,7 +91,7 @@ func TestTheTimeOfAFlushRestoresAllBeforeItsTransaction(t *testing.T) {
 		transaction := commands("MULTI", "SET b 1", "flushdb", "FlushAll ASYNC", "EXEC")
 		s := cut(t, fed(t, arrival{arrivalMS, setA + transaction + commands("FLUSHDB", "SET flushall 1") + tickAt(1100)}))
 		if len(s.Flushes) != 2 || s.Flushes[0].Command != "FLUSHALL" || s.Flushes[1].Command != "FLUSHDB" {
-			t.Fatalf("noted %v", s.Flushes)
+			t.Fatalf("flushes = %v", s.Flushes)
 		}
 		wantAt(t, s, s.Flushes[0].TimeMS, setA)
 		wantAt(t, s, s.Flushes[1].TimeMS, setA+transaction)
@@ -161,7 +161,7 @@ func TestATimelineEndsBeforeWritesThatWereReadLate(t *testing.T) {
 		c := fed(t, arrival{1101, tickAt(1100)}, arrival{arrivalMS, setA})
 		c.settleEnd()
 		if found := cut(t, c).To.TimeMS; found != endMS {
-			t.Errorf("read at %d: it ends at %d, not %d", arrivalMS, found, endMS)
+			t.Errorf("read at %d: it ends at %d, want %d", arrivalMS, found, endMS)
 		}
 	}
 }

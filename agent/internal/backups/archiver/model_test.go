@@ -215,7 +215,7 @@ func (w world) violation(s *survey, c condition, a archive) (wrong string) {
 			return fmt.Sprint("it waits in a settled cluster: ", err)
 		}
 	case read(found.member, offset, offset) != w.streams[a.history].upTo(offset):
-		return "it joins two histories"
+		return "it mixes two replication streams"
 	case c.acceptsWrites() && offset != w.resumable(a), !c.acceptsWrites() && offset != a.end:
 		return "it continues from the wrong position"
 	case found.host == "0" && c.guard > 0 && found.until <= found.position.Offset:

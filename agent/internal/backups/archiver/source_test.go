@@ -37,19 +37,19 @@ func TestChoose(t *testing.T) {
 		offset, until int64
 	}{
 		{"a replica comes first", survey{primary: primary, guard: 0, replicas: []member{fresh, replica}}, at("new", 7000), "replica", 7000, 0},
-		{"a replica serves while the primary is away", survey{primary: member{}, guard: config.StartGuard, replicas: []member{replica}}, at("new", 7000), "replica", 7000, 0},
+		{"replica while primary is down", survey{primary: member{}, guard: config.StartGuard, replicas: []member{replica}}, at("new", 7000), "replica", 7000, 0},
 		{"a primary without a guard", survey{primary: alone, guard: 0, replicas: nil}, at("new", 7000), "primary", 7000, 0},
-		{"never to meet the guard", survey{primary: alone, guard: 1, replicas: nil}, at("new", 7000), waits, 0, 0},
-		{"only what no replica has", survey{primary: primary, guard: 1, replicas: []member{fresh}}, at("new", 7000), "primary", 7000, 8000},
+		{"archiver must not satisfy the guard", survey{primary: alone, guard: 1, replicas: nil}, at("new", 7000), waits, 0, 0},
+		{"primary only for bytes that replicas lack", survey{primary: primary, guard: 1, replicas: []member{fresh}}, at("new", 7000), "primary", 7000, 8000},
 		{"across a failover", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("old", 5000), "replica", 5000, 0},
 		{"a replica that was behind in the failover", survey{primary: primary, guard: 1, replicas: []member{stale}}, at("old", 4000), "replica", 4000, 0},
 		{"replicas that only the primary reaches", survey{primary: primary, guard: 1, replicas: nil}, at("new", 7000), "primary", 7000, 9000},
-		{"back over undone writes", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("old", 5100, 5001, 4000), "replica", 4000, 0},
+		{"rewind past lost writes", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("old", 5100, 5001, 4000), "replica", 4000, 0},
 		{"across two failovers", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("older", 3000), "replica", 3000, 0},
 		{"other bytes at the offset", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("foreign", 3000), broken, 0, 0},
 		{"beyond the backlog", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("old", 999), broken, 0, 0},
-		{"a follower after a full copy", survey{primary: follower, guard: config.StartGuard, replicas: nil}, at("other", 9999), broken, 0, 0},
-		{"no end while no primary serves", survey{primary: primary, guard: config.StartGuard, replicas: nil}, at("old", 999), waits, 0, 0},
+		{"standby after a full sync", survey{primary: follower, guard: config.StartGuard, replicas: nil}, at("other", 9999), broken, 0, 0},
+		{"timeline survives a fenced primary", survey{primary: primary, guard: config.StartGuard, replicas: nil}, at("old", 999), waits, 0, 0},
 	} {
 		found, err := each.survey.choose(each.positions, func(_ member, position segment.Position) (bool, error) {
 			return position.History == "older", nil

@@ -35,7 +35,7 @@ func TestAStandbyReadsAGuardedPrimaryOfThisCharmOnlyIfThatIsASingleUnit(t *testi
 	}{{guard, true}, {"", false}, {guard + standby, false}, {guard, false}, {guard + replica, true}, {guard, true}} {
 		primary := topology.ParseInfo("role:master\n" + each.info)
 		if wouldCountStandby(source, primary, wasAlone) != each.counts {
-			t.Errorf("step %d: not %t", step, each.counts)
+			t.Errorf("step %d: want %t", step, each.counts)
 		}
 		wasAlone = isAlone(primary, wasAlone)
 	}

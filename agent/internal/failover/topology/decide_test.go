@@ -53,91 +53,91 @@ func TestDecide(t *testing.T) {
 		sentinels []Sentinel
 		facts     Facts
 		peers     []string
-		wanted    string
+		want      string
 	}{
 		// Cases with and without a Sentinel majority.
-		"nobody answers":              {nil, Facts{}, nil, nobody},
-		"a minority names it":         {all[:1], Facts{}, nil, nobody},
-		"half of four is no majority": {all[:2], Facts{}, []string{a, b, c, d}, nobody},
-		"they disagree":               {[]Sentinel{reports(a, a), reports(b, b), reports(c, c)}, Facts{}, nil, nobody},
-		"two of three name it":        {all[:2], Facts{}, nil, guarded},
-		"two of three name another":   {[]Sentinel{reports(a, a), reports(b, b), reports(c, b)}, Facts{}, nil, follows},
-		"another is named, and it is empty": {
+		"no Sentinel replies":              {nil, Facts{}, nil, nobody},
+		"minority advertises this node":    {all[:1], Facts{}, nil, nobody},
+		"half of four is no majority":      {all[:2], Facts{}, []string{a, b, c, d}, nobody},
+		"Sentinels disagree":               {[]Sentinel{reports(a, a), reports(b, b), reports(c, c)}, Facts{}, nil, nobody},
+		"majority advertises this node":    {all[:2], Facts{}, nil, guarded},
+		"majority advertises another node": {[]Sentinel{reports(a, a), reports(b, b), reports(c, b)}, Facts{}, nil, follows},
+		"empty, another node is primary": {
 			[]Sentinel{reports(b, b), reports(c, b)}, Facts{Data: NoData}, nil, follows},
-		"what they give out counts, not what they record": {
+		"advertised primary overrides recorded one": {
 			[]Sentinel{reports(b, a, failingOver, advertises(b)), reports(c, a, advertises(b))}, Facts{}, nil, follows},
-		"one has just promoted it": {
+		"just promoted by one Sentinel": {
 			[]Sentinel{reports(a, b, failingOver, advertises(a), epoch(1)), reports(b, b), reports(c, b)}, Facts{}, nil, later},
 		// The node has its data.
-		"alone, it has nobody to wait for": {all[:1], Facts{}, alone, back},
-		"alone, with a snapshot":           {all[:1], Facts{Data: Snapshot}, alone, guarded},
-		"with a snapshot":                  {all, Facts{Data: Snapshot}, nil, guarded},
-		"the permit is for the empty":      {all, Facts{MayStartEmpty: true}, nil, guarded},
+		"single unit":                   {all[:1], Facts{}, alone, back},
+		"single unit with a snapshot":   {all[:1], Facts{Data: Snapshot}, alone, guarded},
+		"with a snapshot":               {all, Facts{Data: Snapshot}, nil, guarded},
+		"empty-start permit is ignored": {all, Facts{MayStartEmpty: true}, nil, guarded},
 		// A failover from the node is imminent or in progress.
-		"one fails over from it":         {append(slices.Clone(all[:2]), reports(c, a, failingOver)), Facts{}, nil, switching},
-		"one of a unit that leaves does": {append(slices.Clone(all), reports(d, a, failingOver)), Facts{}, nil, switching},
-		"one fails over from another": {
+		"failover in progress":         {append(slices.Clone(all[:2]), reports(c, a, failingOver)), Facts{}, nil, switching},
+		"failover by a departing unit": {append(slices.Clone(all), reports(d, a, failingOver)), Facts{}, nil, switching},
+		"failover from another node": {
 			[]Sentinel{reports(a, b), reports(b, b, failingOver), reports(c, b)}, Facts{}, nil, follows},
-		"one has missed it":          {missed, Facts{}, nil, noticed},
-		"one has missed it for long": {missed, Facts{DownFor: again}, nil, noticed},
-		"for too long":               {missed, Facts{DownFor: again + 1}, nil, guarded},
-		"with nobody eligible":       {[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 0))}, Facts{}, nil, guarded},
-		"with nobody up": {
+		"sdown":                     {missed, Facts{}, nil, noticed},
+		"sdown at the time limit":   {missed, Facts{DownFor: again}, nil, noticed},
+		"sdown past the time limit": {missed, Facts{DownFor: again + 1}, nil, guarded},
+		"sdown, replica ineligible": {[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 0))}, Facts{}, nil, guarded},
+		"sdown, replica down": {
 			[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 100, "s_down"))}, Facts{}, nil, guarded},
-		"with nobody reached": {
+		"sdown, replica disconnected": {
 			[]Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 100, "disconnected"))}, Facts{}, nil, guarded},
-		"another is taken for down": {[]Sentinel{reports(a, b, down), reports(b, b), reports(c, b)}, Facts{}, nil, follows},
-		"missed, and one fails over already": {
+		"another primary is sdown": {[]Sentinel{reports(a, b, down), reports(b, b), reports(c, b)}, Facts{}, nil, follows},
+		"sdown, failover in progress": {
 			[]Sentinel{reports(a, a), reports(b, a, down), reports(c, a, flags("s_down", "master", "failover_in_progress"))},
 			Facts{DownFor: time.Hour}, nil, switching},
 		// The node has no usable data, or should be replaced by a replica.
-		"empty":               {all, Facts{Data: NoData}, nil, asks},
-		"empty, asked lately": {all, Facts{Data: NoData, SinceRequest: lately}, nil, empty},
-		"empty, asked before": {all, Facts{Data: NoData, SinceRequest: again}, nil, asks},
-		"empty, and missed":   {missed[:2], Facts{Data: NoData, DownFor: time.Hour}, nil, empty},
-		"empty, one has lost its state": {
+		"empty":                 {all, Facts{Data: NoData}, nil, asks},
+		"empty, recent request": {all, Facts{Data: NoData, SinceRequest: lately}, nil, empty},
+		"empty, old request":    {all, Facts{Data: NoData, SinceRequest: again}, nil, asks},
+		"empty, sdown":          {missed[:2], Facts{Data: NoData, DownFor: time.Hour}, nil, empty},
+		"empty, one Sentinel lost its state": {
 			[]Sentinel{reports(a, a, epoch(3)), reports(b, a), reports(c, a, epoch(3))}, Facts{Data: NoData}, nil, "ask [host-2]"},
-		"empty, only its own knows the latest": {
+		"empty, only local Sentinel is current": {
 			[]Sentinel{reports(a, a, epoch(3)), reports(b, a), reports(c, a)}, Facts{Data: NoData}, nil, empty},
 		"empty and alone":           {all[:1], Facts{Data: NoData}, alone, empty},
 		"empty without persistence": {all, Facts{Data: NoData, Cluster: volatile}, nil, asks},
 		"empty without persistence, and alone": {
 			all[:1], Facts{Data: NoData, Cluster: volatile}, alone, "primary: alone, and without persistence"},
-		"the same, and one leaves": {
+		"empty without persistence, peer departing": {
 			[]Sentinel{reports(a, a), reports(d, a)}, Facts{Data: NoData, Cluster: volatile}, alone, empty},
-		"damaged":                       {all, Facts{Data: Damaged}, nil, asks},
-		"damaged, asked lately":         {all, Facts{Data: Damaged, SinceRequest: lately}, nil, broken},
-		"damaged and alone":             {all[:1], Facts{Data: Damaged}, alone, broken},
-		"damaged, and the first of all": {all[:1], Facts{Data: Damaged, MayStartEmpty: true}, alone, broken},
-		"damaged, and another leads": {
+		"damaged":                 {all, Facts{Data: Damaged}, nil, asks},
+		"damaged, recent request": {all, Facts{Data: Damaged, SinceRequest: lately}, nil, broken},
+		"damaged and alone":       {all[:1], Facts{Data: Damaged}, alone, broken},
+		"damaged, bootstrap":      {all[:1], Facts{Data: Damaged, MayStartEmpty: true}, alone, broken},
+		"damaged, another node is primary": {
 			[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: Damaged}, nil, follows},
-		"foreign":               {all, Facts{Data: Foreign}, nil, asks},
-		"foreign, asked lately": {all, Facts{Data: Foreign, SinceRequest: lately}, nil, "refuse"},
-		"foreign and alone":     {all[:1], Facts{Data: Foreign}, alone, "refuse"},
-		"foreign, and another leads": {
+		"incompatible":                 {all, Facts{Data: Foreign}, nil, asks},
+		"incompatible, recent request": {all, Facts{Data: Foreign, SinceRequest: lately}, nil, "refuse"},
+		"incompatible, single unit":    {all[:1], Facts{Data: Foreign}, alone, "refuse"},
+		"incompatible, another node is primary": {
 			[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: Foreign}, nil, follows},
-		"foreign, and nobody answers": {nil, Facts{Data: Foreign}, nil, nobody},
-		"damaged, and nobody answers": {nil, Facts{Data: Damaged}, nil, nobody},
-		"the first of all":            {nil, Facts{Data: NoData, MayStartEmpty: true}, nil, begins},
-		"the first of all, and named": {all, Facts{Data: NoData, MayStartEmpty: true}, nil, begins},
-		"a permit, and another is named": {
+		"incompatible, no Sentinel replies": {nil, Facts{Data: Foreign}, nil, nobody},
+		"damaged, no Sentinel replies":      {nil, Facts{Data: Damaged}, nil, nobody},
+		"bootstrap":                         {nil, Facts{Data: NoData, MayStartEmpty: true}, nil, begins},
+		"bootstrap, already advertised":     {all, Facts{Data: NoData, MayStartEmpty: true}, nil, begins},
+		"bootstrap, another node is primary": {
 			[]Sentinel{reports(a, b), reports(b, b)}, Facts{Data: NoData, MayStartEmpty: true}, nil, follows},
 		"yields":                        {able, Facts{ShouldYield: true}, nil, asks},
-		"yields, asked lately":          {able, Facts{ShouldYield: true, SinceRequest: lately}, nil, yielded},
-		"yields, in vain":               {able, Facts{ShouldYield: true, SinceRequest: again}, nil, guarded},
-		"yields, with nobody eligible":  {all, Facts{ShouldYield: true}, nil, guarded},
-		"yields, with a snapshot alone": {able, Facts{ShouldYield: true, Data: Snapshot}, nil, guarded},
-		"yields, and is alone":          {all[:1], Facts{ShouldYield: true}, alone, back},
-		"yields, and another leads": {
+		"yields, recent request":        {able, Facts{ShouldYield: true, SinceRequest: lately}, nil, yielded},
+		"yields, request had no effect": {able, Facts{ShouldYield: true, SinceRequest: again}, nil, guarded},
+		"yields, no eligible replica":   {all, Facts{ShouldYield: true}, nil, guarded},
+		"yields, snapshot only":         {able, Facts{ShouldYield: true, Data: Snapshot}, nil, guarded},
+		"yields, single unit":           {all[:1], Facts{ShouldYield: true}, alone, back},
+		"yields, another node is primary": {
 			[]Sentinel{reports(a, b), reports(b, b, withReplica(a, 100))}, Facts{ShouldYield: true}, nil, follows},
-		"one that leaves has no voice":  {[]Sentinel{reports(a, a), reports(d, a)}, Facts{}, nil, nobody},
-		"one that leaves names another": {append(slices.Clone(all), reports(d, d)), Facts{}, nil, guarded},
-		"one that leaves knows more":    {append(slices.Clone(all), reports(d, d, epoch(1))), Facts{}, nil, later},
-		"one that leaves knows as much": {
+		"departing unit has no vote":     {[]Sentinel{reports(a, a), reports(d, a)}, Facts{}, nil, nobody},
+		"departing unit disagrees":       {append(slices.Clone(all), reports(d, d)), Facts{}, nil, guarded},
+		"departing unit has newer epoch": {append(slices.Clone(all), reports(d, d, epoch(1))), Facts{}, nil, later},
+		"departing unit has same epoch": {
 			[]Sentinel{reports(a, a, epoch(1)), reports(b, a), reports(d, d, epoch(1))}, Facts{}, nil, guarded},
-		"it knows more, and another is named": {
+		"newer epoch overrides another primary": {
 			[]Sentinel{reports(a, b), reports(b, b), reports(d, d, epoch(10))}, Facts{}, nil, later},
-		"both have moved on, the leaver further": {
+		"epochs compare numerically": {
 			[]Sentinel{reports(a, a, epoch(9)), reports(b, a, epoch(9)), reports(d, d, epoch(10))}, Facts{}, nil, later},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -154,8 +154,8 @@ func TestDecide(t *testing.T) {
 				facts.Data = AOF
 			}
 			facts.Cluster, facts.Sentinels = &cluster, test.sentinels
-			if found := describe(Decide(facts)); found != test.wanted {
-				t.Errorf("%s, not %s", found, test.wanted)
+			if found := describe(Decide(facts)); found != test.want {
+				t.Errorf("%s, want %s", found, test.want)
 			}
 		})
 	}

@@ -23,7 +23,7 @@ func TestOnlineReplicasAreUnitsOrOutsiders(t *testing.T) {
 }
 
 func TestProgress(t *testing.T) {
-	for text, wanted := range map[string]Progress{
+	for text, want := range map[string]Progress{
 		"":                         ProgressUnknown,
 		"loading:1\r\nrole:master": Loads,
 		"loading:0\r\nrole:master": HasData,
@@ -31,8 +31,8 @@ func TestProgress(t *testing.T) {
 		"loading:0\r\nrole:slave\r\nmaster_link_status:down\r\nmaster_sync_in_progress:0": Waits,
 		"loading:0\r\nrole:slave\r\nmaster_link_status:down\r\nmaster_sync_in_progress:1": Copies,
 	} {
-		if found := ParseInfo(text).Progress(); found != wanted {
-			t.Errorf("%q: %d, not %d", text, found, wanted)
+		if found := ParseInfo(text).Progress(); found != want {
+			t.Errorf("%q: %d, want %d", text, found, want)
 		}
 	}
 }
@@ -40,9 +40,9 @@ func TestProgress(t *testing.T) {
 func TestNoReplyIsNoClaim(t *testing.T) {
 	var info Info
 	if info.IsPrimary() || info.IsReplica() || info.IsEligible() || info.Follows("") || info.AcceptsWrites(0) || info.HasCompleteAOF() {
-		t.Error("a Redis that did not reply counts as something")
+		t.Error("a predicate is true for the zero Info")
 	}
 	if _, hasChosen := (Sentinel{}).Chosen(); hasChosen {
-		t.Error("a Sentinel that did not reply has chosen")
+		t.Error("the zero Sentinel has a primary")
 	}
 }

@@ -20,11 +20,11 @@ func TestOnlyASourceWithEveryWriteOfTheStandbyIsAdmitted(t *testing.T) {
 	}{
 		"the same stream":                       {same, restarted, "old", Span{}, true},
 		"a failover after the last byte":        {forked(100), linked, "old", Span{}, true},
-		"the same, for a primary without link":  {forked(100), master, "old", Span{}, true},
+		"failover, standby detached":            {forked(100), master, "old", Span{}, true},
 		"an old dump or a stale replica":        {forked(99), linked, "old", Span{}, false},
-		"an old dump, without link":             {forked(99), master, "old", Span{}, false},
-		"it lacks only PINGs":                   {forked(80), linked, "old", Span{"old", 80, 100}, true},
-		"it lacks a write too":                  {forked(79), linked, "old", Span{"old", 80, 100}, false},
+		"old dump, standby detached":            {forked(99), master, "old", Span{}, false},
+		"source lacks only PINGs":               {forked(80), linked, "old", Span{"old", 80, 100}, true},
+		"source lacks a write":                  {forked(79), linked, "old", Span{"old", 80, 100}, false},
 		"another pod has relayed more":          {forked(80), linked, "old", Span{"old", 80, 99}, false},
 		"the tail of another stream":            {forked(80), linked, "old", Span{"older", 80, 100}, false},
 		"both have restarted":                   {forked(8000), restarted, "old", Span{}, false},
@@ -32,8 +32,8 @@ func TestOnlyASourceWithEveryWriteOfTheStandbyIsAdmitted(t *testing.T) {
 		"confirmed for the first sync":          {other, restarted, "", Span{}, true},
 		"confirmed, and changed since":          {other, restarted, "old", Span{}, false},
 		"not confirmed":                         {same, restarted, "", Span{}, false},
-		"nothing to lose":                       {other, Info{Role: RolePrimary}, "old", Span{}, true},
-		"only functions to lose":                {other, Info{Role: RolePrimary, Libraries: 1}, "old", Span{}, false},
+		"empty standby":                         {other, Info{Role: RolePrimary}, "old", Span{}, true},
+		"standby has only functions":            {other, Info{Role: RolePrimary, Libraries: 1}, "old", Span{}, false},
 		"the data was dropped only from memory": {other, dropped, "old", Span{}, false},
 	} {
 		lineage := Lineage{History: each.known}
@@ -50,11 +50,11 @@ func TestTheSourceMayFailOverDuringAFullSync(t *testing.T) {
 		t.Fatal("the same stream is refused")
 	}
 	if admits(Stream{History: "new", Former: "old", FormerUntil: 99}) || !admits(Stream{History: "new", Former: "old", FormerUntil: 100}) {
-		t.Error("the offset of the first admission does not decide")
+		t.Error("Admit ignores the offset of the first admission")
 	}
 	restarted.Stream.History = "another process"
 	if admits(Stream{History: "new", Former: "old", FormerUntil: 100}) {
-		t.Error("the admission has outlived the data that it was for")
+		t.Error("the admission is still valid after a restart")
 	}
 }
 
@@ -68,12 +68,12 @@ func TestThePositionOutlivesTheReplicationIDsOfOneProcess(t *testing.T) {
 		return unused.Admit(Info{Stream: Stream{History: "new", Former: "old", FormerUntil: at}}, primary, Span{}, "") == nil
 	}
 	if admits(99) || !admits(100) {
-		t.Error("the last offset does not decide")
+		t.Error("Admit ignores the last observed offset")
 	}
 	if primary.RunID = "second"; admits(100) {
-		t.Error("another process may have got more")
+		t.Error("Admit trusts the offset of a previous process")
 	}
 	if !lineage.IsAheadOf(Info{Stream: Stream{History: "old", Offset: 99}}) || lineage.IsAheadOf(Info{Stream: Stream{History: "old", Offset: 100}}) {
-		t.Error("the last offset does not tell a server that lags")
+		t.Error("IsAheadOf ignores the last observed offset")
 	}
 }

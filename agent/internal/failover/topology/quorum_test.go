@@ -29,12 +29,12 @@ func TestIsLeftBehind(t *testing.T) {
 		own, other Info
 		want       bool
 	}{
-		"partitioned alone":       {replica(3, 10), replica(0, 20), true},
-		"the primary is gone":     {replica(3, 10), replica(3, 20), false},
-		"one PING is late":        {replica(2, 10), replica(0, 20), false},
-		"the other is not ahead":  {replica(3, 10), replica(0, 10), false},
-		"the other is ineligible": {replica(3, 10), ineligible, false},
-		"the other is silent":     {replica(3, 10), Info{}, false},
+		"partitioned alone":        {replica(3, 10), replica(0, 20), true},
+		"the primary is gone":      {replica(3, 10), replica(3, 20), false},
+		"one PING is late":         {replica(2, 10), replica(0, 20), false},
+		"the other is not ahead":   {replica(3, 10), replica(0, 10), false},
+		"the other is ineligible":  {replica(3, 10), ineligible, false},
+		"the other is unreachable": {replica(3, 10), Info{}, false},
 	} {
 		if got := IsLeftBehind(each.own, each.other); got != each.want {
 			t.Errorf("%s: got %v", name, got)

@@ -52,9 +52,9 @@ func TestWhichReleasesCoverOthers(t *testing.T) {
 		"Redis 8.2.0":  {"Valkey 8.1.0": false},
 		"Valkey 8.1.0": {"Redis 7.2.4": true, "Redis 7.4.0": false, "Valkey 8.0.1": true, "Valkey 9.0.0": false},
 	} {
-		for other, wanted := range others {
-			if ReleaseOf(own).Covers(ReleaseOf(other)) != wanted {
-				t.Errorf("%s, %q: not %t", own, other, wanted)
+		for other, want := range others {
+			if ReleaseOf(own).Covers(ReleaseOf(other)) != want {
+				t.Errorf("%s, %q: want %t", own, other, want)
 			}
 		}
 	}

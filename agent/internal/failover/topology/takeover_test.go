@@ -52,7 +52,7 @@ func TestJudgeTarget(t *testing.T) {
 		}
 		isStopping := func() bool { return test.Replica.Stopping }
 		if found := JudgeTarget(contract.Host, info, contract.Source, sentinels, isStopping); found != test.Verdict {
-			t.Errorf("%s: %s, not %s", test.Name, found, test.Verdict)
+			t.Errorf("%s: %s, want %s", test.Name, found, test.Verdict)
 		}
 	}
 }
@@ -60,19 +60,19 @@ func TestJudgeTarget(t *testing.T) {
 func TestPromotesOnly(t *testing.T) {
 	for name, test := range map[string]struct {
 		sentinel Sentinel
-		wanted   bool
+		want     bool
 	}{
-		"the other is not eligible":  {reports(c, a, withReplica(b, 100), withReplica(c, 0)), true},
-		"the other is down":          {reports(c, a, withReplica(b, 100), withReplica(c, 100, "s_down")), true},
-		"both are eligible":          {reports(c, a, withReplica(b, 100), withReplica(c, 100)), false},
-		"the target is not eligible": {reports(c, a, withReplica(b, 0)), false},
-		"the target is disconnected": {reports(c, a, withReplica(b, 100, "disconnected")), false},
-		"an outsider ranks after it": {reports(c, a, withReplica(b, 1), withReplica("10.0.0.9", 100)), true},
-		"an outsider ranks with it":  {reports(c, a, withReplica(b, 1), withReplica("10.0.0.9", 1)), false},
-		"a unit ranks after it":      {reports(c, a, withReplica(b, 1), withReplica(c, 100)), false},
-		"the target is unknown":      {reports(c, a), false},
+		"the other is not eligible":    {reports(c, a, withReplica(b, 100), withReplica(c, 0)), true},
+		"the other is down":            {reports(c, a, withReplica(b, 100), withReplica(c, 100, "s_down")), true},
+		"both are eligible":            {reports(c, a, withReplica(b, 100), withReplica(c, 100)), false},
+		"the target is not eligible":   {reports(c, a, withReplica(b, 0)), false},
+		"the target is disconnected":   {reports(c, a, withReplica(b, 100, "disconnected")), false},
+		"external replica ranks lower": {reports(c, a, withReplica(b, 1), withReplica("10.0.0.9", 100)), true},
+		"external replica ranks equal": {reports(c, a, withReplica(b, 1), withReplica("10.0.0.9", 1)), false},
+		"eligible unit ranks lower":    {reports(c, a, withReplica(b, 1), withReplica(c, 100)), false},
+		"the target is unknown":        {reports(c, a), false},
 	} {
-		if found := PromotesOnly(threeUnits, test.sentinel, b); found != test.wanted {
+		if found := PromotesOnly(threeUnits, test.sentinel, b); found != test.want {
 			t.Errorf("%s: %t", name, found)
 		}
 	}

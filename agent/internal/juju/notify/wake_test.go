@@ -19,10 +19,10 @@ func TestWakerSchedule(t *testing.T) {
 		w.due = time.Time{}
 		return take(w, line)
 	}
-	expect := func(found, wanted time.Duration) {
+	expect := func(found, want time.Duration) {
 		t.Helper()
-		if found != wanted {
-			t.Errorf("after %v, not %v", found, wanted)
+		if found != want {
+			t.Errorf("after %v, want %v", found, want)
 		}
 	}
 	var often waker
@@ -35,9 +35,9 @@ func TestWakerSchedule(t *testing.T) {
 	expect(first(&often, "later"), 2*time.Second)
 
 	// With back-to-back hooks, the delay is the duration of the last hook.
-	for took, wanted := range map[int]int{1: 2, 9: 9, 20: 15, 40: 2} {
+	for took, want := range map[int]int{1: 2, 9: 9, 20: 15, 40: 2} {
 		busy := waker{lastNotice: now.Add(-time.Duration(took) * time.Second)}
-		expect(first(&busy, "again"), time.Duration(wanted)*time.Second)
+		expect(first(&busy, "again"), time.Duration(want)*time.Second)
 		expect(first(&busy, "later"), 2*time.Second)
 	}
 

@@ -9,7 +9,7 @@ import (
 
 func TestFindSharedNode(t *testing.T) {
 	// Each letter is the node of one pod; "-" is an unscheduled pod.
-	for nodes, wanted := range map[string]string{
+	for nodes, want := range map[string]string{
 		"a": "", "ab": "", "aa": "a", "abc": "", "abb": "b", "a--": "", "aabb": "", "aabbc": "", "ababa": "a",
 	} {
 		var pods []kube.Pod
@@ -26,22 +26,22 @@ func TestFindSharedNode(t *testing.T) {
 		if shared := findSharedNode(pods, hosts); shared != nil {
 			found = shared.Name
 		}
-		if found != wanted {
-			t.Errorf("%s: %q, not %q", nodes, found, wanted)
+		if found != want {
+			t.Errorf("%s: %q, want %q", nodes, found, want)
 		}
 	}
 }
 
 func TestBudgetKeepsAMajorityAndLetsOnePodGo(t *testing.T) {
-	for units, wanted := range map[int]int{1: 1, 2: 1, 3: 1, 4: 1, 5: 2, 6: 2, 7: 3} {
-		if found := evictable(units); found != wanted {
-			t.Errorf("%d units: %d, not %d", units, found, wanted)
+	for units, want := range map[int]int{1: 1, 2: 1, 3: 1, 4: 1, 5: 2, 6: 2, 7: 3} {
+		if found := evictable(units); found != want {
+			t.Errorf("%d units: %d, want %d", units, found, want)
 		}
 	}
 }
 
 func TestSelectorsOfOtherBudgets(t *testing.T) {
-	for text, wanted := range map[string]bool{
+	for text, want := range map[string]bool{
 		`null`:                           false,
 		`{}`:                             true,
 		`{"matchLabels": {"app": "db"}}`: true,
@@ -51,7 +51,7 @@ func TestSelectorsOfOtherBudgets(t *testing.T) {
 		`{"matchExpressions": [{"key": "tier", "operator": "Exists"}]}`:                    false,
 		`{"matchExpressions": [{"key": "tier", "operator": "DoesNotExist"}]}`:              true,
 	} {
-		if found := parse[*kube.Selector](t, text).Matches(map[string]string{"app": "db"}); found != wanted {
+		if found := parse[*kube.Selector](t, text).Matches(map[string]string{"app": "db"}); found != want {
 			t.Errorf("%s: %v", text, found)
 		}
 	}

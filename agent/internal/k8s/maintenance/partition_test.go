@@ -36,41 +36,41 @@ func TestDecide(t *testing.T) {
 	for _, each := range []struct {
 		name, pods string
 		given      rollout
-		wanted     verdict
+		want       verdict
 	}{
-		{"at rest", "nnn", rollout{isFinished: true, staying: 3, partition: 2}, verdict{}},
-		{"at rest with a pause", "nnn", rollout{isFinished: true, staying: 3, pause: first}, verdict{partition: 2}},
-		{"units are leaving", "nnn", rollout{isFinished: true, staying: 1, pause: all, partition: 2}, verdict{}},
-		{"units are coming", "nnn", rollout{isFinished: true, staying: 5, pause: all}, verdict{partition: 2}},
+		{"no refresh", "nnn", rollout{isFinished: true, staying: 3, partition: 2}, verdict{}},
+		{"no refresh, pause configured", "nnn", rollout{isFinished: true, staying: 3, pause: first}, verdict{partition: 2}},
+		{"scaling down", "nnn", rollout{isFinished: true, staying: 1, pause: all, partition: 2}, verdict{}},
+		{"scaling up", "nnn", rollout{isFinished: true, staying: 5, pause: all}, verdict{partition: 2}},
 		{"no pods", "", rollout{isFinished: true, pause: all, partition: 2}, verdict{}},
 		{"a refresh begins", "ooo", rollout{}, verdict{2, Replacing, "2"}},
-		{"of a single unit", "o", rollout{pause: all}, verdict{0, Replacing, "0"}},
-		{"it is noticed late", "oos", rollout{}, verdict{2, Starting, "2"}},
-		{"the first pod copies", "ooc", rollout{partition: 2}, verdict{2, Copying, "2"}},
-		{"it has the data", "oon", rollout{partition: 2}, verdict{1, Replacing, "1"}},
+		{"single unit", "o", rollout{pause: all}, verdict{0, Replacing, "0"}},
+		{"refresh is detected late", "oos", rollout{}, verdict{2, Starting, "2"}},
+		{"first pod is syncing", "ooc", rollout{partition: 2}, verdict{2, Copying, "2"}},
+		{"first pod is in sync", "oon", rollout{partition: 2}, verdict{1, Replacing, "1"}},
 		{"a released pod stays released", "oos", rollout{partition: 1, pause: all}, verdict{1, Replacing, "1"}},
 		{"an earlier pod has failed", "onc", rollout{partition: 1}, verdict{1, Copying, "2"}},
 		{"pause after the first", "oon", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
-		{"new units do not end it", "oonnn", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
+		{"new units keep the pause", "oonnn", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
 		{"resumed", "onn", rollout{partition: 1, pause: first, isResumed: true}, verdict{0, Replacing, "0"}},
 		{"pause after all", "onn", rollout{partition: 1, pause: all, isResumed: true}, verdict{1, Paused, "0"}},
 		{"the last pod starts", "snn", rollout{staying: 3, pause: all}, verdict{}},
-		{"going back midway", "ooo", rollout{partition: 1, pause: all}, verdict{2, Replacing, "2"}},
+		{"rollback midway", "ooo", rollout{partition: 1, pause: all}, verdict{2, Replacing, "2"}},
 		{"fewer pods than the partition", "oo", rollout{partition: 4, pause: all}, verdict{1, Replacing, "1"}},
 		{"a terminating pod stays released", "ots", rollout{}, verdict{1, Replacing, "1"}},
 		{"an old pod is down", "don", rollout{partition: 2}, verdict{2, Starting, "0"}},
 		{"the next pod is down", "odn", rollout{partition: 2}, verdict{1, Replacing, "1"}},
 		{"all old pods are down", "ddn", rollout{partition: 2}, verdict{1, Replacing, "1"}},
 		{"a held pod was recreated", "xon", rollout{partition: 2, pause: all}, verdict{onDelete, Replacing, "0"}},
-		{"all pods were", "xxs", rollout{partition: 2, pause: all}, verdict{onDelete, Replacing, "0"}},
-		{"it is deleted", "mon", rollout{partition: 3, isOnDelete: true}, verdict{onDelete, Replacing, "0"}},
-		{"its successor starts", "son", rollout{partition: 3, isOnDelete: true}, verdict{2, Starting, "0"}},
-		{"the pause goes on", "non", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
+		{"all pods were recreated", "xxs", rollout{partition: 2, pause: all}, verdict{onDelete, Replacing, "0"}},
+		{"stranded pod is deleted", "mon", rollout{partition: 3, isOnDelete: true}, verdict{onDelete, Replacing, "0"}},
+		{"replacement pod starts", "son", rollout{partition: 3, isOnDelete: true}, verdict{2, Starting, "0"}},
+		{"pause continues after replacement", "non", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
 		{"no old pod is left", "snn", rollout{partition: 3, isOnDelete: true, pause: all}, verdict{}},
 	} {
 		each.given.pods = podsOf(each.pods)
-		if found := each.given.decide(); found != each.wanted {
-			t.Errorf("%s: %+v, not %+v", each.name, found, each.wanted)
+		if found := each.given.decide(); found != each.want {
+			t.Errorf("%s: %+v, want %+v", each.name, found, each.want)
 		}
 	}
 }
@@ -79,11 +79,11 @@ func TestWhoChangesThePartition(t *testing.T) {
 	for _, each := range []struct {
 		name, pods string
 		given      rollout
-		wanted     string
+		want       string
 	}{
-		{"at rest", "nnn", rollout{isFinished: true, partition: 2}, "0"},
-		{"no hold has begun", "oon", rollout{}, "01"},
-		{"during a hold", "oon", rollout{partition: 2}, "012"},
+		{"no refresh", "nnn", rollout{isFinished: true, partition: 2}, "0"},
+		{"partition not set yet", "oon", rollout{}, "01"},
+		{"partition set", "oon", rollout{partition: 2}, "012"},
 		{"a pod is stranded", "xon", rollout{partition: 2}, "12"},
 		{"after the last pod was recreated", "nnn", rollout{isFinished: true, isOnDelete: true, partition: 3}, "012"},
 	} {
@@ -94,7 +94,7 @@ func TestWhoChangesThePartition(t *testing.T) {
 				found += pod.name
 			}
 		}
-		if found != each.wanted {
+		if found != each.want {
 			t.Errorf("%s: %s", each.name, found)
 		}
 	}
@@ -120,9 +120,9 @@ func TestRefreshFollowsFromTheObjects(t *testing.T) {
 		 "spec": {"containers": [{"name": "redis", "image": "redis:8.0"}]}}]`)
 	cluster := &config.Cluster{App: "db", PauseAfter: config.PauseFirst}
 
-	wanted := &Refresh{Phase: Paused, Pod: "db-1", Refreshed: []string{"db-2"}, Pods: 3, OldImage: "redis:7.2"}
-	if found := newObservation(cluster, set, pods, time.Time{}, nil).refresh(); !reflect.DeepEqual(found, wanted) {
-		t.Errorf("%+v, not %+v", found, wanted)
+	want := &Refresh{Phase: Paused, Pod: "db-1", Refreshed: []string{"db-2"}, Pods: 3, OldImage: "redis:7.2"}
+	if found := newObservation(cluster, set, pods, time.Time{}, nil).refresh(); !reflect.DeepEqual(found, want) {
+		t.Errorf("%+v, want %+v", found, want)
 	}
 	pods[0].Metadata.Labels[resumedLabel], pods[1].Spec = "new", pods[0].Spec
 	if found := newObservation(cluster, set, pods, time.Time{}, nil).refresh(); found.Phase != Replacing || found.OldImage != "" {
@@ -154,13 +154,13 @@ func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
 		{"recreated while only the constraints change", "old", "2", after, after, nothing, false, false},
 		{"the charm's container has restarted", "old", "1", after, before, probe{}, true, false},
 		{"the controller has restarted", "old", "1", labelled, before, probe{}, true, false},
-		{"and then the container of Redis", "old", "1", labelled, after, noRedis, true, true},
-		{"and then only the process", "old", "1", labelled, before, noRedis, true, false},
-		{"and then Sentinel is gone", "old", "1", after, after, probe{lacks: Starting, sentinelRefuses: true}, true, false},
-		{"and a request times out", "old", "1", waiting, after, silent, true, false},
-		{"a broken revision was taken back", "broken", "1", before, before, nothing, false, true},
-		{"its image cannot be pulled", "broken", "1", before, waiting, silent, false, true},
-		{"a working revision was taken back", "other", "1", before, before, probe{}, false, false},
+		{"no hooks, Redis container restarted", "old", "1", labelled, after, noRedis, true, true},
+		{"no hooks, Redis process restarted", "old", "1", labelled, before, noRedis, true, false},
+		{"no hooks, Sentinel down", "old", "1", after, after, probe{lacks: Starting, sentinelRefuses: true}, true, false},
+		{"no hooks, request times out", "old", "1", waiting, after, silent, true, false},
+		{"broken revision rolled back", "broken", "1", before, before, nothing, false, true},
+		{"unpullable image rolled back", "broken", "1", before, waiting, silent, false, true},
+		{"working revision rolled back", "other", "1", before, before, probe{}, false, false},
 	} {
 		pod := parse[kube.Pod](t, fmt.Sprintf(`{
 			"metadata": {"name": "db-0", "labels": {"controller-revision-hash": %q}},

@@ -16,7 +16,7 @@ func TestDeniedRequestsEndUntilTheNextSignal(t *testing.T) {
 		for range 3600 {
 			now = now.Add(time.Second)
 			if err := p.tryAt(now, signal, func() error { requests++; return answer }); !errors.Is(err, answer) {
-				t.Fatalf("%v, not %v", err, answer)
+				t.Fatalf("%v, want %v", err, answer)
 			}
 		}
 		return requests

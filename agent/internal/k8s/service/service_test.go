@@ -29,16 +29,16 @@ func TestPodsOfAnEarlierRevisionAreExemptedFromTheWebhook(t *testing.T) {
 func TestTheLabelGoesToThePrimary(t *testing.T) {
 	type roles = map[string]string
 	moved := roles{a: "replica", b: "primary"}
-	for name, test := range map[string]struct{ before, wanted roles }{
+	for name, test := range map[string]struct{ before, want roles }{
 		"from another pod":         {roles{a: "primary", b: "replica", c: ""}, moved},
 		"to a pod without a label": {roles{a: "primary", b: ""}, moved},
 		"from a pod that is gone":  {roles{b: "replica"}, roles{b: "primary"}},
-		"it is there already":      {moved, nil},
-		"its pod is gone":          {roles{a: "primary"}, roles{a: "replica"}},
-		"others have it too":       {roles{a: "primary", b: "primary", c: "primary"}, roles{a: "replica", c: "replica"}},
+		"already labelled":         {moved, nil},
+		"primary's pod is gone":    {roles{a: "primary"}, roles{a: "replica"}},
+		"several primary labels":   {roles{a: "primary", b: "primary", c: "primary"}, roles{a: "replica", c: "replica"}},
 		"this pod has no label":    {roles{a: "", b: "primary", c: ""}, roles{a: "replica"}},
 	} {
-		if found := newRoles(podsWith(test.before, "true"), b, a); !maps.Equal(found, test.wanted) {
+		if found := newRoles(podsWith(test.before, "true"), b, a); !maps.Equal(found, test.want) {
 			t.Errorf("%s: %v", name, found)
 		}
 	}

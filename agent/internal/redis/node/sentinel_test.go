@@ -74,11 +74,11 @@ func TestFindPrimarySkipsAnUnresponsiveSentinel(t *testing.T) {
 	cluster.Limits.Answer = 20 * time.Second
 	begun := time.Now()
 	if named, err := FindPrimary(t.Context(), cluster); err != nil || named != hosts[2] {
-		t.Errorf("%q is named: %v", named, err)
+		t.Errorf("FindPrimary = %q, %v", named, err)
 	}
 	cluster.Peers, cluster.Leaving = hosts[:2], hosts[2:]
 	if named, err := FindPrimary(t.Context(), cluster); err != nil || named != hosts[2] {
-		t.Errorf("while a unit leaves, %q is named: %v", named, err)
+		t.Errorf("with a departing unit, FindPrimary = %q, %v", named, err)
 	}
 	if took := time.Since(begun); took > 15*time.Second {
 		t.Errorf("it took %v", took)

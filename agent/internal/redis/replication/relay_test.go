@@ -29,14 +29,14 @@ func TestOnlyTheChannelOfTheSentinelsIsRenamed(t *testing.T) {
 		"\n",
 	}
 	random := rand.New(rand.NewPCG(1, 2))
-	var stream, wanted strings.Builder
+	var stream, want strings.Builder
 	for range 60 {
 		command := commands[random.IntN(len(commands))]
 		stream.WriteString(command)
 		if other, isRenamed := renamed[command]; isRenamed {
 			command = other
 		}
-		wanted.WriteString(command)
+		want.WriteString(command)
 	}
 	for _, cut := range []func(io.Reader) io.Reader{iotest.HalfReader, iotest.OneByteReader} {
 		var got bytes.Buffer
@@ -44,8 +44,8 @@ func TestOnlyTheChannelOfTheSentinelsIsRenamed(t *testing.T) {
 		if err := passCommands(&got, cut(strings.NewReader(stream.String())), 16, &tail); err != io.EOF {
 			t.Fatal(err)
 		}
-		if got.String() != wanted.String() || got.Len() != stream.Len() || tail.Span().To != int64(stream.Len()) {
-			t.Errorf("%d bytes of %d, or other ones", got.Len(), stream.Len())
+		if got.String() != want.String() || got.Len() != stream.Len() || tail.Span().To != int64(stream.Len()) {
+			t.Errorf("output differs: got %d bytes, want %d", got.Len(), stream.Len())
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestTheTailStartsAfterTheLastWriteOfAnyLink(t *testing.T) {
 		{link("PSYNC b 9000", "+CONTINUE", ""), {}},
 	} {
 		if each[0] != each[1] {
-			t.Errorf("%+v, not %+v", each[0], each[1])
+			t.Errorf("%+v, want %+v", each[0], each[1])
 		}
 	}
 }
@@ -87,12 +87,12 @@ func TestTheTailStartsAfterTheLastWriteOfAnyLink(t *testing.T) {
 func TestNothingFollowsASelectThatWillFail(t *testing.T) {
 	multi, high, rest := resp.Encode("MULTI"), resp.Encode("SELECT", "16"), resp.Encode("FLUSHDB")+resp.Encode("EXEC")
 	whole := multi + resp.Encode("SELECT", "15") + rest
-	for stream, wanted := range map[string]string{
+	for stream, want := range map[string]string{
 		whole + high + rest: whole + high,
 		multi + high + rest: multi + high + resp.Encode("DISCARD") + high,
 	} {
 		var got bytes.Buffer
-		if err := passCommands(&got, strings.NewReader(stream), 16, new(Tail)); err != io.EOF || got.String() != wanted {
+		if err := passCommands(&got, strings.NewReader(stream), 16, new(Tail)); err != io.EOF || got.String() != want {
 			t.Errorf("%q: %v", got.String(), err)
 		}
 	}

@@ -13,9 +13,9 @@ func TestCopyUntilEndsAtTheMarker(t *testing.T) {
 	// The data may contain a prefix of the marker, or the whole marker anywhere but at the end of a read.
 	data := strings.Repeat("some data 0123456789 ", 30_000)
 	sources := map[string]io.Reader{
-		"at once":   strings.NewReader(data + marker),
-		"by a byte": iotest.OneByteReader(strings.NewReader(data[:500] + marker)),
-		"by halves": iotest.HalfReader(strings.NewReader(data + marker)),
+		"at once":      strings.NewReader(data + marker),
+		"byte by byte": iotest.OneByteReader(strings.NewReader(data[:500] + marker)),
+		"half reads":   iotest.HalfReader(strings.NewReader(data + marker)),
 	}
 	for name, source := range sources {
 		var copied bytes.Buffer

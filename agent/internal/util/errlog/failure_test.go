@@ -17,7 +17,7 @@ func TestNoteLogsALastingFailureOnce(t *testing.T) {
 	expect := func(lines int) {
 		t.Helper()
 		if strings.Count(output.String(), "\n") != lines {
-			t.Fatalf("not %d lines:\n%s", lines, output.String())
+			t.Fatalf("want %d lines:\n%s", lines, output.String())
 		}
 	}
 	var failures Log
