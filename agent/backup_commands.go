@@ -15,8 +15,8 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// exchangeManual describes the protocol of the commands that transfer data. The charm's side is src/workload/backup_agent.py.
-const exchangeManual = `
+// exchangeHelp describes the protocol of the commands that transfer data. The charm's side is src/workload/backup_agent.py.
+const exchangeHelp = `
 Data goes through PORT of this pod, or else through stdin and stdout. A request is a line of JSON before the data.
 On success, stderr has the result as JSON.`
 
@@ -30,7 +30,7 @@ func exchange[Result any](port []string, run func(from *bufio.Reader, to io.Writ
 		if err != nil {
 			return err
 		}
-		defer files.Release(connection)
+		defer files.CloseQuietly(connection)
 		from, to = connection, connection
 	}
 	result, err := run(bufio.NewReader(from), to)
@@ -40,18 +40,18 @@ func exchange[Result any](port []string, run func(from *bufio.Reader, to io.Writ
 	return json.NewEncoder(os.Stderr).Encode(result)
 }
 
-// withOrder is like exchange, but first reads a JSON request from the input.
-func withOrder[Order, Result any](port []string, run func(order Order, from *bufio.Reader, to io.Writer) (Result, error)) error {
+// withRequest is like exchange, but first reads a JSON request from the input.
+func withRequest[Request, Result any](port []string, run func(request Request, from *bufio.Reader, to io.Writer) (Result, error)) error {
 	return exchange(port, func(from *bufio.Reader, to io.WriteCloser) (result Result, err error) {
-		var order Order
+		var request Request
 		line, err := from.ReadBytes('\n')
 		if err == nil {
-			err = json.Unmarshal(line, &order)
+			err = json.Unmarshal(line, &request)
 		}
 		if err != nil {
 			return result, fmt.Errorf("read the request: %w", err)
 		}
-		return run(order, from, to)
+		return run(request, from, to)
 	})
 }
 
@@ -62,24 +62,24 @@ func dump(ctx context.Context, c *config.Cluster, port []string) error {
 }
 
 func record(ctx context.Context, c *config.Cluster, port []string) error {
-	return withOrder(port, func(order archiver.Order, _ *bufio.Reader, to io.Writer) (noResult, error) {
+	return withRequest(port, func(request archiver.Request, _ *bufio.Reader, to io.Writer) (noResult, error) {
 		keys, err := backup.Keys()
 		if err == nil {
-			err = archiver.Record(ctx, c, order, keys, to)
+			err = archiver.Run(ctx, c, request, keys, to)
 		}
 		return noResult{}, err
 	})
 }
 
 func restore(ctx context.Context, c *config.Cluster, port []string) error {
-	return withOrder(port, func(order backup.RestoreOrder, from *bufio.Reader, to io.Writer) (backup.RestoreResult, error) {
-		return backup.Restore(ctx, c, order, from, to)
+	return withRequest(port, func(request backup.RestoreRequest, from *bufio.Reader, to io.Writer) (backup.RestoreResult, error) {
+		return backup.Restore(ctx, c, request, from, to)
 	})
 }
 
 func canRestore(ctx context.Context, c *config.Cluster, port []string) error {
-	return withOrder(port, func(order backup.RestoreOrder, from *bufio.Reader, _ io.Writer) (noResult, error) {
-		return noResult{}, backup.CanRestore(ctx, c, order, from)
+	return withRequest(port, func(request backup.RestoreRequest, from *bufio.Reader, _ io.Writer) (noResult, error) {
+		return noResult{}, backup.CanRestore(ctx, c, request, from)
 	})
 }
 

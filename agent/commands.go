@@ -29,7 +29,7 @@ import (
 type command struct {
 	name      string
 	arguments string // brackets mark optional arguments
-	manual    string
+	help      string
 	run       runner
 }
 
@@ -56,21 +56,21 @@ may be the same.`, withCluster(forceFailover)},
 write, verifies the fence, and starts a new term. With "force" it continues past any failure before the new term. Logs each
 stage, and prints the result as JSON in the last line.`, withCluster(promote)},
 	{"dump", "[PORT]", `Sends all data as an RDB file, and checks the file. The source is a replica if there is one. The
-first key in BACKUP_KEYS, if any, encrypts the file. ` + exchangeManual, withCluster(dump)},
+first key in BACKUP_KEYS, if any, encrypts the file. ` + exchangeHelp, withCluster(dump)},
 	{"record", "[PORT]", `Reads a request with the position of continuous backup, and sends the segments of the
-replication stream from there on. The first key in BACKUP_KEYS, if any, encrypts them. ` + exchangeManual, withCluster(record)},
+replication stream from there on. The first key in BACKUP_KEYS, if any, encrypts them. ` + exchangeHelp, withCluster(record)},
 	{"measure", "", `Prints as JSON the memory that the data uses, in bytes, and the progress of a "dump", in
 percent.`, withCluster(measure)},
 	{"restore", "[PORT]", `Reads a request, a backup and, for a point in time, segments, and replaces all data of the primary
 with the result. The backup may be encrypted with any key in BACKUP_KEYS, and compressed with gzip.
-` + exchangeManual, withCluster(restore)},
+` + exchangeHelp, withCluster(restore)},
 	{"can-restore", "[PORT]", `Reads a request and the start of a backup, and fails if these show that "restore" would.
-` + exchangeManual, withCluster(canRestore)},
+` + exchangeHelp, withCluster(canRestore)},
 	{"is-ready", "", `Exits with 0 if the Redis of this pod has the data.`, withCluster(isReady)},
-	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, asService(hostsync.Keep)},
+	{"keep-names", "", `Keeps a line for each peer in /etc/hosts, in sync with the cluster DNS.`, asService(hostsync.Run)},
 	{"keep-service", "", `Keeps the label role=primary on the pod of the primary, and the application's Service selecting
 it. Creates APP-primary and APP-replicas if permitted. Also reports shared nodes, and with trust keeps the
-disruption budget and the partition of the StatefulSet.`, asService(keepKubernetes)},
+disruption budget and the partition of the StatefulSet.`, asService(runKubernetesControllers)},
 	{"show-refresh", "", `Prints as JSON the state of a refresh. Needs trust.`, withCluster(showRefresh)},
 	{"release-pod", "[resume]", `Lets Kubernetes replace the next pod of a refresh, whatever blocks it, and prints its name.
 "resume" also ends the pause after the first unit. Needs trust.`, withCluster(releasePod)},
@@ -104,7 +104,7 @@ func linger(ctx context.Context, _ []string) error {
 
 func handOver(ctx context.Context, c *config.Cluster, arguments []string) error {
 	source, wanted := arguments[0], arguments[1:min(2, len(arguments))]
-	return handover.Order(ctx, c, source, wanted...)
+	return handover.Execute(ctx, c, source, wanted...)
 }
 
 func allowPromotion(ctx context.Context, c *config.Cluster, arguments []string) error {
@@ -139,9 +139,9 @@ func isReady(ctx context.Context, c *config.Cluster, _ []string) error {
 	return supervisor.CheckReady(ctx, c)
 }
 
-func keepKubernetes(ctx context.Context, c *config.Cluster) error {
-	go maintenance.Keep(ctx, c)
-	return service.Keep(ctx, c)
+func runKubernetesControllers(ctx context.Context, c *config.Cluster) error {
+	go maintenance.Run(ctx, c)
+	return service.Run(ctx, c)
 }
 
 func showRefresh(ctx context.Context, c *config.Cluster, _ []string) error {
@@ -171,11 +171,11 @@ func inspect(context.Context, []string) error {
 }
 
 func checkSettings(ctx context.Context, _ []string) error {
-	var question preflight.SettingsQuestion
-	if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
+	var request preflight.SettingsRequest
+	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
 		return fmt.Errorf("read the request: %w", err)
 	}
-	verdict, err := preflight.CheckSettings(ctx, question)
+	verdict, err := preflight.CheckSettings(ctx, request)
 	if err != nil {
 		return err
 	}
@@ -183,11 +183,11 @@ func checkSettings(ctx context.Context, _ []string) error {
 }
 
 func listCommands(ctx context.Context, _ []string) error {
-	var question preflight.CommandsQuestion
-	if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
+	var request preflight.CommandsRequest
+	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
 		return fmt.Errorf("read the request: %w", err)
 	}
-	commands, err := preflight.ListCommands(ctx, question)
+	commands, err := preflight.ListCommands(ctx, request)
 	if err != nil {
 		return err
 	}
@@ -195,11 +195,11 @@ func listCommands(ctx context.Context, _ []string) error {
 }
 
 func checkModulesOff(ctx context.Context, c *config.Cluster, _ []string) error {
-	var question preflight.ModulesQuestion
-	if err := json.NewDecoder(os.Stdin).Decode(&question); err != nil {
+	var request preflight.ModulesRequest
+	if err := json.NewDecoder(os.Stdin).Decode(&request); err != nil {
 		return fmt.Errorf("read the request: %w", err)
 	}
-	reason, err := preflight.CheckModulesOff(ctx, c, question)
+	reason, err := preflight.CheckModulesOff(ctx, c, request)
 	if err != nil {
 		return err
 	}
@@ -214,7 +214,7 @@ func checkVolume(context.Context, []string) error {
 	return nil
 }
 
-func ownVolume(_ context.Context, arguments []string) error { return volume.Own(arguments[0]) }
+func ownVolume(_ context.Context, arguments []string) error { return volume.Chown(arguments[0]) }
 
 func readFile(_ context.Context, arguments []string) error {
 	text, err := os.ReadFile(arguments[0])

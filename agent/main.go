@@ -34,22 +34,22 @@ func setUpLogging() {
 	logging.Disable()
 }
 
-func run(ctx context.Context, words []string) error {
+func run(ctx context.Context, args []string) error {
 	// Sentinel calls its scripts without a subcommand. A client-reconfig call starts with an arbitrary master name, so it is
 	// recognised by its role argument.
-	if len(words) == 2 && strings.ContainsAny(words[0][:min(1, len(words[0]))], "+-") {
-		return withCluster(onEvent)(ctx, words)
-	} else if len(words) == 7 && (words[1] == "leader" || words[1] == "observer") {
-		return withCluster(onSwitch)(ctx, words)
+	if len(args) == 2 && strings.ContainsAny(args[0][:min(1, len(args[0]))], "+-") {
+		return withCluster(onEvent)(ctx, args)
+	} else if len(args) == 7 && (args[1] == "leader" || args[1] == "observer") {
+		return withCluster(onSwitch)(ctx, args)
 	}
 	for _, each := range commands {
-		if len(words) == 0 || each.name != words[0] {
+		if len(args) == 0 || each.name != args[0] {
 			continue
 		}
-		arguments := words[1:]
+		arguments := args[1:]
 		needed := len(strings.Fields(each.arguments)) - strings.Count(each.arguments, "[")
 		if len(arguments) == 1 && arguments[0] == "--help" {
-			fmt.Printf("%s %s\n\n%s\n", each.name, each.arguments, each.manual)
+			fmt.Printf("%s %s\n\n%s\n", each.name, each.arguments, each.help)
 			return nil
 		} else if len(arguments) < needed {
 			return fmt.Errorf("%s needs %s", each.name, each.arguments)
@@ -60,10 +60,10 @@ func run(ctx context.Context, words []string) error {
 	for _, each := range commands {
 		fmt.Println(" ", each.name, each.arguments)
 	}
-	if len(words) == 1 && words[0] == "--help" {
+	if len(args) == 1 && args[0] == "--help" {
 		return nil
 	}
-	return fmt.Errorf("no such command: %s", strings.Join(words, " "))
+	return fmt.Errorf("no such command: %s", strings.Join(args, " "))
 }
 
 // withCluster wraps a command so that it loads cluster.json first.

@@ -11,47 +11,48 @@ import (
 
 // Cluster is the application's configuration in cluster.json. The charm may rewrite the file at any time.
 type Cluster struct {
-	App          string
-	Server       string   // the server executable
-	Host         string   // this unit's host name
-	Peers        []string // hosts of the planned units, including this one
-	Leaving      []string
-	MasterName   string
-	Local        string // listen address of the local Redis and Sentinel
-	RedisPort    int
-	SentinelPort int
-	User         string
-	Password     string
-	TLS          TLSMode
-	Authorities  string // path of the CA bundle
-	ClientCert   string // path of the client certificate and its key; empty if none is presented
-	ReplTimeout  int    // in seconds
-	SentinelUser string // user that Sentinel authenticates as on Redis
-	PeersUser    string // user that Sentinel authenticates as on other Sentinels
-	MinReplicas  int    // replicas that must be in sync for the primary to accept writes
-	MaxLag       int    // min-replicas-max-lag, in seconds
-	PauseMS      int    // how long writes may be paused before Sentinel reports the primary as down
-	Persistence  Persistence
-	PauseAfter   PauseAfter
-	OwnUsers     []string // users whose connections do not count as clients
-	ClientsRoom  int      // connections reserved on top of the client limit
-	Sentinel     ServedCertificate
-	External     External
-	Metrics      Metrics
-	Term         Term    // latest standby epoch recorded by the Juju leader
-	Source       *Source // nil if no replication source is configured
-	Limits       Limits
+	App             string
+	Server          string   // the server executable
+	Host            string   // this unit's host name
+	Peers           []string // hosts of the planned units, including this one
+	Leaving         []string
+	MasterName      string
+	Local           string // listen address of the local Redis and Sentinel
+	RedisPort       int
+	SentinelPort    int
+	User            string
+	Password        string
+	TLS             TLSMode
+	CAFile          string `json:"authorities"` // path of the CA bundle
+	ClientCert      string // path of the client certificate and its key; empty if none is presented
+	ReplTimeout     int    // in seconds
+	SentinelUser    string // user that Sentinel authenticates as on Redis
+	PeersUser       string // user that Sentinel authenticates as on other Sentinels
+	MinReplicas     int    // replicas that must be in sync for the primary to accept writes
+	MaxLag          int    // min-replicas-max-lag, in seconds
+	PauseMS         int    // how long writes may be paused before Sentinel reports the primary as down
+	Persistence     Persistence
+	PauseAfter      PauseAfter
+	SystemUsers     []string `json:"ownUsers"`    // users whose connections do not count as clients
+	ReservedClients int      `json:"clientsRoom"` // connections reserved on top of the client limit
+	Sentinel        ServerCertificate
+	External        External
+	Metrics         Metrics
+	StandbyEpoch    StandbyEpoch `json:"term"` // latest standby epoch recorded by the Juju leader
+	Source          *Source      // nil if no replication source is configured
+	Limits          Limits
 
 	ContinuousBackup bool
 	FailoverQuorum   string // activation ID, new each time failover-quorum is enabled; empty if disabled
 }
 
-// ServedCertificate names the TLS files of a server. Empty paths mean plain text.
-type ServedCertificate struct {
-	Cert, Key, Authorities string
-	Text                   string // the charm's description of the certificate, stored unchanged
-	ClientCert             string // path of the server's client certificate and key; defaults to Cert and Key
-	RequiresClientCert     bool
+// ServerCertificate names the TLS files of a server. Empty paths mean plain text.
+type ServerCertificate struct {
+	Cert, Key          string
+	CAFile             string `json:"authorities"`
+	Text               string // the charm's description of the certificate, stored unchanged
+	ClientCert         string // path of the server's client certificate and key; defaults to Cert and Key
+	RequiresClientCert bool
 }
 
 // TLSMode determines whether connections to Redis and Sentinel use TLS.
@@ -83,61 +84,61 @@ type External struct {
 
 // Metrics configures the exporter.
 type Metrics struct {
-	Listen    string
-	Address   string   // URL of the local Redis
-	Sentinels []string // addresses that Prometheus may use for the local Sentinel
-	User      string
-	Password  string
-	Serves    ServedCertificate // Redis's certificate
-	SkipNames bool              // a user-supplied certificate may not include this host name
+	Listen      string
+	Address     string   // URL of the local Redis
+	Sentinels   []string // addresses that Prometheus may use for the local Sentinel
+	User        string
+	Password    string
+	Certificate ServerCertificate `json:"serves"`    // Redis's certificate
+	SkipVerify  bool              `json:"skipNames"` // a user-supplied certificate may not include this host name
 }
 
 // Limits holds timeouts and related values. Only tests change them.
 type Limits struct {
-	Answer  time.Duration // timeout of a request to Redis or Sentinel
-	Patient time.Duration // timeout of a request to a Redis that may be stalled
-	Sync    time.Duration // time allowed for replicas to sync with a new primary
-	Offsets time.Duration // time allowed for a handover target to catch up
-	Claim   time.Duration // maximum age of a handover lock
+	ReplyTimeout     time.Duration `json:"answer"`  // timeout of a request to Redis or Sentinel
+	SlowReplyTimeout time.Duration `json:"patient"` // timeout of a request to a Redis that may be stalled
+	SyncTimeout      time.Duration `json:"sync"`    // time allowed for replicas to sync with a new primary
+	CatchUpTimeout   time.Duration `json:"offsets"` // time allowed for a handover target to catch up
+	LockTTL          time.Duration `json:"claim"`   // maximum age of a handover lock
 
 	// How long a stopping pod waits for its peers to sync. The rest of Pebble's kill-delay is for a replica to become ineligible,
 	// or for a primary to hand over.
-	Stay          time.Duration
-	StayAsPrimary time.Duration
+	ShutdownWait        time.Duration `json:"stay"`
+	PrimaryShutdownWait time.Duration `json:"stayAsPrimary"`
 
-	Tend    time.Duration // interval between checks of a healthy Redis; 0 disables them
-	Noticed time.Duration // how long Sentinels may take to fail over after an sdown of the primary
-	Ready   time.Duration // time from the start of Redis until Kubernetes marks its pod ready
-	Source  time.Duration // how long a replica waits for a primary before it loads its own data
+	CheckInterval  time.Duration `json:"tend"`    // interval between checks of a healthy Redis; 0 disables them
+	FailoverWait   time.Duration `json:"noticed"` // how long Sentinels may take to fail over after an sdown of the primary
+	ReadinessDelay time.Duration `json:"ready"`   // time from the start of Redis until Kubernetes marks its pod ready
+	PrimaryWait    time.Duration `json:"source"`  // how long a replica waits for a primary before it loads its own data
 
 	// How long a standby's primary waits for a broken source link before it runs REPLICAOF NO ONE.
-	LinkDown time.Duration
+	LinkDownTimeout time.Duration `json:"linkDown"`
 	// How long a source that cannot be fenced must be free of writes before a promotion.
-	Quiet time.Duration
+	QuietPeriod time.Duration `json:"quiet"`
 
 	// A killed primary with more data than this is replaced, because a failover is faster than loading.
 	LargeBytes int64
 
-	// The agent logs each new value before its next check of Redis, so that a test knows when the file has taken effect.
-	Generation int
+	// Revision is logged before the next check of Redis, so that a test can wait for new limits to take effect.
+	Revision int `json:"generation"`
 }
 
 // DefaultLimits are used for the limits that cluster.json omits.
 var DefaultLimits = Limits{
-	Answer:        time.Second,
-	Patient:       30 * time.Second,
-	Sync:          time.Second,
-	Offsets:       500 * time.Millisecond,
-	Claim:         30 * time.Second,
-	Stay:          17 * time.Second,
-	StayAsPrimary: 15 * time.Second,
-	Tend:          time.Second,
-	Noticed:       4 * time.Second,
-	Ready:         8 * time.Second,
-	Source:        10 * time.Second,
-	LinkDown:      time.Minute,
-	Quiet:         5 * time.Second,
-	LargeBytes:    32 << 20,
+	ReplyTimeout:        time.Second,
+	SlowReplyTimeout:    30 * time.Second,
+	SyncTimeout:         time.Second,
+	CatchUpTimeout:      500 * time.Millisecond,
+	LockTTL:             30 * time.Second,
+	ShutdownWait:        17 * time.Second,
+	PrimaryShutdownWait: 15 * time.Second,
+	CheckInterval:       time.Second,
+	FailoverWait:        4 * time.Second,
+	ReadinessDelay:      8 * time.Second,
+	PrimaryWait:         10 * time.Second,
+	LinkDownTimeout:     time.Minute,
+	QuietPeriod:         5 * time.Second,
+	LargeBytes:          32 << 20,
 }
 
 // Load reads cluster.json.

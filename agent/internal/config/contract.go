@@ -37,13 +37,13 @@ const (
 	RepairPermit       = LiveDir + "may-repair"
 
 	// Reports to the charm.
-	DamageReport     = LiveDir + "damaged"
-	UnreadableReport = LiveDir + "unread"
-	EndedReport      = LiveDir + "ended"
-	SentinelEnded    = LiveDir + "sentinel-ended"
-	FailoverReport   = LiveDir + "failover"
-	ReplicaOfReport  = LiveDir + "replicaof.json"
-	SentinelServes   = LiveDir + "sentinel-serves"
+	DamageReport       = LiveDir + "damaged"
+	UnreadableReport   = LiveDir + "unread"
+	RedisExitReport    = LiveDir + "ended"
+	SentinelExitReport = LiveDir + "sentinel-ended"
+	FailoverReport     = LiveDir + "failover"
+	ReplicaOfReport    = LiveDir + "replicaof.json"
+	SentinelCertReport = LiveDir + "sentinel-serves"
 
 	// QuorumWaiting exists while the local primary is waiting for the failover quorum. The exporter reads it.
 	QuorumWaiting = LiveDir + "quorum-waiting.json"
@@ -60,8 +60,8 @@ const (
 	RestoreIncoming = DataDir + "restore-incoming"
 	// RestoreState holds the status of the latest restore until the charm has logged the outcome.
 	RestoreState = DataDir + "restore-state"
-	// TermFile stores the latest StandbyEpoch known to this unit.
-	TermFile = DataDir + "term"
+	// StandbyEpochFile stores the latest StandbyEpoch known to this unit.
+	StandbyEpochFile = DataDir + "term"
 	// QuorumRecord stores the failover-quorum generations that this unit has joined and promised.
 	QuorumRecord = DataDir + "quorum.json"
 	// SourceReport holds the status of replication from the source, for the charm and the exporter.
@@ -91,17 +91,17 @@ const (
 
 // Constants for replication between a source and a standby application.
 const (
-	// TermSetting is the Redis setting that carries the StandbyEpoch. It has no effect without Redis Cluster.
-	TermSetting = "cluster-link-sendbuf-limit"
-	// HeldQuorum is added to the Sentinel quorum of a read-only application, to disable automatic failover.
-	HeldQuorum = 1000
+	// StandbyEpochSetting is the Redis setting that carries the StandbyEpoch. It has no effect without Redis Cluster.
+	StandbyEpochSetting = "cluster-link-sendbuf-limit"
+	// ReadOnlyQuorum is added to the Sentinel quorum of a read-only application, to disable automatic failover.
+	ReadOnlyQuorum = 1000
 	// RelayPort is the local port on which the agent relays the source's stream to the standby's primary.
 	RelayPort = 6381
-	// FollowerPort is the port that the relay announces. It is invalid, so no Sentinel of the source monitors it.
-	FollowerPort = 70044
-	// FollowerUser is the ACL user that this charm issues to standbys. It subscribes to FenceChannel to fence the source.
-	FollowerUser = "charmed-follower"
-	YieldChannel = "redis-k8s:yield"
+	// StandbyPort is the port that the relay announces. It is invalid, so no Sentinel of the source monitors it.
+	StandbyPort = 70044
+	// StandbyUser is the ACL user that this charm issues to standbys. It subscribes to FenceChannel to fence the source.
+	StandbyUser  = "charmed-follower"
+	FenceChannel = "redis-k8s:yield"
 	// ProbeKey is a key that never exists. Deleting it tests whether a source accepts writes.
 	ProbeKey = "redis-k8s:probe"
 )
@@ -138,8 +138,8 @@ const (
 	BackupPort = 6380
 	// DumpPort is the port that a dump announces. It is invalid, so Sentinel does not monitor the dump as a replica.
 	DumpPort = 1 << 16
-	// RecorderPort is the invalid port that the archiver announces, so that Sentinel does not monitor it.
-	RecorderPort = DumpPort + 1
+	// ArchiverPort is the invalid port that the archiver announces, so that Sentinel does not monitor it.
+	ArchiverPort = DumpPort + 1
 	// FirstValkeyFormat is the first RDB version that exists only in Valkey.
 	FirstValkeyFormat = 80
 

@@ -9,7 +9,7 @@ import (
 )
 
 // The charm's tests use the same file, which maps the charm's constant names to string values.
-func TestConstantsAreThoseOfTheCharm(t *testing.T) {
+func TestConstantsMatchCharm(t *testing.T) {
 	own := map[string]any{
 		"CONFIG_DIR":           path.Clean(Dir),
 		"LIVE_DIR":             path.Clean(LiveDir),
@@ -29,11 +29,11 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"REPAIR_PERMIT":        RepairPermit,
 		"DAMAGED":              DamageReport,
 		"UNREAD":               UnreadableReport,
-		"SENTINEL_ENDED":       SentinelEnded,
-		"ENDED":                EndedReport,
+		"SENTINEL_ENDED":       SentinelExitReport,
+		"ENDED":                RedisExitReport,
 		"FAILOVER":             FailoverReport,
 		"REPLICAOF_REPORT":     ReplicaOfReport,
-		"SENTINEL_SERVES":      SentinelServes,
+		"SENTINEL_SERVES":      SentinelCertReport,
 		"SNAPSHOT":             path.Base(Snapshot),
 		"OUTDATED":             OutdatedMarker,
 		"ELIGIBLE":             Eligible,
@@ -45,13 +45,13 @@ func TestConstantsAreThoseOfTheCharm(t *testing.T) {
 		"PING_S":               PingSeconds,
 		"HANDOVER_CHANNEL":     HandoverChannel,
 		"STAY_CHANNEL":         StoppingChannel,
-		"CLAIM_LIMIT_S":        DefaultLimits.Claim.Seconds(),
-		"TERM_SETTING":         TermSetting,
-		"HELD_QUORUM":          HeldQuorum,
+		"CLAIM_LIMIT_S":        DefaultLimits.LockTTL.Seconds(),
+		"TERM_SETTING":         StandbyEpochSetting,
+		"HELD_QUORUM":          ReadOnlyQuorum,
 		"RELAY_PORT":           RelayPort,
 		"SOURCE_REPORT":        SourceReport,
-		"FOLLOWER_USER":        FollowerUser,
-		"YIELD_CHANNEL":        YieldChannel,
+		"FOLLOWER_USER":        StandbyUser,
+		"YIELD_CHANNEL":        FenceChannel,
 		"PROBE_KEY":            ProbeKey,
 		"NOTICE_KEY":           NoticeKey,
 		"VALKEY_FORMAT":        FirstValkeyFormat,

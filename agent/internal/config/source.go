@@ -2,10 +2,10 @@ package config
 
 // Source is an external Redis that this application replicates from, or is configured to.
 type Source struct {
-	ID        string // changes when IsFormer or any field below it changes
-	Term      Term   // epoch in which the application is a standby; 0 to only validate the source
-	Confirmed string // run ID of the source that the operator allowed to overwrite the existing data
-	IsFormer  bool   // the application was promoted, so the source is only watched for writes
+	ID             string       // changes when IsFormer or any field below it changes
+	StandbyEpoch   StandbyEpoch `json:"term"`      // epoch in which the application is a standby; 0 to only validate the source
+	ConfirmedRunID string       `json:"confirmed"` // run ID of the source that the operator allowed to overwrite the existing data
+	IsFormer       bool         // the application was promoted, so the source is only watched for writes
 
 	Address     string // host and port; empty to discover the primary through Sentinels
 	Sentinels   []string
@@ -15,39 +15,40 @@ type Source struct {
 	User, Password                 string
 	SentinelUser, SentinelPassword string
 
-	TLS                    bool
-	Authorities, Cert, Key string // PEM-encoded
+	TLS       bool
+	Cert, Key string // PEM-encoded
+	CAs       string `json:"authorities"` // PEM-encoded
 }
 
 // IsThisCharm reports whether the source's credentials were issued by this charm.
-func (s *Source) IsThisCharm() bool { return s.User == FollowerUser }
+func (s *Source) IsThisCharm() bool { return s.User == StandbyUser }
 
-// Term is a counter that increases whenever the application switches between writable (even) and read-only (odd). Logs and stored
+// StandbyEpoch is a counter that increases whenever the application switches between writable (even) and read-only (odd). Logs and stored
 // data call it "term". See docs/explanation/following.md.
-type Term int
+type StandbyEpoch int
 
-// HoldsWrites reports whether every Redis refuses writes in this epoch.
-func (t Term) HoldsWrites() bool { return t%2 == 1 }
+// IsReadOnly reports whether every Redis refuses writes in this epoch.
+func (t StandbyEpoch) IsReadOnly() bool { return t%2 == 1 }
 
-// FollowsIn reports whether the application replicates from its source in the given epoch.
-func (c *Cluster) FollowsIn(term Term) bool {
-	return term.HoldsWrites() && c.Source != nil && c.Source.Term == term
+// IsStandbyIn reports whether the application replicates from its source in the given epoch.
+func (c *Cluster) IsStandbyIn(epoch StandbyEpoch) bool {
+	return epoch.IsReadOnly() && c.Source != nil && c.Source.StandbyEpoch == epoch
 }
 
 // ReplTimeoutIn returns the repl-timeout for the given epoch, in seconds.
-func (c *Cluster) ReplTimeoutIn(term Term) int {
-	if term.HoldsWrites() {
+func (c *Cluster) ReplTimeoutIn(epoch StandbyEpoch) int {
+	if epoch.IsReadOnly() {
 		// A standby only receives its source's PINGs, by default every 10 s, so use the Redis default.
 		return 60
 	}
 	return c.ReplTimeout
 }
 
-// TermSettings returns the Redis settings for an epoch, as name-value pairs. They never unfence Redis: the primary's agent does
+// StandbyEpochSettings returns the Redis settings for an epoch, as name-value pairs. They never unfence Redis: the primary's agent does
 // that later.
-func (c *Cluster) TermSettings(term Term) []any {
-	settings := []any{TermSetting, int(term), "repl-timeout", c.ReplTimeoutIn(term)}
-	if term.HoldsWrites() {
+func (c *Cluster) StandbyEpochSettings(epoch StandbyEpoch) []any {
+	settings := []any{StandbyEpochSetting, int(epoch), "repl-timeout", c.ReplTimeoutIn(epoch)}
+	if epoch.IsReadOnly() {
 		return append(settings, GuardSetting, StartGuard)
 	}
 	return settings

@@ -17,8 +17,8 @@ func (c *Cluster) PeersAndLeaving() []string { return slices.Concat(c.Peers, c.L
 // IsPlanned reports whether this unit is one of the planned units, that is, not being removed.
 func (c *Cluster) IsPlanned() bool { return slices.Contains(c.Peers, c.Host) }
 
-// IsAlone reports whether this is the only planned unit.
-func (c *Cluster) IsAlone() bool { return slices.Equal(c.Peers, []string{c.Host}) }
+// IsSingleUnit reports whether this is the only planned unit.
+func (c *Cluster) IsSingleUnit() bool { return slices.Equal(c.Peers, []string{c.Host}) }
 
 // IsUnit reports whether host belongs to this application. That includes removed units, and new ones that the charm has not
 // listed yet.
@@ -68,6 +68,6 @@ func ShortName(host string) string {
 }
 
 // Without returns a copy of hosts with the given hosts removed.
-func Without(hosts []string, some ...string) []string {
-	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return slices.Contains(some, host) })
+func Without(hosts []string, excluded ...string) []string {
+	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return slices.Contains(excluded, host) })
 }

@@ -21,7 +21,7 @@ func TestIsUnit(t *testing.T) {
 	}
 }
 
-func TestServiceHostIgnoresTheMasterName(t *testing.T) {
+func TestServiceHostIgnoresMasterName(t *testing.T) {
 	cluster := Cluster{App: "cache", MasterName: "primary", Host: "cache-1.cache-endpoints.shop.svc.cluster.local"}
 	if host, exists := cluster.ServiceHost(); !exists || host != "cache.shop.svc.cluster.local" {
 		t.Error(host)

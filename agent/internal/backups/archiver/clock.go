@@ -26,20 +26,20 @@ return redis.call('PUBLISH', ARGV[1], string.format('%.0f', now[1] * 1000 + math
 // Replicas do not propagate their own ticks, but publish them so that there is no gap after a promotion.
 func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{}) {
 	var failures errlog.Log
-	clock := node.Connect(node.LocalRedis(c).Server, c.Limits.Patient, timeChannel)
-	defer func() { files.Release(clock) }()
+	clock := node.Connect(node.LocalRedis(c).Server, c.Limits.SlowReplyTimeout, timeChannel)
+	defer func() { files.CloseQuietly(clock) }()
 	for loaded := time.Now(); ; {
 		pause := time.Second
 		if c.ContinuousBackup {
 			pause = tickPeriodMS * time.Millisecond
 			err := clock.Eval(ctx, tickScript, nil, timeChannel).Err()
 			// The supervisor already logs an unreachable or loading Redis.
-			if err == nil || node.IsReply(err) && !node.IsReplyOf(err, "LOADING") {
-				failures.Note(err, "continuous backup: the time is not published")
-			} else if node.IsRefused(err) {
+			if err == nil || node.IsErrorReply(err) && !node.HasErrorCode(err, "LOADING") {
+				failures.Record(err, "continuous backup: the time is not published")
+			} else if node.IsConnRefused(err) {
 				// Replace the client, which caches dial errors for a second; see node.Connect.
-				files.Release(clock)
-				clock = node.Connect(node.LocalRedis(c).Server, c.Limits.Patient, timeChannel)
+				files.CloseQuietly(clock)
+				clock = node.Connect(node.LocalRedis(c).Server, c.Limits.SlowReplyTimeout, timeChannel)
 			}
 		}
 		select {
@@ -57,8 +57,8 @@ func PublishTime(ctx context.Context, c *config.Cluster, exited <-chan struct{})
 	}
 }
 
-// timeOf returns the timestamp of a command that is a tick.
-func timeOf(command resp.Command) (timeMS int64, isTick bool) {
+// parseTick returns the timestamp of a command that is a tick.
+func parseTick(command resp.Command) (timeMS int64, isTick bool) {
 	if !command.Is("PUBLISH") || string(command.Words[1]) != timeChannel {
 		return 0, false
 	}
@@ -70,8 +70,8 @@ func isOff(command resp.Command) bool {
 	return command.Is("PUBLISH") && string(command.Words[1]) == timeChannel && string(command.Words[2]) == offMessage
 }
 
-// tickAt returns the RESP encoding of the tick for timeMS.
-func tickAt(timeMS int64) string {
+// encodeTick returns the RESP encoding of the tick for timeMS.
+func encodeTick(timeMS int64) string {
 	text := strconv.FormatInt(timeMS, 10)
 	return fmt.Sprintf("*3\r\n$7\r\nPUBLISH\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n", len(timeChannel), timeChannel, len(text), text)
 }

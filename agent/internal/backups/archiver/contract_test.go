@@ -10,18 +10,18 @@ import (
 )
 
 // The charm's tests use the same file.
-func TestFramesAndOrdersAreThoseOfTheCharm(t *testing.T) {
+func TestFramesAndRequestsMatchCharm(t *testing.T) {
 	var shared struct {
-		Stream []string
-		From   segment.Position
-		Frame  any
-		Order  Order `json:"next-order"`
+		Stream  []string
+		From    segment.Position
+		Frame   any
+		Request Request `json:"next-order"`
 	}
 	text, err := os.ReadFile("../../../../tests/contract/segments.json")
 	if err == nil {
 		err = json.Unmarshal(text, &shared)
 	}
-	c := newCutter("t", shared.From)
+	c := newSegmenter("t", shared.From)
 	if err == nil {
 		err = c.feed([]byte(commands(shared.Stream...)), 1050)
 	}
@@ -36,7 +36,7 @@ func TestFramesAndOrdersAreThoseOfTheCharm(t *testing.T) {
 	if text, err = json.Marshal(header); err != nil || json.Unmarshal(text, &sent) != nil || !reflect.DeepEqual(sent, shared.Frame) {
 		t.Errorf("%s, %v", text, err)
 	}
-	if want := (Order{"t", []segment.Position{header.To}}); !reflect.DeepEqual(shared.Order, want) {
-		t.Errorf("%+v, want %+v", shared.Order, want)
+	if want := (Request{"t", []segment.Position{header.To}}); !reflect.DeepEqual(shared.Request, want) {
+		t.Errorf("%+v, want %+v", shared.Request, want)
 	}
 }

@@ -14,24 +14,24 @@ const (
 	markPeriodMS = 10
 	tickPeriodMS = 100
 	// After this much traffic without a tick, commands are timestamped by their arrival.
-	mostUntimedMS = 2000
+	maxUntimedMS = 2000
 	// Any client can publish a tick, so those further in the future are ignored.
-	mostAheadMS = 60_000
+	maxAheadMS = 60_000
 )
 
-// cutter timestamps the replication stream and splits it into segments.
+// segmenter timestamps the replication stream and splits it into segments.
 //
 // A command's arrival time matches its execution time only if the archiver is not lagging, which the next tick reveals. Until
 // then its mark is pending; afterwards it is settled. Segments end at settled marks.
-type cutter struct {
+type segmenter struct {
 	timeline string
-	history  string           // replication ID of the sending Redis
+	replID   string           // replication ID of the sending Redis
 	from     segment.Position // position of the first buffered byte
 	stream   spool.Buffer
 	scanner  resp.Scanner
 
 	parsed        int64 // bytes of complete commands
-	whole         int64 // bytes of complete commands, excluding an open transaction
+	committed     int64 // bytes of complete commands, excluding an open transaction
 	inTransaction bool
 	flush         segment.Flush // flush in the open transaction; its mark is not set yet
 	database      *int          // selected database; nil before the first SELECT
@@ -39,7 +39,7 @@ type cutter struct {
 	firstWrite    int64         // offset after the first write not yet in a segment, or 0
 	lastWrite     int64
 
-	loose     []segment.Flush // unsettled marks; Command is set only for flushes
+	pending   []segment.Flush // unsettled marks; Command is set only for flushes
 	untimedMS int64
 	arrivalMS int64 // arrival time of the last complete command
 
@@ -47,45 +47,45 @@ type cutter struct {
 	flushes []segment.Flush
 }
 
-func newCutter(timeline string, from segment.Position) *cutter {
-	return &cutter{timeline: timeline, history: from.History, from: from}
+func newSegmenter(timeline string, from segment.Position) *segmenter {
+	return &segmenter{timeline: timeline, replID: from.ReplID, from: from}
 }
 
 // end returns the position after the last complete command, without a timestamp.
-func (c *cutter) end() segment.Position {
-	return segment.Position{History: c.history, Offset: c.from.Offset + c.whole}
+func (c *segmenter) end() segment.Position {
+	return segment.Position{ReplID: c.replID, Offset: c.from.Offset + c.committed}
 }
 
 // resume discards any partial command or transaction, to continue from c.end() on a new link.
-func (c *cutter) resume(history string) {
-	c.stream.Truncate(c.whole)
-	c.history, c.scanner, c.parsed = history, resp.Scanner{}, c.whole
+func (c *segmenter) resume(replID string) {
+	c.stream.Truncate(c.committed)
+	c.replID, c.scanner, c.parsed = replID, resp.Scanner{}, c.committed
 	c.inTransaction, c.flush = false, segment.Flush{}
 }
 
 var errOff = errors.New("continuous backup was turned off there")
 
 // feed consumes the next block of the stream.
-func (c *cutter) feed(block []byte, nowMS int64) error {
+func (c *segmenter) feed(block []byte, nowMS int64) error {
 	c.stream.Append(block)
-	before := c.whole
+	before := c.committed
 	if err := c.scanner.Scan(block, func(command resp.Command) error {
 		if isOff(command) && !c.inTransaction {
 			return errOff
 		}
 		c.parsed += command.Size
-		c.take(command, nowMS)
+		c.handleCommand(command, nowMS)
 		return nil
 	}); err != nil {
 		return err
 	}
-	if c.whole > before {
+	if c.committed > before {
 		c.noteArrival(nowMS)
 	}
 	return nil
 }
 
-func (c *cutter) take(command resp.Command, nowMS int64) {
+func (c *segmenter) handleCommand(command resp.Command, nowMS int64) {
 	begin := c.end().Offset
 	switch {
 	case command.Is("PING"), command.Is("PUBLISH"), command.Is("SPUBLISH"), command.Is("REPLCONF"):
@@ -112,38 +112,38 @@ func (c *cutter) take(command resp.Command, nowMS int64) {
 	if c.inTransaction {
 		return
 	}
-	c.whole = c.parsed
+	c.committed = c.parsed
 	if c.flush.Command != "" {
 		c.flush.Mark = segment.Mark{Offset: begin, TimeMS: nowMS}
-		c.loose, c.flush = append(c.loose, c.flush), segment.Flush{}
+		c.pending, c.flush = append(c.pending, c.flush), segment.Flush{}
 	}
-	if timeMS, isTick := timeOf(command); isTick && timeMS < nowMS+mostAheadMS {
+	if timeMS, isTick := parseTick(command); isTick && timeMS < nowMS+maxAheadMS {
 		c.tick(timeMS)
 	}
 }
 
-func (c *cutter) noteArrival(nowMS int64) {
+func (c *segmenter) noteArrival(nowMS int64) {
 	c.arrivalMS = nowMS
 	if c.end().Offset == c.settled().Offset {
 		return
 	}
-	if len(c.loose) > 0 {
-		sinceMS := nowMS - c.loose[len(c.loose)-1].TimeMS
+	if len(c.pending) > 0 {
+		sinceMS := nowMS - c.pending[len(c.pending)-1].TimeMS
 		if sinceMS < markPeriodMS {
 			return
 		}
 		// Cap the increment, so that one stall of this process does not look like missing ticks.
-		c.untimedMS += min(sinceMS, mostUntimedMS/4)
+		c.untimedMS += min(sinceMS, maxUntimedMS/4)
 	}
-	c.loose = append(c.loose, segment.Flush{Mark: segment.Mark{Offset: c.end().Offset, TimeMS: nowMS}})
-	if c.untimedMS >= mostUntimedMS {
+	c.pending = append(c.pending, segment.Flush{Mark: segment.Mark{Offset: c.end().Offset, TimeMS: nowMS}})
+	if c.untimedMS >= maxUntimedMS {
 		c.settleByArrival()
 	}
 }
 
-func (c *cutter) tick(timeMS int64) {
+func (c *segmenter) tick(timeMS int64) {
 	last := c.settled()
-	isLate := len(c.loose) == 0 || c.loose[0].TimeMS >= timeMS
+	isLate := len(c.pending) == 0 || c.pending[0].TimeMS >= timeMS
 	// Ticks pause during a failover, and the new primary's stream starts with SELECT. Commands before it ran before the pause.
 	if isLate && timeMS-last.TimeMS > 3*tickPeriodMS && c.lastSelect > last.Offset {
 		c.settle(segment.Mark{Offset: c.lastSelect, TimeMS: last.TimeMS + tickPeriodMS})
@@ -152,7 +152,7 @@ func (c *cutter) tick(timeMS int64) {
 }
 
 // settleByArrival timestamps the pending commands by their arrival, for when no tick follows.
-func (c *cutter) settleByArrival() {
+func (c *segmenter) settleByArrival() {
 	if c.end().Offset > c.settled().Offset {
 		c.settle(segment.Mark{Offset: c.end().Offset, TimeMS: c.arrivalMS})
 	}
@@ -160,17 +160,17 @@ func (c *cutter) settleByArrival() {
 
 // settleEnd timestamps the last commands of a timeline. It drops commands that were read late, as after a slow upload: their
 // arrival time would extend the recovery window over writes that were never read.
-func (c *cutter) settleEnd() {
-	if c.arrivalMS-c.settled().TimeMS <= mostUntimedMS {
+func (c *segmenter) settleEnd() {
+	if c.arrivalMS-c.settled().TimeMS <= maxUntimedMS {
 		c.settleByArrival()
 	}
 }
 
 // settle adds the mark until, and the earlier pending marks whose times are consistent with it.
-func (c *cutter) settle(until segment.Mark) {
-	for len(c.loose) > 0 && c.loose[0].Offset < until.Offset {
-		next := c.loose[0]
-		c.loose = c.loose[1:]
+func (c *segmenter) settle(until segment.Mark) {
+	for len(c.pending) > 0 && c.pending[0].Offset < until.Offset {
+		next := c.pending[0]
+		c.pending = c.pending[1:]
 		if next.Command != "" {
 			next.Mark = c.add(segment.Mark{Offset: next.Offset, TimeMS: min(next.TimeMS, until.TimeMS-1)})
 			c.flushes = append(c.flushes, next)
@@ -178,19 +178,19 @@ func (c *cutter) settle(until segment.Mark) {
 			c.add(next.Mark)
 		}
 	}
-	c.loose = slices.DeleteFunc(c.loose, func(each segment.Flush) bool { return each.Offset == until.Offset && each.Command == "" })
+	c.pending = slices.DeleteFunc(c.pending, func(each segment.Flush) bool { return each.Offset == until.Offset && each.Command == "" })
 	c.add(until)
 	c.untimedMS = 0
 }
 
 // add appends a mark. It keeps times strictly increasing, even if a new primary's clock is behind.
-func (c *cutter) add(mark segment.Mark) segment.Mark {
+func (c *segmenter) add(mark segment.Mark) segment.Mark {
 	mark.TimeMS = max(mark.TimeMS, c.settled().TimeMS+1)
 	c.marks = append(c.marks, mark)
 	return mark
 }
 
-func (c *cutter) settled() segment.Mark {
+func (c *segmenter) settled() segment.Mark {
 	if len(c.marks) == 0 {
 		return segment.Mark{Offset: c.from.Offset, TimeMS: c.from.TimeMS}
 	}
@@ -198,20 +198,20 @@ func (c *cutter) settled() segment.Mark {
 }
 
 // settledBytes is the size of the segment that cut would return.
-func (c *cutter) settledBytes() int64 { return c.settled().Offset - c.from.Offset }
+func (c *segmenter) settledBytes() int64 { return c.settled().Offset - c.from.Offset }
 
 // hasWrites reports whether the next segment would contain a write.
-func (c *cutter) hasWrites() bool { return c.firstWrite != 0 && c.firstWrite <= c.settled().Offset }
+func (c *segmenter) hasWrites() bool { return c.firstWrite != 0 && c.firstWrite <= c.settled().Offset }
 
 // cut passes the settled part of the stream to use as a segment. use must not retain it.
-func (c *cutter) cut(use func(segment.Segment) error) error {
+func (c *segmenter) cut(use func(segment.Segment) error) error {
 	size, last := c.settledBytes(), c.settled()
-	to := segment.Position{History: c.history, Offset: last.Offset, TimeMS: last.TimeMS}
+	to := segment.Position{ReplID: c.replID, Offset: last.Offset, TimeMS: last.TimeMS}
 	header := segment.Header{Timeline: c.timeline, From: c.from, To: to, Marks: c.marks, Flushes: c.flushes}
 	err := use(segment.Segment{Header: header, Commands: &c.stream})
 	c.stream.Discard(size)
 	c.from, c.marks, c.flushes = to, nil, nil
-	c.parsed, c.whole, c.firstWrite = c.parsed-size, c.whole-size, 0
+	c.parsed, c.committed, c.firstWrite = c.parsed-size, c.committed-size, 0
 	if c.lastWrite > to.Offset {
 		c.firstWrite = c.lastWrite
 	}

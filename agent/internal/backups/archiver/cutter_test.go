@@ -27,8 +27,8 @@ type arrival struct {
 	bytes  string
 }
 
-func fed(t *testing.T, arrivals ...arrival) *cutter {
-	c := newCutter("t", segment.Position{History: "a", Offset: 500, TimeMS: 1000})
+func segmenterWith(t *testing.T, arrivals ...arrival) *segmenter {
+	c := newSegmenter("t", segment.Position{ReplID: "a", Offset: 500, TimeMS: 1000})
 	for _, each := range arrivals {
 		if err := c.feed([]byte(each.bytes), each.timeMS); err != nil {
 			t.Fatal(err)
@@ -37,7 +37,7 @@ func fed(t *testing.T, arrivals ...arrival) *cutter {
 	return c
 }
 
-func cut(t *testing.T, c *cutter) (found segment.Segment) {
+func cut(t *testing.T, c *segmenter) (found segment.Segment) {
 	if err := c.cut(func(s segment.Segment) error {
 		found = segment.Segment{Header: s.Header, Commands: strings.NewReader(textUpTo(t, s, s.To.Offset))}
 		return nil
@@ -64,32 +64,32 @@ func wantAt(t *testing.T, s segment.Segment, timeMS int64, want string) {
 
 var setA, setB = commands("SET a 1"), commands("SET b 1")
 
-func TestWritesThatAreReadAtOnceHaveTheTimeOfTheirArrival(t *testing.T) {
-	s := cut(t, fed(t, arrival{1020, setA}, arrival{1060, setB}, arrival{1101, tickAt(1100)}))
+func TestPromptWritesUseArrivalTime(t *testing.T) {
+	s := cut(t, segmenterWith(t, arrival{1020, setA}, arrival{1060, setB}, arrival{1101, encodeTick(1100)}))
 	wantAt(t, s, 1019, "")
 	wantAt(t, s, 1059, setA)
 	wantAt(t, s, 1060, setA+setB)
 }
 
-func TestWritesThatAreReadLateHaveTheTimeOfTheNextTick(t *testing.T) {
-	s := cut(t, fed(t, arrival{9000, setA}, arrival{39000, tickAt(1100) + setB}, arrival{39020, tickAt(1200)}))
+func TestDelayedWritesUseNextTickTime(t *testing.T) {
+	s := cut(t, segmenterWith(t, arrival{9000, setA}, arrival{39000, encodeTick(1100) + setB}, arrival{39020, encodeTick(1200)}))
 	wantAt(t, s, 1099, "")
-	wantAt(t, s, 1100, setA+tickAt(1100))
+	wantAt(t, s, 1100, setA+encodeTick(1100))
 	if s.To.TimeMS != 1200 {
 		t.Errorf("it ends at %d", s.To.TimeMS)
 	}
 }
 
-func TestTheLastWritesOfALostPrimaryAreFromBeforeTheFailover(t *testing.T) {
-	s := cut(t, fed(t, arrival{90000, setA + commands("SELECT 0") + setB + tickAt(8000)}))
+func TestOldPrimaryWritesAreDatedBeforeFailover(t *testing.T) {
+	s := cut(t, segmenterWith(t, arrival{90000, setA + commands("SELECT 0") + setB + encodeTick(8000)}))
 	wantAt(t, s, 1100, setA)
 	wantAt(t, s, 7999, setA)
 }
 
-func TestTheTimeOfAFlushRestoresAllBeforeItsTransaction(t *testing.T) {
+func TestFlushMarkPrecedesItsTransaction(t *testing.T) {
 	for _, arrivalMS := range []int64{1000, 1050, 9000} {
 		transaction := commands("MULTI", "SET b 1", "flushdb", "FlushAll ASYNC", "EXEC")
-		s := cut(t, fed(t, arrival{arrivalMS, setA + transaction + commands("FLUSHDB", "SET flushall 1") + tickAt(1100)}))
+		s := cut(t, segmenterWith(t, arrival{arrivalMS, setA + transaction + commands("FLUSHDB", "SET flushall 1") + encodeTick(1100)}))
 		if len(s.Flushes) != 2 || s.Flushes[0].Command != "FLUSHALL" || s.Flushes[1].Command != "FLUSHDB" {
 			t.Fatalf("flushes = %v", s.Flushes)
 		}
@@ -98,10 +98,10 @@ func TestTheTimeOfAFlushRestoresAllBeforeItsTransaction(t *testing.T) {
 	}
 }
 
-func TestALinkMayEndAtAnyByte(t *testing.T) {
-	stream := setA + commands("MULTI", "FLUSHDB", "SET b 1", "EXEC") + tickAt(1100) + setB + tickAt(1200)
+func TestSegmenterResumesAfterDisconnectAtAnyByte(t *testing.T) {
+	stream := setA + commands("MULTI", "FLUSHDB", "SET b 1", "EXEC") + encodeTick(1100) + setB + encodeTick(1200)
 	for end := range len(stream) {
-		c := fed(t, arrival{9000, stream[:end]})
+		c := segmenterWith(t, arrival{9000, stream[:end]})
 		first := cut(t, c)
 		c.resume("b")
 		if err := c.feed([]byte(stream[c.end().Offset-500:]), 9001); err != nil {
@@ -117,16 +117,16 @@ func TestALinkMayEndAtAnyByte(t *testing.T) {
 	}
 }
 
-func TestAStreamWithoutTicksIsTimedByItsArrival(t *testing.T) {
+func TestStreamWithoutTicksUsesArrivalTime(t *testing.T) {
 	var arrivals []arrival
 	for timeMS := int64(1100); timeMS < 4000; timeMS += 100 {
 		arrivals = append(arrivals, arrival{timeMS, setA})
 	}
-	wantAt(t, cut(t, fed(t, arrivals...)), 1250, setA+setA)
+	wantAt(t, cut(t, segmenterWith(t, arrivals...)), 1250, setA+setA)
 }
 
-func TestTimesRiseWhateverIsPublished(t *testing.T) {
-	s := cut(t, fed(t, arrival{2000, tickAt(1100) + tickAt(900) + tickAt(9_000_000) + tickAt(1200)}))
+func TestMarkTimesIncreaseDespiteBadTicks(t *testing.T) {
+	s := cut(t, segmenterWith(t, arrival{2000, encodeTick(1100) + encodeTick(900) + encodeTick(9_000_000) + encodeTick(1200)}))
 	var times []int64
 	for _, mark := range s.Marks {
 		times = append(times, mark.TimeMS)
@@ -136,29 +136,29 @@ func TestTimesRiseWhateverIsPublished(t *testing.T) {
 	}
 }
 
-func TestOnlyWritesMakeASegmentUrgent(t *testing.T) {
-	c := fed(t, arrival{1100, commands("PING", "SELECT 0", "PUBLISH __sentinel__:hello x") + tickAt(1100) + setA})
+func TestHasWritesIgnoresIdleTraffic(t *testing.T) {
+	c := segmenterWith(t, arrival{1100, commands("PING", "SELECT 0", "PUBLISH __sentinel__:hello x") + encodeTick(1100) + setA})
 	if c.hasWrites() {
 		t.Error("an idle stream has writes")
 	}
 	cut(t, c)
-	if err := c.feed([]byte(tickAt(1200)), 1200); err != nil || !c.hasWrites() {
+	if err := c.feed([]byte(encodeTick(1200)), 1200); err != nil || !c.hasWrites() {
 		t.Errorf("the write after the cut does not count: %v", err)
 	}
 }
 
-func TestNothingIsRecordedFromWhileTheOptionWasOff(t *testing.T) {
-	c := fed(t)
-	stream := setA + tickAt(1100) + commands("PUBLISH "+timeChannel+" off") + setB + tickAt(8000)
+func TestArchivingStopsAtOffMessage(t *testing.T) {
+	c := segmenterWith(t)
+	stream := setA + encodeTick(1100) + commands("PUBLISH "+timeChannel+" off") + setB + encodeTick(8000)
 	if err := c.feed([]byte(stream), 9000); !errors.Is(err, errOff) {
 		t.Errorf("got %v", err)
 	}
-	wantAt(t, cut(t, c), 9000, setA+tickAt(1100))
+	wantAt(t, cut(t, c), 9000, setA+encodeTick(1100))
 }
 
-func TestATimelineEndsBeforeWritesThatWereReadLate(t *testing.T) {
+func TestTimelineEndExcludesDelayedWrites(t *testing.T) {
 	for arrivalMS, endMS := range map[int64]int64{1150: 1150, 60_000: 1100} {
-		c := fed(t, arrival{1101, tickAt(1100)}, arrival{arrivalMS, setA})
+		c := segmenterWith(t, arrival{1101, encodeTick(1100)}, arrival{arrivalMS, setA})
 		c.settleEnd()
 		if found := cut(t, c).To.TimeMS; found != endMS {
 			t.Errorf("read at %d: it ends at %d, want %d", arrivalMS, found, endMS)

@@ -18,15 +18,15 @@ import (
 // any offset of any replication ID that has existed.
 
 const (
-	mostFailovers = 3
-	mostWrites    = 3
+	maxFailovers = 3
+	maxWrites    = 3
 )
 
 // The model represents each write as a tick.
-var writeBytes = int64(len(tickAt(1)))
+var writeBytes = int64(len(encodeTick(1)))
 
 // writes is a replication stream. Writes are numbered from 1, and the number is also the timestamp.
-type writes [mostWrites]int8
+type writes [maxWrites]int8
 
 func (w writes) upTo(offset int8) writes {
 	clear(w[offset:])
@@ -34,67 +34,67 @@ func (w writes) upTo(offset int8) writes {
 }
 
 type modelUnit struct {
-	history, former                  int8 // replication IDs; 0 if unset
+	replID, former                   int8 // replication IDs; 0 if unset
 	offset, formerUntil, backlogFrom int8
 	isLinked                         bool
 }
 
-type world struct {
-	units   [3]modelUnit              // index 0 is the primary
-	streams [mostFailovers + 2]writes // indexed by replication ID
+type state struct {
+	units   [3]modelUnit             // index 0 is the primary
+	streams [maxFailovers + 2]writes // indexed by replication ID
 	written int8
 }
 
 // successors returns the states after one more event.
-func (w world) successors() (all []world) {
-	add := func(i int, change func(*world, *modelUnit)) {
+func (w state) successors() (all []state) {
+	add := func(i int, change func(*state, *modelUnit)) {
 		next := w
 		change(&next, &next.units[i])
 		// The replicas are interchangeable.
 		slices.SortFunc(next.units[1:], func(a, b modelUnit) int {
-			return int(cmp.Or(a.history-b.history, a.offset-b.offset, a.backlogFrom-b.backlogFrom, a.former-b.former, a.formerUntil-b.formerUntil))
+			return int(cmp.Or(a.replID-b.replID, a.offset-b.offset, a.backlogFrom-b.backlogFrom, a.former-b.former, a.formerUntil-b.formerUntil))
 		})
 		all = append(all, next)
 	}
 	primary := w.units[0]
-	if w.written < mostWrites {
-		add(0, func(w *world, u *modelUnit) {
+	if w.written < maxWrites {
+		add(0, func(w *state, u *modelUnit) {
 			w.written++
-			w.streams[u.history][u.offset] = w.written
+			w.streams[u.replID][u.offset] = w.written
 			u.offset++
 		})
 	}
 	for i, unit := range w.units {
 		if unit.backlogFrom < unit.offset {
-			add(i, func(_ *world, u *modelUnit) { u.backlogFrom++ })
+			add(i, func(_ *state, u *modelUnit) { u.backlogFrom++ })
 		}
-		if primary.history <= mostFailovers {
-			add(i, func(w *world, _ *modelUnit) { w.promote(i) })
+		if primary.replID <= maxFailovers {
+			add(i, func(w *state, _ *modelUnit) { w.promote(i) })
 		}
 		if i == 0 {
 			continue
 		}
 		if unit.isLinked {
-			add(i, func(_ *world, u *modelUnit) { u.isLinked = false })
+			add(i, func(_ *state, u *modelUnit) { u.isLinked = false })
 		} else {
-			add(i, func(_ *world, u *modelUnit) { u.resync(primary) })
+			add(i, func(_ *state, u *modelUnit) { u.resync(primary) })
 		}
-		if unit.isLinked && unit.history == primary.history && unit.offset < primary.offset {
-			add(i, func(_ *world, u *modelUnit) { u.offset++ })
+		if unit.isLinked && unit.replID == primary.replID && unit.offset < primary.offset {
+			add(i, func(_ *state, u *modelUnit) { u.offset++ })
 		}
 	}
 	return all
 }
 
 // promote makes a replica the primary, or restarts the primary from its AOF, which the replicas do not notice at once.
-func (w *world) promote(i int) {
-	history, u := w.units[0].history+1, w.units[i]
+func (w *state) promote(i int) {
+	replID, u := w.units[0].replID+1, w.units[i]
 	if i == 0 {
-		w.units[0] = modelUnit{history: history}
+		w.units[0] = modelUnit{replID: replID}
 		return
 	}
-	w.streams[history] = w.streams[u.history].upTo(u.offset)
-	u.history, u.former, u.formerUntil = history, u.history, u.offset
+	w.streams[replID] = w.streams[u.replID].upTo(u.offset)
+	u.replID, u.former, u.formerUntil = replID, u.replID, u.offset
 	w.units[0], w.units[i] = u, w.units[0]
 	for i := range w.units {
 		w.units[i].isLinked = false
@@ -103,17 +103,17 @@ func (w *world) promote(i int) {
 
 // resync follows the rules of PSYNC.
 func (u *modelUnit) resync(primary modelUnit) {
-	isKnown := u.history == primary.history || u.history == primary.former && u.offset <= primary.formerUntil
+	isKnown := u.replID == primary.replID || u.replID == primary.former && u.offset <= primary.formerUntil
 	if !isKnown || u.offset < primary.backlogFrom {
-		*u = modelUnit{history: primary.history, offset: primary.offset, backlogFrom: primary.offset}
-	} else if u.history != primary.history {
-		u.history, u.former, u.formerUntil = primary.history, u.history, u.offset
+		*u = modelUnit{replID: primary.replID, offset: primary.offset, backlogFrom: primary.offset}
+	} else if u.replID != primary.replID {
+		u.replID, u.former, u.formerUntil = primary.replID, u.replID, u.offset
 	}
 	u.isLinked = true
 }
 
 // visible returns the state without the units that cannot serve PSYNC.
-func (w world) visible() world {
+func (w state) visible() state {
 	for i := 1; i < len(w.units); i++ {
 		if !w.units[i].isLinked {
 			w.units[i] = modelUnit{}
@@ -132,12 +132,12 @@ func (c condition) acceptsWrites() bool { return !c.isSilent && c.goodReplicas >
 // The guard may be met by a replica that the archiver cannot reach.
 var conditions = []condition{{guard: 0}, {guard: 1, goodReplicas: 1}, {guard: 1}, {guard: config.StartGuard, isSilent: true}}
 
-func (w world) survey(c condition) survey {
+func (w state) survey(c condition) survey {
 	members := make([]member, len(w.units))
 	for i, u := range w.units {
 		stream := topology.Stream{
-			History: strconv.Itoa(int(u.history)), Offset: int64(u.offset) * writeBytes,
-			Former: strconv.Itoa(int(u.former)), FormerUntil: int64(u.formerUntil) * writeBytes,
+			ReplID: strconv.Itoa(int(u.replID)), Offset: int64(u.offset) * writeBytes,
+			FormerReplID: strconv.Itoa(int(u.former)), FormerUntil: int64(u.formerUntil) * writeBytes,
 			HasBacklog: true, BacklogFrom: int64(u.backlogFrom) * writeBytes,
 		}
 		members[i].host = strconv.Itoa(i)
@@ -153,39 +153,39 @@ func (w world) survey(c condition) survey {
 }
 
 // archive models the archived stream of one replication ID up to an offset, with one segment per write.
-type archive struct{ history, end int8 }
+type archive struct{ replID, end int8 }
 
 // resumable returns the latest offset of an archive that is in the stream of the primary and in a backlog; -1 if there is none.
 // If no unit remembers the replication ID, the write before the offset has to be in a backlog too.
-func (w world) resumable(a archive) int8 {
+func (w state) resumable(a archive) int8 {
 	primary := w.units[0]
 	for offset := min(a.end, primary.offset); offset >= 0; offset-- {
 		var isKept, isKnown bool
 		for _, u := range w.units {
-			if u.history == primary.history {
+			if u.replID == primary.replID {
 				isKept = isKept || u.backlogFrom <= offset
-				isKnown = isKnown || u.backlogFrom < offset || u.history == a.history || u.former == a.history && offset <= u.formerUntil
+				isKnown = isKnown || u.backlogFrom < offset || u.replID == a.replID || u.former == a.replID && offset <= u.formerUntil
 			}
 		}
-		if isKept && isKnown && w.streams[a.history].upTo(offset) == w.streams[primary.history].upTo(offset) {
+		if isKept && isKnown && w.streams[a.replID].upTo(offset) == w.streams[primary.replID].upTo(offset) {
 			return offset
 		}
 	}
 	return -1
 }
 
-func (w world) isSettled() bool {
+func (w state) isSettled() bool {
 	primary := w.units[0]
-	return !slices.ContainsFunc(w.units[1:], func(u modelUnit) bool { return u.history == primary.history && u.offset < primary.offset })
+	return !slices.ContainsFunc(w.units[1:], func(u modelUnit) bool { return u.replID == primary.replID && u.offset < primary.offset })
 }
 
 // violation runs choose for an archive and returns the violated invariant, or "".
-func (w world) violation(s *survey, c condition, a archive) (wrong string) {
-	positions := make([]segment.Position, 0, mostWrites+1)
+func (w state) violation(s *survey, c condition, a archive) (wrong string) {
+	positions := make([]segment.Position, 0, maxWrites+1)
 	for offset := a.end; offset >= 0; offset-- {
-		position := segment.Position{History: strconv.Itoa(int(a.history)), Offset: int64(offset) * writeBytes}
+		position := segment.Position{ReplID: strconv.Itoa(int(a.replID)), Offset: int64(offset) * writeBytes}
 		if offset > 0 {
-			position.TimeMS = int64(w.streams[a.history][offset-1])
+			position.TimeMS = int64(w.streams[a.replID][offset-1])
 		}
 		positions = append(positions, position)
 	}
@@ -196,7 +196,7 @@ func (w world) violation(s *survey, c condition, a archive) (wrong string) {
 		} else if source.host == "0" && !c.acceptsWrites() {
 			wrong = "it meets the write guard"
 		}
-		return w.streams[u.history].upTo(last)
+		return w.streams[u.replID].upTo(last)
 	}
 	found, err := s.choose(positions, func(source member, position segment.Position) (bool, error) {
 		offset := int8(position.Offset / writeBytes)
@@ -204,7 +204,7 @@ func (w world) violation(s *survey, c condition, a archive) (wrong string) {
 	})
 	offset := int8(found.position.Offset / writeBytes)
 	switch {
-	case errors.Is(err, errBroken):
+	case errors.Is(err, errStreamLost):
 		if _, err := s.chooseStart(); err != nil {
 			return "it ends the timeline, and cannot start another"
 		} else if !c.acceptsWrites() || w.resumable(a) >= 0 {
@@ -214,7 +214,7 @@ func (w world) violation(s *survey, c condition, a archive) (wrong string) {
 		if c.acceptsWrites() && w.isSettled() {
 			return fmt.Sprint("it waits in a settled cluster: ", err)
 		}
-	case read(found.member, offset, offset) != w.streams[a.history].upTo(offset):
+	case read(found.member, offset, offset) != w.streams[a.replID].upTo(offset):
 		return "it mixes two replication streams"
 	case c.acceptsWrites() && offset != w.resumable(a), !c.acceptsWrites() && offset != a.end:
 		return "it continues from the wrong position"
@@ -224,23 +224,23 @@ func (w world) violation(s *survey, c condition, a archive) (wrong string) {
 	return wrong
 }
 
-func (w world) check(t *testing.T) {
+func (w state) check(t *testing.T) {
 	for _, c := range conditions {
 		s := w.survey(c)
-		for history := int8(1); history <= w.units[0].history; history++ {
-			for end := int8(0); end == 0 || end <= mostWrites && w.streams[history][end-1] != 0; end++ {
-				if wrong := w.violation(&s, c, archive{history, end}); wrong != "" {
-					t.Fatalf("%s\narchive %+v\nprimary %+v\n%+v", wrong, archive{history, end}, c, w)
+		for replID := int8(1); replID <= w.units[0].replID; replID++ {
+			for end := int8(0); end == 0 || end <= maxWrites && w.streams[replID][end-1] != 0; end++ {
+				if wrong := w.violation(&s, c, archive{replID, end}); wrong != "" {
+					t.Fatalf("%s\narchive %+v\nprimary %+v\n%+v", wrong, archive{replID, end}, c, w)
 				}
 			}
 		}
 	}
 }
 
-func TestChoiceNeverJoinsHistoriesAndNeverWaitsInASettledCluster(t *testing.T) {
-	first := world{units: [3]modelUnit{{history: 1}, {history: 1}, {history: 1}}}
-	seen, checked := map[world]bool{first: true}, map[world]bool{}
-	for queue := []world{first}; len(queue) > 0; queue = queue[1:] {
+func TestChooseNeverMixesStreamsOrStallsWhenHealthy(t *testing.T) {
+	first := state{units: [3]modelUnit{{replID: 1}, {replID: 1}, {replID: 1}}}
+	seen, checked := map[state]bool{first: true}, map[state]bool{}
+	for queue := []state{first}; len(queue) > 0; queue = queue[1:] {
 		if visible := queue[0].visible(); !checked[visible] {
 			checked[visible] = true
 			visible.check(t)

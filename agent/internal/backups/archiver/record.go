@@ -32,131 +32,131 @@ const (
 	idleAge      = 10 * time.Second // maximum age of a segment without writes
 	// The first segments of a timeline use busyAge, so that its recovery window appears soon after the base backup.
 	eagerSegments = 10
-	mostPositions = 1000
+	maxPositions  = 1000
 
-	lookPeriod = 250 * time.Millisecond
+	pollInterval = 250 * time.Millisecond
 	// Fewer, larger reads use less CPU.
 	readPause = 5 * time.Millisecond
 	// After this much silence, stop waiting for a tick and reconsider the source.
 	silenceLimit = time.Second
 	// How long to stay connected to an unresponsive source. It matches Redis's timeout for replicas.
-	doubtLimit = 10 * time.Second
+	unresponsiveTimeout = 10 * time.Second
 	// A link can be dead although its Redis replies on new connections. By default, even an idle stream has a PING every 10 s.
 	deadLinkLimit = 15 * time.Second
 	// Time for the charm to stop this process after continuous backup is turned off.
 	offPause = 5 * time.Second
 )
 
-// Order specifies where archiving resumes.
-type Order struct {
+// Request specifies where archiving resumes.
+type Request struct {
 	Timeline  string             `json:"timeline"`
 	Positions []segment.Position `json:"positions"` // end positions of the latest segments, newest first; empty to start a new timeline
 }
 
 // Frame is one JSON line of output. If Segment is set, Bytes bytes of segment data follow.
 type Frame struct {
-	Segment *segment.Header `json:"segment,omitempty"` // header without marks
-	Bytes   int64           `json:"bytes,omitempty"`
-	Waits   string          `json:"waits,omitempty"` // why archiving is blocked
-	Note    string          `json:"note,omitempty"`  // message for the charm to log
+	Segment    *segment.Header `json:"segment,omitempty"` // header without marks
+	Bytes      int64           `json:"bytes,omitempty"`
+	WaitReason string          `json:"waits,omitempty"` // why archiving is blocked
+	Note       string          `json:"note,omitempty"`  // message for the charm to log
 }
 
-type recorder struct {
+type archiver struct {
 	cluster   *config.Cluster
 	keys      []age.Identity
 	to        io.Writer
-	failed    error   // error from writing the output
-	cutter    *cutter // nil if there is no timeline
+	outputErr error      // error from writing the output
+	segmenter *segmenter // nil if there is no timeline
 	positions []segment.Position
 	lastCut   time.Time
 	source    string
 	packed    spool.Buffer
 }
 
-// Record archives the stream as frames until writing to the output fails.
-func Record(ctx context.Context, c *config.Cluster, order Order, keys []age.Identity, to io.Writer) error {
-	r := &recorder{cluster: c, keys: keys, to: to, positions: order.Positions}
-	if len(order.Positions) > 0 {
-		r.cutter = newCutter(order.Timeline, order.Positions[0])
+// Run archives the stream as frames until writing to the output fails.
+func Run(ctx context.Context, c *config.Cluster, request Request, keys []age.Identity, to io.Writer) error {
+	r := &archiver{cluster: c, keys: keys, to: to, positions: request.Positions}
+	if len(request.Positions) > 0 {
+		r.segmenter = newSegmenter(request.Timeline, request.Positions[0])
 	}
-	for r.failed == nil {
+	for r.outputErr == nil {
 		r.cluster = r.cluster.Reload()
 		if err := r.connectAndRead(ctx); err != nil {
-			if r.cutter != nil {
+			if r.segmenter != nil {
 				r.cut()
 			}
-			r.send(Frame{Waits: err.Error()}, nil)
-			time.Sleep(lookPeriod)
+			r.send(Frame{WaitReason: err.Error()}, nil)
+			time.Sleep(pollInterval)
 		}
 	}
-	return r.failed
+	return r.outputErr
 }
 
-func (r *recorder) connectAndRead(ctx context.Context) error {
+func (r *archiver) connectAndRead(ctx context.Context) error {
 	s, err := takeSurvey(ctx, r.cluster)
 	if err != nil {
 		return err
 	}
-	if r.cutter == nil {
+	if r.segmenter == nil {
 		if err := r.beginTimeline(ctx, s); err != nil {
 			return err
 		}
 	}
-	end := r.cutter.end()
-	found, err := s.choose(r.candidates(), provesByTick(ctx, r.cluster))
-	if errors.Is(err, errBroken) {
-		r.cutter.settleEnd()
+	end := r.segmenter.end()
+	found, err := s.choose(r.candidates(), tickProver(ctx, r.cluster))
+	if errors.Is(err, errStreamLost) {
+		r.segmenter.settleEnd()
 		r.endTimeline(err)
 		return nil
 	} else if err != nil {
 		return err
 	}
 	redis := node.RedisAt(r.cluster, found.host)
-	stream, err := replication.Continue(ctx, r.cluster, redis, found.info.Stream.History, found.position.Offset)
+	stream, err := replication.Continue(ctx, r.cluster, redis, found.info.Stream.ReplID, found.position.Offset)
 	if err != nil {
 		return fmt.Errorf("%s: %w", redis, err)
 	}
-	defer files.Release(stream)
+	defer files.CloseQuietly(stream)
 	if found.position.Offset != end.Offset {
 		r.positions = r.positions[slices.Index(r.positions, found.position):]
-		r.cutter.stream.Reset()
-		r.cutter = newCutter(r.cutter.timeline, found.position)
+		r.segmenter.stream.Reset()
+		r.segmenter = newSegmenter(r.segmenter.timeline, found.position)
 	}
-	r.cutter.resume(stream.History)
+	r.segmenter.resume(stream.ReplID)
 	if r.source != found.host {
 		r.source = found.host
 		r.send(Frame{Note: fmt.Sprintf("Reading from %s, at offset %d", redis, found.position.Offset)}, nil)
 	}
 	if err := r.read(ctx, stream, found); errors.Is(err, errOff) {
 		r.endTimeline(err)
-		files.Release(stream)
+		files.CloseQuietly(stream)
 		time.Sleep(offPause)
 	} else if err != nil {
 		return fmt.Errorf("%s: %w", redis, err)
 	} else if found.until != 0 && found.until >= found.info.Stream.Offset {
 		// Do not stay connected to a primary with min-replicas-to-write; poll it until a replica has the next byte.
-		files.Release(stream)
-		time.Sleep(lookPeriod)
+		files.CloseQuietly(stream)
+		time.Sleep(pollInterval)
 	}
 	return nil
 }
 
-func (r *recorder) endTimeline(why error) {
+func (r *archiver) endTimeline(why error) {
 	r.cut()
-	r.send(Frame{Note: fmt.Sprintf("Timeline %s ends at offset %d: %v", r.cutter.timeline, r.cutter.from.Offset, why)}, nil)
-	r.cutter.stream.Reset()
-	r.cutter = nil
+	r.send(Frame{Note: fmt.Sprintf("Timeline %s ends at offset %d: %v", r.segmenter.timeline, r.segmenter.from.Offset, why)}, nil)
+	r.segmenter.stream.Reset()
+	r.segmenter = nil
 }
 
 // candidates returns the positions from which archiving could resume, newest first.
-func (r *recorder) candidates() []segment.Position {
-	if end := r.cutter.end(); end.Offset != r.positions[0].Offset {
+func (r *archiver) candidates() []segment.Position {
+	if end := r.segmenter.end(); end.Offset != r.positions[0].Offset {
 		return append([]segment.Position{end}, r.positions...)
 	}
 	return r.positions
 }
 
-func (r *recorder) beginTimeline(ctx context.Context, s survey) error {
+func (r *archiver) beginTimeline(ctx context.Context, s survey) error {
 	source, err := s.chooseStart()
 	if err != nil {
 		return err
@@ -171,36 +171,36 @@ func (r *recorder) beginTimeline(ctx context.Context, s survey) error {
 	}
 	now := time.Now()
 	name := now.UTC().Format("2006-01-02T15:04:05Z-") + strings.ToLower(rand.Text()[:8])
-	begin := segment.Position{History: stream.History, Offset: stream.Offset, TimeMS: now.UnixMilli()}
-	r.cutter, r.positions, r.lastCut = newCutter(name, begin), []segment.Position{begin}, time.Time{}
+	begin := segment.Position{ReplID: stream.ReplID, Offset: stream.Offset, TimeMS: now.UnixMilli()}
+	r.segmenter, r.positions, r.lastCut = newSegmenter(name, begin), []segment.Position{begin}, time.Time{}
 	r.send(Frame{Note: "Timeline " + name + " starts"}, nil)
 	return nil
 }
 
 // read archives from one link. It returns nil when the source should be chosen again.
-func (r *recorder) read(ctx context.Context, stream *replication.Stream, source link) error {
+func (r *archiver) read(ctx context.Context, stream *replication.Stream, source link) error {
 	block := make([]byte, 256<<10)
-	heard, looked, surveyed, confirmed := time.Now(), time.Now(), time.Now(), time.Now()
-	for r.failed == nil && (source.until == 0 || r.cutter.end().Offset < source.until) {
-		size, err := stream.ReadWithin(block, lookPeriod)
+	lastRead, lastAck, surveyed, confirmed := time.Now(), time.Now(), time.Now(), time.Now()
+	for r.outputErr == nil && (source.until == 0 || r.segmenter.end().Offset < source.until) {
+		size, err := stream.ReadWithin(block, pollInterval)
 		if size > 0 {
-			heard = time.Now()
-			err = r.cutter.feed(block[:size], heard.UnixMilli()+1)
+			lastRead = time.Now()
+			err = r.segmenter.feed(block[:size], lastRead.UnixMilli()+1)
 		}
 		if err != nil && !os.IsTimeout(err) {
 			return err
 		}
-		isSilent := size == 0 && time.Since(heard) > silenceLimit
+		isSilent := size == 0 && time.Since(lastRead) > silenceLimit
 		if isSilent {
-			r.cutter.settleByArrival()
-			if time.Since(heard) > deadLinkLimit {
+			r.segmenter.settleByArrival()
+			if time.Since(lastRead) > deadLinkLimit {
 				return errors.New("its replication stream is silent")
 			}
 		}
 		// While the upload blocks, Redis buffers the stream, up to its output buffer limit and repl-timeout.
 		r.cutIfDue()
-		if time.Since(looked) > lookPeriod {
-			looked = time.Now()
+		if time.Since(lastAck) > pollInterval {
+			lastAck = time.Now()
 			if err := r.acknowledge(stream, source); err != nil {
 				return err
 			}
@@ -209,12 +209,12 @@ func (r *recorder) read(ctx context.Context, stream *replication.Stream, source 
 			// Tolerate slow replies: Redis may be receiving a large value, which only this link can still deliver.
 			if isBest, isCertain := r.isStillBest(ctx, source); isBest {
 				confirmed = time.Now()
-			} else if isCertain || time.Since(confirmed) > doubtLimit {
+			} else if isCertain || time.Since(confirmed) > unresponsiveTimeout {
 				return nil
 			}
 			surveyed = time.Now()
 		} else if size > 0 && !source.info.IsPrimary() {
-			confirmed = heard
+			confirmed = lastRead
 		}
 		if size < len(block)/8 {
 			time.Sleep(readPause)
@@ -225,16 +225,16 @@ func (r *recorder) read(ctx context.Context, stream *replication.Stream, source 
 
 // acknowledge sends REPLCONF ACK. A primary gets offset 0, so that WAIT never counts the archiver. A replica gets the real
 // offset, or it would wait for the archiver on shutdown.
-func (r *recorder) acknowledge(stream *replication.Stream, source link) error {
-	if source.info.MayBePrimaryOf(stream.History) {
+func (r *archiver) acknowledge(stream *replication.Stream, source link) error {
+	if source.info.MayBePrimaryOf(stream.ReplID) {
 		return stream.Acknowledge(0)
 	}
-	return stream.Acknowledge(r.cutter.from.Offset + r.cutter.stream.Len())
+	return stream.Acknowledge(r.segmenter.from.Offset + r.segmenter.stream.Len())
 }
 
 // isStillBest reports whether to keep reading from source. isCertain is false if source is unreachable and no other Redis has the
 // next byte.
-func (r *recorder) isStillBest(ctx context.Context, source link) (isBest, isCertain bool) {
+func (r *archiver) isStillBest(ctx context.Context, source link) (isBest, isCertain bool) {
 	r.cluster = r.cluster.Reload()
 	s, err := takeSurvey(ctx, r.cluster)
 	if err != nil {
@@ -242,54 +242,54 @@ func (r *recorder) isStillBest(ctx context.Context, source link) (isBest, isCert
 	} else if source.until != 0 {
 		return s.mayCatchUp(), true
 	}
-	sources, end := s.sources(), r.cutter.end()
+	sources, end := s.sources(), r.segmenter.end()
 	best := slices.IndexFunc(sources, func(each member) bool {
 		// The open link can still deliver bytes that have left the backlog, such as the rest of a large value.
 		hasNextByte := each.host == source.host || each.info.Stream.BacklogFrom <= end.Offset
-		return each.info.Stream.History == end.History && hasNextByte
+		return each.info.Stream.ReplID == end.ReplID && hasNextByte
 	})
 	if best < 0 {
-		return false, !slices.Contains(s.silent, source.host)
+		return false, !slices.Contains(s.unavailable, source.host)
 	}
 	return sources[best].host == source.host, true
 }
 
-func (r *recorder) cutIfDue() {
+func (r *archiver) cutIfDue() {
 	age := idleAge
-	if r.cutter.hasWrites() || len(r.positions) <= eagerSegments {
+	if r.segmenter.hasWrites() || len(r.positions) <= eagerSegments {
 		age = busyAge
 	}
-	if time.Since(r.lastCut) >= age || r.cutter.settledBytes() >= segmentBytes {
+	if time.Since(r.lastCut) >= age || r.segmenter.settledBytes() >= segmentBytes {
 		r.cut()
 	}
 }
 
-func (r *recorder) cut() {
-	if r.cutter.settledBytes() == 0 {
+func (r *archiver) cut() {
+	if r.segmenter.settledBytes() == 0 {
 		return
 	}
-	err := r.cutter.cut(func(s segment.Segment) error {
+	err := r.segmenter.cut(func(s segment.Segment) error {
 		defer r.packed.Reset()
 		if err := segment.Write(&r.packed, s, r.keys); err != nil {
 			return fmt.Errorf("pack a segment: %w", err)
 		}
 		s.Marks = nil
 		r.send(Frame{Segment: &s.Header, Bytes: r.packed.Len()}, io.NewSectionReader(&r.packed, 0, r.packed.Len()))
-		if err := cmp.Or(r.cutter.stream.FileError(), r.packed.FileError()); err != nil {
+		if err := cmp.Or(r.segmenter.stream.FileError(), r.packed.FileError()); err != nil {
 			r.send(Frame{Note: "A large segment was kept in memory: " + err.Error()}, nil)
 		}
 		return nil
 	})
-	r.failed = errors.Join(r.failed, err)
-	r.positions = slices.Insert(r.positions[:min(len(r.positions), mostPositions)], 0, r.cutter.from)
+	r.outputErr = errors.Join(r.outputErr, err)
+	r.positions = slices.Insert(r.positions[:min(len(r.positions), maxPositions)], 0, r.segmenter.from)
 	r.lastCut = time.Now()
 }
 
-func (r *recorder) send(frame Frame, content io.Reader) {
-	if r.failed == nil {
-		r.failed = json.NewEncoder(r.to).Encode(frame)
+func (r *archiver) send(frame Frame, content io.Reader) {
+	if r.outputErr == nil {
+		r.outputErr = json.NewEncoder(r.to).Encode(frame)
 	}
-	if r.failed == nil && content != nil {
-		_, r.failed = io.Copy(r.to, content)
+	if r.outputErr == nil && content != nil {
+		_, r.outputErr = io.Copy(r.to, content)
 	}
 }

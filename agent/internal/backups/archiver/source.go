@@ -21,10 +21,10 @@ type member struct {
 // survey is a snapshot of the primary and its in-sync replicas. They share a replication ID, so a position can be validated on
 // one of them and read from another.
 type survey struct {
-	primary  member   // according to Sentinel
-	guard    int      // the primary's min-replicas-to-write
-	replicas []member // the local replica comes first
-	silent   []string // hosts that are unreachable, loading or shutting down
+	primary     member   // according to Sentinel
+	guard       int      // the primary's min-replicas-to-write
+	replicas    []member // the local replica comes first
+	unavailable []string // hosts that are unreachable, loading or shutting down
 }
 
 // newSurvey groups members by role. The primary counts as fenced until the caller sets guard.
@@ -32,26 +32,26 @@ func newSurvey(primary string, members []member) survey {
 	s := survey{primary: member{host: primary}, guard: config.StartGuard}
 	for _, each := range members {
 		if each.info.Role == "" {
-			s.silent = append(s.silent, each.host)
+			s.unavailable = append(s.unavailable, each.host)
 		} else if each.host == primary {
 			s.primary = each
-		} else if each.info.Follows(primary) {
+		} else if each.info.IsInSyncWith(primary) {
 			s.replicas = append(s.replicas, each)
 		}
 	}
-	history := s.primary.info.Stream.History
-	if history == "" && len(s.replicas) > 0 {
-		history = s.replicas[0].info.Stream.History
+	replID := s.primary.info.Stream.ReplID
+	if replID == "" && len(s.replicas) > 0 {
+		replID = s.replicas[0].info.Stream.ReplID
 	}
 	// A replica may not have noticed yet that its primary has restarted.
-	s.replicas = slices.DeleteFunc(s.replicas, func(each member) bool { return each.info.Stream.History != history })
+	s.replicas = slices.DeleteFunc(s.replicas, func(each member) bool { return each.info.Stream.ReplID != replID })
 	return s
 }
 
-// serves reports whether the primary accepts writes, from clients or from its source. Only then is its stream authoritative.
-func (s *survey) serves() bool {
+// isServing reports whether the primary accepts writes, from clients or from its source. Only then is its stream authoritative.
+func (s *survey) isServing() bool {
 	info := &s.primary.info
-	if info.FollowsSource {
+	if info.ReplicatesSource {
 		return info.Link == topology.LinkUp
 	}
 	return s.guard < config.StartGuard && info.AcceptsWrites(s.guard)
@@ -63,7 +63,7 @@ func (s *survey) outage() error {
 	switch info := &s.primary.info; {
 	case info.Role == "":
 		cause = "is unreachable or restarting"
-	case info.FollowsSource:
+	case info.ReplicatesSource:
 		cause = "has no link to its source"
 	case !info.IsPrimary() || s.guard >= config.StartGuard:
 		cause = "refuses writes: it is fenced"
@@ -88,11 +88,11 @@ func (s *survey) sources() []member {
 
 // mayCatchUp reports whether real replicas already satisfy min-replicas-to-write, so that the archiver can safely read from the
 // primary.
-func (s *survey) mayCatchUp() bool { return s.serves() && len(s.replicas) >= max(1, s.guard) }
+func (s *survey) mayCatchUp() bool { return s.isServing() && len(s.replicas) >= max(1, s.guard) }
 
 // chooseStart returns the member at whose offset a new timeline starts.
 func (s *survey) chooseStart() (member, error) {
-	if !s.serves() {
+	if !s.isServing() {
 		return member{}, s.outage()
 	} else if len(s.replicas) > 0 {
 		return s.replicas[0], nil
@@ -107,29 +107,29 @@ type link struct {
 	until    int64 // offset at which to disconnect from a primary with min-replicas-to-write; 0 for no limit
 }
 
-var errBroken = errors.New("no Redis has the stream any more")
+var errStreamLost = errors.New("no Redis has the stream any more")
 
 // prover reports whether a member's backlog contains the position's tick just before its offset.
 type prover func(member, segment.Position) (bool, error)
 
 // choose returns a link for the newest position that is part of the primary's stream. positions is sorted newest first; falling
-// back to an older one drops writes that a failover has undone. errBroken is permanent; other errors are transient.
+// back to an older one drops writes that a failover has undone. errStreamLost is permanent; other errors are transient.
 func (s *survey) choose(positions []segment.Position, proves prover) (link, error) {
 	for _, position := range positions {
-		if found, err := s.linkAt(position, proves); !errors.Is(err, errBroken) {
+		if found, err := s.linkAt(position, proves); !errors.Is(err, errStreamLost) {
 			return found, err
-		} else if !s.serves() {
+		} else if !s.isServing() {
 			return link{}, s.outage()
 		}
 	}
-	return link{}, errBroken
+	return link{}, errStreamLost
 }
 
 func (s *survey) linkAt(position segment.Position, proves prover) (link, error) {
 	if err := s.checkInStream(position, proves); err != nil {
 		return link{}, err
 	}
-	source, err := s.holder(position.Offset, position.Offset)
+	source, err := s.findInBacklog(position.Offset, position.Offset)
 	if err != nil {
 		return link{}, err
 	}
@@ -145,43 +145,45 @@ func (s *survey) linkAt(position segment.Position, proves prover) (link, error) 
 	return found, nil
 }
 
-// checkInStream returns errBroken unless a replication ID or a tick proves that position is part of the current stream.
+// checkInStream returns errStreamLost unless a replication ID or a tick proves that position is part of the current stream.
 func (s *survey) checkInStream(position segment.Position, proves prover) error {
 	includes := func(each member) bool {
-		return each.info.Stream.Includes(topology.Position{History: position.History, Offset: position.Offset})
+		return each.info.Stream.Includes(topology.Position{ReplID: position.ReplID, Offset: position.Offset})
 	}
 	if includes(s.primary) || slices.ContainsFunc(s.replicas, includes) {
 		return nil
 	}
 	// Only the promoted Redis knows where the former ID ended. A replica reports its own offset at the time.
-	isUndone := s.primary.info.IsMaster() && position.History == s.primary.info.Stream.Former
+	isUndone := s.primary.info.IsMaster() && position.ReplID == s.primary.info.Stream.FormerReplID
 	if isUndone || position.TimeMS == 0 {
-		return errBroken
+		return errStreamLost
 	}
 	// Redis remembers only one former ID, so after two failovers the backlog itself must be checked.
-	witness, err := s.holder(position.Offset-int64(len(tickAt(position.TimeMS))), position.Offset)
+	witness, err := s.findInBacklog(position.Offset-int64(len(encodeTick(position.TimeMS))), position.Offset)
 	if err != nil {
 		return err
 	}
 	if isProven, err := proves(*witness, position); err != nil || isProven {
 		return err
 	}
-	return errBroken
+	return errStreamLost
 }
 
-// holder returns the best member whose backlog has the bytes between two offsets, or errBroken if none has or will have them.
-func (s *survey) holder(first, last int64) (*member, error) {
-	has := func(each member) bool { return each.info.Stream.Keeps(first) && each.info.Stream.Keeps(last) }
+// findInBacklog returns the best member whose backlog has the bytes between two offsets, or errStreamLost if none has or will have them.
+func (s *survey) findInBacklog(first, last int64) (*member, error) {
+	has := func(each member) bool {
+		return each.info.Stream.HasInBacklog(first) && each.info.Stream.HasInBacklog(last)
+	}
 	if i := slices.IndexFunc(s.replicas, has); i >= 0 {
 		return &s.replicas[i], nil
-	} else if has(s.primary) && (s.serves() || s.isPrimaryUnguarded()) {
+	} else if has(s.primary) && (s.isServing() || s.isPrimaryUnguarded()) {
 		return &s.primary, nil
 	}
 	for _, each := range s.replicas {
 		// This replica will either receive the bytes or lose its link.
-		if stream := each.info.Stream; s.serves() && stream.HasBacklog && stream.BacklogFrom <= first && last <= s.primary.info.Stream.Offset {
+		if stream := each.info.Stream; s.isServing() && stream.HasBacklog && stream.BacklogFrom <= first && last <= s.primary.info.Stream.Offset {
 			return nil, fmt.Errorf("the replica %s has not received the next writes yet", config.PodOf(each.host))
 		}
 	}
-	return nil, errBroken
+	return nil, errStreamLost
 }

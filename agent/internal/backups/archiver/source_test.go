@@ -11,7 +11,7 @@ import (
 
 // backlog returns a member whose replication ID changed from "old" to "new" at offset 5000.
 func backlog(host string, role topology.Role, from int64, goodReplicas int) member {
-	stream := topology.Stream{History: "new", Offset: 9000, Former: "old", FormerUntil: 5000, HasBacklog: true, BacklogFrom: from}
+	stream := topology.Stream{ReplID: "new", Offset: 9000, FormerReplID: "old", FormerUntil: 5000, HasBacklog: true, BacklogFrom: from}
 	return member{host, topology.Info{Role: role, Stream: stream, GoodReplicas: goodReplicas}}
 }
 
@@ -20,11 +20,11 @@ func TestChoose(t *testing.T) {
 	replica, fresh := backlog("replica", topology.RoleReplica, 1000, 0), backlog("fresh", topology.RoleReplica, 8000, 0)
 	stale := replica
 	stale.info.Stream.FormerUntil = 2000
-	follower := primary
-	follower.info.FollowsSource, follower.info.Link = true, topology.LinkUp
-	at := func(history string, offsets ...int64) (positions []segment.Position) {
+	standby := primary
+	standby.info.ReplicatesSource, standby.info.Link = true, topology.LinkUp
+	at := func(replID string, offsets ...int64) (positions []segment.Position) {
 		for _, offset := range offsets {
-			positions = append(positions, segment.Position{History: history, Offset: offset, TimeMS: 1})
+			positions = append(positions, segment.Position{ReplID: replID, Offset: offset, TimeMS: 1})
 		}
 		return positions
 	}
@@ -48,13 +48,13 @@ func TestChoose(t *testing.T) {
 		{"across two failovers", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("older", 3000), "replica", 3000, 0},
 		{"other bytes at the offset", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("foreign", 3000), broken, 0, 0},
 		{"beyond the backlog", survey{primary: primary, guard: 1, replicas: []member{replica}}, at("old", 999), broken, 0, 0},
-		{"standby after a full sync", survey{primary: follower, guard: config.StartGuard, replicas: nil}, at("other", 9999), broken, 0, 0},
+		{"standby after a full sync", survey{primary: standby, guard: config.StartGuard, replicas: nil}, at("other", 9999), broken, 0, 0},
 		{"timeline survives a fenced primary", survey{primary: primary, guard: config.StartGuard, replicas: nil}, at("old", 999), waits, 0, 0},
 	} {
 		found, err := each.survey.choose(each.positions, func(_ member, position segment.Position) (bool, error) {
-			return position.History == "older", nil
+			return position.ReplID == "older", nil
 		})
-		if errors.Is(err, errBroken) {
+		if errors.Is(err, errStreamLost) {
 			found.host = broken
 		} else if err != nil {
 			found.host = waits

@@ -28,7 +28,7 @@ func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
 	hosts := slices.Concat([]string{c.Host}, c.Others(c.Host), c.Leaving)
 	members := poll.All(hosts, func(host string) member {
 		info, _ := node.RedisAt(c, host).Info(ctx, node.DefaultSections) // An unreachable Redis yields a zero Info.
-		if info.Loading || info.ShutsDown {
+		if info.Loading || info.IsShuttingDown {
 			return member{host: host}
 		}
 		return member{host, info}
@@ -42,16 +42,16 @@ func takeSurvey(ctx context.Context, c *config.Cluster) (survey, error) {
 	return s, nil
 }
 
-// provesByTick returns a prover that reads the bytes before a position and compares them with the expected tick.
-func provesByTick(ctx context.Context, c *config.Cluster) prover {
+// tickProver returns a prover that reads the bytes before a position and compares them with the expected tick.
+func tickProver(ctx context.Context, c *config.Cluster) prover {
 	return func(source member, position segment.Position) (bool, error) {
-		tick := tickAt(position.TimeMS)
+		tick := encodeTick(position.TimeMS)
 		redis := node.RedisAt(c, source.host)
-		stream, err := replication.Continue(ctx, c, redis, source.info.Stream.History, position.Offset-int64(len(tick)))
+		stream, err := replication.Continue(ctx, c, redis, source.info.Stream.ReplID, position.Offset-int64(len(tick)))
 		if err != nil {
 			return false, fmt.Errorf("%s: %w", redis, err)
 		}
-		defer files.Release(stream)
+		defer files.CloseQuietly(stream)
 		found := make([]byte, len(tick))
 		if _, err := io.ReadFull(stream, found); err != nil {
 			return false, fmt.Errorf("%s: %w", redis, err)

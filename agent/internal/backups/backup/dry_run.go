@@ -24,7 +24,7 @@ const (
 	// A container may have no memory limit, and the kubelet evicts pods before a node is full.
 	spareNodeMemoryPercent = 10
 	// An OOM kill would hit the whole container, including Sentinel.
-	mostContainerMemoryPercent = 90
+	maxContainerMemoryPercent = 90
 )
 
 var (
@@ -35,7 +35,7 @@ var (
 )
 
 // watchDryRun exits the process, which kills the temporary Redis, when memory or disk space runs low or the caller disconnects.
-func watchDryRun(order RestoreOrder, caller io.Writer) (stop func()) {
+func watchDryRun(request RestoreRequest, caller io.Writer) (stop func()) {
 	stopped := make(chan struct{})
 	go func() {
 		for {
@@ -44,8 +44,8 @@ func watchDryRun(order RestoreOrder, caller io.Writer) (stop func()) {
 				return
 			case <-time.After(dryRunCheckInterval):
 			}
-			if err := errlog.Join(checkHeadroom(order, 0, 0), checkContainerMemory(), checkCaller(caller)); err != nil {
-				files.Discard(playbackDir, config.RestoreIncoming)
+			if err := errlog.Join(checkHeadroom(request, 0, 0), checkContainerMemory(), checkCaller(caller)); err != nil {
+				files.Discard(replayDir, config.RestoreIncoming)
 				errlog.Exit(err)
 			}
 		}
@@ -71,13 +71,13 @@ func checkCaller(caller io.Writer) error {
 }
 
 // checkHeadroom returns an error if using the given extra memory and disk space would leave too little for Redis.
-func checkHeadroom(order RestoreOrder, memoryBytes, diskBytes int64) error {
+func checkHeadroom(request RestoreRequest, memoryBytes, diskBytes int64) error {
 	_, free, err := files.Space(config.DataDir)
 	if err != nil {
 		return err
 	}
-	if needed := diskBytes + order.ReservedBytes + spareBytes; free < needed {
-		return errlog.NoRoom("the volume has %d MiB free, %d are needed to leave room for Redis", free>>20, needed>>20)
+	if needed := diskBytes + request.ReservedBytes + spareBytes; free < needed {
+		return errlog.ResourceError("the volume has %d MiB free, %d are needed to leave room for Redis", free>>20, needed>>20)
 	}
 	info, err := os.ReadFile("/proc/meminfo")
 	if err != nil {
@@ -85,7 +85,7 @@ func checkHeadroom(order RestoreOrder, memoryBytes, diskBytes int64) error {
 	}
 	total, available := int64(maxMatch(totalMemory, info))<<10, int64(maxMatch(availableMemory, info))<<10
 	if needed := memoryBytes + total*spareNodeMemoryPercent/100; available < needed {
-		return errlog.NoRoom("the node has %d MiB of memory available, %d are needed to leave room for Redis", available>>20, needed>>20)
+		return errlog.ResourceError("the node has %d MiB of memory available, %d are needed to leave room for Redis", available>>20, needed>>20)
 	}
 	return nil
 }
@@ -95,9 +95,9 @@ func checkHeadroom(order RestoreOrder, memoryBytes, diskBytes int64) error {
 func checkContainerMemory() error {
 	limit := image.MemoryLimit()
 	for _, name := range []string{"memory.stat", "memory/memory.stat"} {
-		stat, _ := os.ReadFile("/sys/fs/cgroup/" + name) // Each cgroup version has only one of them.
-		if used := int64(maxMatch(anonymousMemory, stat)); limit > 0 && used > limit/100*mostContainerMemoryPercent {
-			return errlog.NoRoom("the sentinel container uses %d MiB of memory, and is limited to %d", used>>20, limit>>20)
+		stat, _ := os.ReadFile("/sys/fs/cgroup/" + name) // Each cgroup version has only one of these files.
+		if used := int64(maxMatch(anonymousMemory, stat)); limit > 0 && used > limit/100*maxContainerMemoryPercent {
+			return errlog.ResourceError("the sentinel container uses %d MiB of memory, and is limited to %d", used>>20, limit>>20)
 		}
 	}
 	return nil
@@ -108,7 +108,7 @@ func awaitEndOfDryRun(c *config.Cluster) error {
 	return poll.Retry(dryRunExitTimeout, poll.Fast, func() error {
 		port, err := openBackupPort(c)
 		if err == nil {
-			files.Release(port)
+			files.CloseQuietly(port)
 		}
 		return err
 	})

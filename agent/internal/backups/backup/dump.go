@@ -34,7 +34,7 @@ type Summary struct {
 	Host   string `json:"host"` // host that the backup was taken from
 
 	Encrypted bool `json:"encrypted"`
-	rdb.Place
+	rdb.Position
 }
 
 var keysRead = regexp.MustCompile(`(\d+) keys read`)
@@ -66,7 +66,7 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 	progress := startProgress(ctx, source)
 	defer progress.end()
 	err = replication.Fetch(ctx, c, source, io.MultiWriter(&begin, store, checkerInput, progress), server.ValkeyVersion())
-	files.Release(checkerInput)
+	files.CloseQuietly(checkerInput)
 	checkErr := checker.Wait()
 	switch {
 	case store.err != nil:
@@ -83,9 +83,9 @@ func Dump(ctx context.Context, c *config.Cluster, to io.WriteCloser) (Summary, e
 		return Summary{}, fmt.Errorf("the upload of the backup stopped early: %w", err)
 	}
 	found := Summary{Host: source.Host, Encrypted: stored != to, Keys: maxMatch(keysRead, output.Bytes())}
-	origin := rdb.OriginIn(begin)
+	origin := rdb.ParseOrigin(begin)
 	found.Format, found.Server = origin.Format, origin.Server
-	found.Place = rdb.PlaceIn(begin)
+	found.Position = rdb.ParsePosition(begin)
 	return found, nil
 }
 
@@ -100,9 +100,9 @@ type storeWriter struct {
 }
 
 func (w *storeWriter) Write(block []byte) (written int, err error) {
-	begun := time.Now()
+	started := time.Now()
 	written, w.err = w.to.Write(block)
-	w.longestWait = max(w.longestWait, time.Since(begun))
+	w.longestWait = max(w.longestWait, time.Since(started))
 	return written, w.err
 }
 
@@ -134,14 +134,14 @@ func findDumpSource(ctx context.Context, c *config.Cluster) (node.Redis, error) 
 	sentinel, sentinelErr := node.LocalSentinel(c).State(ctx)
 	primary := sentinel.Recorded
 	hosts := append([]string{c.Host}, c.Others(c.Host)...)
-	infos := askInfos(ctx, c, hosts, node.Replication)
+	infos := queryInfos(ctx, c, hosts, node.Replication)
 	if slices.ContainsFunc(infos, topology.Info.IsBeingDumped) {
 		return node.Redis{}, errors.New("another backup is in progress")
 	} else if sentinelErr != nil {
 		return node.Redis{}, fmt.Errorf("no Redis has the data now, as far as is known: %w", sentinelErr)
 	}
 	for i, info := range infos {
-		if info.Follows(primary) {
+		if info.IsInSyncWith(primary) {
 			return node.RedisAt(c, hosts[i]), nil
 		}
 	}
@@ -153,17 +153,17 @@ func findDumpSource(ctx context.Context, c *config.Cluster) (node.Redis, error) 
 	return node.RedisAt(c, primary), nil
 }
 
-func askInfos(ctx context.Context, c *config.Cluster, hosts []string, section node.Section) []topology.Info {
+func queryInfos(ctx context.Context, c *config.Cluster, hosts []string, section node.Section) []topology.Info {
 	return poll.All(hosts, func(host string) topology.Info {
 		info, _ := node.RedisAt(c, host).Info(ctx, section) // An unreachable Redis yields a zero Info.
 		return info
 	})
 }
 
-// head keeps the first rdb.PlaceBytes written to it.
+// head keeps the first rdb.PositionBytes written to it.
 type head []byte
 
 func (h *head) Write(text []byte) (int, error) {
-	*h = append(*h, text[:min(len(text), rdb.PlaceBytes-len(*h))]...)
+	*h = append(*h, text[:min(len(text), rdb.PositionBytes-len(*h))]...)
 	return len(text), nil
 }

@@ -29,7 +29,7 @@ func Measure(ctx context.Context, c *config.Cluster) Measurement {
 	found := Measurement{Percent: 100}
 	// The file is read first: a dump that ends meanwhile removes it.
 	byBytes := percentByBytes()
-	for _, info := range askInfos(ctx, c, c.Peers, node.DefaultSections) {
+	for _, info := range queryInfos(ctx, c, c.Peers, node.DefaultSections) {
 		found.Bytes = max(found.Bytes, info.UsedMemory)
 		if info.IsBeingDumped() {
 			found.Percent = max(byBytes, percentByKeys(info))

@@ -29,8 +29,8 @@ import (
 // A backup's replication offset is this far ahead of the old data, so a node that has the backup counts as newer.
 const offsetLead = 1 << 30
 
-// RestoreOrder describes a restore. The charm sends it before the backup data.
-type RestoreOrder struct {
+// RestoreRequest describes a restore. The charm sends it before the backup data.
+type RestoreRequest struct {
 	Name     string `json:"name"`    // display name of the backup
 	BeganS   int64  `json:"began-s"` // start time, which identifies this restore
 	Bytes    int64  `json:"bytes"`   // stored size of the backup
@@ -49,30 +49,30 @@ type RestoreResult struct {
 }
 
 // Restore fetches a backup, replays segments if there are any, verifies the result, and replaces all data with it.
-func Restore(ctx context.Context, c *config.Cluster, order RestoreOrder, from *bufio.Reader, caller io.Writer) (result RestoreResult, err error) {
+func Restore(ctx context.Context, c *config.Cluster, request RestoreRequest, from *bufio.Reader, caller io.Writer) (result RestoreResult, err error) {
 	port, err := openBackupPort(c)
 	if err != nil {
 		return result, err
 	}
-	defer files.Release(port)
+	defer files.CloseQuietly(port)
 	syscall.Umask(0o077)
 	defer files.Discard(config.RestoreIncoming)
-	if order.IsDryRun {
-		defer watchDryRun(order, caller)()
+	if request.IsDryRun {
+		defer watchDryRun(request, caller)()
 	} else {
-		Status{Name: order.Name, BeganS: order.BeganS, Phase: Fetching}.save()
+		Status{Name: request.Name, BeganS: request.BeganS, Phase: Fetching}.save()
 	}
-	if order.Point == nil {
-		err = receive(from, config.RestoreIncoming, order)
+	if request.Point == nil {
+		err = receive(from, config.RestoreIncoming, request)
 	} else {
-		result.Failures, err = replayToPoint(ctx, c, from, order)
+		result.Failures, err = replayToPoint(ctx, c, from, request)
 	}
 	if err != nil {
 		return result, err
 	}
 	result.Bytes = files.Size(config.RestoreIncoming)
-	if order.IsDryRun {
-		result.Keys, err = verify(ctx, c, order)
+	if request.IsDryRun {
+		result.Keys, err = verify(ctx, c, request)
 		return result, err
 	}
 
@@ -81,10 +81,10 @@ func Restore(ctx context.Context, c *config.Cluster, order RestoreOrder, from *b
 		return result, err
 	}
 	advanceStatus(Fetching, Loading, "")
-	if result.Keys, err = verify(ctx, c, order); err == nil {
+	if result.Keys, err = verify(ctx, c, request); err == nil {
 		err = replaceData(ctx, c.Reload(), port)
 	}
-	return result, conclude(ctx, c, err)
+	return result, finalize(ctx, c, err)
 }
 
 // openBackupPort listens on config.BackupPort. The port also acts as a lock that allows one restore per pod.
@@ -100,7 +100,7 @@ func openBackupPort(c *config.Cluster) (*net.TCPListener, error) {
 	return port, nil
 }
 
-// replaceData makes the primary sync from the backup. conclude determines later whether that succeeded.
+// replaceData makes the primary sync from the backup. finalize determines later whether that succeeded.
 func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) error {
 	primary, err := findServingPrimary(ctx, c)
 	if err != nil {
@@ -110,15 +110,15 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) 
 	if err != nil {
 		return err
 	}
-	defer files.Release(source.File)
+	defer files.CloseQuietly(source.File)
 	release, err := primary.LockHandover(ctx, config.StoppingChannel)
 	if err != nil {
 		return err
 	}
 	defer release()
 	// After one check interval, every agent has seen the lock.
-	time.Sleep(c.Limits.Tend)
-	if err := withdrawReplicas(ctx, c, primary.Host); err != nil {
+	time.Sleep(c.Limits.CheckInterval)
+	if err := makeReplicasIneligible(ctx, c, primary.Host); err != nil {
 		return err
 	}
 	mark, err := markOldData(ctx, c, primary)
@@ -135,15 +135,15 @@ func replaceData(ctx context.Context, c *config.Cluster, port *net.TCPListener) 
 	if err := source.Serve(func() error { return recordMark(mark) }); err != nil {
 		return fmt.Errorf("the primary did not sync it from port %d: %w", config.BackupPort, err)
 	}
-	if poll.Until(c.Pause(), poll.Fast, func() bool { return primary.IsUnguarded(ctx) }) {
+	if poll.Until(c.Pause(), poll.Fast, func() bool { return primary.IsUnfenced(ctx) }) {
 		errlog.Warn(primary.Do(ctx, node.Unpause()), "restore: writes cannot be unpaused; the pause will expire")
 	}
 	return nil
 }
 
-// withdrawReplicas makes sure that no replica can be promoted. Sentinel reports a primary that has become a replica as down, and
+// makeReplicasIneligible makes sure that no replica can be promoted. Sentinel reports a primary that has become a replica as down, and
 // would fail over. Each replica makes itself eligible again after it has synced from a primary.
-func withdrawReplicas(ctx context.Context, c *config.Cluster, primary string) error {
+func makeReplicasIneligible(ctx context.Context, c *config.Cluster, primary string) error {
 	others := c.Others(primary)
 	// A failure matters only if that replica may be promoted.
 	failures := poll.All(others, func(host string) error { return node.RedisAt(c, host).SetPriority(ctx, config.NotEligible) })
@@ -164,7 +164,7 @@ func findServingPrimary(ctx context.Context, c *config.Cluster) (node.Redis, err
 	primary := node.RedisAt(c, host)
 	if !primary.IsPrimary(ctx) {
 		return node.Redis{}, fmt.Errorf("%s does not answer as the primary", config.ShortName(host))
-	} else if !primary.IsUnguarded(ctx) {
+	} else if !primary.IsUnfenced(ctx) {
 		return node.Redis{}, fmt.Errorf("the write guard of %s is raised", config.ShortName(host))
 	}
 	return primary, nil
@@ -186,7 +186,7 @@ func newSource(ctx context.Context, c *config.Cluster, primary node.Redis, port 
 		Offset:    int64(info.Offset) + offsetLead,
 		Password:  password,
 		TLSConfig: tlsConfig,
-		Timeout:   c.Limits.Patient,
+		Timeout:   c.Limits.SlowReplyTimeout,
 	}
 	// Once unlinked, the file frees its space as soon as it is closed or this process is killed.
 	defer files.Discard(config.RestoreIncoming)

@@ -34,7 +34,7 @@ var (
 )
 
 // CanRestore reads the start of a backup and returns an error if Restore would reject it.
-func CanRestore(ctx context.Context, c *config.Cluster, order RestoreOrder, from io.Reader) error {
+func CanRestore(ctx context.Context, c *config.Cluster, request RestoreRequest, from io.Reader) error {
 	if files.Exists(markFile) {
 		return errors.New("another restore is in progress")
 	}
@@ -45,42 +45,42 @@ func CanRestore(ctx context.Context, c *config.Cluster, order RestoreOrder, from
 	if err != nil {
 		return err
 	}
-	if err := rdb.Server(c.Server).CheckReads(origin); err != nil {
+	if err := rdb.Server(c.Server).CheckReadable(origin); err != nil {
 		return err
 	}
-	if _, _, err := roomOnVolume(order.Bytes); err != nil {
+	if _, _, err := maxRDBSize(request.Bytes); err != nil {
 		return err
 	}
-	head, _ := io.ReadAll(io.LimitReader(content, rdb.PlaceBytes)) // unwrap has already buffered these bytes.
-	if order.IsDryRun {
-		if err := checkHeadroom(order, rdb.UsedMemoryIn(head), order.Bytes); err != nil {
+	head, _ := io.ReadAll(io.LimitReader(content, rdb.PositionBytes)) // unwrap has already buffered these bytes.
+	if request.IsDryRun {
+		if err := checkHeadroom(request, rdb.ParseUsedMemory(head), request.Bytes); err != nil {
 			return err
 		}
 	}
 	// Replayed writes may delete data, so a base backup may exceed maxmemory.
-	return checkMemory(ctx, c, rdb.UsedMemoryIn(head), order.Point == nil)
+	return checkMemory(ctx, c, rdb.ParseUsedMemory(head), request.Point == nil)
 }
 
 // checkMemory returns an error if a dataset with the given used_memory does not fit in Redis (if isForRedis) or in a temporary
 // Redis.
 func checkMemory(ctx context.Context, c *config.Cluster, used int64, isForRedis bool) error {
-	most := tempredis.MemoryRoom()
+	maximum := tempredis.MemoryBudget()
 	if isForRedis {
 		memory, err := node.LocalRedis(c).Info(ctx, node.Memory)
 		if err != nil {
 			return fmt.Errorf("Redis does not respond: %w", err)
 		}
-		most = cmp.Or(int64(memory.MaxMemory), image.MemoryLimit())
+		maximum = cmp.Or(int64(memory.MaxMemory), image.MemoryLimit())
 	}
 	// Allow 10% for buffers, which used_memory includes.
-	if most > 0 && used*9/10 > most {
-		return errlog.NoRoom("its data needs %d MiB of memory, and Redis is limited to %d", used>>20, most>>20)
+	if maximum > 0 && used*9/10 > maximum {
+		return errlog.ResourceError("its data needs %d MiB of memory, and Redis is limited to %d", used>>20, maximum>>20)
 	}
 	return nil
 }
 
 // verify returns the number of keys in config.RestoreIncoming, and an error if the local Redis could not load and keep them.
-func verify(ctx context.Context, c *config.Cluster, order RestoreOrder) (keys int, err error) {
+func verify(ctx context.Context, c *config.Cluster, request RestoreRequest) (keys int, err error) {
 	const path = config.RestoreIncoming
 	output, err := runChecker(rdb.Server(c.Server), path)
 	if err != nil {
@@ -99,7 +99,7 @@ func verify(ctx context.Context, c *config.Cluster, order RestoreOrder) (keys in
 	}
 	// Skip the trial load if a temporary Redis has just written the file, or would not fit in memory. The checker has already
 	// loaded each value individually.
-	if limit := image.MemoryLimit(); order.Point == nil && (limit == 0 || used <= limit*3/4) {
+	if limit := image.MemoryLimit(); request.Point == nil && (limit == 0 || used <= limit*3/4) {
 		err = loadInHelper(ctx, c, path, databases)
 	}
 	return maxMatch(keysRead, output), err
@@ -107,11 +107,11 @@ func verify(ctx context.Context, c *config.Cluster, order RestoreOrder) (keys in
 
 // runChecker validates a file with the image's RDB checker and returns the checker's output.
 func runChecker(server rdb.Server, path string) ([]byte, error) {
-	origin, err := rdb.OriginOf(path)
+	origin, err := rdb.ReadOrigin(path)
 	if err != nil {
 		return nil, fmt.Errorf("it cannot be checked: %w", err)
 	}
-	if err := server.CheckReads(origin); err != nil {
+	if err := server.CheckReadable(origin); err != nil {
 		return nil, err
 	}
 	checker := exec.Command(server.RDBChecker(), path)
@@ -136,7 +136,7 @@ func checkEnd(path string, end int64) error {
 	if err != nil {
 		return err
 	}
-	defer files.Release(file)
+	defer files.CloseQuietly(file)
 	rest, err := io.ReadAll(io.NewSectionReader(file, end, sampleBytes))
 	switch {
 	case err != nil:
@@ -149,13 +149,13 @@ func checkEnd(path string, end int64) error {
 	return fmt.Errorf("it is more than an RDB file: %d bytes follow the end of the data, at byte %d", files.Size(path)-end, end)
 }
 
-func maxMatch(pattern *regexp.Regexp, text []byte) (most int) {
+func maxMatch(pattern *regexp.Regexp, text []byte) (maximum int) {
 	for _, found := range pattern.FindAllSubmatch(text, -1) {
 		if number, err := strconv.Atoi(string(found[1])); err == nil {
-			most = max(most, number)
+			maximum = max(maximum, number)
 		}
 	}
-	return most
+	return maximum
 }
 
 // loadInHelper loads the file in a temporary Redis, because the checker accepts module values and duplicate keys.
@@ -172,7 +172,7 @@ func loadInHelper(ctx context.Context, c *config.Cluster, path string, databases
 		return err
 	}
 	defer helper.Stop()
-	go helper.WatchRoom(0)
+	go helper.EnforceLimits(0)
 	if err := helper.AwaitReady(ctx); err != nil {
 		return helper.Failure("load it", err)
 	}

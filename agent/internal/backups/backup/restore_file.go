@@ -29,7 +29,7 @@ const (
 	// Bytes needed to detect the file type.
 	sampleBytes = 512
 	// Maximum nesting of encryption and compression.
-	mostLayers = 4
+	maxLayers = 4
 
 	ageMagic  = "age-encryption.org/"
 	gzipMagic = "\x1f\x8b"
@@ -44,7 +44,7 @@ var (
 )
 
 // Unsupported archive and compression formats, identified by their magic bytes.
-var otherContainers = []struct {
+var unsupportedFormats = []struct {
 	offset      int
 	magic, name string
 }{
@@ -58,21 +58,21 @@ var otherContainers = []struct {
 	{0, "-----BEGIN AGE ENCRYPTED FILE-----", "encrypted with age --armor"},
 }
 
-// roomOnVolume returns the maximum size of the unpacked RDB file, or an error if the stored size already exceeds it.
-func roomOnVolume(size int64) (room, free int64, err error) {
+// maxRDBSize returns the maximum size of the unpacked RDB file, or an error if the stored size already exceeds it.
+func maxRDBSize(size int64) (room, free int64, err error) {
 	if _, free, err = files.Space(config.DataDir); err != nil {
 		return 0, 0, err
 	}
 	// A backup counts twice: each Redis stores the RDB file that it receives, then writes its AOF.
 	if room = (free - spareBytes) / 2; size > room {
-		return 0, 0, errlog.NoRoom("the volume has %d MiB free, %d are needed", free>>20, (2*size+spareBytes)>>20)
+		return 0, 0, errlog.ResourceError("the volume has %d MiB free, %d are needed", free>>20, (2*size+spareBytes)>>20)
 	}
 	return room, free, nil
 }
 
 // receive unpacks the backup to path and verifies its size and digest.
-func receive(from io.Reader, path string, order RestoreOrder) error {
-	room, free, err := roomOnVolume(order.Bytes)
+func receive(from io.Reader, path string, request RestoreRequest) error {
+	room, free, err := maxRDBSize(request.Bytes)
 	if err != nil {
 		return err
 	}
@@ -87,10 +87,10 @@ func receive(from io.Reader, path string, order RestoreOrder) error {
 	case err != nil:
 		return err
 	case written > room:
-		return errlog.NoRoom("the volume has %d MiB free, which is enough for %d MiB of data; unpacked, it is larger", free>>20, room>>20)
-	case int64(received) != order.Bytes:
-		return fmt.Errorf("the backup has changed since it was made: it has %d bytes, not %d", received, order.Bytes)
-	case order.Digest != "" && order.Digest != hex.EncodeToString(sum.Sum(nil)):
+		return errlog.ResourceError("the volume has %d MiB free, which is enough for %d MiB of data; unpacked, it is larger", free>>20, room>>20)
+	case int64(received) != request.Bytes:
+		return fmt.Errorf("the backup has changed since it was made: it has %d bytes, not %d", received, request.Bytes)
+	case request.Digest != "" && request.Digest != hex.EncodeToString(sum.Sum(nil)):
 		return errors.New("the backup has changed since it was made: its SHA-256 does not match the manifest")
 	}
 	return nil
@@ -102,7 +102,7 @@ func save(content io.Reader, path string) (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("it cannot be written to the volume: %w", err)
 	}
-	defer files.Release(file)
+	defer files.CloseQuietly(file)
 	written, err := io.Copy(file, content)
 	if err == nil {
 		err = file.Sync()
@@ -124,13 +124,13 @@ func (c *counter) Write(block []byte) (int, error) {
 
 // unwrap strips age encryption and gzip compression from a backup. If the content is not an RDB file, the error names its format.
 func unwrap(from io.Reader) (io.Reader, rdb.Origin, error) {
-	for range mostLayers + 1 {
+	for range maxLayers + 1 {
 		content := bufio.NewReader(from)
 		begin, err := content.Peek(sampleBytes)
 		if err != nil && err != io.EOF {
 			return nil, rdb.Origin{}, unreadable(err)
 		}
-		switch origin := rdb.OriginIn(begin); {
+		switch origin := rdb.ParseOrigin(begin); {
 		case origin.Format != "":
 			return content, origin, nil
 		case bytes.HasPrefix(begin, []byte(ageMagic)):
@@ -142,10 +142,10 @@ func unwrap(from io.Reader) (io.Reader, rdb.Origin, error) {
 				return nil, rdb.Origin{}, unreadable(err)
 			}
 		default:
-			return nil, rdb.Origin{}, refusalOf(begin)
+			return nil, rdb.Origin{}, unsupportedFormatError(begin)
 		}
 	}
-	return nil, rdb.Origin{}, fmt.Errorf("it is compressed or encrypted more than %d times", mostLayers)
+	return nil, rdb.Origin{}, fmt.Errorf("it is compressed or encrypted more than %d times", maxLayers)
 }
 
 func unreadable(cause error) error { return fmt.Errorf("it is damaged or incomplete: %w", cause) }
@@ -166,9 +166,9 @@ func decrypted(from io.Reader) (io.Reader, error) {
 	return opened, nil
 }
 
-// refusalOf returns an error that identifies a non-RDB file from its first bytes.
-func refusalOf(begin []byte) error {
-	for _, each := range otherContainers {
+// unsupportedFormatError returns an error that identifies a non-RDB file from its first bytes.
+func unsupportedFormatError(begin []byte) error {
+	for _, each := range unsupportedFormats {
 		if len(begin) > each.offset && bytes.HasPrefix(begin[each.offset:], []byte(each.magic)) {
 			return fmt.Errorf("it is %s: unpack it, and restore the RDB file, plain or gzipped", each.name)
 		}

@@ -36,15 +36,15 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 	// Use a unique name, because the backup may contain the marker of an earlier restore.
 	name := fmt.Sprintf("%s_%d", markLibrary, time.Now().UnixNano())
 	code := fmt.Sprintf("#!lua name=%s\nredis.register_function('%s', function() end)", markLibrary, name)
-	client := node.Connect(primary.Server, c.Limits.Patient, "")
-	defer files.Release(client)
+	client := node.Connect(primary.Server, c.Limits.SlowReplyTimeout, "")
+	defer files.CloseQuietly(client)
 	err := client.FunctionLoadReplace(ctx, code).Err()
-	if most, mostErr := primary.Setting(ctx, "maxmemory"); redis.IsOOMError(err) && mostErr == nil && most > 0 {
+	if maximum, settingErr := primary.Setting(ctx, "maxmemory"); redis.IsOOMError(err) && settingErr == nil && maximum > 0 {
 		// A restore must also work at maxmemory. Redis receives these three commands in one packet.
 		batch := client.Pipeline()
 		batch.ConfigSet(ctx, "maxmemory", "0")
 		batch.FunctionLoadReplace(ctx, code)
-		batch.ConfigSet(ctx, "maxmemory", strconv.Itoa(most))
+		batch.ConfigSet(ctx, "maxmemory", strconv.Itoa(maximum))
 		_, err = batch.Exec(ctx)
 	}
 	if err != nil {
@@ -69,13 +69,13 @@ func markOldData(ctx context.Context, c *config.Cluster, primary node.Redis) (st
 // the marker is missing from Redis.
 func recordMark(name string) error {
 	return errlog.Join(
-		files.WriteAtomic(markFile, name), files.Flush(markFile), files.Flush(config.RestoreState), files.Flush(config.DataDir))
+		files.WriteAtomic(markFile, name), files.Sync(markFile), files.Sync(config.RestoreState), files.Sync(config.DataDir))
 }
 
 // readMark returns the name of the restore marker function, or "" if there is none.
 func readMark(ctx context.Context, c *config.Cluster, server node.Redis) (string, error) {
-	client := node.Connect(server.Server, c.Limits.Answer, "")
-	defer files.Release(client)
+	client := node.Connect(server.Server, c.Limits.ReplyTimeout, "")
+	defer files.CloseQuietly(client)
 	found, err := client.FunctionList(ctx, redis.FunctionListQuery{LibraryNamePattern: markLibrary}).Result()
 	if err != nil {
 		return "", fmt.Errorf("FUNCTION LIST to %s: %w", server, err)
@@ -91,8 +91,8 @@ func HasOldData(ctx context.Context, c *config.Cluster) (bool, error) {
 	return mark != "", err
 }
 
-// conclude waits until the outcome of a restore is certain, and records it. On failure it returns cause, or a generic error.
-func conclude(ctx context.Context, c *config.Cluster, cause error) error {
+// finalize waits until the outcome of a restore is certain, and records it. On failure it returns cause, or a generic error.
+func finalize(ctx context.Context, c *config.Cluster, cause error) error {
 	isCertain, result := outcome(ctx, c, cause)
 	for !isCertain {
 		time.Sleep(poll.Long)
@@ -105,7 +105,7 @@ func conclude(ctx context.Context, c *config.Cluster, cause error) error {
 	}
 	files.Discard(markFile)
 	notify.Charm(notify.Now)
-	err := poll.Retry(c.Limits.Patient, poll.Long, func() error { return removeMark(ctx, c.Reload()) })
+	err := poll.Retry(c.Limits.SlowReplyTimeout, poll.Long, func() error { return removeMark(ctx, c.Reload()) })
 	errlog.Warn(err, "restore: its mark may remain among the functions of Redis", "library", markLibrary)
 	return result
 }
@@ -148,11 +148,11 @@ func outcome(ctx context.Context, c *config.Cluster, cause error) (isCertain boo
 		return true, errors.New("Redis was restarted, and has no persistence")
 	}
 	// Until a replica has the backup, the loss of one volume would bring the old data back.
-	return guard.Eligibilities(ctx, c, info.OnlineReplicas(), primary.Host).Count(topology.Promotable) > 0 || c.IsAlone(), nil
+	return guard.Eligibilities(ctx, c, info.OnlineReplicas(), primary.Host).Count(topology.Promotable) > 0 || c.IsSingleUnit(), nil
 }
 
-// ConcludeKilledRestores records the outcome of each killed restore command in this pod, and removes its file. It never returns.
-func ConcludeKilledRestores(ctx context.Context, c *config.Cluster) {
+// FinalizeKilledRestores records the outcome of each killed restore command in this pod, and removes its file. It never returns.
+func FinalizeKilledRestores(ctx context.Context, c *config.Cluster) {
 	migrateStatus()
 	for range time.Tick(time.Second) {
 		if !files.Exists(markFile) && !files.Exists(config.RestoreIncoming) {
@@ -162,14 +162,14 @@ func ConcludeKilledRestores(ctx context.Context, c *config.Cluster) {
 		if err != nil {
 			continue // The restore command is still running.
 		}
-		files.Discard(playbackDir, config.RestoreIncoming)
+		files.Discard(replayDir, config.RestoreIncoming)
 		if files.Exists(markFile) {
-			if err := conclude(ctx, c.Reload(), nil); err != nil {
+			if err := finalize(ctx, c.Reload(), nil); err != nil {
 				slog.Warn("restore: its command was killed, and it has failed", "error", err)
 			} else {
 				slog.Info("restore: its command was killed, but the backup was restored")
 			}
 		}
-		files.Release(port)
+		files.CloseQuietly(port)
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 // A point-in-time restore builds an RDB file from a base backup and the segments after it, and then restores that file as usual.
 
-const playbackDir = config.DataDir + "restore-playback"
+const replayDir = config.DataDir + "restore-playback"
 
 // Point holds the target and options of a point-in-time restore.
 type Point struct {
@@ -31,8 +31,8 @@ type Point struct {
 	AllowsFailures bool   `json:"allows-failures"`
 }
 
-// announcement is the JSON line before each segment: its object name, the offsets in that name, and its size.
-type announcement struct {
+// segmentInfo is the JSON line before each segment: its object name, the offsets in that name, and its size.
+type segmentInfo struct {
 	Name  string `json:"name"`
 	First int64  `json:"first"`
 	Last  int64  `json:"last"`
@@ -40,45 +40,45 @@ type announcement struct {
 }
 
 // replayToPoint reads a base backup and segments, and writes the dataset at the target time to config.RestoreIncoming.
-func replayToPoint(ctx context.Context, c *config.Cluster, from *bufio.Reader, order RestoreOrder) (failures replay.Failures, err error) {
+func replayToPoint(ctx context.Context, c *config.Cluster, from *bufio.Reader, request RestoreRequest) (failures replay.Failures, err error) {
 	// The empty file shows the charm that a restore is running, and triggers cleanup if this process is killed.
-	if err := errors.Join(os.WriteFile(config.RestoreIncoming, nil, 0o600), os.MkdirAll(playbackDir, 0o700)); err != nil {
+	if err := errors.Join(os.WriteFile(config.RestoreIncoming, nil, 0o600), os.MkdirAll(replayDir, 0o700)); err != nil {
 		return failures, fmt.Errorf("it cannot be written to the volume: %w", err)
 	}
-	defer files.Discard(playbackDir)
-	path := filepath.Join(playbackDir, replay.File)
-	if err := receiveBase(c, from, path, order); err != nil {
+	defer files.Discard(replayDir)
+	path := filepath.Join(replayDir, replay.File)
+	if err := receiveBase(c, from, path, request); err != nil {
 		return failures, fmt.Errorf("its base backup: %w", err)
 	}
-	player, err := replay.Start(ctx, c, playbackDir, order.Point.Settings, spareBytes)
+	player, err := replay.Start(ctx, c, replayDir, request.Point.Settings, spareBytes)
 	if err != nil {
 		return failures, err
 	}
 	defer player.Stop()
-	if err := playSegments(from, player, *order.Point); err != nil {
+	if err := playSegments(from, player, *request.Point); err != nil {
 		return failures, err
 	}
-	if failures, err = player.Save(ctx, order.Point.AllowsFailures); err != nil {
+	if failures, err = player.Save(ctx, request.Point.AllowsFailures); err != nil {
 		return failures, err
 	}
 	// As in receive, the volume must hold the data twice. One copy already exists.
 	if _, free, err := files.Space(config.DataDir); err != nil {
 		return failures, err
 	} else if size := files.Size(path); size+spareBytes > free {
-		return failures, errlog.NoRoom("the volume has %d MiB free, %d are needed", (free+size)>>20, (2*size+spareBytes)>>20)
+		return failures, errlog.ResourceError("the volume has %d MiB free, %d are needed", (free+size)>>20, (2*size+spareBytes)>>20)
 	}
 	return failures, os.Rename(path, config.RestoreIncoming)
 }
 
-func receiveBase(c *config.Cluster, from io.Reader, path string, order RestoreOrder) error {
-	if err := receive(io.LimitReader(from, order.Bytes), path, order); err != nil {
+func receiveBase(c *config.Cluster, from io.Reader, path string, request RestoreRequest) error {
+	if err := receive(io.LimitReader(from, request.Bytes), path, request); err != nil {
 		return err
 	}
-	origin, err := rdb.OriginOf(path)
+	origin, err := rdb.ReadOrigin(path)
 	if err != nil {
 		return err
 	}
-	return rdb.Server(c.Server).CheckReads(origin)
+	return rdb.Server(c.Server).CheckReadable(origin)
 }
 
 // playSegments reads all segments and applies the commands between the base backup and the target time.
@@ -97,14 +97,14 @@ func playSegments(from *bufio.Reader, player *replay.Player, point Point) error 
 		} else if err != nil {
 			return fmt.Errorf("the segments end before that time: %w", err)
 		}
-		var announced announcement
+		var announced segmentInfo
 		if err := json.Unmarshal(line, &announced); err != nil {
 			return fmt.Errorf("read the name of a segment: %w", err)
 		}
 		next, err := segment.Read(io.LimitReader(from, announced.Bytes), keys, &commands)
 		errlog.Warn(commands.FileError(), "restore: a large segment is kept in memory")
 		if err == nil {
-			err = checkPlace(next.Header, announced, before, player, point.Timeline)
+			err = checkContinuity(next.Header, announced, before, player, point.Timeline)
 		}
 		if err != nil {
 			return fmt.Errorf("segment %s: %w", announced.Name, err)
@@ -116,10 +116,10 @@ func playSegments(from *bufio.Reader, player *replay.Player, point Point) error 
 	}
 }
 
-// checkPlace returns an error unless a segment continues the previous one or, if it is the first, the base backup.
-func checkPlace(next segment.Header, announced announcement, before *segment.Header, player *replay.Player, timeline string) error {
+// checkContinuity returns an error unless a segment continues the previous one or, if it is the first, the base backup.
+func checkContinuity(next segment.Header, announced segmentInfo, before *segment.Header, player *replay.Player, timeline string) error {
 	hasBase := next.From.Offset <= player.Offset && player.Offset <= next.To.Offset &&
-		(player.ReplicationID == next.From.History || player.ReplicationID == next.To.History)
+		(player.ReplicationID == next.From.ReplID || player.ReplicationID == next.To.ReplID)
 	switch {
 	case next.Timeline != timeline:
 		return fmt.Errorf("it belongs to another timeline, %s", next.Timeline)

@@ -2,7 +2,7 @@ package backup
 
 import "testing"
 
-func TestTheStatusOfTheLastReleaseIsRead(t *testing.T) {
+func TestLegacyStatusIsParsed(t *testing.T) {
 	const line, beganS = "2026-07-20T02:03:04Z my dump.rdb", 1784512984
 	for text, want := range map[string]Status{
 		line:                 {"my dump.rdb", beganS, Fetching, ""},

@@ -14,12 +14,12 @@ import (
 // An expiry time in the year 2500, in milliseconds.
 const farFutureMS = "16725225600000"
 
-// withoutClock rewrites commands so that their effect does not depend on when they are replayed. It calls observe for each
+// makeTimeIndependent rewrites commands so that their effect does not depend on when they are replayed. It calls observe for each
 // command.
 //
 // In Redis 8, HPERSIST skips fields that have expired by the current clock, even on a replica. HPEXPIREAT does not, so one is
 // inserted first to move the expiry into the future.
-func withoutClock(commands *io.SectionReader, observe func(resp.Command)) (io.Reader, error) {
+func makeTimeIndependent(commands *io.SectionReader, observe func(resp.Command)) (io.Reader, error) {
 	var parts []io.Reader
 	var passed, at int64
 	take := func(command resp.Command) error {

@@ -8,13 +8,13 @@ import (
 	"pod-agent/internal/redis/resp"
 )
 
-func TestOnlyHPersistGetsAnExtensionBeforeIt(t *testing.T) {
+func TestHPExpireAtIsInsertedOnlyBeforeHPersist(t *testing.T) {
 	persist := resp.Encode("hpersist", "seats", "FIELDS", "2", "a", "b")
 	extension := resp.Encode("HPEXPIREAT", "seats", farFutureMS, "XX", "FIELDS", "2", "a", "b")
 	set := resp.Encode("SET", "HPERSIST", persist)
 
 	stream := strings.NewReader(persist + set + persist)
-	changed, err := withoutClock(io.NewSectionReader(stream, 0, stream.Size()), func(resp.Command) {})
+	changed, err := makeTimeIndependent(io.NewSectionReader(stream, 0, stream.Size()), func(resp.Command) {})
 	if err != nil {
 		t.Fatal(err)
 	}

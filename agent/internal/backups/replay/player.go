@@ -72,7 +72,7 @@ func Start(ctx context.Context, c *config.Cluster, dir, settings string, spareBy
 	if err != nil {
 		return nil, fmt.Errorf("open a port for a helper Redis: %w", err)
 	}
-	defer files.Release(port)
+	defer files.CloseQuietly(port)
 	password := rand.Text()
 	own := fmt.Sprintf(ownSettings, File, port.Addr().(*net.TCPAddr).Port, password)
 	helper, err := tempredis.Start(tempredis.Options{
@@ -82,10 +82,10 @@ func Start(ctx context.Context, c *config.Cluster, dir, settings string, spareBy
 	if err != nil {
 		return nil, err
 	}
-	go helper.WatchRoom(spareBytes)
+	go helper.EnforceLimits(spareBytes)
 	p := &Player{helper: helper}
 	if err = p.load(ctx); err == nil {
-		p.link, err = replication.Resume(port, password, c.Limits.Patient)
+		p.link, err = replication.Resume(port, password, c.Limits.SlowReplyTimeout)
 	}
 	if err == nil {
 		// Remove the base backup to make space for the result.
@@ -122,7 +122,7 @@ func (p *Player) info(ctx context.Context) (map[string]string, error) {
 
 // Apply replays the next commands of the stream.
 func (p *Player) Apply(commands *io.SectionReader) error {
-	stream, err := withoutClock(commands, func(command resp.Command) {
+	stream, err := makeTimeIndependent(commands, func(command resp.Command) {
 		p.inTransaction = command.Is("MULTI") || p.inTransaction && !command.Is("EXEC") && !command.Is("DISCARD")
 	})
 	if err != nil {
@@ -193,6 +193,6 @@ func (p *Player) awaitApplied(ctx context.Context) (map[string]string, error) {
 
 // Stop stops the temporary Redis.
 func (p *Player) Stop() {
-	files.Release(p.link)
+	files.CloseQuietly(p.link)
 	p.helper.Stop()
 }

@@ -22,9 +22,9 @@ const (
 
 // Position is a point in the stream between two commands, outside any transaction.
 type Position struct {
-	History string `json:"history"`
-	Offset  int64  `json:"offset"`  // replication offset, as in master_repl_offset
-	TimeMS  int64  `json:"time-ms"` // Unix time in milliseconds
+	ReplID string `json:"history"`
+	Offset int64  `json:"offset"`  // replication offset, as in master_repl_offset
+	TimeMS int64  `json:"time-ms"` // Unix time in milliseconds
 }
 
 // Mark records that all commands before Offset had run by TimeMS. It is never inside a transaction.

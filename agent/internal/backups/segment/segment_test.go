@@ -45,7 +45,7 @@ func stored(t *testing.T, keys []age.Identity) []byte {
 	return file.Bytes()
 }
 
-func TestASegmentIsReadWholeOrNotAtAll(t *testing.T) {
+func TestReadRejectsTruncatedOrCorruptSegment(t *testing.T) {
 	for _, keys := range [][]age.Identity{nil, newKeys(t)} {
 		file := stored(t, keys)
 		if read, err := Read(bytes.NewReader(file), keys, new(spool.Buffer)); err != nil || !isExample(read) {
@@ -64,7 +64,7 @@ func TestASegmentIsReadWholeOrNotAtAll(t *testing.T) {
 	}
 }
 
-func TestAMissingKeyIsNamed(t *testing.T) {
+func TestMissingKeyErrorNamesOption(t *testing.T) {
 	for _, keys := range [][]age.Identity{nil, newKeys(t)} {
 		if _, err := Read(bytes.NewReader(stored(t, newKeys(t))), keys, new(spool.Buffer)); err == nil || !strings.Contains(err.Error(), "backup-key") {
 			t.Errorf("got %v", err)
@@ -72,7 +72,7 @@ func TestAMissingKeyIsNamed(t *testing.T) {
 	}
 }
 
-func TestATimeSelectsTheCommandsBeforeItsLastMark(t *testing.T) {
+func TestOffsetAtUsesLastMarkUpToTime(t *testing.T) {
 	for timeMS, want := range map[int64]string{1099: "", 1100: set, 1199: set, 5000: set + set} {
 		if got, _ := io.ReadAll(example.Between(0, example.OffsetAt(timeMS))); string(got) != want {
 			t.Errorf("at %d: %q", timeMS, got)

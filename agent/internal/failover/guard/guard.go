@@ -33,7 +33,7 @@ func eligibility(ctx context.Context, c *config.Cluster, host, primary string) t
 		return state.Replica(host)
 	}
 	if seen, isKnown := seenBy(host); isKnown {
-		if !seen.IsEligible() || node.IsRefused(err) && !seen.IsUp() {
+		if !seen.IsEligible() || node.IsConnRefused(err) && !seen.IsUp() {
 			return topology.Unpromotable
 		}
 		return topology.MaybePromotable
@@ -56,8 +56,8 @@ func Lower(ctx context.Context, c *config.Cluster, primary string, number, limit
 	if err := redis.SetGuard(ctx, number); err != nil {
 		return err
 	}
-	able := Eligibilities(ctx, c, hosts, primary).Count(topology.Promotable)
-	errlog.Warn(redis.RaiseGuard(ctx, min(able, limit)), "write guard: it was lowered, and cannot be checked again")
+	promotable := Eligibilities(ctx, c, hosts, primary).Count(topology.Promotable)
+	errlog.Warn(redis.RaiseGuard(ctx, min(promotable, limit)), "write guard: it was lowered, and cannot be checked again")
 	return nil
 }
 
@@ -72,43 +72,43 @@ func StayingReplicas(ctx context.Context, c *config.Cluster, primary string, lea
 // otherwise stop all writes. Do not call it during a handover.
 func Relax(ctx context.Context, c *config.Cluster, primary string, leaving ...string) error {
 	redis := node.RedisAt(c, primary)
-	needs, err := redis.Guard(ctx)
+	required, err := redis.Guard(ctx)
 	if err != nil {
 		return err
 	}
-	if needs > c.MinReplicas && needs < config.StartGuard {
+	if required > c.MinReplicas && required < config.StartGuard {
 		// The application is scaling down.
 		if err := redis.SetGuard(ctx, c.MinReplicas); err != nil {
 			return err
 		}
-		needs = c.MinReplicas
+		required = c.MinReplicas
 	}
 	// A guard above MinReplicas means that the primary has just started.
-	if needs == 0 || needs > c.MinReplicas {
+	if required == 0 || required > c.MinReplicas {
 		return nil
 	}
 	staying := StayingReplicas(ctx, c, primary, leaving...)
-	if len(staying) >= needs {
+	if len(staying) >= required {
 		return nil
 	}
 	others := config.Without(c.Others(primary), leaving...)
 	number := topology.NeededReplicas(others, Eligibilities(ctx, c, others, primary), staying)
-	if number >= needs {
+	if number >= required {
 		return nil
 	}
 	// Another agent may have changed the guard meanwhile.
-	if now, err := redis.Guard(ctx); err != nil || now != needs {
+	if now, err := redis.Guard(ctx); err != nil || now != required {
 		return err
 	}
-	if err := Lower(ctx, c, primary, number, needs, others); err != nil {
+	if err := Lower(ctx, c, primary, number, required, others); err != nil {
 		return err
 	}
 	slog.Info("write guard: lowered, since no more replicas could replace the primary", "primary", primary, "guard", number)
 	return nil
 }
 
-// RelaxOwn stops the local primary from waiting for dead replicas, if its Sentinel reaches a majority.
-func RelaxOwn(ctx context.Context, c *config.Cluster) error {
+// RelaxLocal stops the local primary from waiting for dead replicas, if its Sentinel reaches a majority.
+func RelaxLocal(ctx context.Context, c *config.Cluster) error {
 	if node.LocalSentinel(c).HasQuorum(ctx) && node.LocalRedis(c).IsPrimary(ctx) && !node.RedisAt(c, c.Host).IsLocked(ctx) {
 		return Relax(ctx, c, c.Host)
 	}

@@ -15,11 +15,11 @@ import (
 // Prepare finds the replicas that can take over from source, without changing anything. If wanted is not empty, only those hosts
 // become targets. If there is no target, the error gives the reason for each replica.
 func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...string) (*Handover, error) {
-	sentinels, silent := node.SurveySentinels(ctx, c, c.Peers)
+	sentinels, sentinelErrs := node.SurveySentinels(ctx, c, c.Peers)
 	h := &Handover{cluster: c, source: source, redis: sourceRedis(c, source), epoch: topology.LatestEpoch(sentinels)}
 	others := c.Others(source)
-	obstacles := poll.All(others, func(host string) error { return h.findObstacle(ctx, host, sentinels, silent[host]) })
-	var refusal error
+	obstacles := poll.All(others, func(host string) error { return h.checkCandidate(ctx, host, sentinels, sentinelErrs[host]) })
+	var rejection error
 	for i, host := range others {
 		if obstacles[i] == nil {
 			h.candidates = append(h.candidates, host)
@@ -30,7 +30,7 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 		if obstacles[i] == nil {
 			h.targets = append(h.targets, host)
 		}
-		refusal = errlog.Join(refusal, obstacles[i])
+		rejection = errlog.Join(rejection, obstacles[i])
 	}
 	if len(h.targets) > 0 {
 		h.preferSameVersion(ctx)
@@ -38,12 +38,12 @@ func Prepare(ctx context.Context, c *config.Cluster, source string, wanted ...st
 		return h, nil
 	}
 	for _, host := range config.Without(wanted, others...) {
-		refusal = errlog.Join(refusal, fmt.Errorf("%s is not one of the other remaining units", config.ShortName(host)))
+		rejection = errlog.Join(rejection, fmt.Errorf("%s is not one of the other remaining units", config.ShortName(host)))
 	}
-	if refusal == nil {
-		refusal = fmt.Errorf("%s is the only remaining unit", config.ShortName(source))
+	if rejection == nil {
+		rejection = fmt.Errorf("%s is the only remaining unit", config.ShortName(source))
 	}
-	return nil, fmt.Errorf("no replica can take over now: %w", refusal)
+	return nil, fmt.Errorf("no replica can take over now: %w", rejection)
 }
 
 // preferSameVersion sorts targets with the current primary's version first, because a newer primary may make a rollback
@@ -68,24 +68,24 @@ func sourceRedis(c *config.Cluster, source string) node.Redis {
 	return node.RedisAt(c, source)
 }
 
-// findObstacle returns why the Redis on host cannot take over, or nil. sentinelErr is the error from querying its Sentinel.
-func (h *Handover) findObstacle(ctx context.Context, host string, sentinels []topology.Sentinel, sentinelErr error) error {
+// checkCandidate returns why the Redis on host cannot take over, or nil. sentinelErr is the error from querying its Sentinel.
+func (h *Handover) checkCandidate(ctx context.Context, host string, sentinels []topology.Sentinel, sentinelErr error) error {
 	redis, name := node.RedisAt(h.cluster, host), config.ShortName(host)
 	info, infoErr := redis.Info(ctx, node.Replication)
-	switch verdict := topology.JudgeTarget(host, info, h.source, sentinels, func() bool { return redis.IsStopping(ctx) }); verdict {
+	switch verdict := topology.EvaluateTarget(host, info, h.source, sentinels, func() bool { return redis.IsStopping(ctx) }); verdict {
 	case topology.Fit:
 		return nil
-	case topology.Silent:
+	case topology.Unreachable:
 		return fmt.Errorf("%s does not answer (%v)", name, errlog.RootCause(infoErr))
 	case topology.AlreadyPrimary:
 		return fmt.Errorf("%s is a primary", name)
-	case topology.FollowsAnother:
+	case topology.HasOtherPrimary:
 		return fmt.Errorf("%s replicates from %s", name, config.ShortName(info.PrimaryHost))
 	case topology.NotInSync:
 		return fmt.Errorf("%s is not in sync", name)
 	case topology.NotEligible:
 		return fmt.Errorf("%s is not eligible (replica-priority 0)", name)
-	case topology.SentinelSilent:
+	case topology.SentinelUnreachable:
 		return fmt.Errorf("the Sentinel of %s does not answer (%v)", name, errlog.RootCause(sentinelErr))
 	case topology.SentinelDisagrees:
 		return fmt.Errorf("the Sentinel of %s does not report %s as a healthy primary", name, config.ShortName(h.source))

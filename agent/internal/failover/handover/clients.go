@@ -32,7 +32,7 @@ func (h *Handover) redirectClients(ctx context.Context, primary string, responsi
 	r := redirect{h, node.RedisAt(h.cluster, primary), service, time.Now().Add(redirectLimit)}
 
 	// If one route is stuck, such as the Service during an API outage, do not block the clients of the other routes.
-	overdue := time.AfterFunc(2*h.cluster.Limits.Answer, func() {
+	overdue := time.AfterFunc(2*h.cluster.Limits.ReplyTimeout, func() {
 		slog.Warn("handover: a Sentinel or the primary Service is late; clients may have to reconnect more than once")
 		h.disconnectClients(ctx)
 	})
@@ -81,5 +81,5 @@ func (r *redirect) waitForService(ctx context.Context, check func(context.Contex
 }
 
 func (h *Handover) disconnectClients(ctx context.Context) {
-	h.failures.Note(h.redis.CloseApplications(ctx), "handover: the clients of the old primary cannot be disconnected")
+	h.failures.Record(h.redis.CloseAppClients(ctx), "handover: the clients of the old primary cannot be disconnected")
 }

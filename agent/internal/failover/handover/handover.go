@@ -34,8 +34,8 @@ type Handover struct {
 	failures   errlog.Log
 }
 
-// ErrOutcomeOpen means that Sentinel was asked to fail over, and has neither promoted a replica nor given up in time.
-var ErrOutcomeOpen = errors.New("the outcome of the handover is not known yet")
+// ErrOutcomeUnknown means that Sentinel was asked to fail over, and has neither promoted a replica nor given up in time.
+var ErrOutcomeUnknown = errors.New("the outcome of the handover is not known yet")
 
 const (
 	// A Sentinel counts as gone after this many consecutive unanswered requests.
@@ -51,8 +51,8 @@ const (
 	minInfoAgeMS, maxInfoAgeMS = 650, 800
 )
 
-// Order takes the handover lock and hands over from source: to one of wanted, or to any replica if none is given.
-func Order(ctx context.Context, c *config.Cluster, source string, wanted ...string) error {
+// Execute takes the handover lock and hands over from source: to one of wanted, or to any replica if none is given.
+func Execute(ctx context.Context, c *config.Cluster, source string, wanted ...string) error {
 	release, err := sourceRedis(c, source).LockHandover(ctx, config.StoppingChannel)
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ func Order(ctx context.Context, c *config.Cluster, source string, wanted ...stri
 	if err != nil {
 		return err
 	}
-	// A switchover can be retried, so it is refused. A stopping pod calls Run directly, and accepts a delayed failover.
+	// Refuse a switchover, which can be retried. A stopping pod calls Run directly, and accepts a delayed failover.
 	if len(h.tilted) == len(h.candidates) {
 		return errors.New("the Sentinel of each replica that could take over is in TILT mode")
 	}
@@ -91,7 +91,7 @@ func (h *Handover) Run(ctx context.Context) error {
 			return fmt.Errorf("%s does not answer as the primary: %w", config.ShortName(h.source), err)
 		} else if !info.IsPrimary() {
 			return fmt.Errorf("%s is no longer the primary", config.ShortName(h.source))
-		} else if info.FollowsSource {
+		} else if info.ReplicatesSource {
 			// CLIENT PAUSE does not stop replicated writes, so detach the standby. The new primary will reattach.
 			if err := h.redis.TakeMasterRole(ctx); err != nil {
 				return err
@@ -102,12 +102,12 @@ func (h *Handover) Run(ctx context.Context) error {
 			slog.Warn("handover: the only usable Sentinel is in TILT mode; the failover may be delayed", "sentinel", executor)
 		}
 		err := h.tryTarget(ctx, target, executor)
-		if err == nil || errors.Is(err, ErrOutcomeOpen) {
+		if err == nil || errors.Is(err, ErrOutcomeUnknown) {
 			return err
 		}
-		// The source is still the primary but may stop, so every candidate in sync must be eligible again.
+		// The primary is unchanged but may stop, so every candidate in sync must be eligible again.
 		h.restorePriorities(ctx, config.Without(h.candidates, target), h.source)
-		h.failures.Note(node.RedisAt(h.cluster, target).SetGuard(ctx, h.cluster.MinReplicas), guardNotRestored)
+		h.failures.Record(node.RedisAt(h.cluster, target).SetGuard(ctx, h.cluster.MinReplicas), guardNotRestored)
 		// The next attempt leaves out the executor if its Sentinel was unresponsive, and otherwise the target.
 		failed := target
 		if h.noReplies > 0 {
@@ -138,10 +138,10 @@ func (h *Handover) chooseExecutor(targets []string) string {
 // isNew reports whether the Redis of a host has just started. It returns true if the request fails.
 func (h *Handover) isNew(ctx context.Context, host string) bool {
 	info, _ := node.RedisAt(h.cluster, host).Info(ctx, node.General) // On error, the uptime is 0.
-	return info.Uptime < h.cluster.Limits.Ready
+	return info.Uptime < h.cluster.Limits.ReadinessDelay
 }
 
-// tryTarget hands over to one replica. Any error but ErrOutcomeOpen guarantees that the source remains the primary.
+// tryTarget hands over to one replica. Any error but ErrOutcomeUnknown guarantees that the primary is unchanged.
 func (h *Handover) tryTarget(ctx context.Context, target, executor string) error {
 	c := h.cluster
 	sentinel := node.SentinelAt(c, executor)
@@ -154,7 +154,7 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	}
 	h.savedGuard, h.pausedAt = savedGuard, time.Time{}
 	// Leave out unreachable replicas, so that they do not prolong the write pause.
-	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.withdraw(ctx, host) })
+	present := poll.Filter(c.Others(target, h.source), func(host string) bool { return h.makeIneligible(ctx, host) })
 	// Clients may reach the target before a replica does, and would get NOREPLICAS. No other replica is eligible until then.
 	errlog.Warn(node.RedisAt(c, target).SetGuard(ctx, 0), "handover: the write guard of the target cannot be lowered")
 	promotesOnly := func(s topology.Sentinel) error { return h.checkPromotesOnly(s, target) }
@@ -162,10 +162,10 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		return fmt.Errorf("the %s is not ready: %w", sentinel, err)
 	}
 	errlog.Warn(h.redis.Set(ctx, config.PingSetting, noPing), "handover: the PINGs to the replicas cannot be stopped")
-	isDue := func(s topology.Sentinel) error { return h.checkDue(s, target) }
+	isDue := func(s topology.Sentinel) error { return h.checkTiming(s, target) }
 	if err := h.waitForSentinel(ctx, sentinel, isDue); err != nil {
 		slog.Info("handover: no good moment for the failover; continuing", "reason", err)
-		if err := h.askIfReady(ctx, sentinel, target); err != nil {
+		if err := h.queryReady(ctx, sentinel, target); err != nil {
 			return h.abort(ctx, fmt.Errorf("the %s is not ready: %w", sentinel, err))
 		}
 	}
@@ -174,13 +174,13 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	if err := h.redis.Suspend(ctx); err != nil {
 		return h.abort(ctx, fmt.Errorf("writes cannot be paused: %w", err))
 	}
-	if !poll.Until(c.Limits.Offsets, poll.Fast, func() bool { return h.haveCaughtUp(ctx, target, present) }) {
+	if !poll.Until(c.Limits.CatchUpTimeout, poll.Fast, func() bool { return h.haveCaughtUp(ctx, target, present) }) {
 		if _, err := h.checkCaughtUp(ctx, target); err != nil {
 			return h.abort(ctx, fmt.Errorf("%s did not catch up in time: %w", config.ShortName(target), err))
 		}
 	}
 	// Check again: a replica that has just started may have become eligible meanwhile, and may lack writes that the target has.
-	if err := h.askIfReady(ctx, sentinel, target); err != nil {
+	if err := h.queryReady(ctx, sentinel, target); err != nil {
 		return h.abort(ctx, fmt.Errorf("the %s reports another state: %w", sentinel, err))
 	}
 	// Pods that are deleted together get their signals a moment apart.
@@ -188,20 +188,20 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 		return h.abort(ctx, errStopping(target))
 	}
 	err := sentinel.FailOver(ctx)
-	if node.IsReplyOf(err, "NOGOODSLAVE") {
+	if node.HasErrorCode(err, "NOGOODSLAVE") {
 		return h.abort(ctx, err)
 	}
 	// Sentinel may fail over even if it did not reply.
-	answer := "OK"
+	reply := "OK"
 	if err != nil {
-		answer = errlog.RootCause(err).Error()
+		reply = errlog.RootCause(err).Error()
 	}
-	slog.Info("handover: a Sentinel was asked to fail over", "sentinel", executor, "target", target, "answer", answer)
+	slog.Info("handover: a Sentinel was asked to fail over", "sentinel", executor, "target", target, "answer", reply)
 	chosen, isSettled := h.waitForOutcome(ctx, sentinel)
 	if !isSettled {
 		// The old primary's agent will end the pause. The promoted replica may accept writes, so the others stay ineligible.
 		return fmt.Errorf("%w: the %s was asked to fail over to %s (%s), and has named no new primary within %s",
-			ErrOutcomeOpen, sentinel, config.ShortName(target), answer, config.SentinelWait)
+			ErrOutcomeUnknown, sentinel, config.ShortName(target), reply, config.SentinelWait)
 	}
 	if chosen == h.source {
 		return h.abort(ctx, fmt.Errorf("the %s aborted the failover", sentinel))
@@ -211,18 +211,18 @@ func (h *Handover) tryTarget(ctx context.Context, target, executor string) error
 	return nil
 }
 
-// finish makes the other nodes eligible replicas of the promoted one. The source comes last, because it stays a paused primary
+// finish makes the other nodes eligible replicas of the promoted one. The old primary comes last, because it stays a paused primary
 // while clients are redirected. It lacks the writes of that time, so it is ineligible until it has caught up.
 func (h *Handover) finish(ctx context.Context, primary string) {
 	priority, err := h.redis.Priority(ctx)
 	wasEligible := err == nil && priority != config.NotEligible
-	h.withdraw(ctx, h.source)
+	h.makeIneligible(ctx, h.source)
 
 	// Skip earlier targets, which may be gone. Their own agents will make them eligible.
 	others := config.Without(h.candidates, append(h.tried, primary)...)
 	var group sync.WaitGroup
 	for _, host := range others {
-		group.Go(func() { h.admit(ctx, host, primary) })
+		group.Go(func() { h.makeEligible(ctx, host, primary) })
 	}
 	h.redirectClients(ctx, primary, append(others, primary, h.source))
 	errlog.Warn(h.redis.Demote(ctx, primary), "handover: the old primary cannot be demoted")
@@ -232,27 +232,27 @@ func (h *Handover) finish(ctx context.Context, primary string) {
 	slog.Info("handover: done", "primary", primary)
 	group.Wait()
 
-	h.failures.Note(h.restoreGuard(ctx, primary), guardNotRestored)
+	h.failures.Record(h.restoreGuard(ctx, primary), guardNotRestored)
 	if wasEligible && !h.redis.IsStopping(ctx) {
 		h.restorePriorities(ctx, []string{h.source}, primary)
 	}
 }
 
-// admit makes a replica eligible once it replicates from the new primary, up to a second after the promotion. It restores
+// makeEligible makes a replica eligible once it replicates from the new primary, up to a second after the promotion. It restores
 // min-replicas-to-write first, because no replica may be eligible while that is 0.
-func (h *Handover) admit(ctx context.Context, host, primary string) {
+func (h *Handover) makeEligible(ctx context.Context, host, primary string) {
 	poll.Until(redirectLimit, poll.Fast, func() bool {
 		info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
-		return err != nil || info.Follows(primary)
+		return err != nil || info.IsInSyncWith(primary)
 	})
-	h.failures.Note(h.restoreGuard(ctx, primary), guardNotRestored)
+	h.failures.Record(h.restoreGuard(ctx, primary), guardNotRestored)
 	h.restorePriorities(ctx, []string{host}, primary)
 }
 
-// withdraw sets a replica's priority to 0 and reports whether that succeeded.
-func (h *Handover) withdraw(ctx context.Context, host string) bool {
+// makeIneligible sets a replica's priority to 0 and reports whether that succeeded.
+func (h *Handover) makeIneligible(ctx context.Context, host string) bool {
 	err := node.RedisAt(h.cluster, host).SetPriority(ctx, config.NotEligible)
-	h.failures.Note(err, "handover: a replica cannot be made ineligible; continuing", "replica", host)
+	h.failures.Record(err, "handover: a replica cannot be made ineligible; continuing", "replica", host)
 	return err == nil
 }
 
@@ -261,7 +261,7 @@ func (h *Handover) withdraw(ctx context.Context, host string) bool {
 func (h *Handover) restoreGuard(ctx context.Context, primary string) error {
 	c, redis, online := h.cluster, node.RedisAt(h.cluster, primary), 0
 	var err error
-	poll.Until(c.Limits.Sync, poll.Fast, func() bool {
+	poll.Until(c.Limits.SyncTimeout, poll.Fast, func() bool {
 		var info topology.Info
 		info, err = redis.Info(ctx, node.Replication)
 		online = len(info.OnlineUnits(c))
@@ -290,8 +290,8 @@ func (h *Handover) checkReady(s topology.Sentinel, target string) error {
 	return h.checkPromotesOnly(s, target)
 }
 
-// checkDue is like checkReady, but also requires that Sentinel is about to refresh the target's INFO.
-func (h *Handover) checkDue(s topology.Sentinel, target string) error {
+// checkTiming is like checkReady, but also requires that Sentinel is about to refresh the target's INFO.
+func (h *Handover) checkTiming(s topology.Sentinel, target string) error {
 	if err := h.checkReady(s, target); err != nil {
 		return err
 	}
@@ -301,7 +301,7 @@ func (h *Handover) checkDue(s topology.Sentinel, target string) error {
 	return nil
 }
 
-func (h *Handover) askIfReady(ctx context.Context, sentinel node.Sentinel, target string) error {
+func (h *Handover) queryReady(ctx context.Context, sentinel node.Sentinel, target string) error {
 	state, err := sentinel.State(ctx)
 	if err != nil {
 		return err
@@ -343,7 +343,7 @@ func (h *Handover) mayBeReplaced(ctx context.Context) bool {
 	if len(c.Peers) > 2 {
 		return true
 	}
-	sentinels := node.AskSentinels(ctx, c, c.Peers)
+	sentinels := node.QuerySentinels(ctx, c, c.Peers)
 	hasBegun := func(s topology.Sentinel) bool { return s.IsFailingOver() || s.Advertised != h.source }
 	return len(sentinels) == len(c.Peers) || slices.ContainsFunc(sentinels, hasBegun)
 }
@@ -357,7 +357,7 @@ func (h *Handover) resumeWrites(ctx context.Context) {
 	errlog.Warn(h.redis.Set(ctx, config.PingSetting, config.PingSeconds), "handover: the PINGs to the replicas cannot be resumed")
 }
 
-// checkCaughtUp returns the replication offset of the source if the target has reached it, and an error otherwise.
+// checkCaughtUp returns the replication offset of the old primary if the target has reached it, and an error otherwise.
 func (h *Handover) checkCaughtUp(ctx context.Context, target string) (offset int, err error) {
 	source, err := h.redis.Info(ctx, node.Replication)
 	if err != nil {
@@ -368,13 +368,13 @@ func (h *Handover) checkCaughtUp(ctx context.Context, target string) (offset int
 	return source.Offset, h.checkOffset(ctx, target, source.Offset)
 }
 
-// checkOffset returns an error unless a replica is in sync with the source, at the given offset.
+// checkOffset returns an error unless a replica is in sync with the old primary, at the given offset.
 func (h *Handover) checkOffset(ctx context.Context, host string, offset int) error {
 	info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
 	switch {
 	case err != nil:
 		return err
-	case !info.Follows(h.source):
+	case !info.IsInSyncWith(h.source):
 		return errors.New("it is not in sync")
 	case offset == 0 || info.ReplicaOffset != offset:
 		return fmt.Errorf("it is at offset %d, and the primary at %d", info.ReplicaOffset, offset)
@@ -387,7 +387,7 @@ func (h *Handover) checkOffset(ctx context.Context, host string, offset int) err
 func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []string) bool {
 	// Renew the pause: if this process stalled, the primary's agent has resumed writes.
 	if err := h.redis.Suspend(ctx); err != nil {
-		h.failures.Note(err, "handover: the pause cannot be renewed")
+		h.failures.Record(err, "handover: the pause cannot be renewed")
 		return false
 	}
 	offset, err := h.checkCaughtUp(ctx, target)
@@ -396,17 +396,17 @@ func (h *Handover) haveCaughtUp(ctx context.Context, target string, others []str
 	}
 	lags := func(host string) bool {
 		info, err := node.RedisAt(h.cluster, host).Info(ctx, node.Replication)
-		return err == nil && info.Follows(h.source) && h.checkOffset(ctx, host, offset) != nil
+		return err == nil && info.IsInSyncWith(h.source) && h.checkOffset(ctx, host, offset) != nil
 	}
 	return !slices.Contains(poll.All(config.Without(others, h.tried...), lags), true)
 }
 
-// waitForOutcome returns the host that the Sentinel promoted, or the source if it aborted. The promoted host is the target,
+// waitForOutcome returns the host that the Sentinel promoted, or the old primary if it aborted. The promoted host is the target,
 // unless another replica became eligible at the last moment.
 func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (primary string, isSettled bool) {
 	isSettled = poll.Until(config.SentinelWait, poll.Fast, func() bool {
 		state, err := sentinel.State(ctx)
-		h.failures.Note(err, "handover: the Sentinel does not report the outcome")
+		h.failures.Record(err, "handover: the Sentinel does not report the outcome")
 		chosen, hasChosen := state.Chosen()
 		if hasChosen && (chosen == h.source || node.RedisAt(h.cluster, chosen).IsPrimary(ctx)) {
 			primary = chosen
@@ -424,7 +424,7 @@ func (h *Handover) waitForOutcome(ctx context.Context, sentinel node.Sentinel) (
 // because Sentinel closes connections when it reconfigures a replica, and the reply may be lost.
 func (h *Handover) restorePriorities(ctx context.Context, hosts []string, primary string) {
 	poll.Each(hosts, func(host string) {
-		err := poll.Retry(h.cluster.Limits.Sync, poll.Fast, func() error { return h.restorePriority(ctx, host, primary) })
+		err := poll.Retry(h.cluster.Limits.SyncTimeout, poll.Fast, func() error { return h.restorePriority(ctx, host, primary) })
 		errlog.Warn(err, "handover: a replica is not eligible again yet; its own agent will do that", "replica", host)
 	})
 }
@@ -435,7 +435,7 @@ func (h *Handover) restorePriority(ctx context.Context, host, primary string) er
 	switch {
 	case err != nil:
 		return err
-	case !info.Follows(primary):
+	case !info.IsInSyncWith(primary):
 		return fmt.Errorf("it is not in sync with %s", config.ShortName(primary))
 	case !info.IsPersisted(h.cluster):
 		return errors.New("its append-only file lacks data")

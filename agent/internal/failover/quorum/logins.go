@@ -22,7 +22,7 @@ func userOf(activation string, g Generation) string {
 
 // grantUser creates or updates the user of a generation as a copy of the replication user, whose password the charm rotates.
 func grantUser(ctx context.Context, redis node.Redis, name string) error {
-	replies, err := redis.Ask(ctx, node.Command{"ACL", "GETUSER", config.ReplicationUser})
+	replies, err := redis.Query(ctx, node.Command{"ACL", "GETUSER", config.ReplicationUser})
 	if err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func grantUser(ctx context.Context, redis node.Redis, name string) error {
 
 // generationUsers returns the users of all generations that exist on a Redis.
 func generationUsers(ctx context.Context, redis node.Redis) (names []string, err error) {
-	replies, err := redis.Ask(ctx, node.Command{"ACL", "USERS"})
+	replies, err := redis.Query(ctx, node.Command{"ACL", "USERS"})
 	if err != nil {
 		return nil, err
 	}

@@ -15,14 +15,14 @@ import (
 // An exhaustive check of a small model. Sentinel is arbitrary: it may promote any replica and point any Redis at any other, at any
 // time. Any request may be lost, which stands for partitions and freezes. The decisions are those of rules.go and state.go.
 
-const mostUnits = 5
+const maxUnits = 5
 
 type set uint8 // bit set of units or writes
 
 func (s set) has(i int) bool { return s&(1<<i) != 0 }
 
 func (s set) hosts() (hosts []string) {
-	for i := range mostUnits {
+	for i := range maxUnits {
 		if s.has(i) {
 			hosts = append(hosts, strconv.Itoa(i))
 		}
@@ -33,7 +33,7 @@ func (s set) hosts() (hosts []string) {
 type modelUnit struct {
 	writes              set // writes held in memory and on the volume
 	isMaster, isLinked  bool
-	history, former     int8
+	replID, former      int8
 	offset, formerUntil int8
 	login               int8 // generation of its masteruser; 0 if fenced
 	user                int8 // generation whose replicas it accepts; 0 if none
@@ -43,10 +43,10 @@ type modelUnit struct {
 	won      uint16 // record of a generation that it has won but not started yet
 }
 
-type budget struct{ writes, promotions, claims, restarts, wipes int8 }
+type budget struct{ writes, promotions, elections, restarts, wipes int8 }
 
-type world struct {
-	units     [mostUnits]modelUnit
+type state struct {
+	units     [maxUnits]modelUnit
 	left      budget
 	confirmed set
 	// The latest generation that has begun, and the writes of its primary.
@@ -54,7 +54,7 @@ type world struct {
 	latestWrites set
 }
 
-// interned gives each distinct value a number, so that a world can be a map key.
+// interned gives each distinct value a number, so that a state can be a map key.
 type interned[T any] struct {
 	numbers map[string]uint16
 	values  []T
@@ -96,8 +96,8 @@ func (m *model) change(u *modelUnit, change func(*Progress)) {
 
 func (u *modelUnit) info() topology.Info {
 	info := topology.Info{Role: topology.RoleReplica, Link: topology.LinkDown, Stream: topology.Stream{
-		History: strconv.Itoa(int(u.history)), Offset: int64(u.offset),
-		Former: strconv.Itoa(int(u.former)), FormerUntil: int64(u.formerUntil), HasBacklog: true,
+		ReplID: strconv.Itoa(int(u.replID)), Offset: int64(u.offset),
+		FormerReplID: strconv.Itoa(int(u.former)), FormerUntil: int64(u.formerUntil), HasBacklog: true,
 	}}
 	if u.isMaster {
 		info.Role, info.Link = topology.RolePrimary, ""
@@ -107,11 +107,11 @@ func (u *modelUnit) info() topology.Info {
 	return info
 }
 
-func (m *model) look(u *modelUnit) { m.change(u, func(p *Progress) { p.Observe(u.info()) }) }
+func (m *model) observe(u *modelUnit) { m.change(u, func(p *Progress) { p.Observe(u.info()) }) }
 
-func (m *model) vote(w *world, i int) Vote {
+func (m *model) vote(w *state, i int) Vote {
 	u := &w.units[i]
-	m.look(u)
+	m.observe(u)
 	vote := voteOf(strconv.Itoa(i), m.record(u), m.progresses.values[u.progress], true)
 	if m.distort != nil {
 		m.distort(&vote)
@@ -119,18 +119,18 @@ func (m *model) vote(w *world, i int) Vote {
 	return vote
 }
 
-// newHistory returns an unused replication ID.
-func (m *model) newHistory(w *world) int8 {
+// newReplID returns an unused replication ID.
+func (m *model) newReplID(w *state) int8 {
 	for id := int8(1); ; id++ {
 		if !slices.ContainsFunc(w.units[:m.units], func(u modelUnit) bool {
-			return u.history == id || u.former == id || m.progresses.values[u.progress].History == strconv.Itoa(int(id))
+			return u.replID == id || u.former == id || m.progresses.values[u.progress].ReplID == strconv.Itoa(int(id))
 		}) {
 			return id
 		}
 	}
 }
 
-func (w *world) dropUser(i int) {
+func (w *state) dropUser(i int) {
 	for j := range w.units {
 		if w.units[i].user != 0 && w.units[j].login == w.units[i].user {
 			w.units[j].isLinked = false
@@ -139,52 +139,52 @@ func (w *world) dropUser(i int) {
 	w.units[i].user = 0
 }
 
-func (m *model) close(w *world, i int) {
+func (m *model) close(w *state, i int) {
 	if u := &w.units[i]; u.user != 0 {
 		w.dropUser(i)
 		m.change(u, func(p *Progress) { p.Leave(u.info()) })
 	}
 }
 
-func (m *model) promise(w *world, i int, g Generation) (vote Vote, hasPromised bool) {
+func (m *model) promise(w *state, i int, g Generation) (vote Vote, hasPromised bool) {
 	u := &w.units[i]
 	record, err := m.record(u).Promise(g)
 	if err != nil {
 		return Vote{}, false
 	}
-	m.look(u)
+	m.observe(u)
 	m.close(w, i)
 	u.record, u.login, u.isLinked, u.won = m.records.number(record), 0, false, 0
 	m.change(u, func(p *Progress) { p.IsAttached = false })
 	return m.vote(w, i), true
 }
 
-type visit func(next world, event string, units ...any)
+type visit func(next state, event string, units ...any)
 
 // sentinelEvents generates promotions, and syncs from any unit that accepts the replica's user.
-func (m *model) sentinelEvents(w world, i int, visit visit) {
-	if u := w.units[i]; !u.isMaster && w.left.claims > 0 && w.left.promotions > 0 {
+func (m *model) sentinelEvents(w state, i int, visit visit) {
+	if u := w.units[i]; !u.isMaster && w.left.elections > 0 && w.left.promotions > 0 {
 		next := w
 		next.left.promotions--
 		n := &next.units[i]
-		n.isMaster, n.isLinked, n.history, n.former, n.formerUntil = true, false, m.newHistory(&w), u.history, u.offset
-		m.look(n)
+		n.isMaster, n.isLinked, n.replID, n.former, n.formerUntil = true, false, m.newReplID(&w), u.replID, u.offset
+		m.observe(n)
 		visit(next, "promote %d", i)
 	}
 	for p, primary := range w.units[:m.units] {
 		if u := w.units[i]; u.login != 0 && u.login == primary.user && !u.isLinked {
 			next := w
 			n := &next.units[i]
-			n.isMaster, n.isLinked, n.writes, n.history, n.offset = false, true, primary.writes, primary.history, primary.offset
+			n.isMaster, n.isLinked, n.writes, n.replID, n.offset = false, true, primary.writes, primary.replID, primary.offset
 			n.former, n.formerUntil = 0, 0
-			m.look(n)
+			m.observe(n)
 			visit(next, "%d syncs from %d", i, p)
 		}
 	}
 }
 
 // writeEvents generates a write to a master for every subset of replicas that it could reach.
-func (m *model) writeEvents(w world, i int, visit visit) {
+func (m *model) writeEvents(w state, i int, visit visit) {
 	primary := w.units[i]
 	if !primary.isMaster || w.left.writes == 0 {
 		return
@@ -219,10 +219,10 @@ func (m *model) writeEvents(w world, i int, visit visit) {
 }
 
 // crashEvents generates restarts, with and without loss of the volume.
-func (m *model) crashEvents(w world, i int, visit visit) {
+func (m *model) crashEvents(w state, i int, visit visit) {
 	next := w
 	next.dropUser(i)
-	next.units[i] = modelUnit{writes: w.units[i].writes, record: w.units[i].record, history: m.newHistory(&w), isMaster: true}
+	next.units[i] = modelUnit{writes: w.units[i].writes, record: w.units[i].record, replID: m.newReplID(&w), isMaster: true}
 	if wiped := next; w.left.wipes > 0 {
 		wiped.left.wipes--
 		wiped.units[i].writes, wiped.units[i].record = 0, 0
@@ -234,9 +234,9 @@ func (m *model) crashEvents(w world, i int, visit visit) {
 	}
 }
 
-// claimEvents generates elections: a master collects promises from any subset of units and, if it wins, starts its generation at
+// electionEvents generates elections: a master collects promises from any subset of units and, if it wins, starts its generation at
 // any later time.
-func (m *model) claimEvents(w world, i int, visit visit) {
+func (m *model) electionEvents(w state, i int, visit visit) {
 	existing, u := set(1<<m.units-1).hosts(), w.units[i]
 	if u.won != 0 {
 		next := w
@@ -248,7 +248,7 @@ func (m *model) claimEvents(w world, i int, visit visit) {
 		}
 		visit(next, "%d opens generation %d", i, g.Number)
 	}
-	if !u.isMaster || w.left.claims == 0 || m.record(&u).isBlank() {
+	if !u.isMaster || w.left.elections == 0 || m.record(&u).isBlank() {
 		return
 	}
 	for _, members := range m.memberships {
@@ -261,7 +261,7 @@ func (m *model) claimEvents(w world, i int, visit visit) {
 				continue
 			}
 			next, g := w, Generation{0, strconv.Itoa(i), members.hosts()}
-			next.left.claims--
+			next.left.elections--
 			for j := range m.units {
 				if asked.has(j) {
 					g.Number = max(g.Number, m.record(&w.units[j]).latest()+1)
@@ -284,7 +284,7 @@ func (m *model) claimEvents(w world, i int, visit visit) {
 }
 
 // joinEvents generates a join of each unit to the generation of primary p.
-func (m *model) joinEvents(w world, p int, visit visit) {
+func (m *model) joinEvents(w state, p int, visit visit) {
 	if w.units[p].user == 0 {
 		return
 	}
@@ -305,13 +305,13 @@ func (m *model) joinEvents(w world, p int, visit visit) {
 		m.change(n, func(progress *Progress) {
 			*progress = Progress{HasJoined: true, IsAttached: true, Floor: int64(w.units[p].offset)}
 		})
-		m.look(n)
+		m.observe(n)
 		visit(next, "%d joins generation %d", i, g.Number)
 	}
 }
 
 // admits reports whether any set of votes would let a unit without a record join.
-func (m *model) admits(w world, p, blank int, g Generation) bool {
+func (m *model) admits(w state, p, blank int, g Generation) bool {
 	for answering := range set(1 << m.units) {
 		var votes Votes
 		for j := range m.units {
@@ -328,30 +328,30 @@ func (m *model) admits(w world, p, blank int, g Generation) bool {
 
 // explore visits every reachable state. It returns the shortest trace that loses a confirmed write, the number of states, and the
 // highest generation started after a confirmed write.
-func (m *model) explore() (loss []string, worlds int, generations int8) {
+func (m *model) explore() (loss []string, states int, generations int8) {
 	m.records.number(Record{})
 	m.progresses.number(Progress{})
-	first := world{left: m.budget, latest: 1}
+	first := state{left: m.budget, latest: 1}
 	for i := range m.units {
-		u := modelUnit{history: 1, isMaster: i == 0, record: m.records.number(Record{Joined: Generation{1, "0", m.memberships[0].hosts()}})}
+		u := modelUnit{replID: 1, isMaster: i == 0, record: m.records.number(Record{Joined: Generation{1, "0", m.memberships[0].hosts()}})}
 		u.progress = m.progresses.number(Progress{HasJoined: true, IsAttached: i > 0})
 		if i == 0 {
 			u.user = 1
 		} else if m.memberships[0].has(i) {
 			u.login, u.isLinked = 1, true
 		}
-		m.look(&u)
+		m.observe(&u)
 		first.units[i] = u
 	}
 	type step struct {
-		world  world
+		state  state
 		parent int
 		event  string
 		units  []any
 	}
-	steps, seen := []step{{world: first}}, map[world]bool{first: true}
+	steps, seen := []step{{state: first}}, map[state]bool{first: true}
 	for at := 0; at < len(steps); at++ {
-		w := steps[at].world
+		w := steps[at].state
 		if w.confirmed&^w.latestWrites != 0 {
 			for ; at > 0; at = steps[at].parent {
 				loss = slices.Insert(loss, 0, fmt.Sprintf(steps[at].event, steps[at].units...))
@@ -360,13 +360,13 @@ func (m *model) explore() (loss []string, worlds int, generations int8) {
 		} else if w.confirmed != 0 {
 			generations = max(generations, w.latest)
 		}
-		mayOpen := w.left.claims > 0 || slices.ContainsFunc(w.units[:], func(u modelUnit) bool { return u.won != 0 })
+		mayOpen := w.left.elections > 0 || slices.ContainsFunc(w.units[:], func(u modelUnit) bool { return u.won != 0 })
 		if w.left.writes == 0 && (w.confirmed == 0 || !mayOpen) {
 			continue // Nothing can be lost any more.
 		}
 		for i := range m.units {
-			for _, events := range []func(world, int, visit){m.sentinelEvents, m.writeEvents, m.crashEvents, m.claimEvents, m.joinEvents} {
-				events(w, i, func(next world, event string, units ...any) {
+			for _, events := range []func(state, int, visit){m.sentinelEvents, m.writeEvents, m.crashEvents, m.electionEvents, m.joinEvents} {
+				events(w, i, func(next state, event string, units ...any) {
 					if !seen[next] {
 						seen[next], steps = true, append(steps, step{next, at, event, units})
 					}
@@ -380,31 +380,31 @@ func (m *model) explore() (loss []string, worlds int, generations int8) {
 const three, five = set(0b111), set(0b11111)
 
 var models = map[string]model{
-	"two writes":   {units: 3, memberships: []set{three}, budget: budget{writes: 2, promotions: 2, claims: 2}},
-	"restart":      {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 2, claims: 2, restarts: 1}},
-	"all restart":  {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 1, claims: 1, restarts: 3}},
-	"lost volume":  {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 2, claims: 2, wipes: 1}},
-	"scaling up":   {units: 5, memberships: []set{three, five}, budget: budget{writes: 1, promotions: 1, claims: 2}},
-	"scaling down": {units: 4, memberships: []set{0b1111, three}, budget: budget{writes: 1, promotions: 1, claims: 2}},
+	"two writes":   {units: 3, memberships: []set{three}, budget: budget{writes: 2, promotions: 2, elections: 2}},
+	"restart":      {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 2, elections: 2, restarts: 1}},
+	"all restart":  {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 1, elections: 1, restarts: 3}},
+	"lost volume":  {units: 3, memberships: []set{three}, budget: budget{writes: 1, promotions: 2, elections: 2, wipes: 1}},
+	"scaling up":   {units: 5, memberships: []set{three, five}, budget: budget{writes: 1, promotions: 1, elections: 2}},
+	"scaling down": {units: 4, memberships: []set{0b1111, three}, budget: budget{writes: 1, promotions: 1, elections: 2}},
 }
 
-func TestNoHistoryLosesAConfirmedWrite(t *testing.T) {
+func TestModelNeverLosesConfirmedWrite(t *testing.T) {
 	for name, m := range models {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			loss, worlds, generations := m.explore()
+			loss, states, generations := m.explore()
 			if loss != nil {
 				t.Fatal(strings.Join(loss, "\n"))
 			}
-			if generations != 1+m.budget.claims {
+			if generations != 1+m.budget.elections {
 				t.Errorf("only %d generations have begun", generations)
 			}
-			t.Log(worlds, "states")
+			t.Log(states, "states")
 		})
 	}
 }
 
-func TestEachPartOfTheRuleIsNeeded(t *testing.T) {
+func TestWeakenedProtocolLosesWrites(t *testing.T) {
 	weaken := func(name string, change func(*model)) model {
 		m := models[name]
 		change(&m)

@@ -21,13 +21,13 @@ import (
 
 const (
 	// Kept short, because clients are blocked until the agent notices a promotion.
-	lookInterval = 50 * time.Millisecond
+	pollInterval = 50 * time.Millisecond
 	// Interval at which a primary polls the other units, so that restarted ones can rejoin.
 	surveyInterval = 500 * time.Millisecond
 )
 
-// keeper runs the quorum protocol on this unit. Only the primary's agent sends requests; the others respond.
-type keeper struct {
+// controller runs the quorum protocol on this unit. Only the primary's agent sends requests; the others respond.
+type controller struct {
 	unit     *Unit
 	cluster  *config.Cluster
 	port     net.Listener
@@ -39,41 +39,41 @@ type keeper struct {
 
 // Run runs the quorum protocol for this unit. It never returns.
 func (u *Unit) Run(ctx context.Context) {
-	k := keeper{unit: u, failures: &errlog.Log{}}
+	k := controller{unit: u, failures: &errlog.Log{}}
 	files.Discard(config.QuorumWaiting)
 	for {
 		pause := surveyInterval
-		c, err := u.followOption(ctx)
-		k.failures.Note(err, "quorum: the option cannot be applied")
+		c, err := u.applyOption(ctx)
+		k.failures.Record(err, "quorum: the option cannot be applied")
 		if err == nil {
 			k.cluster = c
-			k.failures.Note(k.keepPort(ctx), "quorum: the port cannot be opened")
+			k.failures.Record(k.reconcilePort(ctx), "quorum: the port cannot be opened")
 			if c.FailoverQuorum == "" {
 				k.report(nil)
 			} else {
-				pause = lookInterval
+				pause = pollInterval
 				if step := k.nextStep(ctx); step != nil {
-					k.failures.Note(step(), "quorum: this primary cannot get replicas yet")
+					k.failures.Record(step(), "quorum: this primary cannot get replicas yet")
 				}
 			}
-			k.failures.Note(k.restoreBacklogTTL(ctx), "quorum: repl-backlog-ttl cannot be restored")
+			k.failures.Record(k.restoreBacklogTTL(ctx), "quorum: repl-backlog-ttl cannot be restored")
 		}
 		time.Sleep(pause)
 	}
 }
 
-func (k *keeper) keepPort(ctx context.Context) (err error) {
-	if isWanted := k.cluster.FailoverQuorum != ""; isWanted && k.port == nil {
+func (k *controller) reconcilePort(ctx context.Context) (err error) {
+	if isDesired := k.cluster.FailoverQuorum != ""; isDesired && k.port == nil {
 		k.port, err = k.unit.listen(ctx, k.cluster)
-	} else if !isWanted && k.port != nil {
-		files.Release(k.port)
+	} else if !isDesired && k.port != nil {
+		files.CloseQuietly(k.port)
 		k.port = nil
 	}
 	return err
 }
 
 // nextStep returns this unit's next action, or nil if none is due.
-func (k *keeper) nextStep(ctx context.Context) func() error {
+func (k *controller) nextStep(ctx context.Context) func() error {
 	own, local, err := k.unit.inspect(ctx, k.cluster)
 	switch isBlank := own.Vote.Record.isBlank(); {
 	case err != nil || !own.IsReady:
@@ -84,16 +84,16 @@ func (k *keeper) nextStep(ctx context.Context) func() error {
 			return func() error { return k.replicateIfUnchecked(ctx, local.info.PrimaryHost) }
 		}
 	case own.IsOpen && k.isDue(surveyInterval):
-		return func() error { return k.tend(ctx) }
+		return func() error { return k.maintainGeneration(ctx) }
 	case isBlank && k.isDue(surveyInterval):
-		return func() error { return k.begin(ctx, own, local.isLogged) }
-	case !own.IsOpen && !isBlank && local.isLogged && (local.isChosen || k.isDue(poll.Long) && k.isNamed(ctx)):
-		return func() error { return k.claim(ctx, own) }
+		return func() error { return k.bootstrap(ctx, own, local.hasCompleteAOF) }
+	case !own.IsOpen && !isBlank && local.hasCompleteAOF && (local.isChosen || k.isDue(poll.Long) && k.isAdvertised(ctx)):
+		return func() error { return k.campaign(ctx, own) }
 	}
 	return nil
 }
 
-func (k *keeper) isDue(interval time.Duration) bool {
+func (k *controller) isDue(interval time.Duration) bool {
 	if time.Since(k.surveyed) < interval {
 		return false
 	}
@@ -101,30 +101,32 @@ func (k *keeper) isDue(interval time.Duration) bool {
 	return true
 }
 
-func (k *keeper) existing() []string { return k.cluster.PeersAndLeaving() }
+func (k *controller) existing() []string { return k.cluster.PeersAndLeaving() }
 
-// askOthers sends a request to the other units and returns their responses together with own.
-func (k *keeper) askOthers(own Answer, send func(c *config.Cluster, host string) (Answer, error), isEnough func(answers) bool) answers {
+// broadcast sends a request to the other units and returns their responses together with own.
+func (k *controller) broadcast(own Response, send func(c *config.Cluster, host string) (Response, error), isEnough func(responses) bool) responses {
 	c := k.cluster
 	others := config.Without(k.existing(), c.Host)
-	return gather(answers{own}, others, k.failures, func(host string) (Answer, error) { return send(c, host) }, isEnough)
+	return gather(responses{own}, others, k.failures, func(host string) (Response, error) { return send(c, host) }, isEnough)
 }
 
-func (k *keeper) survey(ctx context.Context, own Answer, isEnough func(answers) bool) answers {
-	return k.askOthers(own, func(c *config.Cluster, host string) (Answer, error) {
-		return ask(ctx, c, host, verbVote, request{})
+func (k *controller) survey(ctx context.Context, own Response, isEnough func(responses) bool) responses {
+	return k.broadcast(own, func(c *config.Cluster, host string) (Response, error) {
+		return call(ctx, c, host, verbVote, request{})
 	}, isEnough)
 }
 
-func (k *keeper) isProven(all answers) bool { return all.votes().Prove(k.cluster.Host, k.existing()) }
+func (k *controller) isProven(all responses) bool {
+	return all.votes().Prove(k.cluster.Host, k.existing())
+}
 
-// isNamed reports whether the Sentinels consider this unit the primary. If not, an election would only disrupt its successor.
-func (k *keeper) isNamed(ctx context.Context) bool {
-	return topology.IsUndisputed(k.cluster, node.AskSentinels(ctx, k.cluster, k.cluster.Peers))
+// isAdvertised reports whether the Sentinels consider this unit the primary. If not, an election would only disrupt its successor.
+func (k *controller) isAdvertised(ctx context.Context) bool {
+	return topology.IsUndisputed(k.cluster, node.QuerySentinels(ctx, k.cluster, k.cluster.Peers))
 }
 
 // replicateIfUnchecked lets a disconnected replica without a record use the default replication user, if its primary does too.
-func (k *keeper) replicateIfUnchecked(ctx context.Context, primary string) error {
+func (k *controller) replicateIfUnchecked(ctx context.Context, primary string) error {
 	c := k.cluster
 	if usesReplicationUser(ctx, node.LocalRedis(c)) || !usesReplicationUser(ctx, node.RedisAt(c, primary)) {
 		return nil
@@ -132,17 +134,17 @@ func (k *keeper) replicateIfUnchecked(ctx context.Context, primary string) error
 	return k.unit.replicateUnchecked(ctx, c)
 }
 
-// begin starts the first generation on a primary without a record. Replication works as without failover-quorum until all units
+// bootstrap starts the first generation on a primary without a record. Replication works as without failover-quorum until all units
 // confirm that they have no record either.
-func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
+func (k *controller) bootstrap(ctx context.Context, own Response, hasCompleteAOF bool) error {
 	c := k.cluster
 	all := k.survey(ctx, own, nil)
 	if all.votes().latest() > 0 {
-		return k.wait(ctx, all)
+		return k.awaitQuorum(ctx, all)
 	}
 	// Without a generation, every unit counts as a member.
 	members := k.existing()
-	k.report(&Finding{Silent: all.votes().silent(members)})
+	k.report(&Status{Silent: all.votes().missing(members)})
 	// A minority cannot rule out an existing generation, because this unit may have lost its record.
 	if !all.votes().isMajority(members, k.existing()) {
 		return nil
@@ -150,7 +152,7 @@ func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 		return err
 	}
 	// Wait until all units are ready: one that cannot join immediately would have no vote.
-	if !all.ready().votes().AllowFirstGeneration(k.existing()) || !isLogged || !c.IsPlanned() || !k.isNamed(ctx) {
+	if !all.ready().votes().AllowFirstGeneration(k.existing()) || !hasCompleteAOF || !c.IsPlanned() || !k.isAdvertised(ctx) {
 		return nil
 	}
 	return k.whilePaused(ctx, func() error {
@@ -164,54 +166,54 @@ func (k *keeper) begin(ctx context.Context, own Answer, isLogged bool) error {
 	})
 }
 
-// claim runs an election for a primary that was promoted, has restarted, or has promised another generation.
-func (k *keeper) claim(ctx context.Context, own Answer) error {
+// campaign runs an election for a primary that was promoted, has restarted, or has promised another generation.
+func (k *controller) campaign(ctx context.Context, own Response) error {
 	// Pre-vote first, because promises disconnect the replicas from any other primary.
 	all := k.survey(ctx, own, k.isProven)
 	if !k.isProven(all) {
-		k.unit.dropClaim()
-		return k.wait(ctx, all)
+		k.unit.noteLostElection()
+		return k.awaitQuorum(ctx, all)
 	}
-	return k.renew(ctx, Generation{all.votes().latest() + 1, k.cluster.Host, own.Vote.Record.Joined.Members})
+	return k.startGeneration(ctx, Generation{all.votes().latest() + 1, k.cluster.Host, own.Vote.Record.Joined.Members})
 }
 
-// renew collects promises for g, and starts it if they prove that this unit has every confirmed write.
-func (k *keeper) renew(ctx context.Context, g Generation) error {
+// startGeneration collects promises for g, and starts it if they prove that this unit has every confirmed write.
+func (k *controller) startGeneration(ctx context.Context, g Generation) error {
 	began := time.Now()
 	own, err := k.unit.promise(ctx, k.cluster, g)
 	if err != nil {
 		if k.unit.IsClosed() {
-			k.report(&Finding{IsWaiting: true, Silent: []string{k.cluster.Host}})
+			k.report(&Status{IsWaiting: true, Silent: []string{k.cluster.Host}})
 		}
 		return err
 	}
-	all := k.askOthers(own, func(c *config.Cluster, host string) (Answer, error) {
-		return ask(ctx, c, host, verbPromise, request{Generation: g})
+	all := k.broadcast(own, func(c *config.Cluster, host string) (Response, error) {
+		return call(ctx, c, host, verbPromise, request{Generation: g})
 	}, k.isProven)
 	if !k.isProven(all) {
 		successor, _ := all.votes().Successor(k.existing()) // The next step hands over to the successor, if any.
-		k.report(&Finding{IsWaiting: true, Silent: all.votes().silent(k.existing()), Successor: successor})
+		k.report(&Status{IsWaiting: true, Silent: all.votes().missing(k.existing()), Successor: successor})
 		return errors.New("the units that have promised are too few, or have more data")
 	}
 	if own, err = k.unit.open(ctx, k.cluster, g, own); err != nil {
 		return err
 	}
-	k.report(&Finding{})
-	k.attach(ctx, own, func(all answers) bool { return all.votes().isMajority(g.Members, k.existing()) })
+	k.report(&Status{})
+	k.attach(ctx, own, func(all responses) bool { return all.votes().isMajority(g.Members, k.existing()) })
 	slog.Info("quorum: a generation has started, with this unit as its primary",
 		"generation", g.Number, "members", len(g.Members), "took", time.Since(began).Round(time.Millisecond))
 	return nil
 }
 
-// tend attaches units to this primary's generation, and starts a new generation when necessary, as after a membership change.
-func (k *keeper) tend(ctx context.Context) error {
+// maintainGeneration attaches units to this primary's generation, and starts a new generation when necessary, as after a membership change.
+func (k *controller) maintainGeneration(ctx context.Context) error {
 	own, err := k.unit.refreshUser(ctx, k.cluster)
 	if err != nil || !own.IsOpen {
 		return err
 	}
 	g, all := own.Vote.Record.Joined, k.attach(ctx, own, nil)
 	votes := all.votes()
-	k.report(&Finding{Silent: votes.silent(intersect(g.Members, k.existing())), Unadmitted: k.admitBlank(ctx, all, g)})
+	k.report(&Status{Silent: votes.missing(intersect(g.Members, k.existing())), Unadmitted: k.admitBlank(ctx, all, g)})
 
 	// A unit that has promised a later generation cannot rejoin this one, so the next must be higher still.
 	next := Generation{votes.latest() + 1, g.Primary, votes.NextMembers(g, k.existing())}
@@ -220,29 +222,29 @@ func (k *keeper) tend(ctx context.Context) error {
 	}
 	canRenew := k.isProven(all) && votes.coveredBy(own.Vote).isMajority(next.Members, k.existing())
 	// A departing primary is about to hand over anyway.
-	if !canRenew || !k.cluster.IsPlanned() || !k.isNamed(ctx) {
+	if !canRenew || !k.cluster.IsPlanned() || !k.isAdvertised(ctx) {
 		return nil
 	}
-	return k.whilePaused(ctx, func() error { return k.renew(ctx, next) })
+	return k.whilePaused(ctx, func() error { return k.startGeneration(ctx, next) })
 }
 
 // attach asks for votes, and makes each unit with a record join the generation of this primary.
-func (k *keeper) attach(ctx context.Context, own Answer, isEnough func(answers) bool) answers {
+func (k *controller) attach(ctx context.Context, own Response, isEnough func(responses) bool) responses {
 	g := own.Vote.Record.Joined
-	return k.askOthers(own, func(c *config.Cluster, host string) (Answer, error) {
-		answer, err := ask(ctx, c, host, verbVote, request{})
-		record := answer.Vote.Record
-		hasJoined := answer.IsAttached && record.Joined.Number == g.Number
-		if err != nil || hasJoined || !answer.IsReady || record.isBlank() || record.latest() > g.Number {
-			return answer, err
+	return k.broadcast(own, func(c *config.Cluster, host string) (Response, error) {
+		response, err := call(ctx, c, host, verbVote, request{})
+		record := response.Vote.Record
+		hasJoined := response.IsAttached && record.Joined.Number == g.Number
+		if err != nil || hasJoined || !response.IsReady || record.isBlank() || record.latest() > g.Number {
+			return response, err
 		}
-		return k.admit(ctx, c, answer, g)
+		return k.admit(ctx, c, response, g)
 	}, isEnough)
 }
 
 // admitBlank makes the units without a record join, or returns them if that is not safe yet.
-func (k *keeper) admitBlank(ctx context.Context, all answers, g Generation) (unadmitted []string) {
-	c, blank := k.cluster, map[string]Answer{}
+func (k *controller) admitBlank(ctx context.Context, all responses, g Generation) (unadmitted []string) {
+	c, blank := k.cluster, map[string]Response{}
 	for _, each := range all {
 		if host := each.Vote.Host; host != c.Host && each.IsReady && each.Vote.Record.isBlank() {
 			blank[host], unadmitted = each, append(unadmitted, host)
@@ -254,25 +256,25 @@ func (k *keeper) admitBlank(ctx context.Context, all answers, g Generation) (una
 	}
 	poll.Each(unadmitted, func(host string) {
 		_, err := k.admit(ctx, c, blank[host], g)
-		k.failures.Note(err, "quorum: a new unit cannot join", "unit", config.ShortName(host))
+		k.failures.Record(err, "quorum: a new unit cannot join", "unit", config.ShortName(host))
 	})
 	return nil
 }
 
-func (k *keeper) admit(ctx context.Context, c *config.Cluster, other Answer, g Generation) (Answer, error) {
+func (k *controller) admit(ctx context.Context, c *config.Cluster, other Response, g Generation) (Response, error) {
 	own, err := k.unit.vote(ctx, c)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	} else if !own.IsOpen || own.Vote.Record.Joined.Number != g.Number {
-		return Answer{}, fmt.Errorf("generation %d has ended", g.Number)
+		return Response{}, fmt.Errorf("generation %d has ended", g.Number)
 	}
 	// Double counting is harmless if one replica is enough for a majority.
 	if replicasOfMajority := len(g.Members) / 2; replicasOfMajority > 1 {
 		if err := closeDeadLink(ctx, c, other.Vote.Host); err != nil {
-			return Answer{}, err
+			return Response{}, err
 		}
 	}
-	return ask(ctx, c, other.Vote.Host, verbJoin, request{Generation: g, Process: other.Process, Floor: own.Vote.Confirmed.Offset})
+	return call(ctx, c, other.Vote.Host, verbJoin, request{Generation: g, Process: other.Process, Floor: own.Vote.Confirmed.Offset})
 }
 
 // closeDeadLink closes a stale link from a previous Redis process on host, which WAIT would count as a second replica. Redis
@@ -292,7 +294,7 @@ func closeDeadLink(ctx context.Context, c *config.Cluster, host string) error {
 }
 
 // whilePaused pauses writes during a change that reconnects the replicas, so that clients block instead of getting NOREPLICAS.
-func (k *keeper) whilePaused(ctx context.Context, change func() error) error {
+func (k *controller) whilePaused(ctx context.Context, change func() error) error {
 	c, redis := k.cluster, node.LocalRedis(k.cluster)
 	release, err := redis.LockHandover(ctx, config.WithdrawalName)
 	if err != nil {
@@ -309,7 +311,7 @@ func (k *keeper) whilePaused(ctx context.Context, change func() error) error {
 	pausedAt := time.Now()
 	if err = redis.Suspend(ctx); err == nil {
 		err = change()
-		poll.Until(c.Limits.Offsets, poll.Fast, func() bool {
+		poll.Until(c.Limits.CatchUpTimeout, poll.Fast, func() bool {
 			now, _ := redis.Info(ctx, node.Replication) // On error, no replica counts as online.
 			return len(now.OnlineUnits(c)) >= min(c.MinReplicas, len(info.OnlineUnits(c)))
 		})
@@ -322,8 +324,8 @@ func (k *keeper) whilePaused(ctx context.Context, change func() error) error {
 }
 
 // report stores the primary's quorum status, and informs the charm and the exporter if it is blocked. found is nil on a replica.
-func (k *keeper) report(found *Finding) {
-	before := k.unit.finding.Swap(found)
+func (k *controller) report(found *Status) {
+	before := k.unit.status.Swap(found)
 	if reflect.DeepEqual(before, found) || !before.needsAttention() && !found.needsAttention() {
 		return
 	}

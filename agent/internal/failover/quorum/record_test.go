@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestTheRecordsOfReleasesAreReadWhole(t *testing.T) {
+func TestGoldenRecordsRoundTrip(t *testing.T) {
 	paths, err := filepath.Glob("../../../../tests/golden/*/failover-quorum.yaml")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no golden data: %v", err)

@@ -42,44 +42,44 @@ type request struct {
 }
 
 const (
-	mostWords       = 8
-	mostWordBytes   = 64 << 10
-	mostConnections = 64
+	maxWords       = 8
+	maxWordBytes   = 64 << 10
+	maxConnections = 64
 
 	// Multiplier of Limits.ReplyTimeout for requests that write the record, because the volume may be slow.
-	storePatience = 5
+	storeTimeoutFactor = 5
 )
 
-// ask sends a request to the agent of a host.
-func ask(ctx context.Context, c *config.Cluster, host string, what verb, r request) (Answer, error) {
+// call sends a request to the agent of a host.
+func call(ctx context.Context, c *config.Cluster, host string, action verb, r request) (Response, error) {
 	r.Activation = c.FailoverQuorum
-	question, err := json.Marshal(r)
+	payload, err := json.Marshal(r)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
-	patient := *c
-	if what != verbVote {
-		patient.Limits.Answer *= storePatience
+	relaxed := *c
+	if action != verbVote {
+		relaxed.Limits.ReplyTimeout *= storeTimeoutFactor
 	}
-	replies, err := node.AgentAt(&patient, host).Ask(ctx, node.Command{string(what), string(question)})
+	replies, err := node.AgentAt(&relaxed, host).Query(ctx, node.Command{string(action), string(payload)})
 	if err != nil {
-		return Answer{}, fmt.Errorf("%s to the agent of %s: %w", what, config.ShortName(host), errors.Unwrap(err))
+		return Response{}, fmt.Errorf("%s to the agent of %s: %w", action, config.ShortName(host), errors.Unwrap(err))
 	}
-	var answer Answer
+	var response Response
 	text, _ := replies[0].(string)
-	if err := json.Unmarshal([]byte(text), &answer); err != nil {
-		return Answer{}, fmt.Errorf("%s to the agent of %s: %w", what, config.ShortName(host), err)
-	} else if answer.Vote.Host != host {
+	if err := json.Unmarshal([]byte(text), &response); err != nil {
+		return Response{}, fmt.Errorf("%s to the agent of %s: %w", action, config.ShortName(host), err)
+	} else if response.Vote.Host != host {
 		// A lost pod's address may have been reassigned to another pod.
-		return Answer{}, fmt.Errorf("%s answers in place of %s", answer.Vote.Host, host)
+		return Response{}, fmt.Errorf("%s answers in place of %s", response.Vote.Host, host)
 	}
-	return answer, nil
+	return response, nil
 }
 
-// answers holds one Response per unit that replied.
-type answers []Answer
+// responses holds one Response per unit that replied.
+type responses []Response
 
-func (all answers) votes() (votes Votes) {
+func (all responses) votes() (votes Votes) {
 	for _, each := range all {
 		votes = append(votes, each.Vote)
 	}
@@ -87,20 +87,20 @@ func (all answers) votes() (votes Votes) {
 }
 
 // ready returns the responses of the units whose Redis is running and has loaded its data.
-func (all answers) ready() answers {
-	return slices.DeleteFunc(slices.Clone(all), func(each Answer) bool { return !each.IsReady })
+func (all responses) ready() responses {
+	return slices.DeleteFunc(slices.Clone(all), func(each Response) bool { return !each.IsReady })
 }
 
 // gather queries all hosts concurrently and returns as soon as isEnough is satisfied. The remaining requests continue in the
 // background.
-func gather(known answers, hosts []string, failures *errlog.Log, ask func(host string) (Answer, error), isEnough func(answers) bool) answers {
-	incoming := make(chan *Answer, len(hosts))
+func gather(known responses, hosts []string, failures *errlog.Log, call func(host string) (Response, error), isEnough func(responses) bool) responses {
+	incoming := make(chan *Response, len(hosts))
 	for _, host := range hosts {
 		go func() {
-			answer, err := ask(host)
-			failures.Note(err, "quorum: a unit did not vote", "unit", config.ShortName(host))
+			response, err := call(host)
+			failures.Record(err, "quorum: a unit did not vote", "unit", config.ShortName(host))
 			if err == nil {
-				incoming <- &answer
+				incoming <- &response
 			} else {
 				incoming <- nil
 			}
@@ -110,8 +110,8 @@ func gather(known answers, hosts []string, failures *errlog.Log, ask func(host s
 		if isEnough != nil && isEnough(known) {
 			break
 		}
-		if answer := <-incoming; answer != nil {
-			known = append(known, *answer)
+		if response := <-incoming; response != nil {
+			known = append(known, *response)
 		}
 	}
 	return known
@@ -126,19 +126,19 @@ func (u *Unit) listen(ctx context.Context, c *config.Cluster) (net.Listener, err
 	}
 	go func() {
 		var failures errlog.Log
-		slots := make(chan struct{}, mostConnections)
+		slots := make(chan struct{}, maxConnections)
 		for {
 			slots <- struct{}{}
 			connection, err := port.Accept()
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
-			failures.Note(err, "quorum: a connection cannot be accepted")
+			failures.Record(err, "quorum: a connection cannot be accepted")
 			go func() {
 				defer func() { <-slots }()
 				if err == nil {
-					defer files.Release(connection)
-					failures.Note(u.serve(ctx, c.Reload(), connection), "quorum: a request cannot be answered")
+					defer files.CloseQuietly(connection)
+					failures.Record(u.serve(ctx, c.Reload(), connection), "quorum: a request cannot be answered")
 				}
 			}()
 		}
@@ -148,10 +148,10 @@ func (u *Unit) listen(ctx context.Context, c *config.Cluster) (net.Listener, err
 
 // serve handles one connection. Any pod may connect, so client misbehaviour is not an error.
 func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn) error {
-	if err := connection.SetDeadline(time.Now().Add(storePatience * c.Limits.Answer)); err != nil {
+	if err := connection.SetDeadline(time.Now().Add(storeTimeoutFactor * c.Limits.ReplyTimeout)); err != nil {
 		return err
 	}
-	if served := c.Metrics.Serves; served.Cert != "" {
+	if served := c.Metrics.Certificate; served.Cert != "" {
 		settings, err := node.ServerTLS(c, served.Cert, served.Key)
 		if err != nil {
 			return err
@@ -160,16 +160,16 @@ func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn
 	}
 	commands, isAuthenticated := bufio.NewReader(connection), false
 	for {
-		words, readErr := resp.ReadWords(commands, mostWords, mostWordBytes)
+		words, readErr := resp.ReadWords(commands, maxWords, maxWordBytes)
 		reply := "-NOAUTH only the pod agents use this port"
 		switch {
 		case readErr != nil:
 		case len(words) == 3 && strings.EqualFold(words[0], "AUTH"):
-			if isAuthenticated = isCharmsPassword(ctx, c, words[2]); isAuthenticated {
+			if isAuthenticated = isCharmPassword(ctx, c, words[2]); isAuthenticated {
 				reply = "+OK"
 			}
 		case len(words) == 2 && isAuthenticated:
-			if text, err := u.answer(ctx, c, verb(words[0]), words[1]); err != nil {
+			if text, err := u.handle(ctx, c, verb(words[0]), words[1]); err != nil {
 				reply = "-ERR " + strings.Join(strings.Fields(err.Error()), " ")
 			} else {
 				reply = "+" + string(text)
@@ -181,34 +181,34 @@ func (u *Unit) serve(ctx context.Context, c *config.Cluster, connection net.Conn
 	}
 }
 
-// isCharmsPassword checks the charm's password. It also accepts any password that the local Redis accepts, because units rotate
+// isCharmPassword checks the charm's password. It also accepts any password that the local Redis accepts, because units rotate
 // it at different times.
-func isCharmsPassword(ctx context.Context, c *config.Cluster, password string) bool {
-	return subtle.ConstantTimeCompare([]byte(password), []byte(c.Password)) == 1 || node.LocalRedis(c).Accepts(ctx, password)
+func isCharmPassword(ctx context.Context, c *config.Cluster, password string) bool {
+	return subtle.ConstantTimeCompare([]byte(password), []byte(c.Password)) == 1 || node.LocalRedis(c).AcceptsPassword(ctx, password)
 }
 
-func (u *Unit) answer(ctx context.Context, c *config.Cluster, what verb, question string) ([]byte, error) {
+func (u *Unit) handle(ctx context.Context, c *config.Cluster, action verb, payload string) ([]byte, error) {
 	var r request
-	if err := json.Unmarshal([]byte(question), &r); err != nil {
+	if err := json.Unmarshal([]byte(payload), &r); err != nil {
 		return nil, err
 	} else if r.Activation != c.FailoverQuorum {
 		return nil, errors.New("the option does not apply on this unit yet")
 	}
-	answer, err := Answer{}, fmt.Errorf("no such request: %.20q", what)
-	switch what {
+	response, err := Response{}, fmt.Errorf("no such request: %.20q", action)
+	switch action {
 	case verbVote:
-		answer, err = u.vote(ctx, c)
+		response, err = u.vote(ctx, c)
 	case verbPromise:
-		answer, err = u.promise(ctx, c, r.Generation)
+		response, err = u.promise(ctx, c, r.Generation)
 	case verbJoin:
-		answer, err = u.join(ctx, c, r.Generation, r.Process, r.Floor)
+		response, err = u.join(ctx, c, r.Generation, r.Process, r.Floor)
 	case verbVolunteer:
-		answer, err = u.volunteer(ctx, c, r.Generation.Primary)
+		response, err = u.volunteer(ctx, c, r.Generation.Primary)
 	case verbForce:
-		answer, err = u.force(ctx, c, r.Generation.Number, r.Generation.Primary)
+		response, err = u.force(ctx, c, r.Generation.Number, r.Generation.Primary)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(answer)
+	return json.Marshal(response)
 }

@@ -41,7 +41,7 @@ type Vote struct {
 // Votes holds one Vote per unit that replied.
 type Votes []Vote
 
-func (all Votes) of(host string) (vote Vote, hasAnswered bool) {
+func (all Votes) of(host string) (vote Vote, hasVoted bool) {
 	i := slices.IndexFunc(all, func(each Vote) bool { return each.Host == host })
 	if i < 0 {
 		return Vote{}, false
@@ -49,11 +49,11 @@ func (all Votes) of(host string) (vote Vote, hasAnswered bool) {
 	return all[i], true
 }
 
-// silent returns the hosts that have not voted.
-func (all Votes) silent(hosts []string) []string {
+// missing returns the hosts that have not voted.
+func (all Votes) missing(hosts []string) []string {
 	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
-		_, hasAnswered := all.of(host)
-		return hasAnswered
+		_, hasVoted := all.of(host)
+		return hasVoted
 	})
 }
 
@@ -77,7 +77,7 @@ func (all Votes) coveredBy(candidate Vote) Votes {
 // a majority, all remaining ones are required.
 func (all Votes) isMajority(members, existing []string) bool {
 	left := intersect(members, existing)
-	return len(left)-len(all.silent(left)) >= min(len(members)/2+1, len(left))
+	return len(left)-len(all.missing(left)) >= min(len(members)/2+1, len(left))
 }
 
 // Prove reports whether the votes prove that host has every confirmed write. Votes are final only once the units have promised.
@@ -112,13 +112,13 @@ func (all Votes) Successor(existing []string) (host string, exists bool) {
 // volume, so enough members must vote to reveal any such generation.
 func (all Votes) AdmitBlank(g Generation, existing []string) bool {
 	recorded := slices.DeleteFunc(slices.Clone(all), func(each Vote) bool { return each.Record.isBlank() })
-	isEnough := 2*len(recorded.silent(g.Members)) <= len(g.Members) || len(all.silent(intersect(g.Members, existing))) == 0
+	isEnough := 2*len(recorded.missing(g.Members)) <= len(g.Members) || len(all.missing(intersect(g.Members, existing))) == 0
 	return isEnough && all.latest() == g.Number
 }
 
 // AllowFirstGeneration reports whether all units have voted and none has a record.
 func (all Votes) AllowFirstGeneration(existing []string) bool {
-	return all.latest() == 0 && len(all.silent(existing)) == 0
+	return all.latest() == 0 && len(all.missing(existing)) == 0
 }
 
 // NextMembers returns the members for the generation after g: removed units are dropped, and new units that have joined g are

@@ -6,7 +6,7 @@ import (
 )
 
 // The exhaustive model does not cover unit removal.
-func TestARemovedUnitLowersTheMajorityOnlyIfTooFewAreLeft(t *testing.T) {
+func TestMajorityShrinksOnlyIfTooFewMembersRemain(t *testing.T) {
 	for _, each := range []struct {
 		members, existing, answering string
 		isMajority                   bool

@@ -53,7 +53,7 @@ type Progress struct {
 	IsAttached bool  // any replication link belongs to this generation
 
 	Offset  int64
-	History string // the replication ID for which Offset is exact; empty if Offset is an upper bound
+	ReplID  string // the replication ID for which Offset is exact; empty if Offset is an upper bound
 	HasLeft bool   // Redis diverged from the generation's stream at Offset, and has confirmed nothing since
 }
 
@@ -62,25 +62,25 @@ func (p *Progress) Observe(info topology.Info) {
 	s := info.Stream
 	switch {
 	case p.IsAttached && info.IsReplica() && info.Link == topology.LinkUp:
-		p.Offset, p.History, p.HasLeft = s.Offset, s.History, false
-	case s.History == p.History && s.HasBacklog:
+		p.Offset, p.ReplID, p.HasLeft = s.Offset, s.ReplID, false
+	case s.ReplID == p.ReplID && s.HasBacklog:
 		// Redis frees the backlog when it drops its data for a full sync.
 		if !p.HasLeft {
 			p.Offset = s.Offset
 		}
-	case p.History != "" && s.Former == p.History && s.HasBacklog && info.IsMaster():
+	case p.ReplID != "" && s.FormerReplID == p.ReplID && s.HasBacklog && info.IsMaster():
 		if !p.HasLeft {
 			p.Offset = s.FormerUntil
 		}
-		p.History, p.HasLeft = s.History, true
+		p.ReplID, p.HasLeft = s.ReplID, true
 	default:
-		p.Offset, p.History, p.HasLeft = s.Offset, "", false
+		p.Offset, p.ReplID, p.HasLeft = s.Offset, "", false
 	}
 }
 
 // Leave freezes the offset of a primary that has disconnected its replicas. Sentinel's messages would keep advancing it.
 func (p *Progress) Leave(info topology.Info) {
-	p.Offset, p.History, p.HasLeft = info.Stream.Offset, info.Stream.History, true
+	p.Offset, p.ReplID, p.HasLeft = info.Stream.Offset, info.Stream.ReplID, true
 }
 
 // voteOf builds a unit's vote. isLoaded is true if Redis has loaded the data from its volume.
@@ -94,7 +94,7 @@ func voteOf(host string, r Record, p Progress, isLoaded bool) Vote {
 	case r.Joined.Primary == host && isLoaded:
 		// A primary appends each write to its AOF before it replies or replicates. If that fails, its stored record is deleted.
 		vote.Has = Position{number, endOfGeneration}
-	case p.HasJoined && p.History != "" && p.Offset >= p.Floor:
+	case p.HasJoined && p.ReplID != "" && p.Offset >= p.Floor:
 		vote.Has = Position{number, p.Offset}
 	}
 	return vote

@@ -33,7 +33,7 @@ type Unit struct {
 	redis      process
 
 	isClosed atomic.Bool
-	finding  atomic.Pointer[Finding]
+	status   atomic.Pointer[Status]
 	failures errlog.Log
 }
 
@@ -44,22 +44,22 @@ type process struct {
 	progress Progress
 	info     topology.Info // latest INFO reply
 
-	isLoaded bool // false if Redis skipped loading its data and has not synced yet
-	isLogged bool // the AOF contains the whole dataset
-	isOpen   bool // Redis has its generation's ACL user, so replicas can attach
-	isChosen bool // Redis was just promoted, or started as the primary
+	isLoaded       bool // false if Redis skipped loading its data and has not synced yet
+	hasCompleteAOF bool // the AOF contains the whole dataset
+	isOpen         bool // Redis has its generation's ACL user, so replicas can attach
+	isChosen       bool // Redis was just promoted, or started as the primary
 
 	hasFailedFsync bool // after a failed fsync, Redis may acknowledge writes that are not in the AOF
 }
 
-// Answer is an agent's reply to any quorum request.
-type Answer struct {
+// Response is an agent's reply to any quorum request.
+type Response struct {
 	Vote       Vote
 	Process    string
 	IsReady    bool // Redis is reachable and not loading
 	IsAttached bool
 	IsOpen     bool
-	Finding    *Finding
+	Status     *Status `json:"Finding"`
 }
 
 var (
@@ -106,7 +106,7 @@ func (u *Unit) NoteFailedFsync() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
 	u.redis.hasFailedFsync = true
-	u.followVolume()
+	u.syncStoredRecord()
 }
 
 // Forget deletes the record, as if the volume were lost. Redis must not be running.
@@ -121,13 +121,13 @@ func (u *Unit) IsClosed() bool { return u.isClosed.Load() || u.IsWaiting() }
 
 // IsWaiting reports whether the local Redis is a primary that could not prove that it has every confirmed write.
 func (u *Unit) IsWaiting() bool {
-	found := u.finding.Load()
+	found := u.status.Load()
 	return found != nil && found.IsWaiting
 }
 
 func (u *Unit) reset(next process) {
 	if u.redis.client != nil {
-		files.Release(u.redis.client)
+		files.CloseQuietly(u.redis.client)
 	}
 	u.redis = next
 	u.publish()
@@ -177,18 +177,18 @@ func (u *Unit) store(record Record, err error) error {
 	return nil
 }
 
-// followVolume removes or restores the stored record when the AOF has failed or recovered.
-func (u *Unit) followVolume() {
+// syncStoredRecord removes or restores the stored record when the AOF has failed or recovered.
+func (u *Unit) syncStoredRecord() {
 	var err error
 	// The removal is repeated, because an attempt to restore the record may have failed after its rename.
 	if u.isUnstored || u.mayLackWrites(u.record) {
 		err = u.store(u.record, nil)
 	}
-	u.failures.Note(err, "quorum: the record cannot be kept in line with the append-only file")
+	u.failures.Record(err, "quorum: the record cannot be kept in line with the append-only file")
 }
 
-// followOption reloads the configuration, applies any change of failover-quorum, and returns the configuration.
-func (u *Unit) followOption(ctx context.Context) (*config.Cluster, error) {
+// applyOption reloads the configuration, applies any change of failover-quorum, and returns the configuration.
+func (u *Unit) applyOption(ctx context.Context) (*config.Cluster, error) {
 	u.lock.Lock()
 	defer u.lock.Unlock()
 	c, err := config.Load()
@@ -196,15 +196,15 @@ func (u *Unit) followOption(ctx context.Context) (*config.Cluster, error) {
 		return c, err
 	}
 	if u.activation != "" {
-		if err := u.release(ctx, c); err != nil {
+		if err := u.deactivate(ctx, c); err != nil {
 			return nil, err
 		}
 	}
 	return c, u.activate(c)
 }
 
-// release restores normal replication after failover-quorum is turned off. Existing links stay up.
-func (u *Unit) release(ctx context.Context, c *config.Cluster) error {
+// deactivate restores normal replication after failover-quorum is turned off. Existing links stay up.
+func (u *Unit) deactivate(ctx context.Context, c *config.Cluster) error {
 	if err := u.forget(); err != nil {
 		return err
 	}
@@ -222,13 +222,13 @@ func (u *Unit) release(ctx context.Context, c *config.Cluster) error {
 	return nil
 }
 
-// look updates the process state from INFO. If the primary was demoted, it disconnects its replicas.
-func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
+// observe updates the process state from INFO. If the primary was demoted, it disconnects its replicas.
+func (u *Unit) observe(ctx context.Context, c *config.Cluster) error {
 	p := &u.redis
 	if p.id == "" {
 		return errNotReady
 	} else if p.client == nil {
-		p.client = node.Connect(node.LocalRedis(c).Server, c.Limits.Answer, "")
+		p.client = node.Connect(node.LocalRedis(c).Server, c.Limits.ReplyTimeout, "")
 	}
 	sections := []string{string(node.Replication), string(node.Persistence)}
 	text, err := p.client.Info(ctx, sections...).Result()
@@ -236,25 +236,25 @@ func (u *Unit) look(ctx context.Context, c *config.Cluster) error {
 		// Sentinel closes all connections when it reconfigures a Redis, which is just when votes are needed.
 		text, err = p.client.Info(ctx, sections...).Result()
 	}
-	if node.IsRefused(err) {
+	if node.IsConnRefused(err) {
 		// Replace the client, which caches dial errors for a second; see node.Connect.
-		files.Release(p.client)
+		files.CloseQuietly(p.client)
 		p.client = nil
 	}
 	if err != nil {
 		return fmt.Errorf("INFO to the local Redis: %w", err)
 	}
 	info := topology.ParseInfo(text)
-	hasNewData := info.Loading || info.Syncing || info.IsReplica() && info.Stream.History != p.info.Stream.History
-	p.isLogged = info.AOFEnabled && (p.isLogged && !hasNewData || info.HasCompleteAOF() && !info.Loading && !info.Syncing)
+	hasNewData := info.Loading || info.Syncing || info.IsReplica() && info.Stream.ReplID != p.info.Stream.ReplID
+	p.hasCompleteAOF = info.AOFEnabled && (p.hasCompleteAOF && !hasNewData || info.HasCompleteAOF() && !info.Loading && !info.Syncing)
 	p.isLoaded = p.isLoaded || info.Link == topology.LinkUp
 	p.isChosen = info.IsMaster() && (p.isChosen || !p.info.IsMaster())
 	p.info = info
 	p.progress.Observe(info)
-	u.followVolume()
+	u.syncStoredRecord()
 	if !info.IsMaster() {
 		err = u.close(ctx, c)
-		u.failures.Note(err, "quorum: this former primary cannot disconnect its replicas")
+		u.failures.Record(err, "quorum: this former primary cannot disconnect its replicas")
 	}
 	return err
 }
@@ -290,33 +290,33 @@ func (u *Unit) fence(ctx context.Context, c *config.Cluster, primary string) err
 type change func(isReady bool) error
 
 // apply runs a change under the lock and returns the resulting state.
-func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Answer, error) {
+func (u *Unit) apply(ctx context.Context, c *config.Cluster, do change) (Response, error) {
 	u.lock.Lock()
 	defer u.lock.Unlock()
 	if u.activation == "" || u.activation != c.FailoverQuorum {
-		return Answer{}, errors.New("the option does not apply on this unit yet")
+		return Response{}, errors.New("the option does not apply on this unit yet")
 	}
-	p, err := &u.redis, u.look(ctx, c)
+	p, err := &u.redis, u.observe(ctx, c)
 	// A Redis that has not joined since it started is fenced, so the unit can vote even if Redis is unreachable.
 	if err != nil && p.progress.HasJoined {
-		return Answer{}, err
+		return Response{}, err
 	}
 	isReady := err == nil && !p.info.Loading
 	if do != nil {
 		if err := do(isReady); err != nil {
-			return Answer{}, err
+			return Response{}, err
 		}
 	}
 	vote := voteOf(c.Host, u.record, p.progress, isReady && p.isLoaded)
-	return Answer{vote, p.id, isReady, p.progress.IsAttached, p.isOpen, u.finding.Load()}, nil
+	return Response{vote, p.id, isReady, p.progress.IsAttached, p.isOpen, u.status.Load()}, nil
 }
 
-func (u *Unit) vote(ctx context.Context, c *config.Cluster) (Answer, error) {
+func (u *Unit) vote(ctx context.Context, c *config.Cluster) (Response, error) {
 	return u.apply(ctx, c, nil)
 }
 
 // inspect returns this unit's vote and a consistent snapshot of its Redis state.
-func (u *Unit) inspect(ctx context.Context, c *config.Cluster) (own Answer, local process, err error) {
+func (u *Unit) inspect(ctx context.Context, c *config.Cluster) (own Response, local process, err error) {
 	own, err = u.apply(ctx, c, func(bool) error {
 		local = u.redis
 		return nil
@@ -324,15 +324,15 @@ func (u *Unit) inspect(ctx context.Context, c *config.Cluster) (own Answer, loca
 	return own, local, err
 }
 
-// dropClaim records a failed election. The next attempt requires the Sentinels to advertise this unit as the primary.
-func (u *Unit) dropClaim() {
+// noteLostElection records a failed election. The next attempt requires the Sentinels to advertise this unit as the primary.
+func (u *Unit) noteLostElection() {
 	u.lock.Lock()
 	defer u.lock.Unlock()
 	u.redis.isChosen = false
 }
 
 // promise makes the vote of this unit final for the generations before g.
-func (u *Unit) promise(ctx context.Context, c *config.Cluster, g Generation) (Answer, error) {
+func (u *Unit) promise(ctx context.Context, c *config.Cluster, g Generation) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		if !isReady && u.redis.progress.HasJoined {
 			return errNotReady
@@ -347,7 +347,7 @@ func (u *Unit) promise(ctx context.Context, c *config.Cluster, g Generation) (An
 
 // join joins g and, if this unit is a member, replicates from its primary. floor is the primary's offset at some time after
 // processID started.
-func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, processID string, floor int64) (Answer, error) {
+func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, processID string, floor int64) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		p := &u.redis
 		if !isReady {
@@ -377,7 +377,7 @@ func (u *Unit) join(ctx context.Context, c *config.Cluster, g Generation, proces
 }
 
 // open starts generation g with the local Redis as primary. It fails if Redis has restarted or been demoted since it voted.
-func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted Answer) (Answer, error) {
+func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted Response) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		p := &u.redis
 		switch {
@@ -385,7 +385,7 @@ func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted 
 			return errRestarted
 		case !p.info.IsMaster() || u.record.Joined.Number != voted.Vote.Record.Joined.Number:
 			return errors.New("this Redis is no longer the primary")
-		case !p.isLogged:
+		case !p.hasCompleteAOF:
 			return errors.New("its append-only file is not complete")
 		}
 		if err := u.fence(ctx, c, c.Host); err != nil {
@@ -394,7 +394,7 @@ func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted 
 		if err := u.store(u.record.Join(g)); err != nil {
 			return err
 		}
-		// Set isOpen first: the user may be created even if the request fails.
+		// Set isExposed first: the user may be created even if the request fails.
 		p.progress, p.isOpen = Progress{HasJoined: true, Offset: p.info.Stream.Offset}, true
 		u.publish()
 		return grantUser(ctx, node.LocalRedis(c), userOf(u.activation, g))
@@ -402,7 +402,7 @@ func (u *Unit) open(ctx context.Context, c *config.Cluster, g Generation, voted 
 }
 
 // refreshUser copies the current replication passwords to the generation's user.
-func (u *Unit) refreshUser(ctx context.Context, c *config.Cluster) (Answer, error) {
+func (u *Unit) refreshUser(ctx context.Context, c *config.Cluster) (Response, error) {
 	return u.apply(ctx, c, func(bool) error {
 		if !u.redis.isOpen {
 			return nil
@@ -425,14 +425,14 @@ func (u *Unit) replicateUnchecked(ctx context.Context, c *config.Cluster) error 
 
 // volunteer makes this replica promotable. Sentinel skips a replica whose link has been down for ten times down-after, so it
 // briefly becomes a master to reset that timer.
-func (u *Unit) volunteer(ctx context.Context, c *config.Cluster, primary string) (Answer, error) {
+func (u *Unit) volunteer(ctx context.Context, c *config.Cluster, primary string) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
 		if !isReady {
 			return errNotReady
 		} else if err := u.close(ctx, c); err != nil {
 			return err
 		}
-		replies, err := node.LocalRedis(c).Ask(ctx,
+		replies, err := node.LocalRedis(c).Query(ctx,
 			node.Command{"REPLICAOF", "NO", "ONE"},
 			node.Command{"INFO", string(node.Replication)},
 			node.Command{"REPLICAOF", primary, c.RedisPort},
@@ -450,9 +450,9 @@ func (u *Unit) volunteer(ctx context.Context, c *config.Cluster, primary string)
 }
 
 // force makes the data of this unit count as complete, as if it had been the only member of a later generation.
-func (u *Unit) force(ctx context.Context, c *config.Cluster, number int, primary string) (Answer, error) {
+func (u *Unit) force(ctx context.Context, c *config.Cluster, number int, primary string) (Response, error) {
 	return u.apply(ctx, c, func(isReady bool) error {
-		if !isReady || !u.redis.isLoaded || !u.redis.isLogged {
+		if !isReady || !u.redis.isLoaded || !u.redis.hasCompleteAOF {
 			return errors.New("its Redis has not loaded its data, or its append-only file is not complete")
 		} else if err := u.fence(ctx, c, primary); err != nil {
 			return err

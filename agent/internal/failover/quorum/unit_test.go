@@ -10,7 +10,7 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-func TestAPromiseAfterAnExitDoesNotBringBackARemovedRecord(t *testing.T) {
+func TestPromiseAfterExitDoesNotRestoreDeletedRecord(t *testing.T) {
 	members := []string{"a", "b", "c"}
 	for _, wasRemoved := range []bool{false, true} {
 		u := &Unit{host: "a", record: Record{Joined: Generation{1, "a", members}}, isUnstored: wasRemoved}
@@ -21,7 +21,7 @@ func TestAPromiseAfterAnExitDoesNotBringBackARemovedRecord(t *testing.T) {
 	}
 }
 
-func TestALookConnectsAsSoonAsRedisListens(t *testing.T) {
+func TestObserveConnectsAsSoonAsRedisListens(t *testing.T) {
 	// Find a free port on an otherwise unused loopback address.
 	const host = "127.255.0.1"
 	port, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.ParseIP(host)})
@@ -29,26 +29,26 @@ func TestALookConnectsAsSoonAsRedisListens(t *testing.T) {
 		t.Fatal(err)
 	}
 	address := port.Addr().(*net.TCPAddr)
-	files.Release(port)
-	c := &config.Cluster{Local: host, RedisPort: address.Port, TLS: config.TLSOff, Limits: config.Limits{Answer: time.Minute}}
+	files.CloseQuietly(port)
+	c := &config.Cluster{Local: host, RedisPort: address.Port, TLS: config.TLSOff, Limits: config.Limits{ReplyTimeout: time.Minute}}
 	u := &Unit{redis: process{id: "starting"}}
 	for range 3 {
-		if err := u.look(t.Context(), c); !node.IsRefused(err) {
+		if err := u.observe(t.Context(), c); !node.IsConnRefused(err) {
 			t.Fatalf("before it listens: %v", err)
 		}
-		time.Sleep(lookInterval)
+		time.Sleep(pollInterval)
 	}
 
 	if port, err = net.ListenTCP("tcp", address); err != nil {
 		t.Fatal(err)
 	}
-	defer files.Release(port)
+	defer files.CloseQuietly(port)
 	go func() {
 		for connection, err := port.Accept(); err == nil; connection, err = port.Accept() {
-			files.Release(connection)
+			files.CloseQuietly(connection)
 		}
 	}()
-	if err := u.look(t.Context(), c); node.IsRefused(err) {
+	if err := u.observe(t.Context(), c); node.IsConnRefused(err) {
 		t.Errorf("once it listens: %v", err)
 	}
 }

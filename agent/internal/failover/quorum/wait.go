@@ -15,15 +15,15 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Finding is the result of the primary's latest poll of the other units.
-type Finding struct {
+// Status is the result of the primary's latest poll of the other units.
+type Status struct {
 	IsWaiting  bool     `json:"isWaiting"`            // the primary may lack confirmed writes, and is fenced
 	Silent     []string `json:"silent,omitempty"`     // units without a final vote
 	Successor  string   `json:"successor,omitempty"`  // unit that provably has every confirmed write
 	Unadmitted []string `json:"unadmitted,omitempty"` // units without a record, which cannot replicate yet
 }
 
-func (f *Finding) needsAttention() bool { return f != nil && (f.IsWaiting || len(f.Unadmitted) > 0) }
+func (f *Status) needsAttention() bool { return f != nil && (f.IsWaiting || len(f.Unadmitted) > 0) }
 
 func shortNames(hosts []string) (names []string) {
 	for _, host := range hosts {
@@ -32,27 +32,27 @@ func shortNames(hosts []string) (names []string) {
 	return names
 }
 
-// wait handles a primary that may lack confirmed writes. If another unit provably has them, it fails over to that unit.
-func (k *keeper) wait(ctx context.Context, all answers) error {
+// awaitQuorum handles a primary that may lack confirmed writes. If another unit provably has them, it fails over to that unit.
+func (k *controller) awaitQuorum(ctx context.Context, all responses) error {
 	successor, exists := all.votes().Successor(k.existing())
-	k.report(&Finding{IsWaiting: true, Silent: all.ready().votes().silent(k.existing()), Successor: successor})
+	k.report(&Status{IsWaiting: true, Silent: all.ready().votes().missing(k.existing()), Successor: successor})
 	c := k.cluster
 	if err := k.keepBacklog(ctx); err != nil || !exists {
 		return err
 	}
-	sentinels := node.AskSentinels(ctx, c, c.Peers)
+	sentinels := node.QuerySentinels(ctx, c, c.Peers)
 	// The failover to this unit ends only at its timeout, since no replica can attach.
 	if !topology.IsUndisputed(c, sentinels) || slices.ContainsFunc(sentinels, topology.Sentinel.IsFailingOver) {
 		return nil
 	}
-	return yield(ctx, c, successor, sentinels)
+	return failOverTo(ctx, c, successor, sentinels)
 }
 
 const backlogTTLSetting = "repl-backlog-ttl"
 
 // keepBacklog disables repl-backlog-ttl. After that long without replicas, Redis would change its replication ID, and its position
 // would no longer be known.
-func (k *keeper) keepBacklog(ctx context.Context) error {
+func (k *controller) keepBacklog(ctx context.Context) error {
 	local := node.LocalRedis(k.cluster)
 	ttl, err := local.Setting(ctx, backlogTTLSetting)
 	if err != nil || ttl == 0 {
@@ -63,7 +63,7 @@ func (k *keeper) keepBacklog(ctx context.Context) error {
 }
 
 // restoreBacklogTTL undoes keepBacklog once this unit no longer waits.
-func (k *keeper) restoreBacklogTTL(ctx context.Context) error {
+func (k *controller) restoreBacklogTTL(ctx context.Context) error {
 	if k.backlogTTL == 0 || k.unit.IsWaiting() {
 		return nil
 	}
@@ -74,15 +74,15 @@ func (k *keeper) restoreBacklogTTL(ctx context.Context) error {
 	return err
 }
 
-// yield makes Sentinel promote successor. The handover lock stops the replicas' agents from changing their priorities.
-func yield(ctx context.Context, c *config.Cluster, successor string, sentinels []topology.Sentinel) error {
+// failOverTo makes Sentinel promote successor. The handover lock stops the replicas' agents from changing their priorities.
+func failOverTo(ctx context.Context, c *config.Cluster, successor string, sentinels []topology.Sentinel) error {
 	own := node.LocalRedis(c)
 	release, err := own.LockHandover(ctx, config.WithdrawalName)
 	if err != nil {
 		return err
 	}
 	defer release()
-	if _, err := ask(ctx, c, successor, verbVolunteer, request{Generation: Generation{Primary: c.Host}}); err != nil {
+	if _, err := call(ctx, c, successor, verbVolunteer, request{Generation: Generation{Primary: c.Host}}); err != nil {
 		return err
 	}
 	poll.Each(config.Without(c.PeersAndLeaving(), c.Host, successor), func(host string) {
@@ -112,31 +112,31 @@ func yield(ctx context.Context, c *config.Cluster, successor string, sentinels [
 
 // Report is the quorum status for the charm.
 type Report struct {
-	Finding
+	Status
 	HasRecord bool     `json:"hasRecord"`         // false before the first generation, or on a new volume
 	Members   []string `json:"members,omitempty"` // empty unless the primary has started its generation
 }
 
 // Show fetches the quorum status from the primary's agent.
 func Show(ctx context.Context, c *config.Cluster, primary string) (report Report, err error) {
-	answer, err := ask(ctx, c, primary, verbVote, request{})
-	report.HasRecord = !answer.Vote.Record.isBlank()
-	if answer.Finding != nil {
-		report.Finding = *answer.Finding
+	response, err := call(ctx, c, primary, verbVote, request{})
+	report.HasRecord = !response.Vote.Record.isBlank()
+	if response.Status != nil {
+		report.Status = *response.Status
 	}
-	if answer.IsOpen {
-		report.Members = answer.Vote.Record.Joined.Members
+	if response.IsOpen {
+		report.Members = response.Vote.Record.Joined.Members
 	}
 	return report, err
 }
 
-// Serves reports whether a primary accepts replicas, or soon will. It returns false if the request fails.
-func Serves(ctx context.Context, c *config.Cluster, primary string) bool {
+// AcceptsReplicas reports whether a primary accepts replicas, or soon will. It returns false if the request fails.
+func AcceptsReplicas(ctx context.Context, c *config.Cluster, primary string) bool {
 	if c.FailoverQuorum == "" || usesReplicationUser(ctx, node.RedisAt(c, primary)) {
 		return true
 	}
-	answer, err := ask(ctx, c, primary, verbVote, request{})
-	return err == nil && answer.IsOpen
+	response, err := call(ctx, c, primary, verbVote, request{})
+	return err == nil && response.IsOpen
 }
 
 // A forced generation skips this many numbers, to supersede any generation known only to unreachable units.
@@ -145,39 +145,39 @@ const forcedLead = 1 << 20
 // The failover to the waiting primary has to time out before Sentinel starts the next.
 const forceLimit = 60 * time.Second
 
-// Forced is the result of Force.
-type Forced struct {
+// ForceResult is the result of Force.
+type ForceResult struct {
 	Units      []string `json:"units,omitempty"` // units that may have confirmed writes which the chosen unit lacks
 	IsPromoted bool     `json:"isPromoted"`      // the chosen unit was seen as the primary of a new generation
 }
 
 // Force reports which units' writes may be lost if host replaces a primary that is waiting for the quorum. If isConfirmed, it
 // also promotes host and waits for the result.
-func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfirmed bool) (Forced, error) {
+func Force(ctx context.Context, c *config.Cluster, primary, host string, isConfirmed bool) (ForceResult, error) {
 	existing := c.PeersAndLeaving()
-	all := gather(nil, existing, &errlog.Log{}, func(each string) (Answer, error) { return ask(ctx, c, each, verbVote, request{}) }, nil)
-	isWaiting := func(each Answer) bool {
-		return each.Vote.Host == primary && each.Finding != nil && each.Finding.IsWaiting
+	all := gather(nil, existing, &errlog.Log{}, func(each string) (Response, error) { return call(ctx, c, each, verbVote, request{}) }, nil)
+	isWaiting := func(each Response) bool {
+		return each.Vote.Host == primary && each.Status != nil && each.Status.IsWaiting
 	}
-	chosen, hasAnswered := all.votes().of(host)
+	chosen, hasVoted := all.votes().of(host)
 	if !slices.ContainsFunc(all, isWaiting) {
-		return Forced{}, errors.New("the primary no longer waits")
-	} else if !hasAnswered {
-		return Forced{}, fmt.Errorf("%s does not answer", config.ShortName(host))
+		return ForceResult{}, errors.New("the primary no longer waits")
+	} else if !hasVoted {
+		return ForceResult{}, fmt.Errorf("%s does not answer", config.ShortName(host))
 	}
-	forced := Forced{Units: config.Without(all.votes().coveredBy(chosen).silent(existing), host)}
+	forced := ForceResult{Units: config.Without(all.votes().coveredBy(chosen).missing(existing), host)}
 	if !isConfirmed {
 		return forced, nil
 	}
 	g := Generation{Number: all.votes().latest() + forcedLead, Primary: primary}
-	_, err := ask(ctx, c, host, verbForce, request{Generation: g})
-	if node.IsReply(err) || node.IsRefused(err) {
-		return Forced{}, err
+	_, err := call(ctx, c, host, verbForce, request{Generation: g})
+	if node.IsErrorReply(err) || node.IsConnRefused(err) {
+		return ForceResult{}, err
 	}
 	errlog.Warn(err, "quorum: the chosen unit has not replied, and may be promoted all the same")
 	forced.IsPromoted = poll.Until(forceLimit, poll.Short, func() bool {
-		answer, _ := ask(ctx, c, host, verbVote, request{}) // On error, keep polling.
-		return answer.IsOpen
+		response, _ := call(ctx, c, host, verbVote, request{}) // On error, keep polling.
+		return response.IsOpen
 	})
 	return forced, nil
 }

@@ -31,7 +31,7 @@ func checkFit(ctx context.Context, c *config.Cluster, source topology.Info) erro
 	if err != nil {
 		return err
 	}
-	room, err := volume.Room()
+	room, err := volume.Capacity()
 	if err != nil {
 		return err
 	}
@@ -44,8 +44,8 @@ func checkFit(ctx context.Context, c *config.Cluster, source topology.Info) erro
 	})
 }
 
-// checkIsOther returns an error if a source is a unit of this application.
-func checkIsOther(ctx context.Context, c *config.Cluster, source topology.Info) error {
+// checkNotSelf returns an error if a source is a unit of this application.
+func checkNotSelf(ctx context.Context, c *config.Cluster, source topology.Info) error {
 	same := poll.Filter(c.PeersAndLeaving(), func(host string) bool {
 		info, err := node.RedisAt(c, host).Info(ctx, node.General)
 		return err == nil && info.RunID == source.RunID
@@ -56,38 +56,38 @@ func checkIsOther(ctx context.Context, c *config.Cluster, source topology.Info) 
 	return nil
 }
 
-// refusedCopy is the reason for rejecting a full sync. A retry would probably fail too.
-type refusedCopy struct{ error }
+// fullSyncError is the reason for rejecting a full sync. A retry would probably fail too.
+type fullSyncError struct{ error }
 
 // checkReplication verifies that the source allows replication and sends a readable RDB format. Checking the format takes a full
 // sync, which forks the source, so it is skipped if the source's release is not newer than the local one.
 func checkReplication(ctx context.Context, c *config.Cluster, source remote, sender string) error {
-	upstream, end, err := greet(ctx, c, sender)
+	upstream, end, err := connectUpstream(ctx, c, sender)
 	if err != nil {
 		return err
 	}
 	defer end()
-	if covers(c, source.info) {
-		return explainSync(upstream.CheckRight())
+	if supports(c, source.info) {
+		return explainSync(upstream.CheckPermission())
 	}
-	return explainSync(upstream.Sample(func(head []byte, err error) error { return checkCopy(c, source.info, head, err) }))
+	return explainSync(upstream.Sample(func(head []byte, err error) error { return checkFullSync(c, source.info, head, err) }))
 }
 
-func covers(c *config.Cluster, source topology.Info) bool {
+func supports(c *config.Cluster, source topology.Info) bool {
 	own, err := rdb.Server(c.Server).Version()
-	return err == nil && topology.ReleaseOf(own).Covers(topology.ReleaseOf(source.Server))
+	return err == nil && topology.ReleaseOf(own).Supports(topology.ReleaseOf(source.Server))
 }
 
-// checkCopy returns an error if a full sync failed or its RDB format is unreadable.
-func checkCopy(c *config.Cluster, source topology.Info, head []byte, err error) error {
-	if errors.Is(err, io.EOF) && !covers(c, source) {
+// checkFullSync returns an error if a full sync failed or its RDB format is unreadable.
+func checkFullSync(c *config.Cluster, source topology.Info, head []byte, err error) error {
+	if errors.Is(err, io.EOF) && !supports(c, source) {
 		// Valkey sends an older replica its RDB format, and aborts on a value that the format cannot encode.
 		return fmt.Errorf("it aborted the full sync, perhaps because its data needs a newer RDB format: %s", useImageOf(source))
 	} else if err != nil {
 		return err
 	}
-	if err := rdb.Server(c.Server).CheckReads(rdb.OriginIn(head)); err != nil {
-		return refusedCopy{fmt.Errorf("%w: %s", err, useImageOf(source))}
+	if err := rdb.Server(c.Server).CheckReadable(rdb.ParseOrigin(head)); err != nil {
+		return fullSyncError{fmt.Errorf("%w: %s", err, useImageOf(source))}
 	}
 	return nil
 }
@@ -99,8 +99,8 @@ func useImageOf(source topology.Info) string {
 // checkStreamDatabase returns an error if the commands after a full sync are for a database that the local Redis lacks. It would
 // apply them to database 0 without an error. Only a primary begins its stream with SELECT.
 func checkStreamDatabase(sender topology.Info, head []byte, databases int) error {
-	if database := rdb.StreamDatabaseIn(head); !sender.IsPrimary() && database >= databases {
-		return refusedCopy{fmt.Errorf("it writes to database %d: raise the option databases to %d", database, database+1)}
+	if database := rdb.ParseStreamDatabase(head); !sender.IsPrimary() && database >= databases {
+		return fullSyncError{fmt.Errorf("it writes to database %d: raise the option databases to %d", database, database+1)}
 	}
 	return nil
 }
@@ -108,9 +108,9 @@ func checkStreamDatabase(sender topology.Info, head []byte, databases int) error
 // warningAbout returns non-fatal compatibility warnings about a source, or "".
 func warningAbout(source remote, own topology.Info) string {
 	var warnings []string
-	if theirs := topology.ReleaseOf(source.info.Server); !topology.ReleaseOf(own.Server).Covers(theirs) {
+	if other := topology.ReleaseOf(source.info.Server); !topology.ReleaseOf(own.Server).Supports(other) {
 		warnings = append(warnings, fmt.Sprintf("it runs %s, whose newer commands would fail on %s: use the image %s",
-			source.info.Server, own.Server, theirs.Image(false)))
+			source.info.Server, own.Server, other.Image(false)))
 	}
 	if source.info.RunsThisCharm && !source.source.IsThisCharm() {
 		warnings = append(warnings, "a promotion cannot fence it: "+useFollowerCredentials)
@@ -118,18 +118,18 @@ func warningAbout(source remote, own topology.Info) string {
 	return strings.Join(warnings, "; ")
 }
 
-// greet connects to the source as a replica. Calling end or cancelling ctx closes the connection.
-func greet(ctx context.Context, c *config.Cluster, address string) (upstream *replication.Upstream, end func(), err error) {
+// connectUpstream connects to the source as a replica. Calling end or cancelling ctx closes the connection.
+func connectUpstream(ctx context.Context, c *config.Cluster, address string) (upstream *replication.Upstream, end func(), err error) {
 	connection, err := dial(ctx, c.Source, address)
 	if err != nil {
 		return nil, nil, explain(err)
 	}
-	stop := context.AfterFunc(ctx, func() { files.Release(connection) })
+	stop := context.AfterFunc(ctx, func() { files.CloseQuietly(connection) })
 	end = func() {
 		stop()
-		files.Release(connection)
+		files.CloseQuietly(connection)
 	}
-	upstream, err = replication.Greet(connection, c.Source.User, c.Source.Password, rdb.Server(c.Server).ValkeyVersion())
+	upstream, err = replication.Handshake(connection, c.Source.User, c.Source.Password, rdb.Server(c.Server).ValkeyVersion())
 	if err != nil {
 		end()
 		return nil, nil, explainSync(err)
@@ -141,9 +141,9 @@ var isBusy = regexp.MustCompile(`\b(NOMASTERLINK|LOADING|BUSY)\b`)
 
 // explainSync turns an error reply to REPLCONF or PSYNC into an actionable error.
 func explainSync(err error) error {
-	if replication.IsRefusal(err) && isBusy.MatchString(err.Error()) {
-		return passingError{err}
-	} else if replication.IsRefusal(err) {
+	if replication.IsErrorReply(err) && isBusy.MatchString(err.Error()) {
+		return transientError{err}
+	} else if replication.IsErrorReply(err) {
 		return fmt.Errorf("it does not let this application replicate (%w): "+
 			"give its user +psync +replconf, or migrate an RDB file with the restore action", err)
 	}

@@ -17,8 +17,8 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// answerLimit is the timeout of each request to the source, which may have high latency.
-const answerLimit = 3 * time.Second
+// replyTimeout is the timeout of each request to the source, which may have high latency.
+const replyTimeout = 3 * time.Second
 
 // connect returns a client that never reconnects. Behind a load balancer, a second connection may reach another server.
 func connect(source *config.Source, address, user, password string) *redis.Client {
@@ -39,9 +39,9 @@ func connect(source *config.Source, address, user, password string) *redis.Clien
 		// No retries: the caller decides how to handle a missing reply.
 		MaxRetries:      -1,
 		DialerRetries:   1,
-		DialTimeout:     answerLimit,
-		ReadTimeout:     answerLimit,
-		WriteTimeout:    answerLimit,
+		DialTimeout:     replyTimeout,
+		ReadTimeout:     replyTimeout,
+		WriteTimeout:    replyTimeout,
 		DisableIdentity: true,
 	})
 }
@@ -54,7 +54,7 @@ func (e handshakeError) Error() string {
 }
 
 func dial(ctx context.Context, source *config.Source, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	ctx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
 	connection, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil || !source.TLS {
@@ -67,7 +67,7 @@ func dial(ctx context.Context, source *config.Source, address string) (net.Conn,
 			return secure, nil
 		}
 	}
-	files.Release(connection)
+	files.CloseQuietly(connection)
 	return nil, handshakeError{err}
 }
 
@@ -86,10 +86,10 @@ func tlsSettings(source *config.Source, address string) (*tls.Config, error) {
 		}
 		settings.Certificates = []tls.Certificate{certificate}
 	}
-	if source.Authorities != "" {
+	if source.CAs != "" {
 		settings.InsecureSkipVerify = true
 		settings.VerifyConnection = func(state tls.ConnectionState) error {
-			return verifySource(state.PeerCertificates, parseCertificates(source.Authorities), settings.ServerName)
+			return verifySource(state.PeerCertificates, parseCertificates(source.CAs), settings.ServerName)
 		}
 	}
 	return settings, nil

@@ -16,22 +16,22 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// Hold is the way in which writes to a source were stopped.
-type Hold string
+// FenceMethod is the way in which writes to a source were stopped.
+type FenceMethod string
 
 const (
-	NotHeld Hold = "none"
-	Yielded Hold = "yielded" // the source runs this charm and has made itself read-only
-	Guarded Hold = "guarded" // fenced with min-replicas-to-write
-	Paused  Hold = "paused"  // fenced with CLIENT PAUSE
+	NotFenced  FenceMethod = "none"
+	SelfFenced FenceMethod = "yielded" // the source runs this charm and has made itself read-only
+	Guarded    FenceMethod = "guarded" // fenced with min-replicas-to-write
+	Paused     FenceMethod = "paused"  // fenced with CLIENT PAUSE
 
 	// With the following methods, writes remain possible but none was observed.
-	PartlyGuarded Hold = "partly-guarded" // min-replicas-to-write is set, but does not apply to scripts
-	Quiet         Hold = "quiet"          // the source is idle but not fenced
+	PartlyGuarded FenceMethod = "partly-guarded" // min-replicas-to-write is set, but does not apply to scripts
+	Quiet         FenceMethod = "quiet"          // the source is idle but not fenced
 )
 
 const (
-	yieldLimit = 10 * time.Second
+	selfFenceTimeout = 10 * time.Second
 	// The first pause is short, because the promotion may be interrupted or the ACL may forbid CLIENT UNPAUSE.
 	firstPauseTime, pauseTime = 30 * time.Second, 24 * time.Hour
 	// The default of min-replicas-max-lag, in seconds. With 0, min-replicas-to-write has no effect.
@@ -40,25 +40,25 @@ const (
 
 // fence stops the writes of one server.
 type fence struct {
-	hold Hold
+	method FenceMethod
 	// verify checks that the server has accepted no write since it was fenced.
 	verify func() error
 	// lift removes the fence. An error means that the server may still be fenced.
 	lift func() error
-	// prolong extends a fence that expires. It is nil for permanent fences.
-	prolong func() error
+	// extend extends a fence that expires. It is nil for permanent fences.
+	extend func() error
 }
 
 // noFence returns a fence whose verify and lift are no-ops.
-func noFence(hold Hold) fence { return fence{hold: hold, verify: nothingToDo, lift: nothingToDo} }
+func noFence(method FenceMethod) fence { return fence{method: method, verify: noop, lift: noop} }
 
-func nothingToDo() error { return nil }
+func noop() error { return nil }
 
 // raiseFence fences the source's primary with the best method that its version and ACL allow. The returned fence must be lifted
 // even on error.
 func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, error) {
 	if source.source.IsThisCharm() {
-		return yield(ctx, source)
+		return requestSelfFence(ctx, source)
 	}
 	if source.info.RunsThisCharm {
 		// The source's agent would lift any other fence within a second.
@@ -67,22 +67,22 @@ func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, e
 	remedy := "give its user +config|get +config|set"
 	guardsScripts := topology.ReleaseOf(source.info.Server).GuardsScripts()
 	if guardsScripts {
-		if raised, err := guard(ctx, source); !node.IsReply(err) {
+		if raised, err := fenceWithGuard(ctx, source); !node.IsErrorReply(err) {
 			return raised, err
 		}
 	}
 	// A pause also blocks Sentinels, which then fail over.
 	if !mayHaveSentinels(ctx, source) {
-		if raised, err := pause(ctx, c, source); !node.IsReply(err) {
+		if raised, err := fenceWithPause(ctx, c, source); !node.IsErrorReply(err) {
 			return raised, err
 		}
 		remedy += " or +client|pause"
 	}
 	if !guardsScripts {
-		if raised, err := guard(ctx, source); err == nil {
-			raised.hold = PartlyGuarded
+		if raised, err := fenceWithGuard(ctx, source); err == nil {
+			raised.method = PartlyGuarded
 			return awaitQuiet(ctx, c, source, raised, "upgrade it to 6.2.7 or later, which can refuse the writes of scripts")
-		} else if !node.IsReply(err) {
+		} else if !node.IsErrorReply(err) {
 			return raised, err
 		}
 	}
@@ -91,27 +91,27 @@ func raiseFence(ctx context.Context, c *config.Cluster, source remote) (fence, e
 
 const useFollowerCredentials = "put the results of its action get-follower-credentials into the secret, since it runs this charm"
 
-// yield makes a source that runs this charm fence itself, by subscribing to config.FenceChannel. The source's agent publishes a
+// requestSelfFence makes a source that runs this charm fence itself, by subscribing to config.FenceChannel. The source's agent publishes a
 // reply once no failover can make it writable again.
-func yield(ctx context.Context, source remote) (fence, error) {
-	raised := noFence(Yielded)
+func requestSelfFence(ctx context.Context, source remote) (fence, error) {
+	raised := noFence(SelfFenced)
 	// The source cannot know that the promotion failed, so only its operator can lift the fence.
 	raised.lift = func() error { return errors.New("the source may be read-only now; see its status") }
 	client := connect(source.source, source.address, source.source.User, source.source.Password)
-	defer files.Release(client)
-	subscription := client.Subscribe(ctx, config.YieldChannel)
-	defer files.Release(subscription)
+	defer files.CloseQuietly(client)
+	subscription := client.Subscribe(ctx, config.FenceChannel)
+	defer files.CloseQuietly(subscription)
 	// The first reply confirms the subscription.
 	for range 2 {
-		if _, err := subscription.ReceiveTimeout(ctx, yieldLimit); err != nil {
+		if _, err := subscription.ReceiveTimeout(ctx, selfFenceTimeout); err != nil {
 			return raised, fmt.Errorf("it has not confirmed that all its units are read-only; see its status: %w", errlog.RootCause(err))
 		}
 	}
 	return raised, nil
 }
 
-// guard sets an unreachable min-replicas-to-write on the source. After an error reply, the source is unchanged.
-func guard(ctx context.Context, source remote) (fence, error) {
+// fenceWithGuard sets an unreachable min-replicas-to-write on the source. After an error reply, the source is unchanged.
+func fenceWithGuard(ctx context.Context, source remote) (fence, error) {
 	raised := noFence(Guarded)
 	before, err := source.guardSettings(ctx)
 	if err != nil {
@@ -134,7 +134,7 @@ func guard(ctx context.Context, source remote) (fence, error) {
 	if err := source.client.Do(ctx, node.ConfigSet(config.GuardSetting, raisedValue)...).Err(); err != nil || !isOff {
 		return raised, err
 	}
-	return raised, afterChange(source.client.Do(ctx, node.ConfigSet(config.MaxLagSetting, defaultMaxLag)...).Err())
+	return raised, asPlainError(source.client.Do(ctx, node.ConfigSet(config.MaxLagSetting, defaultMaxLag)...).Err())
 }
 
 func (r remote) guardSettings(ctx context.Context) (map[string]string, error) {
@@ -151,8 +151,8 @@ func (r remote) checkGuard(ctx context.Context) error {
 	return err
 }
 
-// pause runs CLIENT PAUSE WRITE on the source. After an error reply, the source is unchanged.
-func pause(ctx context.Context, c *config.Cluster, source remote) (raised fence, err error) {
+// fenceWithPause runs CLIENT PAUSE WRITE on the source. After an error reply, the source is unchanged.
+func fenceWithPause(ctx context.Context, c *config.Cluster, source remote) (raised fence, err error) {
 	pauseFor := func(length time.Duration) error {
 		return source.client.Do(ctx, "CLIENT", "PAUSE", length.Milliseconds(), "WRITE").Err()
 	}
@@ -163,18 +163,18 @@ func pause(ctx context.Context, c *config.Cluster, source remote) (raised fence,
 	}
 	// Redis does not report whether it is paused, so watch for writes instead.
 	raised.verify, err = noWritesFromNow(ctx, c, source, "find out what cancels its CLIENT PAUSE")
-	raised.prolong = func() error {
+	raised.extend = func() error {
 		if err := cmp.Or(pauseFor(pauseTime), raised.verify()); err != nil {
 			return fmt.Errorf("the source cannot be fenced: %w", err)
 		}
 		return nil
 	}
-	return raised, afterChange(err)
+	return raised, asPlainError(err)
 }
 
-// afterChange converts an error reply to a plain error, because callers take an error reply to mean that the source is unchanged.
-func afterChange(err error) error {
-	if node.IsReply(err) {
+// asPlainError converts an error reply to a plain error, because callers take an error reply to mean that the source is unchanged.
+func asPlainError(err error) error {
+	if node.IsErrorReply(err) {
 		return errors.New(err.Error())
 	}
 	return err
@@ -201,7 +201,7 @@ func awaitQuiet(ctx context.Context, c *config.Cluster, source remote, leaky fen
 	}
 	raised := leaky
 	raised.verify = func() error { return cmp.Or(noWrites(), leaky.verify()) }
-	poll.Until(c.Limits.Quiet, poll.Long, func() bool {
+	poll.Until(c.Limits.QuietPeriod, poll.Long, func() bool {
 		err = raised.verify()
 		return err != nil
 	})

@@ -8,27 +8,27 @@ import (
 	"pod-agent/internal/failover/topology"
 )
 
-func TestTheLagIsTheAgeOfTheLastSampleThatWasReached(t *testing.T) {
+func TestLagMeterReturnsNewestReachedSample(t *testing.T) {
 	var meter lagMeter
-	for second, each := range []struct{ source, follower, inSync int }{{10, 10, 0}, {20, 15, -1}, {30, 25, 1}, {40, 40, 3}} {
-		inSync, isReached := meter.note(sample{each.source, time.Unix(int64(second), 0)}, each.follower)
+	for second, each := range []struct{ source, standby, inSync int }{{10, 10, 0}, {20, 15, -1}, {30, 25, 1}, {40, 40, 3}} {
+		inSync, isReached := meter.add(sample{each.source, time.Unix(int64(second), 0)}, each.standby)
 		if isReached != (each.inSync >= 0) || isReached && inSync.Unix() != int64(each.inSync) {
 			t.Errorf("second %d: %v, %t", second, inSync, isReached)
 		}
 	}
 }
 
-func TestAProblemLosesTheArgumentsOfARefusedCommand(t *testing.T) {
+func TestErrorsOmitCommandArguments(t *testing.T) {
 	problem := "it refuses (ERR unknown command 'AUTH', with args beginning with: 'user' 'secret' ): see"
 	if got := quotedArguments.ReplaceAllString(problem, ""); got != "it refuses (ERR unknown command 'AUTH' ): see" {
 		t.Error(got)
 	}
 }
 
-func TestAStandbyReadsAGuardedPrimaryOfThisCharmOnlyIfThatIsASingleUnit(t *testing.T) {
+func TestStandbyCountsForWriteGuardExceptOnSingleUnit(t *testing.T) {
 	const guard, replica = "min_slaves_good_slaves:0\n", "connected_slaves:1\nslave0:ip=b,port=6379,state=online\n"
 	const standby = "connected_slaves:1\nslave0:ip=b,port=70044,state=online\n"
-	source, wasAlone := &config.Source{User: config.FollowerUser}, false
+	source, wasAlone := &config.Source{User: config.StandbyUser}, false
 	for step, each := range []struct {
 		info   string
 		counts bool

@@ -19,28 +19,28 @@ import (
 
 const (
 	// Polling intervals for the source, and for cluster.json while no source is configured.
-	lookInterval, idleInterval = time.Second, 250 * time.Millisecond
+	pollInterval, idleInterval = time.Second, 250 * time.Millisecond
 	// Polling interval for a former source. It is longer, because rejected probes show up in the source's statistics.
 	formerInterval = 3 * time.Second
 	// Time allowed for the source to start the full sync that reveals its RDB format.
-	sampleLimit = 2 * time.Minute
+	sampleTimeout = 2 * time.Minute
 )
 
-// Follower monitors the source, reports its state, and relays its stream to the local Redis. The zero value is ready to use.
-type Follower struct {
-	failures  errlog.Log
-	lag       lagMeter
-	former    writeWatch
-	isSampled string // source ID and server version for which sampleErr is cached
-	sampleErr error
-	tail      replication.Tail
+// Controller monitors the source, reports its state, and relays its stream to the local Redis. The zero value is ready to use.
+type Controller struct {
+	failures   errlog.Log
+	lag        lagMeter
+	former     writeWatch
+	sampledKey string // source ID and server version for which sampleErr is cached
+	sampleErr  error
+	tail       replication.Tail
 
 	lock          sync.Mutex // guards the fields below, which the relay also uses
 	report        Report
-	lineage       topology.Lineage // valid for lineageTerm
-	lineageTerm   config.Term
+	lineage       topology.Lineage // valid for lineageEpoch
+	lineageEpoch  config.StandbyEpoch
 	failedCommand string // first failed replicated command in the local Redis log
-	listens       bool
+	isListening   bool
 	current       *link
 	linkErr       error     // why the last link failed before the sync completed
 	wasted        int       // consecutive full syncs that Redis did not load
@@ -48,50 +48,52 @@ type Follower struct {
 }
 
 // Run polls the source and publishes reports. It never returns.
-func (f *Follower) Run(ctx context.Context, c *config.Cluster) {
+func (f *Controller) Run(ctx context.Context, c *config.Cluster) {
 	report, err := ReadReport()
 	errlog.Warn(err, "source: its saved state cannot be read")
 	f.setReport(report)
-	f.withLineage(report.Term, func(lineage *topology.Lineage) {
-		lineage.History, lineage.Seen = report.Known.History, report.Known.Seen
+	f.withLineage(report.StandbyEpoch, func(lineage *topology.Lineage) {
+		lineage.ReplID, lineage.SeenOffset = report.Known.ReplID, report.Known.SeenOffset
 	})
-	f.retract()
+	f.invalidateReport()
 	for {
 		c = c.Reload()
 		if c.Source == nil {
 			f.dropLinkIf(func(*link) bool { return true })
-			f.retract()
+			f.invalidateReport()
 			time.Sleep(idleInterval)
 			continue
 		}
-		f.publish(f.look(ctx, c))
-		interval := lookInterval
+		f.publish(f.observe(ctx, c))
+		interval := pollInterval
 		if c.Source.IsFormer {
 			interval = formerInterval
 		}
-		for began := time.Now(); time.Since(began) < interval && isSameOrder(c.Source, c.Reload().Source); {
+		for began := time.Now(); time.Since(began) < interval && isSameSource(c.Source, c.Reload().Source); {
 			time.Sleep(idleInterval)
 		}
 	}
 }
 
-func isSameOrder(a, b *config.Source) bool { return b != nil && a.ID == b.ID && a.Term == b.Term }
+func isSameSource(a, b *config.Source) bool {
+	return b != nil && a.ID == b.ID && a.StandbyEpoch == b.StandbyEpoch
+}
 
 // Admits reports whether the local Redis may start to replicate from the source.
-func (f *Follower) Admits(source *config.Source) bool {
+func (f *Controller) Admits(source *config.Source) bool {
 	f.lock.Lock()
 	defer f.lock.Unlock()
-	return f.listens && f.report.ID == source.ID && f.report.Term == source.Term && f.report.Problem == ""
+	return f.isListening && f.report.ID == source.ID && f.report.StandbyEpoch == source.StandbyEpoch && f.report.Problem == ""
 }
 
 // HasDiverged reports whether the source was last found to lack writes of this application.
-func (f *Follower) HasDiverged(source *config.Source) bool {
+func (f *Controller) HasDiverged(source *config.Source) bool {
 	report := f.lastReport()
-	return report.ID == source.ID && report.Term == source.Term && report.IsDiverged
+	return report.ID == source.ID && report.StandbyEpoch == source.StandbyEpoch && report.IsDiverged
 }
 
 // ReadLog scans the local Redis's output for failed replicated commands, which Redis names only in its log.
-func (f *Follower) ReadLog(output string) {
+func (f *Controller) ReadLog(output string) {
 	if !strings.Contains(output, "== CRITICAL ==") {
 		return
 	}
@@ -101,30 +103,30 @@ func (f *Follower) ReadLog(output string) {
 }
 
 // withLineage calls use with the lineage, under the lock. A change of standby epoch resets the lineage first.
-func (f *Follower) withLineage(term config.Term, use func(*topology.Lineage)) {
+func (f *Controller) withLineage(epoch config.StandbyEpoch, use func(*topology.Lineage)) {
 	f.lock.Lock()
 	defer f.lock.Unlock()
-	if term != f.lineageTerm {
-		f.lineage, f.lineageTerm, f.failedCommand = topology.Lineage{}, term, ""
+	if epoch != f.lineageEpoch {
+		f.lineage, f.lineageEpoch, f.failedCommand = topology.Lineage{}, epoch, ""
 		f.linkErr, f.wasted, f.notBefore = nil, 0, time.Time{}
 	}
 	use(&f.lineage)
 }
 
-func (f *Follower) lastReport() Report {
+func (f *Controller) lastReport() Report {
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	return f.report
 }
 
-func (f *Follower) setReport(report Report) {
+func (f *Controller) setReport(report Report) {
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	f.report = report
 }
 
-// retract marks the report as outdated by clearing its ID. The other fields are kept.
-func (f *Follower) retract() {
+// invalidateReport marks the report as outdated by clearing its ID. The other fields are kept.
+func (f *Controller) invalidateReport() {
 	if report := f.lastReport(); report.ID != "" {
 		report.ID = ""
 		f.setReport(report)
@@ -133,15 +135,15 @@ func (f *Follower) retract() {
 }
 
 // publish writes the report, and notifies the charm if the change may affect a status.
-func (f *Follower) publish(report Report) {
+func (f *Controller) publish(report Report) {
 	before := f.lastReport()
 	f.setReport(report)
 	if report == before {
 		return
 	}
 	files.WriteReport(config.SourceReport, report)
-	if report.Link != before.Link && report.Term != 0 {
-		slog.Info("source: the link is "+string(report.Link), "term", report.Term)
+	if report.Link != before.Link && report.StandbyEpoch != 0 {
+		slog.Info("source: the link is "+string(report.Link), "term", report.StandbyEpoch)
 	}
 	if report.Failure != "" && before.Failure == "" {
 		slog.Error("source: a replicated command has failed, so the data differs from that of the source", "cause", report.Failure)
@@ -149,12 +151,12 @@ func (f *Follower) publish(report Report) {
 	if report.AcceptsWrites && !before.AcceptsWrites {
 		slog.Error("source: it accepts writes, although this application was promoted")
 	}
-	isNews := report.ID != before.ID || report.Term != before.Term || report.Link != before.Link || before.InSync == 0 && report.InSync != 0
-	isNews = isNews || report.Failure != before.Failure || report.Warning != before.Warning || report.AcceptsWrites != before.AcceptsWrites
-	if isNews || gist(report.Problem) != gist(before.Problem) {
+	hasChanged := report.ID != before.ID || report.StandbyEpoch != before.StandbyEpoch || report.Link != before.Link || before.InSync == 0 && report.InSync != 0
+	hasChanged = hasChanged || report.Failure != before.Failure || report.Warning != before.Warning || report.AcceptsWrites != before.AcceptsWrites
+	if hasChanged || stablePrefix(report.Problem) != stablePrefix(before.Problem) {
 		notify.Charm(notify.Now)
 	}
 }
 
-// gist returns the start of an error message, without the numbers and causes that vary between polls.
-func gist(problem string) string { return problem[:min(len(problem), 12)] }
+// stablePrefix returns the start of an error message, without the numbers and causes that vary between polls.
+func stablePrefix(problem string) string { return problem[:min(len(problem), 12)] }

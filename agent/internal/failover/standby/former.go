@@ -25,14 +25,14 @@ func (w *writeWatch) acceptsWrites(ctx context.Context, c *config.Cluster) (bool
 	source, err := findPrimary(ctx, c.Source)
 	if err != nil {
 		*w = writeWatch{}
-		if isPassing(err) || errors.Is(err, errIsStandby) || replicatesApplication(ctx, c, err) {
+		if isTransient(err) || errors.Is(err, errIsStandby) || replicatesApplication(ctx, c, err) {
 			return false, nil
 		}
 		return false, err
 	}
-	defer files.Release(source)
+	defer files.CloseQuietly(source)
 	// The source's address may now point to this application.
-	if !source.info.IsMaster() || checkIsOther(ctx, c, source.info) != nil {
+	if !source.info.IsMaster() || checkNotSelf(ctx, c, source.info) != nil {
 		*w = writeWatch{}
 		return false, nil
 	}
@@ -51,7 +51,7 @@ func (w *writeWatch) acceptsWrites(ctx context.Context, c *config.Cluster) (bool
 		return true, nil
 	case os.IsTimeout(err): // The source is paused.
 		*w = writeWatch{}
-	case topology.ReleaseOf(source.info.Server).GuardsScripts() && (node.IsReplyOf(err, "NOREPLICAS") || source.checkGuard(ctx) == nil):
+	case topology.ReleaseOf(source.info.Server).GuardsScripts() && (node.HasErrorCode(err, "NOREPLICAS") || source.checkGuard(ctx) == nil):
 		*w = writeWatch{}
 	}
 	// If the ACL forbids the probe or scripts can still write, rely on observed writes.
@@ -65,13 +65,13 @@ func replicatesApplication(ctx context.Context, c *config.Cluster, err error) bo
 		return false
 	}
 	own, err := node.LocalRedis(c).Info(ctx, node.Replication)
-	return err == nil && own.Stream.History == found.history
+	return err == nil && own.Stream.ReplID == found.replID
 }
 
 // writeCommands lists the write commands known to the local Redis. It omits blocking commands, because commandstats counts them
 // when they time out, possibly long after they were sent.
 func writeCommands(ctx context.Context, c *config.Cluster) (names []string, err error) {
-	replies, err := node.LocalRedis(c).Ask(ctx, node.Command{"ACL", "CAT", "write"}, node.Command{"ACL", "CAT", "blocking"})
+	replies, err := node.LocalRedis(c).Query(ctx, node.Command{"ACL", "CAT", "write"}, node.Command{"ACL", "CAT", "blocking"})
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func writeCommands(ctx context.Context, c *config.Cluster) (names []string, err 
 }
 
 func (r remote) activity(ctx context.Context, writes []string) (topology.Activity, error) {
-	info, err := r.askAgain(ctx)
+	info, err := r.queryInfo(ctx)
 	if err != nil {
 		return topology.Activity{}, err
 	}

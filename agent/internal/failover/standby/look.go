@@ -13,12 +13,12 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// look polls the source once and returns a new report.
-func (f *Follower) look(ctx context.Context, c *config.Cluster) Report {
+// observe polls the source once and returns a new report.
+func (f *Controller) observe(ctx context.Context, c *config.Cluster) Report {
 	before := f.lastReport()
-	report := Report{ID: c.Source.ID, Term: c.Source.Term, Link: LinkDown, IsAlone: before.IsAlone}
-	if before.Term == report.Term {
-		report.Memory, report.Warning = before.Memory, before.Warning
+	report := Report{ID: c.Source.ID, StandbyEpoch: c.Source.StandbyEpoch, Link: LinkDown, IsAlone: before.IsAlone}
+	if before.StandbyEpoch == report.StandbyEpoch {
+		report.SavedState, report.Warning = before.SavedState, before.Warning
 	}
 	var err error
 	switch {
@@ -26,7 +26,7 @@ func (f *Follower) look(ctx context.Context, c *config.Cluster) Report {
 		f.dropLinkIf(func(*link) bool { return true })
 		report.Warning = ""
 		report.AcceptsWrites, err = f.former.acceptsWrites(ctx, c)
-	case c.Source.Term == 0:
+	case c.Source.StandbyEpoch == 0:
 		err = f.check(ctx, c, &report)
 	default:
 		f.former = writeWatch{}
@@ -38,13 +38,13 @@ func (f *Follower) look(ctx context.Context, c *config.Cluster) Report {
 		return report
 	}
 	if err != nil {
-		report.Problem, report.MayPass, report.IsDiverged = withoutArguments(err), isPassing(err), errors.Is(err, topology.ErrDiverged)
+		report.Problem, report.IsTransient, report.IsDiverged = withoutArguments(err), isTransient(err), errors.Is(err, topology.ErrDiverged)
 		err = errors.New(report.Problem)
 	}
 	if c.Source.IsFormer {
-		f.failures.Note(err, "source: it cannot be checked for writes")
+		f.failures.Record(err, "source: it cannot be checked for writes")
 	} else {
-		f.failures.Note(err, "source: cannot replicate from it")
+		f.failures.Record(err, "source: cannot replicate from it")
 	}
 	return report
 }
@@ -60,46 +60,46 @@ func (r *Report) describe(source remote, own topology.Info) {
 }
 
 // check validates a source before replication starts.
-func (f *Follower) check(ctx context.Context, c *config.Cluster, report *Report) error {
+func (f *Controller) check(ctx context.Context, c *config.Cluster, report *Report) error {
 	f.dropLinkIf(func(*link) bool { return true })
 	source, err := findSource(ctx, c.Source)
 	if err != nil {
 		return err
 	}
-	defer files.Release(source)
+	defer files.CloseQuietly(source)
 	own, err := node.LocalRedis(c).Info(ctx, node.General)
 	if err != nil {
 		return err
 	}
 	report.describe(source, own)
-	if err := cmp.Or(checkIsOther(ctx, c, source.info), checkFit(ctx, c, source.info)); err != nil {
+	if err := cmp.Or(checkNotSelf(ctx, c, source.info), checkFit(ctx, c, source.info)); err != nil {
 		return err
 	}
-	if subject := c.Source.ID + source.info.Server; f.isSampled != subject {
+	if subject := c.Source.ID + source.info.Server; f.sampledKey != subject {
 		sender, err := chooseSender(ctx, source, report.IsAlone)
 		if err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(ctx, sampleLimit)
+		ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 		defer cancel()
-		if f.sampleErr = checkReplication(ctx, c, source, sender); f.sampleErr == nil || errors.As(f.sampleErr, new(refusedCopy)) {
-			f.isSampled = subject
+		if f.sampleErr = checkReplication(ctx, c, source, sender); f.sampleErr == nil || errors.As(f.sampleErr, new(fullSyncError)) {
+			f.sampledKey = subject
 		}
 	}
 	return f.sampleErr
 }
 
 // measure updates the report with the link state and lag during replication.
-func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Report) error {
+func (f *Controller) measure(ctx context.Context, c *config.Cluster, report *Report) error {
 	asked := time.Now()
 	source, err := findSource(ctx, c.Source)
 	if err == nil {
-		defer files.Release(source)
+		defer files.CloseQuietly(source)
 	}
 	f.dropLinkIf(func(l *link) bool { return l.isOutdated(c.Source, source.info, err, report.IsAlone) })
 	primary, isLocal, primaryErr := ownPrimary(ctx, c)
 	report.Link = linkOf(primary)
-	f.remember(c.Source.Term, primary, &report.Memory)
+	f.saveState(c.Source.StandbyEpoch, primary, &report.SavedState)
 	if err != nil {
 		return err
 	} else if primaryErr != nil || primary.Loading {
@@ -110,9 +110,9 @@ func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Repor
 		return nil
 	}
 	report.describe(source, primary)
-	if report.Link == LinkUp && primary.Stream.History == source.info.Stream.History && report.Failure == "" {
+	if report.Link == LinkUp && primary.Stream.ReplID == source.info.Stream.ReplID && report.Failure == "" {
 		report.LagBytes = max(0, source.info.Offset-primary.Offset)
-		if inSync, isReached := f.lag.note(sample{source.info.Offset, asked}, primary.Offset); isReached {
+		if inSync, isReached := f.lag.add(sample{source.info.Offset, asked}, primary.Offset); isReached {
 			report.InSync = inSync.Unix()
 		}
 		return nil
@@ -123,7 +123,7 @@ func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Repor
 	}
 	err = f.admit(ctx, c, source.info, primary)
 	switch {
-	case !primary.FollowsSource:
+	case !primary.ReplicatesSource:
 		return err
 	case !isLocal && errors.Is(err, topology.ErrDiverged):
 		// Only the primary's agent knows the last write's offset. It detaches the primary if the source has really diverged.
@@ -132,32 +132,32 @@ func (f *Follower) measure(ctx context.Context, c *config.Cluster, report *Repor
 	return cmp.Or(err, f.lastLinkErr())
 }
 
-// remember saves the replication state that the primary loses on restart. primary is zero if it was unreachable.
-func (f *Follower) remember(term config.Term, primary topology.Info, memory *Memory) {
-	f.withLineage(term, func(lineage *topology.Lineage) {
+// saveState saves the replication state that the primary loses on restart. primary is zero if it was unreachable.
+func (f *Controller) saveState(epoch config.StandbyEpoch, primary topology.Info, saved *SavedState) {
+	f.withLineage(epoch, func(lineage *topology.Lineage) {
 		lineage.Observe(primary, f.tail.Span())
-		memory.Known.History, memory.Known.Seen = lineage.History, lineage.Seen
+		saved.Known.ReplID, saved.Known.SeenOffset = lineage.ReplID, lineage.SeenOffset
 	})
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	if primary.FailedCommands > 0 {
 		// A replica applies the same stream, so its log has the same failure.
-		memory.Failure = cmp.Or(f.failedCommand, memory.Failure, "see the log of Redis on the primary")
-	} else if linkOf(primary) == LinkUp && memory.Failure != "" {
+		saved.Failure = cmp.Or(f.failedCommand, saved.Failure, "see the log of Redis on the primary")
+	} else if linkOf(primary) == LinkUp && saved.Failure != "" {
 		// A failed command detaches the primary, so this link must have started with a full sync.
-		memory.Failure, f.failedCommand = "", ""
+		saved.Failure, f.failedCommand = "", ""
 	}
 }
 
 // admit returns an error unless the data of a source may replace that of the primary.
-func (f *Follower) admit(ctx context.Context, c *config.Cluster, source, primary topology.Info) (err error) {
-	f.withLineage(c.Source.Term, func(lineage *topology.Lineage) {
-		err = lineage.Admit(source, primary, f.tail.Span(), c.Source.Confirmed)
+func (f *Controller) admit(ctx context.Context, c *config.Cluster, source, primary topology.Info) (err error) {
+	f.withLineage(c.Source.StandbyEpoch, func(lineage *topology.Lineage) {
+		err = lineage.Admit(source, primary, f.tail.Span(), c.Source.ConfirmedRunID)
 	})
-	if err != nil || source.Stream.Continues(primary.Stream.History, primary.Stream.Offset) {
+	if err != nil || source.Stream.CanResume(primary.Stream.ReplID, primary.Stream.Offset) {
 		return err
 	}
-	return cmp.Or(checkIsOther(ctx, c, source), checkFit(ctx, c, source))
+	return cmp.Or(checkNotSelf(ctx, c, source), checkFit(ctx, c, source))
 }
 
 // ownPrimary returns the INFO of this application's primary: the local Redis or the one it replicates from. It fails during a
@@ -170,13 +170,13 @@ func ownPrimary(ctx context.Context, c *config.Cluster) (_ topology.Info, isLoca
 	} else if !own.IsPrimary() {
 		primary = node.RedisAt(c, own.PrimaryHost)
 	}
-	term, err := primary.Term(ctx)
+	epoch, err := primary.StandbyEpoch(ctx)
 	if err != nil {
 		return topology.Info{}, false, err
 	}
 	info, err := primary.Info(ctx, node.DefaultSections)
-	if err == nil && (term != c.Source.Term || !info.IsPrimary()) {
-		return topology.Info{}, false, passing("the primary or its term is changing")
+	if err == nil && (epoch != c.Source.StandbyEpoch || !info.IsPrimary()) {
+		return topology.Info{}, false, transientf("the primary or its term is changing")
 	}
 	return info, own.IsPrimary(), err
 }

@@ -18,18 +18,18 @@ import (
 
 const (
 	// Timeouts for the standby to catch up before and after the source is fenced.
-	readyLimit, lastByteLimit = 20 * time.Second, 5 * time.Second
+	readyTimeout, lastByteTimeout = 20 * time.Second, 5 * time.Second
 	// Timeout for the promoted primary to accept writes.
-	serveLimit = 15 * time.Second
+	serveTimeout = 15 * time.Second
 )
 
 // Promotion is the result of Promote.
 type Promotion struct {
-	Term    config.Term `json:"term"`
-	Hold    Hold        `json:"hold"`
-	Skipped string      `json:"skipped"` // why a forced promotion may have lost writes; empty if none were lost
-	Checked int64       `json:"checked"` // Unix time at which the fence was verified; 0 if Skipped is set
-	Serves  bool        `json:"serves"`  // whether the primary already accepts writes
+	StandbyEpoch  config.StandbyEpoch `json:"term"`
+	Fence         FenceMethod         `json:"hold"`
+	Skipped       string              `json:"skipped"` // why a forced promotion may have lost writes; empty if none were lost
+	VerifiedAt    int64               `json:"checked"` // Unix time at which the fence was verified; 0 if Skipped is set
+	AcceptsWrites bool                `json:"serves"`  // whether the primary already accepts writes
 }
 
 // Promote makes a read-only application writable by starting a new standby epoch. Unless forced, the application must be a
@@ -40,15 +40,15 @@ func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, 
 		return Promotion{}, err
 	}
 	primary := node.RedisAt(c, host)
-	term, err := primary.Term(ctx)
+	epoch, err := primary.StandbyEpoch(ctx)
 	if err != nil {
 		return Promotion{}, err
 	}
-	result := Promotion{Term: term, Hold: NotHeld}
-	slog.Info("promotion: started", "primary", host, "term", term, "forced", isForced)
-	if term.HoldsWrites() {
+	result := Promotion{StandbyEpoch: epoch, Fence: NotFenced}
+	slog.Info("promotion: started", "primary", host, "term", epoch, "forced", isForced)
+	if epoch.IsReadOnly() {
 		err = errors.New("the application does not replicate from a source")
-		if c.FollowsIn(term) {
+		if c.IsStandbyIn(epoch) {
 			err = takeOver(ctx, c, primary, isForced, &result)
 		}
 		if err != nil && !isForced {
@@ -57,14 +57,14 @@ func Promote(ctx context.Context, c *config.Cluster, isForced bool) (Promotion, 
 			result.Skipped = withoutArguments(err)
 			slog.Warn("promotion: forced; writes may be lost", "cause", result.Skipped)
 		}
-		result.Term++
-		if err := primary.RaiseTerm(ctx, result.Term); err != nil {
+		result.StandbyEpoch++
+		if err := primary.RaiseStandbyEpoch(ctx, result.StandbyEpoch); err != nil {
 			return Promotion{}, fmt.Errorf("the outcome is unknown, and the status will show it: %w", err)
 		}
-		slog.Info("promotion: the primary has the new term", "term", result.Term)
+		slog.Info("promotion: the primary has the new term", "term", result.StandbyEpoch)
 	}
-	result.Serves = poll.Until(serveLimit, poll.Fast, func() bool { return acceptsWrites(ctx, primary) })
-	slog.Info("promotion: finished", "accepts_writes", result.Serves)
+	result.AcceptsWrites = poll.Until(serveTimeout, poll.Fast, func() bool { return acceptsWrites(ctx, primary) })
+	slog.Info("promotion: finished", "accepts_writes", result.AcceptsWrites)
 	return result, nil
 }
 
@@ -75,12 +75,12 @@ func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForc
 	if err != nil {
 		return err
 	}
-	defer files.Release(source)
+	defer files.CloseQuietly(source)
 	slog.Info("promotion: found the primary of the source",
 		"address", source.address, "server", source.info.Server, "run_id", source.info.RunID, "offset", source.info.Offset)
 	// A forced promotion happens regardless, so fence the source even if the standby is not ready.
 	if !isForced {
-		if err := retryWhilePassing(readyLimit, poll.Short, func() error { return checkReady(ctx, c, primary, source) }); err != nil {
+		if err := retryTransient(readyTimeout, poll.Short, func() error { return checkReady(ctx, c, primary, source) }); err != nil {
 			return err
 		}
 		slog.Info("promotion: the application is in sync")
@@ -89,7 +89,7 @@ func takeOver(ctx context.Context, c *config.Cluster, primary node.Redis, isForc
 	if err != nil {
 		err = fmt.Errorf("the source cannot be fenced: %w", err)
 	} else {
-		slog.Info("promotion: fenced the source", "fence", raised.hold)
+		slog.Info("promotion: fenced the source", "fence", raised.method)
 		err = catchUp(ctx, c, primary, source, raised, isForced, result)
 	}
 	if err != nil && !isForced {
@@ -103,15 +103,15 @@ func catchUp(ctx context.Context, c *config.Cluster, primary node.Redis, source 
 	lastByteErr := waitForLastByte(ctx, c, primary, source)
 	checked := time.Now()
 	err := verify(ctx, source, raised)
-	if raised.prolong != nil && (isForced || err == nil && lastByteErr == nil) {
-		err = cmp.Or(err, raised.prolong())
+	if raised.extend != nil && (isForced || err == nil && lastByteErr == nil) {
+		err = cmp.Or(err, raised.extend())
 	}
 	if err != nil {
 		return errlog.Join(lastByteErr, err)
 	}
 	slog.Info("promotion: verified the fence")
-	if result.Hold = raised.hold; lastByteErr == nil {
-		result.Checked = checked.Unix()
+	if result.Fence = raised.method; lastByteErr == nil {
+		result.VerifiedAt = checked.Unix()
 	}
 	return lastByteErr
 }
@@ -124,11 +124,11 @@ func lift(raised fence) error {
 	return err
 }
 
-// retryWhilePassing is like poll.Retry, but stops at the first permanent error.
-func retryWhilePassing(limit, pause time.Duration, attempt func() error) (err error) {
+// retryTransient is like poll.Retry, but stops at the first permanent error.
+func retryTransient(limit, pause time.Duration, attempt func() error) (err error) {
 	poll.Until(limit, pause, func() bool {
 		err = attempt()
-		return !isPassing(err) && !errors.As(err, new(*node.RequestError))
+		return !isTransient(err) && !errors.As(err, new(*node.RequestError))
 	})
 	return err
 }
@@ -137,21 +137,21 @@ func retryWhilePassing(limit, pause time.Duration, attempt func() error) (err er
 func findPrimary(ctx context.Context, source *config.Source) (remote, error) {
 	var replicas onlyReplicas
 	// Retry, because behind a load balancer findSource may hit the same replica several times by chance.
-	for range mostTries / triesOfOneServer {
+	for range maxTries / singleServerTries {
 		found, err := findSource(ctx, source)
 		if err != nil {
 			return remote{}, fmt.Errorf("the source cannot be queried: %w", err)
 		} else if found.info.IsPrimary() {
 			return found, nil
 		}
-		replicas.history = found.info.Stream.History
-		files.Release(found)
+		replicas.replID = found.info.Stream.ReplID
+		files.CloseQuietly(found)
 	}
 	return remote{}, replicas
 }
 
 // onlyReplicas is the error for an address that reaches no primary.
-type onlyReplicas struct{ history string }
+type onlyReplicas struct{ replID string }
 
 func (onlyReplicas) Error() string {
 	return "the address of the source reaches only replicas: name its primary or its Sentinels in the secret"
@@ -164,7 +164,7 @@ func checkReady(ctx context.Context, c *config.Cluster, primary node.Redis, sour
 		return err
 	}
 	// Each request also keeps the connection from being closed as idle.
-	now, err := source.askAgain(ctx)
+	now, err := source.queryInfo(ctx)
 	if err != nil {
 		return fmt.Errorf("the source cannot be queried: %s", err)
 	}
@@ -172,59 +172,59 @@ func checkReady(ctx context.Context, c *config.Cluster, primary node.Redis, sour
 	case info.FailedCommands > 0:
 		return errFailedCommand
 	case linkOf(info) != LinkUp:
-		return passing("the link to the source is %s", linkOf(info))
+		return transientf("the link to the source is %s", linkOf(info))
 	case !info.IsPersisted(c):
-		return passing("the primary is still writing its append-only file")
+		return transientf("the primary is still writing its append-only file")
 	case len(info.OnlineUnits(c)) < c.MinReplicas:
-		return passing("too few replicas are in sync")
+		return transientf("too few replicas are in sync")
 	}
 	// A replica ignores maxmemory, and a primary would evict keys or refuse writes.
 	if err := topology.CheckMemory(info, info.MaxMemory); err != nil {
 		return fmt.Errorf("the source has grown: %w", err)
 	}
 	// Compare with the source's initial offset, because its current offset keeps moving.
-	return checkHas(info, topology.Position{History: now.Stream.History, Offset: source.info.Stream.Offset})
+	return checkReached(info, topology.Position{ReplID: now.Stream.ReplID, Offset: source.info.Stream.Offset})
 }
 
 var errFailedCommand = errors.New("a replicated command has failed, so the data differs from that of the source; see the status")
 
 func waitForLastByte(ctx context.Context, c *config.Cluster, primary node.Redis, fenced remote) error {
-	info, err := fenced.askAgain(ctx)
+	info, err := fenced.queryInfo(ctx)
 	if err != nil {
 		return fmt.Errorf("the source cannot be queried: %w", err)
 	}
-	last := topology.Position{History: info.Stream.History, Offset: info.Stream.Offset}
-	err = retryWhilePassing(lastByteLimit, poll.Fast, func() error {
+	last := topology.Position{ReplID: info.Stream.ReplID, Offset: info.Stream.Offset}
+	err = retryTransient(lastByteTimeout, poll.Fast, func() error {
 		info, err := primary.Info(ctx, node.DefaultSections)
 		if err != nil {
 			return err
 		} else if info.FailedCommands > 0 {
 			return errFailedCommand
-		} else if err := checkHas(info, last); err != nil {
+		} else if err := checkReached(info, last); err != nil {
 			return err
 		}
 		// The last write must reach MinReplicas replicas, like any other write.
 		have := poll.Filter(info.OnlineUnits(c), func(host string) bool {
 			replica, err := node.RedisAt(c, host).Info(ctx, node.Replication)
-			return err == nil && checkHas(replica, last) == nil
+			return err == nil && checkReached(replica, last) == nil
 		})
 		if len(have) < c.MinReplicas {
-			return passing("too few replicas have the last write")
+			return transientf("too few replicas have the last write")
 		}
 		return nil
 	})
 	if err == nil {
-		slog.Info("promotion: applied the last byte without an error", "replication_id", last.History, "offset", last.Offset)
+		slog.Info("promotion: applied the last byte without an error", "replication_id", last.ReplID, "offset", last.Offset)
 	}
 	return err
 }
 
-// checkHas returns an error unless a Redis has replicated the source's stream up to the given position.
-func checkHas(own topology.Info, source topology.Position) error {
-	if own.Stream.History != source.History {
-		return passing("the application is not in sync with the source")
+// checkReached returns an error unless a Redis has replicated the source's stream up to the given position.
+func checkReached(own topology.Info, source topology.Position) error {
+	if own.Stream.ReplID != source.ReplID {
+		return transientf("the application is not in sync with the source")
 	} else if own.Stream.Offset < source.Offset {
-		return passing("the application is %d bytes behind the source", source.Offset-own.Stream.Offset)
+		return transientf("the application is %d bytes behind the source", source.Offset-own.Stream.Offset)
 	}
 	return nil
 }
@@ -235,7 +235,7 @@ func verify(ctx context.Context, fenced remote, raised fence) error {
 		return fmt.Errorf("the source cannot be fenced: %w", err)
 	}
 	if len(fenced.source.Sentinels) > 0 {
-		if _, isFailingOver, err := askSentinels(ctx, fenced.source); err != nil {
+		if _, isFailingOver, err := querySentinels(ctx, fenced.source); err != nil {
 			return fmt.Errorf("the source cannot be queried: %w", err)
 		} else if isFailingOver {
 			return errors.New("the Sentinels of the source are failing over")
@@ -245,7 +245,7 @@ func verify(ctx context.Context, fenced remote, raised fence) error {
 	if err != nil {
 		return err
 	}
-	defer files.Release(now)
+	defer files.CloseQuietly(now)
 	if now.info.RunID != fenced.info.RunID {
 		return errors.New("the primary of the source has changed")
 	}

@@ -21,7 +21,7 @@ import (
 )
 
 // Bounds of the exponential backoff after a full sync that Redis did not load. Each full sync forks the source.
-const firstPause, lastPause = 2 * time.Second, 5 * time.Minute
+const minBackoff, maxBackoff = 2 * time.Second, 5 * time.Minute
 
 // link is the relay's connection to the source.
 type link struct {
@@ -37,15 +37,15 @@ func (l *link) isOutdated(wanted *config.Source, source topology.Info, err error
 		return true
 	case err != nil:
 		// A link to a dead host would stay open until repl-timeout. Keep a link to a replica, which may still have data to send.
-		return errors.Is(err, errSilent) && l.sender.IsPrimary()
+		return errors.Is(err, errUnreachable) && l.sender.IsPrimary()
 	case source.RunID == l.sender.RunID:
 		// Skip the replication ID check: a primary's ID changes when its first replica connects.
 		return wouldCountStandby(wanted, source, wasAlone)
 	}
-	return source.Stream.History != l.sender.Stream.History
+	return source.Stream.ReplID != l.sender.Stream.ReplID
 }
 
-func (f *Follower) dropLinkIf(isOutdated func(*link) bool) {
+func (f *Controller) dropLinkIf(isOutdated func(*link) bool) {
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	if f.current != nil && isOutdated(f.current) {
@@ -53,29 +53,29 @@ func (f *Follower) dropLinkIf(isOutdated func(*link) bool) {
 	}
 }
 
-func (f *Follower) lastLinkErr() error {
+func (f *Controller) lastLinkErr() error {
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	return f.linkErr
 }
 
 // listen opens the relay port, unless it is already open.
-func (f *Follower) listen(ctx context.Context, c *config.Cluster) error {
+func (f *Controller) listen(ctx context.Context, c *config.Cluster) error {
 	f.lock.Lock()
 	defer f.lock.Unlock()
-	if f.listens {
+	if f.isListening {
 		return nil
 	}
 	port, err := net.Listen("tcp", net.JoinHostPort(c.Local, strconv.Itoa(config.RelayPort)))
 	if err != nil {
 		return fmt.Errorf("the relay cannot start: %w", err)
 	}
-	f.listens = true
+	f.isListening = true
 	go func() {
 		// One connection at a time: Redis has one primary.
 		for {
 			connection, err := port.Accept()
-			f.failures.Note(err, "source: the relay cannot accept a connection")
+			f.failures.Record(err, "source: the relay cannot accept a connection")
 			if err != nil {
 				time.Sleep(poll.Long)
 				continue
@@ -88,15 +88,15 @@ func (f *Follower) listen(ctx context.Context, c *config.Cluster) error {
 
 // serve relays the source's stream to one connection from the local Redis. If it closes without replying, Redis keeps its data
 // and retries.
-func (f *Follower) serve(ctx context.Context, c *config.Cluster, connection net.Conn) {
-	defer files.Release(connection)
-	downstream, err := welcome(ctx, c, connection)
-	f.failures.Note(err, "source: the relay refuses a connection")
+func (f *Controller) serve(ctx context.Context, c *config.Cluster, connection net.Conn) {
+	defer files.CloseQuietly(connection)
+	downstream, err := acceptReplica(ctx, c, connection)
+	f.failures.Record(err, "source: the relay refuses a connection")
 	if err != nil {
 		return
 	}
 	// Wait rather than reject: Redis reconnects immediately after a lost link, but waits a second after a rejection.
-	if !poll.Until(replication.StallLimit, poll.Short, func() bool { return f.mayLink(c.Reload().Source) }) {
+	if !poll.Until(replication.StallTimeout, poll.Short, func() bool { return f.mayLink(c.Reload().Source) }) {
 		return
 	}
 	ctx, end := context.WithCancel(ctx)
@@ -106,16 +106,16 @@ func (f *Follower) serve(ctx context.Context, c *config.Cluster, connection net.
 		relay.To = downstream
 		err = relay.Run()
 	}
-	f.noteEnd(relay, err)
+	f.recordLinkClosed(relay, err)
 }
 
-func (f *Follower) mayLink(source *config.Source) bool {
+func (f *Controller) mayLink(source *config.Source) bool {
 	f.lock.Lock()
 	defer f.lock.Unlock()
-	return source != nil && source.Term != 0 && f.report.Term == source.Term && time.Now().After(f.notBefore)
+	return source != nil && source.StandbyEpoch != 0 && f.report.StandbyEpoch == source.StandbyEpoch && time.Now().After(f.notBefore)
 }
 
-func welcome(ctx context.Context, c *config.Cluster, connection net.Conn) (*replication.Downstream, error) {
+func acceptReplica(ctx context.Context, c *config.Cluster, connection net.Conn) (*replication.Downstream, error) {
 	password, settings, err := replication.PrimaryLogin(ctx, c, node.LocalRedis(c))
 	if err != nil {
 		return nil, err
@@ -123,34 +123,34 @@ func welcome(ctx context.Context, c *config.Cluster, connection net.Conn) (*repl
 	if settings != nil {
 		connection = tls.Server(connection, settings)
 	}
-	return replication.Welcome(connection, password)
+	return replication.AcceptReplica(connection, password)
 }
 
 // open connects to the source and validates it again, because it may have changed since the last poll.
-func (f *Follower) open(ctx context.Context, c *config.Cluster, end context.CancelFunc) (*replication.Relay, error) {
+func (f *Controller) open(ctx context.Context, c *config.Cluster, end context.CancelFunc) (*replication.Relay, error) {
 	if c.Source == nil {
-		return nil, passing("the application no longer replicates from the source")
+		return nil, transientf("the application no longer replicates from the source")
 	}
 	source, err := findSource(ctx, c.Source)
 	if err != nil {
 		return nil, err
 	}
-	defer files.Release(source)
+	defer files.CloseQuietly(source)
 	wasAlone := f.lastReport().IsAlone
 	address, err := chooseSender(ctx, source, wasAlone)
 	if err != nil {
 		return nil, err
 	}
-	upstream, _, err := greet(ctx, c, address) // Closed when ctx is cancelled.
+	upstream, _, err := connectUpstream(ctx, c, address) // Closed when ctx is cancelled.
 	if err != nil {
 		return nil, err
 	}
 	// A restart would close this connection, so this INFO describes the process that will send the data.
 	sender, err := upstream.Info()
 	if err != nil {
-		return nil, passing("%w: %w", errSilent, errlog.RootCause(err))
+		return nil, transientf("%w: %w", errUnreachable, errlog.RootCause(err))
 	}
-	if err := checkSends(source, sender, wasAlone); err != nil {
+	if err := checkSender(source, sender, wasAlone); err != nil {
 		return nil, err
 	}
 	own, _, err := ownPrimary(ctx, c)
@@ -162,43 +162,43 @@ func (f *Follower) open(ctx context.Context, c *config.Cluster, end context.Canc
 		return nil, err
 	}
 	if own.FailedCommands > 0 {
-		return nil, passing("a replicated command has failed")
+		return nil, transientf("a replicated command has failed")
 	}
 	if err := f.admit(ctx, c, source.info, own); err != nil {
 		return nil, err
 	}
 	f.lock.Lock()
 	defer f.lock.Unlock()
-	if f.lineage.IsAheadOf(sender) || sender.Stream.History == own.Stream.History && sender.Offset < own.Offset {
+	if f.lineage.IsAheadOf(sender) || sender.Stream.ReplID == own.Stream.ReplID && sender.Offset < own.Offset {
 		// The sender would start a full sync, possibly with older data.
-		return nil, passing("the server that sends its data is behind this application")
+		return nil, transientf("the server that sends its data is behind this application")
 	}
 	f.current, f.linkErr = &link{c.Source.ID, sender, end}, nil
 	return &replication.Relay{
 		From: upstream,
-		CheckCopy: func(head []byte, err error) error {
-			return cmp.Or(checkCopy(c, sender, head, err), checkStreamDatabase(sender, head, databases))
+		CheckFullSync: func(head []byte, err error) error {
+			return cmp.Or(checkFullSync(c, sender, head, err), checkStreamDatabase(sender, head, databases))
 		},
-		HidesOffset: func(history string) bool { return c.Source.IsThisCharm() && sender.MayBePrimaryOf(history) },
+		HidesOffset: func(replID string) bool { return c.Source.IsThisCharm() && sender.MayBePrimaryOf(replID) },
 		Databases:   databases,
 		Tail:        &f.tail,
 	}, nil
 }
 
-// noteEnd records why a link closed, for the next report. relay is nil if the link was never established.
-func (f *Follower) noteEnd(relay *replication.Relay, err error) {
+// recordLinkClosed records why a link closed, for the next report. relay is nil if the link was never established.
+func (f *Controller) recordLinkClosed(relay *replication.Relay, err error) {
 	f.lock.Lock()
 	defer f.lock.Unlock()
 	f.current = nil
 	switch {
-	case relay == nil || replication.IsRefusal(err):
+	case relay == nil || replication.IsErrorReply(err):
 		f.linkErr = explainSync(err)
-	case relay.HasWastedCopy():
-		f.notBefore = time.Now().Add(min(firstPause<<min(f.wasted, 10), lastPause))
+	case relay.HasWastedFullSync():
+		f.notBefore = time.Now().Add(min(minBackoff<<min(f.wasted, 10), maxBackoff))
 		f.wasted++
 		f.linkErr = err
-		if !errors.As(err, new(refusedCopy)) {
-			f.linkErr = passing("the full sync was not loaded; see the logs of both sides: %w", errlog.RootCause(err))
+		if !errors.As(err, new(fullSyncError)) {
+			f.linkErr = transientf("the full sync was not loaded; see the logs of both sides: %w", errlog.RootCause(err))
 		}
 	default:
 		f.wasted = 0

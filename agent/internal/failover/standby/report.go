@@ -15,39 +15,39 @@ type Link string
 
 const (
 	LinkDown    Link = "down"
-	LinkCopying Link = "copying" // a full sync is in progress
+	LinkSyncing Link = "copying" // a full sync is in progress
 	LinkUp      Link = "up"
 )
 
 // Report is the standby status for the charm and the exporter. It is stored on the volume, so that SavedState survives the pod.
 type Report struct {
-	ID         string      `json:"id"`   // copied from config.Source
-	Term       config.Term `json:"term"` // copied from config.Source
-	Link       Link        `json:"link"`
-	Problem    string      `json:"problem"`   // why replication is impossible, or empty
-	MayPass    bool        `json:"mayPass"`   // Problem may resolve without intervention
-	IsDiverged bool        `json:"isEmptied"` // Problem is topology.ErrDiverged
-	Warning    string      `json:"warning"`   // non-fatal compatibility warning
-	RunID      string      `json:"runId"`     // the source's run ID
-	LagBytes   int         `json:"lagBytes"`
+	ID           string              `json:"id"`   // copied from config.Source
+	StandbyEpoch config.StandbyEpoch `json:"term"` // copied from config.Source
+	Link         Link                `json:"link"`
+	Problem      string              `json:"problem"`   // why replication is impossible, or empty
+	IsTransient  bool                `json:"mayPass"`   // Problem may resolve without intervention
+	IsDiverged   bool                `json:"isEmptied"` // Problem is topology.ErrDiverged
+	Warning      string              `json:"warning"`   // non-fatal compatibility warning
+	RunID        string              `json:"runId"`     // the source's run ID
+	LagBytes     int                 `json:"lagBytes"`
 
 	// AcceptsWrites is true if the former source accepts writes after a promotion.
 	AcceptsWrites bool `json:"acceptsWrites"`
-	// IsAlone is true if the source's primary has had no replica since it was last seen without min-replicas-to-write.
+	// IsSingleUnit is true if the source's primary has had no replica since it was last seen without min-replicas-to-write.
 	IsAlone bool `json:"isAlone"`
 
-	Memory
+	SavedState
 }
 
-// Memory is the replication state that Redis loses on restart. It is valid for one standby epoch.
-type Memory struct {
+// SavedState is the replication state that Redis loses on restart. It is valid for one standby epoch.
+type SavedState struct {
 	InSync int64 `json:"inSync"` // Unix time up to which the primary has all source writes; 0 if unknown
 	// Failure is a replicated command that has failed since the last full sync, so that the data differs from that of the source.
 	Failure string `json:"failure"`
 	// Known holds the persistent fields of topology.Lineage.
 	Known struct {
-		History string `json:"history"`
-		Seen    int64  `json:"offset"`
+		ReplID     string `json:"history"`
+		SeenOffset int64  `json:"offset"`
 	} `json:"known"`
 }
 
@@ -65,12 +65,12 @@ func ReadReport() (report Report, err error) {
 
 func linkOf(primary topology.Info) Link {
 	switch {
-	case !primary.FollowsSource:
+	case !primary.ReplicatesSource:
 		return LinkDown
 	case primary.Link == topology.LinkUp:
 		return LinkUp
 	case primary.Syncing:
-		return LinkCopying
+		return LinkSyncing
 	}
 	return LinkDown
 }
@@ -85,14 +85,14 @@ type sample struct {
 type lagMeter struct{ pending []sample }
 
 // Further samples are dropped, which overstates the lag while a standby catches up.
-const mostSamples = 3600
+const maxSamples = 3600
 
-// note adds a sample of the source and returns the time of the newest sample that the standby's offset has reached, if any.
-func (m *lagMeter) note(source sample, follower int) (inSync time.Time, isReached bool) {
-	if len(m.pending) < mostSamples {
+// add adds a sample of the source and returns the time of the newest sample that the standby's offset has reached, if any.
+func (m *lagMeter) add(source sample, standby int) (inSync time.Time, isReached bool) {
+	if len(m.pending) < maxSamples {
 		m.pending = append(m.pending, source)
 	}
-	for len(m.pending) > 0 && m.pending[0].offset <= follower {
+	for len(m.pending) > 0 && m.pending[0].offset <= standby {
 		inSync, isReached = m.pending[0].time, true
 		m.pending = m.pending[1:]
 	}

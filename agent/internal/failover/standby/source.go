@@ -23,17 +23,19 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// errSilent means that the source is unreachable.
-var errSilent = errors.New("it does not answer")
+// errUnreachable means that the source is unreachable.
+var errUnreachable = errors.New("it does not answer")
 
-// passingError is an error that may resolve without intervention, such as a failover of the source.
-type passingError struct{ error }
+// transientError is an error that may resolve without intervention, such as a failover of the source.
+type transientError struct{ error }
 
-func (e passingError) Unwrap() error { return e.error }
+func (e transientError) Unwrap() error { return e.error }
 
-func passing(format string, values ...any) error { return passingError{fmt.Errorf(format, values...)} }
+func transientf(format string, values ...any) error {
+	return transientError{fmt.Errorf(format, values...)}
+}
 
-func isPassing(err error) bool { return errors.As(err, new(passingError)) }
+func isTransient(err error) bool { return errors.As(err, new(transientError)) }
 
 // remote is a connection to one Redis of the source. The caller must close it.
 type remote struct {
@@ -45,9 +47,9 @@ type remote struct {
 
 func (r remote) Close() error { return r.client.Close() }
 
-// An address may be load-balanced over all servers of the source. mostTries limits the attempts to reach a specific one. If the
-// first triesOfOneServer attempts reach the same server, it is assumed to be the only one.
-const mostTries, triesOfOneServer = 40, 6
+// An address may be load-balanced over all servers of the source. maxTries limits the attempts to reach a specific one. If the
+// first singleServerTries attempts reach the same server, it is assumed to be the only one.
+const maxTries, singleServerTries = 40, 6
 
 // findSource connects to the source's primary, through its Sentinels or its address. If the address reaches no primary, it
 // returns an in-sync replica.
@@ -58,15 +60,15 @@ func findSource(ctx context.Context, source *config.Source) (remote, error) {
 	var replica remote
 	seen := map[string]bool{}
 	for try := 1; ; try++ {
-		found, err := askRemote(ctx, source, source.Address)
+		found, err := openRemote(ctx, source, source.Address)
 		answers := err == nil
 		if answers {
 			seen[found.info.RunID] = true
 			if err = checkServes(source, found.info); err != nil {
-				files.Release(found)
+				files.CloseQuietly(found)
 			} else {
 				if replica.client != nil {
-					files.Release(replica)
+					files.CloseQuietly(replica)
 				}
 				if found.info.IsPrimary() {
 					return found, nil
@@ -74,7 +76,7 @@ func findSource(ctx context.Context, source *config.Source) (remote, error) {
 				replica = found
 			}
 		}
-		if answers && try < mostTries && (try < triesOfOneServer || len(seen) > 1) {
+		if answers && try < maxTries && (try < singleServerTries || len(seen) > 1) {
 			continue
 		} else if replica.client != nil {
 			return replica, nil
@@ -84,35 +86,35 @@ func findSource(ctx context.Context, source *config.Source) (remote, error) {
 }
 
 func findBySentinels(ctx context.Context, source *config.Source) (remote, error) {
-	address, _, err := askSentinels(ctx, source)
+	address, _, err := querySentinels(ctx, source)
 	if err != nil {
 		return remote{}, err
 	}
-	found, err := askRemote(ctx, source, address)
+	found, err := openRemote(ctx, source, address)
 	if err != nil {
 		return remote{}, err
 	}
 	if err = checkServes(source, found.info); err == nil && !found.info.IsPrimary() {
-		err = passing("its Sentinels name %s, which is a replica", address)
+		err = transientf("its Sentinels name %s, which is a replica", address)
 	}
 	if err != nil {
-		files.Release(found)
+		files.CloseQuietly(found)
 		return remote{}, err
 	}
 	return found, nil
 }
 
-func askRemote(ctx context.Context, source *config.Source, address string) (found remote, err error) {
+func openRemote(ctx context.Context, source *config.Source, address string) (found remote, err error) {
 	found = remote{source: source, address: address, client: connect(source, address, source.User, source.Password)}
-	if found.info, err = found.askAgain(ctx); err != nil {
-		files.Release(found)
+	if found.info, err = found.queryInfo(ctx); err != nil {
+		files.CloseQuietly(found)
 		return remote{}, err
 	}
 	return found, nil
 }
 
-// askAgain runs INFO on the existing connection.
-func (r remote) askAgain(ctx context.Context) (topology.Info, error) {
+// queryInfo runs INFO on the existing connection.
+func (r remote) queryInfo(ctx context.Context) (topology.Info, error) {
 	text, err := r.client.Info(ctx).Result()
 	if err != nil {
 		return topology.Info{}, explain(err)
@@ -125,15 +127,15 @@ func (r remote) askAgain(ctx context.Context) (topology.Info, error) {
 func (r remote) undo(ctx context.Context, commands ...node.Command) error {
 	for _, command := range commands {
 		err := r.client.Do(ctx, command...).Err()
-		for try := 0; err != nil && !node.IsReply(err) && try < mostTries; try++ {
-			again, askErr := askRemote(ctx, r.source, r.address)
-			if askErr != nil {
+		for try := 0; err != nil && !node.IsErrorReply(err) && try < maxTries; try++ {
+			again, openErr := openRemote(ctx, r.source, r.address)
+			if openErr != nil {
 				break
 			}
 			if again.info.RunID == r.info.RunID {
 				err = again.client.Do(ctx, command...).Err()
 			}
-			files.Release(again)
+			files.CloseQuietly(again)
 		}
 		if err != nil {
 			return fmt.Errorf("the source may still be fenced; send its primary %s: %w", command, errlog.RootCause(err))
@@ -152,14 +154,14 @@ func checkServes(source *config.Source, info topology.Info) error {
 	case info.IsCluster:
 		return errors.New("it is a node of Redis Cluster, which has only a part of the keys")
 	case info.Loading:
-		return passing("it is loading its data")
-	case info.ShutsDown && source.IsThisCharm():
+		return transientf("it is loading its data")
+	case info.IsShuttingDown && source.IsThisCharm():
 		// Report the source as unreachable to close the link, or its shutdown would wait for an ACK that the relay never sends.
-		return passing("%w: it is shutting down", errSilent)
-	case info.FollowsSource:
+		return transientf("%w: it is shutting down", errUnreachable)
+	case info.ReplicatesSource:
 		return errIsStandby
-	case info.Progress() != topology.HasData:
-		return passing("it is a replica that is not in sync")
+	case info.SyncState() != topology.HasData:
+		return transientf("it is a replica that is not in sync")
 	}
 	return nil
 }
@@ -167,56 +169,56 @@ func checkServes(source *config.Source, info topology.Info) error {
 // explain turns a failed request to the source into an actionable error.
 func explain(err error) error {
 	switch {
-	case node.IsReplyOf(err, "NOPERM"):
+	case node.HasErrorCode(err, "NOPERM"):
 		return fmt.Errorf("its user needs the ACL rules +psync +replconf +ping +info: %w", err)
-	case redis.IsAuthError(err) || node.IsReplyOf(err, "AUTH") || node.IsReplyOf(err, "invalid password"):
+	case redis.IsAuthError(err) || node.HasErrorCode(err, "AUTH") || node.HasErrorCode(err, "invalid password"):
 		return fmt.Errorf("authentication failed; check the user and the password: %w", err)
-	case node.IsReply(err):
+	case node.IsErrorReply(err):
 		return fmt.Errorf("it returned an error: %w", err)
 	case errors.As(err, new(handshakeError)):
 		return err
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
-		return passing("%w, and closes the connection: it may need TLS or a client certificate", errSilent)
+		return transientf("%w, and closes the connection: it may need TLS or a client certificate", errUnreachable)
 	}
-	return passing("%w: %w", errSilent, errlog.RootCause(err))
+	return transientf("%w: %w", errUnreachable, errlog.RootCause(err))
 }
 
-// askSentinels returns the primary's address from the Sentinel with the highest config epoch, and whether a failover is imminent
+// querySentinels returns the primary's address from the Sentinel with the highest config epoch, and whether a failover is imminent
 // or running.
-func askSentinels(ctx context.Context, source *config.Source) (address string, isFailingOver bool, err error) {
-	type answer struct {
+func querySentinels(ctx context.Context, source *config.Source) (address string, isFailingOver bool, err error) {
+	type result struct {
 		primary map[string]string
 		err     error
 	}
-	answers := poll.All(source.Sentinels, func(address string) answer {
+	answers := poll.All(source.Sentinels, func(address string) result {
 		client := connect(source, address, source.SentinelUser, source.SentinelPassword)
-		defer files.Release(client)
+		defer files.CloseQuietly(client)
 		reply, err := client.Do(ctx, "SENTINEL", "MASTER", source.PrimaryName).Result()
-		return answer{topology.ParsePairs(reply), err}
+		return result{topology.ParsePairs(reply), err}
 	})
-	latest, refusal := -1, answers[0].err
+	latest, rejection := -1, answers[0].err
 	for _, each := range answers {
 		flags := strings.Split(each.primary["flags"], ",")
 		isFailingOver = isFailingOver || slices.Contains(flags, "o_down") || slices.Contains(flags, "failover_in_progress")
 		if epoch, err := strconv.Atoi(each.primary["config-epoch"]); err == nil && epoch > latest {
 			address, latest = net.JoinHostPort(each.primary["ip"], each.primary["port"]), epoch
-		} else if node.IsReply(each.err) {
-			refusal = each.err
+		} else if node.IsErrorReply(each.err) {
+			rejection = each.err
 		}
 	}
 	if address != "" {
 		return address, isFailingOver, nil
 	}
-	err = fmt.Errorf("none of its Sentinels names the primary %s: %w", source.PrimaryName, errlog.RootCause(refusal))
-	if node.IsReply(refusal) {
+	err = fmt.Errorf("none of its Sentinels names the primary %s: %w", source.PrimaryName, errlog.RootCause(rejection))
+	if node.IsErrorReply(rejection) {
 		// A wrong master name or password is a permanent error.
 		return "", false, err
 	}
-	return "", false, passingError{err}
+	return "", false, transientError{err}
 }
 
-// chooseSender returns the address from which to read the data of a source. wasAlone is Report.IsAlone.
+// chooseSender returns the address from which to read the data of a source. wasAlone is Report.IsSingleUnit.
 func chooseSender(ctx context.Context, primary remote, wasAlone bool) (string, error) {
 	if !wouldCountStandby(primary.source, primary.info, wasAlone) {
 		return primary.address, nil
@@ -229,24 +231,24 @@ func chooseSender(ctx context.Context, primary remote, wasAlone bool) (string, e
 	}
 	for _, address := range addresses {
 		// Skip unreachable replicas.
-		replica, err := askRemote(ctx, primary.source, address)
+		replica, err := openRemote(ctx, primary.source, address)
 		if err != nil {
 			continue
 		}
-		files.Release(replica)
-		if replica.info.IsReplica() && checkSends(primary, replica.info, wasAlone) == nil {
+		files.CloseQuietly(replica)
+		if replica.info.IsReplica() && checkSender(primary, replica.info, wasAlone) == nil {
 			return address, nil
 		}
 	}
-	return "", passing("none of its replicas is reachable and in sync; from another cluster the secret needs the key replicas")
+	return "", transientf("none of its replicas is reachable and in sync; from another cluster the secret needs the key replicas")
 }
 
-// checkSends returns an error unless it is safe to replicate the source's stream from sender.
-func checkSends(found remote, sender topology.Info, wasAlone bool) error {
+// checkSender returns an error unless it is safe to replicate the source's stream from sender.
+func checkSender(found remote, sender topology.Info, wasAlone bool) error {
 	if err := checkServes(found.source, sender); err != nil {
 		return err
-	} else if sender.Stream.History != found.info.Stream.History || wouldCountStandby(found.source, sender, wasAlone) {
-		return passing("it has changed just now")
+	} else if sender.Stream.ReplID != found.info.Stream.ReplID || wouldCountStandby(found.source, sender, wasAlone) {
+		return transientf("it has changed just now")
 	}
 	return nil
 }

@@ -26,16 +26,16 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 	for server.isRunning() {
 		time.Sleep(time.Second)
 		cluster, err := config.Load()
-		failures.Note(err, "sync: the settings cannot be read")
+		failures.Record(err, "sync: the settings cannot be read")
 		if err != nil {
 			continue
 		}
 		own := node.LocalRedis(cluster)
 		if !cluster.Persists() {
-			failures.Note(disableAOF(ctx, own), "sync: the append-only file cannot be turned off")
+			failures.Record(disableAOF(ctx, own), "sync: the append-only file cannot be turned off")
 			continue
 		}
-		failures.Note(enableAOF(ctx, own), "sync: the append-only file cannot be turned on")
+		failures.Record(enableAOF(ctx, own), "sync: the append-only file cannot be turned on")
 		if cluster.Persistence == config.Durable {
 			continue // Redis fsyncs every write itself.
 		}
@@ -44,14 +44,14 @@ func maintainAOF(ctx context.Context, server *process, voter *quorum.Unit) {
 			if err == nil {
 				err = repeatFsync(ctx, server, cluster, &failures)
 			}
-			failures.Note(err, "sync: the append-only file cannot be fsynced; leaving that to Redis")
+			failures.Record(err, "sync: the append-only file cannot be fsynced; leaving that to Redis")
 			hasFailed = err != nil
 		}
 		if hasFailed {
 			voter.NoteFailedFsync()
 			// The data of a failed fsync is lost. Redis then has to refuse writes, but detects only failures of its own fsync.
 			err := own.Set(ctx, node.FsyncSetting, "everysec")
-			failures.Note(err, "sync: Redis cannot be told to fsync")
+			failures.Record(err, "sync: Redis cannot be told to fsync")
 			hasFailed = err != nil
 		}
 	}
@@ -70,7 +70,7 @@ func repeatFsync(ctx context.Context, server *process, cluster *config.Cluster, 
 		return errors.New("the background fsync of Redis has failed")
 	}
 	err = own.StartFsync(ctx)
-	failures.Note(err, "sync: Redis cannot be told to fsync, so WAITAOF is delayed")
+	failures.Record(err, "sync: Redis cannot be told to fsync, so WAITAOF is delayed")
 	// The charm may have just set "always", which StartFsync would overwrite. It updates cluster.json first, so check there.
 	if err != nil || fsyncPolicy(cluster) != "no" {
 		return resetFsyncPolicy(ctx, server, cluster, failures)
@@ -84,7 +84,7 @@ func resetFsyncPolicy(ctx context.Context, server *process, cluster *config.Clus
 	for server.isRunning() {
 		policy := fsyncPolicy(cluster)
 		err := node.LocalRedis(cluster).Set(ctx, node.FsyncSetting, policy)
-		noteRefusal(failures, err, "sync: appendfsync cannot be reset")
+		logErrorReply(failures, err, "sync: appendfsync cannot be reset")
 		if err == nil && policy == fsyncPolicy(cluster) {
 			break
 		}

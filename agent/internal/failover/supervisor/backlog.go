@@ -18,12 +18,12 @@ const backlogsInMaxMemory = 8
 // data files, within bounds. The backlog holds writes for replicas that are disconnected or loading.
 func backlogBytes() int64 {
 	const mib = 1 << 20
-	least, most := int64(64*mib), int64(512*mib)
+	minimum, maximum := int64(64*mib), int64(512*mib)
 	size := (volume.AOFSize() + files.Size(config.Snapshot)) / 16
 	if limit := image.MemoryLimit(); limit > 0 {
-		least, size = 8*mib, limit/16
+		minimum, size = 8*mib, limit/16
 	}
-	return min(max(size, least), most)
+	return min(max(size, minimum), maximum)
 }
 
 // replicationBuffers returns the redis.conf lines for the backlog and the replica output buffer. The latter limits how far a
@@ -36,16 +36,16 @@ func replicationBuffers() []string {
 	}
 }
 
-// fitBacklog resizes the replication backlog whenever maxmemory changes.
-func (w *watch) fitBacklog(ctx context.Context, info topology.Info) {
-	if info.MaxMemory == w.backlogFits {
+// resizeBacklog resizes the replication backlog whenever maxmemory changes.
+func (w *watcher) resizeBacklog(ctx context.Context, info topology.Info) {
+	if info.MaxMemory == w.backlogMaxMemory {
 		return
 	}
 	size := int(backlogBytes())
 	if info.MaxMemory > 0 {
 		size = min(size, max(1, info.MaxMemory/backlogsInMaxMemory))
 	}
-	if w.succeeded(w.own().Set(ctx, "repl-backlog-size", size), "watch: the replication backlog cannot be resized") {
-		w.backlogFits = info.MaxMemory
+	if w.succeeded(w.local().Set(ctx, "repl-backlog-size", size), "watch: the replication backlog cannot be resized") {
+		w.backlogMaxMemory = info.MaxMemory
 	}
 }

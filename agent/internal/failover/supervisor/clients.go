@@ -26,25 +26,25 @@ func limitClients(ctx context.Context, server *process, locate func(*config.Clus
 	for server.isRunning() {
 		cluster, err := config.Load()
 		if client == nil && err == nil {
-			client = node.Connect(locate(cluster), cluster.Limits.Patient, "")
+			client = node.Connect(locate(cluster), cluster.Limits.SlowReplyTimeout, "")
 		}
 		pause := poll.Short
 		if err == nil {
 			pause, err = closeNewest(ctx, client, cluster)
 		}
-		noteRefusal(&failures, err, "clients: their number cannot be limited")
+		logErrorReply(&failures, err, "clients: their number cannot be limited")
 		if err != nil && client != nil {
-			files.Release(client)
+			files.CloseQuietly(client)
 			client = nil
 		}
 		time.Sleep(pause)
 	}
 }
 
-// noteRefusal logs only error replies. Connection errors are expected whenever the server starts, stops or is demoted.
-func noteRefusal(failures *errlog.Log, err error, message string) {
-	if err == nil || node.IsReply(err) {
-		failures.Note(err, message)
+// logErrorReply logs only error replies. Connection errors are expected whenever the server starts, stops or is demoted.
+func logErrorReply(failures *errlog.Log, err error, message string) {
+	if err == nil || node.IsErrorReply(err) {
+		failures.Record(err, message)
 	}
 }
 
@@ -60,11 +60,11 @@ func closeNewest(ctx context.Context, client *redis.Client, cluster *config.Clus
 		return usual, nil // This server does not report maxclients.
 	}
 	// If maxclients is small (changed at runtime, or capped by the open-file limit), reserve half of it.
-	most := info.MaxClients - cluster.ClientsRoom
-	if most <= 0 {
-		most = info.MaxClients / 2
+	maximum := info.MaxClients - cluster.ReservedClients
+	if maximum <= 0 {
+		maximum = info.MaxClients / 2
 	}
-	if info.Clients <= most+cluster.ClientsRoom/10 {
+	if info.Clients <= maximum+cluster.ReservedClients/10 {
 		return usual, nil
 	}
 	list, err := client.ClientList(ctx).Result()
@@ -73,15 +73,15 @@ func closeNewest(ctx context.Context, client *redis.Client, cluster *config.Clus
 	}
 	clients := slices.DeleteFunc(topology.ParseClients(list), func(each topology.Client) bool {
 		// A connection that has sent nothing yet may be a replica.
-		return each.IsNew() || slices.Contains(cluster.OwnUsers, each.User)
+		return each.IsNew() || slices.Contains(cluster.SystemUsers, each.User)
 	})
 	slices.SortFunc(clients, func(a, b topology.Client) int { return a.ID - b.ID })
 	batch := client.Pipeline()
-	for _, each := range clients[min(most, len(clients)):] {
+	for _, each := range clients[min(maximum, len(clients)):] {
 		batch.Do(ctx, "CLIENT", "KILL", "ID", each.ID)
 	}
 	// A client may have disconnected already, which Redis reports as an error.
-	if _, err := batch.Exec(ctx); err != nil && !node.IsReply(err) {
+	if _, err := batch.Exec(ctx); err != nil && !node.IsErrorReply(err) {
 		return soon, fmt.Errorf("CLIENT KILL: %w", err)
 	}
 	return 2 * soon, nil
@@ -97,8 +97,8 @@ var indirectWrites = []string{"exec", "eval", "evalsha", "fcall"}
 // that only read stay connected. An open connection stays with its pod, whatever a Service selects later, and many clients keep
 // their connection after an error reply. So one that reaches a former primary would get READONLY for good.
 func closeRefusedWriters(ctx context.Context, server *process, cluster *config.Cluster) {
-	client := node.Connect(node.LocalRedis(cluster).Server, cluster.Limits.Answer, "")
-	defer files.Release(client)
+	client := node.Connect(node.LocalRedis(cluster).Server, cluster.Limits.ReplyTimeout, "")
+	defer files.CloseQuietly(client)
 	var failures errlog.Log
 	refused := 0 // the counter of READONLY errors at the last check
 	for server.isRunning() {
@@ -107,7 +107,7 @@ func closeRefusedWriters(ctx context.Context, server *process, cluster *config.C
 		text, err := client.Info(ctx, "errorstats").Result()
 		if now := topology.ParseInfo(text).ReadOnlyErrors; err == nil && now != refused {
 			err = closeWriters(ctx, client, cluster)
-			noteRefusal(&failures, err, "clients: those that write to this replica cannot be disconnected")
+			logErrorReply(&failures, err, "clients: those that write to this replica cannot be disconnected")
 			if err == nil {
 				// CLIENT LIST is slow with thousands of clients, so back off in proportion.
 				refused, pause = now, max(writersRecheckInterval, 5*time.Since(began))
@@ -127,13 +127,13 @@ func closeWriters(ctx context.Context, client *redis.Client, cluster *config.Clu
 		return fmt.Errorf("list the clients that write: %w", err)
 	}
 	// During a restore the primary is a replica for a while, and keeps its clients.
-	if info := topology.ParseInfo(replication.Val()); !info.IsReplica() || info.FollowsBackup(cluster) {
+	if info := topology.ParseInfo(replication.Val()); !info.IsReplica() || info.IsRestoring(cluster) {
 		return nil
 	}
 	clients, _ := list.Val().(string)
 	for _, each := range topology.ParseClients(clients) {
 		isWrite := slices.Contains(writes.Val(), each.LastCommand) || slices.Contains(indirectWrites, each.LastCommand)
-		if isWrite && !slices.Contains(cluster.OwnUsers, each.User) {
+		if isWrite && !slices.Contains(cluster.SystemUsers, each.User) {
 			batch.Do(ctx, "CLIENT", "KILL", "ID", each.ID)
 		}
 	}

@@ -27,11 +27,11 @@ func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
 	case "+elected-leader":
 		// This Sentinel leads the failover. The event text is: "master", name, host, port.
 		if about := strings.Fields(text); len(about) > 2 {
-			guardDuringFailover(ctx, c, about[2])
+			fenceDuringFailover(ctx, c, about[2])
 		}
 	case "+sdown", "-sdown":
 		notify.Charm(notify.Soon)
-		errlog.Warn(guard.RelaxOwn(ctx, c), "write guard: it cannot be lowered")
+		errlog.Warn(guard.RelaxLocal(ctx, c), "write guard: it cannot be lowered")
 	case "+odown", "-odown":
 		notify.Charm(notify.Soon)
 	case "+try-failover":
@@ -49,9 +49,9 @@ func OnEvent(ctx context.Context, c *config.Cluster, kind, text string) {
 	}
 }
 
-// guardDuringFailover fences the old primary, as soon as it responds, until it is demoted or the failover is aborted. Otherwise a
+// fenceDuringFailover fences the old primary, as soon as it responds, until it is demoted or the failover is aborted. Otherwise a
 // stalled primary could resume and acknowledge writes that are then lost.
-func guardDuringFailover(ctx context.Context, c *config.Cluster, host string) {
+func fenceDuringFailover(ctx context.Context, c *config.Cluster, host string) {
 	primary := node.RedisAt(c, host)
 	before, err := primary.SwapGuard(ctx, config.FailoverGuard)
 	if err != nil {
@@ -118,18 +118,18 @@ func OnSwitch(ctx context.Context, c *config.Cluster, oldPrimary, primary string
 		return
 	}
 	if oldPrimary == c.Host && node.LocalSentinel(c).Advertises(ctx, primary) {
-		errlog.Warn(demoteOwn(ctx, c, primary), "failover: the local Redis is replaced, and cannot be demoted")
+		errlog.Warn(demoteLocal(ctx, c, primary), "failover: the local Redis is replaced, and cannot be demoted")
 	}
 	notify.Charm(notify.Now)
 	slog.Info("failover: the primary has changed", "from", oldPrimary, "to", primary)
 }
 
-// demoteOwn makes the local Redis a replica of its successor. With two primaries, one loses acknowledged writes, and a hook
+// demoteLocal makes the local Redis a replica of its successor. With two primaries, one loses acknowledged writes, and a hook
 // would demote the old primary much later.
-func demoteOwn(ctx context.Context, c *config.Cluster, primary string) error {
-	patient := *c
-	patient.Limits.Answer *= 2
-	own := node.LocalRedis(&patient)
+func demoteLocal(ctx context.Context, c *config.Cluster, primary string) error {
+	relaxed := *c
+	relaxed.Limits.ReplyTimeout *= 2
+	own := node.LocalRedis(&relaxed)
 	switch {
 	case own.IsReplica(ctx):
 		// A handover may have died just after the demotion.

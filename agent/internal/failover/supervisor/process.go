@@ -60,7 +60,7 @@ func (p *process) isRunning() bool {
 // stop terminates the server and waits for its exit. It repeats SIGTERM, which Redis refuses while it writes its first AOF. On a
 // full volume Redis would refuse forever, so it is killed in the end.
 func (p *process) stop() {
-	force := time.AfterFunc(config.DefaultLimits.Patient, func() {
+	force := time.AfterFunc(config.DefaultLimits.SlowReplyTimeout, func() {
 		p.kill()
 		slog.Warn("shutdown: the server did not exit when asked, and is killed")
 	})

@@ -31,15 +31,15 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 	syscall.Umask(0o077)
 	// The kernel kills Redis when the thread that started it exits, so Redis never runs without the agent.
 	runtime.LockOSThread()
-	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.EndedReport)
-	go backup.ConcludeKilledRestores(ctx, cluster)
-	follower := &standby.Follower{}
-	go follower.Run(ctx, cluster)
+	files.Discard(config.DamageReport, config.RepairPermit, config.UnreadableReport, config.RedisExitReport)
+	go backup.FinalizeKilledRestores(ctx, cluster)
+	standby := &standby.Controller{}
+	go standby.Run(ctx, cluster)
 	voter := &quorum.Unit{}
 	go voter.Run(ctx)
-	s := &start{cluster: cluster, voter: voter}
+	s := &startup{cluster: cluster, voter: voter}
 	// The first start in a pod happens during a hook, which checks the result itself.
-	wakesCharm := files.Exists(config.RedisConf)
+	notifiesCharm := files.Exists(config.RedisConf)
 	pause := time.Duration(0)
 	for {
 		volume.RemoveStaleFiles()
@@ -50,18 +50,18 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 		if !isReady {
 			return nil
 		}
-		redis, err := launch(s.cluster, follower.ReadLog, config.RedisConf)
+		redis, err := launch(s.cluster, standby.ReadLog, config.RedisConf)
 		if err != nil {
 			return err
 		}
-		w := &watch{
-			cluster: s.cluster, redis: redis, role: role, wakesCharm: wakesCharm, follower: follower, term: s.term, voter: voter,
+		w := &watcher{
+			cluster: s.cluster, redis: redis, role: role, notifiesCharm: notifiesCharm, standby: standby, epoch: s.epoch, voter: voter,
 		}
-		wakesCharm = true
+		notifiesCharm = true
 		go w.run(ctx)
 		go limitClients(ctx, redis, func(c *config.Cluster) node.Server { return node.LocalRedis(c).Server })
 		go closeRefusedWriters(ctx, redis, s.cluster)
-		go clientlog.Copy(ctx, node.LocalRedis(s.cluster).Server, redis.exited, &clientlog.Slow{}, &clientlog.Denied{})
+		go clientlog.Copy(ctx, node.LocalRedis(s.cluster).Server, redis.exited, &clientlog.SlowlogReader{}, &clientlog.ACLLogReader{})
 		go maintainAOF(ctx, redis, voter)
 		go archiver.PublishTime(ctx, s.cluster, redis.exited)
 		select {
@@ -72,7 +72,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 		}
 		slog.Warn("watch: Redis exited; restarting it", "status", redis.exitStatus())
 		voter.NoteExit()
-		s = &start{cluster: s.cluster.Reload(), voter: voter, isSlow: w.isSlow.Load()}
+		s = &startup{cluster: s.cluster.Reload(), voter: voter, isSlow: w.isSlow.Load()}
 		if w.hasLoaded.Load() && time.Since(redis.started) > time.Second {
 			pause = 0
 			continue
@@ -81,7 +81,7 @@ func RunRedis(ctx context.Context, cluster *config.Cluster) error {
 			s.crashed = redis
 			if pause > 0 {
 				// Redis has failed more than once in a row.
-				errlog.Warn(files.WriteAtomic(config.EndedReport, redis.lastLogLine()), "watch: the charm cannot be told why Redis exits")
+				errlog.Warn(files.WriteAtomic(config.RedisExitReport, redis.lastLogLine()), "watch: the charm cannot be told why Redis exits")
 			}
 		}
 		pause = min(2*pause+100*time.Millisecond, 5*time.Second)
@@ -105,25 +105,25 @@ func CheckReady(ctx context.Context, c *config.Cluster) error {
 	}
 	synced, err := files.ReadIfExists(syncedFile)
 	wasInSync := err == nil && synced != "" && synced == info.RunID
-	switch progress := info.Progress(); {
-	case wasInSync && (progress == topology.HasData || progress == topology.Waits):
+	switch progress := info.SyncState(); {
+	case wasInSync && (progress == topology.HasData || progress == topology.Disconnected):
 		return nil
 	case progress == topology.HasData:
 		return files.WriteAtomic(syncedFile, info.RunID)
-	case progress == topology.Loads:
+	case progress == topology.Loading:
 		return errors.New("Redis is loading its data")
-	case progress == topology.Copies:
+	case progress == topology.Syncing:
 		return errors.New("Redis is doing a full sync")
 	}
 	return errors.New("Redis is waiting for its data")
 }
 
 // requestFailover sends SENTINEL FAILOVER to host and logs the result. Repeated errors are logged once.
-func requestFailover(ctx context.Context, c *config.Cluster, host, why string, failures *errlog.Log) (isAccepted bool) {
+func requestFailover(ctx context.Context, c *config.Cluster, host, reason string, failures *errlog.Log) (isAccepted bool) {
 	err := node.SentinelAt(c, host).FailOver(ctx)
-	failures.Note(err, why+"; a Sentinel does not fail over", "sentinel", host)
+	failures.Record(err, reason+"; a Sentinel does not fail over", "sentinel", host)
 	if err == nil {
-		slog.Info(why+"; a Sentinel was asked to fail over", "sentinel", host, "answer", "OK")
+		slog.Info(reason+"; a Sentinel was asked to fail over", "sentinel", host, "answer", "OK")
 	}
 	return err == nil
 }

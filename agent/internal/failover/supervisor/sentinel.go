@@ -27,24 +27,24 @@ func RunSentinel(ctx context.Context, c *config.Cluster) error {
 	syscall.Umask(0o077)
 	runtime.LockOSThread()
 	// Sentinel resolves its peers at startup, and each unknown name may block it for seconds.
-	poll.Until(3*time.Second, poll.Short, func() bool { return hasNames(c) })
+	poll.Until(3*time.Second, poll.Short, func() bool { return hasHostsEntries(c) })
 	conf, err := writeSentinelConf(c)
 	if err != nil {
 		return fmt.Errorf("configure Sentinel: %w", err)
 	}
 	// The first start in a pod happens during a hook, which checks the result itself.
-	wakesCharm := files.Exists(config.SentinelServes)
-	if err := files.WriteAtomic(config.SentinelServes, c.Sentinel.Text+"\n"); err != nil {
+	notifiesCharm := files.Exists(config.SentinelCertReport)
+	if err := files.WriteAtomic(config.SentinelCertReport, c.Sentinel.Text+"\n"); err != nil {
 		return fmt.Errorf("record the certificate of Sentinel: %w", err)
 	}
 	sentinel, err := launch(c, nil, conf, append([]string{"--sentinel"}, sentinelOptions(c)...)...)
 	if err != nil {
 		return errlog.Join(err, reportFailedStart(err.Error()))
 	}
-	starting := time.AfterFunc(sentinelStartTime, func() { files.Discard(config.SentinelEnded) })
+	starting := time.AfterFunc(sentinelStartTime, func() { files.Discard(config.SentinelExitReport) })
 	go limitClients(ctx, sentinel, func(c *config.Cluster) node.Server { return node.LocalSentinel(c).Server })
-	go clientlog.Copy(ctx, node.LocalSentinel(c).Server, sentinel.exited, &clientlog.Denied{})
-	if wakesCharm {
+	go clientlog.Copy(ctx, node.LocalSentinel(c).Server, sentinel.exited, &clientlog.ACLLogReader{})
+	if notifiesCharm {
 		// A restart resets the SENTINEL DEBUG settings, and the charm sets them again.
 		notify.Charm(notify.Soon)
 	}
@@ -72,14 +72,14 @@ const sentinelStartTime = 10 * time.Second
 // reportFailedStart reports a failed Sentinel start to the charm. The first failure writes an empty report; consecutive ones
 // write the cause.
 func reportFailedStart(cause string) error {
-	if !files.Exists(config.SentinelEnded) {
+	if !files.Exists(config.SentinelExitReport) {
 		cause = ""
 	}
-	return files.WriteAtomic(config.SentinelEnded, cause)
+	return files.WriteAtomic(config.SentinelExitReport, cause)
 }
 
-// hasNames reports whether every peer has a line in /etc/hosts. IP addresses need none.
-func hasNames(c *config.Cluster) bool {
+// hasHostsEntries reports whether every peer has a line in /etc/hosts. IP addresses need none.
+func hasHostsEntries(c *config.Cluster) bool {
 	return !slices.ContainsFunc(c.Others(c.Host), func(host string) bool {
 		_, isKnown := hosts.Address(host)
 		return !isKnown
@@ -95,7 +95,7 @@ func sentinelOptions(c *config.Cluster) []string {
 		}
 		options := []string{
 			"--port", "0", "--tls-port", port, "--tls-replication", "yes", "--tls-auth-clients", authClients,
-			"--tls-cert-file", served.Cert, "--tls-key-file", served.Key, "--tls-ca-cert-file", served.Authorities,
+			"--tls-cert-file", served.Cert, "--tls-key-file", served.Key, "--tls-ca-cert-file", served.CAFile,
 		}
 		if served.ClientCert != "" {
 			options = append(options, "--tls-client-cert-file", served.ClientCert, "--tls-client-key-file", served.ClientCert)

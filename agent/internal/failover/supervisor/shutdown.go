@@ -31,22 +31,22 @@ type shutdown struct {
 func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 	s := shutdown{cluster: cluster.Reload(), server: server, since: time.Now(), served: time.Now()}
 	// Stop Redis cleanly before Pebble kills the service.
-	end := time.AfterFunc(s.cluster.Limits.Stay+withdrawalTime(s.cluster.Limits), server.stop)
+	end := time.AfterFunc(s.cluster.Limits.ShutdownWait+withdrawalTime(s.cluster.Limits), server.stop)
 	defer end.Stop()
-	unsubscribe, err := s.own().Subscribe(ctx, config.StoppingChannel, config.StoppingChannel)
+	unsubscribe, err := s.local().Subscribe(ctx, config.StoppingChannel, config.StoppingChannel)
 	defer unsubscribe()
 	errlog.Warn(err, "shutdown: the other units may not see that this pod is stopping")
 	s.waitForPeers(ctx)
-	for s.own().IsPrimary(ctx) {
+	for s.local().IsPrimary(ctx) {
 		s.absent = s.findAbsent(ctx)
 		s.handOver(ctx)
-		if !s.own().IsPrimary(ctx) || !s.mayWait(ctx) {
+		if !s.local().IsPrimary(ctx) || !s.mayWait(ctx) {
 			break
 		}
 		// The replica that should have taken over is stopping too.
 		s.waitForPeers(ctx)
 	}
-	if !s.own().IsPrimary(ctx) {
+	if !s.local().IsPrimary(ctx) {
 		release := s.withdraw(ctx)
 		defer release()
 	}
@@ -55,15 +55,15 @@ func shutDown(ctx context.Context, cluster *config.Cluster, server *process) {
 
 // withdrawalTime returns the time that a stopping replica needs after waiting for its peers. An unreachable peer costs one
 // timeout in the last check and two when lowering the write guard, and Sentinel reads the priority once a second.
-func withdrawalTime(limits config.Limits) time.Duration { return 3*limits.Answer + 2*time.Second }
+func withdrawalTime(limits config.Limits) time.Duration { return 3*limits.ReplyTimeout + 2*time.Second }
 
-func (s *shutdown) own() node.Redis { return node.LocalRedis(s.cluster) }
+func (s *shutdown) local() node.Redis { return node.LocalRedis(s.cluster) }
 
 // waitForPeers waits until this pod may exit or time is up. The keep-names service runs meanwhile, because the handover target
 // may get a new address.
 func (s *shutdown) waitForPeers(ctx context.Context) {
 	// For a departing unit, the charm waits instead.
-	if !s.cluster.IsPlanned() || !s.own().HasData(ctx) {
+	if !s.cluster.IsPlanned() || !s.local().HasData(ctx) {
 		return
 	}
 	obstacle := s.checkMayExit(ctx)
@@ -84,36 +84,36 @@ func (s *shutdown) waitForPeers(ctx context.Context) {
 // mayWait reports whether peers may need this pod and there is time left before Kubernetes kills it.
 func (s *shutdown) mayWait(ctx context.Context) bool {
 	c := s.cluster
-	limit := c.Limits.Stay
-	if s.own().IsPrimary(ctx) {
-		limit = c.Limits.StayAsPrimary
+	limit := c.Limits.ShutdownWait
+	if s.local().IsPrimary(ctx) {
+		limit = c.Limits.PrimaryShutdownWait
 	}
-	return s.server.isRunning() && c.IsPlanned() && len(c.Peers) > 1 && time.Since(s.since) < limit && !s.waitsInVain(ctx)
+	return s.server.isRunning() && c.IsPlanned() && len(c.Peers) > 1 && time.Since(s.since) < limit && !s.isWaitPointless(ctx)
 }
 
-// waitsInVain reports whether this primary is refusing writes, so that waiting would only delay its replacement pod. Without
+// isWaitPointless reports whether this primary is refusing writes, so that waiting would only delay its replacement pod. Without
 // persistence it returns false, because the replacement would start empty.
-func (s *shutdown) waitsInVain(ctx context.Context) bool {
+func (s *shutdown) isWaitPointless(ctx context.Context) bool {
 	// Give a stopping replica time to lower the write guard.
-	const patience = time.Second
+	const grace = time.Second
 	if !s.refusesWrites(ctx) {
 		s.served = time.Now()
 	}
-	return s.cluster.Persists() && time.Since(s.served) > patience
+	return s.cluster.Persists() && time.Since(s.served) > grace
 }
 
 // refusesWrites reports whether this is a primary whose write guard is not met. It returns false if the request fails.
 func (s *shutdown) refusesWrites(ctx context.Context) bool {
-	info, err := s.own().Info(ctx, node.Replication)
+	info, err := s.local().Info(ctx, node.Replication)
 	if err != nil || !info.IsPrimary() {
 		return false
 	}
-	if term, err := s.own().Term(ctx); err != nil || term.HoldsWrites() {
+	if epoch, err := s.local().StandbyEpoch(ctx); err != nil || epoch.IsReadOnly() {
 		// A read-only application is expected to refuse writes.
 		return false
 	}
-	needs, err := s.own().Guard(ctx)
-	return err == nil && !info.AcceptsWrites(needs)
+	required, err := s.local().Guard(ctx)
+	return err == nil && !info.AcceptsWrites(required)
 }
 
 // checkMayExit returns an error unless the peers have the data, and this node is a replica or has a handover candidate. A replica
@@ -121,11 +121,11 @@ func (s *shutdown) refusesWrites(ctx context.Context) bool {
 func (s *shutdown) checkMayExit(ctx context.Context) error {
 	c := s.cluster
 	others := c.Others(c.Host)
-	lacking := poll.Filter(others, func(host string) bool { return !node.RedisAt(c, host).HasData(ctx) })
-	if c.IsPlanned() && len(lacking) > 0 {
-		return fmt.Errorf("not in sync, or unresponsive: %s", strings.Join(lacking, ", "))
+	missing := poll.Filter(others, func(host string) bool { return !node.RedisAt(c, host).HasData(ctx) })
+	if c.IsPlanned() && len(missing) > 0 {
+		return fmt.Errorf("not in sync, or unresponsive: %s", strings.Join(missing, ", "))
 	}
-	if len(others) == 0 || !s.own().IsPrimary(ctx) {
+	if len(others) == 0 || !s.local().IsPrimary(ctx) {
 		return nil
 	}
 	_, err := handover.Prepare(ctx, c, c.Host)
@@ -149,8 +149,8 @@ func (s *shutdown) handOver(ctx context.Context) {
 	var err error
 	poll.Until(10*time.Second, 50*time.Millisecond, func() bool {
 		var release func()
-		if release, err = s.own().LockHandover(ctx, config.WithdrawalName); err != nil {
-			return !s.own().IsPrimary(ctx)
+		if release, err = s.local().LockHandover(ctx, config.WithdrawalName); err != nil {
+			return !s.local().IsPrimary(ctx)
 		}
 		defer release()
 		var h *handover.Handover
@@ -159,8 +159,8 @@ func (s *shutdown) handOver(ctx context.Context) {
 		}
 		return true
 	})
-	if s.own().IsPrimary(ctx) {
-		s.failures.Note(cmp.Or(err, errors.New("it was not demoted")), "handover: this node is still the primary")
+	if s.local().IsPrimary(ctx) {
+		s.failures.Record(cmp.Or(err, errors.New("it was not demoted")), "handover: this node is still the primary")
 	} else {
 		errlog.Warn(err, "handover: not done by this pod, whose Redis no longer answers as the primary")
 	}
@@ -174,7 +174,7 @@ func (s *shutdown) handOver(ctx context.Context) {
 func (s *shutdown) withdraw(ctx context.Context) (release func()) {
 	c := s.cluster
 	release = func() {}
-	info, err := s.own().Info(ctx, node.Replication)
+	info, err := s.local().Info(ctx, node.Replication)
 	if err != nil || !info.IsReplica() {
 		errlog.Warn(err, "shutdown: this Redis cannot withdraw as a replica")
 		return release
@@ -184,7 +184,7 @@ func (s *shutdown) withdraw(ctx context.Context) (release func()) {
 		slog.Info("shutdown: this replica keeps its priority", "reason", cmp.Or(err, errors.New("a handover is in progress")))
 		return release
 	}
-	errlog.Warn(s.own().SetPriority(ctx, config.NotEligible), "shutdown: this replica cannot be made ineligible")
+	errlog.Warn(s.local().SetPriority(ctx, config.NotEligible), "shutdown: this replica cannot be made ineligible")
 	if !poll.Until(config.SentinelWait, poll.Fast, func() bool {
 		state, _ := node.SentinelAt(c, primary.Host).State(ctx) // Do not wait for an unreachable Sentinel.
 		seen, isKnown := state.Replica(c.Host)

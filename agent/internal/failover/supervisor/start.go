@@ -21,40 +21,40 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// start holds the state of a guarded start, which finds the primary and configures Redis before launching it.
-type start struct {
+// startup holds the state of a guarded start, which finds the primary and configures Redis before launching it.
+type startup struct {
 	cluster     *config.Cluster
 	volume      volume.Volume
 	voter       *quorum.Unit
-	crashed     *process         // previous Redis process, if it exited before it was ready
-	isSlow      bool             // loading was found to be slow, regardless of the data size
-	yieldReason string           // why a replica should replace this node, or empty
-	waitReason  string           // last logged reason for waiting
-	unreadable  UnreadableReport // last report written
-	term        config.Term      // standby epoch to start Redis with
+	crashed     *process            // previous Redis process, if it exited before it was ready
+	isSlow      bool                // loading was found to be slow, regardless of the data size
+	yieldReason string              // why a replica should replace this node, or empty
+	waitReason  string              // last logged reason for waiting
+	unreadable  UnreadableReport    // last report written
+	epoch       config.StandbyEpoch // standby epoch to start Redis with
 	failures    errlog.Log
 }
 
 // role is the configuration with which Redis starts.
 type role struct {
 	settings  []string
-	guarded   bool // the primary is fenced until a majority of Sentinels has reached it
+	isFenced  bool // the primary is fenced until a majority of Sentinels has reached it
 	skipsLoad bool // a replica that has not loaded its own data
 }
 
 // waitForRole polls the Sentinels until this node has a role. isReady is false if a stop signal arrives first.
-func (s *start) waitForRole(ctx context.Context, stopped <-chan struct{}) (r role, isReady bool) {
+func (s *startup) waitForRole(ctx context.Context, stopped <-chan struct{}) (r role, isReady bool) {
 	s.examineVolume()
 	var downSince, lastRequest time.Time
 	for {
 		// The charm may change the peers during the wait.
 		s.cluster = s.cluster.Reload()
 		s.volume.Server = rdb.Server(s.cluster.Server)
-		s.failures.Note(s.repair(), "guarded start: the append-only file cannot be repaired")
+		s.failures.Record(s.repair(), "guarded start: the append-only file cannot be repaired")
 		if s.volume.DatabasesChanged() || s.volume.ModulesChanged() {
 			s.volume.ClearDamage()
 		}
-		sentinels, silent := node.SurveySentinels(ctx, s.cluster, s.cluster.PeersAndLeaving())
+		sentinels, sentinelErrs := node.SurveySentinels(ctx, s.cluster, s.cluster.PeersAndLeaving())
 		facts := topology.Facts{
 			Cluster:       s.cluster,
 			Sentinels:     sentinels,
@@ -75,25 +75,25 @@ func (s *start) waitForRole(ctx context.Context, stopped <-chan struct{}) (r rol
 		}
 		decision := topology.Decide(facts)
 		switch decision.Action {
-		case topology.ToFollow:
+		case topology.ToReplicate:
 			if r, isReady := s.asReplica(ctx, decision.Hosts[0]); isReady {
 				return r, true
 			}
-		case topology.ToBePrimary, topology.ToBeGuardedPrimary:
+		case topology.ToBePrimary, topology.ToBeFencedPrimary:
 			if r, isReady := s.asPrimary(decision); isReady {
 				return r, true
 			}
-		case topology.ToAskFailover:
+		case topology.ToRequestFailover:
 			lastRequest = time.Now()
-			if !s.askFailover(ctx, decision.Hosts) {
+			if !s.requestReplacement(ctx, decision.Hosts) {
 				s.yieldReason = ""
 			}
-		case topology.ToRefuse:
-			s.reportUnreadable(ownVolume, s.volume.Foreign)
+		case topology.ToReportUnreadable:
+			s.reportUnreadable(ownVolume, s.volume.Incompatible)
 		case topology.ToWait:
 			s.logWait(decision.Reason)
 			for _, host := range s.cluster.PeersAndLeaving() {
-				s.failures.Note(silent[host], "sentinel: no answer to a Redis that waits for its role", "sentinel", host)
+				s.failures.Record(sentinelErrs[host], "sentinel: no answer to a Redis that waits for its role", "sentinel", host)
 			}
 		}
 		select {
@@ -105,7 +105,7 @@ func (s *start) waitForRole(ctx context.Context, stopped <-chan struct{}) (r rol
 }
 
 // repair truncates a damaged AOF if the operator has permitted that. The unit may then lack writes that it confirmed.
-func (s *start) repair() error {
+func (s *startup) repair() error {
 	if s.volume.Data() == topology.Damaged && files.Exists(config.RepairPermit) {
 		if err := s.voter.Forget(); err != nil {
 			return err
@@ -115,16 +115,16 @@ func (s *start) repair() error {
 }
 
 // examineVolume finds data that this server cannot read, and reasons for which a replica should replace this node.
-func (s *start) examineVolume() {
+func (s *startup) examineVolume() {
 	s.volume.Server = rdb.Server(s.cluster.Server)
-	s.volume.DetectForeign()
+	s.volume.DetectIncompatible()
 	if s.isLarge() {
 		s.yieldReason = "which has a large dataset to load and sync"
 	} else if s.cluster.ContinuousBackup {
 		// An AOF stores no replication offset, so loading one starts a new stream.
 		s.yieldReason = "whose restart would leave a gap in continuous backup"
 	}
-	if s.crashed != nil && !s.volume.IsForeign() {
+	if s.crashed != nil && !s.volume.IsIncompatible() {
 		s.yieldReason = "whose Redis exited before it was ready"
 		if s.volume.RecordDamage(s.crashed.lines()) {
 			notify.Charm(notify.Now)
@@ -132,7 +132,7 @@ func (s *start) examineVolume() {
 	}
 }
 
-func (s *start) logWait(reason string) {
+func (s *startup) logWait(reason string) {
 	if reason != s.waitReason {
 		slog.Info("guarded start: waiting: " + reason)
 		s.waitReason = reason
@@ -140,31 +140,31 @@ func (s *start) logWait(reason string) {
 }
 
 // isLarge reports whether the AOF is expected to load slowly.
-func (s *start) isLarge() bool { return s.isSlow || volume.AOFSize() > s.cluster.Limits.LargeBytes }
+func (s *startup) isLarge() bool { return s.isSlow || volume.AOFSize() > s.cluster.Limits.LargeBytes }
 
 // asReplica configures Redis as a replica. A starting replica always does a full sync, because the AOF has no replication offset.
 // So while the primary has the data, Redis skips a file that is slow to load or that it has just failed to load. The file stays
 // on the volume until a new file has the synced data.
-func (s *start) asReplica(ctx context.Context, host string) (r role, isReady bool) {
+func (s *startup) asReplica(ctx context.Context, host string) (r role, isReady bool) {
 	primary := node.RedisAt(s.cluster, host)
-	if theirs, canRead := s.canFollow(ctx, primary); !canRead {
-		if s.volume.IsForeign() {
-			s.reportUnreadable(ownVolume, s.volume.Foreign)
+	if other, canRead := s.canReplicate(ctx, primary); !canRead {
+		if s.volume.IsIncompatible() {
+			s.reportUnreadable(ownVolume, s.volume.Incompatible)
 		} else {
-			s.reportUnreadable(host, theirs)
+			s.reportUnreadable(host, other)
 		}
 		return role{}, false
 	}
-	if data := s.volume.Data(); data == topology.Damaged || data == topology.Foreign {
-		if !givesData(ctx, s.cluster, primary) {
-			if data == topology.Foreign {
-				s.reportUnreadable(ownVolume, s.volume.Foreign)
+	if data := s.volume.Data(); data == topology.Damaged || data == topology.Incompatible {
+		if !acceptsReplicas(ctx, s.cluster, primary) {
+			if data == topology.Incompatible {
+				s.reportUnreadable(ownVolume, s.volume.Incompatible)
 			}
 			s.logWait("Redis cannot load the data of this node, and the primary does not answer as a primary")
 			return role{}, false
 		}
-		err := s.volume.SetAside(host)
-		s.failures.Note(err, "guarded start: the data cannot be set aside")
+		err := s.volume.Quarantine(host)
+		s.failures.Record(err, "guarded start: the data cannot be set aside")
 		if err != nil {
 			return role{}, false
 		}
@@ -174,7 +174,7 @@ func (s *start) asReplica(ctx context.Context, host string) (r role, isReady boo
 		fmt.Sprintf("replica-priority %d", config.NotEligible),
 	}
 	message := "guarded start: replica"
-	if (s.isLarge() || s.crashed != nil) && givesData(ctx, s.cluster, primary) && primary.HasData(ctx) {
+	if (s.isLarge() || s.crashed != nil) && acceptsReplicas(ctx, s.cluster, primary) && primary.HasData(ctx) {
 		message += ", by full sync without loading local data"
 		files.Discard(config.Snapshot)
 		r.skipsLoad = true
@@ -186,16 +186,16 @@ func (s *start) asReplica(ctx context.Context, host string) (r role, isReady boo
 	return r, isReady
 }
 
-// givesData reports whether a Redis is a primary from which replicas may sync. It returns false if the request fails.
-func givesData(ctx context.Context, c *config.Cluster, primary node.Redis) bool {
-	return primary.IsPrimary(ctx) && quorum.Serves(ctx, c, primary.Host)
+// acceptsReplicas reports whether a Redis is a primary from which replicas may sync. It returns false if the request fails.
+func acceptsReplicas(ctx context.Context, c *config.Cluster, primary node.Redis) bool {
+	return primary.IsPrimary(ctx) && quorum.AcceptsReplicas(ctx, c, primary.Host)
 }
 
-// canFollow returns the primary's RDB format and whether this server can read it. If not, Redis would retry forever, fork the
+// canReplicate returns the primary's RDB format and whether this server can read it. If not, Redis would retry forever, fork the
 // primary each time, and lose its in-memory data. Errors count as readable, so as not to delay the start.
-func (s *start) canFollow(ctx context.Context, primary node.Redis) (theirs rdb.Origin, canRead bool) {
+func (s *startup) canReplicate(ctx context.Context, primary node.Redis) (other rdb.Origin, canRead bool) {
 	info, err := primary.Info(ctx, node.General)
-	if err != nil || s.volume.Server.Is(info.Server) {
+	if err != nil || s.volume.Server.HasVersion(info.Server) {
 		return rdb.Origin{}, true
 	}
 	payload, err := primary.DumpFunctions(ctx)
@@ -209,9 +209,9 @@ func (s *start) canFollow(ctx context.Context, primary node.Redis) (theirs rdb.O
 	return rdb.Origin{Format: format, Server: info.Server}, s.volume.Server.CanRead(format)
 }
 
-func (s *start) asPrimary(decision topology.Decision) (r role, isReady bool) {
+func (s *startup) asPrimary(decision topology.Decision) (r role, isReady bool) {
 	r.settings = []string{fmt.Sprintf("replica-priority %d", config.Eligible)}
-	if r.guarded = decision.Action == topology.ToBeGuardedPrimary; r.guarded {
+	if r.isFenced = decision.Action == topology.ToBeFencedPrimary; r.isFenced {
 		r.settings = append(r.settings, fmt.Sprintf("%s %d", config.GuardSetting, config.StartGuard))
 	}
 	if isReady = s.configure(r); isReady {
@@ -222,9 +222,9 @@ func (s *start) asPrimary(decision topology.Decision) (r role, isReady bool) {
 }
 
 // configure writes the configuration for a role and reports whether that succeeded. Errors are logged.
-func (s *start) configure(r role) bool {
+func (s *startup) configure(r role) bool {
 	err := s.writeConf(r)
-	s.failures.Note(err, "guarded start: Redis cannot be configured")
+	s.failures.Record(err, "guarded start: Redis cannot be configured")
 	files.Discard(config.UnreadableReport)
 	s.unreadable = UnreadableReport{}
 	return err == nil
@@ -233,7 +233,7 @@ func (s *start) configure(r role) bool {
 // writeConf generates a writable copy of the charm's redis.conf for Redis. With appendonly on and no AOF, Redis would ignore the
 // snapshot, so appendonly stays off until the watcher enables it. An existing AOF is always loaded, even if persistence is now
 // off.
-func (s *start) writeConf(r role) error {
+func (s *startup) writeConf(r role) error {
 	text, err := os.ReadFile(config.RedisBase)
 	if err != nil {
 		return err
@@ -256,22 +256,22 @@ func (s *start) writeConf(r role) error {
 		return err
 	}
 	lines = slices.Concat(lines, r.settings, fence)
-	if s.term = max(s.term, startTerm(s.cluster)); s.term > 0 {
-		for pair := range slices.Chunk(s.cluster.TermSettings(s.term), 2) {
+	if s.epoch = max(s.epoch, initialEpoch(s.cluster)); s.epoch > 0 {
+		for pair := range slices.Chunk(s.cluster.StandbyEpochSettings(s.epoch), 2) {
 			lines = append(lines, fmt.Sprintf("%v %v", pair...))
 		}
 	}
 	return files.WriteAtomic(config.RedisConf, strings.Join(lines, "\n")+"\n")
 }
 
-// askFailover asks the Sentinels of hosts, until one accepts, to promote a replica in place of this node.
-func (s *start) askFailover(ctx context.Context, hosts []string) (isAccepted bool) {
-	why := s.yieldReason
-	if why == "" {
-		why = fmt.Sprintf("which has no data that it can load (%s)", s.volume.Data())
+// requestReplacement asks the Sentinels of hosts, until one accepts, to promote a replica in place of this node.
+func (s *startup) requestReplacement(ctx context.Context, hosts []string) (isAccepted bool) {
+	reason := s.yieldReason
+	if reason == "" {
+		reason = fmt.Sprintf("which has no data that it can load (%s)", s.volume.Data())
 	}
 	for _, host := range hosts {
-		if requestFailover(ctx, s.cluster, host, "guarded start: the Sentinels name this node, "+why, &s.failures) {
+		if requestFailover(ctx, s.cluster, host, "guarded start: the Sentinels name this node, "+reason, &s.failures) {
 			return true
 		}
 	}
@@ -289,15 +289,15 @@ type UnreadableReport struct {
 const ownVolume = "volume"
 
 // reportUnreadable reports to the charm, once, that this server cannot read the data of source: ownVolume or a host.
-func (s *start) reportUnreadable(source string, theirs rdb.Origin) {
+func (s *startup) reportUnreadable(source string, other rdb.Origin) {
 	own, err := s.volume.Server.Version()
-	s.failures.Note(err, "guarded start: the version of the server is not known")
-	report := UnreadableReport{source, theirs.Format, theirs.Server, own}
+	s.failures.Record(err, "guarded start: the version of the server is not known")
+	report := UnreadableReport{source, other.Format, other.Server, own}
 	if report == s.unreadable {
 		return
 	}
 	s.unreadable = report
 	files.WriteReport(config.UnreadableReport, report)
-	slog.Error("guarded start: this server cannot read the data", "server", own, "source", source, "origin", theirs)
+	slog.Error("guarded start: this server cannot read the data", "server", own, "source", source, "origin", other)
 	notify.Charm(notify.Now)
 }

@@ -33,13 +33,13 @@ type UndoneReplicaOf struct {
 	Copied  bool   `json:"copied"`  // the external data has replaced the application's data
 }
 
-// reportOutsiders logs changes to the set of external replicas and notifies the charm.
-func (w *watch) reportOutsiders(info topology.Info) {
-	now := info.Outsiders(w.cluster)
-	if slices.Equal(now, w.outsiders) {
+// reportExternalReplicas logs changes to the set of external replicas and notifies the charm.
+func (w *watcher) reportExternalReplicas(info topology.Info) {
+	now := info.ExternalReplicas(w.cluster)
+	if slices.Equal(now, w.externalReplicas) {
 		return
 	}
-	w.outsiders = now
+	w.externalReplicas = now
 	if len(now) == 0 {
 		slog.Info("external Redis: only units replicate from this primary")
 	} else {
@@ -48,32 +48,32 @@ func (w *watch) reportOutsiders(info topology.Info) {
 	notify.Charm(notify.Soon)
 }
 
-// guardIfOutsidersCount fences a primary that satisfies min-replicas-to-write only because of external replicas.
-func (w *watch) guardIfOutsidersCount(ctx context.Context, info topology.Info) error {
-	if w.role.guarded || len(info.Outsiders(w.cluster)) == 0 {
+// fenceIfExternalReplicasCount fences a primary that satisfies min-replicas-to-write only because of external replicas.
+func (w *watcher) fenceIfExternalReplicasCount(ctx context.Context, info topology.Info) error {
+	if w.role.isFenced || len(info.ExternalReplicas(w.cluster)) == 0 {
 		return nil
 	}
-	needs, err := w.own().Guard(ctx)
+	required, err := w.local().Guard(ctx)
 	if err != nil {
 		return err
 	}
-	maxLag, err := w.own().Setting(ctx, config.MaxLagSetting)
+	maxLag, err := w.local().Setting(ctx, config.MaxLagSetting)
 	if err != nil {
 		return err
 	}
 	unitsInSync := topology.UnitsInSync(w.cluster, info, maxLag)
-	if unitsInSync >= needs || info.GoodReplicas < needs {
+	if unitsInSync >= required || info.GoodReplicas < required {
 		return nil
 	}
-	w.guardAsRestarted(ctx, "external replicas do not count for this primary", "units", unitsInSync, "required", needs)
+	w.fenceUntilAccepted(ctx, "external replicas do not count for this primary", "units", unitsInSync, "required", required)
 	// Close the links, or units with stalled links would count as online and get the primary unfenced.
-	return w.own().Disconnect(ctx, node.ReplicaLinks)
+	return w.local().Disconnect(ctx, node.ReplicaLinks)
 }
 
-// leaveOutsider handles a local Redis that replicates from an external Redis.
-func (w *watch) leaveOutsider(ctx context.Context, info topology.Info) {
+// leaveExternalPrimary handles a local Redis that replicates from an external Redis.
+func (w *watcher) leaveExternalPrimary(ctx context.Context, info topology.Info) {
 	c := w.cluster
-	sentinels := node.AskSentinels(ctx, c, c.Peers)
+	sentinels := node.QuerySentinels(ctx, c, c.Peers)
 	named, isNamed := topology.MajorityPrimary(c.Peers, sentinels)
 	if !isNamed || slices.ContainsFunc(sentinels, topology.Sentinel.IsFailingOver) {
 		return
@@ -81,9 +81,9 @@ func (w *watch) leaveOutsider(ctx context.Context, info topology.Info) {
 	address := net.JoinHostPort(info.PrimaryHost, strconv.Itoa(info.PrimaryPort))
 	switch _, hasOtherPrimary := topology.Successor(c, sentinels); {
 	case !c.IsUnit(named):
-		w.replaceOutsider(ctx, named, sentinels)
+		w.replaceExternalPrimary(ctx, named, sentinels)
 	case hasOtherPrimary:
-		if w.succeeded(w.own().StepDown(ctx, named), "external Redis: this replica cannot stop replicating from it") {
+		if w.succeeded(w.local().StepDown(ctx, named), "external Redis: this replica cannot stop replicating from it") {
 			slog.Warn("external Redis: this replica replicates from the primary again", "followed", address, "primary", named)
 		}
 	case named == c.Host:
@@ -91,9 +91,9 @@ func (w *watch) leaveOutsider(ctx context.Context, info topology.Info) {
 	}
 }
 
-// replaceOutsider requests a failover from an external Redis that Sentinel has promoted. Only the first eligible unit does so, to
+// replaceExternalPrimary requests a failover from an external Redis that Sentinel has promoted. Only the first eligible unit does so, to
 // avoid concurrent failovers. If no unit is eligible, the charm chooses one.
-func (w *watch) replaceOutsider(ctx context.Context, outsider string, sentinels []topology.Sentinel) {
+func (w *watcher) replaceExternalPrimary(ctx context.Context, external string, sentinels []topology.Sentinel) {
 	c := w.cluster
 	eligible := poll.Filter(c.Peers, func(host string) bool {
 		info, err := node.RedisAt(c, host).Info(ctx, node.Replication)
@@ -103,17 +103,17 @@ func (w *watch) replaceOutsider(ctx context.Context, outsider string, sentinels 
 		return
 	}
 	executor := topology.WithLatestEpoch(sentinels).Host
-	if requestFailover(ctx, c, executor, "external Redis: the Sentinels have promoted "+outsider, &w.failures) {
+	if requestFailover(ctx, c, executor, "external Redis: the Sentinels have promoted "+external, &w.failures) {
 		w.lastFailoverRequest = time.Now()
 	}
 }
 
 // undoReplicaOf reverts an operator's REPLICAOF on the primary. Redis keeps its own data until it has received the whole RDB
 // file.
-func (w *watch) undoReplicaOf(ctx context.Context, address string) {
+func (w *watcher) undoReplicaOf(ctx context.Context, address string) {
 	// Sentinel reports a primary that has become a replica as down, and may be about to replace it.
-	w.guardAsRestarted(ctx, "this primary was made a replica")
-	before, err := w.own().Promote(ctx)
+	w.fenceUntilAccepted(ctx, "this primary was made a replica")
+	before, err := w.local().Promote(ctx)
 	// Redis rejects the command while it loads the external data.
 	if !w.succeeded(err, "external Redis: REPLICAOF cannot be undone yet") {
 		return

@@ -22,7 +22,7 @@ const (
 )
 
 // stepPrimary runs one check of a primary that has loaded its data, and decides whether it may accept writes.
-func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time.Duration, serves bool) {
+func (w *watcher) stepPrimary(ctx context.Context, info topology.Info) (pause time.Duration, isServing bool) {
 	if w.role.skipsLoad {
 		w.restart("this node has no data in memory, and was promoted")
 		return poll.Long, false
@@ -30,23 +30,23 @@ func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time
 	w.hasLoaded.Store(true)
 	isPersisted := w.ensureAOF(ctx, info)
 	switch {
-	case w.term.HoldsWrites():
-		return w.stepHeld(ctx, info)
-	case info.FollowsSource:
+	case w.epoch.IsReadOnly():
+		return w.stepReadOnly(ctx, info)
+	case info.ReplicatesSource:
 		return w.stepPromoted(ctx, info)
 	case !isPersisted:
 		w.dropUnwrittenBackup(info)
 		return poll.Short, false
 	case w.voter.IsWaiting():
-		w.guardAsRestarted(ctx, "this primary may lack confirmed writes")
-		w.followSuccessor(ctx)
+		w.fenceUntilAccepted(ctx, "this primary may lack confirmed writes")
+		w.stepDownIfReplaced(ctx)
 		return poll.Short, false
 	}
-	w.guardIfVolumeFails(ctx)
-	mayBeCutOff := w.guardIfCutOff(ctx)
-	w.failures.Note(w.guardIfOutsidersCount(ctx, info), "write guard: external replicas may count for it")
-	w.failures.Note(w.own().DropSilentHolders(ctx), "watch: the holders of the handover lock cannot be checked")
-	if w.role.guarded {
+	w.fenceIfVolumeFails(ctx)
+	mayBePartitioned := w.fenceIfPartitioned(ctx)
+	w.failures.Record(w.fenceIfExternalReplicasCount(ctx, info), "write guard: external replicas may count for it")
+	w.failures.Record(w.local().DropStaleLockHolders(ctx), "watch: the holders of the handover lock cannot be checked")
+	if w.role.isFenced {
 		// Leave the guard raised while a handover holds the lock, because it relies on the guard. A restore holds the lock
 		// too, but waits for the guard to be lifted.
 		if !w.restoring && w.isHandingOver(ctx) {
@@ -56,85 +56,85 @@ func (w *watch) stepPrimary(ctx context.Context, info topology.Info) (pause time
 		if (w.restoring && len(w.cluster.Peers) == 2 || w.isAccepted(ctx)) && !w.voter.IsClosed() {
 			w.allowWrites(ctx)
 		} else {
-			w.followSuccessor(ctx)
+			w.stepDownIfReplaced(ctx)
 		}
 		return 50 * time.Millisecond, false
 	}
-	if w.own().IsLocked(ctx) {
+	if w.local().IsLocked(ctx) {
 		// A handover is about to change the role.
 		return poll.Short, true
 	}
-	if mayBeCutOff {
-		// tendPrimary may wait for other nodes, and would delay the next check.
+	if mayBePartitioned {
+		// reconcilePrimary may wait for other nodes, and would delay the next check.
 		return poll.Short, true
 	}
-	w.tendPrimary(ctx, info)
-	w.failures.Note(w.yieldIfAsked(ctx), "term: a standby cannot be told that this application is fenced")
-	return w.cluster.Limits.Tend, true
+	w.reconcilePrimary(ctx, info)
+	w.failures.Record(w.fenceIfRequested(ctx), "term: a standby cannot be told that this application is fenced")
+	return w.cluster.Limits.CheckInterval, true
 }
 
 // isHandingOver reports whether the handover lock is known to be held, other than by a stopping replica.
-func (w *watch) isHandingOver(ctx context.Context) bool {
-	holders, err := w.own().LockHolders(ctx, config.WithdrawalName)
+func (w *watcher) isHandingOver(ctx context.Context) bool {
+	holders, err := w.local().LockHolders(ctx, config.WithdrawalName)
 	return err == nil && holders > 0
 }
 
-// guardAsRestarted fences the primary until a majority of Sentinels has reached it again and none is failing over.
-func (w *watch) guardAsRestarted(ctx context.Context, why string, fields ...any) {
-	wasGuarded := w.role.guarded
-	w.role.guarded, w.lastDown = true, time.Now()
+// fenceUntilAccepted fences the primary until a majority of Sentinels has reached it again and none is failing over.
+func (w *watcher) fenceUntilAccepted(ctx context.Context, reason string, fields ...any) {
+	wasFenced := w.role.isFenced
+	w.role.isFenced, w.lastDown = true, time.Now()
 	// Otherwise, after a restore with two units, stepPrimary would unfence without consulting the Sentinels.
 	w.restoring = false
-	w.failures.Note(w.own().RaiseGuard(ctx, config.StartGuard), "write guard: it cannot be raised")
-	if !wasGuarded {
-		slog.Warn("write guard: "+why+"; it refuses writes until most Sentinels reach it", fields...)
+	w.failures.Record(w.local().RaiseGuard(ctx, config.StartGuard), "write guard: it cannot be raised")
+	if !wasFenced {
+		slog.Warn("write guard: "+reason+"; it refuses writes until most Sentinels reach it", fields...)
 	}
 }
 
-// guardIfVolumeFails fences a primary that cannot write to its volume. Its PING errors trigger a failover, during which the
+// fenceIfVolumeFails fences a primary that cannot write to its volume. Its PING errors trigger a failover, during which the
 // volume may recover.
-func (w *watch) guardIfVolumeFails(ctx context.Context) {
-	if err := w.own().Ping(ctx); node.IsReplyOf(err, "MISCONF") && !w.cluster.IsAlone() {
-		w.guardAsRestarted(ctx, "this primary cannot write to its volume", "error", err)
+func (w *watcher) fenceIfVolumeFails(ctx context.Context) {
+	if err := w.local().Ping(ctx); node.HasErrorCode(err, "MISCONF") && !w.cluster.IsSingleUnit() {
+		w.fenceUntilAccepted(ctx, "this primary cannot write to its volume", "error", err)
 	}
 }
 
-// guardIfCutOff fences a primary that has been partitioned for half of down-after, and reports whether a partition may be
+// fenceIfPartitioned fences a primary that has been partitioned for half of down-after, and reports whether a partition may be
 // starting. If the partition healed during a failover, clients would reach this primary before its writes reach the replicas.
 //
 // It also closes the links of replicas that are unresponsive for that long, even if no failover is possible.
-func (w *watch) guardIfCutOff(ctx context.Context) bool {
+func (w *watcher) fenceIfPartitioned(ctx context.Context) bool {
 	c, sentinel := w.cluster, node.LocalSentinel(w.cluster)
 	// If the local Sentinel is unreachable, min-replicas-to-write still stops writes, a few seconds later.
 	own, stateErr := sentinel.State(ctx)
 	others, othersErr := sentinel.OtherSentinels(ctx)
-	w.failures.Note(cmp.Or(stateErr, othersErr), "watch: the local Sentinel does not report whether this primary is partitioned")
+	w.failures.Record(cmp.Or(stateErr, othersErr), "watch: the local Sentinel does not report whether this primary is partitioned")
 	if topology.HasLostReplicas(c, own, 1) {
-		if needs, err := w.own().Guard(ctx); w.succeeded(err, "write guard: it cannot be read") && needs == 0 {
-			own.Replicas = topology.SeenEligible(own.Replicas)
+		if required, err := w.local().Guard(ctx); w.succeeded(err, "write guard: it cannot be read") && required == 0 {
+			own.Replicas = topology.WithObservedPriorities(own.Replicas)
 		}
 	}
-	if topology.IsCutOff(c, own, others, own.DownAfterMS/2) {
-		w.guardAsRestarted(ctx, "this primary is isolated by a network partition")
+	if topology.IsPartitioned(c, own, others, own.DownAfterMS/2) {
+		w.fenceUntilAccepted(ctx, "this primary is isolated by a network partition")
 	}
 	hasLost := topology.HasLostReplicas(c, own, own.DownAfterMS/2)
 	if hasLost && !w.hasClosedLinks {
 		// After the partition, a replica would count as in sync while its old link still waits for a retransmission.
-		if w.succeeded(w.own().Disconnect(ctx, node.ReplicaLinks), "write guard: the links of unresponsive replicas cannot be closed") {
+		if w.succeeded(w.local().Disconnect(ctx, node.ReplicaLinks), "write guard: the links of unresponsive replicas cannot be closed") {
 			slog.Warn("write guard: too many replicas are unresponsive; their links are closed")
 		}
 	}
 	w.hasClosedLinks = hasLost
 	// Any unanswered PING counts here, so that step checks again soon.
-	return topology.IsCutOff(c, own, others, 1) || topology.HasLostReplicas(c, own, 1) && !hasLost
+	return topology.IsPartitioned(c, own, others, 1) || topology.HasLostReplicas(c, own, 1) && !hasLost
 }
 
 // isAccepted reports whether a majority of planned Sentinels has had a reply from this Redis since lastDown, and no failover is
 // running or imminent. A Sentinel that has had no reply yet uses the others' sdown reports for five seconds.
-func (w *watch) isAccepted(ctx context.Context) bool {
+func (w *watcher) isAccepted(ctx context.Context) bool {
 	c := w.cluster
 	upMS := int(time.Since(w.lastDown).Milliseconds())
-	standing := topology.StandingOf(c, node.AskSentinels(ctx, c, c.PeersAndLeaving()), upMS)
+	standing := topology.AcceptanceOf(c, node.QuerySentinels(ctx, c, c.PeersAndLeaving()), upMS)
 	if standing == topology.Unreached {
 		w.reachedSince = time.Time{}
 	} else if w.reachedSince.IsZero() {
@@ -146,14 +146,14 @@ func (w *watch) isAccepted(ctx context.Context) bool {
 // allowWrites unfences a restarted primary once MinReplicas replicas are online. If no missing replica is promotable, as after a
 // restart of all pods, it lowers min-replicas-to-write instead of waiting for long syncs. An unreachable replica may be
 // promotable.
-func (w *watch) allowWrites(ctx context.Context) {
+func (w *watcher) allowWrites(ctx context.Context) {
 	c := w.cluster
-	info, _ := w.own().Info(ctx, node.Replication) // On error, no replica counts as online. The next step logs it.
+	info, _ := w.local().Info(ctx, node.Replication) // On error, no replica counts as online. The next step logs it.
 	online := info.OnlineUnits(c)
-	lacking := config.Without(c.Others(c.Host), online...)
+	missing := config.Without(c.Others(c.Host), online...)
 	if len(online) >= c.MinReplicas {
-		poll.Each(lacking, func(host string) { w.withdrawReplica(ctx, host) })
-		if w.liftGuard(ctx) {
+		poll.Each(missing, func(host string) { w.withdrawReplica(ctx, host) })
+		if w.unfence(ctx) {
 			slog.Info("write guard: lifted; this primary accepts writes", "online", len(online))
 		}
 		return
@@ -161,99 +161,99 @@ func (w *watch) allowWrites(ctx context.Context) {
 	if time.Since(w.reachedSince) < replicaWait {
 		return
 	}
-	if guard.Eligibilities(ctx, c, lacking, c.Host).Count(topology.Unpromotable) < len(lacking) {
+	if guard.Eligibilities(ctx, c, missing, c.Host).Count(topology.Unpromotable) < len(missing) {
 		return
 	}
-	if w.succeeded(guard.Lower(ctx, c, c.Local, len(online), c.MinReplicas, lacking), "write guard: it cannot be lowered") {
-		w.role.guarded = false
+	if w.succeeded(guard.Lower(ctx, c, c.Local, len(online), c.MinReplicas, missing), "write guard: it cannot be lowered") {
+		w.role.isFenced = false
 		slog.Info("write guard: this primary accepts writes, since no more replicas could replace it", "online", len(online))
 	}
 }
 
-// liftGuard restores the normal min-replicas-to-write on a fenced Redis, and reports whether it is now unfenced.
-func (w *watch) liftGuard(ctx context.Context) bool {
-	if w.role.guarded {
-		w.role.guarded = !w.succeeded(w.own().SetGuard(ctx, w.cluster.MinReplicas), "write guard: it cannot be lifted")
+// unfence restores the normal min-replicas-to-write on a fenced Redis, and reports whether it is now unfenced.
+func (w *watcher) unfence(ctx context.Context) bool {
+	if w.role.isFenced {
+		w.role.isFenced = !w.succeeded(w.local().SetGuard(ctx, w.cluster.MinReplicas), "write guard: it cannot be lifted")
 	}
-	return !w.role.guarded
+	return !w.role.isFenced
 }
 
 // withdrawReplica makes a replica ineligible until it has synced from this Redis; its own agent then restores the priority. The
 // replica's offset comes from the previous process, so Sentinel would rank it first although it lacks the writes that this Redis
 // is about to acknowledge.
-func (w *watch) withdrawReplica(ctx context.Context, host string) {
+func (w *watcher) withdrawReplica(ctx context.Context, host string) {
 	if replica := node.RedisAt(w.cluster, host); replica.IsReplica(ctx) {
-		w.failures.Note(replica.SetPriority(ctx, config.NotEligible), "watch: a replica cannot be made ineligible", "replica", host)
+		w.failures.Record(replica.SetPriority(ctx, config.NotEligible), "watch: a replica cannot be made ineligible", "replica", host)
 	}
 }
 
-// tendPrimary reconciles the settings of a primary.
-func (w *watch) tendPrimary(ctx context.Context, info topology.Info) {
-	c, own := w.cluster, w.own()
-	w.failures.Note(w.makePrimaryEligible(ctx), "watch: the priority cannot be set")
-	w.failures.Note(own.Set(ctx, config.PingSetting, config.PingSeconds), "watch: the PING interval cannot be set")
-	needs, err := own.Guard(ctx)
+// reconcilePrimary reconciles the settings of a primary.
+func (w *watcher) reconcilePrimary(ctx context.Context, info topology.Info) {
+	c, own := w.cluster, w.local()
+	w.failures.Record(w.makePrimaryEligible(ctx), "watch: the priority cannot be set")
+	w.failures.Record(own.Set(ctx, config.PingSetting, config.PingSeconds), "watch: the PING interval cannot be set")
+	required, err := own.Guard(ctx)
 	if !w.succeeded(err, "write guard: it cannot be read") {
 		return
 	}
 	switch online := len(info.OnlineUnits(c)); {
-	case needs >= config.StartGuard:
+	case required >= config.StartGuard:
 		// The agent that raised the guard may have died.
-		slog.Info("write guard: it is raised, and no handover is in progress; it is lifted as after a start", "guard", needs)
-		w.role.guarded = true
+		slog.Info("write guard: it is raised, and no handover is in progress; it is lifted as after a start", "guard", required)
+		w.role.isFenced = true
 		return
-	case needs > c.MinReplicas || needs < c.MinReplicas && online >= c.MinReplicas && w.enoughStay(ctx):
+	case required > c.MinReplicas || required < c.MinReplicas && online >= c.MinReplicas && w.hasEnoughReplicas(ctx):
 		// Raise the guard only when enough replicas are online, so that scaling up refuses no writes.
-		w.failures.Note(own.SetGuard(ctx, c.MinReplicas), "write guard: it cannot be set")
-	case needs > online:
-		w.failures.Note(guard.RelaxOwn(ctx, c), "write guard: it cannot be lowered")
+		w.failures.Record(own.SetGuard(ctx, c.MinReplicas), "write guard: it cannot be set")
+	case required > online:
+		w.failures.Record(guard.RelaxLocal(ctx, c), "write guard: it cannot be lowered")
 	}
-	w.reportOutsiders(info)
-	w.followSuccessor(ctx)
+	w.reportExternalReplicas(info)
+	w.stepDownIfReplaced(ctx)
 }
 
 // makePrimaryEligible restores a primary's replica-priority. It rechecks the role after reading the priority, because Redis may
 // have just been demoted and made ineligible, and would then lack writes.
-func (w *watch) makePrimaryEligible(ctx context.Context) error {
-	priority, err := w.own().Priority(ctx)
-	if err != nil || priority == config.Eligible || !w.own().IsPrimary(ctx) {
+func (w *watcher) makePrimaryEligible(ctx context.Context) error {
+	priority, err := w.local().Priority(ctx)
+	if err != nil || priority == config.Eligible || !w.local().IsPrimary(ctx) {
 		return err
 	}
-	return w.own().SetPriority(ctx, config.Eligible)
+	return w.local().SetPriority(ctx, config.Eligible)
 }
 
-// enoughStay reports whether MinReplicas replicas are online and not stopping. A stopping replica lowers the write guard while it
+// hasEnoughReplicas reports whether MinReplicas replicas are online and not stopping. A stopping replica lowers the write guard while it
 // is still online.
-func (w *watch) enoughStay(ctx context.Context) bool {
+func (w *watcher) hasEnoughReplicas(ctx context.Context) bool {
 	return len(guard.StayingReplicas(ctx, w.cluster, w.cluster.Host)) >= w.cluster.MinReplicas
 }
 
-// followSuccessor demotes a primary that was replaced, for example while it was stalled. Sentinel would wait 8 s.
-func (w *watch) followSuccessor(ctx context.Context) {
+// stepDownIfReplaced demotes a primary that was replaced, for example while it was stalled. Sentinel would wait 8 s.
+func (w *watcher) stepDownIfReplaced(ctx context.Context) {
 	// Normally OnSwitch has done this already.
 	successor, isReplaced := w.servingSuccessor(ctx)
-	if isReplaced && w.succeeded(w.own().StepDown(ctx, successor), "watch: this replaced primary cannot step down") {
+	if isReplaced && w.succeeded(w.local().StepDown(ctx, successor), "watch: this replaced primary cannot step down") {
 		slog.Warn("watch: another node is the primary; this Redis replicates from it", "primary", successor)
 	}
 }
 
 // killIfReplaced kills a stalled Redis that was the primary and has been replaced; RunRedis starts it again as a replica. It
 // cannot be demoted, and would acknowledge writes as soon as it continues.
-func (w *watch) killIfReplaced(ctx context.Context, askedAt time.Time) {
-	// It may have been promoted since its last reply.
+func (w *watcher) killIfReplaced(ctx context.Context, askedAt time.Time) {
+	// Redis may have been promoted since its last reply.
 	w.wasPrimary = w.wasPrimary || node.LocalSentinel(w.cluster).Advertises(ctx, w.cluster.Host)
 	if successor, isReplaced := w.servingSuccessor(ctx); isReplaced && w.wasPrimary {
-		cause := w.redis.killStalled(ctx, w.own(), askedAt, w.cluster.Limits.Answer)
+		cause := w.redis.killStalled(ctx, w.local(), askedAt, w.cluster.Limits.ReplyTimeout)
 		slog.With("primary", successor).Warn("watch: another node is the primary; this Redis is stalled, and is killed", cause...)
 	}
 }
 
 // servingSuccessor returns the host that has replaced this one, if it is reachable and a primary.
-func (w *watch) servingSuccessor(ctx context.Context) (host string, isReplaced bool) {
+func (w *watcher) servingSuccessor(ctx context.Context) (host string, isReplaced bool) {
 	c := w.cluster
 	if node.LocalSentinel(c).Advertises(ctx, c.Host) {
 		return "", false
 	}
-	host, isReplaced = topology.Successor(c, node.AskSentinels(ctx, c, c.Peers))
+	host, isReplaced = topology.Successor(c, node.QuerySentinels(ctx, c, c.Peers))
 	return host, isReplaced && node.RedisAt(c, host).IsPrimary(ctx)
 }

@@ -13,11 +13,11 @@ import (
 	"pod-agent/internal/util/poll"
 )
 
-// tendReplica makes a replica eligible once it is in sync, and reports whether it is in sync with the right priority. A replica
+// reconcileReplica makes a replica eligible once it is in sync, and reports whether it is in sync with the right priority. A replica
 // that is leaving or needs a full sync must not be promoted.
-func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
+func (w *watcher) reconcileReplica(ctx context.Context, info topology.Info) bool {
 	// A fenced primary may have been demoted, and must accept writes if it is promoted again.
-	w.liftGuard(ctx)
+	w.unfence(ctx)
 	primary := node.RedisAt(w.cluster, info.PrimaryHost)
 	if info.Link != topology.LinkUp {
 		// After a full sync, the AOF is incomplete until it is rewritten.
@@ -29,7 +29,7 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 		return false
 	}
 	if w.isLeftBehind(ctx, info) {
-		w.withdraw(ctx, info, "it gets no data, and another replica does")
+		w.makeIneligible(ctx, info, "it gets no data, and another replica does")
 		return false
 	}
 	if info.Link != topology.LinkUp {
@@ -39,20 +39,20 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 	w.behindSince = time.Time{}
 	// During a refresh, the primary's agent may be too old to end an abandoned pause. The primary stays fenced.
 	if primary.IsSuspended(ctx) && !primary.IsLocked(ctx) {
-		w.failures.Note(primary.Resume(ctx), "watch: the write pause of an interrupted handover cannot be lifted on the primary")
+		w.failures.Record(primary.Resume(ctx), "watch: the write pause of an interrupted handover cannot be lifted on the primary")
 	}
 	if !w.cluster.IsPlanned() {
-		return !info.IsEligible() || w.withdraw(ctx, info, "its unit is being removed")
+		return !info.IsEligible() || w.makeIneligible(ctx, info, "its unit is being removed")
 	}
 	// Compare exactly: an older revision may have set a different non-zero priority.
 	if info.Priority == config.Eligible {
-		w.failures.Note(w.resetGuard(ctx, primary), "write guard: it cannot be set")
+		w.failures.Record(w.resetGuard(ctx, primary), "write guard: it cannot be set")
 		return true
 	}
-	if w.missesPings(info) || primary.IsLocked(ctx) || w.own().IsStopping(ctx) || !w.raisePrimaryGuard(ctx, primary) {
+	if w.missesPings(info) || primary.IsLocked(ctx) || w.local().IsStopping(ctx) || !w.raisePrimaryGuard(ctx, primary) {
 		return false
 	}
-	if w.succeeded(w.own().SetPriority(ctx, config.Eligible), "watch: this replica cannot be made eligible") {
+	if w.succeeded(w.local().SetPriority(ctx, config.Eligible), "watch: this replica cannot be made eligible") {
 		slog.Info("watch: this replica is in sync, and eligible", "primary", primary.Host)
 	}
 	// Another agent may have just found this replica ineligible, and lowered the guard.
@@ -61,29 +61,29 @@ func (w *watch) tendReplica(ctx context.Context, info topology.Info) bool {
 }
 
 // resetGuard gives a replica the usual write guard, which takes effect as soon as it is promoted.
-func (w *watch) resetGuard(ctx context.Context, primary node.Redis) error {
-	needs, err := w.own().Guard(ctx)
-	if err != nil || needs == w.cluster.MinReplicas {
+func (w *watcher) resetGuard(ctx context.Context, primary node.Redis) error {
+	required, err := w.local().Guard(ctx)
+	if err != nil || required == w.cluster.MinReplicas {
 		return err
 	}
-	if needs == 0 && primary.IsLocked(ctx) {
+	if required == 0 && primary.IsLocked(ctx) {
 		return nil // This is the target of a handover.
 	}
-	return w.own().SetGuard(ctx, w.cluster.MinReplicas)
+	return w.local().SetGuard(ctx, w.cluster.MinReplicas)
 }
 
-// withdraw sets this replica's priority to 0 and reports whether that succeeded.
-func (w *watch) withdraw(ctx context.Context, info topology.Info, why string) bool {
-	isDone := w.succeeded(w.own().SetPriority(ctx, config.NotEligible), "watch: this replica cannot be made ineligible")
+// makeIneligible sets this replica's priority to 0 and reports whether that succeeded.
+func (w *watcher) makeIneligible(ctx context.Context, info topology.Info, reason string) bool {
+	isDone := w.succeeded(w.local().SetPriority(ctx, config.NotEligible), "watch: this replica cannot be made ineligible")
 	if isDone && info.IsEligible() {
-		slog.Info("watch: this replica is no longer eligible: " + why)
+		slog.Info("watch: this replica is no longer eligible: " + reason)
 	}
 	return isDone
 }
 
 // isLeftBehind reports whether this replica is partitioned from a primary that still feeds another replica. If both of them
 // failed, Sentinel would promote this one however stale it is.
-func (w *watch) isLeftBehind(ctx context.Context, info topology.Info) bool {
+func (w *watcher) isLeftBehind(ctx context.Context, info topology.Info) bool {
 	if !info.IsEligible() || !w.missesPings(info) {
 		return false
 	}
@@ -96,11 +96,13 @@ func (w *watch) isLeftBehind(ctx context.Context, info topology.Info) bool {
 
 // missesPings reports whether the primary's PINGs are overdue. It is false on a standby, whose primary only forwards the source's
 // PINGs.
-func (w *watch) missesPings(info topology.Info) bool { return info.IsStale() && !w.term.HoldsWrites() }
+func (w *watcher) missesPings(info topology.Info) bool {
+	return info.IsStale() && !w.epoch.IsReadOnly()
+}
 
 // withdrawIfBehind makes a replica ineligible while it lacks data of its primary, and lowers the primary's guard. The full sync
 // may take long, as for a node that was stalled and is ahead of the new primary.
-func (w *watch) withdrawIfBehind(ctx context.Context, info topology.Info, primary node.Redis) {
+func (w *watcher) withdrawIfBehind(ctx context.Context, info topology.Info, primary node.Redis) {
 	if !primary.IsPrimary(ctx) || !primary.HasData(ctx) || primary.IsLocked(ctx) {
 		w.behindSince = time.Time{}
 		return
@@ -108,15 +110,15 @@ func (w *watch) withdrawIfBehind(ctx context.Context, info topology.Info, primar
 	if w.behindSince.IsZero() {
 		w.behindSince = time.Now()
 	}
-	if info.IsEligible() && time.Since(w.behindSince) >= 2*time.Second || !w.serves && !w.relaxed {
-		w.relaxed = w.withdraw(ctx, info, "it is not in sync")
-		w.failures.Note(guard.Relax(ctx, w.cluster, primary.Host), "write guard: it cannot be lowered on the primary")
+	if info.IsEligible() && time.Since(w.behindSince) >= 2*time.Second || !w.isServing && !w.relaxed {
+		w.relaxed = w.makeIneligible(ctx, info, "it is not in sync")
+		w.failures.Record(guard.Relax(ctx, w.cluster, primary.Host), "write guard: it cannot be lowered on the primary")
 	}
 }
 
 // raisePrimaryGuard raises the primary's guard, which may have been lowered, to the number of online replicas, up to MinReplicas.
 // It reports whether that is confirmed and this replica is among them.
-func (w *watch) raisePrimaryGuard(ctx context.Context, primary node.Redis) bool {
+func (w *watcher) raisePrimaryGuard(ctx context.Context, primary node.Redis) bool {
 	info, err := primary.Info(ctx, node.Replication)
 	if !w.succeeded(err, "watch: the primary does not report whether this replica is online") {
 		return false
@@ -131,12 +133,12 @@ func (w *watch) raisePrimaryGuard(ctx context.Context, primary node.Redis) bool 
 
 // allowReadsAfterSync lets a replica that skipped loading serve reads once it has synced. From then on it is an ordinary replica,
 // even if its primary is already gone.
-func (w *watch) allowReadsAfterSync(ctx context.Context, info topology.Info) error {
-	hasCopy := info.Link == topology.LinkUp || info.HasKeys
-	if !w.role.skipsLoad || info.Loading || !hasCopy {
+func (w *watcher) allowReadsAfterSync(ctx context.Context, info topology.Info) error {
+	hasSynced := info.Link == topology.LinkUp || info.HasKeys
+	if !w.role.skipsLoad || info.Loading || !hasSynced {
 		return nil
 	}
-	if err := w.own().Set(ctx, "replica-serve-stale-data", "yes"); err != nil {
+	if err := w.local().Set(ctx, "replica-serve-stale-data", "yes"); err != nil {
 		return err
 	}
 	w.role.skipsLoad = false
@@ -144,12 +146,12 @@ func (w *watch) allowReadsAfterSync(ctx context.Context, info topology.Info) err
 }
 
 // restartIfNoPrimary restarts a replica that skipped loading and finds no primary: its own data may be the only copy left.
-func (w *watch) restartIfNoPrimary(ctx context.Context, info topology.Info, primary node.Redis) {
-	if info.Syncing || givesData(ctx, w.cluster, primary) {
+func (w *watcher) restartIfNoPrimary(ctx context.Context, info topology.Info, primary node.Redis) {
+	if info.Syncing || acceptsReplicas(ctx, w.cluster, primary) {
 		w.noPrimarySince = time.Time{}
 	} else if w.noPrimarySince.IsZero() {
 		w.noPrimarySince = time.Now()
-	} else if time.Since(w.noPrimarySince) >= w.cluster.Limits.Source {
+	} else if time.Since(w.noPrimarySince) >= w.cluster.Limits.PrimaryWait {
 		w.restart("this node has no data in memory, and finds no primary to sync from")
 	}
 }

@@ -22,8 +22,8 @@ type transfer struct {
 }
 
 // endTransfer makes a Redis that syncs from a backup the primary again, once it has loaded the backup or the transfer stalls.
-func (w *watch) endTransfer(ctx context.Context, info topology.Info) {
-	w.role.guarded, w.restoring, w.aofComplete, w.reachedSince = true, true, false, time.Time{}
+func (w *watcher) endTransfer(ctx context.Context, info topology.Info) {
+	w.role.isFenced, w.restoring, w.aofComplete, w.reachedSince = true, true, false, time.Time{}
 	if w.transfer.since.IsZero() {
 		slog.Info("restore: this Redis is loading a backup", "from", info.PrimaryHost)
 	}
@@ -31,7 +31,7 @@ func (w *watch) endTransfer(ctx context.Context, info topology.Info) {
 		w.transfer = transfer{info.SyncedBytes, time.Now()}
 	}
 	hasBackup := !info.LinkNeverUp
-	if info.Loading || !hasBackup && time.Since(w.transfer.since) < replication.StallLimit {
+	if info.Loading || !hasBackup && time.Since(w.transfer.since) < replication.StallTimeout {
 		return
 	}
 	hasOldData, err := backup.HasOldData(ctx, w.cluster)
@@ -43,38 +43,38 @@ func (w *watch) endTransfer(ctx context.Context, info topology.Info) {
 		w.restart("Redis has dropped its data, and has not loaded the backup")
 		return
 	}
-	if w.succeeded(w.own().TakeMasterRole(ctx), "restore: this Redis cannot become the primary again") {
+	if w.succeeded(w.local().TakeMasterRole(ctx), "restore: this Redis cannot become the primary again") {
 		// Redis stored the received backup in this file, and the AOF needs the space.
 		files.Discard(config.Snapshot)
 		slog.Info("restore: this Redis is the primary again", "restored", hasBackup)
 	}
 }
 
-// fitCompression turns compression off for the rewrite of the AOF that follows the load of a backup. Writes are refused until
+// adjustCompression turns compression off for the rewrite of the AOF that follows the load of a backup. Writes are refused until
 // that rewrite ends, and most of its time would go to compression.
-func (w *watch) fitCompression(ctx context.Context, info topology.Info) error {
+func (w *watcher) adjustCompression(ctx context.Context, info topology.Info) error {
 	const setting = "rdbcompression"
 	if w.isUncompressed {
 		if info.Loading || info.AOFRewriteDue {
 			return nil
 		}
 		// The rewrite child has already forked, with its own copy of the setting.
-		err := w.own().Set(ctx, setting, "yes")
+		err := w.local().Set(ctx, setting, "yes")
 		w.isUncompressed = err != nil
 		return err
 	}
-	if !info.FollowsBackup(w.cluster) || !info.Loading || !w.cluster.Persists() || info.LoadingMemory == 0 {
+	if !info.IsRestoring(w.cluster) || !info.Loading || !w.cluster.Persists() || info.LoadingMemory == 0 {
 		return nil
 	}
 	if fits, err := fitsUncompressed(int64(info.LoadingMemory)); err != nil || !fits {
 		return err
 	}
-	if found, err := w.own().Settings(ctx, setting); err != nil || found[setting] != "yes" {
+	if found, err := w.local().Settings(ctx, setting); err != nil || found[setting] != "yes" {
 		return err
 	}
 	// The setting may apply even if the reply is lost.
 	w.isUncompressed = true
-	return w.own().Set(ctx, setting, "no")
+	return w.local().Set(ctx, setting, "no")
 }
 
 // fitsUncompressed reports whether the volume can hold an uncompressed AOF. It must fit next to the old AOF now, and needs three
@@ -85,13 +85,13 @@ func fitsUncompressed(dataBytes int64) (bool, error) {
 	if err != nil || free < dataBytes+reserve {
 		return false, err
 	}
-	room, err := volume.Room()
+	room, err := volume.Capacity()
 	return err == nil && room >= 3*dataBytes, err
 }
 
 // dropUnwrittenBackup kills a Redis that cannot write a restored backup to its AOF, and so would never accept writes. The
 // existing file still has the old data.
-func (w *watch) dropUnwrittenBackup(info topology.Info) {
+func (w *watcher) dropUnwrittenBackup(info topology.Info) {
 	if w.restoring && info.LastAOFRewrite == topology.WriteFailed && !info.AOFRewriting {
 		slog.Error("restore: the backup cannot be written to the volume; starting again with the old data")
 		w.redis.kill()

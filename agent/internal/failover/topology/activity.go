@@ -13,7 +13,7 @@ type Activity struct {
 
 // ActivityOf builds an Activity from INFO, INFO commandstats and the names of the write commands.
 func ActivityOf(info Info, commandStats string, writes []string) Activity {
-	activity := Activity{stream: info.RunID + info.Stream.Former, changes: info.Changes - info.ExpiredFields, lastSave: info.LastSave}
+	activity := Activity{stream: info.RunID + info.Stream.FormerReplID, changes: info.Changes - info.ExpiredFields, lastSave: info.LastSave}
 	f := splitFields(strings.Split(commandStats, "\n"), ":")
 	for _, name := range writes {
 		activity.calls += f.nested("cmdstat_" + name).number("calls")

@@ -11,11 +11,11 @@ import (
 type Data string
 
 const (
-	NoData   Data = "none"
-	Snapshot Data = "snapshot" // only dump.rdb, put there by an operator to restore it
-	AOF      Data = "log"      // an AOF
-	Damaged  Data = "damaged"  // an AOF that Redis cannot load
-	Foreign  Data = "foreign"  // data of another version, which Redis cannot read
+	NoData       Data = "none"
+	Snapshot     Data = "snapshot" // only dump.rdb, put there by an operator to restore it
+	AOF          Data = "log"      // a loadable AOF
+	Damaged      Data = "damaged"  // an AOF that Redis cannot load
+	Incompatible Data = "foreign"  // data of another version, which Redis cannot read
 )
 
 // Facts are the input of Decide.
@@ -34,11 +34,11 @@ type Action int
 
 const (
 	ToWait             Action = iota
-	ToFollow                  // become a replica of Hosts[0]
+	ToReplicate               // become a replica of Hosts[0]
 	ToBePrimary               // become primary
-	ToBeGuardedPrimary        // become primary, but refuse writes for now
-	ToAskFailover             // request a failover from the Sentinels of Hosts, until one accepts
-	ToRefuse                  // report to the charm that this server cannot read the data, then decide again
+	ToBeFencedPrimary         // become primary, but refuse writes for now
+	ToRequestFailover         // request a failover from the Sentinels of Hosts, until one accepts
+	ToReportUnreadable        // report to the charm that this server cannot read the data, then decide again
 )
 
 // Decision is the result of Decide.
@@ -63,8 +63,8 @@ func Decide(f Facts) Decision {
 	isReplaceable := slices.ContainsFunc(f.Sentinels, func(s Sentinel) bool {
 		return slices.ContainsFunc(s.Replicas, KnownNode.mayBePromoted)
 	})
-	askable := HostsWithLatestEpoch(c, planned)
-	mayAsk := len(askable) > 0 && !isDown && (f.SinceRequest == 0 || f.SinceRequest >= FailoverRetry)
+	executors := HostsWithLatestEpoch(c, planned)
+	mayRequest := len(executors) > 0 && !isDown && (f.SinceRequest == 0 || f.SinceRequest >= FailoverRetry)
 	hasData := f.Data == AOF || f.Data == Snapshot
 
 	switch {
@@ -72,41 +72,41 @@ func Decide(f Facts) Decision {
 		// The majority will soon learn of the newer failover, which may have promoted this node.
 		return Decision{ToWait, nil, "a Sentinel knows of a later failover"}
 	case isNamed && primary != c.Host:
-		return Decision{ToFollow, []string{primary}, ""}
+		return Decision{ToReplicate, []string{primary}, ""}
 	case !isNamed && f.MayStartEmpty && f.Data == NoData:
 		return Decision{ToBePrimary, nil, "the first in this application"}
 	case !isNamed:
 		return Decision{ToWait, nil, "no majority of the Sentinels names a primary"}
 	case slices.ContainsFunc(f.Sentinels, func(s Sentinel) bool { return s.Recorded == c.Host && s.IsFailingOver() }):
 		return Decision{ToWait, nil, "a failover from this node is under way"}
-	case hasData && isDown && f.DownFor <= c.Limits.Noticed && isReplaceable:
+	case hasData && isDown && f.DownFor <= c.Limits.FailoverWait && isReplaceable:
 		// A failover is about to begin, and would demote this node again. Without an eligible replica there is no failover, and
 		// this node remains the primary.
 		return Decision{ToWait, nil, "the Sentinels have noticed the absence of this node"}
-	case f.Data == AOF && f.ShouldYield && isReplaceable && f.SinceRequest == 0 && !isDown && len(askable) > 0:
+	case f.Data == AOF && f.ShouldYield && isReplaceable && f.SinceRequest == 0 && !isDown && len(executors) > 0:
 		// A loading Redis still replies to the Sentinels, so they would detect the outage late or never.
-		return Decision{ToAskFailover, askable, ""}
+		return Decision{ToRequestFailover, executors, ""}
 	case f.Data == AOF && f.ShouldYield && f.SinceRequest > 0 && f.SinceRequest < FailoverRetry:
 		return Decision{ToWait, nil, "a replica is about to replace this node"}
-	case f.Data == AOF && c.IsAlone():
+	case f.Data == AOF && c.IsSingleUnit():
 		return Decision{ToBePrimary, nil, "named by a majority, with its data"}
 	case hasData:
 		// A Sentinel may count the downtime of the previous process, and fail over while the new process serves. A Redis that
 		// starts from a snapshot also has no AOF for new writes yet.
-		return Decision{ToBeGuardedPrimary, nil, "named by a majority, with its data"}
+		return Decision{ToBeFencedPrimary, nil, "named by a majority, with its data"}
 	case f.Data == NoData && f.MayStartEmpty:
 		return Decision{ToBePrimary, nil, "the first in this application"}
-	case f.Data == NoData && !c.Persists() && c.IsAlone() && len(f.Sentinels) == 1:
+	case f.Data == NoData && !c.Persists() && c.IsSingleUnit() && len(f.Sentinels) == 1:
 		// No other node can have the data.
 		return Decision{ToBePrimary, nil, "alone, and without persistence"}
-	case mayAsk:
-		return Decision{ToAskFailover, askable, ""}
+	case mayRequest:
+		return Decision{ToRequestFailover, executors, ""}
 	case f.Data == NoData:
 		return Decision{ToWait, nil, "this node is empty and must not be primary"}
 	case f.Data == Damaged:
 		return Decision{ToWait, nil, "the append-only file of this node is damaged"}
 	}
-	return Decision{ToRefuse, nil, ""}
+	return Decision{ToReportUnreadable, nil, ""}
 }
 
 // AnyReportsDown reports whether a Sentinel reports the primary as down and has not started a failover yet.

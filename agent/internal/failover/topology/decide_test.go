@@ -34,18 +34,18 @@ func TestDecide(t *testing.T) {
 	missed := []Sentinel{reports(a, a), reports(b, a, down, withReplica(c, 100))}
 	able := append(slices.Clone(all[:2]), reports(c, a, withReplica(c, 100)))
 	const (
-		back      = "primary: named by a majority, with its data"
-		guarded   = "guarded primary: named by a majority, with its data"
-		begins    = "primary: the first in this application"
-		empty     = "wait: this node is empty and must not be primary"
-		broken    = "wait: the append-only file of this node is damaged"
-		nobody    = "wait: no majority of the Sentinels names a primary"
-		noticed   = "wait: the Sentinels have noticed the absence of this node"
-		switching = "wait: a failover from this node is under way"
-		yielded   = "wait: a replica is about to replace this node"
-		later     = "wait: a Sentinel knows of a later failover"
-		asks      = "ask [host-1 host-2]"
-		follows   = "follow [host-1]"
+		back       = "primary: named by a majority, with its data"
+		guarded    = "guarded primary: named by a majority, with its data"
+		begins     = "primary: the first in this application"
+		empty      = "wait: this node is empty and must not be primary"
+		broken     = "wait: the append-only file of this node is damaged"
+		noMajority = "wait: no majority of the Sentinels names a primary"
+		noticed    = "wait: the Sentinels have noticed the absence of this node"
+		switching  = "wait: a failover from this node is under way"
+		yielded    = "wait: a replica is about to replace this node"
+		later      = "wait: a Sentinel knows of a later failover"
+		asks       = "ask [host-1 host-2]"
+		follows    = "follow [host-1]"
 	)
 	alone, volatile := []string{a}, &config.Cluster{Persistence: config.NoPersistence}
 	lately, again := 3999*time.Millisecond, 4*time.Second
@@ -56,10 +56,10 @@ func TestDecide(t *testing.T) {
 		want      string
 	}{
 		// Cases with and without a Sentinel majority.
-		"no Sentinel replies":              {nil, Facts{}, nil, nobody},
-		"minority advertises this node":    {all[:1], Facts{}, nil, nobody},
-		"half of four is no majority":      {all[:2], Facts{}, []string{a, b, c, d}, nobody},
-		"Sentinels disagree":               {[]Sentinel{reports(a, a), reports(b, b), reports(c, c)}, Facts{}, nil, nobody},
+		"no Sentinel replies":              {nil, Facts{}, nil, noMajority},
+		"minority advertises this node":    {all[:1], Facts{}, nil, noMajority},
+		"half of four is no majority":      {all[:2], Facts{}, []string{a, b, c, d}, noMajority},
+		"Sentinels disagree":               {[]Sentinel{reports(a, a), reports(b, b), reports(c, c)}, Facts{}, nil, noMajority},
 		"majority advertises this node":    {all[:2], Facts{}, nil, guarded},
 		"majority advertises another node": {[]Sentinel{reports(a, a), reports(b, b), reports(c, b)}, Facts{}, nil, follows},
 		"empty, another node is primary": {
@@ -111,13 +111,13 @@ func TestDecide(t *testing.T) {
 		"damaged, bootstrap":      {all[:1], Facts{Data: Damaged, MayStartEmpty: true}, alone, broken},
 		"damaged, another node is primary": {
 			[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: Damaged}, nil, follows},
-		"incompatible":                 {all, Facts{Data: Foreign}, nil, asks},
-		"incompatible, recent request": {all, Facts{Data: Foreign, SinceRequest: lately}, nil, "refuse"},
-		"incompatible, single unit":    {all[:1], Facts{Data: Foreign}, alone, "refuse"},
+		"incompatible":                 {all, Facts{Data: Incompatible}, nil, asks},
+		"incompatible, recent request": {all, Facts{Data: Incompatible, SinceRequest: lately}, nil, "refuse"},
+		"incompatible, single unit":    {all[:1], Facts{Data: Incompatible}, alone, "refuse"},
 		"incompatible, another node is primary": {
-			[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: Foreign}, nil, follows},
-		"incompatible, no Sentinel replies": {nil, Facts{Data: Foreign}, nil, nobody},
-		"damaged, no Sentinel replies":      {nil, Facts{Data: Damaged}, nil, nobody},
+			[]Sentinel{reports(a, b), reports(b, b), reports(c, b)}, Facts{Data: Incompatible}, nil, follows},
+		"incompatible, no Sentinel replies": {nil, Facts{Data: Incompatible}, nil, noMajority},
+		"damaged, no Sentinel replies":      {nil, Facts{Data: Damaged}, nil, noMajority},
 		"bootstrap":                         {nil, Facts{Data: NoData, MayStartEmpty: true}, nil, begins},
 		"bootstrap, already advertised":     {all, Facts{Data: NoData, MayStartEmpty: true}, nil, begins},
 		"bootstrap, another node is primary": {
@@ -130,7 +130,7 @@ func TestDecide(t *testing.T) {
 		"yields, single unit":           {all[:1], Facts{ShouldYield: true}, alone, back},
 		"yields, another node is primary": {
 			[]Sentinel{reports(a, b), reports(b, b, withReplica(a, 100))}, Facts{ShouldYield: true}, nil, follows},
-		"departing unit has no vote":     {[]Sentinel{reports(a, a), reports(d, a)}, Facts{}, nil, nobody},
+		"departing unit has no vote":     {[]Sentinel{reports(a, a), reports(d, a)}, Facts{}, nil, noMajority},
 		"departing unit disagrees":       {append(slices.Clone(all), reports(d, d)), Facts{}, nil, guarded},
 		"departing unit has newer epoch": {append(slices.Clone(all), reports(d, d, epoch(1))), Facts{}, nil, later},
 		"departing unit has same epoch": {
@@ -167,11 +167,11 @@ func describe(decision Decision) string {
 		return "wait: " + decision.Reason
 	case ToBePrimary:
 		return "primary: " + decision.Reason
-	case ToBeGuardedPrimary:
+	case ToBeFencedPrimary:
 		return "guarded primary: " + decision.Reason
-	case ToFollow:
+	case ToReplicate:
 		return fmt.Sprint("follow ", decision.Hosts)
-	case ToAskFailover:
+	case ToRequestFailover:
 		return fmt.Sprint("ask ", decision.Hosts)
 	}
 	return "refuse"

@@ -45,8 +45,8 @@ type Info struct {
 	Uptime time.Duration
 	// RunsThisCharm is true if the server's config_file is the one this charm uses.
 	RunsThisCharm bool
-	// ShutsDown is true while Redis waits for its replicas before exiting.
-	ShutsDown bool
+	// IsShuttingDown is true while Redis waits for its replicas before exiting.
+	IsShuttingDown bool
 
 	IsCluster bool
 
@@ -81,13 +81,13 @@ type Info struct {
 	Channels       int // Pub/Sub channels with a subscriber
 
 	// INFO replication
-	Role          Role
-	FollowsSource bool // true for a standby's primary that replicates through the agent's relay
-	Offset        int
-	Stream        Stream
-	Replicas      []Replica // excludes the archiver
-	HasGuard      bool
-	GoodReplicas  int // only reported while min-replicas-to-write is set
+	Role             Role
+	ReplicatesSource bool // true for a standby's primary that replicates through the agent's relay
+	Offset           int
+	Stream           Stream
+	Replicas         []Replica // excludes the archiver
+	HasGuard         bool
+	GoodReplicas     int // only reported while min-replicas-to-write is set
 
 	// INFO replication, on replicas only
 	PrimaryHost   string
@@ -132,8 +132,8 @@ func ParseInfo(text string) Info {
 
 		RunsThisCharm: f["config_file"] == config.RedisConf,
 
-		IsCluster: f.flag("cluster_enabled"),
-		ShutsDown: f["shutdown_in_milliseconds"] != "",
+		IsCluster:      f.flag("cluster_enabled"),
+		IsShuttingDown: f["shutdown_in_milliseconds"] != "",
 
 		Clients:    f.number("connected_clients"),
 		MaxClients: f.number("maxclients"),
@@ -191,7 +191,7 @@ func ParseInfo(text string) Info {
 	}
 	for number := range f.number("connected_slaves") {
 		replica := f.nested("slave" + strconv.Itoa(number))
-		if replica.number("port") == config.RecorderPort {
+		if replica.number("port") == config.ArchiverPort {
 			continue
 		}
 		info.Replicas = append(info.Replicas, Replica{
@@ -202,7 +202,7 @@ func ParseInfo(text string) Info {
 		})
 	}
 	if info.IsReplica() && info.PrimaryPort == config.RelayPort && net.ParseIP(info.PrimaryHost).IsLoopback() {
-		info.Role, info.FollowsSource = RolePrimary, true
+		info.Role, info.ReplicatesSource = RolePrimary, true
 	}
 	for name, value := range f {
 		if number, err := strconv.Atoi(strings.TrimPrefix(name, "db")); err == nil && strings.HasPrefix(value, "keys=") {
@@ -224,27 +224,27 @@ func (i Info) IsPrimary() bool { return i.Role == RolePrimary }
 func (i Info) IsReplica() bool { return i.Role == RoleReplica }
 
 // IsMaster reports whether Redis itself has the master role, which it needs to accept writes.
-func (i Info) IsMaster() bool { return i.IsPrimary() && !i.FollowsSource }
+func (i Info) IsMaster() bool { return i.IsPrimary() && !i.ReplicatesSource }
 
 // MayBePrimaryOf reports whether this Redis may have been a primary when it later sent a stream with the given replication ID. A
 // changed ID may mean that it was promoted after this INFO.
-func (i Info) MayBePrimaryOf(history string) bool {
-	return i.IsPrimary() || history != i.Stream.History
+func (i Info) MayBePrimaryOf(replID string) bool {
+	return i.IsPrimary() || replID != i.Stream.ReplID
 }
 
 // IsEligible reports whether the priority of this replica lets Sentinel promote it.
 func (i Info) IsEligible() bool { return i.Priority != config.NotEligible }
 
-// Follows reports whether this Redis is a replica in sync with a host.
-func (i Info) Follows(primary string) bool {
+// IsInSyncWith reports whether this Redis is a replica in sync with a host.
+func (i Info) IsInSyncWith(primary string) bool {
 	return i.IsReplica() && i.PrimaryHost == primary && i.Link == LinkUp
 }
 
 // IsStale reports whether this replica has missed several PINGs of its primary.
 func (i Info) IsStale() bool { return i.SilentSeconds >= 3*config.PingSeconds }
 
-// FollowsBackup reports whether this Redis is syncing from a restore, as opposed to an external Redis on the same port.
-func (i Info) FollowsBackup(c *config.Cluster) bool {
+// IsRestoring reports whether this Redis is syncing from a restore, as opposed to an external Redis on the same port.
+func (i Info) IsRestoring(c *config.Cluster) bool {
 	return i.PrimaryPort == config.BackupPort && c.IsUnit(i.PrimaryHost)
 }
 
@@ -286,8 +286,8 @@ func (i Info) OnlineUnits(c *config.Cluster) []string {
 	return slices.DeleteFunc(i.OnlineReplicas(), func(host string) bool { return !c.IsUnit(host) })
 }
 
-// Outsiders returns the sorted addresses of the online replicas that are not units.
-func (i Info) Outsiders(c *config.Cluster) (addresses []string) {
+// ExternalReplicas returns the sorted addresses of the online replicas that are not units.
+func (i Info) ExternalReplicas(c *config.Cluster) (addresses []string) {
 	for _, replica := range i.Replicas {
 		if replica.Online && replica.HasValidPort() && !c.IsUnit(replica.Host) {
 			addresses = append(addresses, net.JoinHostPort(replica.Host, strconv.Itoa(replica.Port)))
@@ -297,28 +297,28 @@ func (i Info) Outsiders(c *config.Cluster) (addresses []string) {
 	return addresses
 }
 
-// Progress is the loading or sync state of a Redis.
-type Progress int
+// SyncState is the loading or sync state of a Redis.
+type SyncState int
 
 const (
-	ProgressUnknown Progress = iota
-	Loads                    // loading data from disk
-	Waits                    // a replica without a link to its primary
-	Copies                   // a replica during a full sync
-	HasData                  // a primary, or a replica in sync
+	SyncUnknown  SyncState = iota
+	Loading                // loading data from disk
+	Disconnected           // a replica without a link to its primary
+	Syncing                // a replica during a full sync
+	HasData                // a primary, or a replica in sync
 )
 
-// Progress returns the loading or sync state. It requires the persistence and replication sections.
-func (i Info) Progress() Progress {
+// SyncState returns the loading or sync state. It requires the persistence and replication sections.
+func (i Info) SyncState() SyncState {
 	switch {
 	case i.Role == "":
-		return ProgressUnknown
+		return SyncUnknown
 	case i.Loading:
-		return Loads
+		return Loading
 	case i.IsMaster() || i.Link == LinkUp:
 		return HasData
 	case i.Syncing:
-		return Copies
+		return Syncing
 	}
-	return Waits
+	return Disconnected
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOnlineReplicasAreUnitsOrOutsiders(t *testing.T) {
+func TestInfoSeparatesUnitsFromExternalReplicas(t *testing.T) {
 	info := ParseInfo("connected_slaves:4\r\n" +
 		"slave0:ip=" + b + ",port=6379,state=online,offset=9,lag=0\r\n" +
 		"slave1:ip=fd00::7,port=7000,state=online,offset=9,lag=0\r\n" +
@@ -14,7 +14,7 @@ func TestOnlineReplicasAreUnitsOrOutsiders(t *testing.T) {
 	if found := info.OnlineUnits(threeUnits); !slices.Equal(found, []string{b}) {
 		t.Error(found)
 	}
-	if found := info.Outsiders(threeUnits); !slices.Equal(found, []string{"[fd00::7]:7000"}) {
+	if found := info.ExternalReplicas(threeUnits); !slices.Equal(found, []string{"[fd00::7]:7000"}) {
 		t.Error(found)
 	}
 	if !info.IsBeingDumped() {
@@ -22,24 +22,24 @@ func TestOnlineReplicasAreUnitsOrOutsiders(t *testing.T) {
 	}
 }
 
-func TestProgress(t *testing.T) {
-	for text, want := range map[string]Progress{
-		"":                         ProgressUnknown,
-		"loading:1\r\nrole:master": Loads,
+func TestSyncState(t *testing.T) {
+	for text, want := range map[string]SyncState{
+		"":                         SyncUnknown,
+		"loading:1\r\nrole:master": Loading,
 		"loading:0\r\nrole:master": HasData,
 		"loading:0\r\nrole:slave\r\nmaster_link_status:up":                                HasData,
-		"loading:0\r\nrole:slave\r\nmaster_link_status:down\r\nmaster_sync_in_progress:0": Waits,
-		"loading:0\r\nrole:slave\r\nmaster_link_status:down\r\nmaster_sync_in_progress:1": Copies,
+		"loading:0\r\nrole:slave\r\nmaster_link_status:down\r\nmaster_sync_in_progress:0": Disconnected,
+		"loading:0\r\nrole:slave\r\nmaster_link_status:down\r\nmaster_sync_in_progress:1": Syncing,
 	} {
-		if found := ParseInfo(text).Progress(); found != want {
+		if found := ParseInfo(text).SyncState(); found != want {
 			t.Errorf("%q: %d, want %d", text, found, want)
 		}
 	}
 }
 
-func TestNoReplyIsNoClaim(t *testing.T) {
+func TestZeroValuesHaveNoRole(t *testing.T) {
 	var info Info
-	if info.IsPrimary() || info.IsReplica() || info.IsEligible() || info.Follows("") || info.AcceptsWrites(0) || info.HasCompleteAOF() {
+	if info.IsPrimary() || info.IsReplica() || info.IsEligible() || info.IsInSyncWith("") || info.AcceptsWrites(0) || info.HasCompleteAOF() {
 		t.Error("a predicate is true for the zero Info")
 	}
 	if _, hasChosen := (Sentinel{}).Chosen(); hasChosen {

@@ -2,16 +2,16 @@ package topology
 
 import "testing"
 
-func TestOnlyASourceWithEveryWriteOfTheStandbyIsAdmitted(t *testing.T) {
+func TestAdmitRequiresEveryStandbyWrite(t *testing.T) {
 	forked := func(at int64) Info {
-		return Info{Stream: Stream{History: "new", Offset: 9000, Former: "old", FormerUntil: at}}
+		return Info{Stream: Stream{ReplID: "new", Offset: 9000, FormerReplID: "old", FormerUntil: at}}
 	}
-	same, other := Info{Stream: Stream{History: "old"}}, Info{RunID: "confirmed", Keys: 9000, Stream: Stream{History: "new"}}
-	linked := Info{Role: RolePrimary, FollowsSource: true, HasKeys: true, Stream: Stream{History: "old", Offset: 100}}
-	master := Info{Role: RolePrimary, HasKeys: true, Stream: Stream{History: "own", Offset: 500, Former: "old", FormerUntil: 100}}
-	restarted := Info{Role: RolePrimary, HasKeys: true, Stream: Stream{History: "own"}}
+	same, other := Info{Stream: Stream{ReplID: "old"}}, Info{RunID: "confirmed", Keys: 9000, Stream: Stream{ReplID: "new"}}
+	linked := Info{Role: RolePrimary, ReplicatesSource: true, HasKeys: true, Stream: Stream{ReplID: "old", Offset: 100}}
+	master := Info{Role: RolePrimary, HasKeys: true, Stream: Stream{ReplID: "own", Offset: 500, FormerReplID: "old", FormerUntil: 100}}
+	restarted := Info{Role: RolePrimary, HasKeys: true, Stream: Stream{ReplID: "own"}}
 	movedOn, dropped := linked, linked
-	movedOn.Stream, dropped.HasKeys = Stream{History: "later", Offset: 200, Former: "old", FormerUntil: 100}, false
+	movedOn.Stream, dropped.HasKeys = Stream{ReplID: "later", Offset: 200, FormerReplID: "old", FormerUntil: 100}, false
 	for name, each := range map[string]struct {
 		source, primary Info
 		known           string
@@ -36,36 +36,36 @@ func TestOnlyASourceWithEveryWriteOfTheStandbyIsAdmitted(t *testing.T) {
 		"standby has only functions":            {other, Info{Role: RolePrimary, Libraries: 1}, "old", Span{}, false},
 		"the data was dropped only from memory": {other, dropped, "old", Span{}, false},
 	} {
-		lineage := Lineage{History: each.known}
+		lineage := Lineage{ReplID: each.known}
 		if err := lineage.Admit(each.source, each.primary, each.tail, "confirmed"); (err == nil) != each.isAdmitted {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
-func TestTheSourceMayFailOverDuringAFullSync(t *testing.T) {
-	lineage, restarted := Lineage{History: "old"}, Info{Role: RolePrimary, HasKeys: true, Stream: Stream{History: "own"}}
+func TestAdmitAllowsSourceFailoverDuringFullSync(t *testing.T) {
+	lineage, restarted := Lineage{ReplID: "old"}, Info{Role: RolePrimary, HasKeys: true, Stream: Stream{ReplID: "own"}}
 	admits := func(stream Stream) bool { return lineage.Admit(Info{Stream: stream}, restarted, Span{}, "") == nil }
-	if !admits(Stream{History: "old", Offset: 100}) || !admits(Stream{History: "old", Offset: 900}) {
+	if !admits(Stream{ReplID: "old", Offset: 100}) || !admits(Stream{ReplID: "old", Offset: 900}) {
 		t.Fatal("the same stream is refused")
 	}
-	if admits(Stream{History: "new", Former: "old", FormerUntil: 99}) || !admits(Stream{History: "new", Former: "old", FormerUntil: 100}) {
+	if admits(Stream{ReplID: "new", FormerReplID: "old", FormerUntil: 99}) || !admits(Stream{ReplID: "new", FormerReplID: "old", FormerUntil: 100}) {
 		t.Error("Admit ignores the offset of the first admission")
 	}
-	restarted.Stream.History = "another process"
-	if admits(Stream{History: "new", Former: "old", FormerUntil: 100}) {
+	restarted.Stream.ReplID = "another process"
+	if admits(Stream{ReplID: "new", FormerReplID: "old", FormerUntil: 100}) {
 		t.Error("the admission is still valid after a restart")
 	}
 }
 
-func TestThePositionOutlivesTheReplicationIDsOfOneProcess(t *testing.T) {
-	primary := Info{RunID: "first", Role: RolePrimary, FollowsSource: true, HasKeys: true, Stream: Stream{History: "old", Offset: 100}}
+func TestLineageSurvivesReplIDChangesUntilRestart(t *testing.T) {
+	primary := Info{RunID: "first", Role: RolePrimary, ReplicatesSource: true, HasKeys: true, Stream: Stream{ReplID: "old", Offset: 100}}
 	var lineage Lineage
 	lineage.Observe(primary, Span{})
-	primary.FollowsSource, primary.Stream = false, Stream{History: "own", Offset: 500, Former: "own before", FormerUntil: 300}
+	primary.ReplicatesSource, primary.Stream = false, Stream{ReplID: "own", Offset: 500, FormerReplID: "own before", FormerUntil: 300}
 	admits := func(at int64) bool {
 		unused := lineage
-		return unused.Admit(Info{Stream: Stream{History: "new", Former: "old", FormerUntil: at}}, primary, Span{}, "") == nil
+		return unused.Admit(Info{Stream: Stream{ReplID: "new", FormerReplID: "old", FormerUntil: at}}, primary, Span{}, "") == nil
 	}
 	if admits(99) || !admits(100) {
 		t.Error("Admit ignores the last observed offset")
@@ -73,7 +73,7 @@ func TestThePositionOutlivesTheReplicationIDsOfOneProcess(t *testing.T) {
 	if primary.RunID = "second"; admits(100) {
 		t.Error("Admit trusts the offset of a previous process")
 	}
-	if !lineage.IsAheadOf(Info{Stream: Stream{History: "old", Offset: 99}}) || lineage.IsAheadOf(Info{Stream: Stream{History: "old", Offset: 100}}) {
+	if !lineage.IsAheadOf(Info{Stream: Stream{ReplID: "old", Offset: 99}}) || lineage.IsAheadOf(Info{Stream: Stream{ReplID: "old", Offset: 100}}) {
 		t.Error("IsAheadOf ignores the last observed offset")
 	}
 }

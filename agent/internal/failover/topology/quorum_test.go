@@ -6,8 +6,8 @@ import (
 	"pod-agent/internal/config"
 )
 
-func TestAReplicaThatSendsAnotherHistoryMayHaveBeenPromoted(t *testing.T) {
-	replica := Info{Role: RoleReplica, Stream: Stream{History: "a"}}
+func TestChangedReplIDIndicatesPromotion(t *testing.T) {
+	replica := Info{Role: RoleReplica, Stream: Stream{ReplID: "a"}}
 	if replica.MayBePrimaryOf("a") || !replica.MayBePrimaryOf("b") {
 		t.Error("only another replication ID shows a promotion")
 	}
@@ -20,7 +20,7 @@ func TestIsLeftBehind(t *testing.T) {
 	replica := func(silentSeconds, offset int) Info {
 		return Info{
 			Role: RoleReplica, PrimaryHost: "p", Link: LinkUp, Priority: config.Eligible,
-			SilentSeconds: silentSeconds, Offset: offset, Stream: Stream{History: "a"},
+			SilentSeconds: silentSeconds, Offset: offset, Stream: Stream{ReplID: "a"},
 		}
 	}
 	ineligible := replica(0, 20)

@@ -25,9 +25,9 @@ func ReleaseOf(text string) Release {
 
 func (r Release) isAtLeast(version ...int) bool { return slices.Compare(r.Version[:], version) >= 0 }
 
-// Covers reports whether this release supports the RDB format and all commands of other. Patch releases change neither, and
+// Supports reports whether this release supports the RDB format and all commands of other. Patch releases change neither, and
 // Valkey was forked from Redis 7.2.
-func (r Release) Covers(other Release) bool {
+func (r Release) Supports(other Release) bool {
 	isRelated := other.Server == r.Server || other.Server != "" && !other.isAtLeast(7, 3)
 	return isRelated && r.isAtLeast(other.Version[:2]...)
 }

@@ -8,18 +8,18 @@ import (
 
 // Decisions about a running Redis. See decide.go for startup and takeover.go for handovers.
 
-// Standing is the Sentinels' view of a primary that has just restarted.
-type Standing int
+// Acceptance is the Sentinels' view of a primary that has just restarted.
+type Acceptance int
 
 const (
-	Unreached    Standing = iota // a majority of Sentinels has not reached this process yet
-	Contested                    // a Sentinel is failing over, or names a newer primary
-	ReportedDown                 // a Sentinel still reports the primary as down
+	Unreached    Acceptance = iota // a majority of Sentinels has not reached this process yet
+	Contested                      // a Sentinel is failing over, or names a newer primary
+	ReportedDown                   // a Sentinel still reports the primary as down
 	Accepted
 )
 
-// StandingOf returns the Sentinels' view of the local primary, which has been reachable for upMS milliseconds.
-func StandingOf(c *config.Cluster, sentinels []Sentinel, upMS int) Standing {
+// AcceptanceOf returns the Sentinels' view of the local primary, which has been reachable for upMS milliseconds.
+func AcceptanceOf(c *config.Cluster, sentinels []Sentinel, upMS int) Acceptance {
 	reached := count(sentinels, func(s Sentinel) bool {
 		return slices.Contains(c.Peers, s.Host) && s.IsSteady(c.Host) && s.PongAgeMS < upMS
 	})
@@ -48,10 +48,10 @@ func StandingOf(c *config.Cluster, sentinels []Sentinel, upMS int) Standing {
 // most Sentinels may still name the former primary.
 func Successor(c *config.Cluster, sentinels []Sentinel) (host string, isReplaced bool) {
 	latest := LatestEpoch(sentinels)
-	isOpen := slices.ContainsFunc(sentinels, func(s Sentinel) bool {
+	isUnsettled := slices.ContainsFunc(sentinels, func(s Sentinel) bool {
 		return s.IsFailingOver() || s.Advertised == c.Host && s.Epoch == latest
 	})
-	if named, isNamed := MajorityPrimary(c.Peers, sentinels); isNamed && !isOpen && named != c.Host {
+	if named, isNamed := MajorityPrimary(c.Peers, sentinels); isNamed && !isUnsettled && named != c.Host {
 		return named, true
 	}
 	return "", false
@@ -70,8 +70,8 @@ func IsUndisputed(c *config.Cluster, sentinels []Sentinel) bool {
 // IsLeftBehind reports whether a replica has received nothing from its primary for several seconds, while another replica is in
 // sync.
 func IsLeftBehind(own, other Info) bool {
-	isCurrent := other.Follows(own.PrimaryHost) && other.SilentSeconds <= 1 && other.IsEligible()
-	return own.IsStale() && isCurrent && other.Stream.History == own.Stream.History && other.Offset > own.Offset
+	isCurrent := other.IsInSyncWith(own.PrimaryHost) && other.SilentSeconds <= 1 && other.IsEligible()
+	return own.IsStale() && isCurrent && other.Stream.ReplID == own.Stream.ReplID && other.Offset > own.Offset
 }
 
 // HasLostReplicas reports whether the local primary has too few replicas left, while a promotable one may be behind a network
@@ -83,10 +83,10 @@ func HasLostReplicas(c *config.Cluster, own Sentinel, limitMS int) bool {
 	return left < c.MinReplicas && promotable > 0
 }
 
-// SeenEligible returns a copy of replicas in which only an observed config.Eligible counts as eligible. Use it while
+// WithObservedPriorities returns a copy of replicas in which only an observed config.Eligible counts as eligible. Use it while
 // min-replicas-to-write is 0. Sentinel assumes the default priority for a replica that it has not reached since the last
 // failover, but an eligible replica would have raised min-replicas-to-write.
-func SeenEligible(replicas []KnownNode) []KnownNode {
+func WithObservedPriorities(replicas []KnownNode) []KnownNode {
 	seen := slices.Clone(replicas)
 	for i := range seen {
 		if seen[i].Priority != config.Eligible {
@@ -96,9 +96,9 @@ func SeenEligible(replicas []KnownNode) []KnownNode {
 	return seen
 }
 
-// IsCutOff reports whether the other side of a network partition has the replicas and enough Sentinels to replace the local
+// IsPartitioned reports whether the other side of a network partition has the replicas and enough Sentinels to replace the local
 // primary. others are the peers of the local Sentinel, own.
-func IsCutOff(c *config.Cluster, own Sentinel, others []KnownNode, limitMS int) bool {
+func IsPartitioned(c *config.Cluster, own Sentinel, others []KnownNode, limitMS int) bool {
 	lost := count(others, func(each KnownNode) bool { return each.SilentMS >= limitMS })
 	return HasLostReplicas(c, own, limitMS) && lost >= own.Quorum && 2*lost > len(others)
 }

@@ -10,11 +10,11 @@ var threeUnits = &config.Cluster{Host: a, Peers: []string{a, b, c}}
 
 func pongAge(ageMS int) func(*Sentinel) { return func(s *Sentinel) { s.PongAgeMS = ageMS } }
 
-func TestStandingOfARestartedPrimary(t *testing.T) {
+func TestAcceptanceOfRestartedPrimary(t *testing.T) {
 	down, failingOver := flags("s_down", "master"), flags("master", "failover_in_progress")
 	for name, test := range map[string]struct {
 		third []Sentinel
-		want  Standing
+		want  Acceptance
 	}{
 		"alone":                        {nil, Unreached},
 		"a majority":                   {[]Sentinel{reports(b, a)}, Accepted},
@@ -27,7 +27,7 @@ func TestStandingOfARestartedPrimary(t *testing.T) {
 		"other primary, older epoch":   {[]Sentinel{reports(b, a, epoch(2)), reports(c, b, epoch(1))}, Accepted},
 		"majority reports sdown":       {[]Sentinel{reports(b, a, down), reports(c, a, down)}, Unreached},
 	} {
-		if found := StandingOf(threeUnits, append(test.third, reports(a, a)), 1000); found != test.want {
+		if found := AcceptanceOf(threeUnits, append(test.third, reports(a, a)), 1000); found != test.want {
 			t.Errorf("%s: %d, want %d", name, found, test.want)
 		}
 	}
@@ -51,7 +51,7 @@ func TestSuccessor(t *testing.T) {
 	}
 }
 
-func TestIsCutOff(t *testing.T) {
+func TestIsPartitioned(t *testing.T) {
 	heard := func(host string) KnownNode { return KnownNode{Host: host, Priority: config.Eligible, SilentMS: 999} }
 	silent := func(host string) KnownNode { return KnownNode{Host: host, Priority: config.Eligible, SilentMS: 1000} }
 	withdrawn := func(host string) KnownNode { return KnownNode{Host: host, SilentMS: 1000} }
@@ -82,7 +82,7 @@ func TestIsCutOff(t *testing.T) {
 		"peers have not started":           {three, nil, nil, false},
 		"one of two is no majority":        {two, []KnownNode{silent(b)}, []KnownNode{away}, false},
 	} {
-		if found := IsCutOff(test.cluster, Sentinel{Replicas: test.replicas, Quorum: 2}, test.sentinels, 1000); found != test.want {
+		if found := IsPartitioned(test.cluster, Sentinel{Replicas: test.replicas, Quorum: 2}, test.sentinels, 1000); found != test.want {
 			t.Errorf("%s: %t", name, found)
 		}
 	}

@@ -29,7 +29,7 @@ type Sentinel struct {
 	Flags             []Flag
 	Epoch             int
 	PongAgeMS         int // time since the recorded primary's last valid PING reply
-	Quorum            int // configured quorum, excluding config.HeldQuorum
+	Quorum            int // configured quorum, excluding config.ReadOnlyQuorum
 	DownAfterMS       int
 	Replicas          []KnownNode
 	NumOtherSentinels int
@@ -67,8 +67,8 @@ func ParseSentinel(host string, addressReply, primaryReply, replicasReply any) (
 		NumOtherSentinels: primary.number("num-other-sentinels"),
 		NumReplicas:       primary.number("num-slaves"),
 	}
-	if s.Quorum > config.HeldQuorum {
-		s.Quorum -= config.HeldQuorum
+	if s.Quorum > config.ReadOnlyQuorum {
+		s.Quorum -= config.ReadOnlyQuorum
 		// Sentinel reports a primary that replicates from a source as down, although it replies.
 		if s.PongAgeMS < s.DownAfterMS {
 			s.Flags = slices.DeleteFunc(s.Flags, func(flag Flag) bool { return flag == flagDown })
@@ -116,11 +116,11 @@ func (s Sentinel) ReportsDown() bool { return slices.Contains(s.Flags, flagDown)
 
 func (s Sentinel) IsFailingOver() bool { return slices.Contains(s.Flags, flagFailingOver) }
 
-// LacksOnlyHeldQuorum reports whether SENTINEL CKQUORUM failed only because the quorum is raised by config.HeldQuorum.
-func (s Sentinel) LacksOnlyHeldQuorum(refusal string) bool {
+// LacksOnlyReadOnlyQuorum reports whether SENTINEL CKQUORUM failed only because the quorum is raised by config.ReadOnlyQuorum.
+func (s Sentinel) LacksOnlyReadOnlyQuorum(rejection string) bool {
 	var usable int
-	_, err := fmt.Sscanf(refusal, "NOQUORUM %d usable", &usable)
-	return err == nil && usable >= s.Quorum && !strings.Contains(refusal, "majority")
+	_, err := fmt.Sscanf(rejection, "NOQUORUM %d usable", &usable)
+	return err == nil && usable >= s.Quorum && !strings.Contains(rejection, "majority")
 }
 
 // IsSteady reports whether this Sentinel monitors the given primary and has no failure or failover flag on it.

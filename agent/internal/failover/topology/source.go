@@ -27,13 +27,13 @@ func CheckFit(source Info, own Capacity) error {
 	if source.LastDatabase >= own.Databases {
 		return fmt.Errorf("it has keys in database %d: raise the option databases to %d", source.LastDatabase, source.LastDatabase+1)
 	}
-	lacking := slices.DeleteFunc(slices.Clone(source.Modules), func(name string) bool { return slices.Contains(own.Modules, name) })
-	if len(lacking) == 0 {
+	missing := slices.DeleteFunc(slices.Clone(source.Modules), func(name string) bool { return slices.Contains(own.Modules, name) })
+	if len(missing) == 0 {
 		return nil
 	}
-	problem := fmt.Sprintf("it has modules that this Redis lacks (%s)", strings.Join(lacking, ", "))
-	if theirs := ReleaseOf(source.Server); !own.Server.Covers(theirs) {
-		return fmt.Errorf("%s: use the image %s or a later one, with these modules", problem, theirs.Image(true))
+	problem := fmt.Sprintf("it has modules that this Redis lacks (%s)", strings.Join(missing, ", "))
+	if other := ReleaseOf(source.Server); !own.Server.Supports(other) {
+		return fmt.Errorf("%s: use the image %s or a later one, with these modules", problem, other.Image(true))
 	}
 	return fmt.Errorf("%s: add them to the option modules, with an image that has them, such as %s", problem, own.Server.Image(true))
 }

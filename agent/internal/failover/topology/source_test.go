@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-func TestAPrimaryThatFollowsASourceIsNoMaster(t *testing.T) {
+func TestStandbyPrimaryIsNotMaster(t *testing.T) {
 	info := ParseInfo("role:slave\nmaster_host:127.0.0.1\nmaster_port:6381\nmaster_link_status:down\n")
-	if !info.IsPrimary() || info.IsReplica() || info.IsMaster() || info.AcceptsWrites(0) || info.Progress() != Waits {
+	if !info.IsPrimary() || info.IsReplica() || info.IsMaster() || info.AcceptsWrites(0) || info.SyncState() != Disconnected {
 		t.Errorf("%+v", info)
 	}
 	if outside := ParseInfo("role:slave\nmaster_host:10.0.0.9\nmaster_port:6381\n"); outside.IsPrimary() {
@@ -31,21 +31,21 @@ func TestCheckFit(t *testing.T) {
 	}
 }
 
-func TestLackingModulesNameAnImageThatHasThem(t *testing.T) {
-	for theirs, advice := range map[string]string{
+func TestMissingModuleErrorSuggestsImage(t *testing.T) {
+	for other, advice := range map[string]string{
 		"redis_version:8.2.1":  "use the image redis:8.2 or a later one",
 		"redis_version:7.4.0":  "use the image redis:8 or a later one",
 		"valkey_version:8.1.0": "use the image valkey/valkey-bundle",
 		"redis_version:7.2.0":  "option modules, with an image that has them, such as redis:8",
 	} {
-		err := CheckFit(ParseInfo(theirs+"\nmodule:name=any,ver=1\n"), Capacity{Server: ReleaseOf("Redis 7.2.4"), Databases: 1})
+		err := CheckFit(ParseInfo(other+"\nmodule:name=any,ver=1\n"), Capacity{Server: ReleaseOf("Redis 7.2.4"), Databases: 1})
 		if err == nil || !strings.Contains(err.Error(), advice) {
-			t.Errorf("%s: %v", theirs, err)
+			t.Errorf("%s: %v", other, err)
 		}
 	}
 }
 
-func TestWhichReleasesCoverOthers(t *testing.T) {
+func TestReleaseSupports(t *testing.T) {
 	for own, others := range map[string]map[string]bool{
 		"Redis 7.2.4":  {"Redis 6.2.14": true, "Redis 7.2.99": true, "Redis 7.4.0": false, "Redis 10.0.0": false, "Valkey 7.2.5": true, "": false},
 		"Redis 7.0.15": {"Valkey 7.2.5": false},
@@ -53,7 +53,7 @@ func TestWhichReleasesCoverOthers(t *testing.T) {
 		"Valkey 8.1.0": {"Redis 7.2.4": true, "Redis 7.4.0": false, "Valkey 8.0.1": true, "Valkey 9.0.0": false},
 	} {
 		for other, want := range others {
-			if ReleaseOf(own).Covers(ReleaseOf(other)) != want {
+			if ReleaseOf(own).Supports(ReleaseOf(other)) != want {
 				t.Errorf("%s, %q: want %t", own, other, want)
 			}
 		}
@@ -82,7 +82,7 @@ func TestOnlyWritesCountAsActivity(t *testing.T) {
 	}
 }
 
-func TestAHeldSentinelReportsOnlySilenceAsDown(t *testing.T) {
+func TestStandbyPrimaryIsDownOnlyIfUnresponsive(t *testing.T) {
 	for _, each := range []struct {
 		quorum, silentMS string
 		isDown           bool

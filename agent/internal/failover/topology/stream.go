@@ -2,43 +2,43 @@ package topology
 
 // Stream holds the replication IDs, offsets and backlog range of a Redis. An offset is the number of bytes before a position.
 type Stream struct {
-	History     string
-	Offset      int64
-	Former      string // replication ID before the last failover
-	FormerUntil int64
-	HasBacklog  bool
-	BacklogFrom int64
+	ReplID       string
+	Offset       int64
+	FormerReplID string // replication ID before the last failover
+	FormerUntil  int64
+	HasBacklog   bool
+	BacklogFrom  int64
 }
 
 func parseStream(f fields) Stream {
 	return Stream{
-		History:     f["master_replid"],
-		Offset:      int64(f.number("master_repl_offset")),
-		Former:      f["master_replid2"],
-		FormerUntil: int64(f.number("second_repl_offset")) - 1,
-		HasBacklog:  f.flag("repl_backlog_active"),
-		BacklogFrom: int64(f.number("repl_backlog_first_byte_offset")) - 1,
+		ReplID:       f["master_replid"],
+		Offset:       int64(f.number("master_repl_offset")),
+		FormerReplID: f["master_replid2"],
+		FormerUntil:  int64(f.number("second_repl_offset")) - 1,
+		HasBacklog:   f.flag("repl_backlog_active"),
+		BacklogFrom:  int64(f.number("repl_backlog_first_byte_offset")) - 1,
 	}
 }
 
-// Continues reports whether PSYNC from the given position would get a partial resync.
-func (s Stream) Continues(history string, offset int64) bool {
-	return s.Keeps(offset) && (history == s.History || history == s.Former && offset <= s.FormerUntil)
+// CanResume reports whether PSYNC from the given position would get a partial resync.
+func (s Stream) CanResume(replID string, offset int64) bool {
+	return s.HasInBacklog(offset) && (replID == s.ReplID || replID == s.FormerReplID && offset <= s.FormerUntil)
 }
 
-// Keeps reports whether PSYNC with the current replication ID would continue from an offset, without a full sync.
-func (s Stream) Keeps(offset int64) bool {
+// HasInBacklog reports whether PSYNC with the current replication ID would continue from an offset, without a full sync.
+func (s Stream) HasInBacklog(offset int64) bool {
 	return s.HasBacklog && s.BacklogFrom <= offset && offset <= s.Offset
 }
 
 // Position identifies a point in a replication stream.
 type Position struct {
-	History string
-	Offset  int64
+	ReplID string
+	Offset int64
 }
 
 // Includes reports whether a primary with this stream has every write up to p, regardless of its backlog. The result does not
 // hold for a replica, which may lag.
 func (s Stream) Includes(p Position) bool {
-	return p.History != "" && (p.History == s.History || p.History == s.Former && p.Offset <= s.FormerUntil)
+	return p.ReplID != "" && (p.ReplID == s.ReplID || p.ReplID == s.FormerReplID && p.Offset <= s.FormerUntil)
 }

@@ -11,35 +11,35 @@ import (
 type Verdict string
 
 const (
-	Fit               Verdict = "fit"
-	Silent            Verdict = "silent"
-	AlreadyPrimary    Verdict = "primary"
-	FollowsAnother    Verdict = "follows-another"
-	NotInSync         Verdict = "not-in-sync"
-	NotEligible       Verdict = "not-eligible"
-	SentinelSilent    Verdict = "sentinel-silent"
-	SentinelDisagrees Verdict = "sentinel-disagrees"
-	SentinelBehind    Verdict = "sentinel-behind"
-	Stopping          Verdict = "stopping"
+	Fit                 Verdict = "fit"
+	Unreachable         Verdict = "silent"
+	AlreadyPrimary      Verdict = "primary"
+	HasOtherPrimary     Verdict = "follows-another"
+	NotInSync           Verdict = "not-in-sync"
+	NotEligible         Verdict = "not-eligible"
+	SentinelUnreachable Verdict = "sentinel-silent"
+	SentinelDisagrees   Verdict = "sentinel-disagrees"
+	SentinelBehind      Verdict = "sentinel-behind"
+	Stopping            Verdict = "stopping"
 )
 
-// JudgeTarget decides whether the replica on host can take over from source. An eligible replica always has a complete AOF.
+// EvaluateTarget decides whether the replica on host can take over from source. An eligible replica always has a complete AOF.
 // isStopping sends a request, so it is evaluated last.
-func JudgeTarget(host string, info Info, source string, sentinels []Sentinel, isStopping func() bool) Verdict {
+func EvaluateTarget(host string, info Info, source string, sentinels []Sentinel, isStopping func() bool) Verdict {
 	own := slices.IndexFunc(sentinels, func(s Sentinel) bool { return s.Host == host })
 	switch {
 	case info.IsPrimary():
 		return AlreadyPrimary
 	case !info.IsReplica():
-		return Silent
+		return Unreachable
 	case info.PrimaryHost != source:
-		return FollowsAnother
+		return HasOtherPrimary
 	case info.Link != LinkUp:
 		return NotInSync
 	case !info.IsEligible():
 		return NotEligible
 	case own < 0:
-		return SentinelSilent
+		return SentinelUnreachable
 	case !sentinels[own].IsSteady(source):
 		return SentinelDisagrees
 	case sentinels[own].Epoch != LatestEpoch(sentinels):

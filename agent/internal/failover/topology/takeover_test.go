@@ -7,7 +7,7 @@ import (
 )
 
 // The charm's tests use the same cases.
-func TestJudgeTarget(t *testing.T) {
+func TestEvaluateTarget(t *testing.T) {
 	var contract struct {
 		Source, Host string
 		Cases        []struct {
@@ -51,7 +51,7 @@ func TestJudgeTarget(t *testing.T) {
 			sentinels = append(sentinels, reports(s.Host, s.Primary, flags(s.Flags...), epoch(s.Epoch)))
 		}
 		isStopping := func() bool { return test.Replica.Stopping }
-		if found := JudgeTarget(contract.Host, info, contract.Source, sentinels, isStopping); found != test.Verdict {
+		if found := EvaluateTarget(contract.Host, info, contract.Source, sentinels, isStopping); found != test.Verdict {
 			t.Errorf("%s: %s, want %s", test.Name, found, test.Verdict)
 		}
 	}

@@ -13,40 +13,40 @@ import (
 // alarm notifies the charm at a scheduled time, which is kept in a file to survive restarts. It fires repeatedly until a hook
 // reschedules it, because a hook may be interrupted.
 type alarm struct {
-	rang time.Time
+	firedAt time.Time
 }
 
 const alarmRepeat = 30 * time.Second
 
-// rings reports whether a notice is due. setting is a Unix time in seconds, or empty to disable the alarm.
-func (a *alarm) rings(setting string, now time.Time) bool {
+// fires reports whether a notice is due. setting is a Unix time in seconds, or empty to disable the alarm.
+func (a *alarm) fires(setting string, now time.Time) bool {
 	seconds, err := strconv.ParseInt(strings.TrimSpace(setting), 10, 64)
 	due := time.Unix(seconds, 0)
-	if err != nil || now.Before(due) || !a.rang.Before(due) && now.Sub(a.rang) < alarmRepeat {
+	if err != nil || now.Before(due) || !a.firedAt.Before(due) && now.Sub(a.firedAt) < alarmRepeat {
 		return false
 	}
-	a.rang = now
+	a.firedAt = now
 	return true
 }
 
-// recorderOverdue returns the alarm time at which continuous backup counts as stalled. The archiver may have died, and only a
+// archiverDeadline returns the alarm time at which continuous backup counts as stalled. The archiver may have died, and only a
 // hook restarts it.
-func recorderOverdue(progress *archiver.Progress) string {
-	const patience = 15 * time.Second
+func archiverDeadline(progress *archiver.Progress) string {
+	const grace = 15 * time.Second
 	if progress == nil {
 		return ""
 	}
-	return strconv.FormatInt(time.UnixMilli(progress.UntilMS).Add(patience).Unix(), 10)
+	return strconv.FormatInt(time.UnixMilli(progress.UntilMS).Add(grace).Unix(), 10)
 }
 
-func ringAlarm() {
-	var ringer, recorder alarm
+func runAlarms() {
+	var scheduled, stalled alarm
 	for now := range time.Tick(time.Second) {
 		setting, err := files.ReadIfExists(config.Alarm)
-		failures.Note(err, "wake-charm: the alarm cannot be read")
+		failures.Record(err, "wake-charm: the alarm cannot be read")
 		progress, err := archiver.ReadProgress()
-		failures.Note(err, "wake-charm: the progress of continuous backup cannot be read")
-		if ringer.rings(setting, now) || recorder.rings(recorderOverdue(progress), now) {
+		failures.Record(err, "wake-charm: the progress of continuous backup cannot be read")
+		if scheduled.fires(setting, now) || stalled.fires(archiverDeadline(progress), now) {
 			sendNotice()
 		}
 	}

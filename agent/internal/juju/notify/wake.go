@@ -18,11 +18,11 @@ import (
 type When string
 
 const (
-	Now   When = "now"
-	Soon  When = "soon"  // coalesces events for one second, because hooks are expensive
-	Later When = "later" // after a delay
-	Again When = "again" // after a delay equal to the last hook's duration
-	Here  When = "here"  // once this pod is healthy
+	Now         When = "now"
+	Soon        When = "soon"  // coalesces events for one second, because hooks are expensive
+	Later       When = "later" // after a delay
+	Again       When = "again" // after a delay equal to the last hook's duration
+	OnceHealthy When = "here"  // once this pod is healthy
 )
 
 var failures errlog.Log
@@ -41,7 +41,7 @@ func Request(words ...string) error {
 	if err != nil {
 		return err
 	}
-	defer files.Release(pipe)
+	defer files.CloseQuietly(pipe)
 	_, err = fmt.Fprintln(pipe, strings.Join(words, " "))
 	return err
 }
@@ -53,5 +53,5 @@ func sendNotice() {
 	}
 	command := exec.Command("/charm/bin/pebble", "notify", config.NoticeKey)
 	command.Env = append(os.Environ(), "HOME=/tmp")
-	failures.Note(command.Run(), "wake-charm: Pebble does not accept the notice")
+	failures.Record(command.Run(), "wake-charm: Pebble does not accept the notice")
 }

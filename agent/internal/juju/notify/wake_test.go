@@ -8,14 +8,14 @@ import (
 	"pod-agent/internal/backups/archiver"
 )
 
-func TestWakerSchedule(t *testing.T) {
+func TestSchedulerDelays(t *testing.T) {
 	now := time.Now()
-	take := func(w *waker, line string) time.Duration {
+	take := func(w *scheduler, line string) time.Duration {
 		w.schedule(t.Context(), parseRequest(line), now)
 		return w.due.Sub(now)
 	}
 	// first makes a request with no notice pending.
-	first := func(w *waker, line string) time.Duration {
+	first := func(w *scheduler, line string) time.Duration {
 		w.due = time.Time{}
 		return take(w, line)
 	}
@@ -25,7 +25,7 @@ func TestWakerSchedule(t *testing.T) {
 			t.Errorf("after %v, want %v", found, want)
 		}
 	}
-	var often waker
+	var often scheduler
 	for range 15 {
 		expect(first(&often, "later"), 2*time.Second)
 	}
@@ -36,32 +36,32 @@ func TestWakerSchedule(t *testing.T) {
 
 	// With back-to-back hooks, the delay is the duration of the last hook.
 	for took, want := range map[int]int{1: 2, 9: 9, 20: 15, 40: 2} {
-		busy := waker{lastNotice: now.Add(-time.Duration(took) * time.Second)}
+		busy := scheduler{lastNotice: now.Add(-time.Duration(took) * time.Second)}
 		expect(first(&busy, "again"), time.Duration(want)*time.Second)
 		expect(first(&busy, "later"), 2*time.Second)
 	}
 
 	// A burst of requests yields one notice, and "soon" joins a pending notice.
-	var burst waker
+	var burst scheduler
 	expect(take(&burst, "soon"), time.Second)
 	now = now.Add(500 * time.Millisecond)
 	expect(take(&burst, "soon"), 500*time.Millisecond)
 	expect(take(&burst, "now"), 0)
-	waiting := waker{due: now.Add(20 * time.Second)}
+	waiting := scheduler{due: now.Add(20 * time.Second)}
 	expect(take(&waiting, "soon"), 20*time.Second)
 	// A "later" request does not postpone a pending notice.
 	expect(take(&waiting, "later"), 2*time.Second)
 	expect(take(&burst, "later"), 0)
 }
 
-func TestAlarmRingsUntilItIsSetAnew(t *testing.T) {
+func TestAlarmRepeatsUntilRescheduled(t *testing.T) {
 	const start = 1_800_000_000
 	at := func(second int) string { return strconv.Itoa(start + second) }
-	var ringer alarm
+	var scheduled alarm
 	for _, step := range []struct {
 		second  int
 		setting string
-		rings   bool
+		fires   bool
 	}{
 		{0, "", false},
 		{9, at(10), false},
@@ -71,21 +71,21 @@ func TestAlarmRingsUntilItIsSetAnew(t *testing.T) {
 		{45, at(45), true},
 		{100, "", false},
 	} {
-		if ringer.rings(step.setting, time.Unix(int64(start+step.second), 0)) != step.rings {
+		if scheduled.fires(step.setting, time.Unix(int64(start+step.second), 0)) != step.fires {
 			t.Errorf("wrong at %+v", step)
 		}
 	}
 }
 
-func TestTheCharmIsWokenWhenTheRecorderIsOverdue(t *testing.T) {
-	var recorder alarm
+func TestAlarmFiresWhenArchiverStalls(t *testing.T) {
+	var stalled alarm
 	stored := &archiver.Progress{UntilMS: 1_000_000}
 	for _, each := range []struct {
 		progress *archiver.Progress
 		now      int64
-		rings    bool
+		fires    bool
 	}{{nil, 1000, false}, {stored, 1014, false}, {stored, 1015, true}, {stored, 1016, false}, {stored, 1045, true}} {
-		if got := recorder.rings(recorderOverdue(each.progress), time.Unix(each.now, 0)); got != each.rings {
+		if got := stalled.fires(archiverDeadline(each.progress), time.Unix(each.now, 0)); got != each.fires {
 			t.Errorf("%+v: %t", each, got)
 		}
 	}

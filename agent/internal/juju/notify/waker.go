@@ -34,8 +34,8 @@ func parseRequest(line string) (r request) {
 	return r
 }
 
-// waker decides when the charm gets a notice.
-type waker struct {
+// scheduler decides when the charm gets a notice.
+type scheduler struct {
 	due         time.Time // time of the next notice; zero if none is requested
 	lastNotice  time.Time
 	lastRequest time.Time // last request from a hook
@@ -64,8 +64,8 @@ func Serve(ctx context.Context) error {
 		}
 		close(incoming)
 	}()
-	go ringAlarm()
-	var w waker
+	go runAlarms()
+	var w scheduler
 	for {
 		var timer <-chan time.Time
 		if !w.due.IsZero() {
@@ -92,7 +92,7 @@ func Serve(ctx context.Context) error {
 }
 
 // schedule sets the time of the next notice. The delay grows with repeated requests and slow hooks; a quiet minute resets it.
-func (w *waker) schedule(ctx context.Context, r request, now time.Time) {
+func (w *scheduler) schedule(ctx context.Context, r request, now time.Time) {
 	switch r.when {
 	case Now:
 		w.due = now
@@ -100,13 +100,13 @@ func (w *waker) schedule(ctx context.Context, r request, now time.Time) {
 		if w.due.IsZero() {
 			w.due = now.Add(time.Second)
 		}
-	case Here, Later, Again:
+	case OnceHealthy, Later, Again:
 		if now.Sub(w.lastRequest) > time.Minute {
 			w.hooks = 0
 		}
 		pause := 2 * time.Second
 		w.units = 0
-		if r.when == Here && r.hasUnits {
+		if r.when == OnceHealthy && r.hasUnits {
 			// Polling detects changes in this pod. The timeout covers a change between the hook's last check and now.
 			w.units = r.units
 			w.baseline, _ = observePod(ctx, w.units)
@@ -131,7 +131,7 @@ func (w *waker) schedule(ctx context.Context, r request, now time.Time) {
 }
 
 // checkPod makes the notice due once this pod is healthy, or has changed without becoming healthy in time.
-func (w *waker) checkPod(ctx context.Context) {
+func (w *scheduler) checkPod(ctx context.Context) {
 	if w.units == 0 {
 		return
 	}

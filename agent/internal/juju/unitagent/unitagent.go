@@ -24,7 +24,7 @@ const (
 func HasExited() bool {
 	connection, err := net.DialTimeout("tcp", address, timeout)
 	if err == nil {
-		files.Release(connection)
+		files.CloseQuietly(connection)
 	}
 	return errors.Is(err, syscall.ECONNREFUSED)
 }
@@ -44,7 +44,7 @@ func runsHooks(ctx context.Context, server string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	defer files.Release(response.Body)
+	defer files.CloseQuietly(response.Body)
 	body, err := io.ReadAll(io.LimitReader(response.Body, 4096))
 	if err != nil {
 		return false, err

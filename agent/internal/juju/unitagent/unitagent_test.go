@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestTheUniterIsMissingOnlyInAReplyOfTheProbe(t *testing.T) {
+func TestRunsHooksParsesLivenessReply(t *testing.T) {
 	for _, each := range []struct {
 		body          string
 		runs, isError bool

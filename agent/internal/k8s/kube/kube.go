@@ -80,7 +80,7 @@ func Open(app string) (*Client, error) {
 // List returns the objects of the application by name.
 func (k *Client) List(ctx context.Context, kind string) (map[string]Object, error) {
 	var found struct{ Items []Object }
-	err := k.ask(ctx, "GET", kind+"?labelSelector="+url.QueryEscape(NameLabel+"="+k.app), nil, &found)
+	err := k.do(ctx, "GET", kind+"?labelSelector="+url.QueryEscape(NameLabel+"="+k.app), nil, &found)
 	objects := map[string]Object{}
 	for _, each := range found.Items {
 		objects[each.Metadata.Name] = each
@@ -90,18 +90,18 @@ func (k *Client) List(ctx context.Context, kind string) (map[string]Object, erro
 
 // Patch applies a JSON merge patch to the object at a path such as "pods/NAME".
 func (k *Client) Patch(ctx context.Context, path string, change Fields) error {
-	return k.ask(ctx, "PATCH", path, change, nil)
+	return k.do(ctx, "PATCH", path, change, nil)
 }
 
 // Create creates an object of a kind such as "services".
 func (k *Client) Create(ctx context.Context, kind string, object Fields) error {
-	return k.ask(ctx, "POST", kind, object, nil)
+	return k.do(ctx, "POST", kind, object, nil)
 }
 
 // CloseIdleConnections closes idle connections. The client remains usable.
 func (k *Client) CloseIdleConnections() { k.client.CloseIdleConnections() }
 
-func (k *Client) ask(ctx context.Context, method, path string, body Fields, answer any) error {
+func (k *Client) do(ctx context.Context, method, path string, body Fields, reply any) error {
 	var text bytes.Buffer
 	if body != nil {
 		if err := json.NewEncoder(&text).Encode(body); err != nil {
@@ -130,13 +130,13 @@ func (k *Client) ask(ctx context.Context, method, path string, body Fields, answ
 	if err != nil {
 		return err
 	}
-	defer files.Release(response.Body)
+	defer files.CloseQuietly(response.Body)
 	content, err := io.ReadAll(response.Body)
 	switch {
 	case response.StatusCode >= 300:
-		return newRefusal(method, path, response, content)
-	case err != nil || answer == nil:
+		return newAPIError(method, path, response, content)
+	case err != nil || reply == nil:
 		return err
 	}
-	return json.Unmarshal(content, answer)
+	return json.Unmarshal(content, reply)
 }

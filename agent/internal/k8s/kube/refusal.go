@@ -8,20 +8,20 @@ import (
 	"strings"
 )
 
-// Refusal is an error response from the Kubernetes API.
-type Refusal struct {
+// APIError is an error response from the Kubernetes API.
+type APIError struct {
 	Code    int
 	Message string // message of the Status object; may be empty
 	text    string
 }
 
-func newRefusal(method, path string, response *http.Response, body []byte) *Refusal {
+func newAPIError(method, path string, response *http.Response, body []byte) *APIError {
 	var status struct{ Message string }
 	_ = json.Unmarshal(body, &status) // A proxy may not return JSON; the status code is enough then.
-	return &Refusal{response.StatusCode, status.Message, fmt.Sprintf("%s %s: %s", method, path, response.Status)}
+	return &APIError{response.StatusCode, status.Message, fmt.Sprintf("%s %s: %s", method, path, response.Status)}
 }
 
-func (r *Refusal) Error() string {
+func (r *APIError) Error() string {
 	if r.Is(ErrForbidden) {
 		return fmt.Sprintf("%v: %s", ErrForbidden, r.text)
 	}
@@ -29,14 +29,14 @@ func (r *Refusal) Error() string {
 }
 
 // Is matches ErrForbidden for status 401 and 403.
-func (r *Refusal) Is(target error) bool {
+func (r *APIError) Is(target error) bool {
 	return target == ErrForbidden && (r.Code == http.StatusUnauthorized || r.Code == http.StatusForbidden)
 }
 
 // HasCode reports whether err is an API error with the given HTTP status.
 func HasCode(err error, code int) bool {
-	var refusal *Refusal
-	return errors.As(err, &refusal) && refusal.Code == code
+	var apiErr *APIError
+	return errors.As(err, &apiErr) && apiErr.Code == code
 }
 
 // IsOutdated reports whether a request failed because the object was modified or deleted after it was read.
@@ -44,8 +44,8 @@ func IsOutdated(err error) bool {
 	return HasCode(err, http.StatusConflict) || HasCode(err, http.StatusNotFound)
 }
 
-// LacksRight reports whether RBAC denied the request, as opposed to a quota or an admission policy, which also return 403.
-func LacksRight(err error) bool {
-	var refusal *Refusal
-	return errors.As(err, &refusal) && refusal.Code == http.StatusForbidden && strings.Contains(refusal.Message, `" cannot `)
+// IsRBACDenied reports whether RBAC denied the request, as opposed to a quota or an admission policy, which also return 403.
+func IsRBACDenied(err error) bool {
+	var apiErr *APIError
+	return errors.As(err, &apiErr) && apiErr.Code == http.StatusForbidden && strings.Contains(apiErr.Message, `" cannot `)
 }

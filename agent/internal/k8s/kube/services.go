@@ -37,19 +37,19 @@ type ScheduledPod struct {
 // AllServices returns all Services in the namespace, sorted by name.
 func (k *Client) AllServices(ctx context.Context) ([]Service, error) {
 	var found struct{ Items []Service }
-	err := k.ask(ctx, "GET", "services", nil, &found)
+	err := k.do(ctx, "GET", "services", nil, &found)
 	return found.Items, err
 }
 
 // DeleteService deletes a Service. It requires "juju trust".
 func (k *Client) DeleteService(ctx context.Context, name string) error {
-	return k.ask(ctx, "DELETE", "services/"+name, nil, nil)
+	return k.do(ctx, "DELETE", "services/"+name, nil, nil)
 }
 
 // ScheduledPods returns the pods of the application.
 func (k *Client) ScheduledPods(ctx context.Context) ([]ScheduledPod, error) {
 	var found struct{ Items []ScheduledPod }
-	err := k.ask(ctx, "GET", "pods?labelSelector="+url.QueryEscape(NameLabel+"="+k.app), nil, &found)
+	err := k.do(ctx, "GET", "pods?labelSelector="+url.QueryEscape(NameLabel+"="+k.app), nil, &found)
 	return found.Items, err
 }
 
@@ -60,7 +60,7 @@ func (k *Client) ExternalIP(ctx context.Context, node string) (string, error) {
 			Addresses []struct{ Type, Address string }
 		}
 	}
-	err := k.ask(ctx, "GET", "/api/v1/nodes/"+node, nil, &found)
+	err := k.do(ctx, "GET", "/api/v1/nodes/"+node, nil, &found)
 	for _, each := range found.Status.Addresses {
 		if each.Type == "ExternalIP" {
 			return each.Address, err

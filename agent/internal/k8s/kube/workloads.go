@@ -63,12 +63,12 @@ func (p Pod) startOf(container string) time.Time {
 	return time.Time{}
 }
 
-// Runs reports whether a container is running.
-func (p Pod) Runs(container string) bool { return !p.startOf(container).IsZero() }
+// IsRunning reports whether a container is running.
+func (p Pod) IsRunning(container string) bool { return !p.startOf(container).IsZero() }
 
-// RunsSince reports whether a container has been running since before the given time.
-func (p Pod) RunsSince(container string, at time.Time) bool {
-	return p.Runs(container) && p.startOf(container).Before(at)
+// IsRunningSince reports whether a container has been running since before the given time.
+func (p Pod) IsRunningSince(container string, at time.Time) bool {
+	return p.IsRunning(container) && p.startOf(container).Before(at)
 }
 
 // Revision returns the StatefulSet revision that the pod was created from.
@@ -167,14 +167,14 @@ func (k *Client) HasSeveralNodes(ctx context.Context) (bool, error) {
 
 // StatefulSet returns the application's StatefulSet.
 func (k *Client) StatefulSet(ctx context.Context) (set StatefulSet, err error) {
-	err = k.inGroup("apps").ask(ctx, "GET", "statefulsets/"+k.app, nil, &set)
+	err = k.inGroup("apps").do(ctx, "GET", "statefulsets/"+k.app, nil, &set)
 	return set, err
 }
 
 // RevisionTime returns when a revision of the StatefulSet was created.
 func (k *Client) RevisionTime(ctx context.Context, name string) (time.Time, error) {
 	var revision struct{ Metadata Metadata }
-	err := k.inGroup("apps").ask(ctx, "GET", "controllerrevisions/"+name, nil, &revision)
+	err := k.inGroup("apps").do(ctx, "GET", "controllerrevisions/"+name, nil, &revision)
 	return revision.Metadata.CreationTimestamp, err
 }
 
@@ -199,7 +199,7 @@ func (k *Client) setStrategy(ctx context.Context, set StatefulSet, strategy Fiel
 
 // DeletePod deletes a pod by UID, so that it cannot delete a replacement with the same name.
 func (k *Client) DeletePod(ctx context.Context, pod Pod) error {
-	return k.ask(ctx, "DELETE", "pods/"+pod.Metadata.Name, Fields{"preconditions": Fields{"uid": pod.Metadata.UID}}, nil)
+	return k.do(ctx, "DELETE", "pods/"+pod.Metadata.Name, Fields{"preconditions": Fields{"uid": pod.Metadata.UID}}, nil)
 }
 
 const budgets = "poddisruptionbudgets"
@@ -222,21 +222,21 @@ func (k *Client) PatchBudget(ctx context.Context, name string, spec Fields) erro
 
 // DeleteBudget deletes a PodDisruptionBudget.
 func (k *Client) DeleteBudget(ctx context.Context, name string) error {
-	return k.inGroup("policy").ask(ctx, "DELETE", budgets+"/"+name, nil, nil)
+	return k.inGroup("policy").do(ctx, "DELETE", budgets+"/"+name, nil, nil)
 }
 
 // AdoptService sets the owner of a Service. It fails if the Service has changed since it was read.
 func (k *Client) AdoptService(ctx context.Context, service Metadata, owner StatefulSet) error {
-	return k.Patch(ctx, "services/"+service.Name, adoption(service, owner))
+	return k.Patch(ctx, "services/"+service.Name, ownerPatch(service, owner))
 }
 
 // AdoptBudget sets the owner of a PodDisruptionBudget. It fails if the budget has changed since it was read.
 func (k *Client) AdoptBudget(ctx context.Context, budget Metadata, owner StatefulSet) error {
-	return k.inGroup("policy").Patch(ctx, budgets+"/"+budget.Name, adoption(budget, owner))
+	return k.inGroup("policy").Patch(ctx, budgets+"/"+budget.Name, ownerPatch(budget, owner))
 }
 
-// adoption returns a patch that gives an object the same owner reference as the StatefulSet's pods.
-func adoption(object Metadata, owner StatefulSet) Fields {
+// ownerPatch returns a patch that gives an object the same owner reference as the StatefulSet's pods.
+func ownerPatch(object Metadata, owner StatefulSet) Fields {
 	reference := Fields{
 		"apiVersion": "apps/v1", "kind": "StatefulSet", "name": owner.Metadata.Name, "uid": owner.Metadata.UID,
 		"controller": true, "blockOwnerDeletion": true,
@@ -253,6 +253,6 @@ func (k *Client) inGroup(group string) *Client {
 
 func items[T any](ctx context.Context, k *Client, path string) ([]T, error) {
 	var found struct{ Items []T }
-	err := k.ask(ctx, "GET", path, nil, &found)
+	err := k.do(ctx, "GET", path, nil, &found)
 	return found.Items, err
 }

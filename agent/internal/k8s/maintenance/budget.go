@@ -9,14 +9,14 @@ import (
 	"pod-agent/internal/k8s/kube"
 )
 
-// evictable returns how many units can be evicted at once without losing the majority, but at least one.
-func evictable(units int) int { return max(1, (units-1)/2) }
+// maxUnavailable returns how many units can be evicted at once without losing the majority, but at least one.
+func maxUnavailable(units int) int { return max(1, (units-1)/2) }
 
 func budgetName(c *config.Cluster) string { return c.App + "-majority" }
 
-// keepBudget creates or updates the application's PodDisruptionBudget. A user-created budget takes precedence, because Kubernetes
+// reconcileBudget creates or updates the application's PodDisruptionBudget. A user-created budget takes precedence, because Kubernetes
 // never evicts a pod that two budgets select.
-func keepBudget(ctx context.Context, api *kube.Client, c *config.Cluster, limit int) error {
+func reconcileBudget(ctx context.Context, api *kube.Client, c *config.Cluster, limit int) error {
 	pods, err := api.Pods(ctx)
 	if err != nil {
 		return err

@@ -1,6 +1,6 @@
 // Package maintenance limits how many pods a node drain or a refresh takes down at once.
 //
-// Every agent reports pod placement and refresh progress. See controller.followBudget and rollout.mayChange for which agents
+// Every agent reports pod placement and refresh progress. See controller.syncBudget and rollout.mayChange for which agents
 // update the PodDisruptionBudget and the StatefulSet partition.
 package maintenance
 
@@ -20,7 +20,7 @@ import (
 const (
 	// Polling interval of the lowest unit, which must raise the partition before the first refreshed pod is ready. All agents use
 	// it during a refresh.
-	keeperInterval   = time.Second
+	activeInterval   = time.Second
 	observerInterval = 5 * time.Second
 	// Interval between checks of the nodes, the disruption budget and the owner references.
 	nodesInterval = 15 * time.Second
@@ -33,19 +33,19 @@ type Report struct {
 	SharedNode *SharedNode `json:"sharedNode"` // nil if no node has a majority of the units
 }
 
-// keeper holds the state of the maintenance loop.
-type keeper struct {
+// controller holds the state of the maintenance loop.
+type controller struct {
 	cluster                            *config.Cluster
 	api                                *kube.Client
-	statefulSet, budget, nodes, owners permission
+	statefulSet, budget, nodes, owners denialBackoff
 	published                          Report
-	stopsEvictions, hasStopped         bool // whether evictions should be blocked, and whether the budget blocks them
+	blocksEvictions, hasBlocked        bool // whether evictions should be blocked, and whether the budget blocks them
 	failures                           errlog.Log
 }
 
-// Keep runs the maintenance loop until ctx is done.
-func Keep(ctx context.Context, cluster *config.Cluster) {
-	k := keeper{cluster: cluster}
+// Run runs the maintenance loop until ctx is done.
+func Run(ctx context.Context, cluster *config.Cluster) {
+	k := controller{cluster: cluster}
 	// Overwrite any report from a previous process.
 	files.WriteReport(config.MaintenanceReport, k.published)
 	var nodesSeenAt time.Time
@@ -58,43 +58,43 @@ func Keep(ctx context.Context, cluster *config.Cluster) {
 			report.Forbidden = k.connect() != nil || report.Forbidden
 		}
 		if k.api != nil {
-			k.followRefresh(ctx, &report)
+			k.syncRefresh(ctx, &report)
 			isDue := areNodesDue || report.Forbidden != k.published.Forbidden
 			if !report.Forbidden {
-				k.followBudget(ctx, isDue)
+				k.syncBudget(ctx, isDue)
 			}
 			if isDue {
-				k.followNodes(ctx, &report)
-				k.followOwners(ctx, report)
+				k.syncNodes(ctx, &report)
+				k.syncOwners(ctx, report)
 			}
 		}
 		k.publish(report)
-		if isKeeper(k.cluster) || report.Refresh != nil {
-			time.Sleep(keeperInterval)
+		if isLowestUnit(k.cluster) || report.Refresh != nil {
+			time.Sleep(activeInterval)
 		} else {
 			time.Sleep(observerInterval)
 		}
 	}
 }
 
-func isKeeper(c *config.Cluster) bool { return len(c.Peers) > 0 && c.Peers[0] == c.Host }
+func isLowestUnit(c *config.Cluster) bool { return len(c.Peers) > 0 && c.Peers[0] == c.Host }
 
 // connect recreates the API client, because Kubernetes rotates the service account token.
-func (k *keeper) connect() (err error) {
+func (k *controller) connect() (err error) {
 	if k.api != nil {
 		k.api.CloseIdleConnections()
 	}
 	k.api, err = kube.Open(k.cluster.App)
-	k.failures.Note(err, "maintenance: the Kubernetes API cannot be queried")
+	k.failures.Record(err, "maintenance: the Kubernetes API cannot be queried")
 	return err
 }
 
-func (k *keeper) followRefresh(ctx context.Context, report *Report) {
+func (k *controller) syncRefresh(ctx context.Context, report *Report) {
 	err := k.statefulSet.try(func() error {
-		seen, err := keepPartition(ctx, k.api, k.cluster)
+		seen, err := reconcilePartition(ctx, k.api, k.cluster)
 		if err == nil {
-			report.Forbidden, report.Refresh, k.stopsEvictions = false, seen.refresh(), seen.stopsEvictions()
-			k.failures.Note(seen.labelStoppedHooks(ctx, k.api, config.PodOf(k.cluster.Host)), "refresh: cannot tell whether hooks run")
+			report.Forbidden, report.Refresh, k.blocksEvictions = false, seen.refresh(), seen.blocksEvictions()
+			k.failures.Record(seen.labelStoppedHooks(ctx, k.api, config.PodOf(k.cluster.Host)), "refresh: cannot tell whether hooks run")
 		}
 		return err
 	})
@@ -103,53 +103,53 @@ func (k *keeper) followRefresh(ctx context.Context, report *Report) {
 		report.Forbidden, report.Refresh = true, nil
 		return
 	}
-	k.failures.Note(err, "refresh: the StatefulSet partition cannot be reconciled; trying again")
+	k.failures.Record(err, "refresh: the StatefulSet partition cannot be reconciled; trying again")
 }
 
-// followBudget reconciles the disruption budget, normally only on the lowest unit. Every agent blocks and unblocks evictions,
+// syncBudget reconciles the disruption budget, normally only on the lowest unit. Every agent blocks and unblocks evictions,
 // because the lowest unit's pod may be the one being replaced.
-func (k *keeper) followBudget(ctx context.Context, isDue bool) {
+func (k *controller) syncBudget(ctx context.Context, isDue bool) {
 	// While evictions are blocked, check on every pass, because an older agent may unblock them.
-	if !k.stopsEvictions && !k.hasStopped && (!isDue || !isKeeper(k.cluster)) {
+	if !k.blocksEvictions && !k.hasBlocked && (!isDue || !isLowestUnit(k.cluster)) {
 		return
 	}
-	limit := evictable(len(k.cluster.Peers))
-	if k.stopsEvictions {
+	limit := maxUnavailable(len(k.cluster.Peers))
+	if k.blocksEvictions {
 		limit = 0
 	}
-	err := k.budget.try(func() error { return keepBudget(ctx, k.api, k.cluster, limit) })
-	k.failures.Note(err, "nodes: the disruption budget cannot be reconciled")
+	err := k.budget.try(func() error { return reconcileBudget(ctx, k.api, k.cluster, limit) })
+	k.failures.Record(err, "nodes: the disruption budget cannot be reconciled")
 	if err == nil {
-		k.hasStopped = k.stopsEvictions
+		k.hasBlocked = k.blocksEvictions
 	}
 }
 
-func (k *keeper) followNodes(ctx context.Context, report *Report) {
+func (k *controller) syncNodes(ctx context.Context, report *Report) {
 	pods, err := k.api.Pods(ctx)
-	k.failures.Note(err, "nodes: the pods cannot be listed; trying again")
+	k.failures.Record(err, "nodes: the pods cannot be listed; trying again")
 	if err != nil {
 		return
 	}
 	shared := findSharedNode(pods, k.cluster.Peers)
 	if shared != nil {
 		shared.IsOnlyNode, err = k.isOnlyNode(ctx, shared.Name, pods, !report.Forbidden)
-		k.failures.Note(err, "nodes: they cannot be counted; trying again")
+		k.failures.Record(err, "nodes: they cannot be counted; trying again")
 	}
 	if err == nil {
 		report.SharedNode = shared
 	}
 }
 
-// followOwners restores missing owner references. It runs in every pod, in case the lowest one is down.
-func (k *keeper) followOwners(ctx context.Context, report Report) {
+// syncOwners restores missing owner references. It runs in every pod, in case the lowest one is down.
+func (k *controller) syncOwners(ctx context.Context, report Report) {
 	if !report.Forbidden {
 		err := k.owners.try(func() error { return restoreOwners(ctx, k.api, k.cluster) })
-		k.failures.Note(err, "owner: the owner reference cannot be restored on the Services and the disruption budget")
+		k.failures.Record(err, "owner: the owner reference cannot be restored on the Services and the disruption budget")
 	}
 }
 
 // isOnlyNode reports whether name is the only known node. Without trust, only nodes that run a pod of this model are visible.
-func (k *keeper) isOnlyNode(ctx context.Context, name string, pods []kube.Pod, isTrusted bool) (bool, error) {
+func (k *controller) isOnlyNode(ctx context.Context, name string, pods []kube.Pod, isTrusted bool) (bool, error) {
 	if !allRunOn(name, pods) {
 		return false, nil
 	}
@@ -168,20 +168,20 @@ func (k *keeper) isOnlyNode(ctx context.Context, name string, pods []kube.Pod, i
 }
 
 // publish writes the report if it has changed, and notifies the charm if the change affects a status.
-func (k *keeper) publish(report Report) {
+func (k *controller) publish(report Report) {
 	before := k.published
 	if reflect.DeepEqual(report, before) {
 		return
 	}
 	k.published = report
 	files.WriteReport(config.MaintenanceReport, report)
-	if pause := k.cluster.PauseAfter; !reflect.DeepEqual(report.inStatus(pause), before.inStatus(pause)) {
+	if pause := k.cluster.PauseAfter; !reflect.DeepEqual(report.statusFields(pause), before.statusFields(pause)) {
 		notify.Charm(notify.Now)
 	}
 }
 
-// inStatus returns the report with only the values that affect a Juju status.
-func (r Report) inStatus(pause config.PauseAfter) Report {
+// statusFields returns the report with only the values that affect a Juju status.
+func (r Report) statusFields(pause config.PauseAfter) Report {
 	r.Forbidden = r.Forbidden && pause.Pauses()
 	if r.SharedNode != nil && r.SharedNode.IsOnlyNode {
 		r.SharedNode = nil

@@ -32,15 +32,15 @@ func TestFindSharedNode(t *testing.T) {
 	}
 }
 
-func TestBudgetKeepsAMajorityAndLetsOnePodGo(t *testing.T) {
+func TestBudgetKeepsMajorityButAllowsOneEviction(t *testing.T) {
 	for units, want := range map[int]int{1: 1, 2: 1, 3: 1, 4: 1, 5: 2, 6: 2, 7: 3} {
-		if found := evictable(units); found != want {
+		if found := maxUnavailable(units); found != want {
 			t.Errorf("%d units: %d, want %d", units, found, want)
 		}
 	}
 }
 
-func TestSelectorsOfOtherBudgets(t *testing.T) {
+func TestSelectorMatches(t *testing.T) {
 	for text, want := range map[string]bool{
 		`null`:                           false,
 		`{}`:                             true,

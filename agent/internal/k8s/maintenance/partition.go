@@ -12,7 +12,7 @@ type Phase string
 const (
 	Replacing Phase = "replacing" // Kubernetes may replace the pod
 	Starting  Phase = "starting"  // the pod's Redis or Sentinel is unreachable
-	Copying   Phase = "copying"   // the refreshed pod is not in sync yet
+	Syncing   Phase = "copying"   // the refreshed pod is not in sync yet
 	Paused    Phase = "paused"    // waiting for the operator to resume the refresh
 )
 
@@ -32,7 +32,7 @@ type podState struct {
 	isRefreshed   bool
 	isMissing     bool
 	isTerminating bool
-	lacks         Phase // Starting, or Syncing for a refreshed pod; empty if the pod is healthy
+	waitPhase     Phase // Starting, or Syncing for a refreshed pod; empty if the pod is healthy
 
 	// Juju's uniter exits on startup in a pod that predates the last refresh. So a pod held at the old revision runs no hooks
 	// once it is recreated, or once its unit agent reconnects to the controller.
@@ -41,8 +41,8 @@ type podState struct {
 	isStranded bool
 }
 
-// verdict is the desired update strategy, with the phase and pod that explain it.
-type verdict struct {
+// strategy is the desired update strategy, with the phase and pod that explain it.
+type strategy struct {
 	partition int   // a partition, or the constant onDelete
 	phase     Phase // empty if no pod is left to replace
 	pod       string
@@ -64,34 +64,34 @@ func (r rollout) next() int {
 // decide returns the desired update strategy. The highest pod is never held back, so a rollback starts immediately. Other pods
 // wait until the refreshed pods are in sync. They also wait for old pods that are down, unless they are down themselves, because
 // the refresh may be the fix.
-func (r rollout) decide() verdict {
+func (r rollout) decide() strategy {
 	for _, pod := range r.pods {
 		if pod.isStranded {
-			return verdict{onDelete, Replacing, pod.name}
+			return strategy{onDelete, Replacing, pod.name}
 		}
 	}
 	for _, pod := range r.pods {
 		if r.isOnDelete && pod.isMissing {
 			// Kubernetes has not recreated the pod yet.
-			return verdict{onDelete, Replacing, pod.name}
+			return strategy{onDelete, Replacing, pod.name}
 		}
 	}
 	next, highest := r.next(), max(0, len(r.pods)-1)
 	if next < 0 {
-		return verdict{partition: min(r.restingPartition(), highest)}
+		return strategy{partition: min(r.idlePartition(), highest)}
 	}
-	released := verdict{next, Replacing, r.pods[next].name}
+	released := strategy{next, Replacing, r.pods[next].name}
 	// A pod that is terminating would come back with the old revision if the partition rose above it.
 	if next == highest || next == r.partition || next > r.partition && r.pods[next].isTerminating {
 		return released
 	}
 	for _, pod := range r.pods {
-		if pod.lacks != "" && (pod.isRefreshed || r.pods[next].lacks == "") {
-			return verdict{next + 1, pod.lacks, pod.name}
+		if pod.waitPhase != "" && (pod.isRefreshed || r.pods[next].waitPhase == "") {
+			return strategy{next + 1, pod.waitPhase, pod.name}
 		}
 	}
 	if r.pause == config.PauseAll || r.isPausedAfterFirst() {
-		return verdict{next + 1, Paused, released.pod}
+		return strategy{next + 1, Paused, released.pod}
 	}
 	return released
 }
@@ -118,7 +118,7 @@ func (r rollout) isAhead(index int) bool {
 	return r.pods[index].isRefreshed && (index < r.next() || r.isPausedAfterFirst() && index < len(r.pods)-1)
 }
 
-func (r rollout) restingPartition() int {
+func (r rollout) idlePartition() int {
 	switch {
 	case !r.isFinished:
 		// A pod below a higher partition would come back with the old revision.

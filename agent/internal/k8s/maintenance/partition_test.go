@@ -22,9 +22,9 @@ func podsOf(letters string) (pods []podState) {
 			isMissing: letter == 'm', isTerminating: letter == 't', isStranded: letter == 'x',
 		}
 		if strings.ContainsRune("smdtx", letter) {
-			pod.lacks = Starting
+			pod.waitPhase = Starting
 		} else if letter == 'c' {
-			pod.lacks = Copying
+			pod.waitPhase = Syncing
 		}
 		pods = append(pods, pod)
 	}
@@ -36,37 +36,37 @@ func TestDecide(t *testing.T) {
 	for _, each := range []struct {
 		name, pods string
 		given      rollout
-		want       verdict
+		want       strategy
 	}{
-		{"no refresh", "nnn", rollout{isFinished: true, staying: 3, partition: 2}, verdict{}},
-		{"no refresh, pause configured", "nnn", rollout{isFinished: true, staying: 3, pause: first}, verdict{partition: 2}},
-		{"scaling down", "nnn", rollout{isFinished: true, staying: 1, pause: all, partition: 2}, verdict{}},
-		{"scaling up", "nnn", rollout{isFinished: true, staying: 5, pause: all}, verdict{partition: 2}},
-		{"no pods", "", rollout{isFinished: true, pause: all, partition: 2}, verdict{}},
-		{"a refresh begins", "ooo", rollout{}, verdict{2, Replacing, "2"}},
-		{"single unit", "o", rollout{pause: all}, verdict{0, Replacing, "0"}},
-		{"refresh is detected late", "oos", rollout{}, verdict{2, Starting, "2"}},
-		{"first pod is syncing", "ooc", rollout{partition: 2}, verdict{2, Copying, "2"}},
-		{"first pod is in sync", "oon", rollout{partition: 2}, verdict{1, Replacing, "1"}},
-		{"a released pod stays released", "oos", rollout{partition: 1, pause: all}, verdict{1, Replacing, "1"}},
-		{"an earlier pod has failed", "onc", rollout{partition: 1}, verdict{1, Copying, "2"}},
-		{"pause after the first", "oon", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
-		{"new units keep the pause", "oonnn", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
-		{"resumed", "onn", rollout{partition: 1, pause: first, isResumed: true}, verdict{0, Replacing, "0"}},
-		{"pause after all", "onn", rollout{partition: 1, pause: all, isResumed: true}, verdict{1, Paused, "0"}},
-		{"the last pod starts", "snn", rollout{staying: 3, pause: all}, verdict{}},
-		{"rollback midway", "ooo", rollout{partition: 1, pause: all}, verdict{2, Replacing, "2"}},
-		{"fewer pods than the partition", "oo", rollout{partition: 4, pause: all}, verdict{1, Replacing, "1"}},
-		{"a terminating pod stays released", "ots", rollout{}, verdict{1, Replacing, "1"}},
-		{"an old pod is down", "don", rollout{partition: 2}, verdict{2, Starting, "0"}},
-		{"the next pod is down", "odn", rollout{partition: 2}, verdict{1, Replacing, "1"}},
-		{"all old pods are down", "ddn", rollout{partition: 2}, verdict{1, Replacing, "1"}},
-		{"a held pod was recreated", "xon", rollout{partition: 2, pause: all}, verdict{onDelete, Replacing, "0"}},
-		{"all pods were recreated", "xxs", rollout{partition: 2, pause: all}, verdict{onDelete, Replacing, "0"}},
-		{"stranded pod is deleted", "mon", rollout{partition: 3, isOnDelete: true}, verdict{onDelete, Replacing, "0"}},
-		{"replacement pod starts", "son", rollout{partition: 3, isOnDelete: true}, verdict{2, Starting, "0"}},
-		{"pause continues after replacement", "non", rollout{partition: 2, pause: first}, verdict{2, Paused, "1"}},
-		{"no old pod is left", "snn", rollout{partition: 3, isOnDelete: true, pause: all}, verdict{}},
+		{"no refresh", "nnn", rollout{isFinished: true, staying: 3, partition: 2}, strategy{}},
+		{"no refresh, pause configured", "nnn", rollout{isFinished: true, staying: 3, pause: first}, strategy{partition: 2}},
+		{"scaling down", "nnn", rollout{isFinished: true, staying: 1, pause: all, partition: 2}, strategy{}},
+		{"scaling up", "nnn", rollout{isFinished: true, staying: 5, pause: all}, strategy{partition: 2}},
+		{"no pods", "", rollout{isFinished: true, pause: all, partition: 2}, strategy{}},
+		{"a refresh begins", "ooo", rollout{}, strategy{2, Replacing, "2"}},
+		{"single unit", "o", rollout{pause: all}, strategy{0, Replacing, "0"}},
+		{"refresh is detected late", "oos", rollout{}, strategy{2, Starting, "2"}},
+		{"first pod is syncing", "ooc", rollout{partition: 2}, strategy{2, Syncing, "2"}},
+		{"first pod is in sync", "oon", rollout{partition: 2}, strategy{1, Replacing, "1"}},
+		{"a released pod stays released", "oos", rollout{partition: 1, pause: all}, strategy{1, Replacing, "1"}},
+		{"an earlier pod has failed", "onc", rollout{partition: 1}, strategy{1, Syncing, "2"}},
+		{"pause after the first", "oon", rollout{partition: 2, pause: first}, strategy{2, Paused, "1"}},
+		{"new units keep the pause", "oonnn", rollout{partition: 2, pause: first}, strategy{2, Paused, "1"}},
+		{"resumed", "onn", rollout{partition: 1, pause: first, isResumed: true}, strategy{0, Replacing, "0"}},
+		{"pause after all", "onn", rollout{partition: 1, pause: all, isResumed: true}, strategy{1, Paused, "0"}},
+		{"the last pod starts", "snn", rollout{staying: 3, pause: all}, strategy{}},
+		{"rollback midway", "ooo", rollout{partition: 1, pause: all}, strategy{2, Replacing, "2"}},
+		{"fewer pods than the partition", "oo", rollout{partition: 4, pause: all}, strategy{1, Replacing, "1"}},
+		{"a terminating pod stays released", "ots", rollout{}, strategy{1, Replacing, "1"}},
+		{"an old pod is down", "don", rollout{partition: 2}, strategy{2, Starting, "0"}},
+		{"the next pod is down", "odn", rollout{partition: 2}, strategy{1, Replacing, "1"}},
+		{"all old pods are down", "ddn", rollout{partition: 2}, strategy{1, Replacing, "1"}},
+		{"a held pod was recreated", "xon", rollout{partition: 2, pause: all}, strategy{onDelete, Replacing, "0"}},
+		{"all pods were recreated", "xxs", rollout{partition: 2, pause: all}, strategy{onDelete, Replacing, "0"}},
+		{"stranded pod is deleted", "mon", rollout{partition: 3, isOnDelete: true}, strategy{onDelete, Replacing, "0"}},
+		{"replacement pod starts", "son", rollout{partition: 3, isOnDelete: true}, strategy{2, Starting, "0"}},
+		{"pause continues after replacement", "non", rollout{partition: 2, pause: first}, strategy{2, Paused, "1"}},
+		{"no old pod is left", "snn", rollout{partition: 3, isOnDelete: true, pause: all}, strategy{}},
 	} {
 		each.given.pods = podsOf(each.pods)
 		if found := each.given.decide(); found != each.want {
@@ -75,7 +75,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-func TestWhoChangesThePartition(t *testing.T) {
+func TestMayChangePartition(t *testing.T) {
 	for _, each := range []struct {
 		name, pods string
 		given      rollout
@@ -108,7 +108,7 @@ func parse[T any](t *testing.T, text string) (value T) {
 	return value
 }
 
-func TestRefreshFollowsFromTheObjects(t *testing.T) {
+func TestRefreshIsDerivedFromStatefulSetAndPods(t *testing.T) {
 	set := parse[kube.StatefulSet](t, `{
 		"spec": {"replicas": 3, "updateStrategy": {"rollingUpdate": {"partition": 2}}},
 		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
@@ -130,7 +130,7 @@ func TestRefreshFollowsFromTheObjects(t *testing.T) {
 	}
 }
 
-func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
+func TestPodIsStrandedOnlyIfJujuCannotStartIt(t *testing.T) {
 	const before, after = `{"running": {"startedAt": "2026-01-01T10:00:00Z"}}`, `{"running": {"startedAt": "2026-01-01T12:00:00Z"}}`
 	const waiting = `{"waiting": {}}`
 	const labelled = before + " " // the container runs, and the pod has noHooksLabel
@@ -138,8 +138,8 @@ func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
 	set := parse[kube.StatefulSet](t, `{
 		"spec": {"replicas": 2, "template": {"spec": {"initContainers": [{"args": ["init", "--charm-modified-version", "2"]}]}}},
 		"status": {"currentRevision": "old", "updateRevision": "new"}}`)
-	silent, noRedis := probe{lacks: Starting}, probe{lacks: Starting, redisRefuses: true}
-	nothing := probe{lacks: Starting, redisRefuses: true, sentinelRefuses: true}
+	silent, noRedis := probe{waitPhase: Starting}, probe{waitPhase: Starting, redisRefuses: true}
+	nothing := probe{waitPhase: Starting, redisRefuses: true, sentinelRefuses: true}
 	for _, each := range []struct {
 		name, revision, version, charm, redis string
 		found                                 probe
@@ -156,7 +156,7 @@ func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
 		{"the controller has restarted", "old", "1", labelled, before, probe{}, true, false},
 		{"no hooks, Redis container restarted", "old", "1", labelled, after, noRedis, true, true},
 		{"no hooks, Redis process restarted", "old", "1", labelled, before, noRedis, true, false},
-		{"no hooks, Sentinel down", "old", "1", after, after, probe{lacks: Starting, sentinelRefuses: true}, true, false},
+		{"no hooks, Sentinel down", "old", "1", after, after, probe{waitPhase: Starting, sentinelRefuses: true}, true, false},
 		{"no hooks, request times out", "old", "1", waiting, after, silent, true, false},
 		{"broken revision rolled back", "broken", "1", before, before, nothing, false, true},
 		{"unpullable image rolled back", "broken", "1", before, waiting, silent, false, true},
@@ -177,7 +177,7 @@ func TestOnlyAPodThatJujuCannotStartIsStranded(t *testing.T) {
 	}
 }
 
-func TestNoRefreshIsReportedThatNobodyHolds(t *testing.T) {
+func TestRefreshWithoutPartitionIsNotReported(t *testing.T) {
 	seen := observation{rollout: rollout{pods: podsOf("oon"), pause: config.PauseFirst}}
 	if found := seen.refresh(); found != nil {
 		t.Errorf("%+v", found)

@@ -12,8 +12,8 @@ import (
 // Juju may report trust before RBAC is updated, so denied requests are retried after these delays.
 var retryDelays = []time.Duration{3 * time.Second, 15 * time.Second, time.Minute}
 
-// permission stops a loop from repeating forbidden requests, which would flood the cluster's audit log.
-type permission struct {
+// denialBackoff stops a loop from repeating forbidden requests, which would flood the cluster's audit log.
+type denialBackoff struct {
 	denial   error // nil if the last attempt was not denied
 	deniedAt time.Time
 	denials  int       // number of denials since the last trust signal
@@ -21,7 +21,7 @@ type permission struct {
 }
 
 // try calls attempt, or returns the last denial while backing off.
-func (p *permission) try(attempt func() error) error {
+func (p *denialBackoff) try(attempt func() error) error {
 	var signal time.Time
 	if info, err := os.Stat(config.TrustSignal); err == nil {
 		signal = info.ModTime()
@@ -29,9 +29,9 @@ func (p *permission) try(attempt func() error) error {
 	return p.tryAt(time.Now(), signal, attempt)
 }
 
-func (p *permission) tryAt(now, signal time.Time, attempt func() error) error {
+func (p *denialBackoff) tryAt(now, signal time.Time, attempt func() error) error {
 	if !signal.Equal(p.signal) {
-		*p = permission{signal: signal}
+		*p = denialBackoff{signal: signal}
 	}
 	if p.denial != nil && (p.denials > len(retryDelays) || now.Sub(p.deniedAt) < retryDelays[p.denials-1]) {
 		return p.denial
@@ -41,7 +41,7 @@ func (p *permission) tryAt(now, signal time.Time, attempt func() error) error {
 		p.denial, p.deniedAt = err, now
 		p.denials++
 	} else {
-		*p = permission{signal: signal}
+		*p = denialBackoff{signal: signal}
 	}
 	return err
 }

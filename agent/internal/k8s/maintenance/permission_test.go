@@ -8,15 +8,15 @@ import (
 	"pod-agent/internal/k8s/kube"
 )
 
-func TestDeniedRequestsEndUntilTheNextSignal(t *testing.T) {
-	var p permission
+func TestDeniedRequestsStopUntilTrustChanges(t *testing.T) {
+	var p denialBackoff
 	now, requests := time.Now(), 0
-	requestsInAnHour := func(signal time.Time, answer error) int {
+	requestsInAnHour := func(signal time.Time, reply error) int {
 		requests = 0
 		for range 3600 {
 			now = now.Add(time.Second)
-			if err := p.tryAt(now, signal, func() error { requests++; return answer }); !errors.Is(err, answer) {
-				t.Fatalf("%v, want %v", err, answer)
+			if err := p.tryAt(now, signal, func() error { requests++; return reply }); !errors.Is(err, reply) {
+				t.Fatalf("%v, want %v", err, reply)
 			}
 		}
 		return requests

@@ -13,29 +13,29 @@ import (
 
 // probe is the health of a pod's Redis and Sentinel.
 type probe struct {
-	lacks                         Phase
+	waitPhase                     Phase
 	redisRefuses, sentinelRefuses bool // the connection was refused
 	isNew                         bool // Redis has just started, so a handover avoids it
 }
 
 // canTakeOver reports whether the pod counts for the majority, and would be chosen in a handover.
-func (p probe) canTakeOver() bool { return p.lacks == "" && !p.isNew }
+func (p probe) canTakeOver() bool { return p.waitPhase == "" && !p.isNew }
 
 // probePod queries Redis and Sentinel directly, because Kubernetes marks a new pod ready before Redis has started.
 func probePod(ctx context.Context, c *config.Cluster, pods []kube.Pod, name string) probe {
 	if pod, exists := find(pods, name); !exists || pod.IsTerminating() {
-		return probe{lacks: Starting}
+		return probe{waitPhase: Starting}
 	}
 	host := name + strings.TrimPrefix(c.Host, config.PodOf(c.Host))
 	// Errors are reported as the Starting phase.
 	info, redisErr := node.RedisAt(c, host).Info(ctx, node.DefaultSections)
 	if _, sentinelErr := node.SentinelAt(c, host).State(ctx); redisErr != nil || sentinelErr != nil {
-		return probe{lacks: Starting, redisRefuses: node.IsRefused(redisErr), sentinelRefuses: node.IsRefused(sentinelErr)}
+		return probe{waitPhase: Starting, redisRefuses: node.IsConnRefused(redisErr), sentinelRefuses: node.IsConnRefused(sentinelErr)}
 	}
-	if info.Progress() != topology.HasData {
-		return probe{lacks: Copying}
+	if info.SyncState() != topology.HasData {
+		return probe{waitPhase: Syncing}
 	}
-	return probe{isNew: info.Uptime < c.Limits.Ready}
+	return probe{isNew: info.Uptime < c.Limits.ReadinessDelay}
 }
 
 // hasNoRedis reports whether Redis is definitely down and no agent is about to restart it. Timeouts and error replies do not
@@ -44,6 +44,6 @@ func hasNoRedis(pod kube.Pod, found probe, began time.Time) bool {
 	if pod.IsTerminating() {
 		return false
 	}
-	hasRestarted := !pod.RunsSince(redisContainer, began)
-	return !pod.Runs(redisContainer) || found.redisRefuses && (found.sentinelRefuses || hasRestarted)
+	hasRestarted := !pod.IsRunningSince(redisContainer, began)
+	return !pod.IsRunning(redisContainer) || found.redisRefuses && (found.sentinelRefuses || hasRestarted)
 }

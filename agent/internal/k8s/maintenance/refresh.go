@@ -44,10 +44,10 @@ type observation struct {
 	probes   []probe    // nil outside a refresh
 }
 
-// keepPartition updates the StatefulSet's update strategy and returns the observed state.
-func keepPartition(ctx context.Context, api *kube.Client, c *config.Cluster) (observation, error) {
+// reconcilePartition updates the StatefulSet's update strategy and returns the observed state.
+func reconcilePartition(ctx context.Context, api *kube.Client, c *config.Cluster) (observation, error) {
 	seen, err := observe(ctx, api, c)
-	if err == nil && seen.mayChange(config.PodOf(c.Host), isKeeper(c)) {
+	if err == nil && seen.mayChange(config.PodOf(c.Host), isLowestUnit(c)) {
 		// On a conflict with another agent, the next pass sees that agent's change.
 		if err = seen.apply(ctx, api); kube.IsOutdated(err) {
 			err = nil
@@ -56,9 +56,9 @@ func keepPartition(ctx context.Context, api *kube.Client, c *config.Cluster) (ob
 	return seen, err
 }
 
-// stopsEvictions reports whether a refresh is in progress and some pod could not become primary. Kubernetes counts a new pod as
+// blocksEvictions reports whether a refresh is in progress and some pod could not become primary. Kubernetes counts a new pod as
 // ready for 30 s even without Redis, so it would evict the next pod while a stranded one is still being replaced.
-func (o observation) stopsEvictions() bool {
+func (o observation) blocksEvictions() bool {
 	return slices.ContainsFunc(o.probes, func(p probe) bool { return !p.canTakeOver() })
 }
 
@@ -218,12 +218,12 @@ func newObservation(c *config.Cluster, set kube.StatefulSet, pods []kube.Pod, be
 			newImage = pod.Image(redisContainer)
 		default:
 			seen.oldImage = cmp.Or(seen.oldImage, pod.Image(redisContainer))
-			hasStopped := pod.Metadata.Labels[noHooksLabel] != "" || !pod.RunsSince(charmContainer, began)
+			hasStopped := pod.Metadata.Labels[noHooksLabel] != "" || !pod.IsRunningSince(charmContainer, began)
 			state.lacksHooks = seen.predatesRefresh(pod) && hasStopped
 		}
 		if probes != nil {
-			if state.isRefreshed || probes[index].lacks == Starting {
-				state.lacks = probes[index].lacks
+			if state.isRefreshed || probes[index].waitPhase == Starting {
+				state.waitPhase = probes[index].waitPhase
 			}
 			isSuperseded := exists && !state.isRefreshed && pod.Revision() != set.Status.CurrentRevision
 			isDown := hasNoRedis(pod, probes[index], began) || state.isTerminating && seen.isOnDelete

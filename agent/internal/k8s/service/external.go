@@ -27,9 +27,9 @@ type ExternalReport struct {
 	IsRefused  bool     `json:"isRefused"` // the error is permanent
 }
 
-// externalKeeper manages the external Services. They use the same selectors as the internal ones, so a failover does not change
+// externalController manages the external Services. They use the same selectors as the internal ones, so a failover does not change
 // them. It runs in a separate loop, so that a slow admission webhook cannot delay pod labels.
-type externalKeeper struct {
+type externalController struct {
 	file         *reportFile
 	id           string // ID of the last config.External, if any
 	dueAt        time.Time
@@ -38,7 +38,7 @@ type externalKeeper struct {
 	hasSearched  bool // no search for leftover Services is needed
 }
 
-func (k *externalKeeper) run(ctx context.Context, c *config.Cluster) {
+func (k *externalController) run(ctx context.Context, c *config.Cluster) {
 	for ; ; time.Sleep(checkInterval) {
 		c = c.Reload()
 		if c.External.ID != k.id {
@@ -53,26 +53,26 @@ func (k *externalKeeper) run(ctx context.Context, c *config.Cluster) {
 			delay := k.step(ctx, c)
 			k.dueAt = time.Now().Add(delay)
 		case !k.hasSearched:
-			k.search(ctx, c)
+			k.findLeftovers(ctx, c)
 			k.dueAt = time.Now().Add(resyncInterval)
 		}
 	}
 }
 
-// search reports exposed Services that this agent does not manage. They may be left over from a removed application of the same
+// findLeftovers reports exposed Services that this agent does not manage. They may be left over from a removed application of the same
 // name, and only the leader knows whether they are wanted.
-func (k *externalKeeper) search(ctx context.Context, c *config.Cluster) {
+func (k *externalController) findLeftovers(ctx context.Context, c *config.Cluster) {
 	isFound, err := findExternal(ctx, c)
-	k.failures.Note(explained(err), "external Services: they cannot be listed; trying again")
+	k.failures.Record(stableError(err), "external Services: they cannot be listed; trying again")
 	k.hasSearched = err == nil && !isFound
 	k.file.setHasExternal(isFound)
 }
 
 // step reconciles once and returns the delay until the next step.
-func (k *externalKeeper) step(ctx context.Context, c *config.Cluster) time.Duration {
+func (k *externalController) step(ctx context.Context, c *config.Cluster) time.Duration {
 	report := ExternalReport{ID: c.External.ID, Primary: []string{}, Replicas: []string{}}
 	err := reconcileExternal(ctx, c, &report)
-	k.failures.Note(explained(err), "external Services: they cannot be updated; trying again")
+	k.failures.Record(stableError(err), "external Services: they cannot be updated; trying again")
 	if err == nil {
 		k.failingSince = time.Time{}
 		k.file.setExternal(&report)
@@ -84,7 +84,7 @@ func (k *externalKeeper) step(ctx context.Context, c *config.Cluster) time.Durat
 	if k.failingSince.IsZero() {
 		k.failingSince = time.Now()
 	}
-	report.Error = explained(err).Error()
+	report.Error = stableError(err).Error()
 	report.IsRefused = errors.Is(err, kube.ErrForbidden) || kube.HasCode(err, http.StatusUnprocessableEntity) ||
 		kube.HasCode(err, http.StatusBadRequest) || kube.HasCode(err, http.StatusConflict)
 	if report.IsRefused || time.Since(k.failingSince) >= reportDelay {
@@ -96,12 +96,12 @@ func (k *externalKeeper) step(ctx context.Context, c *config.Cluster) time.Durat
 	return pendingInterval
 }
 
-// explained reduces err to a message that does not change between attempts.
-func explained(err error) error {
-	var refusal *kube.Refusal
+// stableError reduces err to a message that does not change between attempts.
+func stableError(err error) error {
+	var rejection *kube.APIError
 	switch {
-	case errors.As(err, &refusal) && refusal.Message != "":
-		return errors.New(refusal.Message)
+	case errors.As(err, &rejection) && rejection.Message != "":
+		return errors.New(rejection.Message)
 	case errors.Is(err, kube.ErrForbidden):
 		return err
 	}

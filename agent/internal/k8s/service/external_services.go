@@ -25,8 +25,8 @@ const (
 
 var externalSuffixes = map[string]string{primaryRole: "-primary-external", replicaRole: "-replicas-external"}
 
-// external holds the state of one reconcile pass over the external Services.
-type external struct {
+// externalPass holds the state of one reconcile pass over the external Services.
+type externalPass struct {
 	cluster  *config.Cluster
 	api      *kube.Client
 	services []kube.Service
@@ -45,17 +45,17 @@ func reconcileExternal(ctx context.Context, c *config.Cluster, report *ExternalR
 		return err
 	}
 	defer api.CloseIdleConnections()
-	e := external{cluster: c, api: api}
+	e := externalPass{cluster: c, api: api}
 	if e.services, err = api.AllServices(ctx); err != nil {
 		return err
 	}
 	if c.External.Type == "" {
-		return e.close(ctx, report)
+		return e.unexpose(ctx, report)
 	}
 	if e.pods, err = api.ScheduledPods(ctx); err != nil {
 		return err
 	}
-	return e.open(ctx, report)
+	return e.expose(ctx, report)
 }
 
 // findExternal reports whether any charm-created Service is exposed. It is read-only.
@@ -66,27 +66,27 @@ func findExternal(ctx context.Context, c *config.Cluster) (bool, error) {
 		return false, nil
 	}
 	defer api.CloseIdleConnections()
-	e := external{cluster: c, api: api}
+	e := externalPass{cluster: c, api: api}
 	if e.services, err = api.AllServices(ctx); err != nil {
 		return false, err
 	}
-	return e.isOpen(primaryRole) || e.isOpen(replicaRole), nil
+	return e.isExposed(primaryRole) || e.isExposed(replicaRole), nil
 }
 
-// close deletes the charm's external Services. They are reported as closed once a later pass no longer finds them.
-func (e *external) close(ctx context.Context, report *ExternalReport) error {
-	report.IsKnown, report.IsClosed = true, !e.isOpen(primaryRole) && !e.isOpen(replicaRole)
+// unexpose deletes the charm's external Services. They are reported as closed once a later pass no longer finds them.
+func (e *externalPass) unexpose(ctx context.Context, report *ExternalReport) error {
+	report.IsKnown, report.IsClosed = true, !e.isExposed(primaryRole) && !e.isExposed(replicaRole)
 	return cmp.Or(e.remove(ctx, primaryRole), e.remove(ctx, replicaRole))
 }
 
-// isOpen reports whether the charm's Service of a role exists and is reachable from outside.
-func (e *external) isOpen(role string) bool {
+// isExposed reports whether the charm's Service of a role exists and is reachable from outside.
+func (e *externalPass) isExposed(role string) bool {
 	service := e.own(role)
 	return service != nil && service.Spec.Type != clusterIP
 }
 
 // remove deletes the charm's Service of a role, if there is one.
-func (e *external) remove(ctx context.Context, role string) error {
+func (e *externalPass) remove(ctx context.Context, role string) error {
 	service := e.own(role)
 	if service == nil || service.Metadata.DeletionTimestamp != "" {
 		return nil
@@ -96,27 +96,27 @@ func (e *external) remove(ctx context.Context, role string) error {
 	switch {
 	case err == nil:
 		slog.Info("external Services: deleted a Service", "name", name)
-	case kube.LacksRight(err) && e.isOpen(role):
+	case kube.IsRBACDenied(err) && e.isExposed(role):
 		// Trust was revoked, but patching the type to ClusterIP is still allowed.
 		inner := kube.Fields{"type": clusterIP, "loadBalancerSourceRanges": nil}
 		return e.api.Patch(ctx, "services/"+name, kube.Fields{"spec": inner})
-	case kube.LacksRight(err) || kube.HasCode(err, http.StatusNotFound):
+	case kube.IsRBACDenied(err) || kube.HasCode(err, http.StatusNotFound):
 		return nil
 	}
 	return err
 }
 
-// open ensures a Service for each exposed role and reports the addresses.
-func (e *external) open(ctx context.Context, report *ExternalReport) error {
+// expose ensures a Service for each exposed role and reports the addresses.
+func (e *externalPass) expose(ctx context.Context, report *ExternalReport) error {
 	isPrimaryOnly := e.cluster.External.IsPrimaryOnly
 	var replicasErr error
 	if isPrimaryOnly {
 		replicasErr = e.remove(ctx, replicaRole)
 	}
-	primaryErr := e.keep(ctx, primaryRole)
+	primaryErr := e.ensure(ctx, primaryRole)
 	if !isPrimaryOnly {
 		// Without trust, the replicas' Service is optional.
-		if replicasErr = e.keep(ctx, replicaRole); kube.LacksRight(replicasErr) {
+		if replicasErr = e.ensure(ctx, replicaRole); kube.IsRBACDenied(replicasErr) {
 			replicasErr = nil
 		}
 	}
@@ -124,7 +124,7 @@ func (e *external) open(ctx context.Context, report *ExternalReport) error {
 	if e.services, err = e.api.AllServices(ctx); err != nil {
 		return err
 	}
-	primary, replicas := e.leadingTo(primaryRole), e.leadingTo(replicaRole)
+	primary, replicas := e.serviceFor(primaryRole), e.serviceFor(replicaRole)
 	if isPrimaryOnly {
 		replicas = nil
 	}
@@ -141,18 +141,18 @@ func (e *external) open(ctx context.Context, report *ExternalReport) error {
 		report.Pending = replicas.Metadata.Name
 	}
 	// Without trust, a user-created Service is sufficient.
-	if kube.LacksRight(primaryErr) {
+	if kube.IsRBACDenied(primaryErr) {
 		report.NeedsTrust, primaryErr = primary == nil, nil
 	}
 	return cmp.Or(primaryErr, replicasErr)
 }
 
-// keep creates or updates the Service for a role, unless the user has created one of the desired type.
-func (e *external) keep(ctx context.Context, role string) error {
+// ensure creates or updates the Service for a role, unless the user has created one of the desired type.
+func (e *externalPass) ensure(ctx context.Context, role string) error {
 	c := e.cluster
 	name, own := c.App+externalSuffixes[role], e.own(role)
 	if own != nil {
-		if own.Metadata.DeletionTimestamp != "" || isAsWanted(c, own, role) {
+		if own.Metadata.DeletionTimestamp != "" || isUpToDate(c, own, role) {
 			return nil
 		}
 		err := e.api.Patch(ctx, "services/"+name, externalFields(c, role, own))
@@ -161,7 +161,7 @@ func (e *external) keep(ctx context.Context, role string) error {
 		}
 		return err
 	}
-	if found := e.leadingTo(role); found != nil && found.Spec.Type == c.External.Type {
+	if found := e.serviceFor(role); found != nil && found.Spec.Type == c.External.Type {
 		return nil
 	}
 	if len(e.pods) == 0 {
@@ -172,7 +172,7 @@ func (e *external) keep(ctx context.Context, role string) error {
 	service["metadata"] = kube.Fields{
 		"name":        name,
 		"labels":      kube.Fields{kube.NameLabel: c.App, noWebhookLabel: "true"},
-		"annotations": wantedAnnotations(c, role),
+		"annotations": desiredAnnotations(c, role),
 		// Share the pod's owner, so that the Service is deleted with the application.
 		"ownerReferences": e.pods[0].Metadata.OwnerReferences,
 	}
@@ -184,7 +184,7 @@ func (e *external) keep(ctx context.Context, role string) error {
 }
 
 // own returns the charm-created Service for a role, or nil.
-func (e *external) own(role string) *kube.Service {
+func (e *externalPass) own(role string) *kube.Service {
 	for i, service := range e.services {
 		if isOwnExternal(e.cluster, service.Metadata, role) {
 			return &e.services[i]
@@ -198,16 +198,16 @@ func isOwnExternal(c *config.Cluster, service kube.Metadata, role string) bool {
 	return isMarked && service.Name == c.App+externalSuffixes[role]
 }
 
-// leadingTo returns the Service that exposes a role, or nil. It prefers the charm's own, then a user-created one of the desired
+// serviceFor returns the Service that exposes a role, or nil. It prefers the charm's own, then a user-created one of the desired
 // type.
-func (e *external) leadingTo(role string) (found *kube.Service) {
+func (e *externalPass) serviceFor(role string) (found *kube.Service) {
 	c := e.cluster
-	if own := e.own(role); own != nil && leadsOutside(c, own, role) {
+	if own := e.own(role); own != nil && exposesRole(c, own, role) {
 		return own
 	}
 	for i := range e.services {
 		service := &e.services[i]
-		if !leadsOutside(c, service, role) {
+		if !exposesRole(c, service, role) {
 			continue
 		}
 		if service.Spec.Type == c.External.Type {
@@ -219,7 +219,7 @@ func (e *external) leadingTo(role string) (found *kube.Service) {
 }
 
 // addresses returns a Service's load balancer addresses, or its node port on each node that runs a unit.
-func (e *external) addresses(ctx context.Context, service *kube.Service) ([]string, error) {
+func (e *externalPass) addresses(ctx context.Context, service *kube.Service) ([]string, error) {
 	found := []string{}
 	if service == nil {
 		return found, nil
@@ -249,18 +249,18 @@ func (e *external) addresses(ctx context.Context, service *kube.Service) ([]stri
 
 // nodeAddress returns the external address of a pod's node, or else its internal one, which needs no trust. It is empty while
 // the pod has no node.
-func (e *external) nodeAddress(ctx context.Context, pod kube.ScheduledPod) (string, error) {
+func (e *externalPass) nodeAddress(ctx context.Context, pod kube.ScheduledPod) (string, error) {
 	if pod.Spec.NodeName == "" {
 		return "", nil
 	}
 	address, err := e.api.ExternalIP(ctx, pod.Spec.NodeName)
-	if kube.LacksRight(err) || kube.HasCode(err, http.StatusNotFound) {
+	if kube.IsRBACDenied(err) || kube.HasCode(err, http.StatusNotFound) {
 		err = nil
 	}
 	return cmp.Or(address, pod.Status.HostIP), err
 }
 
-func leadsOutside(c *config.Cluster, service *kube.Service, role string) bool {
+func exposesRole(c *config.Cluster, service *kube.Service, role string) bool {
 	spec := service.Spec
 	isExternal := (spec.Type == nodePort || spec.Type == loadBalancer) && service.Metadata.DeletionTimestamp == ""
 	return isExternal && spec.Selector[kube.NameLabel] == c.App && spec.Selector[roleLabel] == role && redisPort(c, service) != nil
@@ -276,18 +276,18 @@ func redisPort(c *config.Cluster, service *kube.Service) *kube.ServicePort {
 	return nil
 }
 
-func isAsWanted(c *config.Cluster, service *kube.Service, role string) bool {
-	for key, value := range wantedAnnotations(c, role) {
+func isUpToDate(c *config.Cluster, service *kube.Service, role string) bool {
+	for key, value := range desiredAnnotations(c, role) {
 		if found, exists := service.Metadata.Annotations[key]; !exists || found != value {
 			return false
 		}
 	}
 	spec := service.Spec
-	return leadsOutside(c, service, role) && spec.Type == c.External.Type && len(spec.Selector) == 2 &&
+	return exposesRole(c, service, role) && spec.Type == c.External.Type && len(spec.Selector) == 2 &&
 		len(spec.Ports) == 1 && spec.Ports[0].Port == c.RedisPort && spec.PublishNotReadyAddresses == (role == primaryRole)
 }
 
-func wantedAnnotations(c *config.Cluster, role string) map[string]string {
+func desiredAnnotations(c *config.Cluster, role string) map[string]string {
 	chosen := c.External.PrimaryAnnotations
 	if role == replicaRole {
 		chosen = c.External.ReplicasAnnotations
@@ -305,7 +305,7 @@ func externalFields(c *config.Cluster, role string, before *kube.Service) kube.F
 	for key := range strings.FieldsFuncSeq(before.Metadata.Annotations[ownAnnotation], func(r rune) bool { return r == ',' }) {
 		annotations[key] = nil
 	}
-	for key, value := range wantedAnnotations(c, role) {
+	for key, value := range desiredAnnotations(c, role) {
 		annotations[key] = value
 	}
 	for key := range before.Spec.Selector {

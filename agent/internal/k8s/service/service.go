@@ -41,29 +41,29 @@ const (
 
 // Report is the routing state of the primary Service, for the charm.
 type Report struct {
-	LeadsTo   string `json:"leadsTo"`   // host that the Service was last seen routing to, if any
+	RoutesTo  string `json:"leadsTo"`   // host that the Service was last seen routing to, if any
 	Error     string `json:"error"`     // why the Service cannot be routed to the current primary, if so
 	Forbidden bool   `json:"forbidden"` // Kubernetes denies access
 }
 
-// keeper holds the state of the primary Service loop.
-type keeper struct {
+// controller holds the state of the primary Service loop.
+type controller struct {
 	cluster      *config.Cluster
 	report       Report
 	file         *reportFile
-	comparedAt   time.Time // time of the last successful reconcile
+	reconciledAt time.Time // time of the last successful reconcile
 	createdAt    time.Time // time of the last attempt to create Services
 	failingSince time.Time // zero if the last reconcile succeeded
 	failures     errlog.Log
 }
 
-// Keep reconciles labels and Services until ctx is done and the local Redis has exited.
-func Keep(ctx context.Context, cluster *config.Cluster) error {
+// Run reconciles labels and Services until ctx is done and the local Redis has exited.
+func Run(ctx context.Context, cluster *config.Cluster) error {
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
 	file := &reportFile{}
-	go (&keeper{cluster: cluster, file: file}).run(ctx)
-	go (&externalKeeper{file: file}).run(ctx, cluster)
+	go (&controller{cluster: cluster, file: file}).run(ctx)
+	go (&externalController{file: file}).run(ctx, cluster)
 	<-stopped
 	for node.LocalRedis(cluster.Reload()).DelaysExit(ctx) {
 		time.Sleep(poll.Short)
@@ -71,9 +71,9 @@ func Keep(ctx context.Context, cluster *config.Cluster) error {
 	return nil
 }
 
-func (k *keeper) run(ctx context.Context) {
+func (k *controller) run(ctx context.Context) {
 	// The Sentinel that leads a failover publishes the first event, the others the second.
-	sentinel := node.Connect(node.LocalSentinel(k.cluster).Server, k.cluster.Limits.Answer, "")
+	sentinel := node.Connect(node.LocalSentinel(k.cluster).Server, k.cluster.Limits.ReplyTimeout, "")
 	switches := sentinel.Subscribe(ctx, "+failover-state-reconf-slaves", "+switch-master").Channel()
 	for {
 		k.cluster = k.cluster.Reload()
@@ -85,23 +85,23 @@ func (k *keeper) run(ctx context.Context) {
 }
 
 // step reconciles if necessary and returns the delay until the next step.
-func (k *keeper) step(ctx context.Context) time.Duration {
+func (k *controller) step(ctx context.Context) time.Duration {
 	c := k.cluster
 	isCurrent := func(primary string) bool {
-		return primary == k.report.LeadsTo && k.failingSince.IsZero() && time.Since(k.comparedAt) < resyncInterval
+		return primary == k.report.RoutesTo && k.failingSince.IsZero() && time.Since(k.reconciledAt) < resyncInterval
 	}
 	own, _ := node.LocalSentinel(c).State(ctx) // On error, fall through to querying all Sentinels.
 	if isCurrent(own.Advertised) {
 		return checkInterval
 	}
 	primary, err := node.FindPrimary(ctx, c)
-	k.failures.Note(err, "primary Service: it stays as it is until the primary is known")
+	k.failures.Record(err, "primary Service: it stays as it is until the primary is known")
 	if err != nil || !c.IsUnit(primary) || isCurrent(primary) {
 		// The Sentinels are starting, or are in the middle of a failover.
 		return poll.Long
 	}
 	err = k.reconcile(ctx, primary)
-	k.failures.Note(err, "primary Service: it cannot be routed to the primary; trying again")
+	k.failures.Record(err, "primary Service: it cannot be routed to the primary; trying again")
 	if err != nil {
 		k.recordFailure(primary, err)
 		return checkInterval
@@ -111,19 +111,19 @@ func (k *keeper) step(ctx context.Context) time.Duration {
 	return 0
 }
 
-func (k *keeper) recordSuccess(ctx context.Context, primary string) {
-	c, before := k.cluster, k.report.LeadsTo
+func (k *controller) recordSuccess(ctx context.Context, primary string) {
+	c, before := k.cluster, k.report.RoutesTo
 	if primary != before || !k.failingSince.IsZero() {
 		slog.Info("primary Service: it routes to the primary", "pod", config.PodOf(primary))
 	}
 	if before == c.Host && primary != c.Host {
 		go closeClientsAfterSwitch(ctx, c)
 	}
-	k.comparedAt, k.failingSince = time.Now(), time.Time{}
-	k.publish(Report{LeadsTo: primary})
+	k.reconciledAt, k.failingSince = time.Now(), time.Time{}
+	k.publish(Report{RoutesTo: primary})
 }
 
-func (k *keeper) recordFailure(primary string, err error) {
+func (k *controller) recordFailure(primary string, err error) {
 	if k.failingSince.IsZero() {
 		k.failingSince = time.Now()
 	}
@@ -133,16 +133,16 @@ func (k *keeper) recordFailure(primary string, err error) {
 		err = errlog.RootCause(err)
 	}
 	switch {
-	case primary == k.report.LeadsTo:
+	case primary == k.report.RoutesTo:
 		// The labels were correct when the API was last reachable.
-		k.publish(Report{LeadsTo: primary})
+		k.publish(Report{RoutesTo: primary})
 	case isForbidden || time.Since(k.failingSince) >= reportDelay:
-		k.publish(Report{LeadsTo: k.report.LeadsTo, Error: err.Error(), Forbidden: isForbidden})
+		k.publish(Report{RoutesTo: k.report.RoutesTo, Error: err.Error(), Forbidden: isForbidden})
 	}
 }
 
 // publish writes the report if it has changed, and notifies the charm when an error appears or clears.
-func (k *keeper) publish(report Report) {
+func (k *controller) publish(report Report) {
 	before := k.report
 	if k.report = report; report == before {
 		return
@@ -154,7 +154,7 @@ func (k *keeper) publish(report Report) {
 }
 
 // reconcile updates the pod labels and Services to route to the primary.
-func (k *keeper) reconcile(ctx context.Context, primary string) error {
+func (k *controller) reconcile(ctx context.Context, primary string) error {
 	c := k.cluster
 	// Create a new client each time, because Kubernetes rotates the token.
 	api, err := kube.Open(c.App)
@@ -195,11 +195,11 @@ func (k *keeper) reconcile(ctx context.Context, primary string) error {
 
 // createServices creates APP-primary and APP-replicas, unless they exist. They have the owner of the pod, and so are deleted
 // with the application.
-func (k *keeper) createServices(
+func (k *controller) createServices(
 	ctx context.Context, c *config.Cluster, api *kube.Client, existing map[string]kube.Object, pod kube.Object,
 ) {
 	defer api.CloseIdleConnections()
-	for name, role := range innerRoles(c) {
+	for name, role := range internalRoles(c) {
 		if _, exists := existing[name]; exists {
 			continue
 		}
@@ -218,19 +218,19 @@ func (k *keeper) createServices(
 		if errors.Is(err, kube.ErrForbidden) {
 			return // These Services are optional without trust.
 		}
-		k.failures.Note(err, "primary Service: a Service cannot be created", "name", name)
+		k.failures.Record(err, "primary Service: a Service cannot be created", "name", name)
 	}
 }
 
-// innerRoles maps the names of the agent's internal Services to their roles.
-func innerRoles(c *config.Cluster) map[string]string {
+// internalRoles maps the names of the agent's internal Services to their roles.
+func internalRoles(c *config.Cluster) map[string]string {
 	return map[string]string{c.App + "-primary": primaryRole, c.App + "-replicas": replicaRole}
 }
 
 // IsOwn reports whether the agent created a Service, which must then be deleted with the application.
 func IsOwn(c *config.Cluster, service kube.Metadata) bool {
-	_, isInner := innerRoles(c)[service.Name]
-	return isInner && service.Labels[kube.NameLabel] == c.App ||
+	_, isInternal := internalRoles(c)[service.Name]
+	return isInternal && service.Labels[kube.NameLabel] == c.App ||
 		isOwnExternal(c, service, primaryRole) || isOwnExternal(c, service, replicaRole)
 }
 

@@ -19,14 +19,14 @@ func podsWith(roles map[string]string, noWebhook string) map[string]kube.Object 
 	return pods
 }
 
-func TestPodsOfAnEarlierRevisionAreExemptedFromTheWebhook(t *testing.T) {
+func TestExistingPodsGetWebhookExemption(t *testing.T) {
 	pods := podsWith(map[string]string{a: "replica", b: "primary", c: "replica"}, "")
 	if found := newRoles(pods, b, a); !maps.Equal(found, map[string]string{a: "replica", b: "primary"}) {
 		t.Error(found)
 	}
 }
 
-func TestTheLabelGoesToThePrimary(t *testing.T) {
+func TestRoleLabelMovesToPrimary(t *testing.T) {
 	type roles = map[string]string
 	moved := roles{a: "replica", b: "primary"}
 	for name, test := range map[string]struct{ before, want roles }{

@@ -15,7 +15,7 @@ import (
 const (
 	pollInterval = time.Second
 	// The default length of SLOWLOG and ACL LOG.
-	mostEntries    = 128
+	maxEntries     = 128
 	linesPerMinute = 20
 )
 
@@ -34,37 +34,37 @@ func Copy(ctx context.Context, server node.Server, exited <-chan struct{}, reade
 		case now := <-time.After(pollInterval):
 			for i, each := range readers {
 				// The supervisor already logs an unreachable, loading or busy server.
-				if err := each.read(ctx, server, now); err == nil || isLasting(err) {
-					failures[i].Note(err, "clients: slow or denied commands cannot be logged")
+				if err := each.read(ctx, server, now); err == nil || isPersistent(err) {
+					failures[i].Record(err, "clients: slow or denied commands cannot be logged")
 				}
 			}
 		}
 	}
 }
 
-func isLasting(err error) bool {
-	return node.IsReply(err) && !node.IsReplyOf(err, "LOADING") && !node.IsReplyOf(err, "BUSY")
+func isPersistent(err error) bool {
+	return node.IsErrorReply(err) && !node.HasErrorCode(err, "LOADING") && !node.HasErrorCode(err, "BUSY")
 }
 
-// limit allows linesPerMinute log lines a minute, and counts the suppressed events.
-type limit struct {
+// rateLimiter allows linesPerMinute log lines a minute, and counts the suppressed events.
+type rateLimiter struct {
 	since          time.Time
 	lines, omitted int
 }
 
 // advance starts a new window after a minute, and logs the number of suppressed events.
-func (l *limit) advance(now time.Time, topic string) {
+func (l *rateLimiter) advance(now time.Time, topic string) {
 	if now.Sub(l.since) < time.Minute {
 		return
 	}
 	if l.omitted > 0 {
 		slog.Warn(topic+": more were not logged in the last minute", "count", l.omitted)
 	}
-	*l = limit{since: now}
+	*l = rateLimiter{since: now}
 }
 
 // allows reports whether another line may be logged. If not, it counts the events as suppressed.
-func (l *limit) allows(events int) bool {
+func (l *rateLimiter) allows(events int) bool {
 	if l.lines >= linesPerMinute {
 		l.omitted += events
 		return false

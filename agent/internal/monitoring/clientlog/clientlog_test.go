@@ -10,7 +10,7 @@ func entry(count int64, user string) any {
 }
 
 func TestEachDenialIsCountedOnce(t *testing.T) {
-	var d Denied
+	var d ACLLogReader
 	for step, each := range []struct {
 		entries []any
 		want    int
@@ -25,7 +25,7 @@ func TestEachDenialIsCountedOnce(t *testing.T) {
 		{[]any{entry(3, "a")}, 3},
 	} {
 		found := 0
-		for _, denial := range d.news(each.entries) {
+		for _, denial := range d.newDenials(each.entries) {
 			found += denial.count
 		}
 		if found != each.want {
@@ -34,8 +34,8 @@ func TestEachDenialIsCountedOnce(t *testing.T) {
 	}
 }
 
-func TestTheLimitStartsAgainEachMinute(t *testing.T) {
-	var l limit
+func TestRateLimitResetsEachMinute(t *testing.T) {
+	var l rateLimiter
 	start := time.Now()
 	for minute := range 2 {
 		allowed := 0

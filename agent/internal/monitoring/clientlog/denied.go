@@ -15,11 +15,11 @@ import (
 
 const deniedTopic = "access denied"
 
-// Denied reads ACL LOG without resetting it.
-type Denied struct {
+// ACLLogReader reads ACL LOG without resetting it.
+type ACLLogReader struct {
 	errorReplies int
 	counts       map[kind]int
-	limit        limit
+	limiter      rateLimiter
 }
 
 // kind is a hash of the fields that Redis groups denials by: reason, context, object and user. Entries have no ID before Redis
@@ -33,19 +33,19 @@ type denial struct {
 	client topology.Client // most recently denied client
 }
 
-func (d *Denied) read(ctx context.Context, server node.Server, now time.Time) error {
-	d.limit.advance(now, deniedTopic)
+func (d *ACLLogReader) read(ctx context.Context, server node.Server, now time.Time) error {
+	d.limiter.advance(now, deniedTopic)
 	// ACL LOG may be large, so it is read only after an error reply.
-	replies, err := server.Ask(ctx, node.Command{"INFO", "stats"})
+	replies, err := server.Query(ctx, node.Command{"INFO", "stats"})
 	errorReplies := topology.ParseInfo(at[string](replies, 0)).ErrorReplies
 	if err != nil || errorReplies == d.errorReplies {
 		return err
 	}
-	if replies, err = server.Ask(ctx, node.Command{"ACL", "LOG", mostEntries}, node.Command{"ACL", "USERS"}); err != nil {
+	if replies, err = server.Query(ctx, node.Command{"ACL", "LOG", maxEntries}, node.Command{"ACL", "USERS"}); err != nil {
 		return err
 	}
 	d.errorReplies = errorReplies
-	for _, each := range d.news(at[[]any](replies, 0)) {
+	for _, each := range d.newDenials(at[[]any](replies, 0)) {
 		if each.client.User == config.FencedUser {
 			continue // Expected: failover-quorum has fenced this replica.
 		}
@@ -53,16 +53,16 @@ func (d *Denied) read(ctx context.Context, server node.Server, now time.Time) er
 		if !slices.Contains(at[[]any](replies, 1), any(each.client.User)) {
 			each.client.User = "(unknown)"
 		}
-		if d.limit.allows(each.count) {
-			about := []any{"reason", each.reason, "count", each.count, "command", shortened(each.client.LastCommand)}
+		if d.limiter.allows(each.count) {
+			about := []any{"reason", each.reason, "count", each.count, "command", truncate(each.client.LastCommand)}
 			slog.Warn(deniedTopic, append(about, Fields(each.client)...)...)
 		}
 	}
 	return nil
 }
 
-// news returns the denials since the last call, grouped and counted. entries is the ACL LOG reply, newest first.
-func (d *Denied) news(entries []any) (found []denial) {
+// newDenials returns the denials since the last call, grouped and counted. entries is the ACL LOG reply, newest first.
+func (d *ACLLogReader) newDenials(entries []any) (found []denial) {
 	counts := map[kind]int{}
 	for _, entry := range entries {
 		each := parseDenial(entry)

@@ -15,35 +15,35 @@ import (
 const (
 	slowTopic = "slow command"
 	// Commands this slow bypass the rate limit: they may cause a failover, and occur at most once a second.
-	stall = time.Second
+	stallThreshold = time.Second
 	// Client name of the connections that read SLOWLOG.
 	readerName = "pod-agent-slowlog"
 )
 
-// Slow reads SLOWLOG.
-type Slow struct {
-	nextID int64
-	limit  limit
+// SlowlogReader reads SLOWLOG.
+type SlowlogReader struct {
+	nextID  int64
+	limiter rateLimiter
 }
 
-func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) error {
-	s.limit.advance(now, slowTopic)
+func (s *SlowlogReader) read(ctx context.Context, server node.Server, now time.Time) error {
+	s.limiter.advance(now, slowTopic)
 	entries, err := s.newEntries(ctx, server)
 	if err != nil || len(entries) == 0 {
 		return err
 	}
 	// A gap in the IDs means that Redis has dropped entries.
-	s.limit.omitted += int(at[int64](entries[0], 0) - s.nextID)
+	s.limiter.omitted += int(at[int64](entries[0], 0) - s.nextID)
 	s.nextID = at[int64](entries[len(entries)-1], 0) + 1
 	entries = slices.DeleteFunc(entries, func(each any) bool {
-		return isOwn(each) || durationOf(each) < stall && !s.limit.allows(1)
+		return isOwn(each) || durationOf(each) < stallThreshold && !s.limiter.allows(1)
 	})
 	if len(entries) == 0 {
 		return nil
 	}
 	// SLOWLOG does not record the user, so look it up for clients that are still connected.
 	users := map[string]string{}
-	list, err := ask(ctx, server, node.Command{"CLIENT", "LIST"})
+	list, err := query(ctx, server, node.Command{"CLIENT", "LIST"})
 	text, _ := list.(string)
 	for _, client := range topology.ParseClients(text) {
 		users[client.Address] = client.User
@@ -56,10 +56,10 @@ func (s *Slow) read(ctx context.Context, server node.Server, now time.Time) erro
 
 // StallSince returns slog fields for a command that stalled Redis and finished after since. exists is false if the request fails.
 func StallSince(ctx context.Context, server node.Server, since time.Time) (fields []any, exists bool) {
-	reply, _ := ask(ctx, server, node.Command{"SLOWLOG", "GET", mostEntries})
+	reply, _ := query(ctx, server, node.Command{"SLOWLOG", "GET", maxEntries})
 	entries, _ := reply.([]any)
 	for _, each := range entries {
-		if durationOf(each) >= stall && at[int64](each, 1) >= since.Unix() {
+		if durationOf(each) >= stallThreshold && at[int64](each, 1) >= since.Unix() {
 			return describe(each, ""), true
 		}
 	}
@@ -68,27 +68,27 @@ func StallSince(ctx context.Context, server node.Server, since time.Time) (field
 
 func describe(entry any, user string) []any {
 	client := topology.Client{Address: at[string](entry, 4), Name: at[string](entry, 5), User: user}
-	return append([]any{"duration", durationOf(entry), "command", shortened(commandOf(entry))}, Fields(client)...)
+	return append([]any{"duration", durationOf(entry), "command", truncate(commandOf(entry))}, Fields(client)...)
 }
 
 // newEntries returns the unread SLOWLOG entries, oldest first. An entry is: ID, time, microseconds, arguments, address, client
 // name.
-func (s *Slow) newEntries(ctx context.Context, server node.Server) ([]any, error) {
+func (s *SlowlogReader) newEntries(ctx context.Context, server node.Server) ([]any, error) {
 	latest := func(count int) ([]any, error) {
-		reply, err := ask(ctx, server, node.Command{"SLOWLOG", "GET", count})
+		reply, err := query(ctx, server, node.Command{"SLOWLOG", "GET", count})
 		entries, _ := reply.([]any)
 		return slices.DeleteFunc(entries, func(each any) bool { return at[int64](each, 0) < s.nextID }), err
 	}
 	if entries, err := latest(1); len(entries) == 0 {
 		return nil, err
 	}
-	entries, err := latest(mostEntries)
+	entries, err := latest(maxEntries)
 	slices.Reverse(entries)
 	return entries, err
 }
 
-func ask(ctx context.Context, server node.Server, command node.Command) (any, error) {
-	replies, err := server.Ask(ctx, node.Command{"CLIENT", "SETNAME", readerName}, command)
+func query(ctx context.Context, server node.Server, command node.Command) (any, error) {
+	replies, err := server.Query(ctx, node.Command{"CLIENT", "SETNAME", readerName}, command)
 	return at[any](replies, 1), err
 }
 
@@ -105,7 +105,7 @@ func durationOf(entry any) time.Duration {
 
 // Fields describes a client for slog.
 func Fields(client topology.Client) []any {
-	return []any{"user", client.User, "client", client.Address, "name", shortened(client.Name)}
+	return []any{"user", client.User, "client", client.Address, "name", truncate(client.Name)}
 }
 
-func shortened(text string) string { return fmt.Sprintf("%.100s", text) }
+func truncate(text string) string { return fmt.Sprintf("%.100s", text) }

@@ -38,10 +38,10 @@ func Serve(cluster *config.Cluster) error {
 		Namespace:   "redis",
 		// The exporter must not read the configuration, which contains passwords.
 		ConfigCommandName:            "-",
-		CaCertFile:                   m.Serves.Authorities,
-		ClientCertFile:               m.Serves.ClientCert,
-		ClientKeyFile:                m.Serves.ClientCert,
-		SkipTLSVerification:          m.SkipNames,
+		CaCertFile:                   m.Certificate.CAFile,
+		ClientCertFile:               m.Certificate.ClientCert,
+		ClientKeyFile:                m.Certificate.ClientCert,
+		SkipTLSVerification:          m.SkipVerify,
 		ConnectionTimeouts:           15 * time.Second,
 		MetricsPath:                  "/metrics",
 		SetClientName:                true,
@@ -53,10 +53,10 @@ func Serve(cluster *config.Cluster) error {
 		return fmt.Errorf("set up the exporter: %w", err)
 	}
 	server := http.Server{Addr: m.Listen, Handler: restrict(handler, ownTargets(cluster)), ReadHeaderTimeout: 10 * time.Second}
-	if m.Serves.Cert == "" {
+	if m.Certificate.Cert == "" {
 		return server.ListenAndServe()
 	}
-	server.TLSConfig, err = handler.CreateServerTLSConfig(m.Serves.Cert, m.Serves.Key, "", "TLS1.2")
+	server.TLSConfig, err = handler.CreateServerTLSConfig(m.Certificate.Cert, m.Certificate.Key, "", "TLS1.2")
 	if err != nil {
 		return fmt.Errorf("load the certificate: %w", err)
 	}

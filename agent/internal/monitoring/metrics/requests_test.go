@@ -8,7 +8,7 @@ import (
 	"pod-agent/internal/config"
 )
 
-func TestOnlyScrapesOfThisPodReachTheLibrary(t *testing.T) {
+func TestRestrictAllowsOnlyLocalTargets(t *testing.T) {
 	cluster := &config.Cluster{Host: "unit-0.test", SentinelPort: 26379}
 	cluster.Metrics = config.Metrics{Address: "redis://127.0.0.1:6379", Sentinels: []string{"redis://127.0.0.1:26379"}}
 	const sentinel = "/scrape?target=redis://127.0.0.1:26379"

@@ -23,10 +23,10 @@ type slowlog struct {
 func (*slowlog) Describe(chan<- *prometheus.Desc) {}
 
 func (s *slowlog) Collect(metrics chan<- prometheus.Metric) {
-	replies, err := node.LocalRedis(s.cluster).Ask(context.Background(), node.Command{"SLOWLOG", "LEN"})
+	replies, err := node.LocalRedis(s.cluster).Query(context.Background(), node.Command{"SLOWLOG", "LEN"})
 	// The library logs an unreachable Redis and sets redis_up.
-	if err == nil || node.IsReply(err) {
-		s.failures.Note(err, "metrics: redis_slowlog_length is missing")
+	if err == nil || node.IsErrorReply(err) {
+		s.failures.Record(err, "metrics: redis_slowlog_length is missing")
 	}
 	if err != nil {
 		return

@@ -37,21 +37,21 @@ func (s *sourceCollector) Collect(metrics chan<- prometheus.Metric) {
 		metrics <- prometheus.MustNewConstMetric(description, prometheus.GaugeValue, value)
 	}
 	c := s.cluster.Reload()
-	stored, err := volume.Term()
-	s.failures.Note(err, "metrics: the term cannot be read")
-	term := max(stored, c.Term)
-	gauge(writesHeld, oneIf(term.HoldsWrites()))
-	isPromoted := c.Source != nil && c.Source.IsFormer && !term.HoldsWrites()
-	if !c.FollowsIn(term) && !isPromoted {
+	stored, err := volume.StandbyEpoch()
+	s.failures.Record(err, "metrics: the term cannot be read")
+	epoch := max(stored, c.StandbyEpoch)
+	gauge(writesHeld, oneIf(epoch.IsReadOnly()))
+	isPromoted := c.Source != nil && c.Source.IsFormer && !epoch.IsReadOnly()
+	if !c.IsStandbyIn(epoch) && !isPromoted {
 		return
 	}
 	report, err := standby.ReadReport()
-	s.failures.Note(err, "metrics: the report on the source cannot be read")
+	s.failures.Record(err, "metrics: the report on the source cannot be read")
 	if isPromoted {
 		gauge(splitBrain, oneIf(report.AcceptsWrites))
 		return
 	}
-	if report.Term != term {
+	if report.StandbyEpoch != epoch {
 		report = standby.Report{}
 	}
 	gauge(diverged, oneIf(report.IsDiverged || report.Failure != ""))

@@ -23,7 +23,7 @@ func (*volumeSpace) Describe(names chan<- *prometheus.Desc) {
 
 func (v *volumeSpace) Collect(metrics chan<- prometheus.Metric) {
 	size, free, err := files.Space(config.DataDir)
-	v.failures.Note(err, "metrics: the volume cannot be measured")
+	v.failures.Record(err, "metrics: the volume cannot be measured")
 	if err == nil {
 		metrics <- prometheus.MustNewConstMetric(volumeSize, prometheus.GaugeValue, float64(size))
 		metrics <- prometheus.MustNewConstMetric(volumeFree, prometheus.GaugeValue, float64(free))

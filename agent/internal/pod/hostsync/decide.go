@@ -30,10 +30,10 @@ type answer string
 
 const (
 	noAnswer answer = ""
-	denied   answer = "no such name"
+	nxdomain answer = "no such name"
 )
 
-func (a answer) isAddress() bool { return a != noAnswer && a != denied }
+func (a answer) isAddress() bool { return a != noAnswer && a != nxdomain }
 
 // entry is the DNS state of a peer.
 type entry struct {
@@ -59,8 +59,8 @@ func decideNames(ownHost string, ownAddresses, hosts []string, before map[string
 		}
 		return 0
 	}
-	for _, said := range answers {
-		isServing = isServing || said.isAddress()
+	for _, result := range answers {
+		isServing = isServing || result.isAddress()
 	}
 	for _, host := range hosts {
 		if at := string(answers[host]); answers[host].isAddress() && (owner[at] == "" || rank(host) > rank(owner[at])) {
@@ -73,19 +73,19 @@ func decideNames(ownHost string, ownAddresses, hosts []string, before map[string
 	names := map[string]entry{}
 	for _, host := range hosts {
 		name := before[host]
-		switch said := answers[host]; {
-		case said == denied:
+		switch result := answers[host]; {
+		case result == nxdomain:
 			if isServing && name.denials < maxDenials {
 				name.denials++
 			}
-			name.lastAnswer = denied
-		case said.isAddress():
-			if said != name.lastAnswer {
+			name.lastAnswer = nxdomain
+		case result.isAddress():
+			if result != name.lastAnswer {
 				name.denials = -graceDenials
 			} else {
 				name.denials = min(name.denials+1, 0)
 			}
-			name.address, name.lastAnswer = string(said), said
+			name.address, name.lastAnswer = string(result), result
 		}
 		other, isOwned := owner[name.address]
 		if name.address == "" || name.denials >= maxDenials || isOwned && other != host {

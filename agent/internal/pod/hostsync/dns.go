@@ -48,5 +48,5 @@ func query(server, host string) (answer, error) {
 			}
 		}
 	}
-	return denied, nil
+	return nxdomain, nil
 }

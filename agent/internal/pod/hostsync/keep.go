@@ -18,9 +18,9 @@ import (
 
 var failures errlog.Log
 
-// Keep updates /etc/hosts until ctx is done and the local Redis has exited. Redis still resolves its peers during a delayed
+// Run updates /etc/hosts until ctx is done and the local Redis has exited. Redis still resolves its peers during a delayed
 // shutdown.
-func Keep(ctx context.Context, c *config.Cluster) error {
+func Run(ctx context.Context, c *config.Cluster) error {
 	stopped := ctx.Done()
 	ctx = context.WithoutCancel(ctx)
 	written, ownAddresses, err := hosts.Read(c.Host)
@@ -39,7 +39,7 @@ func Keep(ctx context.Context, c *config.Cluster) error {
 		for host, now := range names {
 			addresses[host] = now.address
 		}
-		failures.Note(hosts.Write(addresses), "names: the addresses cannot be written")
+		failures.Record(hosts.Write(addresses), "names: the addresses cannot be written")
 		var changed []string
 		for host, address := range addresses {
 			if old, isKnown := before[host]; isKnown && old.address != address {
@@ -84,13 +84,13 @@ func resolveNames(ctx context.Context, c *config.Cluster, before map[string]entr
 		}
 	}
 	all := append([]string{c.Host}, peers...)
-	ask := func(host string) answer {
+	resolve := func(host string) answer {
 		found, err := lookUp(host)
-		failures.Note(err, "names: the DNS does not answer; the last known address stays", "host", host)
+		failures.Record(err, "names: the DNS does not answer; the last known address stays", "host", host)
 		return found
 	}
 	answers := map[string]answer{}
-	for i, found := range poll.All(all, ask) {
+	for i, found := range poll.All(all, resolve) {
 		answers[all[i]] = found
 	}
 	return decideNames(c.Host, ownAddresses, peers, before, answers)
@@ -107,7 +107,7 @@ func isMonitored(ctx context.Context, c *config.Cluster, host string) bool {
 func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, oldAddress string) error {
 	own := node.LocalRedis(c)
 	info, err := own.Info(ctx, node.Replication)
-	if node.IsRefused(err) {
+	if node.IsConnRefused(err) {
 		return nil // Redis is not running, so it has no connection.
 	} else if err != nil || info.PrimaryHost != host {
 		return err
@@ -135,11 +135,11 @@ func reconnectToPrimary(ctx context.Context, c *config.Cluster, host, address, o
 // resetReplTimeout restores the configured repl-timeout, retrying until Redis accepts it.
 func resetReplTimeout(ctx context.Context, c *config.Cluster) error {
 	return poll.Retry(50*time.Second, 500*time.Millisecond, func() error {
-		term, err := node.LocalRedis(c).Term(ctx)
+		epoch, err := node.LocalRedis(c).StandbyEpoch(ctx)
 		if err != nil {
 			return err
 		}
-		return node.LocalRedis(c).Set(ctx, "repl-timeout", c.ReplTimeoutIn(term))
+		return node.LocalRedis(c).Set(ctx, "repl-timeout", c.ReplTimeoutIn(epoch))
 	})
 }
 
@@ -159,7 +159,7 @@ func dropStaleLinks(ctx context.Context, c *config.Cluster, peers []string) {
 	// Setting the user makes Sentinel close its connections.
 	closeLinks := func(kind string, command node.Command) {
 		err := own.Do(ctx, command)
-		failures.Note(err, "names: Sentinel keeps a link to the former address of a peer", "server", kind)
+		failures.Record(err, "names: Sentinel keeps a link to the former address of a peer", "server", kind)
 		if err == nil {
 			slog.Info("names: another " + kind + " answers at the former address of a peer")
 		}

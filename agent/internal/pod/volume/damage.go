@@ -55,7 +55,7 @@ func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
 	if first < 0 {
 		return false
 	}
-	reason, path := rdb.LogText(lines[first]), refusedFile(strings.Join(lines[first:], "\n"))
+	reason, path := rdb.LogText(lines[first]), rejectedFile(strings.Join(lines[first:], "\n"))
 	total, bytes := cmp.Or(AOFSize(), files.Size(path)), int64(0)
 	// Only the last incremental file can be truncated.
 	if path == aofPart(incrementalPart) {
@@ -75,8 +75,8 @@ func (v *Volume) RecordDamage(lines []string) (isDamaged bool) {
 	return true
 }
 
-// refusedFile returns the AOF file named in Redis's output, or else the file that Redis loads last.
-func refusedFile(output string) string {
+// rejectedFile returns the AOF file named in Redis's output, or else the file that Redis loads last.
+func rejectedFile(output string) string {
 	for _, path := range append(globAOFDir("*.rdb"), globAOFDir("*.aof")...) {
 		if strings.Contains(output, filepath.Base(path)) {
 			return path
@@ -117,7 +117,7 @@ func bytesFromCommand(name, path string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	defer files.Release(file)
+	defer files.CloseQuietly(file)
 	length := files.Size(path)
 	content, err := syscall.Mmap(int(file.Fd()), 0, int(length), syscall.PROT_READ, syscall.MAP_PRIVATE)
 	if err != nil {
@@ -182,7 +182,7 @@ func (v *Volume) Repair() error {
 	case bytes == v.damage.total:
 		return errors.New("nothing would be left of it")
 	}
-	folder, err := newAsideDir(topology.Damaged)
+	folder, err := newQuarantineDir(topology.Damaged)
 	if err != nil {
 		return err
 	}
@@ -206,7 +206,7 @@ func copyFrom(path string, offset int64, target string) error {
 	if err != nil {
 		return err
 	}
-	defer files.Release(source)
+	defer files.CloseQuietly(source)
 	if _, err := source.Seek(offset, io.SeekStart); err != nil {
 		return err
 	}
@@ -214,7 +214,7 @@ func copyFrom(path string, offset int64, target string) error {
 	if err != nil {
 		return err
 	}
-	defer files.Release(kept)
+	defer files.CloseQuietly(kept)
 	if _, err := io.Copy(kept, source); err != nil {
 		return err
 	}

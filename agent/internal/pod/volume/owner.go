@@ -50,8 +50,8 @@ func FirstInaccessible() (found string, exists bool) {
 	return found, true
 }
 
-// Own changes the owner of the Redis and Sentinel files to the named user.
-func Own(name string) error {
+// Chown changes the owner of the Redis and Sentinel files to the named user.
+func Chown(name string) error {
 	owner, err := user.Lookup(name)
 	if err != nil {
 		return err

@@ -9,20 +9,20 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// Term returns the standby epoch stored on the volume, or 0 if there is none.
-func Term() (config.Term, error) {
-	text, err := files.ReadIfExists(config.TermFile)
+// StandbyEpoch returns the standby epoch stored on the volume, or 0 if there is none.
+func StandbyEpoch() (config.StandbyEpoch, error) {
+	text, err := files.ReadIfExists(config.StandbyEpochFile)
 	if err != nil || text == "" {
 		return 0, err
 	}
 	number, err := strconv.Atoi(strings.TrimSpace(text))
 	if err != nil {
-		return 0, fmt.Errorf("read %s: %w", config.TermFile, err)
+		return 0, fmt.Errorf("read %s: %w", config.StandbyEpochFile, err)
 	}
-	return config.Term(number), nil
+	return config.StandbyEpoch(number), nil
 }
 
-// StoreTerm durably writes the standby epoch to the volume.
-func StoreTerm(term config.Term) error {
-	return files.WriteDurably(config.TermFile, fmt.Sprintln(int(term)))
+// StoreStandbyEpoch durably writes the standby epoch to the volume.
+func StoreStandbyEpoch(epoch config.StandbyEpoch) error {
+	return files.WriteDurably(config.StandbyEpochFile, fmt.Sprintln(int(epoch)))
 }

@@ -23,9 +23,9 @@ const (
 
 // Volume is the state of this pod's data files.
 type Volume struct {
-	Server  rdb.Server
-	Foreign rdb.Origin // set if this server cannot read the data
-	damage  *damage    // nil if no damage was detected
+	Server       rdb.Server
+	Incompatible rdb.Origin // set if this server cannot read the data
+	damage       *damage    // nil if no damage was detected
 }
 
 // Data returns the kind of data that Redis would load.
@@ -33,8 +33,8 @@ func (v *Volume) Data() topology.Data {
 	switch {
 	case v.damage != nil:
 		return topology.Damaged
-	case v.IsForeign():
-		return topology.Foreign
+	case v.IsIncompatible():
+		return topology.Incompatible
 	case aofEntryFile() != "":
 		return topology.AOF
 	case files.Size(config.Snapshot) > 0:
@@ -43,25 +43,25 @@ func (v *Volume) Data() topology.Data {
 	return topology.NoData
 }
 
-// IsForeign reports whether DetectForeign has found data that this server cannot read.
-func (v *Volume) IsForeign() bool { return v.Foreign.Format != "" }
+// IsIncompatible reports whether DetectIncompatible has found data that this server cannot read.
+func (v *Volume) IsIncompatible() bool { return v.Incompatible.Format != "" }
 
-// DetectForeign records the origin of the data on the volume if this server cannot read it. Redis would exit at every start.
-func (v *Volume) DetectForeign() {
+// DetectIncompatible records the origin of the data on the volume if this server cannot read it. Redis would exit at every start.
+func (v *Volume) DetectIncompatible() {
 	path := config.Snapshot
 	if aofEntryFile() != "" {
 		path = aofPart(basePart)
 	}
-	v.Foreign, _ = rdb.OriginOf(path) // The file may not exist. Redis itself reports read errors.
-	if !v.IsForeign() || v.Server.Is(v.Foreign.Server) || v.Server.CanRead(v.Foreign.Format) {
-		v.Foreign = rdb.Origin{}
+	v.Incompatible, _ = rdb.ReadOrigin(path) // The file may not exist. Redis itself reports read errors.
+	if !v.IsIncompatible() || v.Server.HasVersion(v.Incompatible.Server) || v.Server.CanRead(v.Incompatible.Format) {
+		v.Incompatible = rdb.Origin{}
 	}
 }
 
 // FlushAOF syncs the incremental files to disk.
 func FlushAOF() error {
 	for _, path := range globAOFDir("*.incr.aof") {
-		if err := files.Flush(path); err != nil {
+		if err := files.Sync(path); err != nil {
 			return err
 		}
 	}
@@ -92,8 +92,8 @@ func AOFSize() int64 {
 	return files.Size(append(append(globAOFDir("*.aof"), globAOFDir("*.rdb")...), legacyAOF)...)
 }
 
-// Room returns the space available for data files: the free space plus their current size.
-func Room() (int64, error) {
+// Capacity returns the space available for data files: the free space plus their current size.
+func Capacity() (int64, error) {
 	_, free, err := files.Space(config.DataDir)
 	return free + AOFSize() + files.Size(config.Snapshot), err
 }
@@ -108,11 +108,11 @@ const (
 
 // aofPart returns the manifest's last file of the given type, or the legacy AOF, or "" if there is neither.
 func aofPart(kind partKind) string {
-	begin := aofEntryFile()
-	if !strings.HasSuffix(begin, ".manifest") {
-		return begin
+	entry := aofEntryFile()
+	if !strings.HasSuffix(entry, ".manifest") {
+		return entry
 	}
-	text, _ := os.ReadFile(begin) // Redis itself reports an unreadable manifest.
+	text, _ := os.ReadFile(entry) // Redis itself reports an unreadable manifest.
 	part := ""
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); len(words) >= 6 && words[0] == "file" && partKind(words[5]) == kind {
@@ -142,19 +142,19 @@ func ExposeLostManifest() error {
 	return os.WriteFile(aofDir+"/appendonly.aof.manifest", nil, 0o600)
 }
 
-// newAsideDir creates an empty directory for quarantined data. It removes earlier ones, which could fill the volume.
-func newAsideDir(kind topology.Data) (string, error) {
+// newQuarantineDir creates an empty directory for quarantined data. It removes earlier ones, which could fill the volume.
+func newQuarantineDir(kind topology.Data) (string, error) {
 	folders := map[topology.Data]string{
-		topology.Damaged: config.DataDir + "damaged-log",
-		topology.Foreign: config.DataDir + "other-version",
+		topology.Damaged:      config.DataDir + "damaged-log",
+		topology.Incompatible: config.DataDir + "other-version",
 	}
-	files.Discard(folders[topology.Damaged], folders[topology.Foreign])
+	files.Discard(folders[topology.Damaged], folders[topology.Incompatible])
 	return folders[kind], os.Mkdir(folders[kind], 0o700)
 }
 
-// SetAside moves data that Redis cannot load to a directory that Redis does not read.
-func (v *Volume) SetAside(primary string) error {
-	folder, err := newAsideDir(v.Data())
+// Quarantine moves data that Redis cannot load to a directory that Redis does not read.
+func (v *Volume) Quarantine(primary string) error {
+	folder, err := newQuarantineDir(v.Data())
 	if err != nil {
 		return err
 	}
@@ -167,6 +167,6 @@ func (v *Volume) SetAside(primary string) error {
 	}
 	slog.Warn("guarded start: what Redis cannot load is set aside; a full sync replaces it", "folder", folder, "primary", primary)
 	v.ClearDamage()
-	v.Foreign = rdb.Origin{}
+	v.Incompatible = rdb.Origin{}
 	return nil
 }

@@ -28,7 +28,7 @@ func ServerTLS(c *config.Cluster, certFile, keyFile string) (*tls.Config, error)
 		return nil, fmt.Errorf("load the certificate of Redis: %w", err)
 	}
 	settings := &tls.Config{Certificates: []tls.Certificate{certificate}}
-	if !c.Metrics.Serves.RequiresClientCert {
+	if !c.Metrics.Certificate.RequiresClientCert {
 		return settings, nil
 	}
 	accepted, err := clientCertificates(c)

@@ -21,12 +21,12 @@ import (
 // client for each attempt when waiting for a server to start.
 //
 // Connect is not a method of Server, because exposing the client's type adds seconds to the compile time of each importer.
-func Connect(s Server, limit time.Duration, name string) *redis.Client {
+func Connect(s Server, timeout time.Duration, name string) *redis.Client {
 	return redis.NewClient(&redis.Options{
 		ClientName: name,
 		Addr:       net.JoinHostPort(s.Host, strconv.Itoa(s.port)),
 		Dialer: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			ctx, cancel := context.WithTimeout(ctx, limit)
+			ctx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
 			return s.Dial(ctx)
 		},
@@ -37,9 +37,9 @@ func Connect(s Server, limit time.Duration, name string) *redis.Client {
 		// No retries: the caller decides how to handle a missing reply.
 		MaxRetries:            -1,
 		DialerRetries:         1,
-		DialTimeout:           limit,
-		ReadTimeout:           limit,
-		WriteTimeout:          limit,
+		DialTimeout:           timeout,
+		ReadTimeout:           timeout,
+		WriteTimeout:          timeout,
 		ContextTimeoutEnabled: true,
 		DisableIdentity:       true,
 	})
@@ -57,7 +57,7 @@ func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net
 		return nil, fmt.Errorf("%s is not a unit, so no password is sent to it", s.Host)
 	}
 	mode := s.cluster.TLS
-	isPlain := mode == config.TLSOff || mode == config.TLSNever || mode == config.TLSEither && !s.speaksTLS(ctx)
+	isPlain := mode == config.TLSOff || mode == config.TLSNever || mode == config.TLSEither && !s.usesTLS(ctx)
 	if isPlain {
 		return dialTCP(ctx)
 	}
@@ -73,7 +73,7 @@ func (s Server) dialOver(ctx context.Context, dialTCP func(context.Context) (net
 	// have expired.
 	secure := tls.Client(connection, &tls.Config{InsecureSkipVerify: true, VerifyConnection: s.verify, Certificates: certificates})
 	if err := secure.HandshakeContext(ctx); err != nil {
-		files.Release(connection)
+		files.CloseQuietly(connection)
 		return nil, err
 	}
 	return secure, nil
@@ -99,7 +99,7 @@ func (s Server) verify(state tls.ConnectionState) error {
 	if s.Host == s.cluster.Local {
 		return nil
 	}
-	text, err := os.ReadFile(s.cluster.Authorities)
+	text, err := os.ReadFile(s.cluster.CAFile)
 	if err != nil {
 		return err
 	}
@@ -122,23 +122,23 @@ func VerifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
 	return err
 }
 
-// speaksTLS probes the port with a plain-text PING, without sending a password.
-func (s Server) speaksTLS(ctx context.Context) bool {
+// usesTLS probes the port with a plain-text PING, without sending a password.
+func (s Server) usesTLS(ctx context.Context) bool {
 	probe, err := s.dialTCP(ctx)
 	if err != nil {
 		return false
 	}
-	defer files.Release(probe)
+	defer files.CloseQuietly(probe)
 	// A TLS port sends an alert, closes the connection or stays silent, so treat any failure as TLS.
-	if err := probe.SetDeadline(time.Now().Add(s.cluster.Limits.Answer)); err != nil {
+	if err := probe.SetDeadline(time.Now().Add(s.cluster.Limits.ReplyTimeout)); err != nil {
 		return true
 	}
 	if _, err := probe.Write([]byte("PING\r\n")); err != nil {
 		return true
 	}
-	answer := make([]byte, 1)
-	if _, err := probe.Read(answer); err != nil {
+	reply := make([]byte, 1)
+	if _, err := probe.Read(reply); err != nil {
 		return true
 	}
-	return answer[0] != '-' && answer[0] != '+'
+	return reply[0] != '-' && reply[0] != '+'
 }

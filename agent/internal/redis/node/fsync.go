@@ -23,7 +23,7 @@ var readBoundary = resp.Encode("CONFIG", "GET", strings.Repeat("x", 24<<10))
 
 // FsyncState returns the persistence section and the value of appendfsync.
 func (r Redis) FsyncState(ctx context.Context) (info topology.Info, policy string, err error) {
-	replies, err := r.Ask(ctx, Command{"INFO", string(Persistence)}, Command{"CONFIG", "GET", FsyncSetting})
+	replies, err := r.Query(ctx, Command{"INFO", string(Persistence)}, Command{"CONFIG", "GET", FsyncSetting})
 	if err != nil {
 		return topology.Info{}, "", err
 	}
@@ -39,13 +39,13 @@ func (r Redis) FsyncState(ctx context.Context) (info topology.Info, policy strin
 // connection in each iteration, so both CONFIG SET commands arrive together, in a form that takes two reads.
 func (r Redis) StartFsync(ctx context.Context) error {
 	if err := r.toggleFsync(ctx); err != nil {
-		return r.failed(ConfigSet(FsyncSetting, "everysec"), err)
+		return r.wrapError(ConfigSet(FsyncSetting, "everysec"), err)
 	}
 	return nil
 }
 
 func (r Redis) toggleFsync(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, r.cluster.Limits.Answer)
+	ctx, cancel := context.WithTimeout(ctx, r.cluster.Limits.ReplyTimeout)
 	defer cancel()
 	socket := &batchedConn{}
 	connection, err := r.dialOver(ctx, func(ctx context.Context) (_ net.Conn, err error) {
@@ -55,7 +55,7 @@ func (r Redis) toggleFsync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer files.Release(connection)
+	defer files.CloseQuietly(connection)
 	// Replies have no deadline: closing the connection of a stalled Redis could discard the second command.
 	replies := bufio.NewReader(connection)
 	if err := sendAndConfirm(connection, replies, resp.Encode("AUTH", r.cluster.User, r.cluster.Reload().Password)); err != nil {

@@ -26,13 +26,13 @@ const (
 // subscribers returns the number of subscribers of a channel.
 func (r Redis) subscribers(ctx context.Context, channel string) (int, error) {
 	command := Command{"PUBSUB", "NUMSUB", channel}
-	replies, err := r.Ask(ctx, command)
+	replies, err := r.Query(ctx, command)
 	if err != nil {
 		return 0, err
 	}
 	pair, _ := replies[0].([]any)
 	if len(pair) < 2 {
-		return 0, r.failed(command, errUnexpected)
+		return 0, r.wrapError(command, errUnexpected)
 	}
 	number, _ := pair[1].(int64)
 	return int(number), nil
@@ -50,7 +50,7 @@ func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
 	poll.Until(time.Second, poll.Short, func() bool {
 		err := r.Ping(ctx)
 		isStopping = r.IsStopping(ctx)
-		return isStopping || IsRefused(err)
+		return isStopping || IsConnRefused(err)
 	})
 	return isStopping
 }
@@ -58,21 +58,21 @@ func (r Redis) DelaysExit(ctx context.Context) (isStopping bool) {
 // Subscribe subscribes to a channel under the given client name until release is called. An error means that Redis has not
 // confirmed the subscription yet. It keeps retrying, so always call release.
 func (r Redis) Subscribe(ctx context.Context, channel, name string) (release func(), err error) {
-	client := Connect(r.Server, r.cluster.Limits.Answer, name)
-	held := client.Subscribe(ctx, channel)
-	ctx, cancel := context.WithTimeout(ctx, r.cluster.Limits.Answer)
+	client := Connect(r.Server, r.cluster.Limits.ReplyTimeout, name)
+	subscription := client.Subscribe(ctx, channel)
+	ctx, cancel := context.WithTimeout(ctx, r.cluster.Limits.ReplyTimeout)
 	defer cancel()
-	if _, err = held.Receive(ctx); err != nil {
-		err = r.failed(Command{"SUBSCRIBE", channel}, err)
+	if _, err = subscription.Receive(ctx); err != nil {
+		err = r.wrapError(Command{"SUBSCRIBE", channel}, err)
 	}
 	// While the channel is being read, go-redis resubscribes after every disconnect.
 	go func() {
-		for range held.Channel(redis.WithChannelHealthCheckInterval(pingInterval)) {
+		for range subscription.Channel(redis.WithChannelHealthCheckInterval(pingInterval)) {
 		}
 	}()
 	return func() {
-		files.Release(held)
-		files.Release(client)
+		files.CloseQuietly(subscription)
+		files.CloseQuietly(client)
 	}, err
 }
 
@@ -91,7 +91,7 @@ func (r Redis) LockHolders(ctx context.Context, except string) (int, error) {
 	holders := 0
 	for _, each := range clients {
 		counts := each.Name != config.StoppingChannel && each.Name != except
-		if each.User == r.cluster.User && counts && each.Age <= r.cluster.Limits.Claim {
+		if each.User == r.cluster.User && counts && each.Age <= r.cluster.Limits.LockTTL {
 			holders++
 		}
 	}
@@ -126,9 +126,9 @@ func (r Redis) LockHandover(ctx context.Context, except string) (release func(),
 	return nil, errHeld
 }
 
-// DropSilentHolders disconnects lock holders that have stopped sending PINGs, because a lost pod's connection stays open for
+// DropStaleLockHolders disconnects lock holders that have stopped sending PINGs, because a lost pod's connection stays open for
 // minutes. It skips unnamed holders: older agents set no client name and send no PINGs.
-func (r Redis) DropSilentHolders(ctx context.Context) error {
+func (r Redis) DropStaleLockHolders(ctx context.Context) error {
 	if subscribed, err := r.subscribers(ctx, config.HandoverChannel); err != nil || subscribed == 0 {
 		return err
 	}

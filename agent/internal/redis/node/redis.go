@@ -38,7 +38,7 @@ func (r Redis) Info(ctx context.Context, section Section) (topology.Info, error)
 	command := Command{"INFO", string(section)}
 	text, err := r.text(ctx, command)
 	if err == nil && text == "" {
-		err = r.failed(command, errUnexpected)
+		err = r.wrapError(command, errUnexpected)
 	}
 	if err != nil {
 		return topology.Info{}, err
@@ -48,7 +48,7 @@ func (r Redis) Info(ctx context.Context, section Section) (topology.Info, error)
 
 // InfoAfter pipelines commands followed by INFO replication, and returns the parsed INFO.
 func (r Redis) InfoAfter(ctx context.Context, commands ...Command) (topology.Info, error) {
-	replies, err := r.Ask(ctx, append(commands, Command{"INFO", string(Replication)})...)
+	replies, err := r.Query(ctx, append(commands, Command{"INFO", string(Replication)})...)
 	if err != nil {
 		return topology.Info{}, err
 	}
@@ -72,12 +72,12 @@ func (r Redis) IsReplica(ctx context.Context) bool {
 // fails.
 func (r Redis) HasData(ctx context.Context) bool {
 	info, err := r.Info(ctx, DefaultSections)
-	return err == nil && info.Progress() == topology.HasData
+	return err == nil && info.SyncState() == topology.HasData
 }
 
 // Set runs CONFIG SET.
 func (r Redis) Set(ctx context.Context, name string, value any) error {
-	return r.confirm(ctx, ConfigSet(name, value))
+	return r.expectOK(ctx, ConfigSet(name, value))
 }
 
 // ConfigSet returns a CONFIG SET command.
@@ -89,7 +89,7 @@ func (r Redis) Settings(ctx context.Context, names ...string) (map[string]string
 	for _, name := range names {
 		command = append(command, name)
 	}
-	replies, err := r.Ask(ctx, command)
+	replies, err := r.Query(ctx, command)
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (r Redis) Settings(ctx context.Context, names ...string) (map[string]string
 // Setting returns a numeric setting.
 func (r Redis) Setting(ctx context.Context, name string) (int, error) {
 	command := Command{"CONFIG", "GET", name}
-	replies, err := r.Ask(ctx, command)
+	replies, err := r.Query(ctx, command)
 	if err != nil {
 		return 0, err
 	}
@@ -109,7 +109,7 @@ func (r Redis) Setting(ctx context.Context, name string) (int, error) {
 func (r Redis) parseSetting(command Command, reply any, name string) (int, error) {
 	number, err := strconv.Atoi(topology.ParsePairs(reply)[name])
 	if err != nil {
-		return 0, r.failed(command, errUnexpected)
+		return 0, r.wrapError(command, errUnexpected)
 	}
 	return number, nil
 }
@@ -117,13 +117,13 @@ func (r Redis) parseSetting(command Command, reply any, name string) (int, error
 // Modules returns the paths of the loaded modules, excluding built-in ones.
 func (r Redis) Modules(ctx context.Context) (paths []string, err error) {
 	command := Command{"MODULE", "LIST"}
-	replies, err := r.Ask(ctx, command)
+	replies, err := r.Query(ctx, command)
 	if err != nil {
 		return nil, err
 	}
 	modules, isList := replies[0].([]any)
 	if !isList {
-		return nil, r.failed(command, errUnexpected)
+		return nil, r.wrapError(command, errUnexpected)
 	}
 	for _, each := range modules {
 		if path := topology.ParsePairs(each)["path"]; filepath.IsAbs(path) {
@@ -149,9 +149,9 @@ func (r Redis) Guard(ctx context.Context) (int, error) { return r.Setting(ctx, c
 // SetGuard sets min-replicas-to-write. While the application is read-only, Redis stays fenced.
 func (r Redis) SetGuard(ctx context.Context, guard int) error {
 	if guard < config.StartGuard {
-		if term, err := r.Term(ctx); err != nil {
+		if epoch, err := r.StandbyEpoch(ctx); err != nil {
 			return err
-		} else if term.HoldsWrites() {
+		} else if epoch.IsReadOnly() {
 			guard = config.StartGuard
 		}
 	}
@@ -159,27 +159,27 @@ func (r Redis) SetGuard(ctx context.Context, guard int) error {
 }
 
 // RaiseGuard raises min-replicas-to-write to the given value, unless it is already higher.
-func (r Redis) RaiseGuard(ctx context.Context, least int) error {
+func (r Redis) RaiseGuard(ctx context.Context, minimum int) error {
 	guard, err := r.Guard(ctx)
-	if err != nil || guard >= least {
+	if err != nil || guard >= minimum {
 		return err
 	}
-	return r.SetGuard(ctx, least)
+	return r.SetGuard(ctx, minimum)
 }
 
 // SwapGuard sets min-replicas-to-write on a Redis that may be stalled, and returns the previous value. It uses one pipeline,
 // because a stalled primary accepts writes again as soon as it replies.
 func (r Redis) SwapGuard(ctx context.Context, guard int) (former int, err error) {
 	get := Command{"CONFIG", "GET", config.GuardSetting}
-	replies, err := r.askWithin(ctx, r.cluster.Limits.Patient, get, ConfigSet(config.GuardSetting, guard))
+	replies, err := r.queryWithin(ctx, r.cluster.Limits.SlowReplyTimeout, get, ConfigSet(config.GuardSetting, guard))
 	if err != nil {
 		return 0, err
 	}
 	return r.parseSetting(get, replies[0], config.GuardSetting)
 }
 
-// IsUnguarded reports whether Redis is reachable and not fenced by min-replicas-to-write.
-func (r Redis) IsUnguarded(ctx context.Context) bool {
+// IsUnfenced reports whether Redis is reachable and not fenced by min-replicas-to-write.
+func (r Redis) IsUnfenced(ctx context.Context) bool {
 	guard, err := r.Guard(ctx)
 	return err == nil && guard < config.StartGuard
 }
@@ -195,14 +195,14 @@ func (r Redis) Demote(ctx context.Context, primary string) error {
 		follow := Command{"REPLICAOF", primary, r.cluster.RedisPort}
 		// A Redis above maxmemory refuses every transaction, unless it is paused.
 		commands := []Command{Pause(r.cluster), {"MULTI"}, kill(NormalClients), kill(Subscribers), follow, {"EXEC"}}
-		replies, err := r.Ask(ctx, commands...)
+		replies, err := r.Query(ctx, commands...)
 		if err != nil {
 			return err
 		}
 		results, _ := replies[len(replies)-1].([]any)
 		for _, result := range results {
 			if err, isError := result.(error); isError {
-				return r.failed(follow, err)
+				return r.wrapError(follow, err)
 			}
 		}
 	}
@@ -223,7 +223,7 @@ func (r Redis) TakeMasterRole(ctx context.Context) error {
 
 // Promote runs REPLICAOF NO ONE and returns INFO replication from just before the promotion.
 func (r Redis) Promote(ctx context.Context) (before topology.Info, err error) {
-	replies, err := r.Ask(ctx, Command{"INFO", string(Replication)}, Command{"REPLICAOF", "NO", "ONE"})
+	replies, err := r.Query(ctx, Command{"INFO", string(Replication)}, Command{"REPLICAOF", "NO", "ONE"})
 	if err != nil {
 		return topology.Info{}, err
 	}
@@ -258,8 +258,8 @@ func (r Redis) Disconnect(ctx context.Context, kinds ...ClientType) error {
 
 func kill(kind ClientType) Command { return Command{"CLIENT", "KILL", "TYPE", string(kind)} }
 
-// CloseApplications is like CloseClients, but keeps agents and Sentinels connected, which preserves the handover lock.
-func (r Redis) CloseApplications(ctx context.Context) error {
+// CloseAppClients is like CloseClients, but keeps agents and Sentinels connected, which preserves the handover lock.
+func (r Redis) CloseAppClients(ctx context.Context) error {
 	var commands []Command
 	for _, kind := range []ClientType{NormalClients, Subscribers} {
 		clients, err := r.Clients(ctx, kind)
@@ -268,7 +268,7 @@ func (r Redis) CloseApplications(ctx context.Context) error {
 		}
 		for _, each := range clients {
 			// A connection that has not authenticated yet may belong to an agent.
-			if !each.IsNew() && !slices.Contains(r.cluster.OwnUsers, each.User) {
+			if !each.IsNew() && !slices.Contains(r.cluster.SystemUsers, each.User) {
 				commands = append(commands, Command{"CLIENT", "KILL", "ID", each.ID})
 			}
 		}

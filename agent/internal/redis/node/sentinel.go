@@ -30,13 +30,13 @@ func (s Sentinel) command(name string) Command {
 // State returns this Sentinel's view of the primary and replicas. On error it returns the zero value, which package topology
 // treats as unreachable. An incomplete reply, as during startup, is an error.
 func (s Sentinel) State(ctx context.Context) (topology.Sentinel, error) {
-	replies, err := s.Ask(ctx, s.command("GET-MASTER-ADDR-BY-NAME"), s.command("MASTER"), s.command("REPLICAS"))
+	replies, err := s.Query(ctx, s.command("GET-MASTER-ADDR-BY-NAME"), s.command("MASTER"), s.command("REPLICAS"))
 	if err != nil {
 		return topology.Sentinel{}, err
 	}
 	state, err := topology.ParseSentinel(s.Host, replies[0], replies[1], replies[2])
 	if err != nil {
-		return topology.Sentinel{}, s.failed(s.command("MASTER"), err)
+		return topology.Sentinel{}, s.wrapError(s.command("MASTER"), err)
 	}
 	return state, nil
 }
@@ -68,7 +68,7 @@ func (s Sentinel) ReplicasAndSentinels(ctx context.Context) ([]topology.KnownNod
 }
 
 func (s Sentinel) list(ctx context.Context, commands ...Command) (nodes []topology.KnownNode, err error) {
-	replies, err := s.Ask(ctx, commands...)
+	replies, err := s.Query(ctx, commands...)
 	for _, reply := range replies {
 		nodes = append(nodes, topology.ParseKnownNodes(reply)...)
 	}
@@ -77,12 +77,12 @@ func (s Sentinel) list(ctx context.Context, commands ...Command) (nodes []topolo
 
 // HasQuorum reports whether this Sentinel can reach a majority. It returns false if the request fails.
 func (s Sentinel) HasQuorum(ctx context.Context) bool {
-	refusal := s.Do(ctx, s.command("CKQUORUM"))
-	if !IsReply(refusal) {
-		return refusal == nil
+	rejection := s.Do(ctx, s.command("CKQUORUM"))
+	if !IsErrorReply(rejection) {
+		return rejection == nil
 	}
 	state, err := s.State(ctx)
-	return err == nil && state.LacksOnlyHeldQuorum(errlog.RootCause(refusal).Error())
+	return err == nil && state.LacksOnlyReadOnlyQuorum(errlog.RootCause(rejection).Error())
 }
 
 // IsInTilt reports whether this Sentinel is in TILT mode, as after a stall or a clock jump. It returns false if the request
@@ -93,24 +93,24 @@ func (s Sentinel) IsInTilt(ctx context.Context) bool {
 }
 
 // FailOver sends SENTINEL FAILOVER. After a timeout or connection error, the failover may still happen.
-func (s Sentinel) FailOver(ctx context.Context) error { return s.confirm(ctx, s.command("FAILOVER")) }
+func (s Sentinel) FailOver(ctx context.Context) error { return s.expectOK(ctx, s.command("FAILOVER")) }
 
 // SurveySentinels queries the Sentinels on hosts concurrently. It returns the replies, and the errors keyed by host.
 func SurveySentinels(ctx context.Context, c *config.Cluster, hosts []string) ([]topology.Sentinel, map[string]error) {
 	var replies []topology.Sentinel
-	silent := map[string]error{}
-	for i, each := range poll.All(hosts, func(host string) sentinelReply { return askSentinel(ctx, c, host) }) {
+	errs := map[string]error{}
+	for i, each := range poll.All(hosts, func(host string) sentinelReply { return querySentinel(ctx, c, host) }) {
 		if each.err == nil {
 			replies = append(replies, each.state)
 		} else {
-			silent[hosts[i]] = each.err
+			errs[hosts[i]] = each.err
 		}
 	}
-	return replies, silent
+	return replies, errs
 }
 
-// AskSentinels is like SurveySentinels, but discards the errors.
-func AskSentinels(ctx context.Context, c *config.Cluster, hosts []string) []topology.Sentinel {
+// QuerySentinels is like SurveySentinels, but discards the errors.
+func QuerySentinels(ctx context.Context, c *config.Cluster, hosts []string) []topology.Sentinel {
 	replies, _ := SurveySentinels(ctx, c, hosts) // An unreachable Sentinel has no vote.
 	return replies
 }
@@ -120,7 +120,7 @@ type sentinelReply struct {
 	err   error
 }
 
-func askSentinel(ctx context.Context, c *config.Cluster, host string) sentinelReply {
+func querySentinel(ctx context.Context, c *config.Cluster, host string) sentinelReply {
 	state, err := SentinelAt(c, host).State(ctx)
 	return sentinelReply{state, err}
 }
@@ -131,14 +131,14 @@ func FindPrimary(ctx context.Context, c *config.Cluster) (string, error) {
 	hosts := append(c.Others(c.Leaving...), c.Leaving...)
 	incoming := make(chan sentinelReply, len(hosts))
 	for _, host := range hosts {
-		go func() { incoming <- askSentinel(ctx, c, host) }()
+		go func() { incoming <- querySentinel(ctx, c, host) }()
 	}
 	var replies []topology.Sentinel
-	var silent error
+	var errs error
 	for range hosts {
 		reply := <-incoming
 		if reply.err != nil {
-			silent = errlog.Join(silent, reply.err)
+			errs = errlog.Join(errs, reply.err)
 			continue
 		}
 		replies = append(replies, reply.state)
@@ -148,8 +148,8 @@ func FindPrimary(ctx context.Context, c *config.Cluster) (string, error) {
 			}
 		}
 	}
-	if silent != nil {
-		return "", fmt.Errorf("%w: %w", errNoMajority, silent)
+	if errs != nil {
+		return "", fmt.Errorf("%w: %w", errNoMajority, errs)
 	}
 	return "", errNoMajority
 }

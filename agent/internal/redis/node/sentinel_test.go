@@ -46,7 +46,7 @@ func serveFakeSentinel(connection net.Conn, primary string) {
 	}
 }
 
-func TestFindPrimarySkipsAnUnresponsiveSentinel(t *testing.T) {
+func TestFindPrimarySkipsUnresponsiveSentinel(t *testing.T) {
 	hosts := []string{"127.0.0.71", "127.0.0.72", "127.0.0.73"}
 	port := 0
 	for i, host := range hosts {
@@ -54,7 +54,7 @@ func TestFindPrimarySkipsAnUnresponsiveSentinel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer files.Release(server)
+		defer files.CloseQuietly(server)
 		port = server.Addr().(*net.TCPAddr).Port
 		// The first server accepts connections but never replies.
 		if i == 0 {
@@ -71,8 +71,8 @@ func TestFindPrimarySkipsAnUnresponsiveSentinel(t *testing.T) {
 		}()
 	}
 	cluster := &config.Cluster{Peers: hosts, SentinelPort: port, TLS: config.TLSNever, MasterName: "m", Limits: config.DefaultLimits}
-	cluster.Limits.Answer = 20 * time.Second
-	begun := time.Now()
+	cluster.Limits.ReplyTimeout = 20 * time.Second
+	started := time.Now()
 	if named, err := FindPrimary(t.Context(), cluster); err != nil || named != hosts[2] {
 		t.Errorf("FindPrimary = %q, %v", named, err)
 	}
@@ -80,7 +80,7 @@ func TestFindPrimarySkipsAnUnresponsiveSentinel(t *testing.T) {
 	if named, err := FindPrimary(t.Context(), cluster); err != nil || named != hosts[2] {
 		t.Errorf("with a departing unit, FindPrimary = %q, %v", named, err)
 	}
-	if took := time.Since(begun); took > 15*time.Second {
+	if took := time.Since(started); took > 15*time.Second {
 		t.Errorf("it took %v", took)
 	}
 }

@@ -54,15 +54,15 @@ type RequestError struct {
 func (e *RequestError) Error() string { return fmt.Sprintf("%s to %s: %v", e.Command, e.Server, e.Err) }
 func (e *RequestError) Unwrap() error { return e.Err }
 
-func (s Server) failed(command Command, err error) error {
+func (s Server) wrapError(command Command, err error) error {
 	return &RequestError{s.String(), command, err}
 }
 
-// IsReply reports whether err is an error reply, as opposed to a connection failure.
-func IsReply(err error) bool { return errors.As(err, new(redis.Error)) }
+// IsErrorReply reports whether err is an error reply, as opposed to a connection failure.
+func IsErrorReply(err error) bool { return errors.As(err, new(redis.Error)) }
 
-// IsReplyOf reports whether err is an error reply with a code such as "BUSY".
-func IsReplyOf(err error, code string) bool { return redis.HasErrorPrefix(err, code) }
+// HasErrorCode reports whether err is an error reply with a code such as "BUSY".
+func HasErrorCode(err error, code string) bool { return redis.HasErrorPrefix(err, code) }
 
 // IsTimeout reports whether err is a request timeout.
 func IsTimeout(err error) bool {
@@ -70,18 +70,18 @@ func IsTimeout(err error) bool {
 	return errors.As(err, &request) && os.IsTimeout(request.Err)
 }
 
-// IsRefused reports whether err is ECONNREFUSED.
-func IsRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
+// IsConnRefused reports whether err is ECONNREFUSED.
+func IsConnRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
-// Ask pipelines commands over one connection and returns their replies, or the first error.
-func (s Server) Ask(ctx context.Context, commands ...Command) ([]any, error) {
-	return s.askWithin(ctx, s.cluster.Limits.Answer, commands...)
+// Query pipelines commands over one connection and returns their replies, or the first error.
+func (s Server) Query(ctx context.Context, commands ...Command) ([]any, error) {
+	return s.queryWithin(ctx, s.cluster.Limits.ReplyTimeout, commands...)
 }
 
-func (s Server) askWithin(ctx context.Context, limit time.Duration, commands ...Command) ([]any, error) {
-	client := Connect(s, limit, "")
-	defer files.Release(client)
-	ctx, cancel := context.WithTimeout(ctx, limit)
+func (s Server) queryWithin(ctx context.Context, timeout time.Duration, commands ...Command) ([]any, error) {
+	client := Connect(s, timeout, "")
+	defer files.CloseQuietly(client)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	batch := client.Pipeline()
 	sent := make([]*redis.Cmd, len(commands))
@@ -93,19 +93,19 @@ func (s Server) askWithin(ctx context.Context, limit time.Duration, commands ...
 	for i, each := range sent {
 		reply, err := each.Result()
 		if err != nil {
-			return nil, s.failed(commands[i], err)
+			return nil, s.wrapError(commands[i], err)
 		}
 		replies[i] = reply
 	}
 	if batchErr != nil {
-		return nil, s.failed(commands[0], batchErr)
+		return nil, s.wrapError(commands[0], batchErr)
 	}
 	return replies, nil
 }
 
 // Do is like Query, but discards the replies.
 func (s Server) Do(ctx context.Context, commands ...Command) error {
-	_, err := s.Ask(ctx, commands...)
+	_, err := s.Query(ctx, commands...)
 	return err
 }
 
@@ -114,24 +114,24 @@ func (s Server) Ping(ctx context.Context) error { return s.Do(ctx, Command{"PING
 
 // text returns the string reply to a command.
 func (s Server) text(ctx context.Context, command Command) (string, error) {
-	replies, err := s.Ask(ctx, command)
+	replies, err := s.Query(ctx, command)
 	if err != nil {
 		return "", err
 	}
 	text, isText := replies[0].(string)
 	if !isText {
-		return "", s.failed(command, errUnexpected)
+		return "", s.wrapError(command, errUnexpected)
 	}
 	return text, nil
 }
 
 var errUnexpected = errors.New("unexpected reply")
 
-// confirm sends a command whose reply must be OK.
-func (s Server) confirm(ctx context.Context, command Command) error {
+// expectOK sends a command whose reply must be OK.
+func (s Server) expectOK(ctx context.Context, command Command) error {
 	text, err := s.text(ctx, command)
 	if err == nil && text != "OK" {
-		return s.failed(command, errUnexpected)
+		return s.wrapError(command, errUnexpected)
 	}
 	return err
 }

@@ -15,14 +15,14 @@ func (r Redis) SetUser(ctx context.Context, name string, rules []string) error {
 		command = append(command, rule)
 	}
 	if err := r.Do(ctx, command); err != nil {
-		return r.failed(command[:shown], errors.Unwrap(err))
+		return r.wrapError(command[:shown], errors.Unwrap(err))
 	}
 	return nil
 }
 
-// Accepts reports whether the charm's user can log in with a password. It returns false if the request fails.
-func (r Redis) Accepts(ctx context.Context, password string) bool {
-	client := Connect(r.Server, r.cluster.Limits.Answer, "")
-	defer files.Release(client)
+// AcceptsPassword reports whether the charm's user can log in with a password. It returns false if the request fails.
+func (r Redis) AcceptsPassword(ctx context.Context, password string) bool {
+	client := Connect(r.Server, r.cluster.Limits.ReplyTimeout, "")
+	defer files.CloseQuietly(client)
 	return client.Do(ctx, "AUTH", r.cluster.User, password).Err() == nil
 }

@@ -8,8 +8,8 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// CommandsQuestion is the input of ListCommands.
-type CommandsQuestion struct {
+// CommandsRequest is the input of ListCommands.
+type CommandsRequest struct {
 	Modules []string `json:"modules"`
 	Lines   []string `json:"lines"` // redis.conf lines; a module's commands may depend on its settings
 }
@@ -30,7 +30,7 @@ type Module struct {
 
 // ListCommands returns the commands and categories available to ACL rules. It uses a temporary Redis, because the charm writes
 // the ACL file before the unit's Redis starts.
-func ListCommands(ctx context.Context, q CommandsQuestion) (Commands, error) {
+func ListCommands(ctx context.Context, q CommandsRequest) (Commands, error) {
 	dir, err := newDir()
 	if err != nil {
 		return Commands{}, err

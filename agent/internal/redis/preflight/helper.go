@@ -14,19 +14,19 @@ import (
 	"pod-agent/internal/redis/tempredis"
 )
 
-const helperLimit = 10 * time.Second
+const helperTimeout = 10 * time.Second
 
-// refusal is the message with which a temporary Redis exited during startup.
-type refusal string
+// startupError is the message with which a temporary Redis exited during startup.
+type startupError string
 
-func (r refusal) Error() string { return string(r) }
+func (r startupError) Error() string { return string(r) }
 
 // startHelper starts a temporary Redis with the given modules and redis.conf lines, and waits until it has loaded any snapshot in
 // dir.
 func startHelper(ctx context.Context, dir string, modules, lines []string) (*tempredis.Server, error) {
 	helper, err := tempredis.Start(tempredis.Options{
 		Program: image.Inspect().Server, Socket: filepath.Join(dir, "socket"), Dir: dir,
-		Modules: modules, Settings: lines, Timeout: helperLimit,
+		Modules: modules, Settings: lines, Timeout: helperTimeout,
 	})
 	if err != nil {
 		return nil, err
@@ -36,7 +36,7 @@ func startHelper(ctx context.Context, dir string, modules, lines []string) (*tem
 	}
 	cause := helper.Stop()
 	if errors.Is(err, tempredis.ErrExited) {
-		return nil, refusal(cmp.Or(cause, err.Error()))
+		return nil, startupError(cmp.Or(cause, err.Error()))
 	}
 	return nil, fmt.Errorf("a helper Redis does not respond: %w", err)
 }

@@ -16,8 +16,8 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// ModulesQuestion is the input of CheckModulesOff: the module files before and after a change.
-type ModulesQuestion struct {
+// ModulesRequest is the input of CheckModulesOff: the module files before and after a change.
+type ModulesRequest struct {
 	Primary string   `json:"primary"`
 	Before  []string `json:"before"`
 	After   []string `json:"after"`
@@ -26,7 +26,7 @@ type ModulesQuestion struct {
 
 // CheckModulesOff returns why the primary's data cannot be loaded with only the modules q.After, or "" if it can. Redis does not
 // report which module owns a type, so one value of each type is restored into a temporary Redis.
-func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesQuestion) (reason string, err error) {
+func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesRequest) (reason string, err error) {
 	dir, err := newDir()
 	if err != nil {
 		return "", err
@@ -36,21 +36,21 @@ func CheckModulesOff(ctx context.Context, c *config.Cluster, q ModulesQuestion) 
 		return "", err
 	}
 	after, err := startHelper(ctx, dir, q.After, nil)
-	if errors.As(err, new(refusal)) {
+	if errors.As(err, new(startupError)) {
 		return "it writes data of its own into every file, even without keys", nil
 	} else if err != nil {
 		return "", err
 	}
 	defer after.Stop()
-	primary := node.Connect(node.RedisAt(c, q.Primary).Server, helperLimit, "")
-	defer files.Release(primary)
+	primary := node.Connect(node.RedisAt(c, q.Primary).Server, helperTimeout, "")
+	defer files.CloseQuietly(primary)
 	if reason, err := findIndexes(ctx, primary, after); reason != "" || err != nil {
 		return reason, err
 	}
 	deadline := time.Now().Add(time.Duration(q.LimitS) * time.Second)
-	s := &search{primary: primary.Conn(), after: after, deadline: deadline, tried: map[string]bool{}}
-	defer files.Release(s.primary)
-	return s.allDatabases(ctx)
+	s := &keyScan{primary: primary.Conn(), after: after, deadline: deadline, tried: map[string]bool{}}
+	defer files.CloseQuietly(s.primary)
+	return s.scanAll(ctx)
 }
 
 // saveEmpty writes a snapshot without keys to dir. It contains only the modules' auxiliary data.
@@ -72,7 +72,7 @@ func findIndexes(ctx context.Context, primary *redis.Client, after *tempredis.Se
 		return "", nil
 	}
 	indexes, err := primary.Do(ctx, "FT._LIST").Slice()
-	if err != nil && !node.IsReplyOf(err, "unknown command") {
+	if err != nil && !node.HasErrorCode(err, "unknown command") {
 		return "", fmt.Errorf("FT._LIST to the primary: %w", err)
 	} else if len(indexes) > 0 {
 		return "it has search indexes: drop them with FT.DROPINDEX", nil
@@ -80,8 +80,8 @@ func findIndexes(ctx context.Context, primary *redis.Client, after *tempredis.Se
 	return "", nil
 }
 
-// search scans the primary for a value that the temporary Redis cannot load.
-type search struct {
+// keyScan scans the primary for a value that the temporary Redis cannot load.
+type keyScan struct {
 	primary  *redis.Conn
 	after    *tempredis.Server
 	deadline time.Time
@@ -90,14 +90,14 @@ type search struct {
 
 var database = regexp.MustCompile(`(?m)^db(\d+):`)
 
-func (s *search) allDatabases(ctx context.Context) (reason string, err error) {
+func (s *keyScan) scanAll(ctx context.Context) (reason string, err error) {
 	keyspace, err := s.primary.Info(ctx, "keyspace").Result()
 	if err != nil {
 		return "", fmt.Errorf("INFO to the primary: %w", err)
 	}
 	for _, found := range database.FindAllStringSubmatch(keyspace, -1) {
 		number, _ := strconv.Atoi(found[1]) // The pattern matches only digits.
-		if reason, err := s.oneDatabase(ctx, number); err != nil {
+		if reason, err := s.scanDatabase(ctx, number); err != nil {
 			return "", fmt.Errorf("look at the keys of database %d: %w", number, err)
 		} else if reason != "" {
 			return reason, nil
@@ -106,8 +106,8 @@ func (s *search) allDatabases(ctx context.Context) (reason string, err error) {
 	return "", nil
 }
 
-// samples runs one SCAN iteration. It returns the cursor, followed by a type name and a sample key for each type found.
-const samples = `
+// sampleScript runs one SCAN iteration. It returns the cursor, followed by a type name and a sample key for each type found.
+const sampleScript = `
 local page = redis.call('SCAN', ARGV[1], 'COUNT', 1000)
 local found, met = {page[1]}, {}
 for _, key in ipairs(page[2]) do
@@ -123,12 +123,12 @@ return found`
 // Module type names have exactly 9 characters, unlike any built-in type.
 const moduleTypeLength = 9
 
-func (s *search) oneDatabase(ctx context.Context, number int) (reason string, err error) {
+func (s *keyScan) scanDatabase(ctx context.Context, number int) (reason string, err error) {
 	if err := s.primary.Select(ctx, number).Err(); err != nil {
 		return "", err
 	}
 	for cursor := "0"; time.Now().Before(s.deadline); {
-		found, err := s.primary.EvalRO(ctx, samples, nil, cursor).StringSlice()
+		found, err := s.primary.EvalRO(ctx, sampleScript, nil, cursor).StringSlice()
 		if err != nil {
 			return "", err
 		}
@@ -137,7 +137,7 @@ func (s *search) oneDatabase(ctx context.Context, number int) (reason string, er
 			if len(kind) != moduleTypeLength || s.tried[kind] {
 				continue
 			}
-			if isLoaded, err := s.loads(ctx, kind, key); err != nil {
+			if isLoaded, err := s.canLoad(ctx, kind, key); err != nil {
 				return "", err
 			} else if !isLoaded {
 				return fmt.Sprintf("database %d has keys of its type %s: delete them", number, kind), nil
@@ -150,8 +150,8 @@ func (s *search) oneDatabase(ctx context.Context, number int) (reason string, er
 	return "there are too many keys to rule out that it has data", nil
 }
 
-// loads reports whether the temporary Redis can restore the key's value. It returns true if the key no longer exists.
-func (s *search) loads(ctx context.Context, kind, key string) (bool, error) {
+// canLoad reports whether the temporary Redis can restore the key's value. It returns true if the key no longer exists.
+func (s *keyScan) canLoad(ctx context.Context, kind, key string) (bool, error) {
 	value, err := s.primary.Dump(ctx, key).Result()
 	if errors.Is(err, redis.Nil) {
 		return true, nil

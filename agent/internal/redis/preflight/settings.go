@@ -12,8 +12,8 @@ import (
 	"pod-agent/internal/util/files"
 )
 
-// SettingsQuestion is the input of CheckSettings.
-type SettingsQuestion struct {
+// SettingsRequest is the input of CheckSettings.
+type SettingsRequest struct {
 	Modules  []string  `json:"modules"`
 	Settings []Setting `json:"settings"`
 }
@@ -25,15 +25,15 @@ type Setting struct {
 	Line  string `json:"line"` // the setting in redis.conf syntax
 }
 
-// Verdict is the result of CheckSettings. Accepted is only valid if there are no faults.
-type Verdict struct {
-	Taken       map[string]Taken `json:"taken,omitempty"`
-	Faults      []string         `json:"faults,omitempty"`
-	ModuleFault string           `json:"moduleFault,omitempty"`
+// SettingsResult is the result of CheckSettings. Accepted is only valid if there are no faults.
+type SettingsResult struct {
+	Accepted    map[string]AcceptedSetting `json:"taken,omitempty"`
+	Faults      []string                   `json:"faults,omitempty"`
+	ModuleFault string                     `json:"moduleFault,omitempty"`
 }
 
-// Taken is a setting's effective value after a start with all settings.
-type Taken struct {
+// AcceptedSetting is a setting's effective value after a start with all settings.
+type AcceptedSetting struct {
 	Value  string `json:"value"`
 	IsLive bool   `json:"isLive"` // can be changed with CONFIG SET
 }
@@ -45,69 +45,69 @@ var (
 
 // CheckSettings first applies each setting with CONFIG SET on a temporary Redis, to report all errors rather than only the first.
 // It then starts a second one with all settings, as a unit would.
-func CheckSettings(ctx context.Context, q SettingsQuestion) (Verdict, error) {
+func CheckSettings(ctx context.Context, q SettingsRequest) (SettingsResult, error) {
 	dir, err := newDir()
 	if err != nil {
-		return Verdict{}, err
+		return SettingsResult{}, err
 	}
 	defer files.Discard(dir)
-	verdict, err := tryEach(ctx, dir, q)
-	if errors.As(err, new(refusal)) {
-		return Verdict{ModuleFault: err.Error()}, nil
-	} else if err != nil || len(verdict.Faults) > 0 {
-		return verdict, err
+	result, err := tryEach(ctx, dir, q)
+	if errors.As(err, new(startupError)) {
+		return SettingsResult{ModuleFault: err.Error()}, nil
+	} else if err != nil || len(result.Faults) > 0 {
+		return result, err
 	}
 	var lines []string
 	for _, each := range q.Settings {
 		lines = append(lines, each.Line)
 	}
 	started, err := startHelper(ctx, dir, q.Modules, lines)
-	if errors.As(err, new(refusal)) {
-		return Verdict{Faults: []string{err.Error()}}, nil
+	if errors.As(err, new(startupError)) {
+		return SettingsResult{Faults: []string{err.Error()}}, nil
 	} else if err != nil {
-		return Verdict{}, err
+		return SettingsResult{}, err
 	}
 	defer started.Stop()
-	for name, taken := range verdict.Taken {
-		if taken.Value, _, err = settingOf(ctx, started, name); err != nil {
-			return Verdict{}, err
+	for name, accepted := range result.Accepted {
+		if accepted.Value, _, err = settingOf(ctx, started, name); err != nil {
+			return SettingsResult{}, err
 		}
-		verdict.Taken[name] = taken
+		result.Accepted[name] = accepted
 	}
-	return verdict, nil
+	return result, nil
 }
 
-func tryEach(ctx context.Context, dir string, q SettingsQuestion) (Verdict, error) {
+func tryEach(ctx context.Context, dir string, q SettingsRequest) (SettingsResult, error) {
 	running, err := startHelper(ctx, dir, q.Modules, nil)
 	if err != nil {
-		return Verdict{}, err
+		return SettingsResult{}, err
 	}
 	defer running.Stop()
-	verdict := Verdict{Taken: map[string]Taken{}}
+	result := SettingsResult{Accepted: map[string]AcceptedSetting{}}
 	for _, each := range q.Settings {
 		value, isKnown, err := settingOf(ctx, running, each.Name)
 		if err != nil {
-			return Verdict{}, err
+			return SettingsResult{}, err
 		}
 		if each.Line != "" {
 			value = each.Value
 		}
 		if !isKnown {
 			if each.Line != "" {
-				verdict.Faults = append(verdict.Faults, each.Name+": the server has no such setting")
+				result.Faults = append(result.Faults, each.Name+": the server has no such setting")
 			}
 			continue
 		}
 		switch err := running.ConfigSet(ctx, each.Name, value).Err(); {
 		case err == nil || onlyAtStart.MatchString(err.Error()):
-			verdict.Taken[each.Name] = Taken{IsLive: err == nil}
-		case node.IsReply(err):
-			verdict.Faults = append(verdict.Faults, each.Name+": "+setPrefix.ReplaceAllString(err.Error(), ""))
+			result.Accepted[each.Name] = AcceptedSetting{IsLive: err == nil}
+		case node.IsErrorReply(err):
+			result.Faults = append(result.Faults, each.Name+": "+setPrefix.ReplaceAllString(err.Error(), ""))
 		default:
-			return Verdict{Faults: []string{fmt.Sprintf("%s: with it the server does not respond (%v)", each.Name, err)}}, nil
+			return SettingsResult{Faults: []string{fmt.Sprintf("%s: with it the server does not respond (%v)", each.Name, err)}}, nil
 		}
 	}
-	return verdict, nil
+	return result, nil
 }
 
 func settingOf(ctx context.Context, h *tempredis.Server, name string) (value string, isKnown bool, err error) {

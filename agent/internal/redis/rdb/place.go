@@ -5,28 +5,28 @@ import (
 	"strconv"
 )
 
-// PlaceBytes is the length of the RDB prefix that PlaceIn needs.
-const PlaceBytes = 512
+// PositionBytes is the length of the RDB prefix that ParsePosition needs.
+const PositionBytes = 512
 
-// Place is the replication position at which an RDB file was created.
-type Place struct {
-	History  string `json:"history"`  // empty if the file does not record it
-	Offset   int64  `json:"offset"`   // replication offset
-	Database int64  `json:"database"` // database selected in the stream at Offset
-	Copied   int64  `json:"copied"`   // creation time, in Unix seconds
+// Position is the replication position at which an RDB file was created.
+type Position struct {
+	ReplID    string `json:"history"`  // empty if the file does not record it
+	Offset    int64  `json:"offset"`   // replication offset
+	Database  int64  `json:"database"` // database selected in the stream at Offset
+	CreatedAt int64  `json:"copied"`   // creation time, in Unix seconds
 }
 
-// UsedMemoryIn returns the used-mem field from the first PlaceBytes of an RDB file, or 0 if it is missing.
-func UsedMemoryIn(begin []byte) int64 {
-	bytes, _ := strconv.ParseInt(fieldsIn(begin)["used-mem"], 10, 64) // 0 on failure
+// ParseUsedMemory returns the used-mem field from the first PositionBytes of an RDB file, or 0 if it is missing.
+func ParseUsedMemory(head []byte) int64 {
+	bytes, _ := strconv.ParseInt(parseAuxFields(head)["used-mem"], 10, 64) // 0 on failure
 	return bytes
 }
 
-// fieldsIn parses the AUX fields at the start of an RDB file.
-func fieldsIn(begin []byte) map[string]string {
+// parseAuxFields parses the AUX fields at the start of an RDB file.
+func parseAuxFields(head []byte) map[string]string {
 	const magicBytes, fieldCode = 9, 0xfa
 	fields := map[string]string{}
-	for rest := begin[min(magicBytes, len(begin)):]; len(rest) > 0 && rest[0] == fieldCode; {
+	for rest := head[min(magicBytes, len(head)):]; len(rest) > 0 && rest[0] == fieldCode; {
 		var name string
 		name, rest = shortString(rest[1:])
 		fields[name], rest = shortString(rest)
@@ -34,17 +34,17 @@ func fieldsIn(begin []byte) map[string]string {
 	return fields
 }
 
-// PlaceIn parses the replication position from the start of an RDB file.
-func PlaceIn(begin []byte) Place {
-	fields := fieldsIn(begin)
-	place := Place{History: fields["repl-id"]}
-	for name, number := range map[string]*int64{"repl-offset": &place.Offset, "repl-stream-db": &place.Database, "ctime": &place.Copied} {
+// ParsePosition parses the replication position from the start of an RDB file.
+func ParsePosition(head []byte) Position {
+	fields := parseAuxFields(head)
+	position := Position{ReplID: fields["repl-id"]}
+	for name, number := range map[string]*int64{"repl-offset": &position.Offset, "repl-stream-db": &position.Database, "ctime": &position.CreatedAt} {
 		var err error
 		if *number, err = strconv.ParseInt(fields[name], 10, 64); err != nil {
-			return Place{}
+			return Position{}
 		}
 	}
-	return place
+	return position
 }
 
 // shortString decodes an RDB integer or a string shorter than 64 bytes. For other encodings, rest is nil.

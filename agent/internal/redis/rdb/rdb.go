@@ -25,25 +25,25 @@ func (o Origin) String() string {
 	return o.Server + ", " + o.Format
 }
 
-// HeadBytes is the length of the RDB prefix that OriginIn needs.
+// HeadBytes is the length of the RDB prefix that ParseOrigin needs.
 const HeadBytes = 40
 
 var header = regexp.MustCompile(`^((?:REDIS|VALKEY)\d+)(?:\W+(\w+)-ver\W+([\w.]+))?`)
 
-// OriginOf parses the RDB header of a file. The result is empty if there is no header, as in a plain AOF.
-func OriginOf(path string) (Origin, error) {
+// ReadOrigin parses the RDB header of a file. The result is empty if there is no header, as in a plain AOF.
+func ReadOrigin(path string) (Origin, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return Origin{}, err
 	}
-	defer files.Release(file)
-	begin, err := io.ReadAll(io.LimitReader(file, HeadBytes))
-	return OriginIn(begin), err
+	defer files.CloseQuietly(file)
+	head, err := io.ReadAll(io.LimitReader(file, HeadBytes))
+	return ParseOrigin(head), err
 }
 
-// OriginIn parses the RDB header in the first bytes of a file.
-func OriginIn(begin []byte) Origin {
-	found := header.FindSubmatch(begin)
+// ParseOrigin parses the RDB header in the first bytes of a file.
+func ParseOrigin(head []byte) Origin {
+	found := header.FindSubmatch(head)
 	if found == nil {
 		return Origin{}
 	}
@@ -54,13 +54,13 @@ func OriginIn(begin []byte) Origin {
 	return Origin{string(found[1]), strings.ToUpper(name[:1]) + name[1:] + " " + string(found[3])}
 }
 
-// SyncHeadBytes is the prefix length that OriginIn and StreamDatabaseIn need. Every full sync is longer.
+// SyncHeadBytes is the prefix length that ParseOrigin and ParseStreamDatabase need. Every full sync is longer.
 const SyncHeadBytes = 128
 
-// StreamDatabaseIn returns repl-stream-db, the database selected after a full sync, from the start of an RDB file. It defaults to
+// ParseStreamDatabase returns repl-stream-db, the database selected after a full sync, from the start of an RDB file. It defaults to
 // 0.
-func StreamDatabaseIn(begin []byte) int {
-	_, value, _ := bytes.Cut(begin, []byte("\x0erepl-stream-db"))
+func ParseStreamDatabase(head []byte) int {
+	_, value, _ := bytes.Cut(head, []byte("\x0erepl-stream-db"))
 	// The first byte encodes the integer's width: 1, 2 or 4 bytes.
 	const int8Mark, int32Mark = 0xC0, 0xC2
 	var number [4]byte

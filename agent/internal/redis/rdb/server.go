@@ -36,8 +36,8 @@ func (s Server) Version() (string, error) {
 	return string(found[1]) + " " + string(found[2]), nil
 }
 
-// Is reports whether Version succeeds and returns the given version.
-func (s Server) Is(version string) bool {
+// HasVersion reports whether Version succeeds and returns the given version.
+func (s Server) HasVersion(version string) bool {
 	own, err := s.Version()
 	return err == nil && own == version
 }
@@ -72,8 +72,8 @@ func (s Server) CanRead(format string) bool {
 	return err == nil && !strings.Contains(string(output), "rdb-version-check relaxed")
 }
 
-// CheckReads is like CanRead, but returns an error that names both servers.
-func (s Server) CheckReads(origin Origin) error {
+// CheckReadable is like CanRead, but returns an error that names both servers.
+func (s Server) CheckReadable(origin Origin) error {
 	if s.CanRead(origin.Format) {
 		return nil
 	}

@@ -32,7 +32,7 @@ func (t *Tail) Span() topology.Span {
 func (t *Tail) begin(start topology.Position) {
 	t.lock.Lock()
 	defer t.lock.Unlock()
-	t.span = topology.Span{History: start.History, From: t.span.LastWrite(start).Offset, To: start.Offset}
+	t.span = topology.Span{ReplID: start.ReplID, From: t.span.LastWrite(start).Offset, To: start.Offset}
 }
 
 func (t *Tail) advance(size int, mayWrite bool) {
@@ -43,15 +43,15 @@ func (t *Tail) advance(size int, mayWrite bool) {
 	}
 }
 
-// passCommands copies a replication stream byte for byte, except that it renames the Sentinel hello channel.
+// forwardCommands copies a replication stream byte for byte, except that it renames the Sentinel hello channel.
 //
 // It stops forwarding after a SELECT of a nonexistent database, because Redis would apply later commands to the previous
 // database. The failed SELECT then appears in INFO like any other failed command.
-func passCommands(to io.Writer, from io.Reader, databases int, tail *Tail) error {
+func forwardCommands(to io.Writer, from io.Reader, databases int, tail *Tail) error {
 	output := bufio.NewWriterSize(to, bufferBytes)
 	input := bufio.NewReaderSize(flushingReader{from, output}, bufferBytes)
 	for isInTransaction := false; ; {
-		command, err := passCommand(output, input)
+		command, err := forwardCommand(output, input)
 		if err != nil {
 			return err
 		}
@@ -74,8 +74,8 @@ func passCommands(to io.Writer, from io.Reader, databases int, tail *Tail) error
 	}
 }
 
-// passedCommand summarises a forwarded command.
-type passedCommand struct {
+// forwardedCommand summarises a forwarded command.
+type forwardedCommand struct {
 	size     int    // in bytes
 	name     string // one of nonWrites, or empty
 	isBlank  bool
@@ -85,16 +85,16 @@ type passedCommand struct {
 // nonWrites are the replicated commands that change no data.
 var nonWrites = []string{"PING", "PUBLISH", "SPUBLISH", "REPLCONF", "SELECT", "MULTI", "EXEC"}
 
-func (c passedCommand) mayWrite() bool { return c.name == "" && !c.isBlank }
+func (c forwardedCommand) mayWrite() bool { return c.name == "" && !c.isBlank }
 
-func passCommand(output *bufio.Writer, input *bufio.Reader) (command passedCommand, err error) {
-	count, size, err := passHeader(output, input, '*')
+func forwardCommand(output *bufio.Writer, input *bufio.Reader) (command forwardedCommand, err error) {
+	count, size, err := forwardHeader(output, input, '*')
 	if err != nil {
 		return command, err
 	}
 	command.size, command.isBlank = size, count == 0
 	for position := range count {
-		length, size, err := passHeader(output, input, '$')
+		length, size, err := forwardHeader(output, input, '$')
 		if err != nil {
 			return command, err
 		}
@@ -114,7 +114,7 @@ func passCommand(output *bufio.Writer, input *bufio.Reader) (command passedComma
 			}
 		}
 		length += len("\r\n")
-		if err := passBytes(output, input, length); err != nil {
+		if err := forwardBytes(output, input, length); err != nil {
 			return command, err
 		}
 		command.size += size + length
@@ -131,8 +131,8 @@ func nonWriteNamed(word []byte) string {
 	return ""
 }
 
-// passHeader copies a line such as "*3", and returns its number and its size. An empty line has the number 0.
-func passHeader(output *bufio.Writer, input *bufio.Reader, kind byte) (number, size int, err error) {
+// forwardHeader copies a line such as "*3", and returns its number and its size. An empty line has the number 0.
+func forwardHeader(output *bufio.Writer, input *bufio.Reader, kind byte) (number, size int, err error) {
 	line, err := input.ReadSlice('\n')
 	if err != nil {
 		return 0, 0, err
@@ -144,7 +144,7 @@ func passHeader(output *bufio.Writer, input *bufio.Reader, kind byte) (number, s
 	return number, len(line), err
 }
 
-func passBytes(output *bufio.Writer, input *bufio.Reader, count int) error {
+func forwardBytes(output *bufio.Writer, input *bufio.Reader, count int) error {
 	for count > 0 {
 		part, err := input.Peek(min(count, max(input.Buffered(), 1)))
 		if err != nil {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// StallLimit is how long Redis may take to connect. If a transfer stalls for this long, Redis keeps its old data.
-	StallLimit = 5 * time.Second
+	// StallTimeout is how long Redis may take to connect. If a transfer stalls for this long, Redis keeps its old data.
+	StallTimeout = 5 * time.Second
 
 	blockBytes = 1 << 20
 )
@@ -32,7 +32,7 @@ type Source struct {
 
 // Serve sends the file once, to the first client with the password. It sends the last block only if beforeLastBlock succeeds.
 func (s *Source) Serve(beforeLastBlock func() error) error {
-	if err := s.Port.SetDeadline(time.Now().Add(StallLimit)); err != nil {
+	if err := s.Port.SetDeadline(time.Now().Add(StallTimeout)); err != nil {
 		return err
 	}
 	for {
@@ -44,17 +44,17 @@ func (s *Source) Serve(beforeLastBlock func() error) error {
 			connection = tls.Server(connection, s.TLSConfig)
 		}
 		// Any pod may connect, so ignore failed handshakes.
-		if _, err := Welcome(connection, s.Password); err == nil {
-			defer files.Release(connection)
+		if _, err := AcceptReplica(connection, s.Password); err == nil {
+			defer files.CloseQuietly(connection)
 			return s.send(connection, beforeLastBlock)
 		}
-		files.Release(connection)
+		files.CloseQuietly(connection)
 	}
 }
 
 func (s *Source) send(connection net.Conn, beforeLastBlock func() error) error {
 	err := s.sendFile(connection, beforeLastBlock)
-	files.Release(s.File)
+	files.CloseQuietly(s.File)
 	if err != nil {
 		return err
 	}

@@ -20,11 +20,11 @@ import (
 
 const (
 	// Longer than repl-timeout, so Redis closes an idle link first.
-	silenceLimit = 2 * time.Minute
-	bufferBytes  = 64 << 10
+	idleTimeout = 2 * time.Minute
+	bufferBytes = 64 << 10
 	// Size limits for commands from a replica.
-	mostWords, mostWordBytes = 16, 1024
-	mostInfoBytes            = 1 << 20
+	maxWords, maxWordBytes = 16, 1024
+	maxInfoBytes           = 1 << 20
 )
 
 // Upstream is a connection on which the agent acts as a replica of the source.
@@ -33,11 +33,11 @@ type Upstream struct {
 	link       primaryLink
 }
 
-// Greet authenticates and performs the replica handshake. See Fetch for valkeyVersion.
-func Greet(connection net.Conn, user, password, valkeyVersion string) (*Upstream, error) {
-	link := newPrimaryLink(connection, silenceLimit)
-	if err := link.greet(greeting{
-		user: user, password: password, port: config.FollowerPort, valkeyVersion: valkeyVersion,
+// Handshake authenticates and performs the replica handshake. See Fetch for valkeyVersion.
+func Handshake(connection net.Conn, user, password, valkeyVersion string) (*Upstream, error) {
+	link := newPrimaryLink(connection, idleTimeout)
+	if err := link.handshake(handshakeOptions{
+		user: user, password: password, port: config.StandbyPort, valkeyVersion: valkeyVersion,
 		options: []string{"capa", "eof", "capa", "psync2"},
 	}); err != nil {
 		return nil, err
@@ -45,17 +45,17 @@ func Greet(connection net.Conn, user, password, valkeyVersion string) (*Upstream
 	return &Upstream{connection, link}, nil
 }
 
-// IsRefusal reports whether err is an error reply, as opposed to a connection failure.
-func IsRefusal(err error) bool { return errors.As(err, new(errorReply)) }
+// IsErrorReply reports whether err is an error reply, as opposed to a connection failure.
+func IsErrorReply(err error) bool { return errors.As(err, new(errorReply)) }
 
 // Info runs INFO on this connection. Behind a load balancer, a new connection could reach a different server.
 func (u *Upstream) Info() (topology.Info, error) {
-	header, err := u.link.ask("INFO")
+	header, err := u.link.query("INFO")
 	if err != nil {
 		return topology.Info{}, err
 	}
 	length, err := resp.ParseHeader([]byte(header), '$')
-	if err != nil || length > mostInfoBytes {
+	if err != nil || length > maxInfoBytes {
 		return topology.Info{}, resp.ErrProtocol
 	}
 	text := make([]byte, length+len("\r\n"))
@@ -65,23 +65,23 @@ func (u *Upstream) Info() (topology.Info, error) {
 	return topology.ParseInfo(string(text)), nil
 }
 
-// CheckRight returns an error if the user may not run PSYNC. It sends an invalid offset, so Redis 7 and later start no full sync.
-func (u *Upstream) CheckRight() error {
-	if _, err := u.link.ask("PSYNC", "?", "none"); err != nil && !strings.Contains(err.Error(), "not an integer") {
+// CheckPermission returns an error if the user may not run PSYNC. It sends an invalid offset, so Redis 7 and later start no full sync.
+func (u *Upstream) CheckPermission() error {
+	if _, err := u.link.query("PSYNC", "?", "none"); err != nil && !strings.Contains(err.Error(), "not an integer") {
 		return err
 	}
 	return nil
 }
 
-// CopyCheck validates the first bytes of a full sync. If reading them failed, err is set and the check must return an error.
-type CopyCheck func(head []byte, err error) error
+// FullSyncCheck validates the first bytes of a full sync. If reading them failed, err is set and the check must return an error.
+type FullSyncCheck func(head []byte, err error) error
 
 // Sample starts a full sync only to validate its header.
-func (u *Upstream) Sample(check CopyCheck) error {
-	if _, err := u.link.ask("PSYNC", "?", "-1"); err != nil {
+func (u *Upstream) Sample(check FullSyncCheck) error {
+	if _, err := u.link.query("PSYNC", "?", "-1"); err != nil {
 		return err
 	}
-	_, err := u.beginCopy(io.Discard, check)
+	_, err := u.beginFullSync(io.Discard, check)
 	return err
 }
 
@@ -103,8 +103,8 @@ func (u *Upstream) nextLine(replica io.Writer) (string, error) {
 	}
 }
 
-// beginCopy reads the size line of a full sync and validates the RDB header.
-func (u *Upstream) beginCopy(replica io.Writer, check CopyCheck) (size string, err error) {
+// beginFullSync reads the size line of a full sync and validates the RDB header.
+func (u *Upstream) beginFullSync(replica io.Writer, check FullSyncCheck) (size string, err error) {
 	var head []byte
 	if size, err = u.nextLine(replica); err == nil {
 		head, err = u.link.replies.Peek(rdb.SyncHeadBytes)
@@ -119,14 +119,14 @@ type Downstream struct {
 	psync      []string
 }
 
-// Welcome performs the primary's side of the handshake (PING, AUTH, REPLCONF), until the replica sends PSYNC.
-func Welcome(connection net.Conn, password string) (*Downstream, error) {
-	if err := connection.SetDeadline(time.Now().Add(StallLimit / 2)); err != nil {
+// AcceptReplica performs the primary's side of the handshake (PING, AUTH, REPLCONF), until the replica sends PSYNC.
+func AcceptReplica(connection net.Conn, password string) (*Downstream, error) {
+	if err := connection.SetDeadline(time.Now().Add(StallTimeout / 2)); err != nil {
 		return nil, err
 	}
 	d := &Downstream{connection: connection, commands: bufio.NewReader(connection)}
 	for isAuthenticated := false; ; {
-		words, err := resp.ReadWords(d.commands, mostWords, mostWordBytes)
+		words, err := resp.ReadWords(d.commands, maxWords, maxWordBytes)
 		switch {
 		case err != nil:
 			return nil, err
@@ -150,64 +150,64 @@ func Welcome(connection net.Conn, password string) (*Downstream, error) {
 type Relay struct {
 	From *Upstream
 	To   *Downstream
-	// CheckCopy can reject a full sync before any of it is forwarded.
-	CheckCopy CopyCheck
+	// CheckFullSync can reject a full sync before any of it is forwarded.
+	CheckFullSync FullSyncCheck
 	// HidesOffset reports whether to always acknowledge offset 0 for this replication ID, so that WAIT never counts the relay.
-	HidesOffset func(history string) bool
+	HidesOffset func(replID string) bool
 	// Databases is the number of databases of the local Redis.
 	Databases int
 	// Tail tracks the last relayed write across reconnects.
 	Tail *Tail
 
-	isFullCopy      bool
+	isFullSync      bool
 	hasAcknowledged atomic.Bool
 	showsOffset     atomic.Bool
 }
 
 // Run relays until either side disconnects, and then closes the upstream connection.
 func (r *Relay) Run() error {
-	defer files.Release(r.From.connection)
-	replica := timedConnection{r.To.connection, silenceLimit}
+	defer files.CloseQuietly(r.From.connection)
+	replica := timedConnection{r.To.connection, idleTimeout}
 	if _, err := io.WriteString(r.From.link.commands, resp.Encode(r.To.psync...)); err != nil {
 		return err
 	}
-	go r.passAcknowledgements()
-	answer, err := r.From.nextLine(replica)
+	go r.forwardAcks()
+	reply, err := r.From.nextLine(replica)
 	if err != nil {
 		return fmt.Errorf("PSYNC: %w", err)
 	}
-	start := startOf(r.To.psync, answer)
-	r.showsOffset.Store(r.HidesOffset == nil || !r.HidesOffset(start.History))
-	if _, err := io.WriteString(replica, answer+"\r\n"); err != nil {
+	start := startOf(r.To.psync, reply)
+	r.showsOffset.Store(r.HidesOffset == nil || !r.HidesOffset(start.ReplID))
+	if _, err := io.WriteString(replica, reply+"\r\n"); err != nil {
 		return err
 	}
-	if r.isFullCopy = strings.HasPrefix(answer, "+FULLRESYNC"); r.isFullCopy {
-		if err := r.passCopy(replica); err != nil {
+	if r.isFullSync = strings.HasPrefix(reply, "+FULLRESYNC"); r.isFullSync {
+		if err := r.forwardFullSync(replica); err != nil {
 			return fmt.Errorf("the full sync failed: %w", err)
 		}
 	}
 	r.Tail.begin(start)
-	return passCommands(replica, r.From.link.replies, r.Databases, r.Tail)
+	return forwardCommands(replica, r.From.link.replies, r.Databases, r.Tail)
 }
 
 // startOf derives the stream's start position from PSYNC and its reply. It returns the zero Position if that is unknown.
-func startOf(psync []string, answer string) topology.Position {
+func startOf(psync []string, reply string) topology.Position {
 	var start topology.Position
-	if _, err := fmt.Sscanf(answer, "+FULLRESYNC %s %d", &start.History, &start.Offset); err == nil {
+	if _, err := fmt.Sscanf(reply, "+FULLRESYNC %s %d", &start.ReplID, &start.Offset); err == nil {
 		return start
 	}
-	if _, err := fmt.Sscanf(strings.Join(psync[1:], " ")+answer, "%s %d+CONTINUE %s", new(string), &start.Offset, &start.History); err != nil {
+	if _, err := fmt.Sscanf(strings.Join(psync[1:], " ")+reply, "%s %d+CONTINUE %s", new(string), &start.Offset, &start.ReplID); err != nil {
 		return topology.Position{}
 	}
 	start.Offset-- // The PSYNC offset is that of the next byte.
 	return start
 }
 
-// HasWastedCopy reports whether the source sent a full sync that the local Redis did not load.
-func (r *Relay) HasWastedCopy() bool { return r.isFullCopy && !r.hasAcknowledged.Load() }
+// HasWastedFullSync reports whether the source sent a full sync that the local Redis did not load.
+func (r *Relay) HasWastedFullSync() bool { return r.isFullSync && !r.hasAcknowledged.Load() }
 
-func (r *Relay) passCopy(replica io.Writer) error {
-	size, err := r.From.beginCopy(replica, r.CheckCopy)
+func (r *Relay) forwardFullSync(replica io.Writer) error {
+	size, err := r.From.beginFullSync(replica, r.CheckFullSync)
 	if err != nil {
 		return err
 	}
@@ -223,12 +223,12 @@ func (r *Relay) passCopy(replica io.Writer) error {
 	return err
 }
 
-// passAcknowledgements forwards the local Redis's REPLCONF ACKs upstream. When Redis disconnects, it closes the upstream
+// forwardAcks forwards the local Redis's REPLCONF ACKs upstream. When Redis disconnects, it closes the upstream
 // connection, which makes Run return an error.
-func (r *Relay) passAcknowledgements() {
-	defer files.Release(r.From.connection)
+func (r *Relay) forwardAcks() {
+	defer files.CloseQuietly(r.From.connection)
 	for {
-		words, err := resp.ReadWords(r.To.commands, mostWords, mostWordBytes)
+		words, err := resp.ReadWords(r.To.commands, maxWords, maxWordBytes)
 		if err != nil {
 			return
 		}

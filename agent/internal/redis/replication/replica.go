@@ -21,22 +21,22 @@ import (
 // Fetch requests a full sync and writes the RDB file. valkeyVersion is the Valkey version that will load the file, or "" for
 // Redis.
 func Fetch(ctx context.Context, c *config.Cluster, from node.Redis, to io.Writer, valkeyVersion string) error {
-	ctx, cancel := context.WithTimeout(ctx, c.Limits.Patient)
+	ctx, cancel := context.WithTimeout(ctx, c.Limits.SlowReplyTimeout)
 	defer cancel()
 	connection, err := from.Dial(ctx)
 	if err != nil {
 		return err
 	}
-	defer files.Release(connection)
-	primary := newPrimaryLink(connection, c.Limits.Patient)
-	if err := primary.greet(greeting{
+	defer files.CloseQuietly(connection)
+	primary := newPrimaryLink(connection, c.Limits.SlowReplyTimeout)
+	if err := primary.handshake(handshakeOptions{
 		user: c.User, password: c.Password, port: config.DumpPort, valkeyVersion: valkeyVersion,
 		// With rdb-only, Redis buffers no later writes for this connection.
 		options: []string{"capa", "eof", "rdb-only", "1"},
 	}); err != nil {
 		return err
 	}
-	size, err := primary.ask("SYNC")
+	size, err := primary.query("SYNC")
 	if err != nil {
 		return err
 	}
@@ -55,16 +55,16 @@ func newPrimaryLink(connection net.Conn, limit time.Duration) primaryLink {
 	return primaryLink{timed, bufio.NewReaderSize(timed, bufferBytes)}
 }
 
-// greeting holds the parameters of the replica handshake.
-type greeting struct {
+// handshakeOptions holds the parameters of the replica handshake.
+type handshakeOptions struct {
 	user, password string
 	port           int      // announced port, which identifies this kind of replica in INFO
 	options        []string // REPLCONF arguments
 	valkeyVersion  string
 }
 
-// greet sends AUTH and REPLCONF.
-func (l primaryLink) greet(g greeting) error {
+// handshake sends AUTH and REPLCONF.
+func (l primaryLink) handshake(g handshakeOptions) error {
 	var commands [][]string
 	if g.user != "" {
 		commands = append(commands, []string{"AUTH", g.user, g.password})
@@ -76,14 +76,14 @@ func (l primaryLink) greet(g greeting) error {
 		append([]string{"REPLCONF"}, g.options...),
 	)
 	for _, words := range commands {
-		if _, err := l.ask(words...); err != nil {
+		if _, err := l.query(words...); err != nil {
 			return err
 		}
 	}
 	if g.valkeyVersion != "" {
 		// Without REPLCONF version, Valkey 9 sends the Valkey 7 format and fails on values that it cannot encode. Servers that
 		// reject the option have only one format.
-		if _, err := l.ask("REPLCONF", "version", g.valkeyVersion); err != nil && !IsRefusal(err) {
+		if _, err := l.query("REPLCONF", "version", g.valkeyVersion); err != nil && !IsErrorReply(err) {
 			return err
 		}
 	}
@@ -106,8 +106,8 @@ func (l primaryLink) copyFile(to io.Writer, size string) error {
 	return err
 }
 
-// ask sends a command and returns the first line of the reply. Errors omit the arguments, which may include a password.
-func (l primaryLink) ask(words ...string) (string, error) {
+// query sends a command and returns the first line of the reply. Errors omit the arguments, which may include a password.
+func (l primaryLink) query(words ...string) (string, error) {
 	if _, err := io.WriteString(l.commands, resp.Encode(words...)); err != nil {
 		return "", fmt.Errorf("%s: %w", words[0], err)
 	}
@@ -115,8 +115,8 @@ func (l primaryLink) ask(words ...string) (string, error) {
 	for {
 		line, err := l.replies.ReadString('\n')
 		line = strings.TrimSpace(line)
-		if refusal, isRefusal := strings.CutPrefix(line, "-"); isRefusal {
-			err = errorReply(refusal)
+		if rejection, isRefusal := strings.CutPrefix(line, "-"); isRefusal {
+			err = errorReply(rejection)
 		}
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", words[0], err)

@@ -8,7 +8,7 @@ import (
 	"testing/iotest"
 )
 
-func TestCopyUntilEndsAtTheMarker(t *testing.T) {
+func TestCopyUntilStopsAtMarker(t *testing.T) {
 	marker := strings.Repeat("0123456789", 4)
 	// The data may contain a prefix of the marker, or the whole marker anywhere but at the end of a read.
 	data := strings.Repeat("some data 0123456789 ", 30_000)
@@ -28,7 +28,7 @@ func TestCopyUntilEndsAtTheMarker(t *testing.T) {
 	}
 }
 
-func TestCopyUntilFailsIfTheSourceEndsEarly(t *testing.T) {
+func TestCopyUntilFailsOnEarlyEOF(t *testing.T) {
 	err := copyUntil(io.Discard, strings.NewReader("half of the data"), []byte("marker"))
 	if err != io.ErrUnexpectedEOF {
 		t.Error(err)

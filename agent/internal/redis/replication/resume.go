@@ -19,12 +19,12 @@ func Resume(port *net.TCPListener, password string, limit time.Duration) (net.Co
 		if err != nil {
 			return nil, err
 		}
-		if _, err := Welcome(connection, password); err != nil {
-			files.Release(connection)
+		if _, err := AcceptReplica(connection, password); err != nil {
+			files.CloseQuietly(connection)
 			continue
 		}
 		if _, err := io.WriteString(connection, "+CONTINUE\r\n"); err != nil {
-			files.Release(connection)
+			files.CloseQuietly(connection)
 			return nil, err
 		}
 		// Discard the replica's ACKs. The next write detects a closed connection.

@@ -17,25 +17,25 @@ import (
 
 // Stream is a replication link that reads commands from a given offset, without a full sync.
 type Stream struct {
-	History    string // replication ID from the +CONTINUE reply
+	ReplID     string // replication ID from the +CONTINUE reply
 	connection net.Conn
 	link       primaryLink
 	limit      time.Duration
 }
 
 // Continue requests a partial resync that starts after offset.
-func Continue(ctx context.Context, c *config.Cluster, from node.Redis, history string, offset int64) (*Stream, error) {
+func Continue(ctx context.Context, c *config.Cluster, from node.Redis, replID string, offset int64) (*Stream, error) {
 	s, err := openStream(ctx, c, from, "capa", "psync2")
 	if err != nil {
 		return nil, err
 	}
-	reply, err := s.link.ask("PSYNC", history, strconv.FormatInt(offset+1, 10))
+	reply, err := s.link.query("PSYNC", replID, strconv.FormatInt(offset+1, 10))
 	var continues bool
-	if s.History, continues = strings.CutPrefix(reply, "+CONTINUE "); err == nil && !continues {
+	if s.ReplID, continues = strings.CutPrefix(reply, "+CONTINUE "); err == nil && !continues {
 		err = errors.New("its backlog no longer has the offset")
 	}
 	if err != nil {
-		files.Release(s)
+		files.CloseQuietly(s)
 		return nil, err
 	}
 	return s, nil
@@ -47,8 +47,8 @@ func StartBacklog(ctx context.Context, c *config.Cluster, from node.Redis) error
 	if err != nil {
 		return err
 	}
-	defer files.Release(s)
-	if _, err := s.link.ask("SYNC"); err != nil {
+	defer files.CloseQuietly(s)
+	if _, err := s.link.query("SYNC"); err != nil {
 		return err
 	}
 	// Redis closes the connection after the RDB file.
@@ -57,7 +57,7 @@ func StartBacklog(ctx context.Context, c *config.Cluster, from node.Redis) error
 }
 
 func openStream(ctx context.Context, c *config.Cluster, from node.Redis, options ...string) (*Stream, error) {
-	s := &Stream{limit: 3 * c.Limits.Answer}
+	s := &Stream{limit: 3 * c.Limits.ReplyTimeout}
 	ctx, cancel := context.WithTimeout(ctx, s.limit)
 	defer cancel()
 	var err error
@@ -65,8 +65,8 @@ func openStream(ctx context.Context, c *config.Cluster, from node.Redis, options
 		return nil, err
 	}
 	s.link = newPrimaryLink(s.connection, s.limit)
-	if err := s.link.greet(greeting{user: c.User, password: c.Password, port: config.RecorderPort, options: options}); err != nil {
-		files.Release(s)
+	if err := s.link.handshake(handshakeOptions{user: c.User, password: c.Password, port: config.ArchiverPort, options: options}); err != nil {
+		files.CloseQuietly(s)
 		return nil, err
 	}
 	return s, nil

@@ -38,25 +38,25 @@ func ParseHeader(line []byte, kind byte) (int, error) {
 }
 
 // ReadWords reads one command, limiting the number and size of its arguments. An empty line yields an empty command.
-func ReadWords(input *bufio.Reader, mostWords, mostBytes int) ([]string, error) {
-	header := func(kind byte, most int) (int, error) {
+func ReadWords(input *bufio.Reader, maxWords, maxBytes int) ([]string, error) {
+	header := func(kind byte, limit int) (int, error) {
 		line, err := input.ReadSlice('\n')
 		if err != nil {
 			return 0, err
 		}
 		number, err := ParseHeader(line, kind)
-		if number > most {
+		if number > limit {
 			return 0, ErrProtocol
 		}
 		return number, err
 	}
-	count, err := header('*', mostWords)
+	count, err := header('*', maxWords)
 	if err != nil {
 		return nil, err
 	}
 	words := make([]string, count)
 	for i := range words {
-		length, err := header('$', mostBytes)
+		length, err := header('$', maxBytes)
 		if err != nil {
 			return nil, err
 		}

@@ -11,7 +11,7 @@ import (
 
 var words = []string{"set", "", "a\r\n$1\r\n", "PX", "1"}
 
-func TestScannerFindsTheSameCommandsInBlocksOfAnySize(t *testing.T) {
+func TestScannerHandlesAnyBlockSize(t *testing.T) {
 	long := strings.Repeat("x", 2*keptWordBytes)
 	set, get := Encode(words...), Encode("GET", long)
 	outline := func(size int, first ...string) string { return fmt.Sprintf("%d %q", size, first) }
@@ -34,7 +34,7 @@ func TestScannerFindsTheSameCommandsInBlocksOfAnySize(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotACommandIsRefused(t *testing.T) {
+func TestInvalidCommandIsRejected(t *testing.T) {
 	for _, text := range []string{"+OK\r\n", "*-1\r\n", "*1\r\n:1\r\n", strings.Repeat("x", 100) + "\n"} {
 		_, readErr := ReadWords(bufio.NewReader(strings.NewReader(text)), 9, 9)
 		if err := new(Scanner).Scan([]byte(text), nil); !errors.Is(err, ErrProtocol) || !errors.Is(readErr, ErrProtocol) {
@@ -43,9 +43,9 @@ func TestWhatIsNotACommandIsRefused(t *testing.T) {
 	}
 }
 
-func TestWordsAreReadUpToTheirLimits(t *testing.T) {
-	read := func(mostWords, mostBytes int) ([]string, error) {
-		return ReadWords(bufio.NewReader(strings.NewReader(Encode(words...))), mostWords, mostBytes)
+func TestReadWordsEnforcesLimits(t *testing.T) {
+	read := func(maxWords, maxBytes int) ([]string, error) {
+		return ReadWords(bufio.NewReader(strings.NewReader(Encode(words...))), maxWords, maxBytes)
 	}
 	if found, err := read(5, 7); !slices.Equal(found, words) || err != nil {
 		t.Errorf("got %q, %v", found, err)

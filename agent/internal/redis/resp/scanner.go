@@ -4,7 +4,7 @@ import "bytes"
 
 const (
 	// Maximum length of a header line such as "*3".
-	mostHeaderBytes = 24
+	maxHeaderBytes = 24
 	// Longer than any command name, channel or number that callers match.
 	keptWordBytes = 32
 )
@@ -22,10 +22,10 @@ func (c Command) Is(name string) bool {
 
 // Scanner splits a stream into commands of any size, in constant memory. The zero value is ready to use.
 type Scanner struct {
-	command      Command
-	header       []byte // the start of a line that continues in the next block
-	words, begun int    // number of arguments, and of argument headers read so far
-	left         int    // unread bytes of the current argument, including CRLF
+	command        Command
+	header         []byte // the start of a line that continues in the next block
+	words, started int    // number of arguments, and of argument headers read so far
+	left           int    // unread bytes of the current argument, including CRLF
 }
 
 // Scan consumes a block and calls use for each completed command. use must not retain Command.Words.
@@ -39,13 +39,13 @@ func (s *Scanner) Scan(block []byte, use func(Command) error) (err error) {
 		}
 		block = block[size:]
 		s.command.Size += int64(size)
-		if s.left > 0 || s.begun < s.words || len(s.header) > 0 {
+		if s.left > 0 || s.started < s.words || len(s.header) > 0 {
 			continue
 		}
 		if err := use(s.command); err != nil {
 			return err
 		}
-		s.command.Size, s.words, s.begun = 0, 0, 0
+		s.command.Size, s.words, s.started = 0, 0, 0
 		for i := range s.command.Words {
 			s.command.Words[i] = s.command.Words[i][:0]
 		}
@@ -55,8 +55,8 @@ func (s *Scanner) Scan(block []byte, use func(Command) error) (err error) {
 
 func (s *Scanner) scanWord(block []byte) int {
 	size := min(s.left, len(block))
-	if s.begun <= len(s.command.Words) {
-		word := &s.command.Words[s.begun-1]
+	if s.started <= len(s.command.Words) {
+		word := &s.command.Words[s.started-1]
 		*word = append(*word, block[:max(0, min(size, s.left-len("\r\n"), keptWordBytes-len(*word)))]...)
 	}
 	s.left -= size
@@ -64,9 +64,9 @@ func (s *Scanner) scanWord(block []byte) int {
 }
 
 func (s *Scanner) scanHeader(block []byte) (size int, err error) {
-	block = block[:min(len(block), mostHeaderBytes-len(s.header))]
+	block = block[:min(len(block), maxHeaderBytes-len(s.header))]
 	if size = bytes.IndexByte(block, '\n') + 1; size == 0 {
-		if s.header = append(s.header, block...); len(s.header) == mostHeaderBytes {
+		if s.header = append(s.header, block...); len(s.header) == maxHeaderBytes {
 			return 0, ErrProtocol
 		}
 		return len(block), nil
@@ -80,6 +80,6 @@ func (s *Scanner) scanHeader(block []byte) (size int, err error) {
 		return size, err
 	}
 	length, err := ParseHeader(line, '$')
-	s.begun, s.left = s.begun+1, length+len("\r\n")
+	s.started, s.left = s.started+1, length+len("\r\n")
 	return size, err
 }

@@ -20,8 +20,8 @@ var (
 	refusedSetting = regexp.MustCompile(`^>>> '([^\s']+)`)
 )
 
-// causeIn reads the server's output until EOF and returns the most specific error, without any user data.
-func causeIn(output io.Reader) string {
+// findCause reads the server's output until EOF and returns the most specific error, without any user data.
+func findCause(output io.Reader) string {
 	var setting, command, module, warning, unformatted string
 	for lines := bufio.NewScanner(output); lines.Scan(); {
 		line := lines.Text()

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTheCauseOfAFailureHasNoDataOfUsers(t *testing.T) {
+func TestFindCauseOmitsUserData(t *testing.T) {
 	const (
 		prefix   = "7:S 20 Jul 2026 12:30:00.000 # "
 		start    = prefix + "Server initialized\n" + prefix + "WARNING Memory overcommit must be enabled!\n"
@@ -20,7 +20,7 @@ func TestTheCauseOfAFailureHasNoDataOfUsers(t *testing.T) {
 		critical + "'DB index is out of range' after processing the command 'select'\n":                                         "select: DB index is out of range",
 		critical + "'unknown command 'BF.ADD', with args beginning with: 'secret' ' after processing the command '<unknown>'\n": "unknown command 'BF.ADD'",
 	} {
-		if got := causeIn(strings.NewReader(start + output)); got != want {
+		if got := findCause(strings.NewReader(start + output)); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -15,25 +15,25 @@ import (
 // The remaining memory is reserved for Sentinel, the agent, and growth between two checks.
 const memoryPercent = 85
 
-// MemoryRoom returns how many bytes a temporary Redis may use in this container, or 0 if unlimited.
-func MemoryRoom() int64 { return image.MemoryLimit() * memoryPercent / 100 }
+// MemoryBudget returns how many bytes a temporary Redis may use in this container, or 0 if unlimited.
+func MemoryBudget() int64 { return image.MemoryLimit() * memoryPercent / 100 }
 
-// WatchRoom kills the server before it exhausts the container's memory or the volume, and returns when it exits. An OOM kill
+// EnforceLimits kills the server before it exhausts the container's memory or the volume, and returns when it exits. An OOM kill
 // would hit the whole container, and a full volume makes Redis refuse writes.
-func (s *Server) WatchRoom(spareBytes int64) {
-	for room := MemoryRoom(); !s.HasExited(); time.Sleep(poll.Fast) {
-		if room > 0 && residentBytes(s.process.Pid) > room {
-			s.refuse(errlog.NoRoom("the data needs more than %d MiB of memory, %d%% of the container's limit", room>>20, memoryPercent))
+func (s *Server) EnforceLimits(spareBytes int64) {
+	for budget := MemoryBudget(); !s.HasExited(); time.Sleep(poll.Fast) {
+		if budget > 0 && residentBytes(s.process.Pid) > budget {
+			s.abort(errlog.ResourceError("the data needs more than %d MiB of memory, %d%% of the container's limit", budget>>20, memoryPercent))
 		}
 		if _, free, err := files.Space(config.DataDir); err == nil && free < spareBytes {
-			s.refuse(errlog.NoRoom("the volume has less than %d MiB free while a helper Redis works on the data", spareBytes>>20))
+			s.abort(errlog.ResourceError("the volume has less than %d MiB free while a helper Redis works on the data", spareBytes>>20))
 		}
 	}
 }
 
-// refuse kills the server and records the reason for Failure.
-func (s *Server) refuse(reason error) {
-	s.refusal.Store(&reason)
+// abort kills the server and records the reason for Failure.
+func (s *Server) abort(reason error) {
+	s.abortReason.Store(&reason)
 	s.kill()
 }
 

@@ -34,12 +34,12 @@ type Options struct {
 // Server is a running temporary Redis. The caller must call Stop.
 type Server struct {
 	*redis.Client
-	socket  string
-	limit   time.Duration
-	process *os.Process
-	exited  chan struct{}
-	cause   string                // error found in the output; set on exit
-	refusal atomic.Pointer[error] // why the agent killed the server
+	socket      string
+	limit       time.Duration
+	process     *os.Process
+	exited      chan struct{}
+	cause       string                // error found in the output; set on exit
+	abortReason atomic.Pointer[error] // why the agent killed the server
 }
 
 // ErrExited means that the server exited before it was ready.
@@ -76,7 +76,7 @@ func Start(o Options) (*Server, error) {
 	s := &Server{socket: o.Socket, limit: o.Timeout, process: command.Process, exited: make(chan struct{})}
 	s.Client = s.connect()
 	go func() {
-		s.cause = causeIn(output)
+		s.cause = findCause(output)
 		_ = command.Wait() // The output explains any failure.
 		close(s.exited)
 	}()
@@ -92,12 +92,12 @@ func (s *Server) connect() *redis.Client {
 
 // AwaitReady waits until the server has loaded its data.
 func (s *Server) AwaitReady(ctx context.Context) error {
-	for begun := time.Now(); !s.HasExited(); time.Sleep(poll.Fast) {
+	for started := time.Now(); !s.HasExited(); time.Sleep(poll.Fast) {
 		// Use a new client each time: after dial errors, go-redis retries only once a second.
 		client := s.connect()
 		err := client.Ping(ctx).Err()
-		files.Release(client)
-		if err == nil || s.limit > 0 && time.Since(begun) > s.limit {
+		files.CloseQuietly(client)
+		if err == nil || s.limit > 0 && time.Since(started) > s.limit {
 			return err
 		}
 	}
@@ -118,7 +118,7 @@ func (s *Server) HasExited() bool {
 func (s *Server) Stop() (cause string) {
 	s.kill()
 	<-s.exited
-	files.Release(s.Client)
+	files.CloseQuietly(s.Client)
 	files.Discard(s.socket)
 	return s.cause
 }
@@ -131,7 +131,7 @@ func (s *Server) kill() {
 // it".
 func (s *Server) Failure(task string, err error) error {
 	cause := s.Stop()
-	if reason := s.refusal.Load(); reason != nil {
+	if reason := s.abortReason.Load(); reason != nil {
 		return *reason
 	}
 	return fmt.Errorf("a helper Redis cannot %s: %s", task, cmp.Or(cause, err.Error()))

@@ -6,19 +6,21 @@ import (
 	"os"
 )
 
-// noRoomExitCode is EX_TEMPFAIL. src/workload/agent_commands.py reads it.
-const noRoomExitCode = 75
+// resourceExitCode is EX_TEMPFAIL. src/workload/agent_commands.py reads it.
+const resourceExitCode = 75
 
-type noRoomError struct{ error }
+type resourceError struct{ error }
 
-// NoRoom returns an out-of-memory or out-of-space error. Its exit code lets the charm distinguish it from a corrupt backup.
-func NoRoom(format string, values ...any) error { return noRoomError{fmt.Errorf(format, values...)} }
+// ResourceError returns an out-of-memory or out-of-space error. Its exit code lets the charm distinguish it from a corrupt backup.
+func ResourceError(format string, values ...any) error {
+	return resourceError{fmt.Errorf(format, values...)}
+}
 
 // Exit prints err and exits with the matching exit code.
 func Exit(err error) {
 	fmt.Fprintln(os.Stderr, err)
-	if errors.As(err, new(noRoomError)) {
-		os.Exit(noRoomExitCode)
+	if errors.As(err, new(resourceError)) {
+		os.Exit(resourceExitCode)
 	}
 	os.Exit(1)
 }

@@ -18,9 +18,9 @@ type Log struct {
 	causes map[string][]string // logged causes, keyed by message and fields
 }
 
-// Note records the result of an attempt. It logs each distinct error once, until the step succeeds again. The message and fields
+// Record records the result of an attempt. It logs each distinct error once, until the step succeeds again. The message and fields
 // identify the step, so they must be the same for every attempt.
-func (l *Log) Note(err error, message string, fields ...any) {
+func (l *Log) Record(err error, message string, fields ...any) {
 	step := fmt.Sprint(message, fields)
 	l.lock.Lock()
 	defer l.lock.Unlock()

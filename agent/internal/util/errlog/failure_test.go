@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestNoteLogsALastingFailureOnce(t *testing.T) {
+func TestRecordLogsRepeatedErrorOnce(t *testing.T) {
 	var output strings.Builder
 	log.SetOutput(&output)
 	defer log.SetOutput(os.Stderr)
@@ -22,19 +22,19 @@ func TestNoteLogsALastingFailureOnce(t *testing.T) {
 	}
 	var failures Log
 	for port := range 10 {
-		failures.Note(fmt.Errorf("from port %d: %w", port, syscall.ECONNRESET), "no reply", "host", "a")
-		failures.Note(nil, "no reply", "host", "b")
+		failures.Record(fmt.Errorf("from port %d: %w", port, syscall.ECONNRESET), "no reply", "host", "a")
+		failures.Record(nil, "no reply", "host", "b")
 	}
 	expect(1)
-	failures.Note(errors.New("WRONGPASS"), "no reply", "host", "a")
-	failures.Note(syscall.ECONNRESET, "no reply", "host", "a")
+	failures.Record(errors.New("WRONGPASS"), "no reply", "host", "a")
+	failures.Record(syscall.ECONNRESET, "no reply", "host", "a")
 	expect(2)
 	for number := range 10 {
-		failures.Note(fmt.Errorf("cause %d", number), "no reply", "host", "a")
+		failures.Record(fmt.Errorf("cause %d", number), "no reply", "host", "a")
 	}
 	expect(maxCauses)
-	failures.Note(nil, "no reply", "host", "a")
-	failures.Note(syscall.ECONNRESET, "no reply", "host", "a")
+	failures.Record(nil, "no reply", "host", "a")
+	failures.Record(syscall.ECONNRESET, "no reply", "host", "a")
 	expect(maxCauses + 1)
 }
 

@@ -33,13 +33,13 @@ func WriteDurably(path, text string) error {
 	if err := os.WriteFile(path+".new", []byte(text), 0o600); err != nil {
 		return err
 	}
-	if err := Flush(path + ".new"); err != nil {
+	if err := Sync(path + ".new"); err != nil {
 		return err
 	}
 	if err := os.Rename(path+".new", path); err != nil {
 		return err
 	}
-	return Flush(filepath.Dir(path))
+	return Sync(filepath.Dir(path))
 }
 
 // RemoveDurably removes a file, if it exists, and fsyncs its directory.
@@ -49,7 +49,7 @@ func RemoveDurably(path string) error {
 	} else if err != nil {
 		return err
 	}
-	return Flush(filepath.Dir(path))
+	return Sync(filepath.Dir(path))
 }
 
 // WriteReport atomically writes a JSON report for the charm. Reports are best effort, so errors are only logged.
@@ -58,7 +58,7 @@ func WriteReport(path string, report any) {
 	if err == nil {
 		err = WriteAtomic(path, string(text))
 	}
-	failures.Note(err, "files: a report cannot be written for the charm", "path", path)
+	failures.Record(err, "files: a report cannot be written for the charm", "path", path)
 }
 
 // ReadIfExists returns the content of a file, or "" if it does not exist.
@@ -73,7 +73,7 @@ func ReadIfExists(path string) (string, error) {
 // Discard removes files and directories, if they exist. A failure is only logged.
 func Discard(paths ...string) {
 	for _, path := range paths {
-		failures.Note(os.RemoveAll(path), "files: a file cannot be removed", "path", path)
+		failures.Record(os.RemoveAll(path), "files: a file cannot be removed", "path", path)
 	}
 }
 
@@ -93,24 +93,24 @@ func Size(paths ...string) (sum int64) {
 	return sum
 }
 
-// Flush syncs a file to disk. A missing file is not an error.
-func Flush(path string) error {
+// Sync syncs a file to disk. A missing file is not an error.
+func Sync(path string) error {
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	defer Release(file)
+	defer CloseQuietly(file)
 	if err := syscall.Fdatasync(int(file.Fd())); err != nil {
 		return fmt.Errorf("fdatasync %s: %w", path, err)
 	}
 	return nil
 }
 
-// Release closes a file or connection and ignores the error. There must be no pending writes.
-func Release(open io.Closer) {
-	_ = open.Close() // With no pending writes, the error cannot affect the result.
+// CloseQuietly closes a file or connection and ignores the error. There must be no pending writes.
+func CloseQuietly(closer io.Closer) {
+	_ = closer.Close() // With no pending writes, the error cannot affect the result.
 }
 
 // Space returns the total and free bytes of the file system that contains dir.

@@ -14,21 +14,21 @@ const (
 	Short, Long = 100 * time.Millisecond, 200 * time.Millisecond
 )
 
-// Until repeats check until it returns true, and returns false if limit passes first.
-func Until(limit, pause time.Duration, check func() bool) bool {
-	deadline := time.Now().Add(limit)
+// Until repeats check until it returns true, and returns false if timeout expires first.
+func Until(timeout, interval time.Duration, check func() bool) bool {
+	deadline := time.Now().Add(timeout)
 	for !check() {
 		if time.Now().After(deadline) {
 			return false
 		}
-		time.Sleep(pause)
+		time.Sleep(interval)
 	}
 	return true
 }
 
-// Retry repeats attempt until it succeeds, and returns its last error if limit passes first.
-func Retry(limit, pause time.Duration, attempt func() error) (err error) {
-	Until(limit, pause, func() bool {
+// Retry repeats attempt until it succeeds, and returns its last error if timeout expires first.
+func Retry(timeout, interval time.Duration, attempt func() error) (err error) {
+	Until(timeout, interval, func() bool {
 		err = attempt()
 		return err == nil
 	})
@@ -36,14 +36,14 @@ func Retry(limit, pause time.Duration, attempt func() error) (err error) {
 }
 
 // All calls a function for all hosts concurrently and returns the results in host order.
-func All[T any](hosts []string, ask func(host string) T) []T {
-	answers := make([]T, len(hosts))
+func All[T any](hosts []string, query func(host string) T) []T {
+	results := make([]T, len(hosts))
 	var group sync.WaitGroup
 	for i, host := range hosts {
-		group.Go(func() { answers[i] = ask(host) })
+		group.Go(func() { results[i] = query(host) })
 	}
 	group.Wait()
-	return answers
+	return results
 }
 
 // Each calls do for all hosts concurrently and waits for them.

@@ -91,7 +91,7 @@ func (b *Buffer) Discard(size int64) {
 		return
 	}
 	if b.file != nil {
-		files.Release(b.file)
+		files.CloseQuietly(b.file)
 	}
 	reused := b.memory[:0]
 	if cap(reused) > memoryBytes {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestBufferKeepsItsBytesWithAndWithoutADisk(t *testing.T) {
+func TestBufferKeepsDataEvenIfSpillFails(t *testing.T) {
 	data := make([]byte, memoryBytes+5000)
 	rand.Read(data)
 	for _, hasDisk := range []bool{true, false} {
