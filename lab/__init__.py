@@ -1,4 +1,4 @@
-"""A Juju model in a box: it runs a Kubernetes sidecar charm, unmodified, on one machine."""
+"""A simulated Juju model that runs an unmodified Kubernetes sidecar charm on one machine."""
 
 from lab.client import ActionResult, LabError, LabTimeout, Model
 from lab.model import HookRecord

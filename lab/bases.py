@@ -1,7 +1,7 @@
-"""The Pythons of charm bases: which one a base has, and where this machine has it.
+"""Finds the Python interpreter for a charm base.
 
-Juju takes the image of the container ``charm`` from the base of the application, and what
-``charmcraft pack`` installs is for the Python of the base that it packs for.
+Juju picks the charm container's image by the application's base, and ``charmcraft pack`` installs
+packages for the Python version of that base.
 """
 
 from __future__ import annotations
@@ -20,29 +20,25 @@ from typing import Any
 import yaml
 
 PYTHONS = {"ubuntu@20.04": "3.8", "ubuntu@22.04": "3.10", "ubuntu@24.04": "3.12"}
-"""The version of Python of each base."""
+"""Python version by base."""
 
 OWN = ""
-"""No base at all: the Python that runs the lab."""
+"""Pseudo-base that selects the interpreter running the lab."""
 
 
 class BaseError(Exception):
-    """There is no such base, or the machine has not the Python of it."""
+    """The base is unknown, or its Python version is not installed."""
 
 
 def interpreter(base: str = OWN) -> Path:
-    """Return the Python of a base, as this machine has it on PATH or from pyenv.
-
-    Raises:
-        BaseError: for an unknown base, or one whose Python is not there.
-    """
+    """Find the base's Python on PATH or in pyenv, or raise ``BaseError``."""
     if base == OWN:
         return Path(sys.executable)
     if base not in PYTHONS:
         raise BaseError(f"unknown base {base!r}, expected one of {', '.join(PYTHONS)}")
     version = PYTHONS[base]
     for candidate in _candidates(version):
-        # What pyenv puts on PATH exists for each version, and refuses those not chosen.
+        # A pyenv shim exists for every installed version, but fails unless it is selected.
         code = "import sys, ensurepip; print('%d.%d' % sys.version_info[:2])"
         done = subprocess.run([candidate, "-c", code], capture_output=True, text=True, check=False)
         if done.stdout.strip() == version:
@@ -59,14 +55,14 @@ def _candidates(version: str) -> Iterator[Path]:
 
 
 def python_home(base: str, cache: Path) -> Path:
-    """Return a directory whose ``bin/python3`` is the Python of a base, without any packages.
+    """Return an empty virtual environment with the base's Python.
 
     Args:
         base: such as ``ubuntu@24.04``, or ``OWN``.
-        cache: where these directories are kept; safe to share between processes.
+        cache: cache directory; safe to share between processes.
 
     Raises:
-        BaseError: as ``interpreter`` does.
+        BaseError: the base is unknown, or its Python is not installed.
     """
     python = interpreter(base)
     digest = hashlib.sha256(f"{python}\n{sys.version if base == OWN else ''}".encode())

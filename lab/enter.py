@@ -1,7 +1,7 @@
-"""Run a command inside the namespaces of a user's own model: ``enter.py PID NET COMMAND…``.
+"""Runs a command in the namespaces of a rootless model: ``enter.py PID NET COMMAND…``.
 
-Only a process with a single thread may enter a user namespace, so a client that is not root
-starts this one. The command ends with it.
+Only a single-threaded process can enter a user namespace, so non-root clients go through this
+script. The command is killed when the script dies.
 """
 
 import ctypes
@@ -10,18 +10,18 @@ import signal
 import sys
 
 NETWORK = 0x40000000
-SPACES = 0x10000000 | 0x00020000 | 0x40000000 | 0x20000000
+NAMESPACES = 0x10000000 | 0x00020000 | 0x40000000 | 0x20000000
 PR_SET_PDEATHSIG = 1
 
 
 def main(pid: int, network_path: str, argv: list[str]) -> int:
     """Enter user, mount, network and pid namespaces of ``pid``; return the command's exit code.
 
-    The network is the namespace at ``network_path``, a path in there, unless that is empty.
+    A non-empty ``network_path``, resolved inside the sandbox, selects another network namespace.
     """
     libc = ctypes.CDLL(None, use_errno=True)
     here = os.getcwd()
-    if libc.setns(os.pidfd_open(pid), SPACES) != 0:
+    if libc.setns(os.pidfd_open(pid), NAMESPACES) != 0:
         number = ctypes.get_errno()
         print(f"cannot enter the model: {os.strerror(number)}", file=sys.stderr)
         return 125
@@ -31,7 +31,7 @@ def main(pid: int, network_path: str, argv: list[str]) -> int:
             print(f"cannot enter the network: {os.strerror(ctypes.get_errno())}", file=sys.stderr)
             return 125
         os.close(network)
-    # The directory of before belongs to the mounts of before.
+    # Resolve the working directory again in the new mount namespace.
     os.chdir(here)
     child = os.fork()
     if child == 0:

@@ -1,4 +1,4 @@
-"""IPv4 and IPv6. Whatever has an address of one family has its twin in the other."""
+"""Address family helpers. Each IPv4 address in the lab maps to one IPv6 address."""
 
 from __future__ import annotations
 
@@ -14,38 +14,36 @@ CHOICES: dict[str, tuple[Family, ...]] = {
     "ipv4,ipv6": ("ipv4", "ipv6"),
     "ipv6,ipv4": ("ipv6", "ipv4"),
 }
-"""The families of a cluster, by the value of the setting ``ip_families``."""
+"""Address families for each value of the ``ip_families`` setting."""
 _PREFIX = ipaddress.IPv6Address("fd00:10::")
-"""An address of IPv6 is this with the 32 bits of its twin at the end."""
+"""An IPv6 address is this prefix followed by the 32 bits of the IPv4 address."""
 
 
 def family_of(address: str) -> Family:
-    """Return the family that an address is of."""
     return "ipv6" if ":" in address else "ipv4"
 
 
 def socket_family(address: str) -> socket.AddressFamily:
-    """Return the family of a socket at this address."""
     return socket.AF_INET6 if family_of(address) == "ipv6" else socket.AF_INET
 
 
 def in_family(address: str, family: Family) -> str:
-    """Return one of the lab's addresses, or its twin if that is of this family."""
+    """Convert a lab address to the given family."""
     number = int(ipaddress.ip_address(address)) & 0xFFFFFFFF
     return str(_PREFIX + number if family == "ipv6" else ipaddress.IPv4Address(number))
 
 
 def subnet_in_family(subnet: ipaddress.IPv4Network, family: Family) -> str:
-    """Return one of the lab's subnets, or that of its addresses' twins."""
+    """Convert a lab subnet to the given family."""
     length = subnet.prefixlen + (96 if family == "ipv6" else 0)
     return f"{in_family(str(subnet.network_address), family)}/{length}"
 
 
 def subnet_of(address: str) -> str:
-    """Return the subnet that has this address alone, such as ``10.1.0.2/32``."""
+    """Return the single-host CIDR of an address, such as ``10.1.0.2/32``."""
     return str(ipaddress.ip_network(address))
 
 
 def with_port(address: str, port: int) -> str:
-    """Return address and port as they stand in a URL."""
+    """Format ``address:port``, with brackets for IPv6."""
     return f"[{address}]:{port}" if family_of(address) == "ipv6" else f"{address}:{port}"

@@ -1,9 +1,8 @@
-"""Roots of the containers that are made from an OCI resource: made once from packages, and kept.
+"""Builds and caches root file systems that stand in for OCI images.
 
-A recipe, ``recipes/NAME.yaml`` beside this file, says what an image holds. Its root is made
-without root's rights and without running anything of it: apt chooses and checks Debian's
-packages, dpkg unpacks them, the recipe does what their scripts would have done. Nothing of the
-machine's own package state is read but where its mirror of Debian is, and nothing is changed.
+Each image is described by ``recipes/NAME.yaml``. The build needs no privileges and runs no package
+code: apt resolves and verifies Debian packages, dpkg unpacks them, and the recipe replaces their
+maintainer scripts. Only the mirror URL is read from the host's package state.
 """
 
 from __future__ import annotations
@@ -28,27 +27,27 @@ from lab.programs import MissingProgram, need
 RECIPES = Path(__file__).with_name("recipes")
 KEYRING = Path("/usr/share/keyrings/debian-archive-keyring.gpg")
 MIRROR = "LAB_DEBIAN_MIRROR"
-"""The environment variable that names a mirror of Debian where the machine knows none."""
+"""Environment variable with a Debian mirror URL, for hosts that have none configured."""
 
 _SUFFIX = ".yaml"
 _PROGRAMS = ("apt-get", "apt-cache", "dpkg-deb", "tar")
 _MAPPED_IDS = 65536
 _MERGED = ("bin", "sbin", "lib", "lib64")
-# What the scripts of these packages link, where there is such a file.
+# Symlinks normally created by update-alternatives.
 _ALTERNATIVES = {
     "usr/bin/awk": "mawk",
     "usr/bin/which": "which.debianutils",
 }
-_LEFT_OUT = ("./usr/share/doc/*", "./usr/share/man/*", "./usr/share/locale/*", "./dev/*")
+_EXCLUDED = ("./usr/share/doc/*", "./usr/share/man/*", "./usr/share/locale/*", "./dev/*")
 
 
 class ImageError(RuntimeError):
-    """An image could not be made, or there is none of that name; the text says why."""
+    """An image is unknown or could not be built."""
 
 
 @dataclass(frozen=True)
-class Owned:
-    """A path of an image with its owner's numbers and its mode."""
+class Ownership:
+    """Owner and mode of a path in an image."""
 
     path: str
     uid: int
@@ -58,47 +57,43 @@ class Owned:
 
 @dataclass(frozen=True)
 class Image:
-    """What a container starts from.
+    """A container's root file system and environment.
 
     Attributes:
-        root: the tree of its files, which nobody may change; ``/`` for the machine's own.
-        env: the image's environment.
-        owned: what does not belong to root, or has another mode than in ``root``.
+        root: directory that must not be modified; ``/`` for the host's root.
+        owned: ownership and mode overrides, applied when a container starts.
     """
 
     root: str
     env: Mapping[str, str] = field(default_factory=dict)
-    owned: tuple[Owned, ...] = ()
+    owned: tuple[Ownership, ...] = ()
 
     def as_json(self) -> dict[str, Any]:
-        """Return the mapping that ``from_json`` takes."""
         return asdict(self)
 
     @staticmethod
     def from_json(found: Mapping[str, Any]) -> Image:
-        """Return the image that ``as_json`` has written down."""
-        owned = tuple(Owned(**each) for each in found["owned"])
+        owned = tuple(Ownership(**each) for each in found["owned"])
         return Image(found["root"], dict(found["env"]), owned)
 
 
 @dataclass(frozen=True)
 class Recipe:
-    """What an image is made of.
+    """Build instructions for an image.
 
     Attributes:
-        stands_for: images in whose place this one is used, without their host: with a tag, or
-            without one for every tag and digest.
-        suite: Debian's name of the release that the packages are from.
-        packages: beside those that every Debian has.
-        conda: packages of conda-forge, which are installed in /usr/local.
-        version: how the version of a package must begin, by package; a suite may move on.
-        users: user and group of one name each, with one number for both.
-        moved: where files of the packages belong instead, by their path.
-        links: what symbolic links hold, by their path.
-        removed: files and directories that the image does not have.
-        files: texts by path.
-        owned: user, group (names) and mode (octal text) by path; the directory is made if need be.
-        env: the image's environment.
+        stands_for: OCI references that this image replaces, without the registry host. A reference
+            without a tag matches every tag and digest.
+        suite: Debian release that provides the packages.
+        packages: Debian packages to add to the essential ones.
+        conda: conda-forge packages to install in /usr/local.
+        version: required version prefix by package, to detect upgrades in the suite.
+        users: ID by name; each entry creates a user and a group.
+        moved: new path by original path.
+        links: symlink target by path.
+        removed: files and directories to delete.
+        files: file content by path.
+        owned: user name, group name and octal mode by path; missing directories are created.
     """
 
     name: str
@@ -117,16 +112,12 @@ class Recipe:
 
 
 def names() -> list[str]:
-    """Return the names of the images that there are recipes for."""
+    """Return the names of all recipes."""
     return sorted(path.stem for path in RECIPES.glob(f"*{_SUFFIX}"))
 
 
 def recipe(name: str) -> Recipe:
-    """Return the recipe of an image.
-
-    Raises:
-        ImageError: there is none of that name.
-    """
+    """Load a recipe, or raise ``ImageError`` if the name is unknown."""
     path = RECIPES / f"{name}{_SUFFIX}"
     if name not in names():
         raise ImageError(f"no image {name!r}: neither a directory nor one of {', '.join(names())}")
@@ -144,13 +135,8 @@ def _frozen(value: Any) -> Any:
 
 
 def standing_for(reference: str) -> str | None:
-    """Return the name of the image that is used in place of ``reference``, if there is one.
-
-    Args:
-        reference: an image as a charm's ``upstream-source`` names it, such as
-            ``registry.example/someone/something:tag``.
-    """
-    # A host has a dot or a port, or is none; a tag and a digest come last.
+    """Return the name of the recipe that replaces an OCI image reference, if any."""
+    # The first component is a registry host only if it has a dot or a port, or is localhost.
     plain = reference.partition("@")[0]
     head, slash, rest = plain.partition("/")
     repository = rest if slash and ("." in head or ":" in head or head == "localhost") else plain
@@ -160,22 +146,22 @@ def standing_for(reference: str) -> str | None:
 
 
 def image(reference: str, cache: Path) -> Image:
-    """Return an image, made now or taken from the cache.
+    """Return an image from the cache, building it if necessary.
 
     Args:
-        reference: the name of a recipe or of an image that it stands for, or a directory with a
-            root's tree: ``/`` for the machine's own root.
-        cache: where images are kept; safe to share between processes.
+        reference: a recipe name, an OCI reference that a recipe replaces, or a root file system
+            directory (``/`` for the host's).
+        cache: cache directory; safe to share between processes.
 
     Raises:
-        ImageError: there is no such image, or it could not be made.
+        ImageError: the image is unknown or could not be built.
     """
     if reference not in names() and os.path.isdir(reference):
         return Image(str(Path(reference).resolve()))
-    return _kept(recipe(standing_for(reference) or reference), cache)
+    return _cached_image(recipe(standing_for(reference) or reference), cache)
 
 
-def _kept(wanted: Recipe, cache: Path) -> Image:
+def _cached_image(wanted: Recipe, cache: Path) -> Image:
     limited = os.geteuid() != 0 or not sandbox.owns_machine()
     identity = json.dumps([asdict(wanted), limited, os.geteuid()], sort_keys=True)
     source = Path(__file__).read_bytes()
@@ -184,7 +170,7 @@ def _kept(wanted: Recipe, cache: Path) -> Image:
     home.mkdir(parents=True, exist_ok=True)
     place = home / f"{wanted.name}-{digest}"
     record = place / "image.json"
-    # One lock for each image: making one takes many seconds, and others need not wait for it.
+    # Lock per image, so that a slow build does not block users of other images.
     with (home / f"{wanted.name}.lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not record.exists():
@@ -203,13 +189,11 @@ def _kept(wanted: Recipe, cache: Path) -> Image:
 
 
 def _make(wanted: Recipe, scratch: Path, limited: bool) -> dict[str, Any]:
-    """Make ``scratch/root``; return what is to be known of the image beside its files.
+    """Build the image in ``scratch/root`` and return its metadata.
 
     Args:
-        wanted: what to make.
-        scratch: an empty directory, which also gets what is needed only meanwhile.
-        limited: there are no more than 65536 ids, as in a user's own namespace. A number beyond
-            is replaced by its remainder.
+        scratch: an empty directory, also used for temporary files.
+        limited: take IDs modulo 65536, to fit a rootless user namespace.
     """
     try:
         need(*_PROGRAMS)
@@ -232,14 +216,14 @@ def _make(wanted: Recipe, scratch: Path, limited: bool) -> dict[str, Any]:
     _finish(wanted, root, ids)
     numbers = {"root": 0, **ids}
     owned = [
-        asdict(Owned(path, numbers[user], numbers[group], int(mode, 8)))
+        asdict(Ownership(path, numbers[user], numbers[group], int(mode, 8)))
         for path, (user, group, mode) in wanted.owned.items()
     ]
     return {"env": dict(wanted.env), "owned": owned, "packages": versions}
 
 
 def _download(wanted: Recipe, scratch: Path) -> tuple[list[Path], dict[str, str]]:
-    """Return the archives of all packages of the image, and their versions by name."""
+    """Download the image's packages; return the .deb paths and the versions by name."""
     if not KEYRING.exists():
         raise ImageError(
             f"image {wanted.name} is made from Debian's packages, whose signatures are checked"
@@ -266,30 +250,32 @@ def _download(wanted: Recipe, scratch: Path) -> tuple[list[Path], dict[str, str]
     options = [word for key, value in settings.items() for word in ("-o", f"{key}={value}")]
     _run(wanted, ["apt-get", "-qq", *options, "update"])
     for package, start in wanted.version.items():
-        said = _run(wanted, ["apt-cache", *options, "policy", package])
-        found = next((line.split()[-1] for line in said.splitlines() if "Candidate:" in line), "")
+        output = _run(wanted, ["apt-cache", *options, "policy", package])
+        found = next(
+            (line.split()[-1] for line in output.splitlines() if "Candidate:" in line), ""
+        )
         if not found.rpartition(":")[2].startswith(start):
             raise ImageError(
                 f"image {wanted.name} is made from {package} {start}*,"
                 f" and {wanted.suite} has {found or 'none'}"
             )
-    # usr-is-merged keeps out a converter, and Perl with it.
+    # usr-is-merged avoids the usrmerge package, which depends on Perl.
     packages = ["?essential", "usr-is-merged", *wanted.packages]
     _run(wanted, ["apt-get", "-qq", "-y", *options, "install", "--download-only", *packages])
     archives = sorted((apt / "cache" / "archives").glob("*.deb"))
-    # NAME_VERSION_ARCHITECTURE.deb, in which a colon is %3a.
+    # File names are NAME_VERSION_ARCHITECTURE.deb, with colons encoded as %3a.
     words = [path.stem.split("_") for path in archives]
     return archives, {word[0]: word[1].replace("%3a", ":") for word in words}
 
 
 def _mirror(name: str) -> str:
-    """Return the mirror of Debian that the machine's own package sources name."""
+    """Return the Debian mirror from ``$LAB_DEBIAN_MIRROR`` or the host's apt sources."""
     if given := os.environ.get(MIRROR):
         return given
     command = ["apt-get", "indextargets", "--format", "$(REPO_URI)", "Created-By: Packages"]
-    said = subprocess.run(command, capture_output=True, text=True, check=False).stdout
-    for address in dict.fromkeys(said.split()):
-        # Every mirror has Debian in a directory of that name.
+    output = subprocess.run(command, capture_output=True, text=True, check=False).stdout
+    for address in dict.fromkeys(output.split()):
+        # Debian mirror URLs end in /debian.
         if address.rstrip("/").rpartition("/")[2] == "debian":
             return address
     raise ImageError(
@@ -300,10 +286,10 @@ def _mirror(name: str) -> str:
 
 
 def _unpack(archive: Path, root: Path) -> None:
-    """Put the files of a package into ``root``, as root's if we are, without its scripts."""
+    """Extract a .deb into ``root`` as the current user, without running its scripts."""
     with subprocess.Popen(["dpkg-deb", "--fsys-tarfile", archive], stdout=subprocess.PIPE) as tar:
         command = ["tar", "-x", "-C", root, "--keep-directory-symlink", "--no-same-owner", "-p"]
-        command += [f"--exclude={pattern}" for pattern in _LEFT_OUT]
+        command += [f"--exclude={pattern}" for pattern in _EXCLUDED]
         done = subprocess.run(
             command, stdin=tar.stdout, capture_output=True, text=True, check=False
         )
@@ -312,7 +298,7 @@ def _unpack(archive: Path, root: Path) -> None:
 
 
 def _add_conda(wanted: Recipe, place: Path, scratch: Path) -> dict[str, str]:
-    """Install packages of conda-forge into ``place``; return the versions of all by name."""
+    """Install the recipe's conda-forge packages; return the installed versions by name."""
     micromamba = shutil.which("micromamba")
     if micromamba is None:
         raise ImageError(
@@ -328,7 +314,7 @@ def _add_conda(wanted: Recipe, place: Path, scratch: Path) -> dict[str, str]:
 
 
 def _finish(wanted: Recipe, root: Path, ids: Mapping[str, int]) -> None:
-    """Do what the packages' scripts would have done, then what the recipe says."""
+    """Emulate the packages' maintainer scripts, then apply the recipe's file changes."""
     for directory in ("dev", "proc", "sys", "run", "tmp", "root", "var/tmp", "var/log", "etc"):
         (root / directory).mkdir(parents=True, exist_ok=True)
     for kind in ("passwd", "group"):
@@ -344,23 +330,23 @@ def _finish(wanted: Recipe, root: Path, ids: Mapping[str, int]) -> None:
         if (link.parent / target).exists() and not link.is_symlink() and not link.exists():
             link.symlink_to(target)
     for path, target in wanted.moved.items():
-        place = _inside(root, target)
-        os.rename(_inside(root, path), place)
+        place = _host_path(root, target)
+        os.rename(_host_path(root, path), place)
     for path in wanted.removed:
-        found = _inside(root, path)
+        found = _host_path(root, path)
         shutil.rmtree(found) if found.is_dir() and not found.is_symlink() else found.unlink()
     for path, target in wanted.links.items():
-        _inside(root, path).symlink_to(target)
+        _host_path(root, path).symlink_to(target)
     for path, text in wanted.files.items():
-        _inside(root, path).write_text(text, encoding="utf-8")
+        _host_path(root, path).write_text(text, encoding="utf-8")
     for path in wanted.owned:
-        place = _inside(root, path)
+        place = _host_path(root, path)
         if not place.exists():
             place.mkdir()
 
 
-def _inside(root: Path, path: str) -> Path:
-    """Return where an absolute path of an image lies, with the directories above it made."""
+def _host_path(root: Path, path: str) -> Path:
+    """Map an absolute path in the image to a host path, creating its parent directories."""
     place = root / path.lstrip("/")
     place.parent.mkdir(parents=True, exist_ok=True)
     return place

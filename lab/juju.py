@@ -1,8 +1,8 @@
-"""The programs ``juju`` and ``kubectl``, as far as tests of a deployment call them, on the lab.
+"""Minimal ``juju`` and ``kubectl`` replacements, to run integration tests against the lab.
 
-``python -m lab.juju WORDS`` takes the words of ``juju`` as the package jubilant gives them, and
-``python -m lab.juju kubectl WORDS`` those by which a pod is deleted. A model is started beforehand
-(``Model.start``), and who wants to reach its pods runs inside it (``Model.spawn``).
+``python -m lab.juju ARGS`` accepts the arguments that Jubilant passes to ``juju``. ``python -m
+lab.juju kubectl ARGS`` supports only pod deletion. Start the model first with ``Model.start``;
+tests that connect to pods must run under ``Model.spawn``.
 """
 
 from __future__ import annotations
@@ -21,15 +21,15 @@ from lab.client import LabError, Model
 from lab.packing import PackingError
 from lab.values import config_arguments, config_flags, pairs
 
-DEAD_AFTER_S = 60.0
+DELETE_TIMEOUT_S = 60.0
 
 
 def main(argv: Sequence[str]) -> int:
-    """Run one command and return its exit code; what is refused goes to stderr, as in Juju."""
-    given = _parser().parse_args(argv)
-    command: Callable[[Model, argparse.Namespace], int | None] = given.command
+    """Run one command and return its exit code. Errors go to stderr in Juju's format."""
+    args = _parser().parse_args(argv)
+    command: Callable[[Model, argparse.Namespace], int | None] = args.command
     try:
-        return command(Model(given.model.rpartition(":")[2]), given) or 0
+        return command(Model(args.model.rpartition(":")[2]), args) or 0
     except (LabError, PackingError, images.ImageError, OSError) as e:
         print(f"ERROR {e}", file=sys.stderr)
         return 1
@@ -66,48 +66,48 @@ def _parser() -> argparse.ArgumentParser:
     return parser
 
 
-def _deploy(model: Model, given: argparse.Namespace) -> None:
-    resources = pairs(given.resource)
+def _deploy(model: Model, args: argparse.Namespace) -> None:
+    resources = pairs(args.resource)
     model.deploy(
-        given.charm,
-        given.app,
-        given.num_units,
-        config=config_flags(given.config),
+        args.charm,
+        args.app,
+        args.num_units,
+        config=config_flags(args.config),
         resources=resources,
-        base=given.base,
+        base=args.base,
     )
 
 
-def _refresh(model: Model, given: argparse.Namespace) -> None:
-    # A name of an image that stays as it is changes nothing; nothing else is refreshed here.
-    model.refresh(given.app, given.path, given.base, config_flags(given.config))
+def _refresh(model: Model, args: argparse.Namespace) -> None:
+    # --resource is ignored: the tests only pass the image that is already attached.
+    model.refresh(args.app, args.path, args.base, config_flags(args.config))
 
 
-def _attach(model: Model, given: argparse.Namespace) -> None:
-    for name, path in pairs([given.resource]).items():
-        model.attach_resource(given.app, name, path)
+def _attach(model: Model, args: argparse.Namespace) -> None:
+    for name, path in pairs([args.resource]).items():
+        model.attach_resource(args.app, name, path)
 
 
-def _scale(model: Model, given: argparse.Namespace) -> None:
-    model.scale_application(given.app, given.scale)
+def _scale(model: Model, args: argparse.Namespace) -> None:
+    model.scale_application(args.app, args.scale)
 
 
-def _config(model: Model, given: argparse.Namespace) -> None:
-    model.config(given.app, config_arguments(given.values))
+def _config(model: Model, args: argparse.Namespace) -> None:
+    model.config(args.app, config_arguments(args.values))
 
 
-def _run(model: Model, given: argparse.Namespace) -> int:
-    params = yaml.safe_load(Path(given.params).read_text()) if given.params else {}
-    done = model.run(given.unit, given.action, params)
+def _run(model: Model, args: argparse.Namespace) -> int:
+    params = yaml.safe_load(Path(args.params).read_text()) if args.params else {}
+    done = model.run(args.unit, args.action, params)
     task = {"id": "1", "status": done.status, "results": done.results, "message": done.message}
-    print(json.dumps({given.unit: {**task, "log": done.log}}))
+    print(json.dumps({args.unit: {**task, "log": done.log}}))
     if done.status == "completed":
         return 0
     print("ERROR the following task failed:\n - id 1", file=sys.stderr)
     return 1
 
 
-def _status(model: Model, given: argparse.Namespace) -> None:
+def _status(model: Model, args: argparse.Namespace) -> None:
     found = model.status()
     about = {"name": found["model"], "type": "caas", "controller": "lab", "cloud": "lab"}
     apps = {name: _application(app) for name, app in found["applications"].items()}
@@ -130,7 +130,7 @@ def _application(app: Mapping[str, Any]) -> dict[str, Any]:
 def _unit(unit: Mapping[str, Any], ports: Sequence[str]) -> dict[str, Any]:
     workload = unit["workload"]
     if unit["agent"]["current"] == "error":
-        # Juju shows it in the place of what the charm has set.
+        # Juju shows a hook error in place of the workload status.
         workload = unit["agent"]
     return {
         "workload-status": workload,
@@ -141,10 +141,10 @@ def _unit(unit: Mapping[str, Any], ports: Sequence[str]) -> dict[str, Any]:
     }
 
 
-def _delete_pod(model: Model, given: argparse.Namespace) -> None:
-    if (given.verb, given.kind) != ("delete", "pod"):
-        raise LabError(f"there is no kubectl {given.verb} {given.kind} here")
-    app, _, number = given.pod.rpartition("-")
+def _delete_pod(model: Model, args: argparse.Namespace) -> None:
+    if (args.verb, args.kind) != ("delete", "pod"):
+        raise LabError(f"there is no kubectl {args.verb} {args.kind} here")
+    app, _, number = args.pod.rpartition("-")
     unit = f"{app}/{number}"
     before = model.status()["applications"][app]["units"][unit]["address"]
     model.kill_pod(unit, graceful=True)
@@ -152,7 +152,7 @@ def _delete_pod(model: Model, given: argparse.Namespace) -> None:
     def gone(status: Mapping[str, Any]) -> bool:
         return status["applications"][app]["units"][unit]["address"] != before
 
-    model.wait(gone, DEAD_AFTER_S, f"the end of the pod {given.pod}")
+    model.wait(gone, DELETE_TIMEOUT_S, f"the end of the pod {args.pod}")
 
 
 if __name__ == "__main__":

@@ -1,8 +1,7 @@
-"""A limit on the memory of a container, as the kubelet sets it: by a control group.
+"""Container memory limits, enforced with cgroups.
 
-From Kubernetes 1.28 on the whole group is killed when its processes together take more than the
-limit. Version 2 of control groups does that by itself (``memory.oom.group``); version 1 kills one
-process, and the lab all others.
+Since Kubernetes 1.28, an OOM kills every process in the container. cgroup v2 does this itself
+(``memory.oom.group``). With v1 the kernel kills one process and the lab kills the rest.
 Source: https://docs.kernel.org/admin-guide/cgroup-v2.html, and cgroup-v1/memory.html there.
 """
 
@@ -16,22 +15,22 @@ from pathlib import Path
 
 
 class MemoryLimitError(Exception):
-    """This machine gives the lab no control group for memory; the text says why."""
+    """A memory cgroup cannot be created on this host."""
 
 
 class MemoryLimit:
-    """The control group of one run of one container."""
+    """The memory cgroup of one container instance."""
 
     def __init__(self, group: str, name: str, limit_mb: int) -> None:
-        """Make the group.
+        """Create the cgroup.
 
         Args:
-            group: the model's own group, which holds those of its containers.
-            name: of the container's group, unique in the model.
-            limit_mb: in MiB, for all processes together, swapped out or not.
+            group: the model's parent cgroup.
+            name: the container's cgroup name, unique within the model.
+            limit_mb: total limit in MiB, including swap.
 
         Raises:
-            MemoryLimitError: the machine does not let it.
+            MemoryLimitError: the host does not allow it.
         """
         top, self._unified = _hierarchy()
         self._path = top / group / name
@@ -55,33 +54,33 @@ class MemoryLimit:
             raise MemoryLimitError(f"memory cannot be limited here: {e}") from e
 
     def take(self, pid: int, kill_all: Callable[[], None]) -> None:
-        """Put a process, and all that it will start, under the limit.
+        """Move a process, and thus its future children, into the cgroup.
 
         Args:
-            pid: in the caller's numbers.
-            kill_all: called, in a thread, where the kernel has killed one process only.
+            pid: PID in the caller's namespace.
+            kill_all: called from a thread after a cgroup v1 OOM, which kills only one process.
         """
         self._write("cgroup.procs", str(pid))
         if not self._unified:
-            told = os.eventfd(0, os.EFD_CLOEXEC)
+            event_fd = os.eventfd(0, os.EFD_CLOEXEC)
             control = os.open(self._path / "memory.oom_control", os.O_RDONLY)
-            self._write("cgroup.event_control", f"{told} {control}")
-            waits = threading.Thread(
-                target=self._wait, args=(told, control, kill_all), daemon=True
+            self._write("cgroup.event_control", f"{event_fd} {control}")
+            watcher = threading.Thread(
+                target=self._wait, args=(event_fd, control, kill_all), daemon=True
             )
-            waits.start()
+            watcher.start()
 
-    def _wait(self, told: int, control: int, kill_all: Callable[[], None]) -> None:
-        # It also returns when the group is removed.
-        os.eventfd_read(told)
-        os.close(told)
+    def _wait(self, event_fd: int, control: int, kill_all: Callable[[], None]) -> None:
+        # The eventfd fires on OOM, and also when the cgroup is removed.
+        os.eventfd_read(event_fd)
+        os.close(event_fd)
         os.close(control)
         if self._path.exists():
             kill_all()
 
     def remove(self) -> None:
-        """Remove the group, whose processes have ended."""
-        # What of them the kernel has not let go of yet keeps it until the model ends.
+        """Remove the cgroup after its processes have exited."""
+        # A cgroup that is still busy is cleaned up when the model is destroyed.
         with contextlib.suppress(OSError):
             self._path.rmdir()
 
@@ -90,7 +89,7 @@ class MemoryLimit:
 
 
 def forget(group: str) -> None:
-    """Remove what a model has left, if it has left anything."""
+    """Remove a model's remaining cgroups."""
     try:
         top = _hierarchy()[0] / group
     except MemoryLimitError:
@@ -102,7 +101,7 @@ def forget(group: str) -> None:
 
 
 def _hierarchy() -> tuple[Path, bool]:
-    """Return where control groups for memory are made, and whether they are of version 2."""
+    """Return the memory cgroup mount point and whether it is cgroup v2."""
     for line in Path("/proc/self/mountinfo").read_text().splitlines():
         before, _, after = line.partition(" - ")
         point = Path(before.split()[4])

@@ -1,16 +1,14 @@
-"""The network of one model: a router between the pods and the clients, and the names.
+"""A model's network: a router, links to pods and clients, and DNS.
 
-Each pod has a network namespace of its own with an address of each family and one link, to a
-router that is a further namespace; the controller, and with it every client it starts, sits at
-another link of it. There is no way out. Clients outside the cluster have one more namespace, with
-routes to the addresses of nodes and load balancers alone.
+Each pod has its own network namespace, with a veth link to a router namespace. The controller and
+the clients it spawns share another link. External clients have a namespace with routes only to
+nodes and load balancers. Nothing is routed out of the model.
 
-The router forwards by address, so a cut is a policy rule in each family that drops packets:
-silently, in one direction or both, from everybody or from one pod only. An address that nobody has
-is silent as well. Only the addresses of Services need a packet filter in the kernel: the router
-translates them before it decides, so that a cut holds for them too.
+A partition is a blackhole policy rule on the router, so packets are dropped silently, as are
+packets to unassigned addresses. Only Services need nftables. Their DNAT happens before routing, so
+partitions also apply to Service traffic.
 
-Source: man 8 ip-rule ("blackhole"); for the names, "DNS for Services and Pods",
+Source: man 8 ip-rule ("blackhole"); "DNS for Services and Pods",
 https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/
 """
 
@@ -38,7 +36,7 @@ from lab.programs import need
 
 _GATEWAY = "10.1.0.1"
 CLIENTS = "10.1.0.2"
-"""The address of whatever a model spawns outside its pods; with IPv6 it has the twin too."""
+"""IPv4 address of the controller and of the processes started by ``Model.spawn``."""
 NODES = ipaddress.IPv4Network("10.2.0.0/24")
 LOAD_BALANCERS = ipaddress.IPv4Network("10.3.0.0/16")
 _OUTSIDE = "10.4.0.2"
@@ -52,12 +50,12 @@ Upstream = Literal["nxdomain", "silent", "wildcard"]
 
 
 class NetworkError(Exception):
-    """The kernel refused a change of the model's network; the text says which."""
+    """The kernel rejected a change to the model's network."""
 
 
 @dataclass(frozen=True)
 class _Rule:
-    """Which packets the router loses; None is any address."""
+    """A blackhole rule on the router. None matches any address."""
 
     source: str | None
     destination: str | None
@@ -76,25 +74,25 @@ class _Rule:
 
 
 class Network:
-    """The model's network; there is one, made by the controller after ``sandbox.prepare``.
+    """The model's network. The controller creates one after ``sandbox.prepare``.
 
     Attributes:
-        families: those of which a pod has an address; the first is the one that names it.
-        namespace: that of the model's pods, the first label of what they search.
-        cluster_domain: that of the cluster; the name server knows names below it.
-        node_domain: what a pod searches after the cluster's domains, as its node does; or empty.
-        upstream: what becomes of all other names: "nxdomain" knows none, "silent" gives no
-            answer, "wildcard" has the clients' address for every name below ``node_domain``.
-        dns_appear_s: seconds from ``set_name`` until the name server knows of it.
-        dns_vanish_s: seconds from ``drop_name`` until it does.
-        dns_cache_s: seconds for which it gives an answer again, also that there is no such name.
-        dns_mode: "silent" lets the name server answer nothing at all.
-        reuse_addresses: the address of a pod that has ended goes to the next other pod.
-        queries: how many questions the name server has had.
+        families: address families of pods, primary first.
+        namespace: Kubernetes namespace, used in the DNS search path.
+        cluster_domain: domain for which the DNS server is authoritative.
+        node_domain: optional last entry in the pods' DNS search path.
+        upstream: response for names outside the cluster: "nxdomain", "silent" (no response), or
+            "wildcard" (names under ``node_domain`` resolve to the client address).
+        dns_appear_s: delay before ``set_name`` takes effect.
+        dns_vanish_s: delay before ``drop_name`` takes effect.
+        dns_cache_s: how long responses are cached, including NXDOMAIN.
+        dns_mode: "silent" drops all queries.
+        reuse_addresses: reassign a deleted pod's address to a pod with a different name.
+        queries: number of DNS queries received.
     """
 
     def __init__(self, model: str, cluster_domain: str = "cluster.local") -> None:
-        """Make the router, the controller's link to it and the name server."""
+        """Set up the router, the controller's link and the DNS server."""
         self.families: tuple[Family, ...] = ("ipv4",)
         self._has_ipv6 = False
         self.namespace = model
@@ -108,33 +106,33 @@ class Network:
         self.dns_mode: Literal["ok", "silent"] = "ok"
         self.queries = 0
         self._lock = threading.Lock()
-        # Per name, oldest first: from when on (monotonic) it has which addresses.
+        # Host name -> [(monotonic effective time, addresses)], oldest first.
         self._names: dict[str, list[tuple[float, tuple[str, ...]]]] = {}
-        # Per name and kind of question: until when (monotonic) which addresses are given again.
+        # (host name, query type) -> (monotonic expiry time, addresses).
         self._cache: dict[tuple[str, int], tuple[float, tuple[str, ...] | None]] = {}
-        # What pods have left behind, oldest first, and whose it was.
-        self._left: list[tuple[str, str]] = []
-        # Each with a priority of its own: at the same one the kernel mistakes a rule for all
-        # addresses for one that names an address.
+        # (address, pod name) of deleted pods, oldest first.
+        self._released: list[tuple[str, str]] = []
+        # Rule -> priority. Priorities are unique because, at equal priority, the kernel confuses a
+        # wildcard rule with a rule for a specific address.
         self._rules: dict[_Rule, int] = {}
         self._outside: int | None = None
         self._numbers = itertools.count(_FIRST_POD)
         self._ip_program = str(need("ip")["ip"])
         self._router = _new_namespace(forward=True, ipv6=False)
         self._filter = netfilter.Filter(self._in_router)
-        self._here = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+        self._controller_ns = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
         self._ip(self._router, "link set lo up", "route add blackhole default")
-        self._connect(self._here, "clients", CLIENTS)
+        self._connect(self._controller_ns, "clients", CLIENTS)
         self.use_names()
         self._start_name_server(CLIENTS)
 
     @property
     def address(self) -> str:
-        """The controller's address of the first family, where also the name server listens."""
+        """The address of the controller and the DNS server, in the primary family."""
         return in_family(CLIENTS, self.families[0])
 
     def use_families(self, families: tuple[Family, ...]) -> None:
-        """Give pods to come an address of each of these families; the clients always have IPv4.
+        """Set the address families of future pods. Clients always keep IPv4.
 
         Raises:
             NetworkError: the kernel has no IPv6.
@@ -143,36 +141,36 @@ class Network:
             if not Path("/proc/sys/net/ipv6").exists():
                 raise NetworkError("the kernel has no IPv6")
             enabled = {"ipv6/conf/all/disable_ipv6": "0"}
-            _within(self._here, lambda: _set_kernel(enabled))
-            self._in_router(lambda: _set_kernel({**enabled, "ipv6/conf/all/forwarding": "1"}))
+            _within(self._controller_ns, lambda: _set_sysctls(enabled))
+            self._in_router(lambda: _set_sysctls({**enabled, "ipv6/conf/all/forwarding": "1"}))
             self._ip(self._router, "route add blackhole default", family="ipv6")
             clients = in_family(CLIENTS, "ipv6")
-            self._give_address(self._here, "clients", clients)
+            self._assign_address(self._controller_ns, "clients", clients)
             self._start_name_server(clients)
             self._has_ipv6 = True
         self.families = families
 
     def addresses_of(self, address: str) -> tuple[str, ...]:
-        """Return all addresses of the pod that has this one, in the order of the families."""
+        """Return all addresses of the pod with the given address, primary family first."""
         return tuple(in_family(address, family) for family in self.families)
 
     # Links.
 
     def new_pod(self, name: str = "") -> tuple[str, int]:
-        """Return the first address of a new pod and its network namespace, a file descriptor.
+        """Set up a pod's network; return its primary address and namespace descriptor.
 
-        The address has never been used before, but with ``reuse_addresses``: then it is the one
-        that was left first by a pod of another name, if there is any.
+        With ``reuse_addresses``, the pod gets the oldest address released by a pod with a
+        different name, if there is one. Otherwise the address is new.
         """
-        addresses = self.addresses_of(self._left_by_another(name) or self._new_address())
+        addresses = self.addresses_of(self._reusable_address(name) or self._new_address())
         namespace = _new_namespace(forward=False, ipv6="ipv6" in self.families)
         self._connect(namespace, _link(addresses[0]), *addresses)
         return addresses[0], namespace
 
     def outside(self) -> int:
-        """Return the network namespace of clients outside the cluster, a file descriptor.
+        """Return the descriptor of the network namespace for external clients.
 
-        It is made when it is first asked for, with the families of that time.
+        The namespace is created on first use, with the address families in effect then.
         """
         with self._lock:
             if self._outside is None:
@@ -186,12 +184,12 @@ class Network:
                 self._outside = namespace
             return self._outside
 
-    def _left_by_another(self, name: str) -> str | None:
+    def _reusable_address(self, name: str) -> str | None:
         with self._lock:
-            for left in self._left:
-                if self.reuse_addresses and left[1] != name:
-                    self._left.remove(left)
-                    return left[0]
+            for released in self._released:
+                if self.reuse_addresses and released[1] != name:
+                    self._released.remove(released)
+                    return released[0]
         return None
 
     def _new_address(self) -> str:
@@ -202,17 +200,17 @@ class Network:
         return self._new_address() if address in (_GATEWAY, CLIENTS) else address
 
     def remove_pod(self, address: str, namespace: int, name: str = "") -> None:
-        """Take the pod's link and its cuts away and let go of its namespace and its address."""
-        # The link first: a pod that was cut off may have answers waiting to be sent again, and
-        # what a dead server says after its end is an acknowledgement that nobody stands for.
+        """Remove a pod's link and partitions, and release its namespace and address."""
+        # Delete the link before lifting partitions. Otherwise TCP retransmissions could deliver a
+        # dead server's acknowledgements of writes.
         self._ip(self._router, f"link del {_link(address)}")
         self.unblock(address)
         os.close(namespace)
         with self._lock:
-            self._left.append((address, name))
+            self._released.append((address, name))
 
     def block(self, source: str | None, destination: str | None) -> None:
-        """Lose, from now on, every packet from one to the other, in each family; None is any."""
+        """Drop all packets from source to destination, in every family. None matches any."""
         with self._lock:
             for family in self.families:
                 rule = _Rule.between(source, destination, family)
@@ -223,25 +221,27 @@ class Network:
                     self._rules[rule] = free
 
     def unblock(self, address: str) -> None:
-        """Lift every ``block`` that names the address."""
+        """Remove all blackhole rules that involve the address."""
         with self._lock:
             for family in FAMILIES:
-                twin = in_family(address, family)
-                lifted = [rule for rule in self._rules if twin in (rule.source, rule.destination)]
+                converted = in_family(address, family)
+                lifted = [
+                    rule for rule in self._rules if converted in (rule.source, rule.destination)
+                ]
                 commands = [f"rule del priority {self._rules.pop(rule)}" for rule in lifted]
                 if commands:
                     self._ip(self._router, *commands, family=family)
 
     def blocked(self, source: str | None, destination: str | None) -> bool:
-        """Tell whether exactly this ``block`` holds."""
+        """Return whether a rule exists for exactly this source and destination."""
         with self._lock:
             return _Rule.between(source, destination, self.families[0]) in self._rules
 
     def route(self, routes: netfilter.Routes) -> None:
-        """Lead new connections to the addresses of Services where these routes say.
+        """Replace the Service routes for new connections.
 
         Raises:
-            NetworkError: the kernel has no packet filter for it.
+            NetworkError: the kernel lacks nf_tables, or rejected a rule.
         """
         try:
             self._filter.change(routes)
@@ -249,17 +249,21 @@ class Network:
             raise NetworkError(str(e)) from e
 
     def answer_at(self, address: str) -> None:
-        """Give the controller one more address, at which pods reach it."""
+        """Add a controller address that pods can reach."""
         family = family_of(address)
-        self._ip(self._router, *_reach(address, "clients", _POD_MAC), family=family)
-        # Deprecated, so that the clients' own connections do not come from it.
-        self._ip(self._here, f"{_own(address, 'eth0')} preferred_lft 0", family=family)
+        self._ip(self._router, *_route_commands(address, "clients", _POD_MAC), family=family)
+        # Mark the address deprecated, so that clients never use it as their source address.
+        self._ip(
+            self._controller_ns,
+            f"{_address_command(address, 'eth0')} preferred_lft 0",
+            family=family,
+        )
 
     def _in_router(self, work: Callable[[], None]) -> None:
         _within(self._router, work)
 
     def _connect(self, namespace: int, link: str, *addresses: str) -> None:
-        """Lay a link from the router to ``eth0`` of the namespace and give that the addresses."""
+        """Create a veth pair from the router to the namespace's ``eth0``, with addresses."""
         peer = f"name eth0 address {_POD_MAC} netns /proc/self/fd/{namespace}"
         self._ip(
             self._router,
@@ -269,18 +273,21 @@ class Network:
         )
         self._ip(namespace, "link set lo up", "link set eth0 up")
         for address in addresses:
-            self._give_address(namespace, link, address)
+            self._assign_address(namespace, link, address)
 
-    def _give_address(self, namespace: int, link: str, address: str) -> None:
+    def _assign_address(self, namespace: int, link: str, address: str) -> None:
         family = family_of(address)
         gateway = in_family(_GATEWAY, family)
         self._ip(
-            self._router, _own(gateway, link), *_reach(address, link, _POD_MAC), family=family
+            self._router,
+            _address_command(gateway, link),
+            *_route_commands(address, link, _POD_MAC),
+            family=family,
         )
         self._ip(
             namespace,
-            _own(address, "eth0"),
-            *_reach(gateway, "eth0", _ROUTER_MAC),
+            _address_command(address, "eth0"),
+            *_route_commands(gateway, "eth0", _ROUTER_MAC),
             f"route add default via {gateway}",
             family=family,
         )
@@ -288,7 +295,7 @@ class Network:
     def _ip(
         self, namespace: int, *commands: str, keep: Iterable[int] = (), family: Family = "ipv4"
     ) -> None:
-        """Run commands of ip(8) inside a network namespace, all in one process."""
+        """Run a batch of ip(8) commands in a network namespace."""
         options = ["-6"] if family == "ipv6" else []
 
         def run() -> subprocess.CompletedProcess[str]:
@@ -305,11 +312,11 @@ class Network:
         if done.returncode != 0:
             raise NetworkError(f"ip {'; '.join(commands)}: {done.stderr.strip()}")
 
-    # Names.
+    # DNS.
 
     @property
     def search(self) -> tuple[str, ...]:
-        """The cluster's domains below which a name is looked for, as the kubelet lists them."""
+        """The cluster's DNS search domains, in the kubelet's order."""
         domain = self.cluster_domain
         return (f"{self.namespace}.svc.{domain}", f"svc.{domain}", domain)
 
@@ -324,7 +331,7 @@ class Network:
 
     @property
     def nsswitch_conf(self) -> str:
-        """The machine's nsswitch.conf with names from /etc/hosts and DNS only, as in an image."""
+        """The host's nsswitch.conf, with host lookups limited to /etc/hosts and DNS."""
         try:
             text = Path("/etc/nsswitch.conf").read_text()
         except FileNotFoundError:
@@ -332,15 +339,15 @@ class Network:
         return re.sub(r"(?m)^hosts:.*$", "hosts: files dns", text)
 
     def set_name(self, host: str, *addresses: str) -> None:
-        """Let ``host`` resolve to these addresses after ``dns_appear_s`` seconds."""
+        """Set a DNS record, effective after ``dns_appear_s``."""
         self._change_name(host, self.dns_appear_s, addresses)
 
     def drop_name(self, host: str) -> None:
-        """Let ``host`` no longer resolve after ``dns_vanish_s`` seconds."""
+        """Delete a DNS record, effective after ``dns_vanish_s``."""
         self._change_name(host, self.dns_vanish_s, ())
 
     def resolve(self, host: str) -> tuple[str, ...] | None:
-        """Return the addresses of ``host``, cached or not; None if there is no such name."""
+        """Return a host's addresses, bypassing the cache, or None if it has no record."""
         now = time.monotonic()
         with self._lock:
             current: tuple[str, ...] = ()
@@ -353,16 +360,17 @@ class Network:
         now = time.monotonic()
         with self._lock:
             changes = self._names.get(host.lower(), [])
-            # A change that is due later than this one has been overtaken by it.
+            # This change supersedes any that would take effect after it.
             kept = [change for change in changes if change[0] <= now + delay_s]
             past = [change for change in kept if change[0] <= now][-1:]
             future = [change for change in kept if change[0] > now]
             self._names[host.lower()] = [*past, *future, (now + delay_s, addresses)]
 
     def use_names(self) -> None:
-        """Let the controller and the clients it starts use the model's names.
+        """Point the resolver of the controller and its clients at the model's DNS server.
 
-        They do not look below the node's domain: what that costs a client is not the charm's.
+        Their search path omits the node domain, so that its lookup delays are not attributed to
+        the charm.
         """
         for name, text in (
             ("resolv.conf", self._resolv_conf(*self.search)),
@@ -374,7 +382,7 @@ class Network:
             mine.write_text(text)
             target = Path("/etc", name).resolve()
             if target.is_relative_to("/run"):
-                # Where the machine keeps it in /run, the model has an empty one there.
+                # The file is a symlink into /run, which is a private tmpfs in the sandbox.
                 target.parent.mkdir(parents=True, exist_ok=True)
                 target.write_text(text)
             elif target.exists() and not target.samefile(mine):
@@ -383,22 +391,22 @@ class Network:
     def _start_name_server(self, address: str) -> None:
         server = socket.socket(socket_family(address), socket.SOCK_DGRAM)
         server.bind((address, 53))
-        threading.Thread(target=self._serve_names, args=(server,), name="dns", daemon=True).start()
+        threading.Thread(target=self._serve_dns, args=(server,), name="dns", daemon=True).start()
 
-    def _serve_names(self, server: socket.socket) -> None:
+    def _serve_dns(self, server: socket.socket) -> None:
         while True:
             packet, sender = server.recvfrom(4096)
             self.queries += 1
             try:
                 answer = self._answer(packet)
             except dnslib.DNSError:
-                # Whoever sends what is no question gets no answer.
+                # Ignore malformed queries.
                 continue
             if answer is not None and self.dns_mode != "silent":
                 server.sendto(answer, sender)
 
     def _answer(self, packet: bytes) -> bytes | None:
-        """Return what answers a question; None: nothing ever does."""
+        """Return the response to a DNS query, or None to drop the query."""
         question = dnslib.DNSRecord.parse(packet)
         reply = question.reply(aa=1, ra=1)
         name = str(question.q.qname).rstrip(".").lower()
@@ -419,7 +427,7 @@ class Network:
         return bytes(reply.pack())
 
     def _cached(self, name: str, kind: int) -> tuple[str, ...] | None:
-        """Return what was answered to this question lately, else what holds now."""
+        """Resolve a name through the DNS cache."""
         now = time.monotonic()
         with self._lock:
             until, addresses = self._cache.get((name, kind), (0.0, None))
@@ -457,7 +465,7 @@ def _new_namespace(*, forward: bool, ipv6: bool) -> int:
             "ipv4/conf/default/rp_filter": "0",
             "ipv6/conf/default/disable_ipv6": str(int(not ipv6)),
         }
-        _set_kernel(settings)
+        _set_sysctls(settings)
         return os.open("/proc/thread-self/ns/net", os.O_RDONLY)
 
     return sandbox.in_thread(make)
@@ -471,26 +479,26 @@ def _within(namespace: int, work: Callable[[], None]) -> None:
     sandbox.in_thread(enter)
 
 
-def _set_kernel(settings: Mapping[str, str]) -> None:
-    """Change settings of the calling thread's network namespace."""
+def _set_sysctls(settings: Mapping[str, str]) -> None:
+    """Set sysctls in the calling thread's network namespace."""
     for name, value in settings.items():
         path = Path("/proc/sys/net", name)
-        # A kernel without IPv6 has no such settings.
+        # The IPv6 sysctls are missing on kernels without IPv6.
         if path.exists():
             path.write_text(value)
 
 
-def _own(address: str, link: str) -> str:
-    """Return the command that gives a link an address, which can be used at once."""
+def _address_command(address: str, link: str) -> str:
+    """Return the ip command that adds an address, without duplicate address detection."""
     return f"addr add {address} dev {link}" + (" nodad" if family_of(address) == "ipv6" else "")
 
 
-def _reach(address: str, link: str, mac: str) -> tuple[str, ...]:
-    """Return the commands by which an address is reached at the other end of a link."""
+def _route_commands(address: str, link: str, mac: str) -> tuple[str, ...]:
+    """Return the ip commands that route an address over a link."""
     route = f"route add {address} dev {link}"
     if family_of(address) == "ipv4":
         return (route,)
-    # IPv6 could not ask for the neighbour in the first seconds of a link.
+    # Use a static neighbour entry: IPv6 neighbour discovery fails in a link's first seconds.
     return route, f"neigh add {address} lladdr {mac} dev {link} nud permanent"
 
 
@@ -499,6 +507,6 @@ def _is_below(name: str, domain: str) -> bool:
 
 
 def _link(address: str) -> str:
-    """Return the name of the router's end of the link to a pod; at most 15 bytes."""
+    """Return the name of a pod's veth on the router; at most 15 bytes."""
     third, fourth = in_family(address, "ipv4").split(".")[2:]
     return f"pod{third}-{fourth}"

@@ -1,8 +1,8 @@
-"""Turn a charm directory into what `charmcraft pack` would have put into the unit's pod.
+"""Builds a deployable charm directory, emulating ``charmcraft pack``.
 
-A packed charm holds what the part's ``prime`` names, the metadata files, in the flat directory
-``venv`` the packages of ``requirements.txt``, and charmcraft's ``dispatch``, which starts the
-entry point by its first line, with the ``python3`` of the container.
+A packed charm contains the files listed in ``prime``, the metadata files, the packages from
+``requirements.txt`` in a flat ``venv`` directory, and charmcraft's ``dispatch``, which runs the
+entry point through its shebang with the container's ``python3``.
 Source: the ``charm`` plugin of charmcraft, https://canonical-charmcraft.readthedocs-hosted.com/
 """
 
@@ -39,20 +39,20 @@ PRIMED = (
     "README.md",
     "LICENSE",
 )
-"""What is packed of a charm whose part has no list ``prime``."""
+"""Files to pack if the charm part has no ``prime`` list."""
 
 DECLARED = ("metadata.yaml", "config.yaml", "actions.yaml", "charmcraft.yaml")
-"""What charmcraft adds whatever ``prime`` says."""
+"""Files that charmcraft packs regardless of ``prime``."""
 
 
 _UNPACKED_S = 1.0
-"""A time that no file has when it is compiled."""
+"""An mtime that never matches the one recorded in a .pyc file."""
 
 _KEPT_BUILDS = 16
 
 
 class PackingError(Exception):
-    """The directory is no charm, or its Python packages could not be installed."""
+    """The charm is invalid, or its Python packages could not be installed."""
 
 
 @dataclass(frozen=True)
@@ -66,7 +66,7 @@ class Endpoint:
 
 @dataclass(frozen=True)
 class StorageMount:
-    """Where a container sees a storage."""
+    """Mount point of a storage in a container."""
 
     storage: str
     location: str
@@ -74,11 +74,10 @@ class StorageMount:
 
 @dataclass(frozen=True)
 class CharmMeta:
-    """What the model needs to know of a charm, read from its YAML files.
+    """Charm metadata, read from the charm's YAML files.
 
-    ``storage``, ``resources``, ``config`` and ``actions`` map a name to its declaration as
-    written in the charm; ``containers`` maps a container to its storage mounts, ``images`` one
-    to the resource that it is made from.
+    ``storage``, ``resources``, ``config`` and ``actions`` hold the raw declarations by name.
+    ``containers`` maps each container to its mounts, and ``images`` to its image resource.
     """
 
     name: str
@@ -93,25 +92,25 @@ class CharmMeta:
 
     @property
     def hooks(self) -> frozenset[str]:
-        """Names of the storages and endpoints that hooks can be named after."""
+        """Endpoint and storage names that can prefix a hook name."""
         return frozenset(self.endpoints) | frozenset(self.storage)
 
     def made_from(self, image: str) -> dict[str, str]:
-        """Return the resources with which all containers start from an image; none for ''."""
+        """Map every OCI resource to ``image``; return an empty mapping if ``image`` is empty."""
         kinds = {name: spec.get("type") for name, spec in self.resources.items()}
         return {name: image for name, kind in kinds.items() if image and kind == "oci-image"}
 
 
 def read_meta(charm_dir: Path) -> CharmMeta:
-    """Return what the YAML files of a charm declare.
+    """Parse a charm's YAML files.
 
     Raises:
-        PackingError: if there is no metadata or a file is no YAML mapping.
+        PackingError: the metadata is missing, or a file is not a YAML mapping.
     """
     everything = _load(charm_dir / "charmcraft.yaml")
     metadata = _load(charm_dir / "metadata.yaml") or everything
     if "name" not in metadata:
-        raise PackingError(f"{charm_dir} is no charm: metadata.yaml has no name")
+        raise PackingError(f"{charm_dir} is not a charm: metadata.yaml has no name")
     config = _load(charm_dir / "config.yaml") or everything.get("config") or {}
     actions = _load(charm_dir / "actions.yaml") or everything.get("actions") or {}
     endpoints = {
@@ -149,11 +148,11 @@ def _load(path: Path) -> dict[str, Any]:
     try:
         content = yaml.safe_load(path.read_text(encoding="utf-8"))
     except yaml.YAMLError as e:
-        raise PackingError(f"{path} is no YAML: {e}") from e
+        raise PackingError(f"{path} is not valid YAML: {e}") from e
     if content is None:
         return {}
     if not isinstance(content, dict):
-        raise PackingError(f"{path} is no mapping")
+        raise PackingError(f"{path} is not a mapping")
     return content
 
 
@@ -162,19 +161,17 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
 
     Args:
         source: a charm's source directory, a packed charm's directory, or a ``.charm`` file.
-        target: becomes the charm directory. Its ``venv`` shares files with ``cache`` where the
-            file system allows, so nobody may write there: pods see it as an overlay's lower layer.
-        cache: where Python packages are kept, for each content of requirements.txt, and the
-            latest charms that a script has built.
-        base: whose Python the packages are installed for; what is packed already stays as it is.
+        target: output directory. Its ``venv`` may be hard-linked to ``cache`` and must not be
+            modified; pods mount it as the lower layer of an overlay.
+        cache: cache directory for Python packages and recent ``override-build`` results.
+        base: the base to install packages for; ignored if the charm is already packed.
 
     Raises:
-        PackingError: if ``source`` is no charm, pip fails, or this machine has not the Python
-            of the base; the text has pip's last lines.
+        PackingError: ``source`` is not a charm, pip failed, or the base's Python is missing.
     """
     if source.is_file():
         if not zipfile.is_zipfile(source):
-            raise PackingError(f"{source} is no charm: it is no zip file")
+            raise PackingError(f"{source} is not a charm: it is not a zip file")
         with zipfile.ZipFile(source) as archive:
             for member in archive.infolist():
                 path = Path(archive.extract(member, target))
@@ -182,10 +179,10 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
                     path.chmod(mode)
         return
     if not (source / "metadata.yaml").exists() and not (source / "charmcraft.yaml").exists():
-        raise PackingError(f"{source} is no charm: it has neither metadata nor charmcraft.yaml")
+        raise PackingError(f"{source} is not a charm: it has neither metadata nor charmcraft.yaml")
     if (source / "dispatch").exists() and (source / "venv").exists():
         shutil.copytree(source, target, symlinks=True)
-        _give_new_times(target)
+        _reset_mtimes(target)
         return
     requirements = source / "requirements.txt"
     content = requirements.read_text(encoding="utf-8") if requirements.exists() else ""
@@ -197,12 +194,12 @@ def pack(source: Path, target: Path, cache: Path, base: str = OWN) -> None:
 
 
 def _build_once(source: Path, packages: Path, target: Path, cache: Path, base: str) -> None:
-    """Copy what was built of the same files before: a part's own script may take seconds."""
+    """Build through a content-addressed cache, because ``override-build`` can take seconds."""
     home, locks = cache / "built", cache / "built-locks"
     for folder in (home, locks):
         folder.mkdir(parents=True, exist_ok=True)
     built = home / f"{packages.name}-{_digest(source)}"
-    # All users of the cache share one lock, and only those of the same charm wait for its build.
+    # The shared lock guards against eviction; the per-charm lock serializes identical builds.
     with (cache / "built.lock").open("w") as users, (locks / built.name).open("w") as builder:
         with contextlib.suppress(BlockingIOError):
             fcntl.flock(users, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -221,7 +218,7 @@ def _build_once(source: Path, packages: Path, target: Path, cache: Path, base: s
 
 
 def _digest(source: Path) -> str:
-    """Return what changes with this module, and with any file of a charm that is not hidden."""
+    """Return a cache key that covers this module and all non-hidden files of the charm."""
     digest = hashlib.sha256(Path(__file__).read_bytes())
     for folder, folders, names in os.walk(source):
         folders[:] = sorted(name for name in folders if not name.startswith((".", "__pycache__")))
@@ -256,7 +253,7 @@ def _build(source: Path, packages: Path, target: Path, cache: Path, base: str) -
 
 
 def _charm_part(source: Path) -> dict[str, Any]:
-    """Return what charmcraft.yaml says of the part with the plugin ``charm``."""
+    """Return the part in charmcraft.yaml that uses the ``charm`` plugin."""
     parts = _load(source / "charmcraft.yaml").get("parts") or {}
     for name, part in parts.items():
         if (part or {}).get("plugin", name) == "charm":
@@ -265,7 +262,7 @@ def _charm_part(source: Path) -> dict[str, Any]:
 
 
 def go_parts(source: Path) -> dict[str, Path]:
-    """Return the modules of the parts with the plugin ``go``, by the name of the part."""
+    """Return the source directory of each part that uses the ``go`` plugin, by part name."""
     parts = _load(source / "charmcraft.yaml").get("parts") or {}
     return {
         name: source / part["source"]
@@ -275,15 +272,15 @@ def go_parts(source: Path) -> dict[str, Path]:
 
 
 def _override_build(script: str, source: Path, built: Path, cache: Path, base: str) -> None:
-    """Run the script by which a part builds more than its plugin does.
+    """Run a part's ``override-build`` script.
 
-    It may add, move and remove files of ``venv``, but not write into one: they are the cache's.
+    The script must not modify files in ``venv`` in place: they are hard links into the cache.
     """
     if not script:
         return
     with tempfile.TemporaryDirectory() as tools:
         craftctl = Path(tools) / "craftctl"
-        # What the plugin does by default is there already.
+        # ``craftctl default`` is a no-op, because the default build has already run.
         craftctl.write_text("#!/bin/sh\n", encoding="utf-8")
         craftctl.chmod(0o755)
         path = f"{tools}:{python_home(base, cache) / 'bin'}:{os.environ['PATH']}"
@@ -291,10 +288,10 @@ def _override_build(script: str, source: Path, built: Path, cache: Path, base: s
         _run(["bash", "-ec", script], {"PATH": path, **{k: str(v) for k, v in folders.items()}})
 
 
-def _give_new_times(charm_dir: Path) -> None:
-    """Give all modules the time of their unpacking, as Juju does.
+def _reset_mtimes(charm_dir: Path) -> None:
+    """Change the mtime of all modules, as Juju does when it unpacks a charm.
 
-    Where Python has compiled them before, by their time, it does so again in every pod.
+    This invalidates timestamp-based bytecode, which every pod then has to recompile.
     Source: ``writeFile`` in https://github.com/juju/utils/blob/master/zip/zip.go
     """
     for module in charm_dir.rglob("*.py"):
@@ -302,10 +299,10 @@ def _give_new_times(charm_dir: Path) -> None:
 
 
 def add_compiled(charm_dir: Path, cache: Path) -> None:
-    """Add what this Python compiles of a packed charm's modules, each content compiled once.
+    """Speed up a packed charm's hooks with cached bytecode and less garbage collection.
 
-    Juju's pods compile them after each start. Hooks also collect garbage less often, which takes
-    more than a quarter of their start and end.
+    On real Juju, each new pod compiles the modules again. Garbage collection otherwise takes over
+    a quarter of a hook's start-up and shutdown time.
     """
     if (charm_dir / "venv").is_dir():
         text = "import atexit, gc\ngc.set_threshold(200_000)\natexit.register(gc.freeze)\n"
@@ -320,13 +317,13 @@ def add_compiled(charm_dir: Path, cache: Path) -> None:
             py_compile.compile(str(module), str(compiled), invalidation_mode=by_content)
         target = Path(cache_from_source(str(module)))
         target.parent.mkdir(exist_ok=True)
-        # It may be a link to a file of the packages.
+        # Do not overwrite in place: the file may be a hard link into the package cache.
         target.unlink(missing_ok=True)
         _link(str(compiled), str(target))
 
 
 def _write_dispatch(path: Path, entry_point: str) -> None:
-    # Only who packs needs charmcraft.
+    # Imported lazily, because only packing needs charmcraft.
     from charmcraft.const import DISPATCH_CONTENT
 
     text = DISPATCH_CONTENT.format(entrypoint_relative_path=entry_point)
@@ -338,12 +335,12 @@ def _link(origin: str, target: str) -> None:
     try:
         os.link(origin, target, follow_symlinks=False)
     except OSError:
-        # Another file system, or a kernel that forbids links to files of others.
+        # Hard links fail across file systems, and with fs.protected_hardlinks.
         shutil.copy2(origin, target, follow_symlinks=False)
 
 
 def _split_metadata(charm_dir: Path) -> None:
-    """Write the three files that charmcraft makes of a charmcraft.yaml that has it all."""
+    """Split a unified charmcraft.yaml into metadata.yaml, config.yaml and actions.yaml."""
     if (charm_dir / "metadata.yaml").exists():
         return
     everything = _load(charm_dir / "charmcraft.yaml")
@@ -358,15 +355,15 @@ def _split_metadata(charm_dir: Path) -> None:
 
 
 def python_packages(requirements: str, cache: Path, base: str = OWN) -> Path:
-    """Return a flat directory with these packages, made now or taken from the cache.
+    """Return a cached directory with the required packages, installing them if necessary.
 
     Args:
-        requirements: the text of a requirements.txt; empty for the standard library alone.
-        cache: the directory of all such directories; safe to share between processes.
-        base: whose Python they are for.
+        requirements: content of a requirements.txt; may be empty.
+        cache: cache directory; safe to share between processes.
+        base: the base to install the packages for.
 
     Raises:
-        PackingError: if pip fails, or this machine has not the Python of the base.
+        PackingError: pip failed, or the base's Python is missing.
     """
     try:
         python = interpreter(base)
@@ -390,14 +387,14 @@ def python_packages(requirements: str, cache: Path, base: str = OWN) -> Path:
                 pip = [sys.executable, "-m", "pip", "--python", str(python)]
                 options = ["--quiet", "--disable-pip-version-check", f"--target={made}"]
                 _run([*pip, "install", *options, "-r", str(listed)])
-            _give_new_times(made)
+            _reset_mtimes(made)
             os.rename(made, wanted)
     return wanted
 
 
 def _run(argv: list[str], env: Mapping[str, str] | None = None) -> None:
     env = {**os.environ, **(env or {})}
-    # Nobody's own setting decides on whether pip compiles.
+    # The user's environment must not affect whether pip writes bytecode.
     env.pop("PYTHONDONTWRITEBYTECODE", None)
     done = subprocess.run(argv, capture_output=True, text=True, check=False, env=env)
     if done.returncode != 0:

@@ -1,7 +1,7 @@
-"""Follows one container's Pebble, as the unit agent and the kubelet do.
+"""Watches a container's Pebble on behalf of the unit agent and the kubelet.
 
-The agent asks every 5 s for Pebble's boot id, and a new one means ``pebble-ready``; a long poll
-brings notices at once. The kubelet probes Pebble's health and kills a container that is not alive.
+The agent polls Pebble's boot ID every 5 s and emits ``pebble-ready`` when it changes. It
+long-polls for notices. The kubelet kills a container that fails its liveness probe.
 Source: Juju, internal/worker/uniter/pebblepoller.go and pebblenotices.go.
 """
 
@@ -35,10 +35,10 @@ class _Connection(http.client.HTTPConnection):
 
 
 def get(path: str, query: str, timeout_s: float) -> tuple[int, Any]:
-    """Return HTTP status and result of one request to a Pebble.
+    """Send a GET request to a Pebble socket; return the HTTP status and the result.
 
     Raises:
-        OSError: it does not answer in time.
+        OSError: the request failed or timed out.
     """
     connection = _Connection(path, timeout_s)
     try:
@@ -57,12 +57,13 @@ def _ask(connection: _Connection, query: str) -> tuple[int, Any]:
 
 
 class Watcher:
-    """The thread that follows one container from the start of its pod to the end.
+    """A thread that watches one container's Pebble for the lifetime of its pod.
 
-    ``post`` gets each event. One notice is outstanding at a time: the next one is posted after
-    ``done`` was called for it. ``kill`` is called when the container fails its liveness probe,
-    ``frozen`` tells whether the node stands still, so that nobody probes, and ``of_all_users``
-    whether notices of other users than root become events.
+    Args:
+        post: receives each event. The next notice is posted only after ``done`` is called.
+        kill: called when the container fails its liveness probe.
+        frozen: returns whether the node is frozen, which suspends probing.
+        of_all_users: returns whether notices from non-root users become events.
     """
 
     def __init__(
@@ -85,39 +86,38 @@ class Watcher:
         self._failures = 0
         self._waiting: str = ""
         self._changed = threading.Condition()
-        self._again = False
+        self._replay_requested = False
         self._stopped = False
         self._polling: _Connection | None = None
         name = f"pebble-{container}"
         self._thread = threading.Thread(target=self._run, name=name, daemon=True)
 
     def start(self) -> None:
-        """Begin to follow."""
         self._thread.start()
 
     def stop(self) -> None:
-        """End the thread; it may still be in its last request."""
+        """Signal the thread to stop, without waiting for it."""
         with self._changed:
             self._stopped = True
             self._changed.notify_all()
         self._interrupt()
 
     def done(self, hook: Hook) -> None:
-        """Note that the hook of a notice has ended well."""
+        """Acknowledge a notice whose hook succeeded."""
         with self._changed:
             if hook.notice_id == self._waiting:
                 self._waiting = ""
                 self._changed.notify_all()
 
     def ready_again(self) -> None:
-        """Report ready once more at the next poll, since the hook failed."""
+        """Emit pebble-ready again at the next poll, to retry a failed hook."""
         with self._changed:
             self._boot_id = ""
 
     def replay(self) -> None:
-        """Begin anew, as an agent that has restarted: ready, then every notice there is."""
+        """Emit pebble-ready and all notices again, as after an agent restart."""
         with self._changed:
-            self._again = True
+            self._replay_requested = True
             self._changed.notify_all()
         self._interrupt()
 
@@ -134,37 +134,42 @@ class Watcher:
             try:
                 connection.sock.shutdown(socket.SHUT_RDWR)
             except OSError:
-                # It has ended by itself meanwhile.
+                # The connection is already closed.
                 return
 
     def _run(self) -> None:
         tick = time.monotonic()
-        answers = False
+        is_reachable = False
         backlog: list[dict[str, Any]] = []
         while not self._stopped:
             with self._changed:
-                if self._again:
-                    self._again, self._boot_id, self._after, self._waiting = False, "", "", ""
+                if self._replay_requested:
+                    self._replay_requested, self._boot_id, self._after, self._waiting = (
+                        False,
+                        "",
+                        "",
+                        "",
+                    )
                     backlog.clear()
                     tick = time.monotonic()
             if time.monotonic() >= tick:
-                answers = self._poll()
+                is_reachable = self._poll()
                 tick = max(tick + POLL_S, time.monotonic())
-            if answers and not self._waiting and not backlog:
+            if is_reachable and not self._waiting and not backlog:
                 try:
                     backlog = self._notices(max(0.1, tick - time.monotonic()))
                 except OSError:
-                    answers = False
+                    is_reachable = False
                     continue
-            while backlog and not self._waiting and not self._again:
-                self._tell(backlog.pop(0))
+            while backlog and not self._waiting and not self._replay_requested:
+                self._post_notice(backlog.pop(0))
             with self._changed:
-                idle = self._waiting or not answers
-                if idle and not self._again and not self._stopped:
+                idle = self._waiting or not is_reachable
+                if idle and not self._replay_requested and not self._stopped:
                     self._changed.wait(max(0.0, tick - time.monotonic()))
 
     def _poll(self) -> bool:
-        """Ask for the boot id and for the health; return whether Pebble answers."""
+        """Check Pebble's health and boot ID; return whether it responded."""
         if self._frozen():
             return True
         try:
@@ -177,7 +182,7 @@ class Watcher:
             self._failures = 0 if healthy else self._failures + 1
             fresh = boot_id is not None and boot_id != self._boot_id
             if fresh:
-                # The notices of a Pebble that has restarted are still those of before.
+                # Keep the notice cursor: notices survive a Pebble restart.
                 self._boot_id = boot_id
         if self._failures >= PROBE_FAILURES and not self._stopped:
             self._failures = 0
@@ -188,17 +193,17 @@ class Watcher:
         return boot_id is not None
 
     def _notices(self, timeout_s: float) -> list[dict[str, Any]]:
-        # Always those of all users, since the setting may change while Pebble waits for one.
+        # Fetch all users' notices and filter later: the setting may change during the long poll.
         query = {"types": "custom,change-update", "users": "all", "timeout": f"{timeout_s:.3f}s"}
         if self._after:
             query["after"] = self._after
-        # One connection for all polls would outlive a Pebble that restarts between two of them.
+        # Reconnect for each poll, because Pebble may have restarted since the last one.
         connection = _Connection(self._path, timeout_s + POLL_S)
         self._polling = connection
         try:
             connection.connect()
-            # A replay or a stop just before this point had no connection to interrupt.
-            if self._again or self._stopped:
+            # A replay() or stop() before the connect had no connection to interrupt.
+            if self._replay_requested or self._stopped:
                 return []
             status, found = _ask(connection, f"/v1/notices?{urllib.parse.urlencode(query)}")
         finally:
@@ -208,11 +213,11 @@ class Watcher:
             raise ConnectionError(f"Pebble refuses to tell notices: {found}")
         return found or []
 
-    def _tell(self, notice: dict[str, Any]) -> None:
-        """Post the event of one notice, if it has one."""
+    def _post_notice(self, notice: dict[str, Any]) -> None:
+        """Post the hook for a notice, if it triggers one."""
         hook = None
         if notice["type"] == "custom":
-            # Root is 0, and a public notice has no user.
+            # user-id is 0 for root and None for a public notice.
             if notice["user-id"] in (0, None) or self._of_all_users():
                 hook = Hook(
                     "pebble-custom-notice",
@@ -234,7 +239,7 @@ class Watcher:
                     check=data.get("check-name", ""),
                 )
         with self._changed:
-            if self._again:
+            if self._replay_requested:
                 return
             self._after = notice["last-repeated"]
             if hook is not None:

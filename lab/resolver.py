@@ -1,8 +1,8 @@
-"""Which hook a unit runs next, and what the model remembers when it has run.
+"""Selects a unit's next hook and records hook outcomes in the model.
 
-The order is that of the unit agent of Juju (internal/worker/uniter/resolver.go): relation-created,
-leader-elected, Pebble's events, secrets, actions, storage, then the hooks of the unit's own life,
-configuration, relations with the peers last, update-status.
+The priority follows Juju's internal/worker/uniter/resolver.go: relation-created, leader-elected,
+Pebble events, secrets, actions, storage, lifecycle hooks, config-changed, relations (peers last),
+update-status.
 """
 
 from __future__ import annotations
@@ -26,12 +26,10 @@ RETRY_LAST_S = 300.0
 
 
 def next_hook(model: Model, unit: Unit, events: Sequence[Hook], now: float) -> Hook | None:
-    """Return what this unit runs next, or ``None`` when nothing is due.
+    """Return the unit's next hook, or ``None``. The caller must hold the model's lock.
 
     Args:
-        model: everything; its lock is held by the caller.
-        unit: whose turn it is.
-        events: what its Pebbles have to tell, oldest first.
+        events: pending Pebble events, oldest first.
         now: the model's clock, in seconds.
     """
     told = unit.told
@@ -75,13 +73,13 @@ def next_hook(model: Model, unit: Unit, events: Sequence[Hook], now: float) -> H
 
 
 def is_finished(unit: Unit) -> bool:
-    """Return whether a dying unit has run all it had to, given that no hook is due."""
+    """Return whether a dying unit with no due hook has completed its teardown."""
     blocked = unit.failed is not None or bool(unit.queue)
     return unit.life == "dying" and not blocked and (unit.told.removed or not unit.told.installed)
 
 
 def committed(model: Model, unit: Unit, hook: Hook) -> None:
-    """Note that a hook has ended well, and queue what follows it."""
+    """Record that a hook succeeded, and queue its follow-up hooks."""
     told, app = unit.told, model.apps[unit.app]
     if unit.queue and unit.queue[0] == hook:
         unit.queue.popleft()
@@ -100,7 +98,7 @@ def committed(model: Model, unit: Unit, hook: Hook) -> None:
     elif hook.kind == "start":
         told.started = True
     elif hook.kind == "stop":
-        # That of a unit that stays ended a pod only.
+        # For a live unit, ``stop`` only means that its pod is being replaced.
         told.stopped = unit.life != "alive"
     elif hook.kind == "remove":
         told.removed = True
@@ -120,7 +118,7 @@ def committed(model: Model, unit: Unit, hook: Hook) -> None:
 
 
 def failed(model: Model, unit: Unit, hook: Hook) -> None:
-    """Note that a hook has failed; it is run again after a time that doubles each time."""
+    """Record that a hook failed, and schedule a retry with exponential backoff."""
     if unit.queue and unit.queue[0] == hook:
         unit.queue.popleft()
     unit.failed = hook
@@ -131,12 +129,10 @@ def failed(model: Model, unit: Unit, hook: Hook) -> None:
 
 
 def pod_started(model: Model, unit: Unit, interrupted: Hook | None) -> None:
-    """Queue what a new pod of a unit runs first.
+    """Queue the first hooks of a new pod. The caller must hold the model's lock.
 
     Args:
-        model: everything; its lock is held by the caller.
-        unit: whose pod it is.
-        interrupted: the hook that was running when the pod before was killed; it is run again
+        interrupted: the hook that was running when the previous pod was killed. It is retried
             after 5 s, instead of upgrade-charm.
     """
     unit.queue = deque()
@@ -149,7 +145,7 @@ def pod_started(model: Model, unit: Unit, interrupted: Hook | None) -> None:
 
 
 def queue_start(unit: Unit) -> None:
-    """Queue the ``start`` that every start of the agent brings to a unit that had started."""
+    """Queue ``start``, which Juju runs again on a started unit after each agent restart."""
     for relation in unit.told.relations.values():
         relation.is_ordinary = True
     start = Hook("start", "start")

@@ -1,11 +1,10 @@
-"""The namespaces that one model lives in, from its first process to the last trace of it.
+"""Creates and destroys the namespaces that isolate a model.
 
-Run as a script this file is the model's init: process 1 of fresh pid, mount, network, uts and
-ipc namespaces (and, for an ordinary user, a user namespace). Init starts the controller, reaps
-orphans, and ends when the controller ends, whatever ended it; with process 1 the kernel removes
-every process of the model, and with the last process every mount and network namespace. A
-process of the model is recognised by the source of a mount that all of them see, so that a
-model can be destroyed even if nobody has noted its process ids.
+Run as a script, this file is the model's init: PID 1 of new PID, mount, network, UTS and IPC
+namespaces, plus a user namespace when rootless. Init starts the controller, reaps orphans, and
+exits when the controller does. The kernel then removes the model's processes, mounts and networks.
+A marker mount identifies the model's processes, so that a model can be destroyed even if its PID
+was never recorded.
 
 Source: man 7 pid_namespaces, mount_namespaces, user_namespaces.
 """
@@ -49,9 +48,9 @@ MS_PRIVATE = 1 << 18
 MNT_DETACH = 2
 
 RUN = Path("/run/lab")
-"""The model's own files, on a tmpfs that only the model's processes see.
+"""The model's runtime directory, on a private tmpfs.
 
-It is short because a Unix socket's path may have no more than 107 bytes.
+The path is short because Unix socket paths are limited to 107 bytes.
 """
 
 _RECORD = "controller.json"
@@ -65,10 +64,10 @@ T = TypeVar("T")
 
 
 class SandboxError(Exception):
-    """The model's namespaces could not be made or removed; the text is one line for the user."""
+    """The model's namespaces could not be created or removed."""
 
 
-# System calls that Python has no function for.
+# Wrappers for system calls that the standard library lacks.
 
 
 def _check(result: int, what: str) -> None:
@@ -78,17 +77,17 @@ def _check(result: int, what: str) -> None:
 
 
 def unshare(flags: int) -> None:
-    """Give the calling thread fresh namespaces of the kinds in ``flags``."""
+    """Move the calling thread into new namespaces; see unshare(2)."""
     _check(_LIBC.unshare(flags), f"unshare {flags:#x}")
 
 
 def setns(fd: int, flags: int) -> None:
-    """Move the calling thread into the namespaces that ``fd`` (a namespace, a pidfd) names."""
+    """Move the calling thread into the namespaces of a namespace descriptor or pidfd."""
     _check(_LIBC.setns(fd, flags), f"setns {flags:#x}")
 
 
 def mount(source: str, target: Path | str, kind: str = "", flags: int = 0, data: str = "") -> None:
-    """Make one mount; the arguments are those of man 2 mount, and an OSError names the target."""
+    """Call mount(2), raising an OSError that names the target on failure."""
     _check(
         _LIBC.mount(
             os.fsencode(source),
@@ -102,24 +101,24 @@ def mount(source: str, target: Path | str, kind: str = "", flags: int = 0, data:
 
 
 def umount(target: Path | str) -> None:
-    """Detach the mount at ``target``; it vanishes when its last user has left."""
+    """Lazily unmount ``target``."""
     _check(_LIBC.umount2(os.fsencode(target), MNT_DETACH), f"umount {target}")
 
 
 def bind(source: Path | str, target: Path | str, *, read_only: bool = False) -> None:
-    """Show ``source``, with what is mounted below it, at the existing path ``target``."""
+    """Recursively bind-mount ``source`` on the existing path ``target``."""
     mount(str(source), target, flags=MS_BIND | MS_REC)
     if read_only:
-        # In a user namespace a remount may not drop the flags that the mount has already.
+        # In a user namespace, a remount must keep the existing flags.
         kept = os.statvfs(target).f_flag & (MS_NOSUID | MS_NODEV | MS_NOEXEC)
         mount(str(source), target, flags=MS_BIND | MS_REMOUNT | MS_RDONLY | kept)
 
 
 def in_thread(work: Callable[[], T]) -> T:
-    """Run ``work`` in a thread of its own and return what it returns, or raise what it raises.
+    """Run ``work`` in a new thread and propagate its result or exception.
 
-    Namespaces belong to a thread: what ``work`` unshares or enters ends with it, and a process
-    that it starts stays in there.
+    Namespaces are per thread, so ``work`` can switch them without affecting the caller. Processes
+    that it starts inherit them.
     """
     results: list[T] = []
     errors: list[BaseException] = []
@@ -127,7 +126,7 @@ def in_thread(work: Callable[[], T]) -> T:
     def run() -> None:
         try:
             results.append(work())
-        except BaseException as error:  # It is raised again in the calling thread.
+        except BaseException as error:  # Re-raised in the calling thread.
             errors.append(error)
 
     thread = threading.Thread(target=run, name="namespace")
@@ -138,21 +137,20 @@ def in_thread(work: Callable[[], T]) -> T:
     return results[0]
 
 
-# The client's side: start, destroy, leftovers.
+# Functions called by clients.
 
 
 def start_controller(model_dir: Path, argv: Sequence[str]) -> int:
     """Start ``argv`` as the controller of the model in ``model_dir``; it outlives the caller.
 
-    The controller gets the caller's environment and directory, and ``LAB_MODEL_DIR``. What it
-    prints goes to ``controller.log`` in the model's directory.
+    The controller inherits the environment and working directory, plus ``LAB_MODEL_DIR``. Its
+    output goes to ``controller.log`` in the model's directory.
 
     Returns:
-        The process id of the model's init. It is also written, with the time at which the
-        process started, into ``controller.json``.
+        The PID of the model's init, also recorded with its start time in ``controller.json``.
 
     Raises:
-        SandboxError: the model runs already, or the machine does not allow namespaces.
+        SandboxError: the model is already running, or the host does not allow namespaces.
     """
     model_dir = model_dir.resolve()
     model_dir.mkdir(parents=True, exist_ok=True)
@@ -175,11 +173,13 @@ def start_controller(model_dir: Path, argv: Sequence[str]) -> int:
         launcher.stdout.close()
         launcher.wait()
         lines = report.splitlines()
-        # Init may have said that it is ready before its parent has said who it is.
+        # The PID and "ready" come from different processes and can arrive in either order.
         ids = [int(line) for line in lines if line.isdigit()]
-        said = [line for line in lines if not line.isdigit()]
-        if not ids or said != ["ready"]:
-            raise SandboxError(said[-1] if said else f"init failed, see {model_dir / _LOG}")
+        messages = [line for line in lines if not line.isdigit()]
+        if not ids or messages != ["ready"]:
+            raise SandboxError(
+                messages[-1] if messages else f"init failed, see {model_dir / _LOG}"
+            )
         pid = ids[0]
         record = {"pid": pid, "start_ticks": _start_ticks(pid)}
         (model_dir / _RECORD).write_text(json.dumps(record) + "\n")
@@ -189,25 +189,25 @@ def start_controller(model_dir: Path, argv: Sequence[str]) -> int:
 
 
 def destroy(model_dir: Path) -> None:
-    """End every process of the model and remove its files; fine when little or nothing is left.
+    """Kill the model's processes and delete its files. Idempotent.
 
     Raises:
-        SandboxError: a process is still there after 20 s.
+        SandboxError: a process is still running after 20 s.
     """
     model_dir = model_dir.resolve()
     deadline = time.monotonic() + _DESTROY_TIMEOUT_S
-    # A model that is being started is waited for, so that none of it comes up afterwards.
+    # Wait for a concurrent start to finish, so that no process appears after the cleanup.
     directory = _locked(model_dir) if model_dir.exists() else None
     try:
         recorded = _recorded_pid(model_dir)
         if recorded is not None:
             _kill_verified(recorded, lambda: _recorded_pid(model_dir) == recorded, deadline)
-        # Init took all others with it, unless whoever started it died before noting its id.
+        # Processes remain only if the client died before recording init's PID.
         for pid in _members(model_dir):
             _kill_verified(pid, lambda pid=pid: pid in _members(model_dir, [pid]), deadline)
         if _members(model_dir):
             raise SandboxError(f"processes of the model in {model_dir} do not end")
-        # Not at the top: init is this file alone, as a script.
+        # Imported here because init runs this file as a script, without the lab package.
         from lab import memory
 
         memory.forget(_mark(model_dir))
@@ -244,7 +244,7 @@ def leftovers(model_dir: Path) -> list[str]:
 
 
 def _locked(model_dir: Path) -> int:
-    """Return the model's directory, opened and locked against other clients until closed."""
+    """Lock the model's directory; closing the returned descriptor releases the lock."""
     directory = os.open(model_dir, os.O_RDONLY | os.O_DIRECTORY)
     fcntl.flock(directory, fcntl.LOCK_EX)
     return directory
@@ -256,7 +256,7 @@ def _mark(model_dir: Path) -> str:
 
 
 def _members(model_dir: Path, pids: Sequence[int] | None = None) -> list[int]:
-    """Return those of ``pids`` (all of the machine, if None) that belong to the model."""
+    """Return the PIDs that belong to the model, among ``pids`` or all host processes."""
     mark = f" {_mark(model_dir)} "
     if pids is None:
         pids = sorted(int(name) for name in os.listdir("/proc") if name.isdigit())
@@ -264,7 +264,7 @@ def _members(model_dir: Path, pids: Sequence[int] | None = None) -> list[int]:
 
 
 def _read(path: str) -> str:
-    """Return the text of a file in /proc, empty when the process has gone or is not ours."""
+    """Read a file, returning an empty string if it is gone or inaccessible."""
     try:
         return Path(path).read_text(errors="replace")
     except OSError:
@@ -272,14 +272,14 @@ def _read(path: str) -> str:
 
 
 def _start_ticks(pid: int) -> int:
-    """Return when the process started, in clock ticks since boot; 0 if there is none."""
-    # The name in brackets may itself hold blanks and brackets, so count from the last one.
+    """Return a process's start time in clock ticks since boot, or 0 if it has exited."""
+    # The command name may contain spaces and parentheses, so split at the last ")".
     stat = _read(f"/proc/{pid}/stat").rpartition(")")[2].split()
     return int(stat[19]) if stat and stat[0] != "Z" else 0
 
 
 def _recorded_pid(model_dir: Path) -> int | None:
-    """Return init's process id if the recorded process still runs, else None."""
+    """Return init's recorded PID if that process is still running, else None."""
     try:
         record = json.loads((model_dir / _RECORD).read_text())
     except (OSError, ValueError):
@@ -288,15 +288,15 @@ def _recorded_pid(model_dir: Path) -> int | None:
     return record["pid"] if ticks and ticks == record["start_ticks"] else None
 
 
-def _kill_verified(pid: int, still_it: Callable[[], bool], deadline: float) -> None:
-    """Kill ``pid`` and wait until it has gone, unless ``still_it`` denies that it is the one."""
+def _kill_verified(pid: int, is_target: Callable[[], bool], deadline: float) -> None:
+    """Kill ``pid`` and wait for it to exit, if ``is_target`` confirms its identity."""
     try:
         handle = os.pidfd_open(pid)
     except ProcessLookupError:
         return
     try:
-        # The handle names the process, not the number, so the answer stays true for the signal.
-        if not still_it():
+        # Check after opening the pidfd, which protects the signal against PID reuse.
+        if not is_target():
             return
         signal.pidfd_send_signal(handle, signal.SIGKILL)
         poll = select.poll()
@@ -309,14 +309,14 @@ def _kill_verified(pid: int, still_it: Callable[[], bool], deadline: float) -> N
         os.close(handle)
 
 
-# The controller's side.
+# Functions called by the controller.
 
 
 def prepare() -> None:
-    """Check that this process runs inside a model's sandbox, which init has made ready.
+    """Check that this process runs inside a model's sandbox.
 
     Raises:
-        SandboxError: it does not; going on would change the machine itself.
+        SandboxError: it is not sandboxed, so continuing would modify the host.
     """
     model_dir = os.environ.get("LAB_MODEL_DIR")
     if not model_dir or not _members(Path(model_dir), [os.getpid()]):
@@ -324,24 +324,24 @@ def prepare() -> None:
 
 
 def mark() -> str:
-    """Return a name on the machine that is this model's alone."""
+    """Return an identifier for this model that is unique on the host."""
     return _mark(Path(os.environ["LAB_MODEL_DIR"]))
 
 
 def owns_machine() -> bool:
-    """Tell whether root in here is root of the machine, not of a user namespace."""
+    """Return whether this process is in the host's user namespace."""
     return Path("/proc/self/uid_map").read_text().split() == ["0", "0", "4294967295"]
 
 
 @dataclasses.dataclass(frozen=True)
 class Machine:
-    """What init saw of the machine before it changed its own view of it.
+    """A snapshot of the host, taken before init unshares its namespaces.
 
     Attributes:
         mount_points: where file systems are mounted, outermost first.
-        service_dirs: path, uid, gid and mode of the directories of the machine's own services,
-            known by an owner other than root. A container shows them empty, so that the
-            configuration and data of such a service never look like those of an image.
+        service_dirs: path, uid, gid and mode of the directories of host services, recognised by
+            their non-root owner. Containers see them empty, so that host configuration and data
+            are not mistaken for part of an image.
     """
 
     mount_points: list[str]
@@ -349,13 +349,13 @@ class Machine:
 
 
 def machine() -> Machine:
-    """Return what init saw of the machine."""
+    """Return the host snapshot that init saved."""
     return Machine(**json.loads((RUN / "machine.json").read_text()))
 
 
-def _look_at_machine() -> Machine:
+def _inspect_host() -> Machine:
     points = [line.split()[4] for line in _read("/proc/self/mountinfo").splitlines()]
-    # A blank or a backslash in a path shows as its octal code.
+    # mountinfo escapes spaces and backslashes as octal codes.
     plain = [point.encode().decode("unicode_escape").encode("latin-1") for point in points]
     found: list[tuple[str, int, int, int]] = []
     for path in (path for parent in _STATE_DIRS for path in Path(parent).glob("*")):
@@ -363,23 +363,22 @@ def _look_at_machine() -> Machine:
             continue
         stat = path.stat()
         if stat.st_uid != 0 or stat.st_gid != 0:
-            # A user namespace has no more ids than that.
+            # Fall back to root for IDs that a user namespace does not map.
             uid = stat.st_uid if stat.st_uid < _MAPPED_IDS else 0
             gid = stat.st_gid if stat.st_gid < _MAPPED_IDS else 0
             found.append((str(path), uid, gid, stat.st_mode & 0o7777))
     return Machine([os.fsdecode(point) for point in plain], sorted(found))
 
 
-# Init: this file as a script.
+# The init process, which runs this file as a script.
 
 
 def _launch(model_dir: Path, argv: list[str]) -> NoReturn:
-    """Become the model's init in fresh namespaces; the launching process itself ends.
+    """Fork the model's init in new namespaces, and exit in the parent.
 
-    Standard output gets two lines, init's process id and "ready", or ends with a line that
-    says what is wrong.
+    Prints init's PID and "ready" on success, or an error message as the last line.
     """
-    seen = _look_at_machine()
+    host = _inspect_host()
     try:
         if os.geteuid() != 0:
             _enter_user_namespace()
@@ -391,11 +390,11 @@ def _launch(model_dir: Path, argv: list[str]) -> NoReturn:
         print(pid, flush=True)
         os._exit(0)
     try:
-        _set_up(model_dir, seen)
+        _set_up(model_dir, host)
     except OSError as error:
         raise SandboxError(_namespaces_refused(error)) from error
     print("ready", flush=True)
-    # The client reads until nobody holds the pipe any more; from here on print goes to the log.
+    # The client reads the pipe until EOF, so close it by redirecting stdout to the log.
     os.dup2(2, 1)
     controller = os.fork()
     if controller == 0:
@@ -414,29 +413,29 @@ def _namespaces_refused(error: OSError) -> str:
     )
 
 
-def _set_up(model_dir: Path, seen: Machine) -> None:
-    """Make the model's mounts: its own /proc, and a tmpfs on /run that marks the model."""
+def _set_up(model_dir: Path, host: Machine) -> None:
+    """Mount a private /proc, and a tmpfs on /run that also serves as the model's marker."""
     mount("none", "/", flags=MS_REC | MS_PRIVATE)
     held = os.open(model_dir, os.O_PATH | os.O_DIRECTORY)
     flags = MS_NOSUID | MS_NODEV
     mount(_mark(model_dir), "/run", "tmpfs", flags, "mode=0755")
     if model_dir.is_relative_to("/run"):
         model_dir.mkdir(parents=True)
-        # The tmpfs has hidden it, but the open directory is still the one from before.
+        # The new tmpfs hides the model's directory; restore it from the open descriptor.
         mount(f"/proc/self/fd/{held}", model_dir, flags=MS_BIND)
     os.close(held)
     Path("/run/lock").mkdir(mode=0o1777)
     for name in ("pods", "volumes"):
         (RUN / name).mkdir(parents=True)
-    (RUN / "machine.json").write_text(json.dumps(dataclasses.asdict(seen)))
+    (RUN / "machine.json").write_text(json.dumps(dataclasses.asdict(host)))
     mount("proc", "/proc", "proc", flags | MS_NOEXEC)
 
 
 def _enter_user_namespace() -> None:
-    """Make this process root of a user namespace that also maps the user's sub-ids.
+    """Become root in a new user namespace that maps the user's subordinate IDs.
 
     Raises:
-        SandboxError: there are no sub-ids, or the programs that map them are missing.
+        SandboxError: the user has no subordinate IDs, or newuidmap is missing.
     """
     pid, uid, gid = os.getpid(), os.getuid(), os.getgid()
     user = pwd.getpwuid(uid).pw_name
@@ -453,7 +452,7 @@ def _enter_user_namespace() -> None:
     ready, go = os.pipe()
     helper = os.fork()
     if helper == 0:
-        # The maps are written from outside, by a process that is still the user.
+        # The ID maps must be written by a process outside the new namespace.
         os.close(go)
         os.read(ready, 1)
         os._exit(max(subprocess.run(command, stdout=2).returncode for command in maps))
@@ -472,7 +471,7 @@ def _enter_user_namespace() -> None:
 
 
 def _sub_ids(file: str, user: str, uid: int) -> tuple[int, int]:
-    """Return the first sub-id and the number of them that ``file`` grants the user."""
+    """Return the start and size of the user's subordinate ID range in ``file``."""
     for line in _read(file).splitlines():
         owner, _, rest = line.partition(":")
         if owner in (user, str(uid)) and rest.count(":") == 1:

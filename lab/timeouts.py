@@ -1,4 +1,4 @@
-"""One multiplier for the time limits of all waits, for slow machines."""
+"""Scales all wait timeouts, for slow machines."""
 
 import os
 

@@ -1,7 +1,7 @@
-"""Which hook tools fail, and when: what the setting ``tool_faults`` says.
+"""Injects hook tool failures according to the ``tool_faults`` setting.
 
-In the field any of them may: an agent that has lost its controller, a lease that ran out, a unit
-that is removed while goal-state asks for it, a secret backend that is away.
+In production any hook tool can fail: the controller is unreachable, a lease expires, a unit is
+removed during goal-state, or the secret backend is down.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ _TEXTS = {
     "secret-get": "permission denied",
     "secret-remove": "secret revision not found",
 }
-"""What Juju says; any other tool says that the agent has no controller."""
+"""Juju's error message by tool. Other tools report a lost controller connection."""
 _OTHER = "connection is shut down"
 _ALWAYS, _EVERY = "always", "every"
 
@@ -24,16 +24,16 @@ _ALWAYS, _EVERY = "always", "every"
 class _Rule:
     tool: str
     app: str
-    """Empty: any."""
+    """An empty name matches every application."""
     when: str
     number: int = 0
 
 
 def parse(text: str) -> tuple[_Rule, ...]:
-    """Return the rules in a text such as ``goal-state:1,secret-get@app:every=3``.
+    """Parse rules such as ``goal-state:1,secret-get@app:every=3``.
 
     Raises:
-        ValueError: a rule has no such form.
+        ValueError: a rule is malformed.
     """
     rules = []
     for each in filter(None, text.replace(" ", "").split(",")):
@@ -53,10 +53,10 @@ def parse(text: str) -> tuple[_Rule, ...]:
 
 @dataclass
 class ToolFaults:
-    """Decides of each call of a hook tool whether it fails.
+    """Decides which hook tool calls fail.
 
-    A rule is ``TOOL:WHEN``, or ``TOOL@APP:WHEN`` for the units of one application; ``*`` for a
-    tool is each of them, counted for itself. WHEN is
+    A rule is ``TOOL:WHEN``, or ``TOOL@APP:WHEN`` for one application. The tool ``*`` matches all
+    tools, with a separate counter for each. WHEN is one of:
 
     - ``N``: the next N calls in the model;
     - ``every=N``: each Nth call in the model;
@@ -68,21 +68,21 @@ class ToolFaults:
     _calls: Counter[tuple[str, _Rule]] = field(default_factory=Counter)
 
     def use(self, text: str) -> None:
-        """Take over other rules; those that stay as they are go on counting."""
+        """Load the rules and reset the call counters, unless the text is unchanged."""
         if text != self.text:
             self.text, self._rules = text, parse(text)
             self._calls.clear()
 
     def error(self, tool: str, app: str) -> str | None:
-        """Return what a tool says when this call by a unit of ``app`` fails; None: it does not."""
+        """Count a call and return its injected error message, or None if it should succeed."""
         fails = False
         for rule in self._rules:
             if rule.tool in (tool, "*") and rule.app in ("", app):
-                # Each rule counts, whatever the others say.
-                fails = self._holds(rule, tool) or fails
+                # No short circuit: every matching rule must count the call.
+                fails = self._triggers(rule, tool) or fails
         return _TEXTS.get(tool, _OTHER).format(app=app) if fails else None
 
-    def _holds(self, rule: _Rule, tool: str) -> bool:
+    def _triggers(self, rule: _Rule, tool: str) -> bool:
         if rule.when == _ALWAYS:
             return True
         self._calls[tool, rule] += 1

@@ -10,11 +10,11 @@ import yaml
 
 from lab.client import LabError
 
-_MOST_FILE_BYTES = 5 * 2**20
+_MAX_FILE_BYTES = 5 * 2**20
 
 
 def pairs(words: Sequence[str]) -> dict[str, str]:
-    """Return the values by key; the last value of a key counts."""
+    """Parse ``key=value`` arguments. The last value of a repeated key wins."""
     found: dict[str, str] = {}
     for word in words:
         key, equals, value = word.partition("=")
@@ -25,7 +25,7 @@ def pairs(words: Sequence[str]) -> dict[str, str]:
 
 
 def config_flags(words: Sequence[str]) -> dict[str, str]:
-    """Return the options of ``--config``. A value ``@FILE`` stands for the text of that file."""
+    """Parse ``--config`` values, replacing ``@FILE`` with the file's content."""
     return {
         key: _read(value[1:]) if value.startswith("@") else value
         for key, value in pairs(words).items()
@@ -33,7 +33,7 @@ def config_flags(words: Sequence[str]) -> dict[str, str]:
 
 
 def config_arguments(words: Sequence[str]) -> dict[str, str]:
-    """Return the options of ``juju config``, which also refuses a repeated key."""
+    """Parse ``juju config`` arguments: like ``--config``, but repeated keys are an error."""
     keys = [word.partition("=")[0] for word in words]
     for key in keys:
         if keys.count(key) > 1:
@@ -44,7 +44,7 @@ def config_arguments(words: Sequence[str]) -> dict[str, str]:
 def _read(name: str) -> str:
     try:
         path = Path(name).expanduser()
-        if path.stat().st_size > _MOST_FILE_BYTES:
+        if path.stat().st_size > _MAX_FILE_BYTES:
             raise LabError("size of option file is larger than 5M")
         return path.read_bytes().decode()
     except (OSError, UnicodeDecodeError) as e:
@@ -52,9 +52,9 @@ def _read(name: str) -> str:
 
 
 class _Loader(yaml.SafeLoader):
-    """Types plain scalars as github.com/juju/yaml does: dates and times stay strings."""
+    """Resolves scalars like github.com/juju/yaml: dates and times stay strings."""
 
-    yaml_implicit_resolvers = {}  # noqa: RUF012  PyYAML's way to replace them
+    yaml_implicit_resolvers = {}  # noqa: RUF012  Drops the inherited resolvers.
     bool_values = {**yaml.SafeLoader.bool_values, "y": True, "n": False}  # noqa: RUF012
 
 

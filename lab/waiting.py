@@ -1,7 +1,4 @@
-# Copyright 2026 The redis-k8s Authors
-# See LICENSE file for licensing details.
-
-"""Polling for a condition, for all tests and trials."""
+"""Polling helpers for tests and benchmarks."""
 
 import time
 from collections.abc import Callable, Sequence

@@ -1,7 +1,7 @@
-"""The Python side of the lab: a handle on one model, in Juju's words.
+"""Python API of the lab.
 
-``Model("demo")`` is a name until something is deployed; the first ``deploy`` starts the model's
-controller, which goes on when the caller ends. ``destroy`` leaves nothing.
+``Model("demo")`` is only a handle. The first ``deploy`` starts the model's controller, which
+outlives the caller. ``destroy`` removes all its processes and files.
 """
 
 from lab.client.errors import ActionResult, LabError, LabTimeout

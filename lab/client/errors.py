@@ -1,4 +1,4 @@
-"""What a request comes to."""
+"""Errors and result types of the client API."""
 
 from __future__ import annotations
 
@@ -7,16 +7,16 @@ from typing import Any
 
 
 class LabError(Exception):
-    """The lab refused a request; the text says why."""
+    """A request to the lab failed."""
 
 
 class LabTimeout(LabError):
-    """What was waited for did not come; the text has the status and the end of the log."""
+    """A wait timed out. The message includes the model status and the log tail."""
 
 
 @dataclass(frozen=True)
 class ActionResult:
-    """What became of an action; ``status`` is ``completed`` or ``failed``."""
+    """Outcome of an action; ``status`` is ``completed`` or ``failed``."""
 
     status: str
     results: dict[str, Any]

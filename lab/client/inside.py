@@ -1,4 +1,4 @@
-"""Processes on a model's network and in its pods."""
+"""Runs processes in a model's pods and on its network."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from lab.client.link import Link
 
 
 class Inside(Link):
-    """Runs commands in containers, and starts processes of its own on the model's network."""
+    """The ``exec`` and ``spawn`` methods of ``Model``."""
 
     def __init__(self, name: str) -> None:
         super().__init__(name)
@@ -30,10 +30,10 @@ class Inside(Link):
         stdin: str | None = None,
         timeout_s: float = 30,
     ) -> subprocess.CompletedProcess[str]:
-        """Run a command in a container and wait for its end.
+        """Run a command in a container and wait for it to exit.
 
         Raises:
-            LabError: the container does not run, or the command takes too long.
+            LabError: the container is not running, or the command timed out.
         """
         found = self._ask(
             "exec",
@@ -49,14 +49,13 @@ class Inside(Link):
     def spawn(
         self, argv: Sequence[str], *, beside: str | None = None, **kwargs: Any
     ) -> subprocess.Popen:
-        """Start a process on the model's network, with its names; it ends with the model.
+        """Start a process that uses the model's network and DNS, and dies with the model.
 
         Args:
-            argv: the command.
-            beside: a unit whose pod's own network the process uses, so that a cut of the pod
-                cuts it off too; it sees no file of the pod and outlives it. Without it the
-                process has the place of any other client.
-            kwargs: as for ``subprocess.Popen``.
+            beside: a unit whose network namespace the process joins, so that partitions of the pod
+                affect it too. It does not see the pod's files, and outlives the pod. By default
+                the process runs on the client network.
+            kwargs: passed to ``subprocess.Popen``.
         """
         network = "" if beside is None else self._ask("pod_network", unit=beside)
         return self._spawn(argv, network, kwargs)
@@ -64,19 +63,19 @@ class Inside(Link):
     def spawn_outside(self, argv: Sequence[str], **kwargs: Any) -> subprocess.Popen:
         """Start a process as ``spawn`` does, but outside the cluster.
 
-        It reaches node ports and load balancers: no pod, no ClusterIP and no name server.
+        It can reach node ports and load balancers, but not pods, ClusterIPs or cluster DNS.
         """
         return self._spawn(argv, self._ask("outside_network"), kwargs)
 
     def _spawn(
         self, argv: Sequence[str], network: str, kwargs: dict[str, Any]
     ) -> subprocess.Popen:
-        """Start a process in the model, and in the network namespace at that path, if any."""
+        """Start a process in the model. ``network`` is an optional network namespace path."""
         pid = json.loads((self.dir / "controller.json").read_text(encoding="utf-8"))["pid"]
         if os.geteuid() != 0:
             program = str(Path(__file__).parents[1] / "enter.py")
             command = [sys.executable, program, str(pid), network]
-            return self._note(subprocess.Popen([*command, *argv], **kwargs))
+            return self._track(subprocess.Popen([*command, *argv], **kwargs))
         handle = os.pidfd_open(pid)
         spaces = sandbox.CLONE_NEWNS | sandbox.CLONE_NEWNET | sandbox.CLONE_NEWPID
         kwargs.setdefault("cwd", os.getcwd())
@@ -91,28 +90,27 @@ class Inside(Link):
             return subprocess.Popen(list(argv), **kwargs)
 
         try:
-            return self._note(sandbox.in_thread(start))
+            return self._track(sandbox.in_thread(start))
         finally:
             os.close(handle)
 
-    def _note(self, process: subprocess.Popen) -> subprocess.Popen:
+    def _track(self, process: subprocess.Popen) -> subprocess.Popen:
         self._spawned = [each for each in self._spawned if each.poll() is None] + [process]
         return process
 
     def _beside(self, argv: Sequence[str], timeout_s: float) -> tuple[int, str]:
-        """Run a command beside the pods, where the machine's programs are; code and stderr."""
+        """Run a host program in the model's sandbox; return its exit code and stderr."""
         process = self.spawn(argv, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         try:
-            _, said = process.communicate(timeout=timeout_s)
+            _, stderr = process.communicate(timeout=timeout_s)
         except subprocess.TimeoutExpired as e:
             process.kill()
             process.communicate()
             raise LabError(f"{argv[0]} took longer than {timeout_s:g} s") from e
-        return process.returncode, said
+        return process.returncode, stderr
 
     def _end_spawned(self) -> None:
-        # The model's first process does not end before each of these has been waited for, which
-        # only their parent can.
+        # The sandbox's init cannot exit until these are reaped, and only we can reap them.
         for process in self._spawned:
             process.kill()
             process.wait()

@@ -1,4 +1,4 @@
-"""What the operator of the cluster does with kubectl."""
+"""Equivalents of kubectl commands."""
 
 from __future__ import annotations
 
@@ -11,35 +11,34 @@ DRAIN_S = 300.0
 
 
 class Kubectl(Link):
-    """Makes and changes objects of Kubernetes, and drains nodes; kinds are as for ``objects``."""
+    """Edits Kubernetes objects and drains nodes. See ``Model.objects`` for the kinds."""
 
     def create_object(self, kind: str, given: Mapping[str, Any]) -> dict[str, Any]:
-        """Make a Service or a budget from its ``metadata`` and ``spec``, and return it."""
+        """Create and return a Service or PodDisruptionBudget."""
         return self._ask("create_object", kind=kind, given=dict(given))
 
     def patch_object(self, kind: str, name: str, patch: Mapping[str, Any]) -> dict[str, Any]:
-        """Change an object by a merge patch, and return it."""
+        """Apply a merge patch and return the updated object."""
         return self._ask("patch_object", kind=kind, name=name, patch=dict(patch))
 
     def delete_object(self, kind: str, name: str) -> None:
-        """Remove a Service or a budget."""
+        """Delete a Service or PodDisruptionBudget."""
         self._ask("delete_object", kind=kind, name=name)
 
     def cordon(self, *nodes: str) -> None:
-        """Keep new pods off some nodes."""
+        """Mark nodes as unschedulable."""
         self._ask("cordon", nodes=nodes, cordoned=True)
 
     def uncordon(self, *nodes: str) -> None:
-        """Let some nodes take new pods again."""
+        """Mark nodes as schedulable."""
         self._ask("cordon", nodes=nodes, cordoned=False)
 
     def drain(self, *nodes: str, timeout_s: float = DRAIN_S) -> None:
-        """Cordon nodes and evict all their pods at once; return when these are gone.
+        """Cordon nodes, evict their pods concurrently, and wait until the pods are gone.
 
-        An eviction that a budget refuses is tried again.
+        Evictions blocked by a PodDisruptionBudget are retried.
 
         Raises:
-            LabError: there is no such node, or pods are left after ``timeout_s``; the text says
-                why, and the nodes stay cordoned.
+            LabError: a node is unknown, or the drain timed out, leaving the nodes cordoned.
         """
         self._ask("drain", nodes=nodes, timeout_s=timeout_s, wait_s=timeout_s)

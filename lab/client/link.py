@@ -1,4 +1,4 @@
-"""The socket of a model's controller, as its users see it."""
+"""Client side of the controller's socket."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from lab.client.places import home
 
 
 class Link:
-    """A model by its name, and the way to its controller."""
+    """Sends requests to the controller of a named model."""
 
     def __init__(self, name: str) -> None:
         self.name = name
@@ -30,7 +30,7 @@ class Link:
             return False
 
     def _connect(self) -> socket.socket:
-        # Through the open directory, since a socket's path has at most 107 bytes.
+        # Connect through a directory descriptor: socket paths are limited to 107 bytes.
         folder = os.open(self.dir, os.O_PATH | os.O_DIRECTORY)
         try:
             connection = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
@@ -44,7 +44,7 @@ class Link:
             os.close(folder)
 
     def _ask(self, op: str, wait_s: float = 0.0, **arguments: Any) -> Any:
-        """Send a request; ``wait_s`` is what it may take beyond the usual 60 s."""
+        """Send a request and return its result. ``wait_s`` extends the 60 s timeout."""
         try:
             connection = self._connect()
         except OSError as e:

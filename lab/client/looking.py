@@ -1,4 +1,4 @@
-"""What is so in a model, and waiting until it is."""
+"""Queries a model's state and waits for changes."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ LOG_TAIL = 30
 
 
 class Looking(Link):
-    """Statuses, logs, databags and secrets of a model."""
+    """The read-only methods of ``Model``: status, logs, databags and secrets."""
 
     def status(self) -> dict[str, Any]:
         """Return applications, units and relations with their statuses.
@@ -39,29 +39,29 @@ class Looking(Link):
         """Wait until a status satisfies ``predicate``, and return it.
 
         Raises:
-            LabTimeout: none did in time.
+            LabTimeout: the predicate was still false after ``timeout_s``.
         """
         timeout_s = scaled(timeout_s)
         deadline = time.monotonic() + timeout_s
         version = -1
         while True:
             left = deadline - time.monotonic()
-            # A predicate may also ask for what is no part of the status, so it is tried regularly.
+            # Poll even without status changes: the predicate may check other state.
             wait_s = max(0.0, min(left, PREDICATE_EVERY_S))
             answer = self._ask("status", after=version, timeout_s=wait_s)
             version, status = answer["version"], answer["status"]
             if predicate(status):
                 return status
             if left <= 0:
-                raise LabTimeout(self._timeout_text(what or "what was waited for", timeout_s))
-            # A status changes many times a second while hooks run; this is how often we look.
+                raise LabTimeout(self._timeout_text(what or "condition", timeout_s))
+            # Limit the polling rate: running hooks change the status many times a second.
             time.sleep(min(STATUS_EVERY_S, left))
 
     def wait_idle(self, timeout_s: float, hold_s: float = 1.0) -> dict[str, Any]:
-        """Wait until every unit that is wanted is idle and none is leaving, for ``hold_s``.
+        """Wait until scaling and rollouts are done and all units stay idle for ``hold_s``.
 
         Raises:
-            LabTimeout: that did not happen; a unit in error is never idle.
+            LabTimeout: the model did not settle in time. A unit in error is never idle.
         """
         since: float | None = None
         timeout_s = scaled(timeout_s)
@@ -88,14 +88,14 @@ class Looking(Link):
         return f"{what}: not within {timeout_s:g} s\n{status}\n{tail}"
 
     def status_log(self, unit: str) -> list[dict[str, str]]:
-        """Return what a unit's charm has said of itself, as ``juju show-status-log`` does.
+        """Return a unit's workload status history, oldest first, even after its removal.
 
-        Each has ``current`` and ``message``, oldest first; those of a unit that has left stay.
+        Each entry has the keys ``current`` and ``message``.
         """
         return self._ask("status_log", unit=unit)
 
     def hooks(self, since: int = 0) -> list[HookRecord]:
-        """Return the runs of dispatch from index ``since`` on, in the order of their ends."""
+        """Return hook and action records from index ``since``, in order of completion."""
         return [HookRecord(**record) for record in self._ask("hooks", since=since)]
 
     def log(self, since: int = 0) -> list[str]:
@@ -103,7 +103,7 @@ class Looking(Link):
         return self._ask("log", since=since, timeout_s=0.0)["lines"]
 
     def follow_log(self, since: int, timeout_s: float) -> tuple[list[str], int]:
-        """Wait for lines after the first ``since``; return them and how many there are in all."""
+        """Wait for log lines after offset ``since``; return them and the next offset."""
         answer = self._ask("log", since=since, timeout_s=timeout_s)
         return answer["lines"], answer["end"]
 
@@ -112,7 +112,7 @@ class Looking(Link):
         return self._ask("databags", app=app)
 
     def objects(self, kind: str) -> dict[str, dict[str, Any]]:
-        """Return objects of Kubernetes by name.
+        """Return the Kubernetes objects of one kind, keyed by name.
 
         The kinds are ``pods``, ``services``, ``nodes``, ``statefulsets`` and
         ``poddisruptionbudgets``.
@@ -120,7 +120,7 @@ class Looking(Link):
         return self._ask("objects", kind=kind)
 
     def api_requests(self, since: int = 0) -> list[str]:
-        """Return what the API of Kubernetes was asked: method, path, code, caller's address."""
+        """Return the Kubernetes API's access log: method, path, status and client address."""
         return self._ask("api_requests", since=since)
 
     def secrets(self, app: str) -> dict[str, dict[str, Any]]:

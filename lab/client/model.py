@@ -1,4 +1,4 @@
-"""A handle on one model: what its user does to it."""
+"""The public ``Model`` class."""
 
 from __future__ import annotations
 
@@ -29,11 +29,7 @@ APP_NAME = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]*[a-z][a-z0-9]*)*")
 
 
 def _python(base: str) -> str:
-    """Return the home of a base's Python.
-
-    Raises:
-        PackingError: this machine has none.
-    """
+    """Return the base's Python environment, or raise ``PackingError``."""
     try:
         return str(python_home(base, cache()))
     except BaseError as e:
@@ -48,7 +44,7 @@ class Model(Kubectl, Looking, Trouble):
 
     @staticmethod
     def list() -> list[str]:
-        """Return the names of the models whose controller answers or has left something."""
+        """Return the names of all models, including dead ones that were not destroyed."""
         return sorted(path.name for path in home().iterdir()) if home().exists() else []
 
     # Applications.
@@ -64,27 +60,23 @@ class Model(Kubectl, Looking, Trouble):
         base: str | None = None,
         trust: bool = False,
     ) -> None:
-        """Deploy a charm, starting the model's controller when there is none.
+        """Deploy a charm, starting the model's controller if necessary.
 
         Args:
             charm_dir: the charm's source directory, a packed charm, or an unpacked one.
-            app: the application's name, the charm's when left out.
-            units: how many units to start with.
-            config: options by name.
-            resources: by name, the path of a file; for an image the name of a recipe, see
-                ``images``, or a directory that is a root's tree, ``/`` for the machine's own.
-                An image that is left out is the one that stands for the charm's
-                ``upstream-source``, else the machine's own root.
-            settings: see ``lab.model.Settings``; they hold for the whole model.
-            base: such as ``ubuntu@24.04``: the containers ``charm`` have its Python, and what
-                is packed now is packed for it. Without one it is that which a packed charm was
-                packed for, and for a source directory the Python that runs the lab.
-            trust: let it do what it likes with the cluster.
+            app: application name; defaults to the charm's name.
+            resources: by resource name, a file path or an image. An image is a recipe name (see
+                ``lab.images``), a root file system directory, or ``/`` for the host's root. It
+                defaults to the recipe matching ``upstream-source``, else the host's root.
+            settings: model-wide settings, see ``lab.model.Settings``.
+            base: such as ``ubuntu@24.04``; selects the Python for packing and for the charm
+                container. Defaults to a packed charm's base, or to the lab's own interpreter.
+            trust: grant full access to the Kubernetes API.
 
         Raises:
-            LabError: the model refuses it.
-            lab.images.ImageError: there is no such image, or it could not be made.
-            lab.packing.PackingError: it is no charm, or this machine has not the base's Python.
+            LabError: the controller rejected the deployment.
+            lab.images.ImageError: an image is unknown or could not be built.
+            lab.packing.PackingError: the charm is invalid, or the base's Python is missing.
         """
         if app is not None and not APP_NAME.fullmatch(app):
             raise LabError(f'invalid application name "{app}"')
@@ -107,7 +99,7 @@ class Model(Kubectl, Looking, Trouble):
         )
 
     def start(self, settings: Mapping[str, Any] | None = None) -> None:
-        """Start the controller if none answers, and take over settings."""
+        """Start the controller unless it is running, and apply ``settings``."""
         if not self._answers():
             tools_dir()
             self.dir.mkdir(parents=True, exist_ok=True)
@@ -144,9 +136,9 @@ class Model(Kubectl, Looking, Trouble):
     def _resources(
         self, charm_dir: Path, resources: Mapping[str, str], given: Collection[str] = ()
     ) -> tuple[dict[str, str], dict[str, Any]]:
-        """Return what a charm gets for its resources, and the images that are among them.
+        """Resolve a charm's resources; return their values and their images, both by name.
 
-        Nothing for the resources in ``given``, which its application has already.
+        Resources in ``given`` are already attached and get no default.
         """
         declared = read_meta(charm_dir).resources
         kept: dict[str, str] = {}
@@ -155,7 +147,7 @@ class Model(Kubectl, Looking, Trouble):
             kept[name] = value
             kind = declared.get(name, {}).get("type")
             if kind == "file":
-                kept[name] = self._keep_file(name, value)
+                kept[name] = self._store_file(name, value)
             elif kind == "oci-image":
                 made[name] = images.image(value, cache()).as_json()
         for name, spec in declared.items():
@@ -166,8 +158,8 @@ class Model(Kubectl, Looking, Trouble):
                     made[name] = images.image(stand_in, cache()).as_json()
         return kept, made
 
-    def _keep_file(self, name: str, path: str) -> str:
-        """Copy a resource's file into the model's directory and return where it is."""
+    def _store_file(self, name: str, path: str) -> str:
+        """Copy a file resource into the model's directory and return its path."""
         folder = self.dir / "resources"
         folder.mkdir(parents=True, exist_ok=True)
         handle, kept = tempfile.mkstemp(prefix=f"{name}-", dir=folder)
@@ -180,11 +172,11 @@ class Model(Kubectl, Looking, Trouble):
         return self._ask("add_unit", app=app, count=n)
 
     def remove_unit(self, app: str, n: int = 1) -> list[str]:
-        """Lower the scale and return which units go; the settings decide which."""
+        """Scale down and return the departing units, chosen by the ``leavers`` setting."""
         return self._ask("remove_unit", app=app, count=n)
 
     def scale_application(self, app: str, units: int) -> None:
-        """Add or remove units until there are so many.
+        """Scale an application to the given number of units.
 
         Raises:
             LabError: there is no such application, or the number is negative.
@@ -200,11 +192,11 @@ class Model(Kubectl, Looking, Trouble):
             self.remove_unit(app, found["scale"] - units)
 
     def remove_application(self, app: str) -> None:
-        """Remove an application with its units and storages."""
+        """Remove an application, including its units and storage."""
         self._ask("remove_application", app=app)
 
     def config(self, app: str, values: Mapping[str, Any] | None = None) -> dict[str, Any]:
-        """Set options, where ``None`` resets one, and return all of them."""
+        """Set options (``None`` resets one) and return the full configuration."""
         return self._ask("config", app=app, values=dict(values) if values else None)
 
     def refresh(
@@ -217,12 +209,9 @@ class Model(Kubectl, Looking, Trouble):
         """Roll the pods of an application onto another revision of its charm.
 
         Args:
-            app: the application.
-            charm_dir: as for ``deploy``; a source directory is packed for the base that the
-                application has then.
-            base: the new base. Without one the application keeps its own, whatever the charm
-                was packed for.
-            config: options that are set together with the charm.
+            charm_dir: see ``deploy``. A source directory is packed for the application's base.
+            base: new base. By default the current base is kept, regardless of the charm's.
+            config: options to set in the same step.
         """
         found = self.status()["applications"].get(app, {})
         kept_base = found.get("base", "") if base is None else base
@@ -240,7 +229,7 @@ class Model(Kubectl, Looking, Trouble):
         )
 
     def attach_resource(self, app: str, name: str, value: str) -> None:
-        """Give an application a resource, as ``deploy`` takes it, and roll its pods."""
+        """Attach a resource (see ``deploy`` for the values) and roll the pods."""
         declared = self._ask("resources", app=app)["types"]
         if name not in declared:
             raise LabError(f'application "{app}" has no resource "{name}"')
@@ -248,15 +237,15 @@ class Model(Kubectl, Looking, Trouble):
             made = images.image(value, cache()).as_json()
             self._ask("attach_resource", app=app, name=name, value=value, image=made)
         else:
-            kept = self._keep_file(name, value)
+            kept = self._store_file(name, value)
             self._ask("attach_resource", app=app, name=name, value=kept, image=None)
 
     def trust(self, app: str, trusted: bool = True) -> None:
-        """Let an application do what it likes with the cluster, or no longer."""
+        """Grant or revoke an application's full access to the Kubernetes API."""
         self._ask("trust", app=app, trusted=trusted)
 
     def recreate_statefulset(self, app: str) -> None:
-        """Do to the StatefulSet what ``juju application-storage`` does; no volume changes."""
+        """Recreate the StatefulSet like ``juju application-storage``, keeping the volumes."""
         self._ask("recreate_statefulset", app=app)
 
     def run(
@@ -266,10 +255,10 @@ class Model(Kubectl, Looking, Trouble):
         params: Mapping[str, Any] | None = None,
         timeout_s: float = 60,
     ) -> ActionResult:
-        """Run an action and wait for its end.
+        """Run an action and wait for its result.
 
         Raises:
-            LabError: there is no such action, the parameters do not fit, or it takes too long.
+            LabError: the action is unknown, has invalid parameters, or timed out.
         """
         found = self._ask(
             "run",
@@ -286,36 +275,35 @@ class Model(Kubectl, Looking, Trouble):
         return self._ask("integrate", first=first, second=second)
 
     def remove_relation(self, first: str, second: str) -> None:
-        """End the relation of two applications."""
+        """Remove the relation between two applications."""
         self._ask("remove_relation", first=first, second=second)
 
-    # Secrets of the user.
+    # User secrets.
 
     def add_secret(self, content: Mapping[str, str], name: str = "") -> str:
-        """Keep a secret and return its id, as an option takes it; nobody may read it yet.
+        """Create a user secret without grants and return its URI.
 
-        The other methods take its id or its name.
+        The other secret methods accept either the URI or the name.
         """
         return self._ask("add_secret", content=dict(content), name=name)
 
     def update_secret(self, secret: str, content: Mapping[str, str]) -> None:
-        """Give a secret a new revision."""
+        """Create a new revision of a user secret."""
         self._ask("change_secret", secret=secret, content=dict(content), app="", granted=False)
 
     def grant_secret(self, secret: str, app: str) -> None:
-        """Let an application read a secret."""
+        """Grant an application access to a user secret."""
         self._ask("change_secret", secret=secret, content=None, app=app, granted=True)
 
     def remove_secret(self, secret: str) -> None:
-        """Delete a secret."""
         self._ask("remove_secret", secret=secret)
 
     def destroy(self) -> None:
-        """End every process of the model and remove all its files."""
+        """Kill the model's processes and delete its files."""
         self._end_spawned()
         sandbox.destroy(self.dir)
         try:
             home().rmdir()
         except OSError:
-            # Other models are there, or it never was.
+            # The directory contains other models, or does not exist.
             return

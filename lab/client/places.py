@@ -1,4 +1,4 @@
-"""Where models and what outlives them are kept."""
+"""Locations of the model directories and the build cache."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ ROOT = Path(__file__).resolve().parents[2]
 
 
 def home() -> Path:
-    """Return the directory of all models: ``$LAB_HOME``, or one in /tmp for this user."""
+    """Return the parent directory of all models: ``$LAB_HOME``, or a per-user default."""
     return Path(os.environ.get("LAB_HOME") or f"/tmp/juju-lab-{os.getuid()}").absolute()
 
 
 def cache() -> Path:
-    """Return the directory of what outlives models: ``$LAB_CACHE``, or the project's."""
+    """Return the build cache directory: ``$LAB_CACHE``, or ``.cache/lab`` in the project."""
     return Path(os.environ.get("LAB_CACHE") or ROOT / ".cache" / "lab").absolute()

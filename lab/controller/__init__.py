@@ -1,7 +1,7 @@
-"""The process that holds one model: its sandbox, its state, its agents, and the socket for users.
+"""The controller process, which owns one model's state, pods and unit agents.
 
-A request is one line of JSON, ``{"op": NAME, ...}``; the answer is one line, either
-``{"result": …}`` or ``{"error": TEXT}``. Every connection carries one request.
+Each connection to its socket carries one request, a JSON line ``{"op": NAME, ...}``. The response
+is one line, ``{"result": …}`` or ``{"error": TEXT}``.
 """
 
 from lab.controller.server import main

@@ -1,4 +1,4 @@
-"""Requests about applications: from deploy to remove, with roll-outs and actions."""
+"""Request handlers for the application lifecycle."""
 
 from __future__ import annotations
 
@@ -13,10 +13,9 @@ from lab.packing import read_meta
 
 
 class Applications(Requests):
-    """Settings, applications, relations, actions and secrets of the user."""
+    """Handlers for settings, applications, relations, actions and user secrets."""
 
     def op_settings(self, values: dict[str, Any]) -> None:
-        """Change settings of the model."""
         with self.model.lock:
             settings = self.model.settings
             wanted = replace(settings)
@@ -50,7 +49,7 @@ class Applications(Requests):
         images: dict[str, dict[str, Any]],
         trust: bool,
     ) -> None:
-        """Add an application with its first units."""
+        """Create an application and start its units."""
         meta = read_meta(Path(charm_dir))
         with self.model.lock:
             name = app or meta.name
@@ -62,18 +61,17 @@ class Applications(Requests):
             self.controller.start_agents(self.model.add_units(name, units))
 
     def op_add_unit(self, app: str, count: int) -> list[str]:
-        """Raise the scale of an application."""
         with self.model.lock:
             units = self.model.add_units(app, count)
             self.controller.start_agents(units)
             return [unit.name for unit in units]
 
     def op_remove_unit(self, app: str, count: int) -> list[str]:
-        """Lower the scale of an application; the settings say which units go."""
+        """Scale down and return the departing units, chosen by the ``leavers`` setting."""
         return [unit.name for unit in self.model.choose_leavers(app, count)]
 
     def op_remove_application(self, app: str) -> None:
-        """Remove all units and relations; then the application and its storages go."""
+        """Mark all units and relations as dying. The application is deleted after them."""
         model = self.model
         with model.lock:
             found = model.app(app)
@@ -88,7 +86,7 @@ class Applications(Requests):
             model.touch()
 
     def op_config(self, app: str, values: dict[str, Any] | None) -> dict[str, Any]:
-        """Set options, if any are given, and return all of them."""
+        """Apply any given options and return the full configuration."""
         if values:
             self.model.set_config(app, values)
         with self.model.lock:
@@ -96,7 +94,6 @@ class Applications(Requests):
             return {**dict.fromkeys(found.meta.config), **found.settings()}
 
     def op_trust(self, app: str, trusted: bool) -> None:
-        """Trust an application with the cluster, or no longer."""
         self.model.trust(app, trusted)
 
     def op_recreate_statefulset(self, app: str) -> None:
@@ -116,8 +113,8 @@ class Applications(Requests):
     ) -> None:
         """Roll all pods of an application onto another charm.
 
-        ``resources`` and ``images`` are those of the charm that it has when none is given: they
-        are for a resource that the application does not have yet.
+        ``resources`` and ``images`` are the new charm's defaults. They apply only to resources
+        that are not attached yet.
         """
         meta = read_meta(Path(charm_dir))
         with self.model.lock:
@@ -131,7 +128,7 @@ class Applications(Requests):
             self.controller.cluster.changed()
 
     def op_resources(self, app: str) -> dict[str, Any]:
-        """Return the ``types`` of the charm's resources by name, and the names ``given``."""
+        """Return the declared resource ``types`` and the attached resources (``given``)."""
         with self.model.lock:
             found = self.model.app(app)
             types = {name: spec.get("type") for name, spec in found.meta.resources.items()}
@@ -140,7 +137,7 @@ class Applications(Requests):
     def op_attach_resource(
         self, app: str, name: str, value: str, image: dict[str, Any] | None
     ) -> None:
-        """Give an application another resource and roll its pods."""
+        """Attach a resource and roll the application's pods."""
         with self.model.lock:
             found = self.model.app(app)
             found.resources[name] = value
@@ -152,46 +149,42 @@ class Applications(Requests):
     def op_run(
         self, unit: str, action: str, params: dict[str, Any], timeout_s: float
     ) -> dict[str, Any]:
-        """Run an action and return what became of it."""
+        """Run an action and wait for its result."""
         model = self.model
         with model.lock:
-            asked = model.add_action(unit, action, params)
-            done = model.seen.wait_for(lambda: asked.status != "pending", timeout_s)
+            queued = model.add_action(unit, action, params)
+            done = model.seen.wait_for(lambda: queued.status != "pending", timeout_s)
             if not done:
                 raise ModelError(f"action {action} on {unit} still runs after {timeout_s:g} s")
             return {
-                "status": asked.status,
-                "results": asked.results,
-                "message": asked.message,
-                "log": asked.log,
+                "status": queued.status,
+                "results": queued.results,
+                "message": queued.message,
+                "log": queued.log,
             }
 
     def op_integrate(self, first: str, second: str) -> str:
-        """Relate two applications."""
         relation = self.model.relations.integrate(first, second)
         return " ".join(f"{app}:{end.name}" for app, end in relation.ends.items())
 
     def op_remove_relation(self, first: str, second: str) -> None:
-        """End the relation of two applications."""
         self.model.relations.end(first, second)
 
     def op_add_secret(self, content: dict[str, str], name: str) -> str:
-        """Keep a secret of the user."""
         return f"secret:{self.model.secrets.add_of_user(content, name)}"
 
     def op_change_secret(
         self, secret: str, content: dict[str, str] | None, app: str, granted: bool
     ) -> None:
-        """Change the content or the grants of a secret of the user."""
+        """Update the content or the grants of a user secret."""
         self.model.secrets.change_of_user(secret, content, app, granted)
 
     def op_remove_secret(self, secret: str) -> None:
-        """Delete a secret of the user."""
         self.model.secrets.remove_of_user(secret)
 
 
 def _check_change(settings: Settings, wanted: Settings) -> None:
-    """Refuse what would take the addresses or the nodes of pods away."""
+    """Reject settings that would invalidate the addresses or nodes of existing pods."""
     if wanted.ip_families != settings.ip_families:
         raise ModelError("setting 'ip_families' cannot change in a model with applications")
     if wanted.nodes < settings.nodes:

@@ -1,4 +1,4 @@
-"""What lives in a model's sandbox, and goes on without being asked."""
+"""The controller's state and background threads."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from lab.unit_agent import Agent
 
 
 class Controller:
-    """Everything that lives in the model's sandbox."""
+    """Owns the model, network, Kubernetes cluster, volumes and unit agents."""
 
     def __init__(self, model_dir: Path) -> None:
         self.model_dir = model_dir
@@ -31,11 +31,11 @@ class Controller:
         self._timer_numbers = itertools.count()
         self._timer_changed = threading.Condition()
         self._volume_lock = threading.Lock()
-        for work in (self._keep_time, self._keep_model):
+        for work in (self._run_timers, self._run_housekeeping):
             threading.Thread(target=work, name=work.__name__.strip("_"), daemon=True).start()
 
     def volume(self, storage: Storage) -> Volume:
-        """Return the volume of a storage, made when it has none yet."""
+        """Return a storage instance's volume, creating it on first use."""
         with self._volume_lock:
             if storage.id not in self._volumes:
                 settings, name = self.model.settings, storage.id.replace("/", "-")
@@ -44,7 +44,7 @@ class Controller:
             return self._volumes[storage.id]
 
     def pods_changed(self, app: str) -> None:
-        """Let the Services of an application lead to the pods that are up, or ready."""
+        """Update an application's DNS records and Service routes after a pod change."""
         up: list[str] = []
         with self.model.lock:
             for name, agent in self.agents.items():
@@ -54,7 +54,7 @@ class Controller:
         self.cluster.look()
 
     def unit_gone(self, unit: Unit) -> None:
-        """Forget a unit whose pod has ended."""
+        """Delete a removed unit once its last pod has terminated."""
         with self.model.lock:
             self.agents.pop(unit.name, None)
             for action in unit.actions:
@@ -63,7 +63,7 @@ class Controller:
             self.cluster.changed()
 
     def _drop_removed_apps(self) -> None:
-        """Delete each with its volumes, once its units are gone and its relations have ended."""
+        """Delete removed applications, with their volumes, once no units or relations remain."""
         model = self.model
         related = {
             name for each in model.relations.values() if not each.peer for name in each.ends
@@ -81,13 +81,13 @@ class Controller:
                 volume.remove()
 
     def later(self, delay_s: float, work: Callable[[], None]) -> None:
-        """Do some work in a thread of its own after ``delay_s`` seconds."""
+        """Run ``work`` in a new thread after ``delay_s``."""
         with self._timer_changed:
             at = time.monotonic() + delay_s
             heapq.heappush(self._timers, (at, next(self._timer_numbers), work))
             self._timer_changed.notify()
 
-    def _keep_time(self) -> None:
+    def _run_timers(self) -> None:
         while True:
             with self._timer_changed:
                 wait = self._timers[0][0] - time.monotonic() if self._timers else None
@@ -97,7 +97,7 @@ class Controller:
                 _, _, work = heapq.heappop(self._timers)
             threading.Thread(target=work, daemon=True).start()
 
-    def _keep_model(self) -> None:
+    def _run_housekeeping(self) -> None:
         model = self.model
         with model.lock:
             while True:
@@ -118,7 +118,6 @@ class Controller:
         return self.agents[self.model.unit(name).name]
 
     def start_agents(self, units: list[Unit]) -> None:
-        """Bring up new units."""
         for unit in units:
             self.agents[unit.name] = Agent(self, unit)
         for unit in units:

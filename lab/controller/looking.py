@@ -1,4 +1,4 @@
-"""Requests that change nothing."""
+"""Read-only request handlers."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ WATCH_S = 10.0
 
 
 class Looking(Requests):
-    """Statuses, logs, databags and secrets."""
+    """Handlers for status, logs, databags and secrets."""
 
     def op_status(self, after: int, timeout_s: float) -> dict[str, Any]:
-        """Return the status, and its version, as soon as that is beyond ``after``."""
+        """Long-poll for a status version newer than ``after``."""
         model = self.model
         with model.lock:
             model.seen.wait_for(lambda: model.version > after, min(timeout_s, WATCH_S))
             return {"version": model.version, "status": model.statuses.everything()}
 
     def op_log(self, since: int, timeout_s: float) -> dict[str, Any]:
-        """Return log lines after the first ``since``, as soon as there are any."""
+        """Long-poll for log lines after offset ``since``."""
         model = self.model
         with model.lock:
             model.seen.wait_for(lambda: model.log.end > since, min(timeout_s, WATCH_S))
@@ -28,11 +28,11 @@ class Looking(Requests):
             return {"lines": lines, "end": end}
 
     def op_status_log(self, unit: str) -> list[dict[str, str]]:
-        """Return the statuses that a unit has had."""
+        """Return a unit's workload status history."""
         return self.model.statuses.log_of(unit)
 
     def op_hooks(self, since: int) -> list[dict[str, Any]]:
-        """Return the records of runs of dispatch."""
+        """Return hook and action records from index ``since``."""
         return self.model.records_since(since)
 
     def op_databags(self, app: str) -> dict[str, Any]:
@@ -40,12 +40,12 @@ class Looking(Requests):
         return self.model.relations.databags(app)
 
     def op_objects(self, kind: str) -> dict[str, Any]:
-        """Return the objects of Kubernetes of one kind, by name."""
+        """Return the Kubernetes objects of one kind, keyed by name."""
         items = self.controller.cluster.objects.list(kind)["items"]
         return {item["metadata"]["name"]: item for item in items}
 
     def op_api_requests(self, since: int) -> list[str]:
-        """Return what the API of Kubernetes was asked after the first ``since`` requests."""
+        """Return the Kubernetes API's access log from index ``since``."""
         return self.controller.cluster.api.requests[since:]
 
     def op_secrets(self, app: str) -> dict[str, Any]:

@@ -1,4 +1,4 @@
-"""Requests of the user, by family."""
+"""Base class of the controller's request handlers."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from lab.controller.core import Controller
 
 
 class Requests:
-    """Requests of one kind; the rest of each name after ``op_`` is the request's."""
+    """A group of request handlers. The method ``op_NAME`` handles the request ``NAME``."""
 
     def __init__(self, controller: Controller) -> None:
         self.controller = controller
         self.model = controller.model
 
     def table(self) -> Mapping[str, Callable[..., Any]]:
-        """Return what answers each request, by its name."""
+        """Return the handlers, keyed by request name."""
         names = (name for name in dir(self) if name.startswith("op_"))
         return {name.removeprefix("op_"): getattr(self, name) for name in names}

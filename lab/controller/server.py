@@ -1,4 +1,4 @@
-"""The socket of a model, and the process behind it."""
+"""The controller's entry point and socket server."""
 
 from __future__ import annotations
 
@@ -30,55 +30,55 @@ _REFUSALS = (ModelError, ApiError, PodError, NetworkError, sandbox.SandboxError,
 
 
 class Server:
-    """Answers the requests of a model's users."""
+    """Dispatches client requests to their handlers."""
 
     def __init__(self, controller: Controller) -> None:
         self._requests: dict[str, Callable[..., Any]] = {}
         for family in (Applications, Kubectl, Looking, Trouble):
             self._requests.update(family(controller).table())
 
-    def serve(self, ready: socket.socket) -> None:
-        """Answer requests for ever."""
+    def serve(self, listener: socket.socket) -> None:
+        """Serve requests forever, with one thread per connection."""
         while True:
-            connection, _ = ready.accept()
-            threading.Thread(target=self._answer, args=(connection,), daemon=True).start()
+            connection, _ = listener.accept()
+            threading.Thread(target=self._handle, args=(connection,), daemon=True).start()
 
-    def _answer(self, connection: socket.socket) -> None:
+    def _handle(self, connection: socket.socket) -> None:
         with connection:
             try:
                 with connection.makefile("rb") as lines:
                     line = lines.readline()
                 if not line:
-                    # A client that only asks whether somebody listens.
+                    # The client only checked that the controller is listening.
                     return
                 request = json.loads(line)
                 answer = {"result": self._requests[request.pop("op")](**request)}
             except _REFUSALS as e:
                 answer = {"error": str(e)}
             except Exception as e:
-                # A mistake of the lab itself is for the log of the controller, and for the user.
+                # A bug in the lab: log the traceback and report it to the client.
                 traceback.print_exc()
                 answer = {"error": f"the lab failed: {e!r}"}
             try:
                 connection.sendall(json.dumps(answer).encode() + b"\n")
             except OSError:
-                # The client has gone and wants no answer any more.
+                # The client has disconnected.
                 return
 
 
 def main(model_dir: Path) -> None:
     """Run the controller of the model in ``model_dir`` until it is killed."""
     sandbox.prepare()
-    # Where every thread is goes to the log on SIGUSR1, for a model that hangs.
+    # To debug a hung model, SIGUSR1 dumps all thread stacks to the log.
     faulthandler.register(signal.SIGUSR1)
     server = Server(Controller(model_dir))
-    ready = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-    # The model's directory may be deep; a socket's path has at most 107 bytes.
+    listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+    # Bind through a directory descriptor: socket paths are limited to 107 bytes.
     folder = os.open(model_dir, os.O_PATH | os.O_DIRECTORY)
-    ready.bind(f"/proc/self/fd/{folder}/{SOCKET}.new")
-    ready.listen(128)
+    listener.bind(f"/proc/self/fd/{folder}/{SOCKET}.new")
+    listener.listen(128)
     os.rename(model_dir / f"{SOCKET}.new", model_dir / SOCKET)
     os.close(folder)
-    # A switch every 5 ms would let a hook tool wait behind every other thread.
+    # The default GIL switch interval of 5 ms would add latency to every hook tool call.
     sys.setswitchinterval(0.001)
-    server.serve(ready)
+    server.serve(listener)

@@ -1,4 +1,4 @@
-"""Requests that make trouble, and those that look into pods."""
+"""Request handlers for fault injection and access to pods."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from lab.pods import Disk, Pod
 from lab.unit_agent import SYSTEM_PATH
 
 FILL_CHUNK = 1 << 20
-LEADS_S = 30.0
+LEADERSHIP_GUARANTEE_S = 30.0
 
 
 class Trouble(Requests):
-    """Processes, containers, pods, links, disks and leaders."""
+    """Handlers that act on processes, pods, the network, disks and leadership."""
 
     def op_exec(
         self, unit: str, container: str, argv: list[str], stdin: str | None, timeout_s: float
@@ -43,12 +43,12 @@ class Trouble(Requests):
         return pod
 
     def op_pod_network(self, unit: str) -> str:
-        """Return the path of a pod's network namespace, among the model's files."""
+        """Return the path of a pod's network namespace, valid inside the sandbox."""
         pid = self._pod(unit).processes("charm")[0][0]
         return f"/proc/{pid}/ns/net"
 
     def op_outside_network(self) -> str:
-        """Return the path of the network namespace that is outside the cluster."""
+        """Return the path of the network namespace for external clients."""
         return f"/proc/{os.getpid()}/fd/{self.controller.network.outside()}"
 
     def _matching(self, unit: str, container: str, match: str) -> list[int]:
@@ -58,36 +58,33 @@ class Trouble(Requests):
         return pids
 
     def op_pids(self, unit: str, container: str, match: str) -> list[int]:
-        """Return the processes whose command holds ``match``, in the controller's numbers."""
+        """Return the sandbox PIDs of the processes whose command line contains ``match``."""
         return self._matching(unit, container, match)
 
     def op_kill_process(self, unit: str, container: str, match: str) -> int:
-        """Kill with SIGKILL every process whose command holds ``match``; return how many."""
+        """SIGKILL all processes whose command line contains ``match``; return the count."""
         pids = self._matching(unit, container, match)
         for pid in pids:
             os.kill(pid, signal.SIGKILL)
         return len(pids)
 
     def op_oom(self, unit: str, container: str) -> None:
-        """Kill a workload container with all its processes, as for too much memory.
-
-        Since Kubernetes 1.28 the kernel ends Pebble too when they take more than the limit.
-        """
+        """Simulate an OOM kill. Since Kubernetes 1.28 it kills the whole container."""
         pod = self._pod(unit)
         if container not in pod.workloads:
             raise ModelError(f"{unit} has no workload container {container}")
         pod.kill_container(container)
 
     def op_kill_pod(self, unit: str, graceful: bool, hold_s: float, grace_s: float) -> None:
-        """Delete a pod; the next one comes up by itself."""
+        """Delete a pod. Its replacement starts after ``hold_s``."""
         self.controller.agent(unit).end_pod(graceful, hold_s, grace_s)
 
     def op_return_pod(self, unit: str) -> None:
-        """Bring up the next pod of a unit at once, however long it was to be away."""
+        """Start a killed pod's replacement now, skipping the remaining delay."""
         self.controller.agent(unit).return_pod()
 
     def op_freeze(self, unit: str, container: str | None, match: str | None) -> None:
-        """Stop processes, the whole pod without container."""
+        """SIGSTOP the matching processes, one container, or by default the whole pod."""
         pod = self._pod(unit)
         if match is not None:
             for pid in self._matching(unit, container or "charm", match):
@@ -98,7 +95,7 @@ class Trouble(Requests):
             self.controller.agent(unit).set_frozen(True)
 
     def op_thaw(self, unit: str, container: str | None, match: str | None) -> None:
-        """Let stopped processes go on."""
+        """Resume frozen processes."""
         pod = self._pod(unit)
         if match is not None:
             for pid in self._matching(unit, container or "charm", match):
@@ -109,7 +106,7 @@ class Trouble(Requests):
             self.controller.agent(unit).set_frozen(False)
 
     def op_cut(self, unit: str, others: list[str], direction: str | None) -> None:
-        """Lose packets of a pod: all, those of some other pods, or one direction."""
+        """Partition a pod, optionally only from ``others`` or in one direction."""
         pod = self._pod(unit)
         pods = [self._pod(name) for name in others] or None
         if direction is None:
@@ -121,12 +118,12 @@ class Trouble(Requests):
         self.controller.agent(unit).set_connected(not pod.is_cut)
 
     def op_heal(self, unit: str) -> None:
-        """Undo every cut of a pod."""
+        """Remove all network partitions of a pod."""
         self._pod(unit).heal()
         self.controller.agent(unit).set_connected(True)
 
     def op_restart_controller(self) -> None:
-        """Let every unit agent connect again."""
+        """Make all unit agents reconnect."""
         for agent in list(self.controller.agents.values()):
             agent.reconnect()
 
@@ -137,18 +134,20 @@ class Trouble(Requests):
             self.model.touch()
 
     def op_elect(self, unit: str) -> None:
-        """Make a unit the leader of its application, between two hooks of the leader before.
+        """Transfer leadership to a unit once the current leader is between hooks.
 
-        Juju promises each leader that asks that it stays it for 30 s, longer than a hook takes.
+        Juju guarantees leadership for 30 s after ``is-leader``, which is longer than a hook takes.
         """
         with self.model.lock:
             app = self.model.unit(unit).app
-            self.model.seen.wait_for(lambda: not self.model.leases.leads_in_a_hook(app), LEADS_S)
-            # Looked up again: a unit that was removed meanwhile would keep the lease for ever.
+            self.model.seen.wait_for(
+                lambda: not self.model.leases.leads_in_a_hook(app), LEADERSHIP_GUARANTEE_S
+            )
+            # Look the unit up again: if it was removed meanwhile, its lease would never expire.
             self.model.leases.elect(self.model.unit(unit))
 
     def op_update_status(self, unit: str) -> None:
-        """Let update-status be due now."""
+        """Make update-status due immediately."""
         with self.model.lock:
             self.model.unit(unit).update_status_at = self.model.clock()
             self.model.touch()
@@ -161,7 +160,7 @@ class Trouble(Requests):
         raise ModelError(f"{unit} has no storage {storage}")
 
     def op_fill_disk(self, unit: str, storage: str) -> int:
-        """Fill a storage to the last byte; return how many bytes that took."""
+        """Fill a volume completely and return the number of bytes written."""
         path = self._storage_path(unit, storage)
         if not self.model.settings.storage_mb:
             raise ModelError("fill-disk needs the setting storage_mb, before the unit is added")
@@ -172,12 +171,12 @@ class Trouble(Requests):
                     while True:
                         size += file.write(b"\0" * chunk)
                 except OSError:
-                    # It is full for this size; the next smaller one takes what is left.
+                    # No room for another chunk; fill the rest with smaller ones.
                     continue
         return size
 
     def op_empty_disk(self, unit: str, storage: str) -> None:
-        """Delete all that a storage holds, as if the unit got a new volume."""
+        """Wipe a volume, as if it had been replaced."""
         for path in self._storage_path(unit, storage).iterdir():
             if path.name == "lost+found":
                 continue
@@ -187,7 +186,7 @@ class Trouble(Requests):
                 path.unlink()
 
     def op_cut_power(self, units: list[str], hold_s: float) -> None:
-        """Stop the machines of some units, with what their disks have by then."""
+        """Simulate a power failure: discard unflushed writes and kill the units' pods."""
         with self.model.lock:
             storages = [s for s in self.model.storages.values() if s.unit in units]
         disks = [self.controller.volume(storage) for storage in storages]
@@ -199,5 +198,5 @@ class Trouble(Requests):
             self.controller.agent(unit).end_pod(False, hold_s)
 
     def op_free_disk(self, unit: str, storage: str) -> None:
-        """Give back what ``fill_disk`` took."""
+        """Delete the file written by ``fill_disk``."""
         (self._storage_path(unit, storage) / ".filled").unlink(missing_ok=True)

@@ -1,10 +1,9 @@
-// Command hooktool is the lab's one binary inside a container, and does what its name says.
+// Command hooktool is a multi-call binary that runs inside the lab's containers.
 //
-// Called by the name of a Juju hook tool (a link such as "relation-get"), it carries the call
-// to the unit's agent over the Unix socket in JUJU_AGENT_SOCKET_ADDRESS and gives back what
-// the agent answers. Called as "lab-init" it is the first process of a container: it finishes
-// the container's root and becomes the command that follows, or, when the command is "pause",
-// stays and reaps orphans.
+// Invoked as a Juju hook tool (through a symlink such as "relation-get"), it forwards the call to
+// the unit agent at JUJU_AGENT_SOCKET_ADDRESS and prints the response. Invoked as "lab-init", it
+// is a container's PID 1: it pivots to the container's root and executes the given command, or
+// only reaps orphans if the command is "pause".
 package main
 
 import (
@@ -33,8 +32,8 @@ type answer struct {
 }
 
 func init() {
-	// Process 1 changes its program below, which only its first thread does without a change
-	// of threads that others could see halfway.
+	// Stay on the main thread. An exec from another thread replaces the thread group leader, and
+	// other processes could observe PID 1 in that intermediate state.
 	runtime.LockOSThread()
 }
 
@@ -51,7 +50,7 @@ func main() {
 	os.Exit(rc)
 }
 
-// call carries one hook tool call to the agent and returns its exit code.
+// call forwards a hook tool call to the unit agent and returns its exit code.
 func call(name string, args []string) (int, error) {
 	message := request{
 		Argv:      append([]string{name}, args...),
@@ -70,7 +69,7 @@ func call(name string, args []string) (int, error) {
 	if address == "" {
 		return 0, fmt.Errorf("JUJU_AGENT_SOCKET_ADDRESS is not set: %s runs in hooks only", name)
 	}
-	// A raw socket spares the start-up of Go's net package, which a tool pays at every call.
+	// Use a raw socket: initializing the net package would slow down every hook tool call.
 	socket, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return 0, err
@@ -79,7 +78,7 @@ func call(name string, args []string) (int, error) {
 		return 0, fmt.Errorf("cannot reach the agent at %s: %w", address, err)
 	}
 	stream := os.NewFile(uintptr(socket), "agent")
-	defer func() { _ = stream.Close() }() // The answer has been read by then.
+	defer func() { _ = stream.Close() }() // A close error cannot affect the response.
 	if err := json.NewEncoder(stream).Encode(message); err != nil {
 		return 0, fmt.Errorf("cannot ask the agent: %w", err)
 	}
@@ -96,7 +95,7 @@ func call(name string, args []string) (int, error) {
 	return reply.RC, nil
 }
 
-// readsStdin tells whether the tool is asked to read its standard input ("--file -").
+// readsStdin reports whether the arguments contain "--file -".
 func readsStdin(args []string) bool {
 	for i, arg := range args {
 		if arg == "--file=-" || arg == "--file" && i+1 < len(args) && args[i+1] == "-" {
@@ -106,10 +105,10 @@ func readsStdin(args []string) bool {
 	return false
 }
 
-// becomeInit makes the working directory the root and becomes the given command.
+// becomeInit pivots to the working directory and executes the given command.
 //
-// The first argument is the number of an open pipe. It is closed when the command has taken
-// over; a text in it says why it has not.
+// The first argument is a pipe descriptor, which is closed on success and receives the error
+// message on failure.
 func becomeInit(args []string) {
 	pipe, err := strconv.Atoi(args[0])
 	if err != nil {
@@ -123,14 +122,14 @@ func becomeInit(args []string) {
 		}
 		err = syscall.Exec(args[1], args[1:], os.Environ())
 	}
-	_, _ = syscall.Write(pipe, []byte(err.Error())) // There is nobody else to tell.
+	_, _ = syscall.Write(pipe, []byte(err.Error())) // A write error cannot be reported anywhere.
 	os.Exit(70)
 }
 
-// finishRoot mounts /proc and pivots.
+// finishRoot mounts /proc and calls pivot_root.
 //
-// /proc shows the pid namespace of the process that mounts it, so only the first process of
-// the container can mount it; all other mounts have been made before.
+// /proc shows the PID namespace of the process that mounts it, so it must be mounted from inside
+// the container. The controller has set up all other mounts.
 func finishRoot() error {
 	flags := uintptr(syscall.MS_NOSUID | syscall.MS_NODEV | syscall.MS_NOEXEC)
 	if err := syscall.Mount("proc", "proc", "proc", flags, ""); err != nil {
@@ -145,12 +144,12 @@ func finishRoot() error {
 	return os.Chdir("/")
 }
 
-// pause reaps the orphans of the container for as long as it lives; only SIGKILL ends it.
+// pause reaps orphaned processes until it receives SIGKILL.
 func pause(pipe int) {
 	signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGQUIT)
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGCHLD)
-	_ = syscall.Close(pipe) // Linux closes it even when it reports an error.
+	_ = syscall.Close(pipe) // Linux closes the descriptor even on error.
 	for {
 		for {
 			pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil)

@@ -1,7 +1,7 @@
-"""The API of Kubernetes, as far as a charm's service account sees it, over HTTPS.
+"""HTTPS server for the subset of the Kubernetes API that charms use.
 
-Whoever shows the token of an application may do what the Role that Juju gives it says: without
-trust get, list and patch pods and Services of the namespace, and nothing else; with trust all.
+An application's token has the permissions of the Role that Juju creates: get, list and patch on
+the namespace's pods and Services, or everything if the application is trusted.
 
 Source: Juju, internal/provider/kubernetes/application (role of an untrusted application);
 "Kubernetes API Concepts", https://kubernetes.io/docs/reference/using-api/api-concepts/
@@ -41,7 +41,7 @@ _PATH = re.compile(
 
 @dataclass(frozen=True)
 class _Path:
-    """The parts of a request's path; those that it does not have are empty."""
+    """A parsed request path. Missing parts are empty strings."""
 
     group: str
     version: str
@@ -51,7 +51,7 @@ class _Path:
     rest: str
 
     def is_served(self, namespace: str) -> bool:
-        """Tell whether it leads to objects that the lab has, in a model of this namespace."""
+        """Return whether the path names a supported resource in the right namespace."""
         kind = KINDS.get(self.resource)
         if kind is None or self.rest:
             return False
@@ -60,18 +60,17 @@ class _Path:
 
 
 class Api:
-    """Answers at its addresses until the process ends.
+    """The API server. It serves in background threads until the process exits.
 
     Args:
-        objects: what there is.
-        address: where to listen first.
-        certificate: a file with certificate and key.
-        namespace: gives that of the model.
-        account: gives the application that a token is of; None: of none.
-        is_trusted: tells whether an application is trusted; None: nobody may do anything.
-        changed: is called after each change.
-        webhook: is asked before each change; None: there is none.
-        port: at the address; 0 takes any that is free.
+        address: initial listen address.
+        certificate: PEM file with the server's certificate and key.
+        namespace: returns the model's namespace.
+        account: maps a token to its application, or to None if it is invalid.
+        is_trusted: returns whether an application is trusted, or None to deny all access.
+        changed: called after each write.
+        webhook: optional admission webhook, called before each write.
+        port: listen port; 0 picks a free one.
     """
 
     def __init__(
@@ -101,7 +100,7 @@ class Api:
         self.listen(address)
 
     def listen(self, address: str) -> None:
-        """Answer at one more address, at the same port."""
+        """Listen on an additional address, on the same port."""
         server = _Server((address, self.port), self, self._context)
         self.port = server.server_port
         self.addresses.append(address)
@@ -118,10 +117,10 @@ class Api:
         body: bytes,
         has_hung_up: Callable[[], bool] = lambda: False,
     ) -> Object:
-        """Return what a request is answered with.
+        """Handle a request and return the response body.
 
         Raises:
-            ApiError: it is refused, or its client has hung up while the webhook was asked.
+            ApiError: the request was rejected, or the client disconnected during admission.
         """
         account = self.account(token)
         if account is None:
@@ -156,7 +155,7 @@ class Api:
         return done
 
     def _authorized(self, account: str, method: str, text: str) -> tuple[_Path, str]:
-        """Return what a request is about and its verb, if the account may do that."""
+        """Authorize a request and return its parsed path and verb."""
         user = f'User "system:serviceaccount:{self.namespace()}:{account}"'
         match = _PATH.fullmatch(text)
         if match is None:
@@ -202,24 +201,24 @@ class _Server(ThreadingHTTPServer):
         self._context = context
 
     def server_bind(self) -> None:
-        # That of HTTPServer asks for the name of the address, which nobody may answer.
+        # HTTPServer.server_bind does a reverse DNS lookup, which may hang.
         self.socket.bind(self.server_address)
         self.server_name, self.server_port = self.socket.getsockname()[:2]
 
     def finish_request(self, request: Any, client_address: Any) -> None:
-        # In the thread of the request, so that nobody who says nothing holds up the others.
+        # Do the TLS handshake in the request's thread, so that a silent client blocks no others.
         request.settimeout(_LIMIT_S)
         try:
             with self._context.wrap_socket(request, server_side=True) as secured:
                 super().finish_request(secured, client_address)
         except OSError:
-            # It does not speak TLS, does not like the certificate, or has gone.
+            # The TLS handshake failed, or the client disconnected.
             return
 
 
 class _Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
-    # Head and body go out apart: else the body would wait for what acknowledges the head.
+    # Headers and body are sent separately; Nagle's algorithm would delay the body.
     disable_nagle_algorithm = True
 
     def _answer(self) -> None:
@@ -259,4 +258,4 @@ class _Handler(BaseHTTPRequestHandler):
     do_GET = do_PATCH = do_POST = do_PUT = do_DELETE = _answer  # noqa: N815
 
     def log_message(self, format: str, *args: Any) -> None:
-        """Say nothing: who asks can see what was answered."""
+        """Suppress logging; requests are recorded in ``Api.requests``."""

@@ -1,4 +1,4 @@
-"""The cluster's certificate authority, and the files of a service account."""
+"""The cluster CA and service account files."""
 
 from __future__ import annotations
 
@@ -16,22 +16,25 @@ _DAYS = 365
 
 
 @dataclass(frozen=True)
-class Authority:
-    """Certificates in PEM format: the authority's own, and with its key that of the API."""
+class ClusterCA:
+    """The CA certificate and the API server's key and certificate, in PEM format."""
 
     certificate: str
     api: str
 
 
-def make_authority(address: str, names: tuple[str, ...], *more: str) -> Authority:
-    """Return a new authority, and a certificate of it for the API at this address and ``more``."""
-    key, own = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
+def make_authority(address: str, names: tuple[str, ...], *more: str) -> ClusterCA:
+    """Create a CA and an API server certificate for the given addresses and DNS names."""
+    key, server_key = (
+        ec.generate_private_key(ec.SECP256R1()),
+        ec.generate_private_key(ec.SECP256R1()),
+    )
     issuer = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "kubernetes")])
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "kube-apiserver")])
     addresses = [x509.IPAddress(ipaddress.ip_address(each)) for each in (address, *more)]
-    valid_at = [*addresses, *map(x509.DNSName, names)]
+    sans = [*addresses, *map(x509.DNSName, names)]
     identifier = x509.SubjectKeyIdentifier.from_public_key(key.public_key())
-    authority = (
+    ca = (
         _builder(issuer, issuer, key.public_key())
         .add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
         .add_extension(_usage(signs=True), critical=True)
@@ -39,22 +42,22 @@ def make_authority(address: str, names: tuple[str, ...], *more: str) -> Authorit
         .sign(key, hashes.SHA256())
     )
     api = (
-        _builder(subject, issuer, own.public_key())
+        _builder(subject, issuer, server_key.public_key())
         .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
         .add_extension(_usage(signs=False), critical=True)
-        .add_extension(x509.SubjectAlternativeName(valid_at), critical=False)
+        .add_extension(x509.SubjectAlternativeName(sans), critical=False)
         .add_extension(
             x509.AuthorityKeyIdentifier.from_issuer_subject_key_identifier(identifier),
             critical=False,
         )
         .sign(key, hashes.SHA256())
     )
-    secret = own.private_bytes(
+    secret = server_key.private_bytes(
         serialization.Encoding.PEM,
         serialization.PrivateFormat.PKCS8,
         serialization.NoEncryption(),
     )
-    return Authority(_pem(authority), secret.decode() + _pem(api))
+    return ClusterCA(_pem(ca), secret.decode() + _pem(api))
 
 
 def _builder(
@@ -90,9 +93,9 @@ def _pem(certificate: x509.Certificate) -> str:
     return certificate.public_bytes(serialization.Encoding.PEM).decode()
 
 
-def write_account(directory: Path, token: str, namespace: str, authority: Authority) -> None:
+def write_account(directory: Path, token: str, namespace: str, ca: ClusterCA) -> None:
     """Write the files that a pod has at /var/run/secrets/kubernetes.io/serviceaccount."""
     directory.mkdir(parents=True, exist_ok=True)
-    texts = {"token": token, "namespace": namespace, "ca.crt": authority.certificate}
+    texts = {"token": token, "namespace": namespace, "ca.crt": ca.certificate}
     for name, text in texts.items():
         (directory / name).write_text(text)

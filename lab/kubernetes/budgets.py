@@ -1,4 +1,4 @@
-"""PodDisruptionBudgets: which pods they count, and which eviction they refuse.
+"""PodDisruptionBudget validation, status and eviction rules.
 
 Source: Kubernetes, pkg/controller/disruption and pkg/registry/core/pod/storage/eviction.go;
 https://kubernetes.io/docs/tasks/run-application/configure-pdb/
@@ -17,11 +17,11 @@ _LIMITS = ("minAvailable", "maxUnavailable")
 
 
 def check(spec: Object) -> None:
-    """Refuse a spec that no budget may have.
+    """Validate a PodDisruptionBudget spec.
 
     Raises:
-        InvalidError: Kubernetes would refuse it.
-        ApiError: the lab does not know its selector.
+        InvalidError: Kubernetes would reject the spec.
+        ApiError: the lab does not support the selector.
     """
     limits = {key: spec[key] for key in _LIMITS if key in spec}
     if len(limits) > 1:
@@ -35,7 +35,7 @@ def check(spec: Object) -> None:
 
 
 def covers(budget: Object, pod: Object) -> bool:
-    """Tell whether a budget counts a pod: an empty selector takes all, a missing one none."""
+    """Return whether a budget selects a pod. An empty selector matches all, a missing one none."""
     selector = budget["spec"].get("selector")
     if selector is None:
         return False
@@ -45,13 +45,12 @@ def covers(budget: Object, pod: Object) -> bool:
 def status(
     budget: Object, pods: Collection[Object], ready: Set[str], replicas: Mapping[str, int]
 ) -> Object:
-    """Return how many pods a budget expects, has, needs and can spare.
+    """Compute the ``status`` of a PodDisruptionBudget.
 
     Args:
-        budget: the budget.
-        pods: all that there are.
-        ready: the names of those that are ready.
-        replicas: how many pods each StatefulSet is to have, by its name.
+        pods: all pods in the namespace.
+        ready: names of the ready pods.
+        replicas: desired replica count by StatefulSet name.
     """
     spec = budget["spec"]
     covered = [pod["metadata"] for pod in pods if covers(budget, pod)]
@@ -71,7 +70,7 @@ def status(
 
 
 def allows(budget: Object, is_ready: bool) -> bool:
-    """Tell whether a budget, by its status, lets one of its pods be evicted."""
+    """Return whether a budget's status allows evicting one of its pods."""
     found = budget["status"]
     if not is_ready:
         if budget["spec"].get("unhealthyPodEvictionPolicy") == "AlwaysAllow":

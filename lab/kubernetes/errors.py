@@ -1,10 +1,10 @@
-"""How the API refuses."""
+"""Kubernetes API errors."""
 
 from __future__ import annotations
 
 
 class ApiError(Exception):
-    """The API refuses; ``code`` is that of HTTP and ``reason`` one of Kubernetes' words."""
+    """An error response, with its HTTP status ``code`` and Kubernetes ``reason``."""
 
     def __init__(self, code: int, reason: str, message: str) -> None:
         super().__init__(message)
@@ -13,4 +13,4 @@ class ApiError(Exception):
 
 
 class InvalidError(Exception):
-    """A field of an object has a value that it may not have; the text names the field."""
+    """An object failed validation. The message names the field."""

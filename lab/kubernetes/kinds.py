@@ -1,4 +1,4 @@
-"""The kinds of objects that the API knows."""
+"""Resource kinds that the lab's Kubernetes API supports."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ Object = dict[str, Any]
 
 @dataclass(frozen=True)
 class Kind:
-    """What objects of one kind are called, where they are, and what the lab does with them."""
+    """A resource kind with its API version, supported verbs and scope."""
 
     name: str
     api_version: str
@@ -28,4 +28,4 @@ KINDS = {
     "controllerrevisions": Kind("ControllerRevision", "apps/v1", _READ),
     "poddisruptionbudgets": Kind("PodDisruptionBudget", "policy/v1", _ALL),
 }
-"""By the name that they have in a path."""
+"""Kinds by their resource name in URLs."""

@@ -1,4 +1,4 @@
-"""One model's namespace in its cluster: what Juju makes there, and where Services lead."""
+"""A model's Kubernetes namespace: the objects Juju creates, evictions and Service routing."""
 
 from __future__ import annotations
 
@@ -26,15 +26,15 @@ from lab.kubernetes.webhook import Webhook
 from lab.model import Application, Model, Unit
 from lab.network import LOAD_BALANCERS, Network, NetworkError
 
-_LOOK_S = 1.0
-_PROBES = 16
+_PROBE_INTERVAL_S = 1.0
+_PROBE_THREADS = 16
 
 
 class Cluster:
-    """Pods, Services and service accounts of one model, the API, and the routes."""
+    """Simulates the Kubernetes control plane and kube-proxy for one model."""
 
     def __init__(self, model: Model, network: Network, agents: Mapping[str, Runner]) -> None:
-        """Start the API and keep the routes of Services up to date."""
+        """Start the API server and the routing and probing threads."""
         self._model = model
         self._network = network
         self._agents = agents
@@ -43,15 +43,15 @@ class Cluster:
         self._sets = StatefulSets(model, self.objects, agents, self.changed)
         self._load_balancers = itertools.count(1)
         address = model.kubernetes_address
-        twin = in_family(address, "ipv6")
-        self._authority = make_authority(address, ("kubernetes.default.svc",), twin)
+        ipv6_address = in_family(address, "ipv6")
+        self._ca = make_authority(address, ("kubernetes.default.svc",), ipv6_address)
         self._tokens: dict[str, str] = {}
-        self._named: dict[str, tuple[str, ...]] = {}
-        # By pod and address: what the kubelet has seen of it, once it has looked.
+        self._dns_records: dict[str, tuple[str, ...]] = {}
+        # Latest readiness probe result, by pod name and address.
         self._probed: dict[tuple[str, str], bool] = {}
         self._wake = threading.Event()
         certificate = sandbox.RUN / "kube-apiserver.pem"
-        certificate.write_text(self._authority.api)
+        certificate.write_text(self._ca.api)
         network.answer_at(address)
         self.api = Api(
             self.objects,
@@ -63,16 +63,15 @@ class Cluster:
             changed=self.changed,
             webhook=Webhook(lambda: model.settings.model_operator),
         )
-        for work, name in ((self._keep_routes, "kube-proxy"), (self._keep_probing, "kubelet")):
+        for work, name in ((self._route_loop, "kube-proxy"), (self._probe_loop, "kubelet")):
             threading.Thread(target=work, name=name, daemon=True).start()
 
     @property
     def namespace(self) -> str:
-        """That of the model's objects."""
         return self._model.settings.namespace or self._model.name
 
     def follow_settings(self) -> None:
-        """Let the API answer in the first family, and the routes be as the settings say."""
+        """Apply the model's settings to the API address, the nodes and the routes."""
         address = self._model.kubernetes_address
         if address not in self.api.addresses:
             self._network.answer_at(address)
@@ -81,11 +80,11 @@ class Cluster:
         self.look()
 
     def changed(self) -> None:
-        """Act on a change of objects, or of what an application's pods are to be made of."""
+        """Reconcile after a change to an object or to an application's pod template."""
         with self._model.lock:
             self._end_deleted_pods()
             self._sets.roll()
-            self._note_counts(self._ready_pods())
+            self._update_counts(self._ready_pods())
         self.look()
 
     def _end_deleted_pods(self) -> None:
@@ -95,10 +94,10 @@ class Cluster:
             if "deletionTimestamp" in metadata and agent.is_up:
                 agent.end_pod(graceful=True, hold_s=0.0)
 
-    # What Juju and the StatefulSet make.
+    # Objects created by Juju and the StatefulSet controller.
 
     def add_app(self, app: Application) -> None:
-        """Make the StatefulSet and the Services of a new application."""
+        """Create the StatefulSet and Services of a new application."""
         labels = {NAME_LABEL: app.name, "app.kubernetes.io/managed-by": "juju"}
         selector = {NAME_LABEL: app.name}
         with self._model.lock:
@@ -119,7 +118,7 @@ class Cluster:
         self.look()
 
     def drop_app(self, name: str) -> None:
-        """Remove the Services of an application, and what belongs to its StatefulSet."""
+        """Delete an application's Services, its StatefulSet and the objects that it owns."""
         with self._model.lock:
             for service in (name, f"{name}-endpoints"):
                 self.objects.drop("services", service)
@@ -128,15 +127,15 @@ class Cluster:
         self.look()
 
     def recreate_statefulset(self, app: Application) -> None:
-        """Replace the StatefulSet of an application, which leaves what it owned without owner."""
+        """Recreate an application's StatefulSet, orphaning its dependents."""
         with self._model.lock:
             self._sets.recreate(app.name)
             self.changed()
 
     def add_pod(self, unit: Unit) -> Revision:
-        """Make the object of a unit's next pod, and return what the pod is made of.
+        """Create a unit's Pod object and return its revision.
 
-        While all nodes are cordoned the pod is pending, and this waits.
+        Blocks, with the pod Pending, while all nodes are cordoned.
         """
         with self._model.lock:
             if self.nodes.choose(unit) is None:
@@ -162,20 +161,20 @@ class Cluster:
         self.objects.make(
             "pods", self.namespace, unit.pod, labels, owner, spec=spec, status=status
         )
-        self._note_counts(self._ready_pods())
+        self._update_counts(self._ready_pods())
         return revision
 
     def account_files(self, unit: Unit) -> Path | None:
-        """Return the files of a pod's service account; None: there is no API for pods."""
+        """Write the service account files; return their directory, or None without an API."""
         with self._model.lock:
             if self._model.settings.kube_api == "absent":
                 return None
             directory = sandbox.RUN / "service-accounts" / unit.app
-            write_account(directory, self._tokens[unit.app], self.namespace, self._authority)
+            write_account(directory, self._tokens[unit.app], self.namespace, self._ca)
             return directory
 
     def drop_pod(self, unit: Unit) -> None:
-        """Remove the object of a pod, and with it its labels."""
+        """Delete a unit's Pod object."""
         self.objects.drop("pods", unit.pod)
         self.look()
 
@@ -194,8 +193,8 @@ class Cluster:
     # Evictions.
 
     def evict(self, nodes: Collection[str]) -> dict[str, str]:
-        """Try once to evict each pod of some nodes; return why, for each that is still there."""
-        # Without the lock: a pod may take long to answer.
+        """Try once to evict the nodes' pods; return the reason why each one remains."""
+        # Probe outside the lock, because a pod may respond slowly.
         probed = {agent.unit.pod for agent in list(self._agents.values()) if agent.is_pod_ready()}
         staying: dict[str, str] = {}
         with self._model.lock:
@@ -209,7 +208,7 @@ class Cluster:
     def _evict(self, agent: Runner, pod: Object, ready: Set[str]) -> str:
         if not agent.is_up or agent.unit.life == "dead":
             return "it is starting or ending"
-        self._note_counts(ready)
+        self._update_counts(ready)
         found = self.objects.of_kind("poddisruptionbudgets").values()
         covering = [budget for budget in found if budgets.covers(budget, pod)]
         if len(covering) > 1:
@@ -219,8 +218,8 @@ class Cluster:
         agent.end_pod(graceful=True, hold_s=0.0)
         return "it is ending"
 
-    def _note_counts(self, ready: Set[str]) -> None:
-        """Let StatefulSets and budgets say how many pods they have, of which these are ready."""
+    def _update_counts(self, ready: Set[str]) -> None:
+        """Update the pod counts in the status of StatefulSets and PodDisruptionBudgets."""
         self._sets.note_status(ready)
         pods = self.objects.of_kind("pods").values()
         replicas = {name: len(app.units) for name, app in self._model.apps.items()}
@@ -228,13 +227,13 @@ class Cluster:
             status = budgets.status(budget, pods, ready, replicas)
             self.objects.set_part("poddisruptionbudgets", name, "status", status)
 
-    # Where Services lead.
+    # Service routing.
 
     def look(self) -> None:
-        """Let the routes follow what has changed, after the time that this takes in a cluster."""
+        """Schedule a route update, subject to the configured kube-proxy delays."""
         self._wake.set()
 
-    def _keep_routes(self) -> None:
+    def _route_loop(self) -> None:
         before: tuple[Any, str, str] | None = None
         changed_s = 0.0
         while True:
@@ -260,8 +259,8 @@ class Cluster:
     def _unblock(self, _: None, address: str) -> None:
         self._network.unblock(address)
 
-    def _keep_probing(self) -> None:
-        """Ask every pod whether it is ready; one that gives no answer holds up no other."""
+    def _probe_loop(self) -> None:
+        """Probe pod readiness forever, in parallel so that a hung pod delays no other probe."""
 
         def probe(agent: Runner) -> None:
             key = (agent.unit.pod, agent.unit.address)
@@ -272,16 +271,16 @@ class Cluster:
                 self.look()
             self._probed[key] = is_ready
 
-        with ThreadPoolExecutor(_PROBES, "probe") as pool:
+        with ThreadPoolExecutor(_PROBE_THREADS, "probe") as pool:
             while True:
                 list(pool.map(probe, list(self._agents.values())))
-                time.sleep(_LOOK_S)
+                time.sleep(_PROBE_INTERVAL_S)
 
     def _is_started(self, agent: Runner) -> bool:
         return agent.ready or bool(self._model.settings.probe_s)
 
     def _is_ready(self, agent: Runner) -> bool:
-        """Return whether a pod is to get connections."""
+        """Return whether a pod should receive Service traffic."""
         unit = agent.unit
         started = self._is_started(agent)
         healthy = self._probed.get((unit.pod, unit.address), True)
@@ -291,16 +290,16 @@ class Cluster:
         return {agent.unit.pod for agent in self._agents.values() if self._is_ready(agent)}
 
     def _routes(self) -> dict[Endpoint, list[Endpoint]]:
-        """Note which pods are ready, and return where each Service leads to."""
+        """Refresh object statuses and DNS records, and return each Service port's endpoints."""
         with self._model.lock:
             ready = self._ready_pods()
-            addresses = self._note_status(ready)
-            self._note_counts(ready)
+            addresses = self._update_pod_statuses(ready)
+            self._update_counts(ready)
             routes: dict[Endpoint, list[Endpoint]] = {}
             services = self.objects.of_kind("services")
             for name, service in services.items():
-                self._show_ports(name, service)
-                self._note_load_balancer(name, service)
+                self._update_ports(name, service)
+                self._update_load_balancer(name, service)
                 spec = service["spec"]
                 found = [
                     addresses[pod]
@@ -311,27 +310,27 @@ class Cluster:
                 for port in spec.get("ports", []):
                     if spec["clusterIP"] != "None" and port.get("protocol", "TCP") == "TCP":
                         target = port.get("targetPort", port["port"])
-                        # The containers have no ports with names.
+                        # Named target ports never match: the containers declare none.
                         ends = [(at, target) for at in found] if isinstance(target, int) else []
-                        routes.update(dict.fromkeys(self._entrances(service, port), ends))
-                self._name(name, spec, found)
-            for host in self._named.keys() - set(map(self._model.service, services)):
+                        routes.update(dict.fromkeys(self._frontends(service, port), ends))
+                self._update_dns(name, spec, found)
+            for host in self._dns_records.keys() - set(map(self._model.service, services)):
                 self._network.drop_name(host)
-                del self._named[host]
+                del self._dns_records[host]
             if self._model.settings.kube_api == "off":
                 routes[self._model.kubernetes_address, PORT] = []
             return routes
 
-    def _entrances(self, service: Object, port: Object) -> list[Endpoint]:
-        """Return where one port of a Service is reached, from inside and from outside."""
+    def _frontends(self, service: Object, port: Object) -> list[Endpoint]:
+        """Return the ClusterIP, node port and load balancer addresses of a Service port."""
         found = [(service["spec"]["clusterIP"], port["port"])]
         if "nodePort" in port:
             found += [(address, port["nodePort"]) for address in self.nodes.addresses.values()]
         ingress = service["status"]["loadBalancer"].get("ingress", [])
         return found + [(each["ip"], port["port"]) for each in ingress]
 
-    def _note_load_balancer(self, name: str, service: Object) -> None:
-        """Give a Service of that type an address, which it keeps for as long as its type."""
+    def _update_load_balancer(self, name: str, service: Object) -> None:
+        """Assign an address to a LoadBalancer Service, or release it if the type changed."""
         settings = self._model.settings
         balancer = service["status"]["loadBalancer"]
         if service["spec"]["type"] != "LoadBalancer":
@@ -341,8 +340,8 @@ class Cluster:
             balancer = {"ingress": [{"ip": in_family(address, settings.families[0])}]}
         self.objects.set_part("services", name, "status", {"loadBalancer": balancer})
 
-    def _note_status(self, ready: Set[str]) -> dict[str, str]:
-        """Let the objects of pods say what is so with them; return their addresses."""
+    def _update_pod_statuses(self, ready: Set[str]) -> dict[str, str]:
+        """Update the status of all Pod objects; return their addresses by name."""
         addresses = {unit.pod: unit.address for unit in self._model.units()}
         started = {agent.unit.pod: agent.started for agent in self._agents.values()}
         for name, pod in self.objects.of_kind("pods").items():
@@ -364,8 +363,8 @@ class Cluster:
             self.objects.set_part("pods", name, "status", status)
         return addresses
 
-    def _show_ports(self, name: str, service: Object) -> None:
-        """Give an application's own Service the ports that its units have opened."""
+    def _update_ports(self, name: str, service: Object) -> None:
+        """Copy the ports opened by an application's units to its Service."""
         app = self._model.apps.get(name)
         if app is None:
             return
@@ -380,13 +379,13 @@ class Cluster:
             app.opened_ports = opened
             self.objects.set_ports(name, wanted)
 
-    def _name(self, name: str, spec: Object, ready: list[str]) -> None:
-        """Let a Service's name resolve; that of an application's pods is the agents' own."""
+    def _update_dns(self, name: str, spec: Object, ready: list[str]) -> None:
+        """Update a Service's DNS record. The unit agents maintain ``APP-endpoints``."""
         headless = spec["clusterIP"] == "None"
         if headless and spec.get("publishNotReadyAddresses"):
             return
         wanted = tuple(sorted(ready)) if headless else (spec["clusterIP"],)
         host = self._model.service(name)
-        if self._named.get(host) != wanted:
+        if self._dns_records.get(host) != wanted:
             self._network.set_name(host, *wanted)
-            self._named[host] = wanted
+            self._dns_records[host] = wanted

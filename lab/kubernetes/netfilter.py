@@ -1,8 +1,7 @@
-"""Rules of the kernel's packet filter, as kube-proxy makes them, without a program for it.
+"""Programs kube-proxy-style nftables rules directly over netlink.
 
-A new connection to a Service's address is led to one of its endpoints, by chance, and stays there
-until it ends, whatever the rules say later: its address is translated back and forth by the
-kernel. A Service without endpoint refuses. All rules change in one transaction.
+A new connection to a Service is DNATed to a random endpoint, and conntrack keeps it there even if
+the rules change. A Service without endpoints refuses connections. Updates are atomic.
 
 Source: linux/netfilter/nfnetlink.h and nf_tables.h; "Virtual IPs and Service Proxies",
 https://kubernetes.io/docs/reference/networking/virtual-ips/
@@ -21,7 +20,7 @@ from lab.families import socket_family
 Endpoint = tuple[str, int]
 """An address and a TCP port."""
 Routes = Mapping[Endpoint, Sequence[Endpoint]]
-"""By address and port of a Service, where its connections may go; nowhere: it refuses."""
+"""Endpoints by Service address and port. An empty list refuses connections."""
 
 _NETLINK_NETFILTER = 12
 _SUBSYSTEM = 10 << 8
@@ -44,7 +43,7 @@ class _Chain:
     priority: int
 
 
-# What nobody has been found for is refused after the translation, and only then.
+# The reject chain runs after DNAT, so it only matches connections that got no endpoint.
 _TO_ENDPOINTS = _Chain("endpoints", "nat", _PREROUTING, -100)
 _REFUSED = _Chain("refused", "filter", _PREROUTING, -50)
 _HAIRPINS = _Chain("hairpins", "nat", _POSTROUTING, 100)
@@ -52,26 +51,26 @@ _CHAINS = (_TO_ENDPOINTS, _REFUSED, _HAIRPINS)
 
 
 class FilterError(Exception):
-    """The kernel has no such packet filter, or refused a rule."""
+    """The kernel lacks nf_tables, or rejected a rule."""
 
 
 class Filter:
-    """The rules of one network namespace; there is none before ``change``.
+    """The nftables rules of one network namespace, initially empty.
 
     Args:
-        within: runs a function in the namespace and returns what it returns.
+        within: runs a function inside the namespace.
     """
 
     def __init__(self, within: Callable[[Callable[[], None]], None]) -> None:
         self._within = within
-        # Each has a table of its own, from its first route on.
+        # Each address family gets its own table when it is first used.
         self._families = {socket.AF_INET}
 
     def change(self, routes: Routes) -> None:
-        """Let new connections take these routes and no others; connections that are stay.
+        """Replace all routes. Established connections are unaffected.
 
         Raises:
-            FilterError: the kernel cannot; the text says why.
+            FilterError: the kernel rejected the update.
         """
         self._families |= {socket_family(address) for address, _ in routes}
         batch = _Batch()
@@ -93,40 +92,43 @@ def _empty_table(batch: _Batch, family: int) -> None:
             _text(1, _TABLE) + _text(3, chain.name) + _nested(4, hook) + _text(7, chain.kind),
             flags=_CREATE,
         )
-        # Without naming one it deletes all of the chain.
+        # A delete without a rule handle flushes the chain.
         batch.add(family, _DELETE_RULE, _text(1, _TABLE) + _text(2, chain.name))
 
 
 def _add_routes(batch: _Batch, family: int, routes: Routes) -> None:
     for service, endpoints in routes.items():
         for index, endpoint in enumerate(endpoints):
-            chance = _by_chance(len(endpoints) - index)
-            batch.rule(family, _TO_ENDPOINTS, *_is_to(service), *chance, *_translate(endpoint))
+            chance = _match_random(len(endpoints) - index)
+            batch.rule(
+                family, _TO_ENDPOINTS, *_match_service(service), *chance, *_translate(endpoint)
+            )
         if not endpoints:
-            batch.rule(family, _REFUSED, *_is_to(service), _expression("reject", _TCP_RESET))
-    # The kernel follows connections for as long as there is a rule that needs it, so one that
-    # fits none stays.
-    nobody = "::" if family == socket.AF_INET6 else "0.0.0.0"
-    addresses = {nobody} | {at for endpoints in routes.values() for at, _ in endpoints}
+            batch.rule(
+                family, _REFUSED, *_match_service(service), _expression("reject", _TCP_RESET)
+            )
+    # Conntrack stays active only while a rule needs it, so keep one that never matches.
+    unspecified = "::" if family == socket.AF_INET6 else "0.0.0.0"
+    addresses = {unspecified} | {at for endpoints in routes.values() for at, _ in endpoints}
     for address in sorted(addresses):
-        # A pod that is led back to itself would take its own address for a forged one.
+        # Masquerade hairpin traffic: a pod drops incoming packets from its own address.
         batch.rule(
             family,
             _HAIRPINS,
-            *_is_address(_SOURCE, address),
-            *_is_address(_DESTINATION, address),
+            *_match_address(_SOURCE, address),
+            *_match_address(_DESTINATION, address),
             _expression("masq", b""),
         )
 
 
 _SOURCE = {socket.AF_INET: 12, socket.AF_INET6: 8}
 _DESTINATION = {socket.AF_INET: 16, socket.AF_INET6: 24}
-"""Where an address is in the header of a packet."""
+"""Byte offset of the address in the IP header."""
 _DESTINATION_PORT = 2
 
 
 class _Batch:
-    """Messages that the kernel takes all or none of."""
+    """An atomic batch of netlink messages."""
 
     def __init__(self) -> None:
         self._messages = bytearray()
@@ -144,11 +146,7 @@ class _Batch:
         self.add(family, _NEW_RULE, attributes, _CREATE | _APPEND)
 
     def send(self) -> None:
-        """Give it to the kernel of the thread's network namespace.
-
-        Raises:
-            FilterError: the kernel refused it.
-        """
+        """Commit the batch in this thread's network namespace, or raise ``FilterError``."""
         self._frame(_BATCH_END)
         try:
             with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, _NETLINK_NETFILTER) as link:
@@ -208,7 +206,7 @@ def _expression(name: str, attributes: bytes) -> bytes:
 
 
 def _numbers(*values: int) -> bytes:
-    """Return attributes 1, 2, … with these numbers."""
+    """Encode the values as netlink attributes of type 1, 2, and so on."""
     return b"".join(_attribute(kind, _number(value)) for kind, value in enumerate(values, 1))
 
 
@@ -221,24 +219,26 @@ def _packed(address: str) -> bytes:
     return socket.inet_pton(socket_family(address), address)
 
 
-def _is_address(places: Mapping[socket.AddressFamily, int], address: str) -> tuple[bytes, bytes]:
+def _match_address(
+    offsets: Mapping[socket.AddressFamily, int], address: str
+) -> tuple[bytes, bytes]:
     packed = _packed(address)
-    place = places[socket_family(address)]
-    return _expression("payload", _numbers(_REGISTER, 1, place, len(packed))), _equals(packed)
+    offset = offsets[socket_family(address)]
+    return _expression("payload", _numbers(_REGISTER, 1, offset, len(packed))), _equals(packed)
 
 
-def _is_to(service: Endpoint) -> tuple[bytes, ...]:
+def _match_service(service: Endpoint) -> tuple[bytes, ...]:
     address, port = service
     return (
         _expression("meta", _numbers(_REGISTER, 16)),
         _equals(bytes([socket.IPPROTO_TCP])),
-        *_is_address(_DESTINATION, address),
+        *_match_address(_DESTINATION, address),
         _expression("payload", _numbers(_REGISTER, 2, _DESTINATION_PORT, 2)),
         _equals(struct.pack(">H", port)),
     )
 
 
-def _by_chance(one_in: int) -> tuple[bytes, ...]:
+def _match_random(one_in: int) -> tuple[bytes, ...]:
     if one_in == 1:
         return ()
     return _expression("numgen", _numbers(_REGISTER, one_in, 1)), _equals(struct.pack("=I", 0))

@@ -14,7 +14,7 @@ _ZONES = 3
 
 
 class Nodes:
-    """As many nodes as the settings say; a node is a name and an address, and runs nothing."""
+    """Simulated nodes. A node is only a name and an address, and runs nothing."""
 
     def __init__(self, model: Model, objects: Objects) -> None:
         self._model = model
@@ -23,7 +23,7 @@ class Nodes:
 
     @property
     def addresses(self) -> dict[str, str]:
-        """That of each node in the first family, by its name."""
+        """Node addresses in the primary address family, by node name."""
         settings = self._model.settings
         return {
             f"node-{number}": in_family(str(NODES[_FIRST_ADDRESS + number]), settings.families[0])
@@ -31,7 +31,7 @@ class Nodes:
         }
 
     def follow_settings(self) -> None:
-        """Make the nodes that are missing, and remove those that are too many."""
+        """Create or delete nodes to match the ``nodes`` setting."""
         with self._model.lock:
             nodes = self._objects.of_kind("nodes")
             for name in nodes.keys() - self.addresses.keys():
@@ -55,10 +55,10 @@ class Nodes:
             self._model.touch()
 
     def cordon(self, names: list[str], cordoned: bool) -> None:
-        """Keep new pods off some nodes, or no longer.
+        """Cordon or uncordon nodes.
 
         Raises:
-            ApiError: one of them does not exist; then none is changed.
+            ApiError: a node does not exist; no node is changed.
         """
         with self._model.lock:
             for name in names:
@@ -78,8 +78,8 @@ class Nodes:
             if self._model.settings.scheduler == "pack":
                 return free[0]
             pods = self._objects.of_kind("pods")
-            fellows = self._objects.selected({NAME_LABEL: unit.app})
-            load = Counter(pods[name]["spec"].get("nodeName") for name in fellows)
-            # The ordinal decides among equals, so the order in which pods start does not.
+            siblings = self._objects.selected({NAME_LABEL: unit.app})
+            load = Counter(pods[name]["spec"].get("nodeName") for name in siblings)
+            # Break ties by ordinal, so that placement does not depend on start order.
             first = unit.number % len(free)
             return min(free[first:] + free[:first], key=lambda name: load[name])

@@ -1,4 +1,4 @@
-"""Objects as the API shows them, and what may be changed in them."""
+"""Storage and validation of Kubernetes objects."""
 
 from __future__ import annotations
 
@@ -18,30 +18,25 @@ from lab.kubernetes.patches import MERGE, merged
 
 NAME_LABEL = "app.kubernetes.io/name"
 PLACEHOLDER = {"name": "placeholder", "protocol": "TCP", "port": 65535, "targetPort": 65535}
-"""The port of a Service that Juju makes before a charm opens one."""
+"""The port that Juju puts on a Service until the charm opens one."""
 
 _LABEL_VALUE = re.compile(r"(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?")
 _LABEL_NAME = re.compile(r"([-a-z0-9.]+/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?")
 _LABEL_LENGTH = 63
-_FIXED = ("name", "namespace", "uid", "creationTimestamp", "deletionTimestamp")
+_IMMUTABLE = ("name", "namespace", "uid", "creationTimestamp", "deletionTimestamp")
 
 
 class Objects:
     """All objects of the model's namespace, and the nodes."""
 
     def __init__(self, lock: threading.RLock, service_address: Callable[[], str]) -> None:
-        """Begin with none.
-
-        Args:
-            lock: is held while one is read or changed.
-            service_address: gives the next ClusterIP.
-        """
+        """Create an empty store guarded by ``lock``; ``service_address`` allocates ClusterIPs."""
         self._lock = lock
         self._service_address = service_address
         self._versions = itertools.count(1000)
         self._all: dict[str, dict[str, Object]] = {kind: {} for kind in KINDS}
 
-    # By the cluster itself.
+    # Operations for the cluster's own controllers.
 
     def make(
         self,
@@ -52,7 +47,7 @@ class Objects:
         owner: Object | None = None,
         **rest: Any,
     ) -> Object:
-        """Make an object, or make it anew, and return it; ``rest`` is its spec and status."""
+        """Create or replace an object and return it. ``rest`` has its spec and status."""
         with self._lock:
             made = {"apiVersion": KINDS[kind].api_version, "kind": KINDS[kind].name, **rest}
             made["metadata"] = {
@@ -68,7 +63,7 @@ class Objects:
             return made
 
     def set_part(self, kind: str, name: str, part: str, value: Object) -> None:
-        """Give an object this ``spec`` or ``status``; another than before makes a new version."""
+        """Set an object's ``spec`` or ``status``, bumping resourceVersion if it changed."""
         with self._lock:
             found = self._all[kind][name]
             if found.get(part) != value:
@@ -76,26 +71,26 @@ class Objects:
                 found["metadata"]["resourceVersion"] = self._version()
 
     def set_ports(self, name: str, ports: Iterable[Object]) -> None:
-        """Give a Service these ports; those that it had keep their node ports."""
+        """Set a Service's ports, preserving existing node ports."""
         with self._lock:
             service = self._all["services"][name]
             spec = {**service["spec"], "ports": list(ports)}
             service["spec"] = self._service_spec(name, spec, service["spec"])
 
     def mark_terminating(self, pod: str) -> None:
-        """Give a pod a ``deletionTimestamp``, unless it has one."""
+        """Set a pod's ``deletionTimestamp`` unless it is already set."""
         with self._lock:
             metadata = self._all["pods"][pod]["metadata"]
             if "deletionTimestamp" not in metadata:
                 metadata.update(deletionTimestamp=now(), resourceVersion=self._version())
 
     def drop(self, kind: str, name: str) -> None:
-        """Remove an object, if it is there."""
+        """Delete an object if it exists."""
         with self._lock:
             self._all[kind].pop(name, None)
 
     def drop_owned(self, uid: str) -> None:
-        """Remove what only that owner holds, as the garbage collector does."""
+        """Garbage-collect the objects whose only owner is ``uid``."""
         with self._lock:
             for found in self._all.values():
                 for name, each in list(found.items()):
@@ -104,7 +99,7 @@ class Objects:
                         del found[name]
 
     def orphan_owned(self, uid: str) -> None:
-        """Remove an owner from all that it holds, as a deletion with the policy Orphan does."""
+        """Remove ``uid`` from all ownerReferences, like a deletion with the Orphan policy."""
         with self._lock:
             for kind, found in self._all.items():
                 for name, each in found.items():
@@ -112,7 +107,7 @@ class Objects:
                     self.set_owners(kind, name, [o for o in owners if o["uid"] != uid])
 
     def set_owners(self, kind: str, name: str, owners: Sequence[Object]) -> None:
-        """Give an object these ``ownerReferences``; others than before make a new version."""
+        """Set an object's ``ownerReferences``, bumping resourceVersion if they changed."""
         with self._lock:
             metadata = self._all[kind][name]["metadata"]
             if metadata.get("ownerReferences", []) != list(owners):
@@ -121,11 +116,11 @@ class Objects:
                     del metadata["ownerReferences"]
 
     def of_kind(self, kind: str) -> dict[str, Object]:
-        """Return the objects themselves by name; the lock is to be held."""
+        """Return the stored objects by name, without copying. The caller must hold the lock."""
         return self._all[kind]
 
     def selected(self, selector: Mapping[str, str]) -> list[str]:
-        """Return the names of the pods that have all these labels; none without a label."""
+        """Return the names of the pods matching a selector. An empty selector matches none."""
         with self._lock:
             return [
                 name
@@ -136,13 +131,13 @@ class Objects:
     def _version(self) -> str:
         return str(next(self._versions))
 
-    # By users of the API.
+    # Operations for API clients.
 
     def get(self, kind: str, name: str) -> Object:
         """Return a copy of an object.
 
         Raises:
-            ApiError: there is none of that name.
+            ApiError: the object does not exist.
         """
         with self._lock:
             _check_verb(kind, "get")
@@ -151,17 +146,17 @@ class Objects:
             return copy.deepcopy(self._all[kind][name])
 
     def list(self, kind: str, selector: str = "") -> Object:
-        """Return a list of copies of what fits a label selector of equalities.
+        """Return copies of the objects that match an equality-based label selector.
 
         Raises:
-            ApiError: the selector is of another sort.
+            ApiError: the selector is not supported.
         """
         with self._lock:
             _check_verb(kind, "list")
             found = [
                 copy.deepcopy(each)
                 for _, each in sorted(self._all[kind].items())
-                if _fits(each["metadata"].get("labels", {}), selector)
+                if _matches(each["metadata"].get("labels", {}), selector)
             ]
             for each in found:
                 del each["apiVersion"], each["kind"]
@@ -174,10 +169,10 @@ class Objects:
             }
 
     def patch(self, kind: str, name: str, patch: Object, how: str) -> Object:
-        """Change an object and return a copy of it.
+        """Patch an object and return a copy of the result.
 
         Raises:
-            ApiError: there is none, or the patch makes something of it that may not be.
+            ApiError: the object does not exist, or the patch is invalid or conflicts.
         """
         with self._lock:
             _check_verb(kind, "patch")
@@ -187,7 +182,7 @@ class Objects:
             if wanted not in (None, old["metadata"]["resourceVersion"]):
                 text = f'Operation cannot be fulfilled on {kind} "{name}": the object has been'
                 raise ApiError(409, "Conflict", f"{text} modified")
-            for key in _FIXED:
+            for key in _IMMUTABLE:
                 if new["metadata"].get(key) != old["metadata"].get(key):
                     raise _invalid(kind, name, f"metadata.{key}: field is immutable")
             new["status"] = old.get("status", {})
@@ -198,14 +193,14 @@ class Objects:
             return copy.deepcopy(new)
 
     def create(self, kind: str, namespace: str, given: Object) -> Object:
-        """Make a Service or a budget and return a copy of it.
+        """Create a Service or PodDisruptionBudget and return a copy.
 
         Raises:
-            ApiError: it is there already, or is none that the lab could make.
+            ApiError: the object already exists, is invalid, or has an unsupported kind.
         """
         with self._lock:
             _check_verb(kind, "create")
-            # As a patch of nothing it is without the fields that are null.
+            # Merging into an empty object drops the null fields.
             given = merged({"metadata": {}, "spec": {}}, copy.deepcopy(given), MERGE)
             metadata = given.get("metadata", {})
             name = metadata.get("name", "")
@@ -223,10 +218,10 @@ class Objects:
             return copy.deepcopy(made)
 
     def delete(self, kind: str, name: str, uid: str | None = None) -> Object:
-        """Remove a Service or a budget, or mark a pod as terminating.
+        """Delete a Service or PodDisruptionBudget, or mark a pod as terminating.
 
         Raises:
-            ApiError: there is none, it has another ``uid``, or it is of another kind.
+            ApiError: the object does not exist, has a different ``uid``, or cannot be deleted.
         """
         with self._lock:
             found = self.get(kind, name)
@@ -240,7 +235,7 @@ class Objects:
             return {"kind": "Status", "apiVersion": "v1", "status": "Success"}
 
     def _admitted(self, kind: str, name: str, new: Object, before: Object) -> Object:
-        """Check an object, and return its spec with what the API adds; ``before`` is the last."""
+        """Validate an object and return its spec with defaults. ``before`` is the old spec."""
         spec = new.get("spec", {})
         try:
             _check_labels("metadata.labels", new["metadata"].get("labels", {}))
@@ -270,7 +265,7 @@ class Objects:
 
 
 def partition_of(statefulset: Object) -> int | None:
-    """Return the lowest ordinal that gets the newest revision; None: the strategy is OnDelete."""
+    """Return the rolling update partition, or None if the strategy is OnDelete."""
     return statefulset["spec"]["updateStrategy"].get("rollingUpdate", {}).get("partition")
 
 
@@ -291,7 +286,7 @@ def _statefulset_spec(spec: Object, before: Object) -> Object:
 
 
 def now() -> str:
-    """Return the time as the API writes it."""
+    """Return the current time as a Kubernetes timestamp."""
     return datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
@@ -326,15 +321,15 @@ def _check_annotations(annotations: Any) -> None:
             raise InvalidError(f"{where}: Invalid value: {key!r}")
 
 
-def _fits(labels: Mapping[str, str], selector: str) -> bool:
-    return all(_fits_one(labels, term) for term in _terms(selector))
+def _matches(labels: Mapping[str, str], selector: str) -> bool:
+    return all(_matches_term(labels, term) for term in _terms(selector))
 
 
 def _terms(selector: str) -> Iterable[str]:
     return filter(None, (term.strip() for term in selector.split(",")))
 
 
-def _fits_one(labels: Mapping[str, str], term: str) -> bool:
+def _matches_term(labels: Mapping[str, str], term: str) -> bool:
     match = re.fullmatch(r"([^=!\s()]+)\s*(?:(==?|!=)\s*([^=!\s()]*))?", term)
     if match is None:
         raise ApiError(400, "BadRequest", f"the lab does not know the selector {term!r}")

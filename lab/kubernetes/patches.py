@@ -1,4 +1,4 @@
-"""How a patch changes an object: JSON merge patch, and what Kubernetes calls strategic.
+"""JSON merge patch and Kubernetes strategic merge patch.
 
 Source: RFC 7386; "Update API Objects in Place Using kubectl patch",
 https://kubernetes.io/docs/tasks/manage-kubernetes-objects/update-api-object-kubectl-patch/
@@ -12,11 +12,11 @@ MERGE = "application/merge-patch+json"
 STRATEGIC = "application/strategic-merge-patch+json"
 
 _KEYS = {"ports": "port", "ownerReferences": "uid", "conditions": "type", "containers": "name"}
-"""Lists that a strategic patch merges, and by what their entries are the same."""
+"""Merge key of each list that a strategic patch merges."""
 
 
 def merged(target: Any, patch: Any, kind: str) -> Any:
-    """Return ``target`` with a patch of this kind on it; neither of both is changed."""
+    """Return ``target`` with the patch applied, without modifying either argument."""
     if not isinstance(patch, dict):
         return patch
     target = target if isinstance(target, dict) else {}

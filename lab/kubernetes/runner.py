@@ -1,4 +1,4 @@
-"""What the cluster needs of a unit's agent."""
+"""The unit agent interface that the Kubernetes simulation depends on."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ class Runner(Protocol):
 
     @property
     def ready(self) -> bool:
-        """True from the commit of ``start`` in this pod until the pod ends."""
+        """Whether the ``start`` hook has succeeded in the current pod."""
         ...
 
     @property
     def is_up(self) -> bool:
-        """Whether there is a pod, and nobody has asked for its end."""
+        """Whether the pod exists and is not terminating."""
         ...
 
     @property
     def started(self) -> Mapping[str, str]:
-        """When each container of the pod was last started, as the API writes it."""
+        """Last start time of each container, as a Kubernetes timestamp."""
         ...
 
     def is_pod_ready(self) -> bool:

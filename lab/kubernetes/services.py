@@ -1,4 +1,4 @@
-"""What the API adds to the spec of a Service, and what it refuses in one.
+"""Defaulting and validation of Service specs.
 
 Source: Kubernetes, pkg/registry/core/service/storage (patchAllocatedValues,
 dropTypeDependentFields); https://kubernetes.io/docs/concepts/services-networking/service/
@@ -17,20 +17,19 @@ _NODE_PORTS = range(30000, 32768)
 
 
 def node_ports(spec: Object) -> set[int]:
-    """Return the ports that a Service has on every node."""
     return {port["nodePort"] for port in spec.get("ports", []) if port.get("nodePort")}
 
 
 def completed(spec: Object, before: Object, taken: Set[int]) -> Object:
-    """Return a spec with its defaults and its node ports.
+    """Return the spec with defaults applied and node ports allocated.
 
     Args:
-        spec: what is asked for.
-        before: the spec that the Service has had; empty for a new one.
+        spec: the requested spec.
+        before: the previous spec; empty for a new Service.
         taken: the node ports of all other Services.
 
     Raises:
-        InvalidError: no Service may be so.
+        InvalidError: the spec is invalid.
     """
     ports = [
         {"protocol": "TCP", "targetPort": port.get("port"), **port}
@@ -39,9 +38,9 @@ def completed(spec: Object, before: Object, taken: Set[int]) -> Object:
     spec = {"type": "ClusterIP", **spec, "ports": ports}
     _check(spec)
     if spec["type"] == "ClusterIP":
-        _take_node_ports(spec, before)
+        _release_node_ports(spec, before)
     else:
-        _give_node_ports(spec, before, taken)
+        _allocate_node_ports(spec, before, taken)
     return spec
 
 
@@ -60,7 +59,7 @@ def _check(spec: Object) -> None:
             raise InvalidError("spec.ports: name: Required value")
 
 
-def _take_node_ports(spec: Object, before: Object) -> None:
+def _release_node_ports(spec: Object, before: Object) -> None:
     if node_ports(spec) - node_ports(before):
         why = "may not be used when `type` is 'ClusterIP'"
         raise InvalidError(f"spec.ports: nodePort: Forbidden: {why}")
@@ -68,17 +67,17 @@ def _take_node_ports(spec: Object, before: Object) -> None:
         port.pop("nodePort", None)
 
 
-def _give_node_ports(spec: Object, before: Object, taken: Set[int]) -> None:
-    """Give each port the node port that it asks for, else the one it had, else a free one."""
+def _allocate_node_ports(spec: Object, before: Object, taken: Set[int]) -> None:
+    """Assign each port its requested node port, else its previous one, else a free one."""
     for number in node_ports(spec):
         invalid = f"spec.ports: nodePort: Invalid value: {number}: provided port is"
         if number not in _NODE_PORTS:
             raise InvalidError(f"{invalid} not in the valid range")
         if number in taken:
             raise InvalidError(f"{invalid} already allocated")
-    had = {port.get("name"): port.get("nodePort") for port in before.get("ports", [])}
+    previous = {port.get("name"): port.get("nodePort") for port in before.get("ports", [])}
     for port in spec["ports"]:
         if not port.get("nodePort"):
             free = set(_NODE_PORTS) - taken - node_ports(spec)
-            kept = had.get(port.get("name"))
+            kept = previous.get(port.get("name"))
             port["nodePort"] = kept if kept in free else random.choice(list(free))

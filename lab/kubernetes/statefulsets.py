@@ -1,7 +1,7 @@
-"""The StatefulSet of each application: its revisions, and the rollout from one to the next.
+"""The StatefulSet controller: revisions and rolling updates.
 
-Juju writes the count of an application's refreshes into the template of its pods
-(``--charm-modified-version``), so each refresh makes a new revision, also one to an earlier charm.
+Juju puts a refresh counter (``--charm-modified-version``) in the pod template, so every refresh
+creates a new revision, even a rollback.
 
 Source: Kubernetes, pkg/controller/statefulset/stateful_set_control.go, with the policy
 ``Parallel``; Juju, internal/provider/kubernetes/application.
@@ -27,7 +27,7 @@ _READY_POLL_S = 1.0
 
 @dataclass(frozen=True)
 class Revision:
-    """What pods are made of, as an application had it at one time."""
+    """A snapshot of an application's pod template."""
 
     name: str
     charm_dir: str
@@ -39,7 +39,7 @@ class Revision:
 
     @classmethod
     def of(cls, app: Application) -> Revision:
-        """Return what the application has now."""
+        """Return the application's latest revision."""
         digest = hashlib.sha256(f"{app.charm_dir} {app.charm_version}".encode()).hexdigest()
         name = f"{app.name}-{digest[:10]}"
         images, resources = dict(app.images), dict(app.resources)
@@ -47,7 +47,7 @@ class Revision:
 
     @property
     def pod_spec(self) -> Object:
-        """The ``spec`` of its pods."""
+        """The Kubernetes pod spec for this revision."""
         containers = [
             {"name": name, "image": self.resources.get(self.meta.images.get(name, ""), "")}
             for name in ("charm", *self.meta.containers)
@@ -57,9 +57,9 @@ class Revision:
 
 
 class StatefulSets:
-    """Says which revision a pod gets, and replaces those that have another.
+    """Assigns revisions to pods and replaces outdated pods.
 
-    The model's lock is to be held for each method. ``rolled`` is called at the end of a rollout.
+    Callers must hold the model's lock. ``rolled`` is called when a rollout finishes.
     """
 
     def __init__(
@@ -73,18 +73,18 @@ class StatefulSets:
         self._model = model
         self._objects = objects
         self._agents = agents
-        # By application: the revision that all of its pods had last.
+        # The last fully rolled out revision of each application.
         self._current: dict[str, Revision] = {}
 
     def add(self, app: Application, namespace: str, labels: Mapping[str, str]) -> None:
-        """Make the StatefulSet of a new application."""
+        """Create the StatefulSet of a new application."""
         self._make(app.name, namespace, labels)
         self._current[app.name] = Revision.of(app)
 
     def recreate(self, name: str) -> None:
-        """Delete a StatefulSet with the policy Orphan, and make it again.
+        """Delete a StatefulSet with the Orphan policy and create it again.
 
-        The new one adopts the pods, which keep running, and nothing else.
+        The new StatefulSet adopts only the pods, which keep running.
 
         Source: Juju 3.6, ``EnsureStorage`` in internal/provider/kubernetes/application.
         """
@@ -104,13 +104,13 @@ class StatefulSets:
         self._objects.make("statefulsets", namespace, name, labels, spec=spec)
 
     def drop(self, name: str) -> None:
-        """Remove a StatefulSet with what it owns."""
+        """Delete a StatefulSet and its dependents."""
         self._objects.drop_owned(self.owner(name)["uid"])
         self._objects.drop("statefulsets", name)
         del self._current[name]
 
     def owner(self, name: str) -> Object:
-        """Return the entry of ``ownerReferences`` that its pods have."""
+        """Return an ``ownerReferences`` entry that points to the StatefulSet."""
         return {
             "apiVersion": "apps/v1",
             "kind": "StatefulSet",
@@ -121,13 +121,13 @@ class StatefulSets:
         }
 
     def revision_for(self, unit: Unit) -> Revision:
-        """Return what the next pod of a unit is made of."""
+        """Return the revision for a unit's next pod, honouring the partition."""
         if unit.number < (partition_of(self._object(unit.app)) or 0):
             return self._current[unit.app]
         return Revision.of(self._model.apps[unit.app])
 
     def note_status(self, ready: Set[str]) -> None:
-        """Let the objects say what is so with their pods, of which these are ready."""
+        """Update each StatefulSet's spec and status, given the names of the ready pods."""
         for name, current in self._current.items():
             app = self._model.apps[name]
             update = Revision.of(app)
@@ -140,7 +140,7 @@ class StatefulSets:
                 "updateRevision": update.name,
                 "updatedReplicas": len(self._objects.selected({REVISION_LABEL: update.name})),
             }
-            # Juju lowers the number only when the units that leave are dead.
+            # Juju lowers ``replicas`` only after the departing units are dead.
             spec = {**self._object(name)["spec"], "replicas": len(app.units)}
             spec["template"] = {"spec": update.pod_spec}
             if update.name not in self._objects.of_kind("controllerrevisions"):
@@ -151,7 +151,7 @@ class StatefulSets:
             self._objects.set_part("statefulsets", name, "status", status)
 
     def roll(self) -> None:
-        """Begin a rollout for each application that has a new revision, unless it is held."""
+        """Start a rollout for each new revision, unless the partition blocks it."""
         for name, current in self._current.items():
             app = self._model.apps[name]
             if app.rolling or app.removed or current.name == Revision.of(app).name:
@@ -163,12 +163,12 @@ class StatefulSets:
                 threading.Thread(target=self._roll, args=(app,), daemon=True).start()
 
     def _roll(self, app: Application) -> None:
-        """Replace one pod after the other, each when all above it are new and ready."""
+        """Replace pods one at a time, each once all higher ordinals are updated and ready."""
         model = self._model
         while True:
             with model.lock:
                 updated = self._updated_from_the_top(app)
-            # Without the lock: a pod may take long to answer.
+            # Probe outside the lock, because a pod may respond slowly.
             are_ready = all(agent.is_pod_ready() for agent in updated)
             with model.lock:
                 if are_ready and updated == self._updated_from_the_top(app):
@@ -176,7 +176,7 @@ class StatefulSets:
                     if not waiting:
                         self._finish(app)
                         return
-                    # A pod that is not up, or ends already, is new when it comes back.
+                    # A missing or terminating pod restarts with the new revision anyway.
                     if waiting[0].is_up:
                         waiting[0].end_pod(graceful=True, hold_s=0.0)
                 model.seen.wait(_READY_POLL_S)
@@ -189,7 +189,7 @@ class StatefulSets:
         self._model.touch()
 
     def _released(self, app: Application) -> list[Runner]:
-        """Return the agents of the units that the partition does not hold, the highest first."""
+        """Return the agents of the units at or above the partition, highest ordinal first."""
         partition = None if app.removed else partition_of(self._object(app.name))
         if partition is None:
             return []

@@ -1,8 +1,7 @@
-"""Juju's admission webhook, which the pod ``modeloperator`` of a model serves.
+"""Simulates Juju's admission webhook, which is served by the ``modeloperator`` pod.
 
-The API makes a change of a pod or a Service only when the webhook has answered, or after
-``timeoutSeconds: 10`` without an answer (``failurePolicy: Ignore``). It drops the change when its
-client hangs up before.
+A write to a pod or Service is applied when the webhook responds, or after 10 s without a response
+(``failurePolicy: Ignore``). It is dropped if the client disconnects first.
 
 Source: "Dynamic Admission Control" (objectSelector, timeouts, failure policy),
 https://kubernetes.io/docs/reference/access-authn-authz/extensible-admission-controllers/
@@ -18,37 +17,37 @@ from lab.kubernetes.kinds import Object
 
 EXEMPT_LABEL = "model.juju.is/disable-webhook"
 DELAYS_S = {"ok": 0.0, "slow": 3.0, "gone": 10.0}
-"""For how long a change is held up, by the state of the model operator."""
-_LOOK_S = 0.02
+"""Admission delay for each state of the model operator."""
+_POLL_S = 0.02
 
 
 class Webhook:
-    """Holds up changes for as long as the model operator takes.
+    """Delays API writes by the model operator's response time.
 
     Args:
-        model_operator: gives its state, a key of ``DELAYS_S``.
+        model_operator: returns the operator's state, a key of ``DELAYS_S``.
     """
 
     def __init__(self, model_operator: Callable[[], str]) -> None:
         self._model_operator = model_operator
 
     def admit(self, *versions: Object, has_hung_up: Callable[[], bool]) -> None:
-        """Return when a change may be made.
+        """Block until a write is admitted.
 
         Args:
-            versions: the object before and after the change, as far as it exists. One version
-                without the label that exempts is enough to ask the webhook.
-            has_hung_up: tells whether the client has closed its connection.
+            versions: the old and the new object, where they exist. The webhook is skipped only if
+                all of them have the exemption label.
+            has_hung_up: returns whether the client has disconnected.
 
         Raises:
-            ApiError: the client has hung up first.
+            ApiError: the client disconnected while waiting.
         """
         if all(_is_exempt(version) for version in versions):
             return
-        asked_s = time.monotonic()
-        # Looked up each time: a model operator that comes back answers what has waited for it.
-        while time.monotonic() - asked_s < DELAYS_S[self._model_operator()]:
-            time.sleep(_LOOK_S)
+        started_s = time.monotonic()
+        # Reread the state each time: a recovered model operator admits pending requests.
+        while time.monotonic() - started_s < DELAYS_S[self._model_operator()]:
+            time.sleep(_POLL_S)
             if has_hung_up():
                 raise ApiError(499, "ClientClosedRequest", "the client has hung up")
 

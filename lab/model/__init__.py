@@ -1,9 +1,8 @@
-"""The state of one model: what Juju's controller would know and keep.
+"""In-memory state of one Juju model.
 
-Nothing here starts a process or opens a file. Every method may be called from any thread and
-holds ``Model.lock`` while it works; callers that read several fields hold it themselves.
-Rules come from Juju's sources and from running models; where the versions differ,
-``Settings`` has a switch.
+This package starts no processes and opens no files. Methods take ``Model.lock`` and may be called
+from any thread; callers that read several fields take the lock themselves. The behaviour follows
+Juju's source and observed models. ``Settings`` covers differences between versions.
 """
 
 from lab.model.entities import (

@@ -1,4 +1,4 @@
-"""Values that a user gives, against what the charm declares."""
+"""Validates config options and action parameters against the charm's metadata."""
 
 from __future__ import annotations
 
@@ -24,11 +24,7 @@ _BOOLEANS = {
 
 
 def boolean(value: Any) -> bool:
-    """Return a value, or what a command line says of it.
-
-    Raises:
-        ValueError: it is neither true nor false.
-    """
+    """Parse ``true`` or ``false`` in any case, or raise ``ValueError``."""
     try:
         return {"true": True, "false": False}[str(value).lower()]
     except KeyError:
@@ -36,7 +32,7 @@ def boolean(value: Any) -> bool:
 
 
 def minimum(spec: Mapping[str, Any]) -> int:
-    """Return how many instances of a storage every unit has from the start."""
+    """Return the minimum instance count of a storage declaration."""
     wanted = str((spec.get("multiple") or {}).get("range", "1"))
     first = wanted.partition("-")[0].rstrip("+")
     return int(first) if first.isdigit() else 1
@@ -56,7 +52,7 @@ def _converted(name: str, kind: str, value: Any) -> Any:
 
 
 def checked_config(meta: CharmMeta, values: Mapping[str, Any]) -> dict[str, Any]:
-    """Return options with values of their types.
+    """Convert option values to their declared types.
 
     Raises:
         ModelError: for an unknown option or a value of the wrong type.
@@ -73,10 +69,10 @@ def checked_config(meta: CharmMeta, values: Mapping[str, Any]) -> dict[str, Any]
 def checked_params(
     action: str, spec: Mapping[str, Any], params: Mapping[str, Any]
 ) -> dict[str, Any]:
-    """Return the parameters of an action, completed with defaults.
+    """Validate action parameters and fill in the defaults.
 
     Raises:
-        ModelError: they do not fit.
+        ModelError: the parameters do not match the schema.
     """
     declared: Mapping[str, Any] = spec.get("params") or {}
     for name in spec.get("required") or ():

@@ -1,4 +1,4 @@
-"""What a model is made of: applications, units, relations, secrets, storages, actions."""
+"""Model entities: applications, units, relations, secrets, storage and actions."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ ROTATION = {
 
 @dataclass
 class Status:
-    """A status with its message and the wall-clock time since when it holds."""
+    """A status, its message, and the time it was set."""
 
     current: str
     message: str = ""
@@ -31,11 +31,11 @@ class Status:
 
 @dataclass(frozen=True)
 class Hook:
-    """One thing for a unit's charm to run, with what only this event knows.
+    """A hook or action to run, with its event-specific context.
 
-    ``kind`` is the event without the name of a relation, storage or container
-    (``relation-changed``, ``pebble-ready``, ``action``); ``name`` is what Juju calls the hook.
-    ``version`` is that of the databag, the configuration or the secret that it announces.
+    ``name`` is the full hook name. ``kind`` omits the relation, storage or container prefix
+    (``relation-changed``, ``pebble-ready``, ``action``). ``version`` is the databag, config or
+    secret version that triggered the hook.
     """
 
     kind: str
@@ -58,7 +58,7 @@ class Hook:
 
 @dataclass
 class Action:
-    """An action that was asked for, and what became of it."""
+    """A queued action and its outcome."""
 
     id: str
     name: str
@@ -71,11 +71,11 @@ class Action:
 
 @dataclass
 class ToldRelation:
-    """What a unit's charm has been told of one relation.
+    """A relation's state as delivered to one unit through hooks.
 
-    ``members`` and ``apps`` map a unit or an application to the version of its databag that
-    the last relation-changed announced. An agent that has started anew takes a relation of the
-    peers for one like any other (``is_ordinary``): a unit that leaves sees its end.
+    ``members`` and ``apps`` have the databag version of the last relation-changed for each unit
+    and application. ``is_ordinary`` is set after an agent restart: Juju then treats a peer
+    relation like any other, so a departing unit gets relation-broken.
     """
 
     created: bool = False
@@ -88,7 +88,7 @@ class ToldRelation:
 
 @dataclass
 class Told:
-    """What a unit's charm has been told so far; it outlives the unit's pods."""
+    """State already delivered to a unit's charm through hooks. It survives pod restarts."""
 
     installed: bool = False
     started: bool = False
@@ -104,7 +104,7 @@ class Told:
 
 @dataclass
 class Unit:
-    """One unit. ``life`` is ``alive``, ``dying`` or ``dead``; ``address`` is empty without pod."""
+    """A unit. ``life`` is alive, dying or dead; ``address`` is empty while it has no pod."""
 
     name: str
     app: str
@@ -115,9 +115,9 @@ class Unit:
     agent: Status = field(default_factory=lambda: Status("allocating"))
     version: str = ""
     charm_dir: str = ""
-    """The charm of its last pod."""
+    """Charm directory of the unit's latest pod."""
     charm_version: int = 0
-    """The count of refreshes when that pod's template was written."""
+    """The application's refresh counter in the latest pod's template."""
     address: str = ""
     told: Told = field(default_factory=Told)
     state: dict[str, str] = field(default_factory=dict)
@@ -130,7 +130,7 @@ class Unit:
     update_status_at: float = float("inf")
     present: bool = False
     in_hook: bool = False
-    """A hook runs. ``agent`` does not always show it: a cut changes that status."""
+    """Whether a hook is running. A network partition can hide this in the agent status."""
 
     @property
     def pod(self) -> str:
@@ -145,7 +145,7 @@ class Unit:
 
 @dataclass
 class CharmConfig:
-    """The options that a unit sees; a new ``version`` brings config-changed."""
+    """The config visible to a unit. A new ``version`` triggers config-changed."""
 
     settings: dict[str, Any]
     version: int
@@ -153,19 +153,19 @@ class CharmConfig:
 
 @dataclass
 class Application:
-    """One application and its units, by name.
+    """An application and its units.
 
-    ``resources`` has what was given for a resource, ``images`` what containers made from one
-    start from; a resource that is in neither leaves them the machine's own root.
+    ``resources`` has the attached resource values, and ``images`` the images built for them. A
+    container without an image uses the host's root file system.
 
     Attributes:
-        base: whose Python the charm runs on; empty for the lab's own.
-        python: the directory of that Python, see ``lab.bases.python_home``.
-        opened_ports: of all units, as its Service has them.
-        former_configs: by the directory of a former charm, what its units still see. Juju 3.6
-            keeps options for each charm (``Unit.ConfigSettings`` in state/unit.go), 4.0 does not.
-        trusted: whether it may do all that the API of Kubernetes offers.
-        rolling: whether its pods are being replaced; not while the partition holds the rest.
+        base: selects the charm's Python; empty for the lab's own interpreter.
+        python: that Python's environment, see ``lab.bases.python_home``.
+        opened_ports: the ports of all units, as last applied to the Service.
+        former_configs: config still seen by units on an older charm, by charm directory. Juju 3.6
+            stores config per charm (``Unit.ConfigSettings`` in state/unit.go); 4.0 does not.
+        trusted: whether it has full access to the Kubernetes API.
+        rolling: whether a rollout is in progress; false while the partition pauses it.
     """
 
     name: str
@@ -209,7 +209,7 @@ class Application:
 
 @dataclass
 class Bag:
-    """A databag; ``version`` grows with every change."""
+    """A databag. ``version`` is incremented on every change."""
 
     data: dict[str, str] = field(default_factory=dict)
     version: int = 0
@@ -217,11 +217,10 @@ class Bag:
 
 @dataclass
 class Relation:
-    """A relation; ``ends`` maps an application to its endpoint, ``bags`` a unit or app to its bag.
+    """A relation, with endpoints by application (``ends``) and databags by owner (``bags``).
 
-    ``scope`` holds the units that take part: a unit enters when its relation-created has
-    committed. A bag stays readable after its unit has left. ``ghosts`` have left without the
-    others being told, as with ``departed=never``.
+    A unit enters ``scope`` when its relation-created hook commits. Its databag stays readable
+    after it departs. ``ghosts`` are units removed without relation-departed (``departed=never``).
     """
 
     id: int
@@ -233,15 +232,14 @@ class Relation:
 
     @property
     def peer(self) -> bool:
-        """Whether this is a relation among the units of one application."""
+        """Whether this is a peer relation."""
         return len(self.ends) == 1
 
     def endpoint(self, app: str) -> Endpoint:
-        """Return the endpoint of one of the two applications."""
         return self.ends[app]
 
     def remote(self, app: str) -> str:
-        """Return the application at the other end, which for peers is the same one."""
+        """Return the remote application, which for a peer relation is ``app`` itself."""
         return next((name for name in self.ends if name != app), app)
 
 
@@ -274,7 +272,7 @@ class Secret:
 
     @property
     def obsolete(self) -> list[int]:
-        """Revisions that are not the latest and that nobody tracks."""
+        """Old revisions that no consumer tracks."""
         used = set(self.consumers.values())
         return [n for n in sorted(self.revisions) if n != self.latest and n not in used]
 
@@ -292,11 +290,11 @@ class Storage:
 
 @dataclass(frozen=True)
 class HookRecord:
-    """One run of dispatch.
+    """Record of one hook or action run.
 
-    ``rc`` is its exit code, negative for a signal; ``started`` is Unix time; ``cpu_s`` is user
-    and system time of dispatch and of every process it waited for; ``tools`` counts the calls
-    of each hook tool; ``cut_off`` says that a tool, or the hook's end, found no controller.
+    ``rc`` is the exit code, negative for a signal. ``started`` is Unix time. ``cpu_s`` is user and
+    system time, including reaped children. ``tools`` counts calls per hook tool. ``cut_off`` means
+    that the controller was unreachable during a tool call or at the end of the hook.
     """
 
     index: int

@@ -1,10 +1,10 @@
-"""What a model refuses."""
+"""Errors raised by the model."""
 
 from __future__ import annotations
 
 
 class ModelError(Exception):
-    """A request that the model refuses; the text is for the user or for the hook tool."""
+    """The model rejected a request. The message is shown by the CLI or the hook tool."""
 
 
 class UnknownError(ModelError):

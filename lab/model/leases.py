@@ -1,4 +1,4 @@
-"""Who leads an application."""
+"""Application leadership."""
 
 from __future__ import annotations
 
@@ -11,19 +11,19 @@ if TYPE_CHECKING:
 
 
 class Leases:
-    """The leases of all applications; each has one leader, or none for a while."""
+    """Leadership leases. An application has at most one leader."""
 
     def __init__(self, model: Model) -> None:
         self._model = model
 
     def give(self, app: Application, unit: Unit) -> None:
-        """Give the lease of an application to a unit."""
+        """Grant the leadership lease to a unit."""
         app.leader = unit.name
         app.leader_since = self._model.clock()
         app.leader_until = float("inf")
 
     def take_away(self, app: Application) -> None:
-        """End the lease of an application; the lowest unit that is present has the next."""
+        """Revoke the lease and grant it to the connected unit with the lowest ordinal."""
         if app.leader in app.units:
             app.units[app.leader].told.leader = False
         app.leader = ""
@@ -38,14 +38,14 @@ class Leases:
             return app.leader == unit.name and self._model.clock() < app.leader_until
 
     def leads_in_a_hook(self, app_name: str) -> bool:
-        """Return whether the leader of an application runs a hook at the moment."""
+        """Return whether the application's leader is running a hook."""
         with self._model.lock:
             app = self._model.apps[app_name]
             leader = app.units.get(app.leader or "")
             return leader is not None and leader.in_hook
 
     def elect(self, unit: Unit) -> None:
-        """Make this unit the leader; the one before hears nothing of it."""
+        """Make a unit the leader. The previous leader gets no event."""
         with self._model.lock:
             app = self._model.apps[unit.app]
             if app.leader in app.units and app.leader != unit.name:
@@ -54,10 +54,10 @@ class Leases:
             self._model.touch()
 
     def set_present(self, unit: Unit, present: bool) -> None:
-        """Note that a unit's agent reaches the controller, or no longer does.
+        """Record whether a unit's agent is connected to the controller.
 
-        A leader's lease is renewed every half of its length while the agent is present, and runs
-        out after the last renewal when it is not.
+        A connected leader renews its lease at half the lease duration. After a disconnect, the
+        lease expires one full duration after the last renewal.
         """
         with self._model.lock:
             app = self._model.apps[unit.app]
@@ -77,7 +77,7 @@ class Leases:
             self._model.touch()
 
     def expire(self) -> float:
-        """Give away the leases that ran out; return when the next one does, by ``clock``."""
+        """Reassign expired leases; return the next expiry time on the model's clock."""
         with self._model.lock:
             for app in self._model.apps.values():
                 if app.leader and app.leader_until <= self._model.clock():

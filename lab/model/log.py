@@ -1,4 +1,4 @@
-"""What ``juju debug-log`` shows."""
+"""The model's equivalent of ``juju debug-log``."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ LOG_LINES = 50_000
 
 
 class DebugLog:
-    """The last lines of all agents and charms.
+    """Ring buffer of log lines from all agents and charms.
 
     Args:
-        lock: of the model.
-        seen: is notified of new lines.
+        lock: the model's lock.
+        seen: notified when lines are added.
 
     Attributes:
-        end: how many lines there have been.
+        end: total number of lines ever written.
     """
 
     def __init__(self, lock: threading.RLock, seen: threading.Condition) -> None:
@@ -26,17 +26,17 @@ class DebugLog:
         self._seen = seen
         self._lines: deque[str] = deque(maxlen=LOG_LINES)
 
-    def write(self, who: str, level: str, source: str, text: str) -> None:
-        """Add lines in the form of ``juju debug-log``: who, time, level, source and text."""
+    def write(self, entity: str, level: str, source: str, text: str) -> None:
+        """Append a message in the format of ``juju debug-log``."""
         stamp = time.strftime("%H:%M:%S")
         with self._lock:
             for line in text.splitlines() or [""]:
-                self._lines.append(f"{who}: {stamp} {level} {source} {line}")
+                self._lines.append(f"{entity}: {stamp} {level} {source} {line}")
                 self.end += 1
             self._seen.notify_all()
 
     def since(self, since: int) -> tuple[list[str], int]:
-        """Return the lines after the first ``since`` ones, and how many there have been."""
+        """Return the lines after offset ``since``, and the next offset."""
         with self._lock:
             first = self.end - len(self._lines)
             skip = max(0, since - first)

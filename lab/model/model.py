@@ -1,4 +1,4 @@
-"""A model's applications and units, and who hears of what changed."""
+"""The root of the model's state: applications, units and change notification."""
 
 from __future__ import annotations
 
@@ -26,17 +26,14 @@ STORAGE_CHANGED = (
     "Juju on containers does not support updating storage on a statefulset: the new charm's "
     "metadata contains updated storage declarations"
 )
-"""Any difference counts, in a description too."""
+"""Juju's error for any change to a storage declaration, even to its description."""
 
 
 class Model:
-    """All applications, relations, secrets and storages of one model.
+    """All applications, relations, secrets and storage of one model.
 
-    What belongs to one kind of thing is with it: ``relations``, ``secrets``, ``leases``,
-    ``statuses``, ``log``.
-
-    ``work`` is notified when an agent may have something to do, ``seen`` whenever something
-    changed that a watcher can see.
+    The ``work`` condition is notified when a unit agent may have a hook to run. The ``seen``
+    condition is notified on every change that is visible to clients.
     """
 
     def __init__(
@@ -65,17 +62,17 @@ class Model:
         self._next_storage = 0
         self._next_service = 10
 
-    # What changed, and who hears of it.
+    # Change notification.
 
     def touch(self) -> None:
-        """Tell agents and watchers that something changed."""
+        """Notify unit agents and watchers of a change."""
         with self.lock:
             self.version += 1
             self.work.notify_all()
             self.seen.notify_all()
 
     def show(self) -> None:
-        """Tell watchers alone that something changed that asks no agent to act."""
+        """Notify only watchers, for a change that triggers no hook."""
         with self.lock:
             self.version += 1
             self.seen.notify_all()
@@ -83,22 +80,14 @@ class Model:
     # Applications and units.
 
     def app(self, name: str) -> Application:
-        """Return an application.
-
-        Raises:
-            UnknownError: if there is none of that name.
-        """
+        """Look up an application, or raise ``UnknownError``."""
         try:
             return self.apps[name]
         except KeyError:
             raise UnknownError(f'application "{name}" not found') from None
 
     def unit(self, name: str) -> Unit:
-        """Return a unit; ``app/leader`` is the one that leads.
-
-        Raises:
-            UnknownError: if there is none of that name.
-        """
+        """Look up a unit by name or as ``app/leader``, or raise ``UnknownError``."""
         app = self.apps.get(name.partition("/")[0])
         if app is not None and name.endswith("/leader"):
             name = app.leader
@@ -142,7 +131,7 @@ class Model:
             return app
 
     def add_units(self, app_name: str, count: int) -> list[Unit]:
-        """Raise the scale and return the new units, whose ordinals are the lowest free ones."""
+        """Scale up and return the new units, which take the lowest free ordinals."""
         with self.lock:
             app = self.app(app_name)
             if app.removed:
@@ -176,12 +165,12 @@ class Model:
         return unit
 
     def service(self, name: str) -> str:
-        """Return the full name of a Service of the model."""
+        """Return the FQDN of a Service."""
         settings = self.settings
         return f"{name}.{settings.namespace or self.name}.svc.{settings.cluster_domain}"
 
     def next_service_address(self) -> str:
-        """Return an address for a Service; none is given twice."""
+        """Allocate a ClusterIP. Addresses are never reused."""
         with self.lock:
             number = self._next_service
             self._next_service += 1
@@ -189,7 +178,7 @@ class Model:
 
     @property
     def kubernetes_address(self) -> str:
-        """Where pods reach the API of Kubernetes: the first address of Services."""
+        """The ClusterIP of the Kubernetes API."""
         return self._service_address(0)
 
     def _service_address(self, number: int) -> str:
@@ -197,7 +186,7 @@ class Model:
         return in_family(address, self.settings.families[0])
 
     def trust(self, app_name: str, trusted: bool) -> None:
-        """Let an application do what it likes with the cluster, or no longer."""
+        """Grant or revoke trust, which triggers config-changed."""
         with self.lock:
             app = self.app(app_name)
             if app.trusted != trusted:
@@ -208,7 +197,7 @@ class Model:
                 self.touch()
 
     def add_storage(self, unit: Unit, name: str) -> Storage:
-        """Add a storage instance to a unit; pods mount it from their next start on."""
+        """Add a storage instance to a unit. It is mounted when the pod next starts."""
         app = self.apps[unit.app]
         spec = app.meta.storage[name]
         number = sum(1 for s in self.storages.values() if s.unit == unit.name and s.name == name)
@@ -221,7 +210,7 @@ class Model:
         return storage
 
     def choose_leavers(self, app_name: str, count: int) -> list[Unit]:
-        """Lower the scale, mark the units that go as dying, and return them."""
+        """Scale down: mark the departing units as dying and return them."""
         with self.lock:
             app = self.app(app_name)
             alive = sorted(
@@ -239,7 +228,7 @@ class Model:
             return leavers
 
     def set_dying(self, unit: Unit) -> None:
-        """Begin the removal of a unit; with ``departed=early`` its peers hear of it now."""
+        """Mark a unit as dying. With ``departed=early`` it leaves its relations immediately."""
         with self.lock:
             if unit.life != "alive":
                 return
@@ -249,9 +238,9 @@ class Model:
             self.touch()
 
     def drop_unit(self, unit: Unit) -> list[Storage]:
-        """Delete a dead unit with its secrets, and return the storages that go as well.
+        """Delete a dead unit and its secrets; return the storage instances deleted with it.
 
-        They stay for the next unit of its ordinal, unless that gets new ones.
+        Unless ``new_volumes`` is set, storage is kept for the next unit with the same ordinal.
         """
         with self.lock:
             app = self.apps[unit.app]
@@ -268,17 +257,17 @@ class Model:
             if app.leader == unit.name:
                 self.leases.take_away(app)
             owned = [s for s in self.storages.values() if s.unit == unit.name]
-            given_up = owned if self.settings.new_volumes else []
+            released = owned if self.settings.new_volumes else []
             for storage in owned:
                 storage.mounted = False
-            for storage in given_up:
+            for storage in released:
                 del self.storages[storage.id]
             self.relations.drop_finished()
             self.touch()
-            return given_up
+            return released
 
     def drop_app(self, name: str) -> None:
-        """Delete an application that has no unit any more, with all it owned."""
+        """Delete an application without units, with its secrets, relations and storage."""
         with self.lock:
             self.apps.pop(name, None)
             self.secrets.drop_of(name)
@@ -291,7 +280,7 @@ class Model:
     # Configuration, charm and actions.
 
     def set_config(self, app_name: str, values: Mapping[str, Any]) -> None:
-        """Set options; ``None`` brings the default back.
+        """Set options. ``None`` resets an option to its default.
 
         Raises:
             ModelError: for an unknown option or a value of the wrong type.
@@ -318,11 +307,11 @@ class Model:
         meta: CharmMeta,
         config: Mapping[str, Any] | None = None,
     ) -> None:
-        """Give an application another charm, and options for it; its next pods start with it.
+        """Set an application's charm and options. Only new pods run the new charm.
 
         Raises:
-            ModelError: if it is a charm of another name, or Juju would refuse it: a relation
-                would lose its endpoint, or a storage is declared otherwise.
+            ModelError: the charm has a different name, drops an endpoint that is in use, or
+                changes a storage declaration.
         """
         with self.lock:
             app = self.app(app_name)
@@ -353,10 +342,10 @@ class Model:
             self.touch()
 
     def add_action(self, unit_name: str, name: str, params: Mapping[str, Any]) -> Action:
-        """Queue an action for a unit, its parameters checked and completed with defaults.
+        """Validate an action's parameters and queue it on a unit.
 
         Raises:
-            ModelError: if the charm has no such action, or the parameters do not fit.
+            ModelError: the action is unknown, or its parameters are invalid.
         """
         with self.lock:
             unit = self.unit(unit_name)
@@ -368,10 +357,10 @@ class Model:
             self.touch()
             return action
 
-    # Runs of dispatch.
+    # Hook records.
 
     def record(self, unit: str, name: str, rc: int, started: float, **costs: Any) -> None:
-        """Keep what one run of dispatch cost; ``costs`` are the rest of ``HookRecord``."""
+        """Record a hook run. ``costs`` are the remaining fields of ``HookRecord``."""
         with self.lock:
             self.records.append(HookRecord(len(self.records), unit, name, rc, started, **costs))
             self.show()

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class Relations(dict[int, Relation]):
-    """All relations of a model, by their ids."""
+    """All relations of a model, keyed by ID."""
 
     def __init__(self, model: Model) -> None:
         super().__init__()
@@ -23,7 +23,7 @@ class Relations(dict[int, Relation]):
         self._next = 0
 
     def add(self, ends: dict[str, Endpoint]) -> Relation:
-        """Add a relation of endpoints by their applications; its bags are fresh."""
+        """Create a relation and its databags from endpoints keyed by application."""
         relation = Relation(self._next, ends)
         self._next += 1
         self[relation.id] = relation
@@ -35,10 +35,10 @@ class Relations(dict[int, Relation]):
         return relation
 
     def integrate(self, first: str, second: str) -> Relation:
-        """Relate ``app[:endpoint]`` with another; endpoints may be left out if only one fits.
+        """Relate two ``app[:endpoint]`` specs. Unambiguous endpoints may be omitted.
 
         Raises:
-            ModelError: if no pair, or more than one, fits, or they are related already.
+            ModelError: the endpoints are incompatible, ambiguous or already related.
         """
         with self._model.lock:
             pairs = [
@@ -74,7 +74,7 @@ class Relations(dict[int, Relation]):
         ]
 
     def end(self, first: str, second: str) -> None:
-        """Begin the end of a relation: departed and broken follow on both sides.
+        """Mark a relation as dying, which triggers relation-departed and relation-broken.
 
         Raises:
             UnknownError: if there is no such relation.
@@ -95,7 +95,7 @@ class Relations(dict[int, Relation]):
             raise UnknownError(f'relation "{first} {second}" not found')
 
     def drop_finished(self) -> None:
-        """Delete the relations that are ending and that every unit has been told of."""
+        """Delete dying relations once all their units have run relation-broken."""
         for relation in list(self.values()):
             told = (
                 unit.told.relations.get(relation.id)
@@ -107,13 +107,13 @@ class Relations(dict[int, Relation]):
                 self.delete(relation)
 
     def delete(self, relation: Relation) -> None:
-        """Delete a relation, with the grants along it."""
+        """Delete a relation and the secret grants scoped to it."""
         del self[relation.id]
         for secret in self._model.secrets.values():
             secret.grants.pop(relation.id, None)
 
     def bag(self, relation: Relation, entity: str) -> Bag:
-        """Return the databag of a unit or an application, made when it has none."""
+        """Return a unit's or application's databag, creating it if necessary."""
         return relation.bags.setdefault(entity, Bag())
 
     def write_bag(self, relation: Relation, entity: str, values: Mapping[str, str]) -> None:
@@ -128,8 +128,8 @@ class Relations(dict[int, Relation]):
                 self._model.touch()
 
     def fresh_bag(self, relation: Relation, unit: Unit, app: Application) -> None:
-        """Give a unit the databag that it begins with."""
-        # A unit that has the ordinal of a former one starts with a bag of its own.
+        """Initialize a unit's databag with Juju's default keys."""
+        # A unit that reuses an ordinal does not inherit the old unit's data.
         former = relation.bags.get(unit.name, Bag())
         data = {"egress-subnets": subnet_of(app.service_ip), "ingress-address": app.service_ip}
         if self._model.settings.juju_version.startswith("3."):

@@ -1,4 +1,4 @@
-"""Secrets, of applications, of units and of the user."""
+"""Application, unit and user secrets."""
 
 from __future__ import annotations
 
@@ -15,26 +15,22 @@ if TYPE_CHECKING:
     from lab.model.model import Model
 
 KEY = re.compile(r"[a-z](-?[a-z0-9]){2,}")
-"""What a key in a secret may be called."""
+"""Pattern of a valid secret key."""
 USER = "user"
-"""The owner of the secrets that ``juju add-secret`` makes."""
+"""Owner of the secrets created by ``juju add-secret``."""
 NO_RELATION = -1
-"""In place of a relation's id: what the user granted."""
+"""Pseudo relation ID for grants made by ``juju grant-secret``."""
 
 
 class Secrets(dict[str, Secret]):
-    """All secrets of a model, by their ids."""
+    """All secrets of a model, keyed by ID."""
 
     def __init__(self, model: Model) -> None:
         super().__init__()
         self._model = model
 
     def find(self, text: str) -> Secret:
-        """Return a secret by any form of its id.
-
-        Raises:
-            UnknownError: with Juju's text, if there is none.
-        """
+        """Look up a secret by ID or URI, or raise ``UnknownError``."""
         short = text.rpartition("/")[2].removeprefix("secret:")
         try:
             return self[short]
@@ -43,12 +39,12 @@ class Secrets(dict[str, Secret]):
 
     @staticmethod
     def new_id() -> str:
-        """Return an id in the form of Juju's: twenty characters of base 32."""
+        """Generate an ID in Juju's format: 20 base32 characters."""
         alphabet = "0123456789abcdefghijklmnopqrstuv"
         return "".join(secrets.choice(alphabet) for _ in range(20))
 
     def _of_user(self, text: str) -> Secret:
-        """Return a secret of the model's user by its id or its name."""
+        """Look up a user secret by name or ID."""
         named = [s for s in self.values() if s.owner == USER and text and s.label == text]
         return named[0] if named else self.find(text)
 
@@ -59,7 +55,7 @@ class Secrets(dict[str, Secret]):
                 raise ModelError(f'key "{key}" not valid')
 
     def add_of_user(self, content: Mapping[str, str], name: str = "") -> str:
-        """Keep a secret of the model's user, granted to nobody yet; return its id."""
+        """Create a user secret without grants and return its ID."""
         self._check(content)
         with self._model.lock:
             if name and any(s.owner == USER and s.label == name for s in self.values()):
@@ -72,7 +68,7 @@ class Secrets(dict[str, Secret]):
     def change_of_user(
         self, text: str, content: Mapping[str, str] | None, app: str, granted: bool
     ) -> None:
-        """Give a secret of the user another content, or grant it to an application, or not."""
+        """Update a user secret's content, or grant or revoke an application's access."""
         self._check(content or {})
         with self._model.lock:
             secret = self._of_user(text)
@@ -86,25 +82,24 @@ class Secrets(dict[str, Secret]):
             self._model.touch()
 
     def remove_of_user(self, text: str) -> None:
-        """Delete a secret of the user."""
         with self._model.lock:
             del self[self._of_user(text).id]
             self._model.touch()
 
     def may_read(self, secret: Secret, unit: Unit) -> bool:
-        """Return whether a secret is the unit's or its application's, or granted to either."""
+        """Return whether the unit or its application owns the secret or has a grant."""
         if secret.owner in (unit.name, unit.app):
             return True
         return any({unit.name, unit.app} & granted for granted in secret.grants.values())
 
     def owns(self, secret: Secret, unit: Unit) -> bool:
-        """Return whether a unit manages a secret now; an application's is its leader's."""
+        """Return whether a unit may manage a secret. Application secrets need leadership."""
         return secret.owner == unit.name or (
             secret.owner == unit.app and self._model.leases.is_leader(unit)
         )
 
     def track(self, secret: Secret, unit: Unit, refresh: bool) -> int:
-        """Return the revision this unit reads; the first reading takes the latest."""
+        """Return the unit's tracked revision. A first read or a refresh tracks the latest."""
         with self._model.lock:
             if refresh or unit.name not in secret.consumers:
                 before = secret.obsolete
@@ -115,7 +110,7 @@ class Secrets(dict[str, Secret]):
             return secret.consumers[unit.name]
 
     def due(self, now: datetime) -> datetime | None:
-        """Mark secrets whose rotation or expiry has come; return the next such moment."""
+        """Flag secrets that are due to rotate or expire; return the next deadline."""
         with self._model.lock:
             pending: list[datetime] = []
             for secret in self.values():
@@ -134,12 +129,12 @@ class Secrets(dict[str, Secret]):
             return min(pending, default=None)
 
     def drop_of(self, owner: str) -> None:
-        """Delete what an application or a unit owns."""
+        """Delete all secrets owned by an application or unit."""
         for secret in [s for s in self.values() if s.owner == owner]:
             del self[secret.id]
 
     def of_app(self, app_name: str) -> dict[str, Any]:
-        """Return ``{id: everything known}`` of the secrets of an application and its units."""
+        """Return the secrets of an application and its units, with content, keyed by ID."""
         with self._model.lock:
             self._model.app(app_name)
             return {

@@ -1,4 +1,4 @@
-"""What the user sees of a model."""
+"""Unit and application statuses, as shown by ``juju status``."""
 
 from __future__ import annotations
 
@@ -9,41 +9,41 @@ from lab.model.entities import Application, Status, Unit
 if TYPE_CHECKING:
     from lab.model.model import Model
 
-STATUSES = 1000
-"""How many of its last statuses are remembered of each unit."""
+HISTORY_LENGTH = 1000
+"""Maximum length of a unit's status history."""
 SEVERITY = ("error", "blocked", "maintenance", "waiting", "active", "unknown")
-"""Statuses from the one that an application shows first to the one it shows last."""
+"""Statuses, most severe first."""
 
 
 class Statuses:
-    """The statuses of units and applications, and those that units have had."""
+    """Current statuses and per-unit status history."""
 
     def __init__(self, model: Model) -> None:
         self._model = model
-        self._had: dict[str, list[Status]] = {}
+        self._history: dict[str, list[Status]] = {}
 
     def set_workload(self, unit: Unit, status: Status) -> None:
-        """Take over what a unit's charm says of itself."""
+        """Set a unit's workload status and add it to the history if it changed."""
         with self._model.lock:
             unit.workload = status
-            history = self._had.setdefault(unit.name, [])
+            history = self._history.setdefault(unit.name, [])
             if not history or (history[-1].current, history[-1].message) != (
                 status.current,
                 status.message,
             ):
                 history.append(status)
-                del history[:-STATUSES]
+                del history[:-HISTORY_LENGTH]
 
     def log_of(self, unit_name: str) -> list[dict[str, str]]:
-        """Return what a unit's charm has said of itself so far, also of a unit that has left."""
+        """Return a unit's workload status history, even after its removal."""
         with self._model.lock:
             return [
                 {"current": each.current, "message": each.message}
-                for each in self._had.get(unit_name, ())
+                for each in self._history.get(unit_name, ())
             ]
 
     def of_unit(self, unit: Unit) -> dict[str, Any]:
-        """Return a unit's part of ``status``."""
+        """Return a unit's entry in the model status."""
         return {
             "workload": {"current": unit.workload.current, "message": unit.workload.message},
             "agent": {"current": unit.agent.current, "message": unit.agent.message},
@@ -55,7 +55,7 @@ class Statuses:
         }
 
     def of_app(self, app: Application) -> Status:
-        """Return what the charm set for the application, else the worst of its units."""
+        """Return the application status if set, else the most severe unit status."""
         if app.status.current != "unset":
             return app.status
         shown = [
@@ -68,7 +68,7 @@ class Statuses:
         return min(shown, key=lambda status: order.get(status.current, len(SEVERITY)))
 
     def everything(self) -> dict[str, Any]:
-        """Return the state of everything, as ``Model.status`` of the client documents it."""
+        """Return the full model status, in the format documented at ``lab.Model.status``."""
         with self._model.lock:
             apps: dict[str, Any] = {}
             for name, app in sorted(self._model.apps.items()):

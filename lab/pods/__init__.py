@@ -1,13 +1,11 @@
-"""Pods: containers with a root of their own and a real Pebble, that share a network namespace.
+"""Pods: containers that share a network namespace, each workload with a real Pebble.
 
-A workload container's root is an overlay over the root of its image, see ``images``; the charm's
-container has one over the machine's root, as has a workload whose image that is. What is written
-stays in the model's memory and goes with the container. The mounts,
-names and arguments are those that Juju gives a sidecar charm's pod; the emptyDir ``charm-data``
-outlives a container and goes with the pod.
+A container's root is an in-memory overlay on its image (see ``lab.images``), discarded with the
+container. The charm container uses the host's root as its image. Mounts, names and arguments match
+a Juju sidecar pod. The ``charm-data`` emptyDir lives as long as the pod.
 
-All the work on namespaces is done in threads, see ``sandbox.in_thread``: a process started by
-such a thread is the controller's own child, so its exit code and its CPU time are at hand.
+Namespaces are entered in threads (see ``sandbox.in_thread``), so container processes are direct
+children of the controller, which can read their exit code and CPU time.
 """
 
 from lab.pods.pod import Pod

@@ -1,4 +1,4 @@
-"""One run of one container: from its process 1 to the end of that."""
+"""Starts and stops container processes."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _FIRST_PEBBLE_PORT = 38813
 
 
 class Container:
-    """One run of one container: from its process 1 to the end of that."""
+    """A container instance, which lives as long as its PID 1."""
 
     def __init__(self, name: str, root: Path, process: subprocess.Popen[bytes]) -> None:
         self.name = name
@@ -28,7 +28,7 @@ class Container:
         self.pid_namespace = os.readlink(f"/proc/{process.pid}/ns/pid")
 
     def end(self) -> None:
-        """Kill process 1, with it all others of the container, and wait for its end."""
+        """Kill PID 1, and thus the whole container, and wait for it to exit."""
         self.ending = True
         self.process.kill()
         self.process.wait()
@@ -47,22 +47,19 @@ def launch(
     program: Path,
     log_file: Path,
 ) -> subprocess.Popen[bytes]:
-    """Start process 1 of a container.
+    """Start a container's PID 1.
 
     Args:
-        pod: the pod's name.
-        name: the container's.
-        command: what process 1 is.
-        environment: all of it.
-        namespace: of the pod's network.
-        make_root: makes the container's root, in its namespace, and returns where it is.
-        program: lab-init, which makes that the root of all.
-        log_file: takes what is printed.
+        environment: the complete environment; nothing is inherited.
+        namespace: descriptor of the pod's network namespace.
+        make_root: mounts the root file system in the new mount namespace and returns its path.
+        program: the lab-init binary, which pivots to that root and executes ``command``.
+        log_file: receives stdout and stderr.
 
     Raises:
-        PodError: it does not start; the text says why.
+        PodError: the container failed to start.
     """
-    told, tell = os.pipe()
+    read_fd, write_fd = os.pipe()
 
     def start() -> subprocess.Popen[bytes]:
         sandbox.unshare(sandbox.CLONE_NEWNS | sandbox.CLONE_NEWPID | sandbox.CLONE_NEWUTS)
@@ -70,10 +67,10 @@ def launch(
         socket.sethostname(pod)
         top = make_root()
         with log_file.open("ab") as log:
-            # lab-init pivots the root of this thread too, which must look up nothing once
-            # it has started it.
+            # lab-init's pivot_root also affects this thread, so it must not resolve any path after
+            # this call.
             return subprocess.Popen(
-                ["lab-init", str(tell), *command],
+                ["lab-init", str(write_fd), *command],
                 executable=program,
                 cwd=top,
                 env=dict(environment),
@@ -81,27 +78,27 @@ def launch(
                 stdout=log,
                 stderr=log,
                 start_new_session=True,
-                pass_fds=(tell,),
+                pass_fds=(write_fd,),
             )
 
     try:
         process = sandbox.in_thread(start)
     except BaseException:
-        os.close(told)
+        os.close(read_fd)
         raise
     finally:
-        os.close(tell)
-    with os.fdopen(told) as report:
-        # It ends when lab-init has become the command, or has failed and says why.
-        refusal = report.read()
-    if refusal:
+        os.close(write_fd)
+    with os.fdopen(read_fd) as report:
+        # The pipe closes when lab-init executes the command, or after it reports an error.
+        error = report.read()
+    if error:
         process.wait()
-        raise PodError(f"{name} of {pod} does not start: {refusal}")
+        raise PodError(f"{name} of {pod} does not start: {error}")
     return process
 
 
 def pebble(spec: ContainerSpec) -> tuple[list[str], dict[str, str]]:
-    """Return arguments and environment of the container's Pebble, as Juju gives them.
+    """Return the command and environment with which Juju starts Pebble.
 
     Source: Juju, internal/provider/kubernetes/application/application.go, ApplicationPodSpec.
     """
@@ -120,7 +117,7 @@ def pebble(spec: ContainerSpec) -> tuple[list[str], dict[str, str]]:
 
 
 def pebble_answers(path: str) -> bool:
-    """Return whether a Pebble answers at a socket."""
+    """Return whether Pebble responds on the given socket."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as client:
         client.settimeout(5.0)
         try:

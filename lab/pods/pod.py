@@ -1,4 +1,4 @@
-"""A pod: its containers, what runs in them, and what happens to it."""
+"""Pod lifecycle, process execution and fault injection."""
 
 from __future__ import annotations
 
@@ -32,15 +32,14 @@ Stream = int | IO[bytes] | None
 
 
 class Pod:
-    """A pod on a network. ``start`` it once; ``terminate`` or ``kill`` ends it for good.
+    """A pod. It can be started once; ``terminate`` and ``kill`` are final.
 
     Attributes:
-        ip: its address of the first family; empty before ``start``.
+        ip: address in the primary family; empty before ``start``.
         agent_dir: /var/lib/juju/agents/UNIT-TAG, seen from the controller.
     """
 
     def __init__(self, spec: PodSpec, network: Network) -> None:
-        """Describe the pod; nothing is made yet."""
         self.spec = spec
         self.ip = ""
         self._network = network
@@ -52,18 +51,18 @@ class Pod:
         self._runs = itertools.count()
         self._specs = {container.name: container for container in spec.containers}
         self._containers: dict[str, Container] = {}
-        self._deaths: list[Callable[[str, int], None]] = []
+        self._death_callbacks: list[Callable[[str, int], None]] = []
         self._lock = threading.RLock()
 
-    # From start to end.
+    # Lifecycle.
 
     def prepare_files(self) -> None:
-        """Make the emptyDir and the charm's directory, so that the agent can listen there."""
+        """Create the emptyDir and the charm directory, so the agent can bind its socket."""
         with self._lock:
             if self._prepared:
                 return
             self._prepared = True
-            # There for a charm without workload containers too.
+            # The charm container mounts this directory even if there are no workloads.
             (self._data / "containers").mkdir(parents=True)
             for name in self._specs:
                 (self._data / "containers" / name / "pebble").mkdir(parents=True)
@@ -79,10 +78,10 @@ class Pod:
                 (tools / tool).symlink_to("/charm/bin/hooktool")
 
     def start(self) -> None:
-        """Bring the pod up; on return every Pebble answers.
+        """Start all containers and wait until every Pebble responds.
 
         Raises:
-            PodError: a Pebble does not answer; the text has its last words.
+            PodError: Pebble failed to start. The message includes its log tail.
         """
         self.prepare_files()
         with self._lock:
@@ -93,17 +92,17 @@ class Pod:
             self._wait_for_pebble(name)
 
     def terminate(self, grace_s: float = 30.0, agent_done: threading.Event | None = None) -> None:
-        """End the pod as kubelet does: SIGTERM to every workload's process 1 at once.
+        """Terminate the pod like the kubelet: send SIGTERM to each workload's PID 1.
 
-        The container ``charm`` is its agent's to end: the pod stays until ``agent_done`` is
-        set (at once, if None) and all workloads have ended, at most ``grace_s`` seconds.
+        The pod is killed once all workloads have exited and ``agent_done`` (if given) is set, or
+        after ``grace_s`` at the latest.
         """
         deadline = time.monotonic() + grace_s
         with self._lock:
             workloads = [self._containers[n] for n in self._specs if n in self._containers]
             for container in workloads:
                 container.ending = True
-                # It does nothing to one that has died by itself.
+                # A no-op if the container has already exited.
                 container.process.terminate()
         for container in workloads:
             try:
@@ -115,11 +114,11 @@ class Pod:
         self.kill(silent=False)
 
     def kill(self, *, silent: bool = True) -> None:
-        """End the pod at once, with its network and its emptyDir.
+        """Kill the pod immediately and remove its network and emptyDir.
 
         Args:
-            silent: the network goes first, as when the node loses power: peers see their
-                connections stop without an end. Otherwise they see them closed.
+            silent: partition the pod first, as in a power failure, so that peers see their
+                connections hang instead of close.
         """
         with self._lock:
             if silent and self._namespace >= 0:
@@ -140,10 +139,7 @@ class Pod:
                 self._prepared = False
 
     def restart_container(self, name: str) -> None:
-        """Give a container a new empty root and a new process 1, as kubelet does when it died.
-
-        The emptyDir, the network and the other containers stay as they are.
-        """
+        """Restart a container with a fresh root, keeping the pod's emptyDir and network."""
         with self._lock:
             old = self._container(name)
             old.end()
@@ -159,19 +155,19 @@ class Pod:
         return tuple(self._specs)
 
     def kill_container(self, name: str) -> None:
-        """Kill all processes of a container at once; its death is told as that of process 1."""
+        """Kill all processes of a container, triggering the ``on_death`` callbacks."""
         with self._lock:
-            # With process 1 the kernel kills all others of its namespace.
+            # When PID 1 dies, the kernel kills the rest of its PID namespace.
             self._container(name).process.kill()
 
     def on_death(self, callback: Callable[[str, int], None]) -> None:
-        """Call back, in a thread, when a container's process 1 ends unasked.
+        """Register a callback for the unexpected exit of a container.
 
-        The callback gets the container's name and the exit code (negative: the signal).
+        It runs in a thread, with the container's name and exit code (negative for a signal).
         """
-        self._deaths.append(callback)
+        self._death_callbacks.append(callback)
 
-    # What runs inside.
+    # Processes and files.
 
     def popen(
         self,
@@ -185,15 +181,14 @@ class Pod:
         stderr: Stream = None,
         user: str | None = None,
     ) -> subprocess.Popen[bytes]:
-        """Start a process inside a container, in a process group of its own.
+        """Start a process inside a container, in a new process group.
 
-        Its ``pid`` is the process itself, in the controller's numbers. ``os.wait4`` on it
-        gives the CPU time of the process and of all that it waited for. ``env`` is the whole
-        environment, nothing is inherited; ``cwd`` is a directory of the container, / if None;
-        ``user`` is one of the container's /etc/passwd, root if None.
+        The process is a direct child of the controller, so ``os.wait4`` reports its CPU time.
+        ``env`` is the complete environment. ``cwd`` (default /) and ``user`` (default root) are
+        resolved inside the container.
 
         Raises:
-            PodError: the container does not run.
+            PodError: the container is not running.
             OSError: the program cannot be started.
         """
 
@@ -217,7 +212,7 @@ class Pod:
                 extra_groups=groups,
             )
 
-        # Under the lock, since the end of a container closes its handle.
+        # Hold the lock, because stopping a container closes its pidfd.
         with self._lock:
             return sandbox.in_thread(start)
 
@@ -232,10 +227,10 @@ class Pod:
         timeout_s: float | None = None,
         user: str | None = None,
     ) -> Finished:
-        """Run a process inside a container to its end; the arguments are those of ``popen``.
+        """Run a process in a container to completion. See ``popen`` for the arguments.
 
         Raises:
-            subprocess.TimeoutExpired: it took longer and its process group has been killed.
+            subprocess.TimeoutExpired: the process timed out and its group was killed.
         """
         files = [os.fdopen(os.memfd_create(n), "w+b") for n in ("stdin", "stdout", "stderr")]
         given, out, err = files
@@ -245,8 +240,8 @@ class Pod:
             process = self.popen(
                 container, argv, env=env, cwd=cwd, stdin=given, stdout=out, stderr=err, user=user
             )
-            late = not ends_within(process.pid, timeout_s)
-            if late:
+            timed_out = not ends_within(process.pid, timeout_s)
+            if timed_out:
                 os.killpg(process.pid, signal.SIGKILL)
             _, status, usage = os.wait4(process.pid, 0)
             process.returncode = os.waitstatus_to_exitcode(status)
@@ -254,7 +249,7 @@ class Pod:
             for file in (out, err):
                 file.seek(0)
                 texts.append(file.read().decode(errors="replace"))
-            if late:
+            if timed_out:
                 assert timeout_s is not None
                 raise subprocess.TimeoutExpired(list(argv), timeout_s, *texts)
             return Finished(process.returncode, texts[0], texts[1], usage)
@@ -263,7 +258,7 @@ class Pod:
                 file.close()
 
     def listen(self, port: int) -> socket.socket:
-        """Return a socket that listens at the pod's loopback address."""
+        """Return a socket listening on the pod's loopback address."""
 
         def make() -> socket.socket:
             sandbox.setns(self._namespace, sandbox.CLONE_NEWNET)
@@ -276,12 +271,12 @@ class Pod:
         return str(self._data / "containers" / container / "pebble.socket")
 
     def path(self, container: str, inside: str) -> Path:
-        """Return where the controller sees a file of the running container."""
+        """Translate a path in a running container to a path that the controller can open."""
         pid = self._container(container).process.pid
         return Path(f"/proc/{pid}/root", inside.lstrip("/"))
 
     def log(self, container: str) -> str:
-        """Return what the container's process 1 has printed in all its runs, Pebble's log."""
+        """Return the output of the container's PID 1 (Pebble), across restarts."""
         path = self._log_file(container)
         return path.read_text(errors="replace") if path.exists() else ""
 
@@ -289,7 +284,7 @@ class Pod:
         return (self.spec.log_dir or self._base) / f"{container}.log"
 
     def processes(self, container: str) -> list[tuple[int, list[str]]]:
-        """Return process id, in the controller's numbers, and arguments; process 1 first."""
+        """Return the sandbox PID and argv of each process in a container, its init first."""
         run = self._container(container)
         found: list[tuple[int, list[str]]] = []
         for name in os.listdir("/proc"):
@@ -300,36 +295,36 @@ class Pod:
                     continue
                 command = Path("/proc", name, "cmdline").read_bytes().decode(errors="replace")
             except OSError:
-                # It has ended meanwhile, or waits as a zombie for its parent.
+                # The process has exited or is a zombie.
                 continue
             found.append((int(name), command.split("\0")[:-1]))
         return sorted(found, key=lambda process: (process[0] != run.process.pid, process[0]))
 
-    # Trouble.
+    # Fault injection.
 
     def freeze(self, container: str | None = None, pid: int | None = None) -> None:
-        """Stop processes with SIGSTOP; on return all of them stand.
+        """Send SIGSTOP to processes and wait until all have stopped.
 
         Args:
-            container: all its processes but process 1, so that Pebble still answers. None:
-                every process of the pod, Pebble too.
-            pid: this one only.
+            container: freeze this container, except for Pebble. By default the whole pod is
+                frozen, including Pebble.
+            pid: freeze only this process.
         """
         deadline = time.monotonic() + _STOP_S
         while awake := [p for p in self._targets(container, pid) if state(p) not in "TXZ"]:
-            # One that was about to start another has got that far, so we look until all stand.
-            # Parents first: after vfork one cannot stop before its child has run.
+            # Repeat to catch newly forked children. Stop parents first: a parent in vfork cannot
+            # stop until its child has run.
             signal_all([p for p in awake if parent(p) not in awake], signal.SIGSTOP)
             if time.monotonic() > deadline:
                 raise PodError(f"processes {awake} of {self.spec.name} do not stop")
             time.sleep(0.001)
 
     def thaw(self, container: str | None = None, pid: int | None = None) -> None:
-        """Let go on what ``freeze`` with the same arguments has stopped."""
+        """Resume the processes stopped by ``freeze`` with the same arguments."""
         signal_all(self._targets(container, pid), signal.SIGCONT)
 
     def cut(self, from_pods: Sequence[Pod] | None = None) -> None:
-        """Lose all packets to and from the pod, or those to and from some pods only."""
+        """Partition the pod from the whole network, or only from ``from_pods``."""
         for other in [None] if from_pods is None else [pod.ip for pod in from_pods]:
             self._network.block(self.ip, other)
             self._network.block(other, self.ip)
@@ -337,18 +332,18 @@ class Pod:
     def cut_one_way(
         self, direction: Literal["in", "out"], from_pods: Sequence[Pod] | None = None
     ) -> None:
-        """Lose only the packets that go into the pod, or only those that come out of it."""
+        """Drop only the pod's inbound or only its outbound packets."""
         for other in [None] if from_pods is None else [pod.ip for pod in from_pods]:
             ends = (other, self.ip) if direction == "in" else (self.ip, other)
             self._network.block(*ends)
 
     def heal(self) -> None:
-        """Lift every cut of this pod, also those that another pod's cut has made."""
+        """Remove all partitions involving this pod, including those set up on other pods."""
         self._network.unblock(self.ip)
 
     @property
     def is_cut(self) -> bool:
-        """Whether the pod is cut off from everybody, in both directions."""
+        """Whether the pod is fully partitioned, in both directions."""
         blocked = self._network.blocked
         return blocked(self.ip, None) and blocked(None, self.ip)
 
@@ -360,7 +355,7 @@ class Pod:
         names = list(self._containers)
         return [process for name in names for process, _ in self.processes(name)]
 
-    # Making a container.
+    # Container start-up.
 
     def _container(self, name: str) -> Container:
         container = self._containers.get(name)
@@ -406,7 +401,7 @@ class Pod:
         )
 
     def _limit(self, container: Container) -> None:
-        """Limit the memory of a container that has just started, and has little yet."""
+        """Apply the memory limit to a container right after it starts."""
         try:
             name = f"{self.spec.name}-{container.root.name}-{self._base.name}"
             container.limit = MemoryLimit(sandbox.mark(), name, self.spec.memory_mb)
@@ -417,7 +412,7 @@ class Pod:
     def _watch(self, container: Container) -> None:
         code = container.process.wait()
         if not container.ending:
-            for callback in self._deaths:
+            for callback in self._death_callbacks:
                 callback(container.name, code)
 
     def _wait_for_pebble(self, name: str) -> None:
@@ -425,6 +420,6 @@ class Pod:
         process = self._container(name).process
         while not pebble_answers(self.pebble_socket(name)):
             if process.poll() is not None or time.monotonic() > deadline:
-                words = self.log(name)[-2000:]
-                raise PodError(f"Pebble in {name} of {self.spec.name} does not answer: {words}")
+                log_tail = self.log(name)[-2000:]
+                raise PodError(f"Pebble in {name} of {self.spec.name} does not answer: {log_tail}")
             time.sleep(0.003)

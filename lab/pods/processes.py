@@ -1,4 +1,4 @@
-"""Processes, by their numbers."""
+"""Helpers for inspecting and signalling processes."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from pathlib import Path
 
 
 def identity(user: str | None) -> tuple[int | None, int | None, list[int] | None]:
-    """Return uid, gid and groups of a user, nothing for None, by the /etc/passwd in sight."""
+    """Look up a user's uid, gid and groups in the current mount namespace."""
     if user is None:
         return None, None, None
     entry = pwd.getpwnam(user)
@@ -19,7 +19,7 @@ def identity(user: str | None) -> tuple[int | None, int | None, list[int] | None
 
 
 def ends_within(pid: int, timeout_s: float | None) -> bool:
-    """Return whether a process ends in time; ``None``: wait for ever."""
+    """Return whether a process exits within the timeout. ``None`` waits forever."""
     handle = os.pidfd_open(pid)
     try:
         poll = select.poll()
@@ -30,7 +30,7 @@ def ends_within(pid: int, timeout_s: float | None) -> bool:
 
 
 def state(pid: int) -> str:
-    """Return the letter of a process's state; Z, the end, also for one that is gone."""
+    """Return a process's state letter from /proc, or Z if it no longer exists."""
     try:
         return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
     except (FileNotFoundError, ProcessLookupError):
@@ -38,7 +38,7 @@ def state(pid: int) -> str:
 
 
 def parent(pid: int) -> int | None:
-    """Return the parent of a process; None: it is gone."""
+    """Return the parent PID, or None if the process no longer exists."""
     try:
         return int(Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[1])
     except (FileNotFoundError, ProcessLookupError):
@@ -46,7 +46,7 @@ def parent(pid: int) -> int | None:
 
 
 def signal_all(pids: Sequence[int], number: signal.Signals) -> None:
-    """Send a signal to all that are still there."""
+    """Signal the processes, ignoring those that have exited."""
     for pid in pids:
         try:
             os.kill(pid, number)

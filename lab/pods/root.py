@@ -1,4 +1,4 @@
-"""A container's root: an overlay of its image's or the machine's, and what is mounted in it."""
+"""Assembles a container's root file system from an overlay and bind mounts."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _NAME_FILES = ("hosts", "hostname", "resolv.conf", "nsswitch.conf")
 
 @dataclass(frozen=True)
 class Names:
-    """The texts of the files by which a container knows names."""
+    """Contents of a container's name resolution files in /etc."""
 
     hosts: str
     hostname: str
@@ -29,112 +29,110 @@ class Names:
 
 
 def make_root(pod: PodSpec, name: str, base: Path, data: Path, tools: Path, names: Names) -> Path:
-    """Mount a container's root and all that belongs into it; return where it is.
+    """Mount a container's root file system and return its path.
 
     Args:
-        pod: what the pod is made of.
-        name: of the container.
-        base: an empty directory for what this run of the container changes.
+        name: the container's name.
+        base: an empty directory for the container's writable layer.
         data: the pod's emptyDir.
-        tools: the directory of Pebble and of the hook tools' program.
-        names: what the pod knows of names.
+        tools: directory with the pebble and hooktool binaries.
     """
-    own = next((spec for spec in pod.containers if spec.name == name), None)
+    workload = next((spec for spec in pod.containers if spec.name == name), None)
     top = base / "root"
     top.mkdir(parents=True)
-    image = None if own is None else own.image
+    image = None if workload is None else workload.image
     if image is not None and image.root != "/":
         overlay(Path(image.root), base, top)
-        _give_away(image, top)
+        _apply_ownership(image, top)
     else:
-        _show_machine(top, base)
+        _mount_host_root(top, base)
     texts = (names.hosts, names.hostname, names.resolv_conf, names.nsswitch_conf)
     for directory in _KERNEL:
         (top / directory).mkdir(exist_ok=True)
     (top / "etc").mkdir(exist_ok=True)
     for file, text in zip(_NAME_FILES, texts, strict=True):
-        # The machine's own may be a link to somewhere else.
+        # Unlink first: the existing file may be a symlink.
         (top / "etc" / file).unlink(missing_ok=True)
         (top / "etc" / file).write_text(text)
-    # As the kubelet does it: one file for all containers of the pod, written anew with each.
+    # Like the kubelet, share one hosts file per pod and rewrite it on each container start.
     shared = data.parent / "etc-hosts"
     shared.write_text(texts[0])
-    _show(shared, top, "/etc/hosts")
+    _bind(shared, top, "/etc/hosts")
     for target, mode in (("tmp", "1777"), ("var/tmp", "1777"), ("run", "0755")):
-        place = _inside(top, target)
+        place = _resolve_in_root(top, target)
         place.mkdir(parents=True, exist_ok=True)
         sandbox.mount("tmpfs", place, "tmpfs", data=f"mode={mode}")
     (top / "run/lock").mkdir(mode=0o1777)
     _make_devices(top / "dev")
     read_only = sandbox.MS_RDONLY | sandbox.MS_NOSUID | sandbox.MS_NODEV | sandbox.MS_NOEXEC
     sandbox.mount("sysfs", top / "sys", "sysfs", read_only)
-    if own is None:
-        _show(tools, top, "/charm/bin", read_only=True)
-        _show(data / "containers", top, "/charm/containers")
-        _show(data / "juju", top, "/var/lib/juju")
+    if workload is None:
+        _bind(tools, top, "/charm/bin", read_only=True)
+        _bind(data / "containers", top, "/charm/containers")
+        _bind(data / "juju", top, "/var/lib/juju")
         if pod.python_dir is not None:
             python = str(Path(PYTHON_BIN).parent)
-            _show(pod.python_dir, top, python, read_only=True)
+            _bind(pod.python_dir, top, python, read_only=True)
         mounts = pod.mounts
     else:
-        _show(tools / "pebble", top, "/charm/bin/pebble", read_only=True)
-        _show(data / "containers" / name, top, "/charm/container")
-        _show_memory_limit(top, pod.memory_mb)
-        mounts = own.mounts
+        _bind(tools / "pebble", top, "/charm/bin/pebble", read_only=True)
+        _bind(data / "containers" / name, top, "/charm/container")
+        _expose_memory_limit(top, pod.memory_mb)
+        mounts = workload.mounts
     if pod.account is not None:
-        _show(pod.account, top, ACCOUNT, read_only=True)
+        _bind(pod.account, top, ACCOUNT, read_only=True)
     for wanted in mounts:
-        _show(wanted.source, top, wanted.target)
+        _bind(wanted.source, top, wanted.target)
     return top
 
 
-def _show_memory_limit(top: Path, limit_mb: int) -> None:
-    """Let a container read its memory limit where it does on a node with cgroup v2."""
+def _expose_memory_limit(top: Path, limit_mb: int) -> None:
+    """Expose the memory limit at its cgroup v2 path."""
     place = top / "sys/fs/cgroup"
     sandbox.mount("tmpfs", place, "tmpfs", data="mode=0555")
     (place / "memory.max").write_text(f"{limit_mb << 20 or 'max'}\n")
 
 
 def overlay(lower: Path, base: Path, target: Path) -> None:
-    """Mount at ``target`` what ``lower`` holds; changes go to ``base``, on the model's tmpfs."""
+    """Mount an overlay of ``lower`` at ``target``, with its writable layer in ``base``."""
     for name in ("upper", "work"):
         (base / name).mkdir(parents=True, exist_ok=True)
-    # In a user namespace overlayfs may keep its marks in user attributes only.
+    # In a user namespace, overlayfs can only store its metadata in user xattrs.
     extra = "" if sandbox.owns_machine() else ",userxattr"
     data = f"lowerdir={_escape(lower)},upperdir={base / 'upper'},workdir={base / 'work'}{extra}"
     sandbox.mount("overlay", target, "overlay", data=data)
 
 
-def _give_away(image: Image, top: Path) -> None:
-    """Give what is not root's in an image to its owner."""
+def _apply_ownership(image: Image, top: Path) -> None:
+    """Apply the image's ownership and mode overrides."""
     for owned in image.owned:
-        place = _inside(top, owned.path)
+        place = _resolve_in_root(top, owned.path)
         os.chown(place, owned.uid, owned.gid)
         place.chmod(owned.mode)
 
 
-def _show_machine(top: Path, base: Path) -> None:
-    """Make at ``top`` a root that is the machine's, without what its own services keep."""
+def _mount_host_root(top: Path, base: Path) -> None:
+    """Mount the host's root at ``top``, hiding the state directories of host services."""
     if sandbox.owns_machine():
         overlay(Path("/"), base, top)
-        _show_other_file_systems(top)
+        _bind_host_mounts(top)
     else:
-        _assemble(top, base)
+        _mount_rootless(top, base)
     for index, (path, uid, gid, mode) in enumerate(sandbox.machine().service_dirs):
         empty = base / f"empty-{index}"
         empty.mkdir()
         os.chown(empty, uid, gid)
         empty.chmod(mode)
-        _show(empty, top, path)
+        _bind(empty, top, path)
 
 
-def _assemble(top: Path, base: Path) -> None:
-    """Make at ``top``, for an ordinary user, what one overlay of / is for root.
+def _mount_rootless(top: Path, base: Path) -> None:
+    """Emulate an overlay of / at ``top`` in rootless mode.
 
-    In a user namespace the kernel hands out no directory without the mounts below it, and
-    overlayfs cannot change a directory whose owner the namespace does not know. So each
-    directory that has no mounts below it gets an overlay, and those that containers write to
-    are there beforehand, as directories of the namespace's root.
+    In a user namespace, overlayfs rejects a lower directory that contains mount points, and cannot
+    copy up a directory with an unmapped owner. So each subtree without mounts gets its own
+    overlay, and the directories that containers write to are created in the upper layer
+    beforehand.
     """
     mounted = _mount_points()
     numbers = itertools.count()
@@ -146,7 +144,7 @@ def _assemble(top: Path, base: Path) -> None:
                 place.symlink_to(os.readlink(path))
             elif not entry.is_dir():
                 if directory != Path("/etc") or entry.name not in _NAME_FILES:
-                    _show(path, target, entry.name)
+                    _bind(path, target, entry.name)
             elif str(path) in _HIDDEN:
                 place.mkdir()
             elif any(point != path and point.is_relative_to(path) for point in mounted):
@@ -166,7 +164,7 @@ def _assemble(top: Path, base: Path) -> None:
 
 
 def _copy_directories(source: Path, target: Path) -> None:
-    """Make the tree of readable directories below ``source`` again, without their files."""
+    """Copy the readable directory structure of ``source``, without files."""
     for name, directories, _ in os.walk(source):
         for directory in directories:
             if not os.path.islink(os.path.join(name, directory)):
@@ -174,7 +172,7 @@ def _copy_directories(source: Path, target: Path) -> None:
 
 
 def _entries(directory: Path) -> list[os.DirEntry[str]]:
-    """Return what is in a directory, nothing if the user may not know."""
+    """List a directory, treating an unreadable one as empty."""
     try:
         with os.scandir(directory) as entries:
             return list(entries)
@@ -183,7 +181,7 @@ def _entries(directory: Path) -> list[os.DirEntry[str]]:
 
 
 def _mount_points() -> list[Path]:
-    """Return where the machine has mounts below /, without those that no container sees."""
+    """Return the host's mount points, except / and those hidden from containers."""
     return [
         point
         for point in map(Path, sandbox.machine().mount_points)
@@ -192,16 +190,16 @@ def _mount_points() -> list[Path]:
 
 
 def _escape(path: Path) -> str:
-    """Return the path as overlayfs wants it, in whose options a colon and a comma mean more."""
+    """Escape a path for use in overlayfs mount options."""
     text = str(path)
     for character in "\\:,":
         text = text.replace(character, "\\" + character)
     return text
 
 
-def _show(source: Path, top: Path, target: str, *, read_only: bool = False) -> None:
-    """Bind ``source`` to the path ``target`` of the root at ``top``, made if need be."""
-    place = _inside(top, target)
+def _bind(source: Path, top: Path, target: str, *, read_only: bool = False) -> None:
+    """Bind-mount ``source`` at ``target`` under the root ``top``, creating the mount point."""
+    place = _resolve_in_root(top, target)
     if source.is_dir():
         place.mkdir(parents=True, exist_ok=True)
     else:
@@ -210,10 +208,10 @@ def _show(source: Path, top: Path, target: str, *, read_only: bool = False) -> N
     sandbox.bind(source, place, read_only=read_only)
 
 
-def _inside(top: Path, target: str) -> Path:
-    """Return where ``target`` lies when ``top`` is the root, also behind symbolic links.
+def _resolve_in_root(top: Path, target: str) -> Path:
+    """Resolve ``target`` as if chrooted to ``top``.
 
-    The kernel would follow an absolute link, such as Debian's /var/run, out of the container.
+    Normal resolution would follow an absolute symlink, such as /var/run, out of the container.
     """
     done, parts = Path("/"), [part for part in target.split("/") if part]
     for _ in range(1000):
@@ -229,20 +227,20 @@ def _inside(top: Path, target: str) -> Path:
     raise PodError(f"{target} has too many symbolic links")
 
 
-def _show_other_file_systems(top: Path) -> None:
-    """Show, read-only, the machine's other file systems, which an overlay of / leaves out."""
+def _bind_host_mounts(top: Path) -> None:
+    """Bind-mount the host's other file systems read-only; an overlay of / omits them."""
     for point in _mount_points():
-        place = _inside(top, str(point))
+        place = _resolve_in_root(top, str(point))
         if point.is_dir() and place.is_dir():
             sandbox.bind(point, place, read_only=True)
 
 
 def _make_devices(dev: Path) -> None:
-    """Fill /dev with what every container has."""
+    """Populate /dev with the standard container devices."""
     sandbox.mount("tmpfs", dev, "tmpfs", sandbox.MS_NOSUID, "mode=0755")
     for name in filter(lambda name: Path("/dev", name).exists(), _DEVICES):
         (dev / name).touch()
-        # Binding works in a user namespace too, where nobody may make a device.
+        # Bind-mount the device, because mknod is not allowed in a user namespace.
         sandbox.bind(Path("/dev", name), dev / name)
     for name in ("pts", "shm"):
         (dev / name).mkdir()

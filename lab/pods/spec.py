@@ -1,4 +1,4 @@
-"""What pods are made of, and what comes of their processes."""
+"""Pod and container specs, process results and volumes."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ from lab.images import Image
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 CHARM = "charm"
 PYTHON_BIN = "/charm/python/bin"
-"""Where the container ``charm`` has the ``python3`` of its base, before the machine's own."""
+"""Directory of the base's ``python3`` in the charm container; ahead of the host's on PATH."""
 
 
 class PodError(Exception):
-    """A pod or container could not do what was asked; the text says which and why."""
+    """An operation on a pod or container failed."""
 
 
 @dataclass(frozen=True)
 class Mount:
-    """Something of the controller's files that a container sees at ``target``."""
+    """A bind mount from the controller's file system into a container."""
 
     source: Path
     target: str
@@ -38,9 +38,9 @@ class ContainerSpec:
     """A workload container.
 
     Attributes:
-        env: what the image's environment adds to Juju's variables for Pebble.
-        index: the container's place by name; it decides Pebble's port, 38813 + index.
-        image: what the root is made of; None for the machine's own.
+        env: environment for Pebble, in addition to Juju's variables.
+        index: position in name order; Pebble listens on port 38813 + index.
+        image: root file system; None for the host's.
     """
 
     name: str
@@ -52,18 +52,18 @@ class ContainerSpec:
 
 @dataclass(frozen=True)
 class PodSpec:
-    """A pod.
+    """Everything needed to start a pod.
 
     Attributes:
-        name: such as ``app-0``; also its host name.
-        hosts: the names of its address in its /etc/hosts, the full one first.
-        charm_dir: the unpacked charm; each pod sees a copy that it may change.
-        python_dir: with the base's Python as ``bin/python3``; None for the machine's own.
+        name: pod name and host name, such as ``app-0``.
+        hosts: the pod's own names in /etc/hosts, FQDN first.
+        charm_dir: the unpacked charm; each pod gets a writable overlay of it.
+        python_dir: environment with the base's ``bin/python3``; None for the host's Python.
         tools: names of the hook tools.
-        mounts: what the container ``charm`` sees of the unit's storages.
-        log_dir: where the output of the containers is added to; else it goes with the pod.
-        account: files by which its containers use the API of Kubernetes; None for none.
-        memory_mb: what the processes of a workload container may take; 0 for no limit.
+        mounts: storage mounts of the charm container.
+        log_dir: directory for container logs; by default they are deleted with the pod.
+        account: directory with the service account files, if any.
+        memory_mb: memory limit per workload container; 0 for no limit.
     """
 
     name: str
@@ -87,10 +87,10 @@ class PodSpec:
 
 @dataclass(frozen=True)
 class Finished:
-    """What became of a process.
+    """Result of a completed process.
 
     Attributes:
-        usage: CPU seconds and more, of the process and of those it has waited for.
+        usage: resource usage of the process and its reaped children.
     """
 
     returncode: int
@@ -103,13 +103,13 @@ DISK_MB = 1024
 
 
 class Volume:
-    """A storage: a directory of the model that outlives pods, as a provisioner makes it.
+    """A persistent volume, backed by a directory that outlives pods.
 
-    It is owned by root with mode 0755 and holds ``lost+found``.
+    Like a newly provisioned volume, it is owned by root with mode 0755 and has ``lost+found``.
     """
 
     def __init__(self, name: str, size_mb: int | None = None) -> None:
-        """Make the volume; with ``size_mb`` it can be filled up, in MiB."""
+        """Create the volume, optionally limited to ``size_mb`` MiB."""
         self.path = sandbox.RUN / "volumes" / name
         self.path.mkdir(parents=True)
         self._limited = size_mb is not None
@@ -118,32 +118,30 @@ class Volume:
         (self.path / "lost+found").mkdir(mode=0o700)
 
     def remove(self) -> None:
-        """Delete the volume and all that is in it."""
         if self._limited:
             sandbox.umount(self.path)
         shutil.rmtree(self.path)
 
     def attach(self) -> None:
-        """Be there for the next pod."""
+        """Prepare the volume for a new pod. A plain directory needs no preparation."""
 
 
 class Disk(Volume):
-    """A volume on a disk of its own, which can lose its power.
+    """A volume on a loop device, for simulating power failures.
 
-    The disk is a file, so that what the kernel has not written to it yet is not in it; it keeps
-    what it has been given, as one without a cache of its own does.
+    Data in the page cache is lost. Data that reached the device survives, as on a disk without a
+    write cache.
     """
 
-    _IS_DARK = 0x8004587D
-    """EXT4_IOC_SHUTDOWN of the kernel."""
-    _AT_ONCE = struct.pack("I", 2)
-    """Nothing more is written, the journal neither."""
+    _EXT4_IOC_SHUTDOWN = 0x8004587D
+    _NO_LOG_FLUSH = struct.pack("I", 2)
+    """Shut down without flushing data or the journal."""
 
     def __init__(self, name: str, size_mb: int | None = None) -> None:
-        """Make the disk, of so many MiB, and a file system on it.
+        """Create and mount an ext4 image of ``size_mb`` MiB.
 
         Raises:
-            OSError: this machine has no loop devices, or does not let us use them.
+            OSError: loop devices are unavailable or not permitted.
         """
         self.path = sandbox.RUN / "volumes" / name
         self.path.mkdir(parents=True)
@@ -162,16 +160,16 @@ class Disk(Volume):
             raise OSError(f"{command[0]}: {done.stderr.strip()}")
 
     def lose_power(self) -> None:
-        """Stop the disk with what has been written to it, in the middle of a write even."""
+        """Shut the file system down without flushing, even in the middle of a write."""
         self._has_power = False
-        place = os.open(self.path, os.O_RDONLY)
+        fd = os.open(self.path, os.O_RDONLY)
         try:
-            fcntl.ioctl(place, self._IS_DARK, self._AT_ONCE)
+            fcntl.ioctl(fd, self._EXT4_IOC_SHUTDOWN, self._NO_LOG_FLUSH)
         finally:
-            os.close(place)
+            os.close(fd)
 
     def attach(self) -> None:
-        """Mount it again when it has lost its power; nobody may use it then."""
+        """Remount the disk after a power failure. It must not be in use."""
         if self._has_power:
             return
         if self.path.is_mount():
@@ -180,7 +178,6 @@ class Disk(Volume):
         self._has_power = True
 
     def remove(self) -> None:
-        """Delete the disk and all that is on it."""
         self._run("umount", str(self.path))
         self.path.rmdir()
         self._image.unlink()

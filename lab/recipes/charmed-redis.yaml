@@ -1,5 +1,5 @@
-# The image of the previous charm: Pebble services of its own, of which none is enabled, and a user
-# and a group with a number that no package gives. Redis and exporter are older ones than there.
+# The previous charm's image: it defines disabled Pebble services and a non-standard uid and gid.
+# Redis and the exporter are older than in the real image.
 stands-for: [canonical/charmed-redis]
 suite: bookworm
 packages: [redis-server, redis-sentinel, redis-tools, prometheus-redis-exporter]

@@ -1,4 +1,4 @@
-# A Prometheus that takes a CA inline, under the key `ca`, which 2.42 does not.
+# Unlike 2.42, this version accepts an inline CA certificate under the key `ca`.
 suite: trixie
 packages: [prometheus]
 version: {prometheus: "2.53."}

@@ -1,5 +1,4 @@
-# Prometheus with its promtool. Both programs need libc alone, so they also run from the tree on any
-# machine like it.
+# Prometheus and promtool. Both depend only on libc, so they also run directly on the host.
 suite: bookworm
 packages: [prometheus]
 version: {prometheus: "2.42."}

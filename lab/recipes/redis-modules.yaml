@@ -1,4 +1,5 @@
-# An image that ships a module where redis:8 has its own. Debian packages one: RediSearch 1.2, which has data types.
+# Ships a module in the same directory as redis:8. Debian provides RediSearch 1.2, which defines
+# its own data types.
 suite: bookworm
 packages: [redis-server, redis-sentinel, redis-tools, redis-redisearch]
 version: {redis-server: "7.0."}

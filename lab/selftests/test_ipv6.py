@@ -1,4 +1,4 @@
-"""Pods with IPv6, alone or beside IPv4: their names, their Services, the API, and cuts."""
+"""DNS, Services, the Kubernetes API and partitions with IPv6 and dual stack."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def families(request: pytest.FixtureRequest) -> str:
 
 @pytest.fixture(scope="module")
 def model(families: str) -> Iterator[Model]:
-    """Two units that tell their name at a port that they opened, in both families."""
+    """Two units that serve their host name on an open port, over IPv4 and IPv6."""
     made = Model("families")
     try:
         made.deploy(PROBE, units=2, resources=RESOURCES, settings={"ip_families": families})
@@ -60,7 +60,7 @@ def model(families: str) -> Iterator[Model]:
         for number, unit in enumerate(("probe/0", "probe/1")):
             made.exec(unit, "one", ["sh", "-c", f"setsid python3 -c '{LISTEN}' >/dev/null 2>&1 &"])
             sh(made, unit, "open-port 7000")
-            until_answers(made, unit_of(made, unit)["address"], f"probe-{number}")
+            wait_for_reply(made, unit_of(made, unit)["address"], f"probe-{number}")
         yield made
     finally:
         made.destroy()
@@ -76,7 +76,7 @@ def addresses_of(model: Model, pod: str) -> list[str]:
 
 
 def run(model: Model, unit: str | None, script: str, *arguments: str) -> str:
-    """Return what a script prints in the pod of a unit; without one, among the clients."""
+    """Run a script in a unit's pod, or on the client network for None; return its output."""
     argv = ["python3", "-c", script, *arguments]
     if unit is not None:
         return model.exec(unit, "one", argv).stdout.strip()
@@ -87,26 +87,24 @@ def answer(model: Model, host: str, unit: str | None = None, limit_s: float = 60
     return run(model, unit, ASK, host, str(limit_s))
 
 
-def until_answers(model: Model, host: str, expected: str) -> None:
+def wait_for_reply(model: Model, host: str, expected: str) -> None:
     model.wait(lambda _: answer(model, host, limit_s=1) == expected, 60, f"{host}: {expected}")
 
 
-def test_pod_has_an_address_of_each_family_and_its_name_resolves_to_the_first(
-    model: Model, families: str
-):
+def test_pod_has_address_per_family_and_dns_returns_primary(model: Model, families: str):
     addresses, unit = addresses_of(model, "probe-0"), unit_of(model, "probe/0")
     assert tuple(map(family_of, addresses)) == CHOICES[families]
     assert unit["address"] == addresses[0]
     hosts = model.exec("probe/0", "one", ["cat", "/etc/hosts"]).stdout.splitlines()
     assert [line.split()[0] for line in hosts if unit["host"] in line] == addresses
-    for asker in (None, "probe/1"):
-        assert run(model, asker, RESOLVE, unit["host"]) == addresses[0]
-        assert [answer(model, at, asker) for at in addresses] == ["probe-0"] * len(addresses)
+    for client in (None, "probe/1"):
+        assert run(model, client, RESOLVE, unit["host"]) == addresses[0]
+        assert [answer(model, at, client) for at in addresses] == ["probe-0"] * len(addresses)
     named = model.exec("probe/1", "one", ["getent", "hosts", addresses[0]]).stdout
     assert named.split() == [addresses[0], unit["host"]]
 
 
-def test_a_service_and_the_api_are_of_the_first_family(model: Model, families: str):
+def test_services_and_api_use_primary_family(model: Model, families: str):
     first = CHOICES[families][0]
     address = model.objects("services")["probe"]["spec"]["clusterIP"]
     assert family_of(address) == first
@@ -115,9 +113,9 @@ def test_a_service_and_the_api_are_of_the_first_family(model: Model, families: s
     assert found["egress-subnets"] == [address + ("/128" if first == "ipv6" else "/32")]
     assert family_of(sh(model, "probe/0", "printenv KUBERNETES_SERVICE_HOST").strip()) == first
     select(model, role="primary")
-    until_answers(model, SERVICE, "ConnectionRefusedError")
+    wait_for_reply(model, SERVICE, "ConnectionRefusedError")
     label(model, 1, role="primary")
-    until_answers(model, SERVICE, "probe-1")
+    wait_for_reply(model, SERVICE, "probe-1")
     assert [answer(model, SERVICE, unit) for unit in ("probe/0", "probe/1")] == ["probe-1"] * 2
 
 
@@ -133,7 +131,7 @@ def test_partition_applies_to_each_address_family(model: Model):
 
 
 @pytest.mark.long
-def test_the_api_may_be_off_or_silent(model: Model):
+def test_api_outage_modes_refuse_or_time_out(model: Model):
     code = CALL.format(
         account=ACCOUNT, method="GET", path="/pods", body="", kind=MERGE, headers={}
     )
@@ -148,13 +146,13 @@ def test_the_api_may_be_off_or_silent(model: Model):
     assert api(model, "GET", "/pods")[0] == 200
 
 
-def test_address_families_cannot_change_once_an_application_exists(model: Model, families: str):
+def test_address_families_cannot_change_after_deploy(model: Model, families: str):
     model.settings({"ip_families": families})
     with pytest.raises(LabError, match="ip_families.*cannot change"):
         model.settings({"ip_families": "ipv4"})
 
 
-def test_ipv4_and_ipv6_addresses_of_a_pod_map_to_each_other():
+def test_ipv4_and_ipv6_addresses_map_to_each_other():
     assert (
         in_family("10.1.0.11", "ipv6") == in_family("fd00:10::a01:b", "ipv6") == "fd00:10::a01:b"
     )

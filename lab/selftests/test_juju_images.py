@@ -1,4 +1,4 @@
-"""Containers made from images: what they see, and how an image comes to be."""
+"""Building images and running containers from them."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def lab_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 
 @pytest.fixture(scope="module")
 def model() -> Iterator[Model]:
-    """A model with one unit, both of whose workloads are made from one image."""
+    """A model with one unit whose two workload containers use the same image."""
     made = Model("images")
     made.deploy(PROBE, resources={"one-image": "charmed-redis"})
     made.wait_idle(IDLE_S)
@@ -47,28 +47,28 @@ def services(model: Model, container: str) -> dict[str, list[str]]:
     return {name: [startup, current] for name, startup, current, *_ in lines}
 
 
-def test_a_container_has_the_programs_of_its_image_alone(model: Model):
+def test_container_has_only_programs_from_image(model: Model):
     for absent in ("ip", "python3", "strace", "redict-server"):
         assert sh(model, "one", f"command -v {absent}") == "exit 127", absent
-    for there in ("sh", "grep", "sed", "awk", "getent", "timeout", "setpriv", "redis-server"):
-        assert sh(model, "one", f"command -v {there}") == f"/usr/bin/{there}"
+    for present in ("sh", "grep", "sed", "awk", "getent", "timeout", "setpriv", "redis-server"):
+        assert sh(model, "one", f"command -v {present}") == f"/usr/bin/{present}"
     assert "v=7.0." in sh(model, "one", "redis-server --version")
     assert sh(model, "one", "/bin/redis_exporter --version >/dev/null 2>&1; echo $?") == "0"
-    # The charm's own container is made from something else.
+    # The charm container uses the host's root instead.
     assert sh(model, "charm", "command -v python3") != "exit 127"
 
 
-def test_a_container_has_the_users_of_its_image(model: Model):
+def test_container_has_users_from_image(model: Model):
     number = images.image("charmed-redis", cache()).owned[0].uid
     if sandbox.owns_machine() and os.geteuid() == 0:
         assert number == 584788
     assert sh(model, "one", "id -u redis; id -g redis").split() == [str(number)] * 2
-    said = sh(model, "one", "stat -c '%u %g %a' /var/lib/redis /etc")
-    assert said.splitlines() == [f"{number} {number} 755", "0 0 755"]
+    output = sh(model, "one", "stat -c '%u %g %a' /var/lib/redis /etc")
+    assert output.splitlines() == [f"{number} {number} 755", "0 0 755"]
     assert sh(model, "one", "getent passwd postgres prometheus") == "exit 2"
 
 
-def test_the_services_of_the_image_are_in_the_plan_and_none_runs(model: Model):
+def test_image_services_are_in_plan_but_inactive(model: Model):
     for container in ("one", "two"):
         assert services(model, container) == {
             "redis": ["disabled", "inactive"],
@@ -76,7 +76,7 @@ def test_the_services_of_the_image_are_in_the_plan_and_none_runs(model: Model):
         }
 
 
-def test_containers_of_one_image_have_roots_of_their_own(model: Model):
+def test_containers_sharing_image_have_separate_roots(model: Model):
     assert sh(model, "one", "rm /usr/bin/awk && echo mine >/etc/mine && cat /etc/mine") == "mine"
     assert sh(model, "two", "cat /etc/mine") == "exit 1"
     assert sh(model, "two", "command -v awk") == "/usr/bin/awk"
@@ -85,7 +85,7 @@ def test_containers_of_one_image_have_roots_of_their_own(model: Model):
     assert (root / "usr/bin/awk").is_symlink()
 
 
-def test_a_container_that_died_starts_from_its_image_again(model: Model):
+def test_restarted_container_gets_fresh_root(model: Model):
     sh(model, "two", "touch /etc/gone")
     model.kill_process("probe/0", "two", "pebble run")
 
@@ -93,19 +93,19 @@ def test_a_container_that_died_starts_from_its_image_again(model: Model):
         try:
             return sh(model, "two", "ls /etc/gone; true") == ""
         except LabError:
-            # In the moment between the two there is no container to ask.
+            # exec fails while the container is restarting.
             return False
 
     model.wait(is_new, 20, "a new container")
     assert services(model, "two")["redis"] == ["disabled", "inactive"]
 
 
-def test_charm_is_told_its_image(model: Model):
+def test_resource_get_returns_image_reference(model: Model):
     found = model.run("probe/0", "sh", {"command": "cat $(resource-get one-image)"}).results
     assert found["out"] == "registrypath: charmed-redis\n"
 
 
-def test_any_directory_can_serve_as_an_image(model: Model, tmp_path: Path):
+def test_directory_can_be_used_as_image(model: Model, tmp_path: Path):
     (tmp_path / "etc").mkdir()
     (tmp_path / "etc/passwd").write_text("app:x:1234:1234::/:/none\n")
     layers = tmp_path / "var/lib/pebble/default/layers"
@@ -115,18 +115,18 @@ def test_any_directory_can_serve_as_an_image(model: Model, tmp_path: Path):
     model.attach_resource("probe", "one-image", str(tmp_path))
     model.wait_idle(IDLE_S)
     for container in ("one", "two"):
-        # An enabled service is no running one: Juju's Pebble holds until it is told to start.
+        # Enabled services stay inactive, because Juju starts Pebble with --hold.
         assert services(model, container) == {"mine": ["enabled", "inactive"]}
         with pytest.raises(LabError, match="No such file or directory: 'sh'"):
             sh(model, container, "true")
-    # What is mounted is nothing that the directory keeps.
+    # No mount points were created in the source directory.
     assert sorted(os.listdir(tmp_path)) == ["etc", "var"]
     model.attach_resource("probe", "one-image", "charmed-redis")
     model.wait_idle(IDLE_S)
     assert "v=7.0." in sh(model, "one", "redis-server --version")
 
 
-def test_unknown_image_is_refused_before_anything_starts():
+def test_deploy_rejects_unknown_image():
     model = Model("none")
     with pytest.raises(images.ImageError, match=r"no image 'nothing': .* charmed-redis, "):
         model.deploy(PROBE, resources={"one-image": "nothing"})
@@ -150,30 +150,30 @@ def test_unknown_image_is_refused_before_anything_starts():
         ("redis:6", None),
     ],
 )
-def test_upstream_source_maps_to_an_image_of_the_lab(reference: str, name: str | None):
+def test_image_reference_maps_to_recipe(reference: str, name: str | None):
     assert images.standing_for(reference) == name
 
 
-def test_every_recipe_can_be_read():
+def test_all_recipes_load():
     for name in images.names():
         assert images.recipe(name).name == name
     with pytest.raises(images.ImageError):
         images.recipe("../recipes/redis-8.0")
 
 
-def test_concurrent_requests_build_an_image_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
-    making = itertools.count()
+def test_concurrent_requests_build_image_once(monkeypatch: pytest.MonkeyPatch, tmp_path: Path):
+    builds = itertools.count()
 
-    def slowly(wanted: images.Recipe, scratch: Path, limited: bool) -> dict:
-        next(making)
+    def slow_build(wanted: images.Recipe, scratch: Path, limited: bool) -> dict:
+        next(builds)
         (scratch / "root").mkdir()
         time.sleep(0.2)
         return {"env": {"A": "b"}, "owned": [], "packages": {}}
 
-    monkeypatch.setattr(images, "_make", slowly)
+    monkeypatch.setattr(images, "_make", slow_build)
     with ThreadPoolExecutor(4) as pool:
         found = list(pool.map(lambda _: images.image("charmed-redis", tmp_path), range(4)))
-    assert next(making) == 1
+    assert next(builds) == 1
     assert len({image.root for image in found}) == 1
     assert found[0] == images.Image.from_json(json.loads(json.dumps(found[0].as_json())))
     assert found[0].env == {"A": "b"}
@@ -186,7 +186,7 @@ def test_failed_image_build_leaves_no_files(monkeypatch: pytest.MonkeyPatch, tmp
     assert os.listdir(tmp_path / "cache/images") == ["charmed-redis.lock"]
 
 
-def test_a_machine_without_a_mirror_of_debian_says_what_to_do(
+def test_missing_debian_mirror_error_names_variable(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ):
     (tmp_path / "apt-get").write_text("#!/bin/sh\necho http://mirror.example/ubuntu/\n")

@@ -1,4 +1,4 @@
-"""The whole lab with a charm that is no Redis: real pods, real dispatch, real hook tools."""
+"""End-to-end tests of hooks, actions and Pebble events, using the probe charm."""
 
 import json
 import time
@@ -23,14 +23,14 @@ from lab.selftests.helpers.probe import (
 
 __all__ = ["lab_home", "shared"]
 
-MANY_TIMES_LONGER_S = 20.0
-"""Than what comes at once takes; `update-status` comes after 300 s."""
+MAX_EVENT_DELAY_S = 20.0
+"""Generous limit for an immediate event, far below the 300 s update-status interval."""
 
 
 # Events.
 
 
-def test_the_first_events_of_a_deploy(shared: Model):
+def test_deploy_runs_initial_hooks_in_order(shared: Model):
     for unit in ("probe/0", "probe/1"):
         names = [h.name for h in shared.hooks() if h.unit == unit]
         once = [name for name in names if not name.startswith("peers-") and "pebble" not in name]
@@ -43,13 +43,13 @@ def test_the_first_events_of_a_deploy(shared: Model):
         assert names.count("peers-relation-joined") == 2
 
 
-def test_hooks_are_recorded_with_their_costs(shared: Model):
+def test_hook_records_include_timing_and_tool_calls(shared: Model):
     install = next(h for h in shared.hooks() if h.name == "install")
     assert install.rc == 0 and 0.02 < install.cpu_s < 5 and install.wall_s > 0.02
     assert install.tools == {"config-get": 1}
 
 
-def test_the_environment_of_a_hook_and_of_an_action(shared: Model):
+def test_hooks_and_actions_get_juju_environment(shared: Model):
     env = dict(line.split("=", 1) for line in sh(shared, "probe/1", "env").splitlines())
     assert "HOME" not in env
     assert env["JUJU_HOOK_NAME"] == "" and env["JUJU_DISPATCH_PATH"] == "actions/sh"
@@ -66,7 +66,7 @@ def test_the_environment_of_a_hook_and_of_an_action(shared: Model):
     assert text.endswith("/var/lib/juju/agents/unit-probe-1/charm\n")
 
 
-def test_ops_sees_the_model(shared: Model):
+def test_ops_reads_and_updates_model(shared: Model):
     found = python(
         shared,
         "probe/0",
@@ -110,7 +110,7 @@ def test_ops_sees_the_model(shared: Model):
     assert sh(shared, "probe/0", "opened-ports") == "80/tcp\n"
 
 
-def test_ops_handles_every_hook_of_a_new_pod(shared: Model):
+def test_ops_handles_all_hooks_of_pod_restart(shared: Model):
     on_hooks(shared, ops="")
     seen = Recorder(shared)
     shared.kill_pod("probe/2", graceful=True)
@@ -122,7 +122,7 @@ def test_ops_handles_every_hook_of_a_new_pod(shared: Model):
     on_hooks(shared)
 
 
-def test_ops_secrets_go_from_leader_to_follower(shared: Model):
+def test_peer_tracks_secret_revisions_through_ops(shared: Model):
     seen = Recorder(shared)
     secret = python(
         shared,
@@ -137,8 +137,8 @@ def test_ops_secrets_go_from_leader_to_follower(shared: Model):
     assert python(shared, "probe/1", read) == {"token": "one"}
     refresh = "result = charm.model.get_secret(label='pair').get_content(refresh=True)"
     assert python(shared, "probe/1", refresh) == {"token": "two"}
-    # The leader has read it too, as ops does when it gets a secret by label, and keeps the first
-    # revision in use until it refreshes as well.
+    # ops reads a secret when it looks it up by label, so the leader also tracks revision 1 until
+    # it refreshes.
     assert python(shared, "probe/0", refresh) == {"token": "two"}
     seen.wait("probe/0", "secret-remove")
     (found,) = shared.secrets("probe").values()
@@ -151,7 +151,7 @@ def test_ops_secrets_go_from_leader_to_follower(shared: Model):
     assert shared.secrets("probe") == {} and str(secret).startswith("secret:")
 
 
-def test_a_hook_that_fails_keeps_nothing_and_is_retried(shared: Model):
+def test_failed_hook_discards_writes_and_reruns_on_resolved(shared: Model):
     write = (
         "relation-set -r $(relation-ids peers) k=v; status-set blocked 'as it was'; "
         "test -e /srv/data/go"
@@ -177,7 +177,7 @@ def test_a_hook_that_fails_keeps_nothing_and_is_retried(shared: Model):
     on_hooks(shared)
 
 
-def test_a_failed_hook_is_run_again_by_itself(shared: Model):
+def test_failed_hook_is_retried_automatically(shared: Model):
     once = "test -e /tmp/failed || { touch /tmp/failed; exit 1; }"
     on_hooks(shared, update_status=once)
     seen = Recorder(shared)
@@ -189,7 +189,7 @@ def test_a_failed_hook_is_run_again_by_itself(shared: Model):
     on_hooks(shared)
 
 
-def test_a_killed_dispatch_is_queued_again(shared: Model):
+def test_killed_hook_is_requeued(shared: Model):
     once = "test -e /tmp/killed || { touch /tmp/killed; kill -9 $PPID; sleep 60; }"
     on_hooks(shared, update_status=once)
     seen = Recorder(shared)
@@ -199,7 +199,7 @@ def test_a_killed_dispatch_is_queued_again(shared: Model):
     on_hooks(shared)
 
 
-def test_actions_fail_without_an_error_of_the_unit(shared: Model):
+def test_failed_action_does_not_put_unit_in_error(shared: Model):
     failed = shared.run("probe/0", "python", {"code": "event.fail('no'); result = 1"})
     assert (failed.status, failed.message) == ("failed", "no")
     crashed = shared.run("probe/0", "python", {"code": "1 / 0"})
@@ -213,7 +213,7 @@ def test_actions_fail_without_an_error_of_the_unit(shared: Model):
     shared.wait_idle(IDLE_S)
 
 
-def test_units_of_one_model_run_hooks_side_by_side(shared: Model):
+def test_units_run_hooks_concurrently(shared: Model):
     units = [f"probe/{number}" for number in range(3)]
     on_hooks(shared, update_status=until("all-run"))
     for unit in units:
@@ -227,21 +227,21 @@ def test_units_of_one_model_run_hooks_side_by_side(shared: Model):
 # Pebble.
 
 
-def test_a_notice_becomes_a_hook_at_once(shared: Model):
+def test_notice_triggers_hook_promptly(shared: Model):
     command = "echo $JUJU_WORKLOAD_NAME $JUJU_NOTICE_TYPE $JUJU_NOTICE_KEY >> /tmp/notice"
     on_hooks(shared, one_pebble_custom_notice=command)
     seen = Recorder(shared)
     begin = time.time()
     shared.exec("probe/0", "one", [PEBBLE, "notify", "example.com/a"])
     seen.wait("probe/0", "one-pebble-custom-notice")
-    assert shared.hooks(seen.start)[0].started - begin < MANY_TIMES_LONGER_S
+    assert shared.hooks(seen.start)[0].started - begin < MAX_EVENT_DELAY_S
     assert file_of(shared, "probe/0", "/tmp/notice") == "one custom example.com/a\n"
     shared.exec("probe/0", "one", [PEBBLE, "notify", "example.com/a"])
     seen.wait("probe/0", "one-pebble-custom-notice", 2)
     on_hooks(shared)
 
 
-def test_notices_of_other_users_are_heard_by_newer_versions_of_juju_only(shared: Model):
+def test_notices_setting_filters_non_root_notices(shared: Model):
     notify = f"HOME=/tmp setpriv --reuid=1000 --clear-groups {PEBBLE} notify"
     shared.settings({"notices": "root"})
     seen = Recorder(shared)
@@ -253,7 +253,7 @@ def test_notices_of_other_users_are_heard_by_newer_versions_of_juju_only(shared:
     seen.wait("probe/0", "one-pebble-custom-notice", 2)
 
 
-def test_repeats_during_a_hook_become_one_more_event(shared: Model):
+def test_repeated_notices_during_hook_are_coalesced(shared: Model):
     on_hooks(shared, one_pebble_custom_notice=until("all-told"))
     seen = Recorder(shared)
     shared.exec("probe/0", "one", [PEBBLE, "notify", "example.com/b"])
@@ -266,7 +266,7 @@ def test_repeats_during_a_hook_become_one_more_event(shared: Model):
     on_hooks(shared)
 
 
-def test_a_check_that_fails_and_recovers_gives_two_events(shared: Model):
+def test_check_failure_and_recovery_trigger_hooks(shared: Model):
     layer = {
         "checks": {
             "up": {
@@ -288,7 +288,7 @@ def test_a_check_that_fails_and_recovers_gives_two_events(shared: Model):
     seen.wait("probe/1", "one-pebble-check-recovered")
 
 
-def test_a_container_that_restarts_is_ready_again_and_nothing_else_runs(shared: Model):
+def test_container_restart_triggers_only_pebble_ready(shared: Model):
     shared.exec("probe/1", "two", ["touch", "/tmp/gone"])
     seen = Recorder(shared)
     shared.kill_process("probe/1", "two", "pebble run")
@@ -297,7 +297,7 @@ def test_a_container_that_restarts_is_ready_again_and_nothing_else_runs(shared: 
     assert shared.exec("probe/1", "two", ["ls", "/tmp"]).stdout == ""
 
 
-def test_an_agent_that_restarts_starts_and_replays_everything(shared: Model):
+def test_agent_restart_runs_start_and_replays_pebble_events(shared: Model):
     shared.exec("probe/2", "one", [PEBBLE, "notify", "example.com/c"])
     shared.wait_idle(IDLE_S)
     seen = Recorder(shared)
@@ -312,7 +312,7 @@ def test_an_agent_that_restarts_starts_and_replays_everything(shared: Model):
     ]
 
 
-CALL_CUT_OFF = """
+TRUNCATED_CALLS = """
 import os, socket
 for said in (b"", b'{"context_id": '):
     with socket.socket(socket.AF_UNIX) as tool:
@@ -322,8 +322,8 @@ result = "asked nothing"
 """
 
 
-def test_hook_tool_killed_before_its_request_is_not_reported_as_an_error(shared: Model):
+def test_truncated_hook_tool_request_logs_no_error(shared: Model):
     before = len(shared.log())
-    assert python(shared, "probe/0", CALL_CUT_OFF) == "asked nothing"
+    assert python(shared, "probe/0", TRUNCATED_CALLS) == "asked nothing"
     assert sh(shared, "probe/0", "is-leader") != ""
     assert [line for line in shared.log()[before:] if " ERROR " in line] == []

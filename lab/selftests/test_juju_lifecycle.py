@@ -1,4 +1,4 @@
-"""The life of a model with a charm that is no Redis: pods, trouble, growing and shrinking."""
+"""End-to-end tests of pod restarts, faults, scaling and the CLI, using the probe charm."""
 
 import json
 import os
@@ -35,7 +35,7 @@ __all__ = ["lab_home", "model", "shared"]
 # Pods.
 
 
-def test_a_killed_pod_comes_back_new_with_its_storage(shared: Model):
+def test_killed_pod_is_replaced_and_keeps_storage(shared: Model):
     unit = "probe/1"
     before = shared.status()["applications"]["probe"]["units"][unit]["address"]
     sh(shared, unit, "touch /srv/data/kept charm-file /tmp/pod-file")
@@ -51,14 +51,14 @@ def test_a_killed_pod_comes_back_new_with_its_storage(shared: Model):
     assert "kept" in found and "charm-file" not in found and "pod-file" not in found
 
 
-def test_a_deleted_pod_runs_stop_first(shared: Model):
+def test_graceful_pod_deletion_runs_stop_first(shared: Model):
     seen = Recorder(shared)
     shared.kill_pod("probe/1", graceful=True)
     names = seen.started("probe/1")
     assert names[:4] == ["stop", "upgrade-charm", "config-changed", "start"]
 
 
-def test_a_hook_that_a_killed_pod_cuts_off_is_run_again_first(shared: Model):
+def test_hook_interrupted_by_pod_kill_is_retried_first(shared: Model):
     on_hooks(
         shared, update_status="test -e /srv/data/second || { touch /srv/data/second; sleep 60; }"
     )
@@ -74,7 +74,7 @@ def test_a_hook_that_a_killed_pod_cuts_off_is_run_again_first(shared: Model):
     on_hooks(shared)
 
 
-def test_a_stop_hook_that_a_forced_deletion_cuts_off_is_run_again_before_start(shared: Model):
+def test_interrupted_stop_hook_is_retried_before_start(shared: Model):
     on_hooks(shared, stop="test -e /srv/data/cut || { touch /srv/data/cut; sleep 60; }")
     seen = Recorder(shared)
     shared.kill_pod("probe/2", graceful=True, grace_s=1.0)
@@ -82,13 +82,13 @@ def test_a_stop_hook_that_a_forced_deletion_cuts_off_is_run_again_before_start(s
     assert names[:3] == ["stop", "stop", "start"]
     assert sorted(names[3:]) == ["one-pebble-ready", "two-pebble-ready"]
     assert [h.rc for h in shared.hooks(seen.start)][:3] == [-signal.SIGKILL, 0, 0]
-    # The unit has not stopped for good: the next pod is as any other.
+    # The retried stop is not final: the next restart runs the usual hooks.
     shared.kill_pod("probe/2", graceful=True)
     assert seen.settled("probe/2")[5:9] == ["stop", "upgrade-charm", "config-changed", "start"]
     on_hooks(shared)
 
 
-def test_names_follow_the_pods(shared: Model):
+def test_dns_record_tracks_pod_address(shared: Model):
     host = "probe-1.probe-endpoints"
     resolve = ["python3", "-c", f"import socket; print(socket.gethostbyname({host!r}))"]
 
@@ -115,7 +115,7 @@ def test_names_follow_the_pods(shared: Model):
 
 
 @pytest.mark.parametrize("is_cut", [False, True])
-def test_a_leader_stays_one_until_its_hook_has_ended(shared: Model, is_cut: bool):
+def test_elect_waits_for_running_leader_hook(shared: Model, is_cut: bool):
     leader = leader_of(shared.status())
     other = "probe/1" if leader == "probe/0" else "probe/0"
     gate = f"elect-{is_cut}"
@@ -136,7 +136,7 @@ def test_a_leader_stays_one_until_its_hook_has_ended(shared: Model, is_cut: bool
     on_hooks(shared)
 
 
-def test_a_cut_unit_loses_its_controller_and_starts_again_when_healed(shared: Model):
+def test_partitioned_agent_disconnects_and_restarts_on_heal(shared: Model):
     on_hooks(shared, update_status=f"{until('cut')}; is-leader")
     seen = Recorder(shared)
     shared.update_status("probe/2")
@@ -156,7 +156,7 @@ def test_a_cut_unit_loses_its_controller_and_starts_again_when_healed(shared: Mo
     on_hooks(shared)
 
 
-def test_a_hook_that_fails_by_a_cut_counts_as_cut_off_although_it_ends_later(shared: Model):
+def test_hook_record_shows_disconnect_even_after_heal(shared: Model):
     on_hooks(shared, update_status=f"{until('lost')}; is-leader || {{ {until('healed')}; }}")
     seen = Recorder(shared)
     shared.update_status("probe/2")
@@ -172,7 +172,7 @@ def test_a_hook_that_fails_by_a_cut_counts_as_cut_off_although_it_ends_later(sha
     on_hooks(shared)
 
 
-def test_a_frozen_pod_runs_nothing_until_it_is_thawed(shared: Model):
+def test_frozen_pod_runs_no_hooks_until_thawed(shared: Model):
     seen = Recorder(shared)
     shared.freeze("probe/2")
     shared.config("probe", {"number": 6})
@@ -183,14 +183,14 @@ def test_a_frozen_pod_runs_nothing_until_it_is_thawed(shared: Model):
     assert seen.settled("probe/2") == ["config-changed"]
 
 
-# Growing, shrinking, and the rest of a model's life.
+# Scaling, relations, disks and teardown.
 
 
 @pytest.mark.parametrize(
     "departed",
     ["early", *(pytest.param(name, marks=pytest.mark.long) for name in ("late", "never"))],
 )
-def test_units_are_removed_under_each_setting(model: Model, departed: str):
+def test_scale_down_honours_departed_setting(model: Model, departed: str):
     model.deploy(PROBE, units=3, settings={"departed": departed, "leavers": "lowest"})
     model.wait_idle(IDLE_S)
     sh(model, "probe/0", "echo old > /srv/data/file")
@@ -212,13 +212,13 @@ def test_units_are_removed_under_each_setting(model: Model, departed: str):
     listed = sh(model, left, "relation-list -r $(relation-ids peers)").split()
     assert listed == (["probe/0", "probe/1"] if departed == "never" else [])
     assert seen.names(left).count("leader-elected") == 1
-    # The same ordinal comes back as a new unit that finds the old data.
+    # A new unit with the same ordinal inherits the old volume.
     model.add_unit("probe")
     model.wait_idle(IDLE_S)
     assert model.exec("probe/0", "one", ["cat", "/srv/data/file"]).stdout == "old\n"
 
 
-def test_a_failing_hook_holds_every_pod_of_a_scale_down(model: Model):
+def test_failed_remove_hook_blocks_whole_scale_down(model: Model):
     hooks = {"remove": "test $JUJU_UNIT_NAME != probe/1 || test -e /srv/data/go"}
     model.deploy(PROBE, units=2, config={"hooks": json.dumps(hooks)})
     model.wait_idle(IDLE_S)
@@ -234,7 +234,7 @@ def test_a_failing_hook_holds_every_pod_of_a_scale_down(model: Model):
 
 
 @pytest.mark.long
-def test_a_leader_that_is_gone_is_replaced_after_its_lease(model: Model):
+def test_lost_leader_is_replaced_after_lease_expires(model: Model):
     model.deploy(PROBE, units=2, settings={"lease_s": 4})
     model.wait_idle(IDLE_S)
     seen = Recorder(model)
@@ -251,7 +251,7 @@ def test_a_leader_that_is_gone_is_replaced_after_its_lease(model: Model):
 
 
 @pytest.mark.long
-def test_a_refresh_rolls_the_pods_from_the_top(model: Model, tmp_path: Path):
+def test_refresh_rolls_pods_from_highest_ordinal(model: Model, tmp_path: Path):
     model.deploy(PROBE, units=2)
     model.wait_idle(IDLE_S)
     changed = tmp_path / "changed"
@@ -305,7 +305,7 @@ def test_relation_between_two_applications_is_added_and_removed(model: Model):
     assert model.exec("probe/0", "one", ["true"]).returncode == 0
 
 
-def test_a_removed_application_stays_until_the_other_end_has_left_the_relation(model: Model):
+def test_application_removal_waits_for_remote_relation_hooks(model: Model):
     hooks = {"downstream-relation-departed": f"{until('go')}; relation-set last=word"}
     model.deploy(PROBE, app="probe", config={"hooks": json.dumps(hooks)})
     model.deploy(PROBE, app="other")
@@ -320,7 +320,7 @@ def test_a_removed_application_stays_until_the_other_end_has_left_the_relation(m
     assert {hook.rc for hook in model.hooks()} == {0}
 
 
-def test_a_full_disk_refuses_writes_until_it_is_freed(model: Model):
+def test_full_disk_rejects_writes_until_freed(model: Model):
     model.deploy(PROBE, settings={"storage_mb": 4})
     model.wait_idle(IDLE_S)
     write = ["sh", "-c", "echo x > /srv/data/new"]
@@ -330,7 +330,7 @@ def test_a_full_disk_refuses_writes_until_it_is_freed(model: Model):
     assert model.exec("probe/0", "one", write).returncode == 0
 
 
-def test_an_emptied_disk_is_a_new_volume(model: Model):
+def test_empty_disk_deletes_all_files(model: Model):
     model.deploy(PROBE)
     model.wait_idle(IDLE_S)
     make = "mkdir -p /srv/data/a/b && touch /srv/data/a/b/c /srv/data/.hidden"
@@ -340,7 +340,7 @@ def test_an_emptied_disk_is_a_new_volume(model: Model):
 
 
 @pytest.mark.long
-def test_a_disk_that_loses_its_power_has_what_was_written_to_it(model: Model):
+def test_power_failure_keeps_only_synced_data(model: Model):
     model.deploy(PROBE, settings={"disks": True})
     model.wait_idle(IDLE_S)
     write = "echo kept > /srv/data/kept && sync /srv/data/kept && echo gone > /srv/data/kept.new"
@@ -352,19 +352,19 @@ def test_a_disk_that_loses_its_power_has_what_was_written_to_it(model: Model):
     assert model.exec("probe/0", "one", read).stdout == "kept\n"
 
 
-def test_process_in_the_network_of_a_unit_is_partitioned_with_it(model: Model):
+def test_partition_affects_process_in_pod_network(model: Model):
     model.deploy(PROBE, units=2)
     model.wait_idle(IDLE_S)
     units = model.status()["applications"]["probe"]["units"]
     own, other = (units[f"probe/{n}"]["address"] for n in (0, 1))
-    ask = (
+    script = (
         "import socket, sys; socket.create_connection((sys.argv[1], 38813), 1).close(); "
         "print(socket.create_connection((sys.argv[1], 38813), 1).getsockname()[0])"
     )
 
     def reach(address: str) -> str:
         process = model.spawn(
-            ["python3", "-c", ask, address],
+            ["python3", "-c", script, address],
             beside="probe/0",
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,
@@ -394,7 +394,7 @@ def test_container_logs_outlive_their_pods(model: Model):
     assert len(both) > len(first)
 
 
-def test_destroy_leaves_nothing_also_after_the_controller_was_killed(model: Model):
+def test_destroy_cleans_up_after_controller_crash(model: Model):
     model.deploy(PROBE, units=2)
     model.wait_idle(IDLE_S)
     spawned = model.spawn(["sleep", "1000"])
@@ -407,7 +407,7 @@ def test_destroy_leaves_nothing_also_after_the_controller_was_killed(model: Mode
     ]
     assert len(controllers) == 1
     os.kill(controllers[0], signal.SIGKILL)
-    # The kernel ends all processes and namespaces by itself; only the files wait for destroy.
+    # The kernel removes all processes and namespaces; only the files need destroy().
     deadline = time.monotonic() + 60
     while len(sandbox.leftovers(model.dir)) > 1 and time.monotonic() < deadline:
         time.sleep(0.05)
@@ -420,7 +420,7 @@ def test_destroy_leaves_nothing_also_after_the_controller_was_killed(model: Mode
     model.destroy()
 
 
-def test_destroy_ends_what_its_own_process_has_spawned(model: Model):
+def test_destroy_kills_spawned_processes(model: Model):
     model.deploy(PROBE)
     model.wait_idle(IDLE_S)
     spawned = model.spawn(["sleep", "1000"])
@@ -429,13 +429,11 @@ def test_destroy_ends_what_its_own_process_has_spawned(model: Model):
     assert sandbox.leftovers(model.dir) == []
 
 
-def test_command_line_accepts_the_commands_of_the_guides(
-    shared: Model, capsys: pytest.CaptureFixture[str]
-):
+def test_cli_accepts_documented_commands(shared: Model, capsys: pytest.CaptureFixture[str]):
     def out(*argv: str, rc: int = 0) -> str:
         assert cli(["-m", shared.name, *argv]) == rc
-        said = capsys.readouterr()
-        return said.out if rc == 0 else said.err
+        captured = capsys.readouterr()
+        return captured.out if rc == 0 else captured.err
 
     command = "command=echo $JUJU_UNIT_NAME"
     assert leader_of(shared.status()) in out("run", "probe/leader", "sh", command)
@@ -451,7 +449,7 @@ def test_command_line_accepts_the_commands_of_the_guides(
     assert python(shared, "probe/0", read) == {"default": "def"}
     shared.remove_secret("users")
 
-    # Other tests set them too.
+    # Other tests may have changed these options in the shared model.
     out("config", "probe", "--reset", "number,flag")
     defaults = out("config", "probe", "number"), out("config", "probe", "flag")
     out("config", "probe", "number=7", "flag=true")
@@ -473,16 +471,14 @@ def test_command_line_accepts_the_commands_of_the_guides(
 
 
 @pytest.mark.parametrize("name", ["Bad_Name", "redis-1", "1redis", "redis-", ""])
-def test_a_name_that_juju_refuses_is_refused(name: str, capsys: pytest.CaptureFixture[str]):
+def test_invalid_application_name_is_rejected(name: str, capsys: pytest.CaptureFixture[str]):
     assert cli(["-m", "never", "deploy", str(PROBE), name]) == 1
     assert capsys.readouterr().err == f'ERROR invalid application name "{name}"\n'
     assert "never" not in Model.list()
 
 
 @pytest.mark.long
-def test_a_model_outlives_the_command_that_made_it(
-    model: Model, capsys: pytest.CaptureFixture[str]
-):
+def test_cli_manages_model_across_invocations(model: Model, capsys: pytest.CaptureFixture[str]):
     command = [sys.executable, "-m", "lab", "-m", model.name]
     root = Path(__file__).resolve().parents[2]
     subprocess.run([*command, "deploy", str(PROBE), "-n", "2"], cwd=root, check=True)

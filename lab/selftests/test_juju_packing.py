@@ -1,4 +1,4 @@
-"""From a charm's directory to what a pod gets."""
+"""Packing a charm and unpacking it into a pod."""
 
 import importlib.util
 import os
@@ -27,7 +27,7 @@ print(*sys.path[:3], os.environ['JUJU_DISPATCH_PATH'])
 
 @pytest.fixture
 def source(tmp_path: Path) -> Path:
-    """A charm without packages, declared in charmcraft.yaml alone."""
+    """A charm with no dependencies and a unified charmcraft.yaml."""
     charm = tmp_path / "source"
     for name in ("src", "lib/charms", "tests", "docs", "src/__pycache__"):
         (charm / name).mkdir(parents=True)
@@ -47,15 +47,15 @@ def source(tmp_path: Path) -> Path:
     return charm
 
 
-def test_a_source_directory_is_packed_with_its_environment(source: Path, tmp_path: Path):
+def test_pack_produces_runnable_charm(source: Path, tmp_path: Path):
     target = tmp_path / "out" / "0"
     pack(source, target, tmp_path / "cache")
     names = {path.name for path in target.iterdir()}
     assert {"src", "lib", "venv", "dispatch", "metadata.yaml", "config.yaml"} <= names
     assert not names & {"tests", "docs"} and not (target / "src/__pycache__").exists()
     env = {**os.environ, "JUJU_DISPATCH_PATH": "hooks/start"}
-    said = subprocess.check_output([target / "dispatch"], cwd=target, env=env, text=True)
-    assert said.split() == [
+    output = subprocess.check_output([target / "dispatch"], cwd=target, env=env, text=True)
+    assert output.split() == [
         *(str(target / name) for name in ("src", "lib", "venv")),
         "hooks/start",
     ]
@@ -71,11 +71,11 @@ def test_modules_are_compiled_once_for_all_models(source: Path, tmp_path: Path):
     before = one.read_bytes()
     modules[1].write_text("print('changed')", encoding="utf-8")
     env = {**os.environ, "PYTHONPATH": str(modules[1].parent)}
-    said = subprocess.check_output([sys.executable, "-c", "import charm"], env=env, text=True)
-    assert (said, one.read_bytes()) == ("changed\n", before)
+    output = subprocess.check_output([sys.executable, "-c", "import charm"], env=env, text=True)
+    assert (output, one.read_bytes()) == ("changed\n", before)
 
 
-def test_dispatch_is_what_charmcraft_writes(source: Path, tmp_path: Path):
+def test_dispatch_matches_charmcraft(source: Path, tmp_path: Path):
     pack(source, tmp_path / "out", tmp_path / "cache")
     builder = CharmBuilder(source, tmp_path / "built", source / "src/charm.py")
     (tmp_path / "built").mkdir()
@@ -85,14 +85,14 @@ def test_dispatch_is_what_charmcraft_writes(source: Path, tmp_path: Path):
     assert written.stat().st_mode == expected.stat().st_mode
 
 
-def test_entry_point_that_is_not_executable_fails_as_on_juju(source: Path, tmp_path: Path):
+def test_non_executable_entry_point_fails(source: Path, tmp_path: Path):
     (source / "src/charm.py").chmod(0o644)
     pack(source, tmp_path / "out", tmp_path / "cache")
     done = subprocess.run([tmp_path / "out/dispatch"], cwd=tmp_path / "out", check=False)
     assert done.returncode == 126
 
 
-def test_files_that_prime_does_not_list_are_not_packed(source: Path, tmp_path: Path):
+def test_only_primed_files_are_packed(source: Path, tmp_path: Path):
     declared = yaml.safe_load((source / "charmcraft.yaml").read_text(encoding="utf-8"))
     declared["parts"]["charm"] = {"plugin": "charm", "prime": ["src", "docs"]}
     (source / "charmcraft.yaml").write_text(yaml.safe_dump(declared), encoding="utf-8")
@@ -101,7 +101,7 @@ def test_files_that_prime_does_not_list_are_not_packed(source: Path, tmp_path: P
     assert {"src", "docs", "dispatch", "metadata.yaml"} <= names and "lib" not in names
 
 
-def test_a_part_may_build_more_than_its_plugin(source: Path, tmp_path: Path):
+def test_override_build_script_runs(source: Path, tmp_path: Path):
     declared = yaml.safe_load((source / "charmcraft.yaml").read_text(encoding="utf-8"))
     script = 'craftctl default\npython3 --version >"$CRAFT_PART_INSTALL/version"\n'
     declared["parts"]["charm"] = {"plugin": "charm", "override-build": script}
@@ -110,7 +110,7 @@ def test_a_part_may_build_more_than_its_plugin(source: Path, tmp_path: Path):
     assert (tmp_path / "out/version").read_text().startswith("Python 3.")
 
 
-def test_a_script_builds_once_for_the_same_files(source: Path, tmp_path: Path):
+def test_override_build_is_cached_until_source_changes(source: Path, tmp_path: Path):
     declared = yaml.safe_load((source / "charmcraft.yaml").read_text(encoding="utf-8"))
     script = 'cat /proc/sys/kernel/random/uuid >"$CRAFT_PART_INSTALL/version"'
     declared["parts"]["charm"] = {"plugin": "charm", "override-build": script}
@@ -127,7 +127,7 @@ def test_a_script_builds_once_for_the_same_files(source: Path, tmp_path: Path):
     assert version("third") != first
 
 
-def test_a_pod_gets_each_file_synced_with_its_mode_and_a_new_time(
+def test_unpack_syncs_files_keeps_modes_and_resets_mtimes(
     source: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ):
     packed, unpacked = tmp_path / "packed", tmp_path / "pod"
@@ -147,33 +147,33 @@ def test_a_pod_gets_each_file_synced_with_its_mode_and_a_new_time(
     assert (unpacked / "src/charm.py").stat().st_mtime >= archive_of(packed).stat().st_mtime
 
 
-def test_packages_with_timestamp_based_bytecode_are_recompiled_in_each_pod(tmp_path: Path):
+def test_package_mtimes_invalidate_timestamp_bytecode(tmp_path: Path):
     packages = python_packages("markupsafe==3.0.4\n", tmp_path)
     (module,) = packages.glob("markupsafe/__init__.py")
     compiled = Path(importlib.util.cache_from_source(str(module)))
-    # Source: https://peps.python.org/pep-0552/, flags, then the time.
+    # A .pyc header has the magic number, flags and source mtime (PEP 552).
     flags, time_s = struct.unpack("<4xII", compiled.read_bytes()[:12])
     assert flags == 0 and time_s != int(module.stat().st_mtime)
 
 
-def test_a_base_has_its_python_and_packages_for_it(tmp_path: Path):
+def test_base_selects_python_and_matching_wheels(tmp_path: Path):
     try:
         home = bases.python_home("ubuntu@22.04", tmp_path)
     except BaseError as e:
         pytest.skip(str(e))
     code = "import sys; print('%d.%d' % sys.version_info[:2], sys.prefix == sys.base_prefix)"
-    said = subprocess.check_output([home / "bin/python3", "-c", code], text=True)
-    assert said.split() == ["3.10", "False"]
+    output = subprocess.check_output([home / "bin/python3", "-c", code], text=True)
+    assert output.split() == ["3.10", "False"]
     packages = python_packages("markupsafe==3.0.4\n", tmp_path, "ubuntu@22.04")
     assert list(packages.glob("markupsafe/*.cpython-310-*.so"))
 
 
-def test_an_unknown_base_is_refused(source: Path, tmp_path: Path):
+def test_unknown_base_is_rejected(source: Path, tmp_path: Path):
     with pytest.raises(PackingError, match="unknown base 'ubuntu@4.10'"):
         pack(source, tmp_path / "out", tmp_path / "cache", base="ubuntu@4.10")
 
 
-def test_a_packed_charm_names_its_base(tmp_path: Path):
+def test_base_is_read_from_manifest(tmp_path: Path):
     assert bases.base_of(tmp_path) == bases.OWN
     text = "bases: [{name: ubuntu, channel: '24.04', architectures: [amd64]}]"
     (tmp_path / "manifest.yaml").write_text(text, encoding="utf-8")
@@ -187,7 +187,7 @@ def test_unified_charmcraft_yaml_is_split(source: Path, tmp_path: Path):
     assert read_meta(tmp_path / "out") == read_meta(source)
 
 
-def test_metadata_are_read(source: Path):
+def test_read_meta_parses_declarations(source: Path):
     meta = read_meta(source)
     assert list(meta.containers) == ["a", "b"]
     assert meta.containers["a"][0].location == "/s"
@@ -196,7 +196,7 @@ def test_metadata_are_read(source: Path):
     assert roles == {"peers": "peer", "downstream": "provider", "upstream": "requirer"}
 
 
-def test_a_packed_charm_is_taken_as_it_is(source: Path, tmp_path: Path):
+def test_packed_charm_is_not_rebuilt(source: Path, tmp_path: Path):
     packed = tmp_path / "packed"
     pack(source, packed, tmp_path / "cache")
     (packed / "dispatch").write_text("#!/bin/sh\necho own\n", encoding="utf-8")
@@ -210,7 +210,7 @@ def test_a_packed_charm_is_taken_as_it_is(source: Path, tmp_path: Path):
         assert subprocess.check_output([target / "dispatch"], text=True) == "own\n"
 
 
-def test_an_environment_is_made_once_and_shared(tmp_path: Path):
+def test_package_directory_is_cached(tmp_path: Path):
     first = python_packages("", tmp_path)
     stamp = os.stat(first).st_mtime_ns
     assert python_packages("", tmp_path) == first
@@ -218,18 +218,18 @@ def test_an_environment_is_made_once_and_shared(tmp_path: Path):
     assert list((tmp_path / "packages").iterdir()).count(first) == 1
 
 
-def test_packages_that_cannot_be_installed_are_named(source: Path, tmp_path: Path):
+def test_install_error_names_package(source: Path, tmp_path: Path):
     (source / "requirements.txt").write_text("./nothing-here\n", encoding="utf-8")
     with pytest.raises(PackingError, match="nothing-here"):
         pack(source, tmp_path / "out", tmp_path / "cache")
     assert not (tmp_path / "out").exists()
 
 
-def test_directory_without_a_charm_is_refused(tmp_path: Path):
+def test_invalid_charm_source_is_rejected(tmp_path: Path):
     (tmp_path / "file").touch()
     (tmp_path / "metadata.yaml").write_text("[", encoding="utf-8")
     for wrong in (tmp_path / "absent", tmp_path / "file"):
-        with pytest.raises(PackingError, match="is no charm"):
+        with pytest.raises(PackingError, match="is not a charm"):
             pack(wrong, tmp_path / "out", tmp_path / "cache")
-    with pytest.raises(PackingError, match="is no YAML"):
+    with pytest.raises(PackingError, match="is not valid YAML"):
         read_meta(tmp_path)

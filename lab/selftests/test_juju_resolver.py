@@ -1,4 +1,4 @@
-"""The order of events, on the model alone: no process, a clock of our own."""
+"""Hook ordering, tested on the in-memory model with a fake clock."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -22,8 +22,8 @@ FIRST_START = [
 
 
 @dataclass
-class World:
-    """A model whose units run their hooks as soon as they are due, one after the other."""
+class Harness:
+    """A model that runs due hooks synchronously, without processes."""
 
     settings: Settings = field(default_factory=Settings)
     now: float = 1000.0
@@ -68,46 +68,46 @@ class World:
         for _ in range(1000):
             if not any([self.step(unit) for unit in list(self.model.units())]):
                 return
-        raise AssertionError(f"hooks without end: {self.ran[-10:]}")
+        raise AssertionError(f"hooks never settled: {self.ran[-10:]}")
 
-    def since(self, unit: str = "") -> list[str]:
-        """Return what ran since the last call, of one unit or of all."""
-        names = [name for who, name in self.ran if unit in ("", who)]
+    def take_hooks(self, unit: str = "") -> list[str]:
+        """Return the recorded hook names, optionally for one unit, and clear the record."""
+        names = [name for unit_name, name in self.ran if unit in ("", unit_name)]
         self.ran.clear()
         return names
 
 
-def test_the_first_unit_runs_from_install_to_start():
-    world = World()
-    world.deploy(1)
-    assert world.since() == [*FIRST_START[:2], "leader-elected", *FIRST_START[2:]]
+def test_first_unit_runs_setup_hooks_in_order():
+    harness = Harness()
+    harness.deploy(1)
+    assert harness.take_hooks() == [*FIRST_START[:2], "leader-elected", *FIRST_START[2:]]
 
 
-def test_a_second_unit_is_joined_and_changed_on_both_sides_after_start():
-    world = World()
-    world.deploy(1)
-    world.since()
-    world.add(1)
-    assert [name for who, name in world.ran if who == "probe/0"] == [
+def test_second_unit_triggers_joined_and_changed_on_both_units():
+    harness = Harness()
+    harness.deploy(1)
+    harness.take_hooks()
+    harness.add(1)
+    assert [name for unit_name, name in harness.ran if unit_name == "probe/0"] == [
         "peers-relation-joined",
         "peers-relation-changed",
     ]
-    assert world.since("probe/1") == [
+    assert harness.take_hooks("probe/1") == [
         *FIRST_START,
         "peers-relation-joined",
         "peers-relation-changed",
     ]
 
 
-def test_a_new_unit_hears_of_the_application_databag_before_any_joined():
-    world = World()
-    world.deploy(1)
-    relation = world.model.relations[0]
-    world.model.relations.write_bag(relation, "probe", {"primary": "probe/0"})
-    world.settle()
-    world.since()
-    world.add(1)
-    events = [name for name in world.since("probe/1") if "relation-" in name]
+def test_app_databag_change_precedes_relation_joined():
+    harness = Harness()
+    harness.deploy(1)
+    relation = harness.model.relations[0]
+    harness.model.relations.write_bag(relation, "probe", {"primary": "probe/0"})
+    harness.settle()
+    harness.take_hooks()
+    harness.add(1)
+    events = [name for name in harness.take_hooks("probe/1") if "relation-" in name]
     assert events == [
         "peers-relation-created",
         "peers-relation-changed",
@@ -116,93 +116,95 @@ def test_a_new_unit_hears_of_the_application_databag_before_any_joined():
     ]
 
 
-def test_the_writing_leader_too_is_told_of_the_application_databag():
-    world = World()
-    world.deploy(2)
-    world.since()
-    world.model.relations.write_bag(world.model.relations[0], "probe", {"k": "1"})
-    world.settle()
-    assert world.ran == [(f"probe/{n}", "peers-relation-changed") for n in (0, 1)]
+def test_peer_app_databag_change_also_notifies_leader():
+    harness = Harness()
+    harness.deploy(2)
+    harness.take_hooks()
+    harness.model.relations.write_bag(harness.model.relations[0], "probe", {"k": "1"})
+    harness.settle()
+    assert harness.ran == [(f"probe/{n}", "peers-relation-changed") for n in (0, 1)]
 
 
-def test_changes_of_a_databag_come_as_one_event_and_never_to_the_writer():
-    world = World()
-    world.deploy(2)
-    world.since()
+def test_unit_databag_changes_are_coalesced_and_skip_writer():
+    harness = Harness()
+    harness.deploy(2)
+    harness.take_hooks()
     for value in ("1", "2", "2"):
-        world.model.relations.write_bag(world.model.relations[0], "probe/0", {"k": value})
-    world.settle()
-    assert world.ran == [("probe/1", "peers-relation-changed")]
-    world.since()
-    world.model.relations.write_bag(world.model.relations[0], "probe/0", {"k": "2"})
-    world.settle()
-    assert world.ran == []
+        harness.model.relations.write_bag(harness.model.relations[0], "probe/0", {"k": value})
+    harness.settle()
+    assert harness.ran == [("probe/1", "peers-relation-changed")]
+    harness.take_hooks()
+    harness.model.relations.write_bag(harness.model.relations[0], "probe/0", {"k": "2"})
+    harness.settle()
+    assert harness.ran == []
 
 
-def test_a_change_while_its_event_runs_gives_one_more_event():
-    world = World()
-    world.deploy(2)
-    relation = world.model.relations[0]
-    world.since()
+def test_databag_change_during_hook_triggers_another_hook():
+    harness = Harness()
+    harness.deploy(2)
+    relation = harness.model.relations[0]
+    harness.take_hooks()
 
     def write_once_more(unit: Unit, hook: Hook) -> None:
-        if len(world.ran) == 1:
-            world.model.relations.write_bag(relation, "probe/0", {"k": "2"})
+        if len(harness.ran) == 1:
+            harness.model.relations.write_bag(relation, "probe/0", {"k": "2"})
 
-    world.on_hook = write_once_more
-    world.model.relations.write_bag(relation, "probe/0", {"k": "1"})
-    world.settle()
-    assert world.ran == [("probe/1", "peers-relation-changed")] * 2
+    harness.on_hook = write_once_more
+    harness.model.relations.write_bag(relation, "probe/0", {"k": "1"})
+    harness.settle()
+    assert harness.ran == [("probe/1", "peers-relation-changed")] * 2
 
 
-def test_config_changed_follows_a_change_of_value_only():
-    world = World()
-    world.deploy(1)
-    world.since()
-    world.model.set_config("probe", {"flag": "false"})
-    world.settle()
-    assert world.since() == []
-    world.model.set_config("probe", {"flag": "true", "number": "3"})
-    world.settle()
-    assert world.since() == ["config-changed"]
+def test_config_changed_runs_only_if_value_changes():
+    harness = Harness()
+    harness.deploy(1)
+    harness.take_hooks()
+    harness.model.set_config("probe", {"flag": "false"})
+    harness.settle()
+    assert harness.take_hooks() == []
+    harness.model.set_config("probe", {"flag": "true", "number": "3"})
+    harness.settle()
+    assert harness.take_hooks() == ["config-changed"]
     with pytest.raises(ModelError, match="expected int"):
-        world.model.set_config("probe", {"number": "three"})
+        harness.model.set_config("probe", {"number": "three"})
 
 
-def test_update_status_comes_at_its_time_when_nothing_else_is_due():
-    world = World()
-    world.deploy(1)
-    world.since()
-    world.now += world.settings.update_status_s - 1
-    world.settle()
-    assert world.since() == []
-    world.now += 1
-    world.model.set_config("probe", {"number": 1})
-    world.settle()
-    assert world.since() == ["config-changed", "update-status"]
+def test_update_status_runs_on_schedule_after_other_hooks():
+    harness = Harness()
+    harness.deploy(1)
+    harness.take_hooks()
+    harness.now += harness.settings.update_status_s - 1
+    harness.settle()
+    assert harness.take_hooks() == []
+    harness.now += 1
+    harness.model.set_config("probe", {"number": 1})
+    harness.settle()
+    assert harness.take_hooks() == ["config-changed", "update-status"]
 
 
-# Leaving.
+# Unit removal.
 
 
-def test_a_leaving_unit_detaches_departs_stops_and_is_removed():
-    world = World()
-    world.deploy(3)
-    world.since()
-    assert [u.name for u in world.model.choose_leavers("probe", 1)] == ["probe/2"]
-    world.settle()
-    assert [name for who, name in world.ran if who == "probe/2"] == [
+def test_departing_unit_runs_teardown_hooks_in_order():
+    harness = Harness()
+    harness.deploy(3)
+    harness.take_hooks()
+    assert [u.name for u in harness.model.choose_leavers("probe", 1)] == ["probe/2"]
+    harness.settle()
+    assert [name for unit_name, name in harness.ran if unit_name == "probe/2"] == [
         "data-storage-detaching",
         "peers-relation-departed",
         "peers-relation-departed",
         "stop",
         "remove",
     ]
-    assert world.unit(2).life == "dead"
+    assert harness.unit(2).life == "dead"
     own = [
         hook.departing_unit
-        for (who, _), hook in zip(world.ran, world.details[-len(world.ran) :], strict=True)
-        if who == "probe/2" and hook.kind == "relation-departed"
+        for (unit_name, _), hook in zip(
+            harness.ran, harness.details[-len(harness.ran) :], strict=True
+        )
+        if unit_name == "probe/2" and hook.kind == "relation-departed"
     ]
     assert own == ["probe/2", "probe/2"]
 
@@ -212,332 +214,332 @@ def test_a_leaving_unit_detaches_departs_stops_and_is_removed():
     [("early", 1, 0), ("late", 0, 1), ("never", 0, 0)],
 )
 def test_remaining_units_get_relation_departed(departed: str, while_dying: int, after_death: int):
-    world = World(Settings(departed=departed))
-    world.deploy(2)
-    world.since()
-    (leaver,) = world.model.choose_leavers("probe", 1)
-    world.settle()
-    assert world.since("probe/0").count("peers-relation-departed") == while_dying
+    harness = Harness(Settings(departed=departed))
+    harness.deploy(2)
+    harness.take_hooks()
+    (leaver,) = harness.model.choose_leavers("probe", 1)
+    harness.settle()
+    assert harness.take_hooks("probe/0").count("peers-relation-departed") == while_dying
     if departed == "late":
-        world.model.relations.leave_scopes(leaver)
-    world.model.drop_unit(leaver)
-    world.settle()
-    assert world.since("probe/0").count("peers-relation-departed") == after_death
-    told = world.unit(0).told.relations[0]
+        harness.model.relations.leave_scopes(leaver)
+    harness.model.drop_unit(leaver)
+    harness.settle()
+    assert harness.take_hooks("probe/0").count("peers-relation-departed") == after_death
+    told = harness.unit(0).told.relations[0]
     assert (set(told.members) == {"probe/1"}) == (departed == "never")
 
 
-def test_new_unit_gets_no_event_for_a_unit_that_left_unannounced():
-    world = World(Settings(departed="never"))
-    world.deploy(3)
-    (leaver,) = world.model.choose_leavers("probe", 1)
-    world.settle()
-    world.model.drop_unit(leaver)
-    world.settings.leavers = "lowest"
-    world.since()
-    (lowest,) = world.model.choose_leavers("probe", 1)
-    world.settle()
-    world.model.drop_unit(lowest)
-    world.add(1)
-    assert set(world.unit(0).told.relations[0].members) == {"probe/1"}
+def test_new_unit_does_not_see_silently_removed_unit():
+    harness = Harness(Settings(departed="never"))
+    harness.deploy(3)
+    (leaver,) = harness.model.choose_leavers("probe", 1)
+    harness.settle()
+    harness.model.drop_unit(leaver)
+    harness.settings.leavers = "lowest"
+    harness.take_hooks()
+    (lowest,) = harness.model.choose_leavers("probe", 1)
+    harness.settle()
+    harness.model.drop_unit(lowest)
+    harness.add(1)
+    assert set(harness.unit(0).told.relations[0].members) == {"probe/1"}
 
 
-def test_the_lowest_ordinals_leave_when_the_settings_say_so():
-    world = World(Settings(leavers="lowest"))
-    world.deploy(3)
-    assert [u.name for u in world.model.choose_leavers("probe", 2)] == ["probe/0", "probe/1"]
+def test_scale_down_can_remove_lowest_ordinals():
+    harness = Harness(Settings(leavers="lowest"))
+    harness.deploy(3)
+    assert [u.name for u in harness.model.choose_leavers("probe", 2)] == ["probe/0", "probe/1"]
     with pytest.raises(ModelError):
-        world.model.choose_leavers("probe", 2)
+        harness.model.choose_leavers("probe", 2)
 
 
-def test_a_dead_unit_does_not_start_to_leave_again():
-    world = World()
-    world.deploy(2)
-    (leaver,) = world.model.choose_leavers("probe", 1)
-    world.settle()
-    world.model.set_dying(leaver)
+def test_set_dying_ignores_dead_unit():
+    harness = Harness()
+    harness.deploy(2)
+    (leaver,) = harness.model.choose_leavers("probe", 1)
+    harness.settle()
+    harness.model.set_dying(leaver)
     assert leaver.life == "dead"
 
 
-def test_an_application_that_goes_takes_no_more_units():
-    world = World()
-    world.deploy(1)
-    world.model.app("probe").removed = True
+def test_dying_application_rejects_new_units():
+    harness = Harness()
+    harness.deploy(1)
+    harness.model.app("probe").removed = True
     with pytest.raises(ModelError, match="being removed"):
-        world.model.add_units("probe", 1)
+        harness.model.add_units("probe", 1)
 
 
-def test_a_failing_hook_holds_up_the_removal():
-    world = World()
-    world.deploy(2)
-    (leaver,) = world.model.choose_leavers("probe", 1)
-    hook = resolver.next_hook(world.model, leaver, (), world.now)
+def test_failed_hook_blocks_unit_removal():
+    harness = Harness()
+    harness.deploy(2)
+    (leaver,) = harness.model.choose_leavers("probe", 1)
+    hook = resolver.next_hook(harness.model, leaver, (), harness.now)
     assert hook is not None
-    resolver.failed(world.model, leaver, hook)
-    world.settle()
+    resolver.failed(harness.model, leaver, hook)
+    harness.settle()
     assert leaver.life == "dying"
-    world.now += resolver.RETRY_FIRST_S
-    world.settle()
+    harness.now += resolver.RETRY_FIRST_S
+    harness.settle()
     assert leaver.life == "dead"
 
 
-def test_a_unit_that_was_never_installed_leaves_without_a_hook():
-    world = World()
-    world.deploy(1)
-    world.since()
-    world.model.add_units("probe", 1)
-    world.model.choose_leavers("probe", 1)
-    world.settle()
-    assert world.since("probe/1") == []
-    assert world.unit(1).life == "dead"
+def test_uninstalled_unit_is_removed_without_hooks():
+    harness = Harness()
+    harness.deploy(1)
+    harness.take_hooks()
+    harness.model.add_units("probe", 1)
+    harness.model.choose_leavers("probe", 1)
+    harness.settle()
+    assert harness.take_hooks("probe/1") == []
+    assert harness.unit(1).life == "dead"
 
 
-def test_a_new_unit_of_an_old_ordinal_gets_a_new_storage_where_juju_makes_one():
-    world = World(Settings(new_volumes=True))
-    world.deploy(2)
-    before = {s.id for s in world.model.storages.values() if s.unit == "probe/1"}
-    leaver = world.unit(1)
-    world.model.choose_leavers("probe", 1)
-    world.settle()
-    assert {s.id for s in world.model.drop_unit(leaver)} == before
-    world.add(1)
-    after = {s.id for s in world.model.storages.values() if s.unit == "probe/1"}
+def test_reused_ordinal_gets_new_storage_with_new_volumes():
+    harness = Harness(Settings(new_volumes=True))
+    harness.deploy(2)
+    before = {s.id for s in harness.model.storages.values() if s.unit == "probe/1"}
+    leaver = harness.unit(1)
+    harness.model.choose_leavers("probe", 1)
+    harness.settle()
+    assert {s.id for s in harness.model.drop_unit(leaver)} == before
+    harness.add(1)
+    after = {s.id for s in harness.model.storages.values() if s.unit == "probe/1"}
     assert len(after) == len(before) == 1 and after != before
 
 
-def test_a_new_unit_of_an_old_ordinal_starts_anew_with_the_old_storage():
-    world = World()
-    world.deploy(2)
-    before = [s.id for s in world.model.storages.values()]
-    world.model.relations.write_bag(world.model.relations[0], "probe/1", {"old": "value"})
-    (leaver,) = world.model.choose_leavers("probe", 1)
-    world.settle()
-    world.model.drop_unit(leaver)
-    world.since()
-    world.add(1)
-    assert world.since("probe/1")[: len(FIRST_START)] == FIRST_START
-    assert [s.id for s in world.model.storages.values()] == before
-    assert "old" not in world.model.relations.databags("probe")["peers:0"]["probe/1"]
+def test_reused_ordinal_keeps_storage_but_not_databag():
+    harness = Harness()
+    harness.deploy(2)
+    before = [s.id for s in harness.model.storages.values()]
+    harness.model.relations.write_bag(harness.model.relations[0], "probe/1", {"old": "value"})
+    (leaver,) = harness.model.choose_leavers("probe", 1)
+    harness.settle()
+    harness.model.drop_unit(leaver)
+    harness.take_hooks()
+    harness.add(1)
+    assert harness.take_hooks("probe/1")[: len(FIRST_START)] == FIRST_START
+    assert [s.id for s in harness.model.storages.values()] == before
+    assert "old" not in harness.model.relations.databags("probe")["peers:0"]["probe/1"]
 
 
 # Pods and agents.
 
 
-def test_a_new_pod_brings_upgrade_config_and_start_and_no_relation_event():
-    world = World()
-    world.deploy(2)
-    world.since()
-    world.start_pod(world.unit(1))
-    world.settle()
-    assert world.ran == [
+def test_new_pod_runs_only_upgrade_config_and_start():
+    harness = Harness()
+    harness.deploy(2)
+    harness.take_hooks()
+    harness.start_pod(harness.unit(1))
+    harness.settle()
+    assert harness.ran == [
         ("probe/1", name) for name in ("upgrade-charm", "config-changed", "start")
     ]
 
 
-def test_the_hook_that_a_killed_pod_cut_off_runs_again_instead_of_upgrade_charm():
-    world = World()
-    world.deploy(1)
-    world.since()
-    world.start_pod(world.unit(0), Hook("update-status", "update-status"))
-    world.settle()
-    assert world.since() == []
-    world.now += resolver.RETRY_FIRST_S
-    world.settle()
-    assert world.since() == ["update-status", "start"]
+def test_interrupted_hook_is_retried_instead_of_upgrade_charm():
+    harness = Harness()
+    harness.deploy(1)
+    harness.take_hooks()
+    harness.start_pod(harness.unit(0), Hook("update-status", "update-status"))
+    harness.settle()
+    assert harness.take_hooks() == []
+    harness.now += resolver.RETRY_FIRST_S
+    harness.settle()
+    assert harness.take_hooks() == ["update-status", "start"]
 
 
-def test_a_failed_hook_is_retried_after_a_time_that_doubles():
-    world = World()
-    world.deploy(1)
-    unit = world.unit(0)
+def test_hook_retries_back_off_exponentially():
+    harness = Harness()
+    harness.deploy(1)
+    unit = harness.unit(0)
     hook = Hook("config-changed", "config-changed")
     waits = []
     for _ in range(8):
-        resolver.failed(world.model, unit, hook)
-        waits.append(unit.retry_at - world.now)
+        resolver.failed(harness.model, unit, hook)
+        waits.append(unit.retry_at - harness.now)
     assert waits == [5, 10, 20, 40, 80, 160, 300, 300]
 
 
-def test_a_unit_in_error_runs_actions_and_nothing_else():
-    world = World()
-    world.deploy(1)
-    unit = world.unit(0)
-    resolver.failed(world.model, unit, Hook("config-changed", "config-changed", version=9))
-    world.model.relations.write_bag(world.model.relations[0], "probe", {"k": "v"})
-    assert resolver.next_hook(world.model, unit, (), world.now) is None
-    action = world.model.add_action("probe/0", "sh", {"command": "true"})
-    hook = resolver.next_hook(world.model, unit, (), world.now)
+def test_unit_in_error_runs_only_actions():
+    harness = Harness()
+    harness.deploy(1)
+    unit = harness.unit(0)
+    resolver.failed(harness.model, unit, Hook("config-changed", "config-changed", version=9))
+    harness.model.relations.write_bag(harness.model.relations[0], "probe", {"k": "v"})
+    assert resolver.next_hook(harness.model, unit, (), harness.now) is None
+    action = harness.model.add_action("probe/0", "sh", {"command": "true"})
+    hook = resolver.next_hook(harness.model, unit, (), harness.now)
     assert hook is not None and hook.action_id == action.id
 
 
-def test_pebble_goes_before_secrets_actions_and_relations():
-    world = World()
-    world.deploy(1)
-    unit = world.unit(0)
-    world.model.add_action("probe/0", "sh", {"command": "true"})
+def test_pebble_events_take_priority_over_actions():
+    harness = Harness()
+    harness.deploy(1)
+    unit = harness.unit(0)
+    harness.model.add_action("probe/0", "sh", {"command": "true"})
     event = Hook("pebble-ready", "one-pebble-ready", workload="one")
-    assert resolver.next_hook(world.model, unit, [event], world.now) == event
+    assert resolver.next_hook(harness.model, unit, [event], harness.now) == event
 
 
 # Leadership.
 
 
-def test_a_leader_that_is_gone_keeps_its_lease_and_then_another_is_elected():
-    world = World()
-    world.deploy(2)
-    world.since()
-    world.now += 45
-    world.model.leases.set_present(world.unit(0), False)
-    assert world.model.leases.expire() == pytest.approx(1000 + 30 + 60)
-    world.now = 1089.9
-    world.model.leases.expire()
-    assert world.model.leases.is_leader(world.unit(0))
-    world.now = 1090
-    world.model.leases.expire()
-    world.settle()
-    assert world.ran == [("probe/1", "leader-elected")]
-    world.since()
-    world.model.leases.set_present(world.unit(0), True)
-    world.settle()
-    assert world.ran == [] and not world.model.leases.is_leader(world.unit(0))
+def test_disconnected_leader_is_replaced_when_lease_expires():
+    harness = Harness()
+    harness.deploy(2)
+    harness.take_hooks()
+    harness.now += 45
+    harness.model.leases.set_present(harness.unit(0), False)
+    assert harness.model.leases.expire() == pytest.approx(1000 + 30 + 60)
+    harness.now = 1089.9
+    harness.model.leases.expire()
+    assert harness.model.leases.is_leader(harness.unit(0))
+    harness.now = 1090
+    harness.model.leases.expire()
+    harness.settle()
+    assert harness.ran == [("probe/1", "leader-elected")]
+    harness.take_hooks()
+    harness.model.leases.set_present(harness.unit(0), True)
+    harness.settle()
+    assert harness.ran == [] and not harness.model.leases.is_leader(harness.unit(0))
 
 
-def test_leader_that_returns_within_its_lease_stays_leader_without_an_event():
-    world = World()
-    world.deploy(2)
-    world.since()
-    world.model.leases.set_present(world.unit(0), False)
-    world.now += 50
-    world.model.leases.set_present(world.unit(0), True)
-    world.now += 500
-    world.model.leases.expire()
-    assert world.model.leases.is_leader(world.unit(0))
+def test_leader_reconnecting_within_lease_stays_leader():
+    harness = Harness()
+    harness.deploy(2)
+    harness.take_hooks()
+    harness.model.leases.set_present(harness.unit(0), False)
+    harness.now += 50
+    harness.model.leases.set_present(harness.unit(0), True)
+    harness.now += 500
+    harness.model.leases.expire()
+    assert harness.model.leases.is_leader(harness.unit(0))
 
 
-def test_a_leaving_leader_leads_until_it_is_deleted():
-    world = World(Settings(leavers="lowest"))
-    world.deploy(2)
-    (leaver,) = world.model.choose_leavers("probe", 1)
-    world.settle()
-    assert world.model.leases.is_leader(leaver)
-    world.since()
-    world.model.drop_unit(leaver)
-    world.settle()
-    assert "leader-elected" in world.since("probe/1")
+def test_departing_leader_keeps_lease_until_deleted():
+    harness = Harness(Settings(leavers="lowest"))
+    harness.deploy(2)
+    (leaver,) = harness.model.choose_leavers("probe", 1)
+    harness.settle()
+    assert harness.model.leases.is_leader(leaver)
+    harness.take_hooks()
+    harness.model.drop_unit(leaver)
+    harness.settle()
+    assert "leader-elected" in harness.take_hooks("probe/1")
 
 
-def test_elect_tells_the_new_leader_only():
-    world = World()
-    world.deploy(2)
-    world.since()
-    world.model.leases.elect(world.unit(1))
-    world.settle()
-    assert world.ran == [("probe/1", "leader-elected")]
+def test_elect_notifies_only_new_leader():
+    harness = Harness()
+    harness.deploy(2)
+    harness.take_hooks()
+    harness.model.leases.elect(harness.unit(1))
+    harness.settle()
+    assert harness.ran == [("probe/1", "leader-elected")]
 
 
-# Relations of two applications.
+# Relations between applications.
 
 
 def test_relations_are_created_joined_departed_and_broken():
-    world = World()
-    world.deploy(1)
-    world.deploy(1, "other")
-    world.since()
-    world.model.relations.integrate("probe:downstream", "other")
-    world.settle()
-    assert world.since("probe/0") == [
+    harness = Harness()
+    harness.deploy(1)
+    harness.deploy(1, "other")
+    harness.take_hooks()
+    harness.model.relations.integrate("probe:downstream", "other")
+    harness.settle()
+    assert harness.take_hooks("probe/0") == [
         f"downstream-relation-{event}" for event in ("created", "joined", "changed")
     ]
     with pytest.raises(ModelError, match="already exists"):
-        world.model.relations.integrate("probe:downstream", "other")
-    world.model.relations.end("probe", "other:upstream")
-    world.settle()
-    assert {name for _, name in world.ran} == {
+        harness.model.relations.integrate("probe:downstream", "other")
+    harness.model.relations.end("probe", "other:upstream")
+    harness.settle()
+    assert {name for _, name in harness.ran} == {
         f"{end}-relation-{event}"
         for end in ("downstream", "upstream")
         for event in ("departed", "broken")
     }
-    assert list(world.model.relations) == [0, 1]
+    assert list(harness.model.relations) == [0, 1]
 
 
-def test_a_unit_that_leaves_sees_the_end_of_its_peers_once_its_agent_has_started_anew():
-    world = World()
-    world.deploy(3)
-    resolver.pod_started(world.model, world.unit(2), None)
-    world.settle()
-    world.since()
+def test_departing_unit_gets_peer_relation_broken_after_agent_restart():
+    harness = Harness()
+    harness.deploy(3)
+    resolver.pod_started(harness.model, harness.unit(2), None)
+    harness.settle()
+    harness.take_hooks()
     for number in (1, 2):
-        world.unit(number).life = "dying"
-    world.settle()
-    last = {unit: name for unit, name in world.ran if name not in ("stop", "remove")}
+        harness.unit(number).life = "dying"
+    harness.settle()
+    last = {unit: name for unit, name in harness.ran if name not in ("stop", "remove")}
     assert last["probe/1"] == "peers-relation-departed"
     assert last["probe/2"] == "peers-relation-broken"
 
 
-def test_an_ambiguous_relation_is_refused():
-    world = World()
-    world.deploy(1)
-    world.deploy(1, "other")
+def test_ambiguous_relation_is_rejected():
+    harness = Harness()
+    harness.deploy(1)
+    harness.deploy(1, "other")
     with pytest.raises(ModelError, match="ambiguous"):
-        world.model.relations.integrate("probe", "other")
+        harness.model.relations.integrate("probe", "other")
 
 
 # Secrets.
 
 
-def _secret(world: World, owner: str = "probe") -> Secret:
+def _secret(harness: Harness, owner: str = "probe") -> Secret:
     secret = Secret("a" * 20, owner, {1: {"key": "one"}})
-    world.model.secrets[secret.id] = secret
+    harness.model.secrets[secret.id] = secret
     return secret
 
 
-def test_every_reader_is_told_of_a_new_revision_once():
-    world = World()
-    world.deploy(3)
-    secret = _secret(world)
+def test_each_consumer_gets_one_secret_changed():
+    harness = Harness()
+    harness.deploy(3)
+    secret = _secret(harness)
     for number in (0, 1):
-        world.model.secrets.track(secret, world.unit(number), refresh=False)
-    world.since()
+        harness.model.secrets.track(secret, harness.unit(number), refresh=False)
+    harness.take_hooks()
     secret.revisions[2] = {"key": "two"}
     secret.revisions[3] = {"key": "three"}
-    world.settle()
-    changed = [who for who, name in world.ran if name == "secret-changed"]
+    harness.settle()
+    changed = [unit_name for unit_name, name in harness.ran if name == "secret-changed"]
     assert sorted(changed) == ["probe/0", "probe/1"]
 
 
-def test_the_owner_removes_each_revision_that_nobody_tracks():
-    world = World()
-    world.deploy(2)
-    secret = _secret(world)
-    world.model.secrets.track(secret, world.unit(1), refresh=False)
+def test_untracked_revision_triggers_secret_remove():
+    harness = Harness()
+    harness.deploy(2)
+    secret = _secret(harness)
+    harness.model.secrets.track(secret, harness.unit(1), refresh=False)
     secret.revisions[2] = {"key": "two"}
-    world.settle()
-    assert "secret-remove" not in world.since()
-    world.model.secrets.track(secret, world.unit(1), refresh=True)
-    world.settle()
-    assert world.ran == [("probe/0", "secret-remove")]
-    assert world.details[-1].secret_revision == 1
+    harness.settle()
+    assert "secret-remove" not in harness.take_hooks()
+    harness.model.secrets.track(secret, harness.unit(1), refresh=True)
+    harness.settle()
+    assert harness.ran == [("probe/0", "secret-remove")]
+    assert harness.details[-1].secret_revision == 1
 
 
-def test_rotation_and_expiry_go_to_the_owner_when_they_are_due():
-    world = World()
-    world.deploy(2)
-    secret = _secret(world)
+def test_owner_gets_rotate_and_expired_hooks_when_due():
+    harness = Harness()
+    harness.deploy(2)
+    secret = _secret(harness)
     start = datetime.now(timezone.utc)
     secret.rotate, secret.rotates = "hourly", start + timedelta(hours=1)
     secret.expires = start + timedelta(hours=2)
-    world.since()
-    assert world.model.secrets.due(start) == secret.rotates
-    world.settle()
-    assert world.since() == []
-    assert world.model.secrets.due(start + timedelta(hours=3)) is None
-    world.settle()
-    assert world.ran == [("probe/0", "secret-expired"), ("probe/0", "secret-rotate")]
+    harness.take_hooks()
+    assert harness.model.secrets.due(start) == secret.rotates
+    harness.settle()
+    assert harness.take_hooks() == []
+    assert harness.model.secrets.due(start + timedelta(hours=3)) is None
+    harness.settle()
+    assert harness.ran == [("probe/0", "secret-expired"), ("probe/0", "secret-rotate")]
     assert secret.rotates is not None and secret.rotates > start
-    assert world.details[-2].secret_revision == 1
+    assert harness.details[-2].secret_revision == 1
 
 
-def test_unknown_settings_and_values_are_refused():
+def test_invalid_settings_are_rejected():
     for wrong in ({"departed": "soon"}, {"nonsense": 1}, {"lease_s": "x"}):
         with pytest.raises(ModelError):
             Settings().update(wrong)

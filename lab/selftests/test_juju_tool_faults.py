@@ -1,4 +1,4 @@
-"""Which calls of a hook tool fail, by the setting ``tool_faults``."""
+"""Hook tool fault injection with the ``tool_faults`` setting."""
 
 import pytest
 
@@ -7,7 +7,7 @@ from lab.toolfaults import ToolFaults
 
 
 def failing(rules: str, calls: list[tuple[str, str]]) -> list[bool]:
-    """Return which of the calls (tool, application) fail."""
+    """Return whether each (tool, application) call fails under the rules."""
     faults = ToolFaults()
     faults.use(rules)
     return [faults.error(tool, app) is not None for tool, app in calls]
@@ -38,7 +38,7 @@ CALLS = [
         ("*@a:always", [True, True, True, True, True, False]),
     ],
 )
-def test_rule_selects_the_calls_that_fail(rules, fails):
+def test_rule_selects_failing_calls(rules, fails):
     assert failing(rules, CALLS) == fails
 
 
@@ -48,7 +48,7 @@ def test_invalid_rule_is_refused(text):
         Model("m").settings.update({"tool_faults": text})
 
 
-def test_goal_state_fails_with_the_error_text_of_juju():
+def test_injected_faults_use_juju_error_messages():
     faults = ToolFaults()
     faults.use("goal-state:always,config-get:always")
     assert faults.error("goal-state", "a") == 'unit "a/9" not found'

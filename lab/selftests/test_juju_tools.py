@@ -1,4 +1,4 @@
-"""Each hook tool: arguments, output, error text and exit code, and what a commit brings."""
+"""Arguments, output, errors and commit behaviour of each hook tool."""
 
 import json
 from pathlib import Path
@@ -15,8 +15,8 @@ META = read_meta(Path(__file__).parent / "probe-charm")
 CONFIG_CHANGED = Hook("config-changed", "config-changed")
 
 
-class World:
-    """Applications ``probe`` (two units) and ``other`` (one), related by 2, peers by 0 and 1."""
+class Harness:
+    """Two ``probe`` units and one ``other``. Relations 0 and 1 are peers; 2 joins the apps."""
 
     def __init__(self, tmp_path: Path) -> None:
         self.tmp_path = tmp_path
@@ -66,19 +66,19 @@ class World:
 
 
 @pytest.fixture
-def world(tmp_path: Path) -> World:
-    return World(tmp_path)
+def harness(tmp_path: Path) -> Harness:
+    return Harness(tmp_path)
 
 
 def call(context: HookContext, *argv: str, stdin: str | None = None) -> Any:
-    """Return what a tool prints, as JSON if it is; the tool must end well."""
+    """Run a tool, assert success, and return its output, parsed if JSON was requested."""
     reply = context.run(argv, stdin)
     assert (reply.rc, reply.stderr) == (0, ""), reply
     return json.loads(reply.stdout) if "--format=json" in argv else reply.stdout
 
 
-def refused(context: HookContext, *argv: str, stdin: str | None = None) -> tuple[int, str]:
-    """Return exit code and error text of a tool that must fail."""
+def call_failing(context: HookContext, *argv: str, stdin: str | None = None) -> tuple[int, str]:
+    """Run a tool, assert failure, and return its exit code and error message."""
     reply = context.run(argv, stdin)
     assert reply.rc != 0 and reply.stdout == "" and reply.stderr.startswith("ERROR ")
     return reply.rc, reply.stderr.removeprefix("ERROR ").rstrip("\n")
@@ -125,14 +125,14 @@ def test_every_tool_has_a_test():
         ),
     ],
 )
-def test_output(world: World, argv: tuple[str, ...], printed: str):
-    assert world.context().run(argv, None).stdout == printed
+def test_tool_prints_expected_output(harness: Harness, argv: tuple[str, ...], printed: str):
+    assert harness.context().run(argv, None).stdout == printed
 
 
-def test_the_help_of_storage_get_names_the_storage_of_the_hook(world: World):
-    """So did releases of ops before JUJU_STORAGE_ID learn of it, 2.3 among them."""
+def test_storage_get_help_shows_current_storage_id(harness: Harness):
+    """ops releases that predate JUJU_STORAGE_ID, such as 2.3, parse the ID from the help."""
     attached = Hook("data-storage-attached", "storage", storage_id="data/0")
-    lines = call(world.context(hook=attached), "storage-get", "--help").splitlines()
+    lines = call(harness.context(hook=attached), "storage-get", "--help").splitlines()
     assert "-s  (= data/0)" in lines
 
 
@@ -179,161 +179,165 @@ def test_the_help_of_storage_get_names_the_storage_of_the_hook(world: World):
         ("probe/0", ("secret-add", "--expire", "soon", "key=v"), 1, 'duration "soon" not valid'),
     ],
 )
-def test_refusals(world: World, unit: str, argv: tuple[str, ...], rc: int, text: str):
-    found = refused(world.context(unit), *argv)
+def test_invalid_call_returns_juju_error(
+    harness: Harness, unit: str, argv: tuple[str, ...], rc: int, text: str
+):
+    found = call_failing(harness.context(unit), *argv)
     assert found[0] == rc and text in found[1]
 
 
 # Relations.
 
 
-def test_relation_set_is_seen_by_others_only_after_the_commit(world: World):
-    writer, reader = world.context("probe/0"), world.context("probe/1")
+def test_relation_set_is_visible_to_others_only_after_commit(harness: Harness):
+    writer, reader = harness.context("probe/0"), harness.context("probe/1")
     call(writer, "relation-set", "-r", "peers:0", "--file", "-", stdin='{"k": "v", "n": "1"}')
     call(writer, "relation-set", "-r", "peers:0", "--app", "--file", "-", stdin="{a: b}")
     assert call(writer, "relation-get", J, "-r", "peers:0", "-", "probe/0")["k"] == "v"
     assert call(writer, "relation-get", J, "-r", "peers:0", "--app", "-", "probe") == {"a": "b"}
     assert "k" not in call(reader, "relation-get", J, "-r", "peers:0", "-", "probe/0")
     writer.commit()
-    assert world.model.relations.databags("probe")["peers:0"]["probe"] == {"a": "b"}
-    again = world.context("probe/0")
+    assert harness.model.relations.databags("probe")["peers:0"]["probe"] == {"a": "b"}
+    again = harness.context("probe/0")
     call(again, "relation-set", "-r", "peers:0", "--file", "-", stdin='{"k": ""}')
     again.commit()
-    bag = world.model.relations.databags("probe")["peers:0"]["probe/0"]
+    bag = harness.model.relations.databags("probe")["peers:0"]["probe/0"]
     assert bag.get("n") == "1" and "k" not in bag
 
 
-def test_writes_of_a_failed_hook_are_discarded(world: World):
-    context = world.context()
+def test_uncommitted_writes_are_discarded(harness: Harness):
+    context = harness.context()
     call(context, "relation-set", "-r", "0", "k=v")
     call(context, "secret-add", "key=v")
     call(context, "open-port", "80/tcp")
     call(context, "state-set", "k=v")
     call(context, "status-set", "--application=False", "blocked", "--", "-x")
-    fresh = world.context()
+    fresh = harness.context()
     assert "k" not in call(fresh, "relation-get", J, "-r", "0", "-", "probe/0")
     assert call(fresh, "secret-ids", J) is None
     assert call(fresh, "opened-ports", J) == []
     assert call(fresh, "state-get", J) == {}
-    # A status is set at once, whatever becomes of the hook.
+    # status-set takes effect immediately, even if the hook fails.
     assert call(fresh, "status-get") == "blocked\n"
 
 
-def test_only_the_leader_writes_the_application_databag(world: World):
-    follower = world.context("probe/1")
-    found = refused(follower, "relation-set", "-r", "0", "--app", "--file", "-", stdin="{a: b}")
+def test_only_leader_writes_application_databag(harness: Harness):
+    non_leader = harness.context("probe/1")
+    found = call_failing(
+        non_leader, "relation-set", "-r", "0", "--app", "--file", "-", stdin="{a: b}"
+    )
     assert found == (1, "cannot write relation settings")
-    leader = world.context("probe/0")
+    leader = harness.context("probe/0")
     call(leader, "relation-set", "-r", "0", "--app", "a=b")
     call(leader, "relation-set", "-r", "0", "c=d")
-    world.model.leases.elect(world.unit("probe/1"))
+    harness.model.leases.elect(harness.unit("probe/1"))
     with pytest.raises(CommitError):
         leader.commit()
-    assert "c" not in world.model.relations.databags("probe")["peers:0"]["probe/0"]
+    assert "c" not in harness.model.relations.databags("probe")["peers:0"]["probe/0"]
 
 
-def test_members_databags_are_cached_until_their_own_event(world: World):
+def test_remote_unit_databag_is_cached_across_hooks(harness: Harness):
     def seen(hook: Hook = CONFIG_CHANGED) -> Any:
-        context = world.context("probe/0", hook)
+        context = harness.context("probe/0", hook)
         return call(context, "relation-get", J, "-r", "0", "-", "probe/1").get("k")
 
-    relation = world.model.relations[0]
+    relation = harness.model.relations[0]
     assert seen() is None
-    world.model.relations.write_bag(relation, "probe/1", {"k": "new"})
+    harness.model.relations.write_bag(relation, "probe/1", {"k": "new"})
     assert seen() is None
-    # The agent forgets the bag when it is about to run the unit's event.
-    world.caches["probe/0"].pop((0, "probe/1"))
+    # The agent evicts this entry before it runs a relation hook for that unit.
+    harness.caches["probe/0"].pop((0, "probe/1"))
     assert seen() == "new"
 
 
-def test_app_databags_are_read_once_in_a_hook(world: World):
-    relation = world.model.relations[2]
-    context = world.context()
+def test_app_databag_is_cached_within_hook(harness: Harness):
+    relation = harness.model.relations[2]
+    context = harness.context()
     assert call(context, "relation-get", J, "-r", "2", "--app", "-", "other") == {}
-    world.model.relations.write_bag(relation, "other", {"k": "v"})
+    harness.model.relations.write_bag(relation, "other", {"k": "v"})
     assert call(context, "relation-get", J, "-r", "2", "--app", "-", "other") == {}
-    assert call(world.context(), "relation-get", J, "-r", "2", "--app", "k", "other") == "v"
+    assert call(harness.context(), "relation-get", J, "-r", "2", "--app", "k", "other") == "v"
 
 
-def test_relation_list_follows_what_the_charm_is_told(world: World):
+def test_relation_list_reflects_delivered_hooks(harness: Harness):
     def listed(kind: str) -> list[str]:
         hook = Hook(kind, f"peers-{kind}", 0, "probe", "probe/1")
-        return call(world.context("probe/0", hook), "relation-list", J)
+        return call(harness.context("probe/0", hook), "relation-list", J)
 
     assert listed("relation-departed") == []
-    world.unit("probe/0").told.relations[0].members.clear()
-    assert call(world.context(), "relation-list", J, "-r", "0") == []
+    harness.unit("probe/0").told.relations[0].members.clear()
+    assert call(harness.context(), "relation-list", J, "-r", "0") == []
     assert listed("relation-joined") == ["probe/1"]
 
 
-def test_a_relation_hook_knows_its_relation_and_unit(world: World):
-    world.model.relations.write_bag(world.model.relations[2], "other/0", {"k": "v"})
+def test_tools_default_to_current_relation_and_remote_unit(harness: Harness):
+    harness.model.relations.write_bag(harness.model.relations[2], "other/0", {"k": "v"})
     hook = Hook("relation-changed", "downstream-relation-changed", 2, "other", "other/0")
-    context = world.context("probe/0", hook)
+    context = harness.context("probe/0", hook)
     assert call(context, "relation-get", "k") == "v\n"
     assert call(context, "relation-ids", J) == ["downstream:2"]
     call(context, "juju-log", "--log-level", "WARNING", "--", "-hello")
-    lines, _ = world.model.log.since(0)
+    lines, _ = harness.model.log.since(0)
     assert "WARNING unit.probe/0.juju-log downstream:2: -hello" in lines[-1]
 
 
-def test_a_broken_relation_is_not_listed_and_still_readable(world: World):
+def test_broken_relation_is_unlisted_but_readable(harness: Harness):
     hook = Hook("relation-broken", "downstream-relation-broken", 2, "other")
-    context = world.context("probe/0", hook)
+    context = harness.context("probe/0", hook)
     assert call(context, "relation-ids", "downstream", J) == []
     assert call(context, "relation-get", J, "-r", "2", "-", "probe/0")
 
 
-def test_a_relation_is_there_in_its_own_relation_created(world: World):
-    world.model.relations.integrate("other:downstream", "probe:upstream")
+def test_relation_is_usable_during_relation_created(harness: Harness):
+    harness.model.relations.integrate("other:downstream", "probe:upstream")
     hook = Hook("relation-created", "upstream-relation-created", 3, "other")
-    context = world.context("probe/0", hook)
+    context = harness.context("probe/0", hook)
     assert call(context, "relation-ids", "upstream", J) == ["upstream:3"]
     assert call(context, "relation-list", J, "-r", "3") == []
     assert call(context, "relation-list", J, "--app", "-r", "3") == "other"
     call(context, "relation-set", "-r", "3", "k=v")
     context.commit()
-    assert world.model.relations[3].bags["probe/0"].data["k"] == "v"
-    # In another hook before that one it is not known yet.
-    assert call(world.context("probe/1"), "relation-ids", "upstream", J) == []
+    assert harness.model.relations[3].bags["probe/0"].data["k"] == "v"
+    # A unit that has not run relation-created does not see the relation.
+    assert call(harness.context("probe/1"), "relation-ids", "upstream", J) == []
 
 
-def test_no_relation_is_known_during_install(world: World):
-    unit = world.model.add_units("probe", 1)[0]
-    context = world.context(unit.name, Hook("install", "install"))
+def test_no_relation_is_visible_during_install(harness: Harness):
+    unit = harness.model.add_units("probe", 1)[0]
+    context = harness.context(unit.name, Hook("install", "install"))
     assert call(context, "relation-ids", "peers", J) == []
-    assert refused(context, "relation-get", J, "-r", "0", "-", unit.name)[0] == 2
+    assert call_failing(context, "relation-get", J, "-r", "0", "-", unit.name)[0] == 2
 
 
-def test_relation_model_get_and_network_get(world: World):
-    context = world.context()
-    assert call(context, "relation-model-get", J, "-r", "2") == {"uuid": world.model.uuid}
+def test_relation_model_get_and_network_get(harness: Harness):
+    context = harness.context()
+    assert call(context, "relation-model-get", J, "-r", "2") == {"uuid": harness.model.uuid}
     found = call(context, "network-get", J, "peers")
     assert found["bind-addresses"][0]["addresses"][0]["value"] == "10.1.0.0"
-    assert found["ingress-addresses"] == [world.model.apps["probe"].service_ip]
+    assert found["ingress-addresses"] == [harness.model.apps["probe"].service_ip]
     assert call(context, "network-get", "--bind-address", "peers") == "10.1.0.0\n"
     assert call(context, "network-get", J, "-r", "0", "peers") == found
 
 
-# The unit.
+# Unit and application tools.
 
 
-def test_statuses(world: World):
-    leader = world.context()
+def test_status_set_updates_unit_and_application(harness: Harness):
+    leader = harness.context()
     call(leader, "status-set", "--application=False", "maintenance", "--", "working")
     call(leader, "status-set", "--application=True", "blocked", "--", "no -- really")
     found = call(leader, "status-get", "--include-data", J, "--application=true")
     status = found["application-status"]
     assert (status["status"], status["message"]) == ("blocked", "no -- really")
     assert status["units"]["probe/0"]["status"] == "maintenance"
-    shown = world.model.statuses.everything()["applications"]
+    shown = harness.model.statuses.everything()["applications"]
     assert shown["probe"]["status"]["current"] == "blocked"
     assert shown["other"]["status"]["current"] == "waiting"
 
 
-def test_goal_state_shows_dying_units_and_related_applications(world: World):
-    world.model.choose_leavers("probe", 1)
-    found = call(world.context(), "goal-state", J)
+def test_goal_state_shows_dying_units_and_related_applications(harness: Harness):
+    harness.model.choose_leavers("probe", 1)
+    found = call(harness.context(), "goal-state", J)
     assert {name: goal["status"] for name, goal in found["units"].items()} == {
         "probe/0": "waiting",
         "probe/1": "dying",
@@ -341,10 +345,10 @@ def test_goal_state_shows_dying_units_and_related_applications(world: World):
     assert set(found["relations"]["downstream"]) == {"other", "other/0"}
 
 
-def test_version_ports_state_storage_and_leader_settings(world: World):
-    context = world.context()
+def test_version_ports_state_storage_and_leader_settings_persist(harness: Harness):
+    context = harness.context()
     call(context, "application-version-set", "--", "-7.2")
-    assert world.unit("probe/0").version == "-7.2"
+    assert harness.unit("probe/0").version == "-7.2"
     for argv in (
         ("open-port", "6379/tcp"),
         ("open-port", "53/udp"),
@@ -358,26 +362,26 @@ def test_version_ports_state_storage_and_leader_settings(world: World):
     call(context, "state-set", "--file", "-", stdin="b: '2'")
     assert call(context, "leader-get", "k") == "v\n"
     context.commit()
-    after = world.context()
+    after = harness.context()
     assert call(after, "opened-ports", J) == ["53/udp", "6379/tcp"]
     assert call(after, "state-get", J) == {"a": "1", "b": "2"}
     call(after, "state-delete", "a")
     assert call(after, "state-get", "a") == "\n"
     after.commit()
-    assert world.unit("probe/0").state == {"b": "2"}
-    assert [s.name for s in world.model.storages.values() if s.unit == "probe/0"] == [
+    assert harness.unit("probe/0").state == {"b": "2"}
+    assert [s.name for s in harness.model.storages.values() if s.unit == "probe/0"] == [
         "data",
         "more",
     ]
-    assert call(world.context("probe/1"), "leader-get", J) == {"k": "v"}
+    assert call(harness.context("probe/1"), "leader-get", J) == {"k": "v"}
 
 
 # Actions.
 
 
-def test_actions(world: World):
+def test_action_tools_read_params_and_record_results(harness: Harness):
     action = Action("id", "sh", {"command": "x", "deep": {"er": [1]}})
-    context = world.context(hook=Hook("action", "sh", action_id="id"), action=action)
+    context = harness.context(hook=Hook("action", "sh", action_id="id"), action=action)
     assert call(context, "action-get", J) == action.params
     assert call(context, "action-get", J, "deep.er") == [1]
     assert call(context, "action-get", J, "nope") is None
@@ -385,31 +389,31 @@ def test_actions(world: World):
     call(context, "action-log", "--", "-at work")
     assert action.results == {"a": {"b": "1", "c": "x=y"}, "d": ""}
     assert action.log == ["-at work"]
-    assert 'key "A" must' in refused(context, "action-set", "A=1")[1]
-    assert "reserved" in refused(context, "action-set", "stdout=1")[1]
-    assert "juju-reboot is not supported when" in refused(context, "juju-reboot")[1]
+    assert 'key "A" must' in call_failing(context, "action-set", "A=1")[1]
+    assert "reserved" in call_failing(context, "action-set", "stdout=1")[1]
+    assert "juju-reboot is not supported when" in call_failing(context, "juju-reboot")[1]
     call(context, "action-fail", "--", "broken")
     assert context.action_failed and action.message == "broken"
 
 
-def test_parameters_of_an_action_are_checked(world: World):
+def test_action_parameters_are_validated(harness: Harness):
     for params, text in (
         ({}, "property is missing"),
         ({"command": 1}, "must be of type string"),
         ({"command": "x", "more": 1}, "not allowed"),
     ):
         with pytest.raises(ModelError, match=text):
-            world.model.add_action("probe/0", "sh", params)
+            harness.model.add_action("probe/0", "sh", params)
     with pytest.raises(ModelError, match="not defined on unit"):
-        world.model.add_action("probe/0", "nope", {})
+        harness.model.add_action("probe/0", "nope", {})
 
 
 # Secrets.
 
 
-def add_secret(world: World, owner: str = "application", unit: str = "probe/0") -> str:
-    context = world.context(unit)
-    (world.tmp_path / "key").write_text("one\n", encoding="utf-8")
+def add_secret(harness: Harness, owner: str = "application", unit: str = "probe/0") -> str:
+    context = harness.context(unit)
+    (harness.tmp_path / "key").write_text("one\n", encoding="utf-8")
     argv = ("--label", "mine", "--description", "D", "--owner", owner, "key#file=/key")
     text = call(context, "secret-add", *argv)
     assert call(context, "secret-get", J, text.strip()) == {"key": "one\n"}
@@ -419,22 +423,27 @@ def add_secret(world: World, owner: str = "application", unit: str = "probe/0") 
     return text.strip().removeprefix("secret:")
 
 
-def set_secret(world: World, secret: str, value: str) -> None:
-    context = world.context()
+def set_secret(harness: Harness, secret: str, value: str) -> None:
+    context = harness.context()
     call(context, "secret-set", "--owner", "application", secret, f"key={value}")
     context.commit()
 
 
-def test_leader_manages_an_application_secret_and_peers_read_it(world: World):
-    secret = add_secret(world)
-    follower = world.context("probe/1")
-    assert call(follower, "secret-get", J, "--label", "mine") == {"key": "one\n"}
-    assert call(follower, "secret-get", f"secret:{secret}", "key") == "one\n\n"
-    assert refused(follower, "secret-info-get", J, secret)[1] == f'secret "{secret}" not found'
-    assert refused(follower, "secret-set", secret, "key=2")[1] == f'secret "{secret}" not found'
-    assert call(follower, "secret-ids", J) is None
-    assert call(world.context(), "secret-ids", J) == [secret]
-    info = call(world.context(), "secret-info-get", J, "--label", "mine")
+def test_leader_manages_application_secret_and_peers_read_it(harness: Harness):
+    secret = add_secret(harness)
+    non_leader = harness.context("probe/1")
+    assert call(non_leader, "secret-get", J, "--label", "mine") == {"key": "one\n"}
+    assert call(non_leader, "secret-get", f"secret:{secret}", "key") == "one\n\n"
+    assert (
+        call_failing(non_leader, "secret-info-get", J, secret)[1] == f'secret "{secret}" not found'
+    )
+    assert (
+        call_failing(non_leader, "secret-set", secret, "key=2")[1]
+        == f'secret "{secret}" not found'
+    )
+    assert call(non_leader, "secret-ids", J) is None
+    assert call(harness.context(), "secret-ids", J) == [secret]
+    info = call(harness.context(), "secret-info-get", J, "--label", "mine")
     assert info == {
         secret: {
             "revision": 1,
@@ -444,18 +453,18 @@ def test_leader_manages_an_application_secret_and_peers_read_it(world: World):
             "rotation": "never",
         }
     }
-    again = refused(world.context(), "secret-add", "--label", "mine", "key=v")
+    again = call_failing(harness.context(), "secret-add", "--label", "mine", "key=v")
     assert again[1] == 'secret with label "mine" already exists'
-    world.model.settings.update({"secret_bytes": 8192})
-    large = refused(world.context(), "secret-add", f"key={'x' * 6145}")
+    harness.model.settings.update({"secret_bytes": 8192})
+    large = call_failing(harness.context(), "secret-add", f"key={'x' * 6145}")
     assert large[1] == 'secret content for key "key" too large: 8196 bytes'
 
 
-def test_a_reader_keeps_its_revision_until_it_refreshes(world: World):
-    secret = add_secret(world)
-    reader = world.context("probe/1")
+def test_consumer_tracks_revision_until_refresh(harness: Harness):
+    secret = add_secret(harness)
+    reader = harness.context("probe/1")
     assert call(reader, "secret-get", J, secret) == {"key": "one\n"}
-    set_secret(world, secret, "two")
+    set_secret(harness, secret, "two")
     assert call(reader, "secret-get", J, secret) == {"key": "one\n"}
     assert call(reader, "secret-get", J, secret, "--peek") == {"key": "two"}
     assert call(reader, "secret-get", J, secret) == {"key": "one\n"}
@@ -463,9 +472,9 @@ def test_a_reader_keeps_its_revision_until_it_refreshes(world: World):
     assert call(reader, "secret-get", J, secret) == {"key": "two"}
 
 
-def test_the_hook_that_sets_a_secret_gets_the_old_and_peeks_the_new(world: World):
-    secret = add_secret(world)
-    context = world.context()
+def test_uncommitted_secret_content_is_visible_with_peek(harness: Harness):
+    secret = add_secret(harness)
+    context = harness.context()
     assert call(context, "secret-get", J, secret) == {"key": "one\n"}
     call(context, "secret-set", "--label", "new", secret, "key=two")
     assert call(context, "secret-get", J, secret) == {"key": "one\n"}
@@ -473,124 +482,130 @@ def test_the_hook_that_sets_a_secret_gets_the_old_and_peeks_the_new(world: World
     assert call(context, "secret-info-get", J, secret)[secret]["revision"] == 2
     assert call(context, "secret-get", J, "--label", "new") == {"key": "one\n"}
     context.commit()
-    assert world.model.secrets[secret].latest == 2
+    assert harness.model.secrets[secret].latest == 2
 
 
-def test_the_same_content_makes_no_revision(world: World):
-    secret = add_secret(world)
-    set_secret(world, secret, "one\n")
-    assert world.model.secrets[secret].latest == 1
+def test_unchanged_content_creates_no_revision(harness: Harness):
+    secret = add_secret(harness)
+    set_secret(harness, secret, "one\n")
+    assert harness.model.secrets[secret].latest == 1
 
 
-def test_a_label_given_while_reading_is_kept_at_once(world: World):
-    secret = add_secret(world)
-    call(world.context("probe/1"), "secret-get", J, secret, "--label", "ours")
-    assert call(world.context(), "secret-get", J, "--label", "ours") == {"key": "one\n"}
+def test_secret_get_label_applies_immediately(harness: Harness):
+    secret = add_secret(harness)
+    call(harness.context("probe/1"), "secret-get", J, secret, "--label", "ours")
+    assert call(harness.context(), "secret-get", J, "--label", "ours") == {"key": "one\n"}
 
 
-def test_another_application_needs_a_grant(world: World):
-    secret = add_secret(world)
-    foreign = world.context("other/0")
-    assert refused(foreign, "secret-get", J, secret)[1] == "permission denied"
-    owner = world.context()
+def test_other_application_needs_grant_to_read_secret(harness: Harness):
+    secret = add_secret(harness)
+    foreign = harness.context("other/0")
+    assert call_failing(foreign, "secret-get", J, secret)[1] == "permission denied"
+    owner = harness.context()
     call(owner, "secret-grant", "--relation", "2", secret)
-    assert refused(foreign, "secret-get", J, secret)[1] == "permission denied"
+    assert call_failing(foreign, "secret-get", J, secret)[1] == "permission denied"
     owner.commit()
     assert call(foreign, "secret-get", J, secret, "--label", "theirs") == {"key": "one\n"}
-    assert call(world.context("other/0"), "secret-get", J, "--label", "theirs")
-    info = call(world.context(), "secret-info-get", J, secret)[secret]
+    assert call(harness.context("other/0"), "secret-get", J, "--label", "theirs")
+    info = call(harness.context(), "secret-info-get", J, secret)[secret]
     assert info["access"] == [
         {"target": "application-other", "scope": "relation-2", "role": "view"}
     ]
-    owner = world.context()
+    owner = harness.context()
     call(owner, "secret-revoke", "--relation", "2", secret)
     owner.commit()
-    assert refused(foreign, "secret-get", J, secret)[1] == "permission denied"
+    assert call_failing(foreign, "secret-get", J, secret)[1] == "permission denied"
 
 
-def test_a_grant_to_a_unit_ends_with_the_relation(world: World):
-    secret = add_secret(world)
-    owner = world.context()
+def test_relation_removal_revokes_unit_grant(harness: Harness):
+    secret = add_secret(harness)
+    owner = harness.context()
     call(owner, "secret-grant", "--relation", "2", "--unit", "other/0", secret)
     owner.commit()
-    assert call(world.context("other/0"), "secret-get", J, secret)
-    world.model.relations.end("probe", "other")
-    world.settle()
-    assert refused(world.context("other/0"), "secret-get", J, secret)[1] == "permission denied"
+    assert call(harness.context("other/0"), "secret-get", J, secret)
+    harness.model.relations.end("probe", "other")
+    harness.settle()
+    assert (
+        call_failing(harness.context("other/0"), "secret-get", J, secret)[1] == "permission denied"
+    )
 
 
-def test_a_grant_to_a_relation_that_ends_is_refused_when_the_hook_is_over(world: World):
-    secret = add_secret(world)
-    owner = world.context()
+def test_new_grant_on_dying_relation_fails_at_commit(harness: Harness):
+    secret = add_secret(harness)
+    owner = harness.context()
     call(owner, "secret-grant", "--relation", "2", secret)
     owner.commit()
-    world.model.relations.end("probe", "other")
-    again = world.context()
-    # What was granted before is no news.
+    harness.model.relations.end("probe", "other")
+    again = harness.context()
+    # Repeating an existing grant is allowed.
     call(again, "secret-grant", "--relation", "2", secret)
     again.commit()
-    late = world.context()
+    late = harness.context()
     other = call(late, "secret-add", "key=two").strip()
     call(late, "secret-grant", "--relation", "2", other)
     call(late, "relation-set", "-r", "2", "key=two")
     with pytest.raises(CommitError, match="which is not alive"):
         late.commit()
-    # Juju writes secrets first, and does not take that back.
-    assert call(world.context(), "secret-get", J, other) == {"key": "two"}
-    assert "key" not in call(world.context(), "relation-get", J, "-r", "2", "-", "probe/0")
+    # Juju writes secrets first and does not roll them back.
+    assert call(harness.context(), "secret-get", J, other) == {"key": "two"}
+    assert "key" not in call(harness.context(), "relation-get", J, "-r", "2", "-", "probe/0")
 
 
-def test_unit_secret_is_private_to_its_unit(world: World):
-    secret = add_secret(world, "unit", "probe/1")
-    assert call(world.context("probe/1"), "secret-info-get", J, secret)[secret]["owner"] == "unit"
-    assert refused(world.context("probe/0"), "secret-get", J, secret)[1] == "permission denied"
+def test_unit_secret_is_private_to_its_unit(harness: Harness):
+    secret = add_secret(harness, "unit", "probe/1")
+    assert (
+        call(harness.context("probe/1"), "secret-info-get", J, secret)[secret]["owner"] == "unit"
+    )
+    assert (
+        call_failing(harness.context("probe/0"), "secret-get", J, secret)[1] == "permission denied"
+    )
 
 
-def test_revisions_and_secrets_are_removed(world: World):
-    secret = add_secret(world)
-    set_secret(world, secret, "two")
-    context = world.context()
+def test_revisions_and_secrets_are_removed(harness: Harness):
+    secret = add_secret(harness)
+    set_secret(harness, secret, "two")
+    context = harness.context()
     call(context, "secret-remove", secret, "--revision", "1")
     context.commit()
-    assert list(world.model.secrets[secret].revisions) == [2]
-    context = world.context()
+    assert list(harness.model.secrets[secret].revisions) == [2]
+    context = harness.context()
     call(context, "secret-remove", secret)
     context.commit()
-    assert world.model.secrets == {}
+    assert harness.model.secrets == {}
 
 
-def test_expiry_and_rotation(world: World):
-    context = world.context()
+def test_secret_expiry_and_rotation_can_be_updated(harness: Harness):
+    context = harness.context()
     call(context, "secret-add", "--expire", "1h30m", "--rotate", "daily", "--label", "x", "key=v")
     context.commit()
-    (secret,) = world.model.secrets.values()
-    info = call(world.context(), "secret-info-get", J, secret.id)[secret.id]
+    (secret,) = harness.model.secrets.values()
+    info = call(harness.context(), "secret-info-get", J, secret.id)[secret.id]
     assert info["rotation"] == "daily" and info["expiry"] < info["rotates"]
-    context = world.context()
+    context = harness.context()
     call(context, "secret-set", "--expire", "2031-01-02T03:04:05Z", "--rotate", "never", secret.id)
     context.commit()
-    info = call(world.context(), "secret-info-get", J, secret.id)[secret.id]
+    info = call(harness.context(), "secret-info-get", J, secret.id)[secret.id]
     assert info["expiry"] == "2031-01-02T03:04:05Z" and "rotates" not in info
 
 
-def test_calls_are_counted(world: World):
-    context = world.context()
+def test_calls_are_counted(harness: Harness):
+    context = harness.context()
     for _ in range(3):
         call(context, "is-leader", J)
     assert dict(context.calls) == {"is-leader": 3}
 
 
-def test_a_secret_revision_that_is_gone_is_found_missing_when_the_hook_ends(world: World):
-    context = world.context()
-    (tmp := world.tmp_path / "value").write_text("x" * 8)
+def test_removing_missing_revision_fails_at_commit(harness: Harness):
+    context = harness.context()
+    (tmp := harness.tmp_path / "value").write_text("x" * 8)
     secret_id = call(context, "secret-add", "--owner", "application", f"key#file=/{tmp.name}")
     context.commit()
     tmp.write_text("y" * 8)
-    context = world.context()
+    context = harness.context()
     call(context, "secret-set", secret_id.strip(), "--owner", "application", "key#file=/value")
     context.commit()
     for error in (None, "not found"):
-        context = world.context()
+        context = harness.context()
         call(context, "secret-remove", secret_id.strip(), "--revision", "1")
         if error is None:
             context.commit()

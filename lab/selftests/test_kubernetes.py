@@ -1,4 +1,4 @@
-"""The API of Kubernetes as a charm sees it from its hooks, and Services that follow labels."""
+"""The Kubernetes API as called from hooks, and label-based Service routing."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ SERVICE = "probe.kube.svc.cluster.local"
 
 @pytest.fixture(scope="module")
 def kube() -> Iterator[Model]:
-    """A model with three units that tell their name at a port that they opened."""
+    """Three units that serve their host name on an open port."""
     model = Model("kube")
     model.destroy()
     model.deploy(PROBE, units=3, resources=RESOURCES)
@@ -36,7 +36,7 @@ def kube() -> Iterator[Model]:
 
 
 def who_answers(model: Model, host: str = SERVICE) -> str:
-    """Return which pod is behind a Service; empty when it refuses."""
+    """Return the pod that a Service routes to, or an empty string if it refuses."""
     script = f"""
 import socket
 try:
@@ -48,18 +48,18 @@ except ConnectionRefusedError:
     return process.communicate(timeout=120)[0].strip()
 
 
-def eventually(model: Model, host: str, pods: set[str], limit_s: float = 60.0) -> None:
+def wait_for_backends(model: Model, host: str, pods: set[str], limit_s: float = 60.0) -> None:
     deadline = time.monotonic() + limit_s
     while (found := {who_answers(model, host) for _ in range(6)}) != pods:
         assert time.monotonic() < deadline, found
 
 
 def service_ports(model: Model) -> list[int]:
-    """Return the ports of the Service; Juju gives it those that are opened a moment later."""
+    """Return the Service's ports, which are updated shortly after open-port."""
     return [port["port"] for port in model.objects("services")["probe"]["spec"]["ports"]]
 
 
-def test_an_untrusted_application_sees_its_namespace(kube: Model):
+def test_untrusted_application_reads_pods_and_services(kube: Model):
     status, pod = api(kube, "GET", "/pods/probe-1")
     assert status == 200 and pod["kind"] == "Pod"
     assert pod["metadata"]["namespace"] == "kube"
@@ -85,7 +85,7 @@ def test_an_untrusted_application_sees_its_namespace(kube: Model):
 
 @pytest.mark.long
 def test_forbidden_and_unknown_resources_are_refused(kube: Model):
-    asked = len(kube.api_requests())
+    offset = len(kube.api_requests())
     assert api(kube, "GET", "/pods/probe-9")[0] == 404
     for method, path in (
         ("POST", "/services"),
@@ -102,8 +102,8 @@ def test_forbidden_and_unknown_resources_are_refused(kube: Model):
         assert 'User "system:serviceaccount:kube:probe" cannot' in answer["message"]
     for authorization in ("Bearer wrong", "Bearer ", "Basic x"):
         assert api(kube, "GET", "/pods", headers={"Authorization": authorization})[0] == 401
-    assert len(kube.api_requests(asked)) == 12
-    assert kube.api_requests(asked)[0].startswith("GET /api/v1/namespaces/kube/pods/probe-9 404 ")
+    assert len(kube.api_requests(offset)) == 12
+    assert kube.api_requests(offset)[0].startswith("GET /api/v1/namespaces/kube/pods/probe-9 404 ")
 
 
 @pytest.mark.long
@@ -123,50 +123,50 @@ def test_invalid_patch_changes_nothing(kube: Model):
     assert (kube.objects("pods")["probe-0"], kube.objects("services")["probe"]) == before
 
 
-def test_the_certificate_is_of_the_clusters_authority(kube: Model):
+def test_api_certificate_is_signed_by_cluster_ca(kube: Model):
     code = CALL.format(
         account=ACCOUNT, method="GET", path="/pods", body="", kind=MERGE, headers={}
     )
     assert python(kube, "probe/0", code)[0] == 200  # type: ignore[index]
-    strange = code.replace('cafile=account + "/ca.crt"', "")
-    failed = kube.run("probe/0", "python", {"code": strange})
+    without_ca = code.replace('cafile=account + "/ca.crt"', "")
+    failed = kube.run("probe/0", "python", {"code": without_ca})
     assert failed.status == "failed" and "CERTIFICATE_VERIFY_FAILED" in failed.results["stderr"]
     for container in ("charm", "one", "two"):
         files = kube.exec("probe/0", container, ["ls", ACCOUNT]).stdout.split()
         assert files == ["ca.crt", "namespace", "token"]
 
 
-def test_a_service_leads_to_ready_pods_and_follows_labels_and_its_selector(kube: Model):
-    eventually(kube, SERVICE, {"probe-0", "probe-1", "probe-2"})
+def test_service_routes_to_ready_pods_matching_selector(kube: Model):
+    wait_for_backends(kube, SERVICE, {"probe-0", "probe-1", "probe-2"})
     select(kube, role="primary")
-    eventually(kube, SERVICE, {""})
+    wait_for_backends(kube, SERVICE, {""})
     label(kube, 1, role="primary")
-    eventually(kube, SERVICE, {"probe-1"})
+    wait_for_backends(kube, SERVICE, {"probe-1"})
     label(kube, 2, role="primary")
     label(kube, 1, role="replica")
-    eventually(kube, SERVICE, {"probe-2"})
-    # Another port of the Service, opened later, keeps the selector.
+    wait_for_backends(kube, SERVICE, {"probe-2"})
+    # Opening another port preserves the selector.
     sh(kube, "probe/0", "open-port 7001")
     kube.wait(lambda _: service_ports(kube) == [PORT, 7001], 20)
     assert kube.objects("services")["probe"]["spec"]["selector"]["role"] == "primary"
     sh(kube, "probe/0", "close-port 7001")
-    # A pod made anew has no labels but those of its StatefulSet.
+    # A recreated pod has only the labels from the StatefulSet's template.
     seen = Recorder(kube)
     kube.kill_pod("probe/2")
     seen.wait("probe/2", "start")
     seen.settled("probe/2")
     serve(kube, "probe/2")
     assert "role" not in kube.objects("pods")["probe-2"]["metadata"]["labels"]
-    eventually(kube, SERVICE, {""})
+    wait_for_backends(kube, SERVICE, {""})
     select(kube, role=None)
-    eventually(kube, SERVICE, {"probe-0", "probe-1", "probe-2"})
+    wait_for_backends(kube, SERVICE, {"probe-0", "probe-1", "probe-2"})
 
 
 @pytest.mark.long
-def test_a_pod_that_is_ending_or_has_not_started_gets_no_connections(kube: Model):
+def test_terminating_or_unstarted_pod_gets_no_connections(kube: Model):
     label(kube, 0, role="primary")
     select(kube, role="primary")
-    eventually(kube, SERVICE, {"probe-0"})
+    wait_for_backends(kube, SERVICE, {"probe-0"})
     kube.config("probe", {"hooks": json.dumps({"stop": "sleep 2", "start": "sleep 2"})})
     kube.wait_idle(IDLE_S)
     kube.kill_pod("probe/0", graceful=True)
@@ -185,7 +185,7 @@ def test_a_pod_that_is_ending_or_has_not_started_gets_no_connections(kube: Model
 
 
 @pytest.mark.long
-def test_a_service_can_be_told_to_lead_to_pods_that_are_not_ready(kube: Model):
+def test_publish_not_ready_addresses_routes_to_unready_pods(kube: Model):
     def publish(value: bool) -> None:
         patch = {"spec": {"publishNotReadyAddresses": value}}
         assert api(kube, "PATCH", "/services/probe", patch)[0] == 200
@@ -200,9 +200,9 @@ def test_a_service_can_be_told_to_lead_to_pods_that_are_not_ready(kube: Model):
     serve(kube, "probe/2")
     label(kube, 2, role="starting")
     select(kube, role="starting")
-    eventually(kube, SERVICE, {""})
+    wait_for_backends(kube, SERVICE, {""})
     publish(True)
-    eventually(kube, SERVICE, {"probe-2"})
+    wait_for_backends(kube, SERVICE, {"probe-2"})
     publish(False)
     select(kube, role=None)
     kube.exec("probe/2", "charm", ["touch", "/tmp/go"])
@@ -211,7 +211,7 @@ def test_a_service_can_be_told_to_lead_to_pods_that_are_not_ready(kube: Model):
 
 
 @pytest.mark.long
-def test_trust_allows_services_that_go_with_the_application(kube: Model):
+def test_trust_allows_creating_and_deleting_services(kube: Model):
     owner = kube.objects("pods")["probe-0"]["metadata"]["ownerReferences"]
     wanted = {
         "metadata": {"name": "probe-extra", "ownerReferences": owner},
@@ -224,7 +224,7 @@ def test_trust_allows_services_that_go_with_the_application(kube: Model):
     assert api(kube, "POST", "/services", wanted)[0] == 201
     assert api(kube, "POST", "/services", wanted)[0] == 409
     label(kube, 1, role="extra")
-    eventually(kube, "probe-extra.kube.svc.cluster.local", {"probe-1"})
+    wait_for_backends(kube, "probe-extra.kube.svc.cluster.local", {"probe-1"})
     assert api(kube, "DELETE", "/services/probe-extra")[0] == 200
     assert api(kube, "GET", "/services/probe-extra")[0] == 404
     kube.trust("probe", False)
@@ -232,23 +232,23 @@ def test_trust_allows_services_that_go_with_the_application(kube: Model):
     kube.wait_idle(IDLE_S)
 
 
-def test_a_change_passes_the_webhook_of_the_model_operator(kube: Model):
+def test_patch_times_out_without_model_operator(kube: Model):
     patch = json.dumps({"metadata": {"labels": {"asked": "yes"}}})
     code = CALL.format(
         account=ACCOUNT, method="PATCH", path="/pods/probe-0", body=patch, kind=MERGE, headers={}
     )
-    asked = len(kube.api_requests())
+    offset = len(kube.api_requests())
     kube.settings({"model_operator": "gone"})
     failed = kube.run("probe/0", "python", {"code": code})
     assert failed.status == "failed" and "TimeoutError" in failed.results["stderr"]
-    kube.wait(lambda _: kube.api_requests(asked) != [], 60)
+    kube.wait(lambda _: kube.api_requests(offset) != [], 60)
     kube.settings({"model_operator": "ok"})
-    assert kube.api_requests(asked)[0].split()[2] == "499"
+    assert kube.api_requests(offset)[0].split()[2] == "499"
     assert "asked" not in kube.objects("pods")["probe-0"]["metadata"]["labels"]
 
 
 @pytest.mark.long
-def test_the_api_may_be_off_silent_or_forbidden(kube: Model):
+def test_kube_api_setting_simulates_outages(kube: Model):
     kube.settings({"kube_api": "forbidden"})
     status, answer = api(kube, "GET", "/pods/probe-0")
     assert (status, answer["reason"]) == (403, "Forbidden")
@@ -277,7 +277,7 @@ def test_the_api_may_be_off_silent_or_forbidden(kube: Model):
     kube.settings({"kube_api": "ok"})
 
 
-def test_removing_an_application_removes_its_services(model: Model):
+def test_application_removal_deletes_its_services(model: Model):
     model.deploy(PROBE, resources=RESOURCES, trust=True)
     model.wait_idle(IDLE_S)
     owner = model.objects("pods")["probe-0"]["metadata"]["ownerReferences"]
@@ -301,14 +301,14 @@ def model() -> Iterator[Model]:
 
 
 @pytest.mark.parametrize("kind", [MERGE, STRATEGIC])
-def test_a_patch_merges_maps_and_removes_with_null(kind: str):
+def test_patch_merges_maps_and_deletes_null_keys(kind: str):
     old = {"spec": {"selector": {"a": "1"}, "type": "ClusterIP"}}
     new = merged(old, {"spec": {"selector": {"b": "2", "a": None}}}, kind)
     assert new == {"spec": {"selector": {"b": "2"}, "type": "ClusterIP"}}
     assert old == {"spec": {"selector": {"a": "1"}, "type": "ClusterIP"}}
 
 
-def test_only_a_strategic_patch_merges_lists():
+def test_only_strategic_patch_merges_lists():
     old = {"ports": [{"port": 1, "name": "one"}, {"port": 2, "name": "two"}]}
     patch = {"ports": [{"port": 2, "name": "zwei"}, {"port": 3, "name": "three"}]}
     assert merged(old, patch, MERGE) == patch

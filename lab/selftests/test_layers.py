@@ -1,4 +1,4 @@
-"""What may know what: the lab is Juju in a box, and nothing of what is tried in it."""
+"""The lab must stay independent of the charm and the trials."""
 
 import ast
 from collections.abc import Iterator
@@ -21,25 +21,25 @@ def name(path: Path) -> str:
 
 
 def imported(path: Path) -> Iterator[str]:
-    """Yield the first part of each module that a file imports, inside functions too."""
+    """Yield the top-level package of every import in a file, including nested imports."""
     for node in ast.walk(ast.parse(path.read_text())):
         if isinstance(node, ast.Import):
             yield from (alias.name.partition(".")[0] for alias in node.names)
         elif isinstance(node, ast.ImportFrom):
-            assert node.level == 0, f"{name(path)} names a module from where it stands"
+            assert node.level == 0, f"{name(path)} uses a relative import"
             yield (node.module or "").partition(".")[0]
 
 
 @pytest.mark.parametrize("path", [path for path in CODE if path.suffix == ".py"], ids=name)
 def test_lab_imports_no_other_package_of_the_project(path: Path):
-    beside = {
+    project_packages = {
         entry.stem
         for folder in (ROOT, ROOT / "src")
         for entry in folder.iterdir()
         if entry.suffix == ".py" or (entry.is_dir() and any(entry.glob("*.py")))
     } | {"src", "trials", "tests"}
-    assert {"charm", "decisions"} <= beside
-    assert set(imported(path)) & (beside - {"lab"}) == set()
+    assert {"charm", "decisions"} <= project_packages
+    assert set(imported(path)) & (project_packages - {"lab"}) == set()
 
 
 @pytest.mark.parametrize("path", CODE, ids=name)

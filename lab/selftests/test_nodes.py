@@ -29,7 +29,7 @@ def kube() -> Iterator[Model]:
     made.destroy()
 
 
-def places(model: Model) -> list[str | None]:
+def pod_nodes(model: Model) -> list[str | None]:
     return [pod["spec"].get("nodeName") for pod in model.objects("pods").values()]
 
 
@@ -42,8 +42,8 @@ def budget(model: Model, **limit: object) -> dict:
     }
 
 
-def test_pods_show_their_node_and_only_trust_shows_nodes_and_budgets(kube: Model):
-    assert places(kube) == NODES
+def test_nodes_and_budgets_are_readable_only_with_trust(kube: Model):
+    assert pod_nodes(kube) == NODES
     pod = api(kube, "GET", "/pods/probe-1")[1]
     for path in ("=/api/v1/nodes/node-1", BUDGETS):
         assert api(kube, "GET", path)[0] == 403
@@ -61,7 +61,7 @@ def test_pods_show_their_node_and_only_trust_shows_nodes_and_budgets(kube: Model
     assert kube.objects("nodes")["node-0"]["spec"] == {}
 
 
-def test_a_drain_evicts_as_many_pods_at_once_as_the_budget_allows(kube: Model):
+def test_drain_respects_disruption_budget(kube: Model):
     kube.trust("probe")
     assert api(kube, "POST", BUDGETS, budget(kube, maxUnavailable=0))[0] == 201
     seen = Recorder(kube)
@@ -71,7 +71,7 @@ def test_a_drain_evicts_as_many_pods_at_once_as_the_budget_allows(kube: Model):
     assert api(kube, "GET", f"{BUDGETS}/probe")[1]["status"]["disruptionsAllowed"] == 1
     kube.drain("node-0", "node-1")
     kube.wait_idle(IDLE_S, hold_s=0.3)
-    assert places(kube) == ["node-2"] * 3
+    assert pod_nodes(kube) == ["node-2"] * 3
     ran = [(h.unit, h.name) for h in kube.hooks(seen.start) if h.name in ("stop", "start")]
     assert ran == [(unit, name) for unit in ("probe/0", "probe/1") for name in ("stop", "start")]
     assert api(kube, "DELETE", f"{BUDGETS}/probe")[0] == 200
@@ -83,9 +83,9 @@ def test_pods_are_pending_while_all_nodes_are_cordoned(
 ):
     kube.settings({"scheduler": "pack"})
     assert cli(["-m", kube.name, "drain", *NODES]) == 0
-    kube.wait(lambda _: places(kube) == [None] * 3, 60)
+    kube.wait(lambda _: pod_nodes(kube) == [None] * 3, 60)
     assert cli(["-m", kube.name, "uncordon", "node-1", "node-2"]) == 0
-    kube.wait(lambda _: places(kube) == ["node-1"] * 3, 60)
+    kube.wait(lambda _: pod_nodes(kube) == ["node-1"] * 3, 60)
     assert cli(["-m", kube.name, "nodes"]) == 0
     assert [line.split() for line in capsys.readouterr().out.splitlines()[1:3]] == [
         ["node-0", "cordoned", "10.2.0.10"],
@@ -94,7 +94,7 @@ def test_pods_are_pending_while_all_nodes_are_cordoned(
     kube.wait_idle(IDLE_S, hold_s=0.3)
 
 
-def test_a_budget_goes_with_the_statefulset_that_owns_it(kube: Model):
+def test_budget_is_deleted_with_owning_statefulset(kube: Model):
     kube.create_object("poddisruptionbudgets", budget(kube, minAvailable=3))
     kube.create_object("poddisruptionbudgets", {"metadata": {"name": "unowned"}})
     kube.remove_application("probe")
@@ -104,7 +104,7 @@ def test_a_budget_goes_with_the_statefulset_that_owns_it(kube: Model):
 
 
 @pytest.mark.parametrize(
-    ("limit", "ready", "of_a_ready_pod", "of_another"),
+    ("limit", "ready", "evicts_ready", "evicts_unready"),
     [
         ({"maxUnavailable": 1}, 3, True, True),
         ({"maxUnavailable": 1}, 2, False, True),
@@ -115,22 +115,22 @@ def test_a_budget_goes_with_the_statefulset_that_owns_it(kube: Model):
         ({"minAvailable": "50%"}, 2, False, True),
     ],
 )
-def test_a_budget_counts_ready_pods(
-    limit: dict, ready: int, of_a_ready_pod: bool, of_another: bool
+def test_budget_allows_eviction_by_ready_count(
+    limit: dict, ready: int, evicts_ready: bool, evicts_unready: bool
 ):
     owned = {"labels": {}, "ownerReferences": [{"name": "app"}]}
     pods = [{"metadata": {"name": name, **owned}} for name in "abc"]
     found = {"spec": {"selector": {}, **limit}}
     found["status"] = budgets.status(found, pods, set("abc"[:ready]), {"app": 3})
     assert (budgets.allows(found, True), budgets.allows(found, False)) == (
-        of_a_ready_pod,
-        of_another,
+        evicts_ready,
+        evicts_unready,
     )
 
 
 @pytest.mark.parametrize(
     "spec", [{"minAvailable": 1, "maxUnavailable": 1}, {"minAvailable": -1}, {"minAvailable": "1"}]
 )
-def test_an_invalid_budget_is_refused(spec: dict):
+def test_invalid_budget_is_rejected(spec: dict):
     with pytest.raises(InvalidError):
         budgets.check(spec)

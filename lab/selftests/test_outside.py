@@ -1,4 +1,4 @@
-"""Node ports and load balancers, and the client outside the cluster that reaches only them."""
+"""External access through node ports and load balancers."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ __all__ = ["lab_home", "model"]
 
 @pytest.fixture(scope="module")
 def kube() -> Iterator[Model]:
-    """Two trusted units on two nodes, which tell their name."""
+    """Two trusted units on two nodes, each serving its host name."""
     made = Model("outside")
     made.deploy(PROBE, units=2, resources=RESOURCES, settings={"nodes": 2}, trust=True)
     made.wait_idle(IDLE_S, hold_s=0.3)
@@ -45,43 +45,43 @@ def ingress(model: Model, name: str) -> list[str]:
     return [each["ip"] for each in balancer.get("ingress", [])]
 
 
-def reaches(model: Model, host: str, port: int, answer: str) -> None:
+def wait_for_reply(model: Model, host: str, port: int, answer: str) -> None:
     model.wait(lambda _: ask(model.spawn_outside, host, port) == answer, 60, answer)
 
 
-def test_a_node_port_is_on_every_node_and_follows_labels(kube: Model):
+def test_node_port_routes_by_label_on_every_node(kube: Model):
     status, made = api(kube, "POST", "/services", service("ported", "NodePort"))
     assert status == 201
     port = made["spec"]["ports"][0]["nodePort"]
     first, second = node_addresses(kube)
-    reaches(kube, first, port, "refused")
+    wait_for_reply(kube, first, port, "refused")
     label(kube, 1, ported="yes")
     for address in (first, second):
-        reaches(kube, address, port, "probe-1")
+        wait_for_reply(kube, address, port, "probe-1")
     label(kube, 0, ported="yes")
     label(kube, 1, ported=None)
-    reaches(kube, second, port, "probe-0")
+    wait_for_reply(kube, second, port, "probe-0")
 
 
-def test_a_load_balancer_is_pending_until_it_has_an_address(kube: Model):
+def test_load_balancer_routes_once_address_is_assigned(kube: Model):
     kube.settings({"load_balancer": "pending"})
     label(kube, 1, balanced="yes")
     made = kube.create_object("services", service("balanced", "LoadBalancer"))
-    reaches(kube, node_addresses(kube)[0], made["spec"]["ports"][0]["nodePort"], "probe-1")
+    wait_for_reply(kube, node_addresses(kube)[0], made["spec"]["ports"][0]["nodePort"], "probe-1")
     assert ingress(kube, "balanced") == []
     kube.settings({"load_balancer": "ok"})
     kube.wait(lambda _: ingress(kube, "balanced") != [], 60)
     (address,) = ingress(kube, "balanced")
-    reaches(kube, address, 80, "probe-1")
+    wait_for_reply(kube, address, 80, "probe-1")
     assert api(kube, "PATCH", "/services/balanced", {"spec": {"type": "ClusterIP"}})[0] == 200
-    reaches(kube, address, 80, "silent")
+    wait_for_reply(kube, address, 80, "silent")
     assert ingress(kube, "balanced") == []
     kube.delete_object("services", "balanced")
     with pytest.raises(LabError, match="not found"):
         kube.delete_object("services", "balanced")
 
 
-def test_a_client_outside_reaches_no_pod_no_cluster_ip_and_no_name(kube: Model):
+def test_external_client_cannot_reach_pods_cluster_ips_or_dns(kube: Model):
     label(kube, 0, inner="yes")
     made = kube.create_object("services", service("inner", "ClusterIP"))
     name = "inner.outside.svc.cluster.local"
@@ -93,14 +93,16 @@ def test_a_client_outside_reaches_no_pod_no_cluster_ip_and_no_name(kube: Model):
 
 
 @pytest.mark.long
-def test_the_way_in_has_the_first_family(model: Model):
+def test_external_access_works_over_ipv6(model: Model):
     model.deploy(PROBE, resources=RESOURCES, settings={"ip_families": "ipv6,ipv4"})
     model.wait_idle(IDLE_S, hold_s=0.3)
     serve(model, "probe/0", ipv6=True)
     label(model, 0, six="yes")
     made = model.create_object("services", service("six", "LoadBalancer"))
-    reaches(model, node_addresses(model)[0], made["spec"]["ports"][0]["nodePort"], "probe-0")
-    reaches(model, ingress(model, "six")[0], 80, "probe-0")
+    wait_for_reply(
+        model, node_addresses(model)[0], made["spec"]["ports"][0]["nodePort"], "probe-0"
+    )
+    wait_for_reply(model, ingress(model, "six")[0], 80, "probe-0")
 
 
 @pytest.fixture
@@ -110,7 +112,7 @@ def objects() -> Objects:
     return made
 
 
-def test_a_node_port_is_kept_until_the_type_has_none(objects: Objects):
+def test_node_port_is_kept_until_type_becomes_cluster_ip(objects: Objects):
     def node_port(patch: dict) -> int | None:
         patched = objects.patch("services", "first", {"spec": patch}, MERGE)
         return patched["spec"]["ports"][0].get("nodePort")
@@ -131,7 +133,7 @@ def test_a_node_port_is_kept_until_the_type_has_none(objects: Objects):
         ({"metadata": {"name": "second", "annotations": {"a b": ""}}}, "annotations: Invalid"),
     ],
 )
-def test_an_invalid_service_is_refused(objects: Objects, wanted: dict, words: str):
+def test_invalid_service_is_rejected(objects: Objects, wanted: dict, words: str):
     with pytest.raises(ApiError, match=words):
         objects.create("services", "m", wanted)
     assert list(objects.of_kind("services")) == ["first"]

@@ -1,4 +1,4 @@
-"""The network of pods: names, cuts, and no way out."""
+"""Pod networking: DNS, partitions and isolation from the host."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ __all__ = ["built_tools"]
 
 
 @sandboxed
-def test_names_are_those_of_kubernetes() -> None:
+def test_pod_dns_matches_kubernetes() -> None:
     network = Network("m")
     pod, other = started_pods(network, 2)
     assert shell(pod, "one", "hostname") == "app-0"
@@ -49,7 +49,7 @@ def test_names_are_those_of_kubernetes() -> None:
 
 
 @sandboxed
-def test_names_can_come_late_go_late_and_stay_unanswered() -> None:
+def test_dns_updates_can_be_delayed_and_queries_dropped() -> None:
     network = Network("m")
     network.dns_appear_s = network.dns_vanish_s = 2.0
     network.set_name("app-0.x", "10.1.0.11")
@@ -58,7 +58,7 @@ def test_names_can_come_late_go_late_and_stay_unanswered() -> None:
     network.drop_name("app-0.x")
     network.dns_appear_s = 0.0
     assert network.resolve("app-0.x") == ("10.1.0.11",)
-    # A name set anew overtakes its own pending end.
+    # Setting a record again cancels its pending deletion.
     network.set_name("app-0.x", "10.1.0.12")
     time.sleep(network.dns_vanish_s)
     assert network.resolve("app-0.x") == ("10.1.0.12",)
@@ -74,7 +74,7 @@ def test_names_can_come_late_go_late_and_stay_unanswered() -> None:
 
 
 @sandboxed
-def test_a_cut_pod_loses_packets_silently_until_healed() -> None:
+def test_partition_drops_packets_until_healed() -> None:
     network = Network("m")
     cut, other = started_pods(network, 2)
     link = socket.create_connection((cut.ip, 38813), timeout=30)
@@ -83,7 +83,7 @@ def test_a_cut_pod_loses_packets_silently_until_healed() -> None:
     assert cut.is_cut
     assert gets_no_answer(other, cut.ip)
     assert gets_no_answer(cut, other.ip)
-    # A connection that stands stays without an answer and without an end.
+    # An established connection hangs instead of being closed.
     link.sendall(b"GET /v1/system-info HTTP/1.0\r\n\r\n")
     with pytest.raises(TimeoutError):
         link.recv(100)
@@ -96,7 +96,7 @@ def test_a_cut_pod_loses_packets_silently_until_healed() -> None:
 
 
 @sandboxed
-def test_a_pod_can_be_cut_from_some_pods_only() -> None:
+def test_partition_can_target_specific_pods() -> None:
     first, second, third = started_pods(Network("m"), 3)
     first.cut(from_pods=[second])
     assert not first.is_cut
@@ -109,7 +109,7 @@ def test_a_pod_can_be_cut_from_some_pods_only() -> None:
 
 
 @sandboxed
-def test_a_cut_can_be_one_way() -> None:
+def test_partition_can_be_one_way() -> None:
     first, second = started_pods(Network("m"), 2)
 
     def arrive(*expected: bool) -> bool:

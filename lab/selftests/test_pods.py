@@ -36,18 +36,18 @@ from lab.selftests.helpers.sandboxed import sandboxed
 
 __all__ = ["built_tools"]
 
-# A container.
+# Containers.
 
 
 @sandboxed
-def test_pebble_is_process_1_and_started_as_juju_does() -> None:
+def test_pebble_runs_as_pid_1_with_juju_arguments() -> None:
     network, seconds = Network("m"), []
     pods = [make_pod(network, number) for number in range(3)]
     for pod in pods:
         begin = time.monotonic()
         pod.start()
         seconds.append(time.monotonic() - begin)
-    # A tenth of a second where nothing else runs; Juju's own containers take longer.
+    # A start takes about 0.1 s on an idle host; real Juju containers take longer.
     assert min(seconds) < 10
     pod = pods[0]
     for port, name in ((38813, "one"), (38814, "two")):
@@ -69,7 +69,7 @@ def test_pebble_is_process_1_and_started_as_juju_does() -> None:
 
 
 @sandboxed
-def test_a_container_sees_its_own_files_only() -> None:
+def test_container_file_system_is_isolated() -> None:
     Path("/tmp/lab-test-secret").unlink(missing_ok=True)
     model_dir = os.environ["LAB_MODEL_DIR"]
     volume = Volume("data-0")
@@ -99,7 +99,7 @@ def test_a_container_sees_its_own_files_only() -> None:
 
 
 @sandboxed
-def test_the_charm_directory_is_the_pods_own() -> None:
+def test_charm_directory_changes_last_for_pod_lifetime() -> None:
     network = Network("m")
     pod = make_pod(network)
     pod.start()
@@ -115,7 +115,7 @@ def test_the_charm_directory_is_the_pods_own() -> None:
 
 
 @sandboxed
-def test_a_container_restart_keeps_the_empty_dir_and_nothing_else() -> None:
+def test_container_restart_keeps_only_empty_dir() -> None:
     pod = make_pod(Network("m"))
     pod.start()
     first = pebble(pod, "one")
@@ -137,7 +137,7 @@ def test_a_container_restart_keeps_the_empty_dir_and_nothing_else() -> None:
 
 
 @sandboxed
-def test_only_an_unexpected_exit_of_process_1_is_reported() -> None:
+def test_only_unexpected_container_exit_is_reported() -> None:
     pod = make_pod(Network("m"))
     deaths: list[tuple[str, int]] = []
     pod.on_death(lambda name, code: deaths.append((name, code)))
@@ -156,7 +156,7 @@ def test_only_an_unexpected_exit_of_process_1_is_reported() -> None:
 
 
 @sandboxed
-def test_a_process_runs_as_asked_and_its_cpu_time_is_known() -> None:
+def test_run_applies_options_and_reports_cpu_time() -> None:
     pod = make_pod(Network("m"))
     pod.start()
     assert shell(pod, "one", "id -un; pwd", user="daemon", cwd="/usr") == "daemon\n/usr"
@@ -172,7 +172,7 @@ def test_a_process_runs_as_asked_and_its_cpu_time_is_known() -> None:
 
 
 @sandboxed
-def test_a_process_that_takes_too_long_dies_with_its_children() -> None:
+def test_timeout_kills_process_group() -> None:
     pod = make_pod(Network("m"))
     pod.start()
     with pytest.raises(subprocess.TimeoutExpired) as caught:
@@ -182,7 +182,7 @@ def test_a_process_that_takes_too_long_dies_with_its_children() -> None:
 
 
 @sandboxed
-def test_a_service_that_starts_programs_without_pause_can_be_frozen() -> None:
+def test_freeze_stops_rapidly_forking_service() -> None:
     pod = make_pod(Network("m"))
     pod.start()
     pebble(pod, "one").add_layer("base", SERVICE.replace("sleep 0.05", "sleep 0"))
@@ -195,7 +195,7 @@ def test_a_service_that_starts_programs_without_pause_can_be_frozen() -> None:
 
 
 @sandboxed
-def test_a_frozen_service_is_silent_while_its_pebble_answers() -> None:
+def test_container_freeze_leaves_pebble_responsive() -> None:
     pod = make_pod(Network("m"))
     pod.start()
     pebble(pod, "one").add_layer("base", SERVICE)
@@ -204,14 +204,14 @@ def test_a_frozen_service_is_silent_while_its_pebble_answers() -> None:
     def states() -> set[str]:
         found = set()
         for pid, _ in pod.processes("one")[1:]:
-            # Once it goes on, any of them may end at any time.
+            # After a thaw, any of these processes may exit while we read.
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                 text = Path(f"/proc/{pid}/stat").read_text()
                 found.add(text.rpartition(")")[2].split()[0])
         return found
 
     pod.freeze("one")
-    # A child may have ended, which its stopped parent does not collect.
+    # A stopped parent cannot reap its children, so zombies are expected.
     assert states() - {"Z"} == {"T"}
     assert pebble(pod, "one").get_services()[0].is_running()
     pod.thaw("one")
@@ -224,11 +224,11 @@ def test_a_frozen_service_is_silent_while_its_pebble_answers() -> None:
     assert pebble(pod, "two").get_system_info()
 
 
-# The end of a pod.
+# Pod termination.
 
 
 @sandboxed
-def test_termination_lets_services_end_and_waits_for_the_agent() -> None:
+def test_terminate_stops_services_and_waits_for_agent() -> None:
     volume = Volume("data-0")
     network = Network("m")
     pod = make_pod(network, mounts=(Mount(volume.path, "/var/lib/data"),))
@@ -259,7 +259,7 @@ def test_termination_lets_services_end_and_waits_for_the_agent() -> None:
 
 
 @sandboxed
-def test_a_pod_with_a_dead_container_ends_as_any_other() -> None:
+def test_pod_with_dead_container_terminates_cleanly() -> None:
     pod = make_pod(Network("m"))
     dead = threading.Event()
     pod.on_death(lambda name, code: dead.set())
@@ -286,7 +286,7 @@ def test_process_is_killed_after_the_grace_period() -> None:
 
 
 @sandboxed
-def test_a_killed_pod_falls_silent_and_its_address_is_not_used_again() -> None:
+def test_killed_pod_address_is_unreachable_and_not_reused() -> None:
     network = Network("m")
     first, other = started_pods(network, 2)
     assert connects(other, first.ip)
@@ -301,26 +301,26 @@ def test_a_killed_pod_falls_silent_and_its_address_is_not_used_again() -> None:
 
 
 @sandboxed
-def test_pods_that_come_and_go_leave_nothing_in_the_controller() -> None:
+def test_pod_churn_leaks_no_resources() -> None:
     network = Network("m")
 
-    def held() -> tuple[int, int, int, list[Path]]:
+    def resources() -> tuple[int, int, int, list[Path]]:
         mounts = Path("/proc/self/mountinfo").read_text().count("\n")
         pods = list((sandbox.RUN / "pods").iterdir())
         return len(os.listdir("/proc/self/fd")), mounts, len(network_namespaces()), pods
 
-    before = held()
+    before = resources()
     for _ in range(3):
         pods = [make_pod(network, number) for number in range(4)]
         with ThreadPoolExecutor() as pool:
             list(pool.map(Pod.start, pods))
             assert connects(pods[0], pods[3].ip)
             list(pool.map(Pod.kill, pods))
-    assert eventually(lambda: held() == before), (before, held())
+    assert eventually(lambda: resources() == before), (before, resources())
 
 
 @sandboxed
-def test_a_limited_volume_fills_up_and_outlives_the_pod() -> None:
+def test_limited_volume_fills_up_and_outlives_pod() -> None:
     network = Network("m")
     volume = Volume("data-0", size_mb=2)
     mounts = (Mount(volume.path, "/var/lib/data"),)

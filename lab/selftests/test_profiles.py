@@ -1,4 +1,4 @@
-"""What the lab does as the field does: the profile, slow pods, rolling pods, memory."""
+"""Production-like behaviour: profiles, slow pod starts, rollouts and memory limits."""
 
 import shutil
 import time
@@ -21,7 +21,7 @@ ENV = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
 
 
 def copy_of_probe(folder: Path, **changes: object) -> Path:
-    """Return a copy of the probe charm whose metadata has other values under some keys."""
+    """Copy the probe charm, overriding the given metadata keys."""
     changed = folder / "changed"
     shutil.copytree(PROBE, changed)
     meta = yaml.safe_load((changed / "metadata.yaml").read_text(encoding="utf-8"))
@@ -33,24 +33,24 @@ def metadata() -> dict:
     return yaml.safe_load((PROBE / "metadata.yaml").read_text(encoding="utf-8"))
 
 
-# The profile.
+# Profiles.
 
 
-def test_explicit_settings_override_those_of_a_profile():
+def test_explicit_settings_override_profile():
     settings = Settings()
     settings.update({"storage_mb": "64", "profile": "field", "lease_s": 9})
     assert settings.pod_start_s == PROFILES["field"]["pod_start_s"]
     assert (settings.storage_mb, settings.lease_s) == (64, 9.0)
 
 
-def test_without_a_profile_its_settings_have_their_defaults_again():
+def test_profile_none_restores_defaults():
     settings = Settings()
     settings.update({"profile": "field", "lease_s": 9})
     settings.update({"profile": "none"})
     assert settings == Settings(lease_s=9.0)
 
 
-def test_an_unknown_profile_is_refused_and_changes_nothing():
+def test_unknown_profile_is_rejected_without_changes():
     settings = Settings()
     with pytest.raises(ModelError, match="profile"):
         settings.update({"profile": "moon"})
@@ -61,7 +61,7 @@ def test_an_unknown_profile_is_refused_and_changes_nothing():
 
 
 @pytest.mark.long
-def test_a_pod_takes_its_time_to_come_up(model: Model):
+def test_pod_start_is_delayed_by_setting(model: Model):
     model.deploy(PROBE, settings={"pod_start_s": 2})
     model.wait_idle(IDLE_S)
     killed = time.monotonic()
@@ -74,8 +74,8 @@ def test_a_pod_takes_its_time_to_come_up(model: Model):
 
 
 @pytest.mark.long
-def test_a_pod_counts_as_ready_before_its_first_hook(model: Model, tmp_path: Path):
-    """As seen: unit 1 was told to stop two seconds before the first hook of the new unit 2."""
+def test_pod_counts_as_ready_before_first_hook(model: Model, tmp_path: Path):
+    """Observed on Juju: unit 1 was stopped 2 s before the new unit 2 ran its first hook."""
     model.deploy(PROBE, units=3, settings={"probe_s": 5})
     model.wait_idle(IDLE_S)
     on_hooks(model, upgrade_charm="sleep 4")
@@ -87,7 +87,7 @@ def test_a_pod_counts_as_ready_before_its_first_hook(model: Model, tmp_path: Pat
 
 
 @pytest.mark.long
-def test_rollout_replaces_a_pod_only_when_all_higher_ones_are_ready(model: Model, tmp_path: Path):
+def test_rollout_waits_for_all_higher_ordinals(model: Model, tmp_path: Path):
     model.deploy(PROBE, units=3, settings={"probe_s": 1, "pod_start_s": 2})
     model.wait_idle(IDLE_S)
     on_hooks(model, upgrade_charm="sleep 6")
@@ -95,12 +95,12 @@ def test_rollout_replaces_a_pod_only_when_all_higher_ones_are_ready(model: Model
     model.refresh("probe", copy_of_probe(tmp_path))
     model.wait_idle(3 * IDLE_S)
     times = {(h.unit, h.name): h.started for h in model.hooks(seen.start)}
-    # Neither of the two had come to its start when the first look found nothing against it.
+    # Units 2 and 1 pass their first probe before ``start``; later probes hold the rollout.
     assert times[("probe/2", "start")] < times[("probe/0", "stop")]
 
 
 @pytest.mark.long
-def test_container_over_its_memory_limit_loses_its_processes_and_files(model: Model):
+def test_oom_kill_discards_container_processes_and_files(model: Model):
     model.deploy(PROBE)
     model.wait_idle(IDLE_S)
     model.exec("probe/0", "one", ["sh", "-c", "echo x >/file; sleep 600 >/dev/null 2>&1 &"])
@@ -114,7 +114,7 @@ def test_container_over_its_memory_limit_loses_its_processes_and_files(model: Mo
 
 
 @sandboxed
-def test_memory_beyond_the_limit_kills_the_whole_container() -> None:
+def test_exceeding_memory_limit_kills_whole_container() -> None:
     spec = PodSpec(
         name="app-0",
         app="app",
@@ -129,7 +129,7 @@ def test_memory_beyond_the_limit_kills_the_whole_container() -> None:
     pod.on_death(lambda name, _: deaths.append(name))
     pod.start()
     assert pod.run("one", ["cat", "/sys/fs/cgroup/memory.max"], env=ENV).stdout == f"{64 << 20}\n"
-    # By Pebble, as all that a charm starts.
+    # Start it through Pebble, as a charm would, so that it runs in the container's cgroup.
     pebble = {**ENV, "PEBBLE_SOCKET": "/charm/container/pebble.socket"}
     greedy = ["/charm/bin/pebble", "exec", "tail", "/dev/zero"]
     assert pod.run("one", greedy, env=pebble, timeout_s=30).returncode != 0
@@ -142,7 +142,7 @@ def test_memory_beyond_the_limit_kills_the_whole_container() -> None:
     pod.kill()
 
 
-# A refresh.
+# Refresh validation.
 
 
 @pytest.fixture
@@ -154,7 +154,7 @@ def related(model: Model) -> Iterator[Model]:
     yield model
 
 
-def test_a_refresh_that_drops_an_endpoint_in_use_is_refused(related: Model, tmp_path: Path):
+def test_refresh_dropping_related_endpoint_is_rejected(related: Model, tmp_path: Path):
     provides = {n: spec for n, spec in metadata()["provides"].items() if n != "downstream"}
     charm = copy_of_probe(tmp_path, provides=provides)
     with pytest.raises(LabError, match="would break relation"):
@@ -165,7 +165,7 @@ def test_a_refresh_that_drops_an_endpoint_in_use_is_refused(related: Model, tmp_
     related.wait_idle(IDLE_S)
 
 
-def test_a_refresh_that_declares_a_storage_otherwise_is_refused(model: Model, tmp_path: Path):
+def test_refresh_changing_storage_is_rejected(model: Model, tmp_path: Path):
     model.deploy(PROBE)
     model.wait_idle(IDLE_S)
     storage = metadata()["storage"]
@@ -174,10 +174,10 @@ def test_a_refresh_that_declares_a_storage_otherwise_is_refused(model: Model, tm
         model.refresh("probe", copy_of_probe(tmp_path, storage=changed))
 
 
-# What a unit has said.
+# Status history.
 
 
-def test_the_statuses_of_a_unit_are_remembered_when_it_has_left(model: Model):
+def test_status_history_survives_unit_removal(model: Model):
     model.deploy(PROBE)
     model.wait_idle(IDLE_S)
     sh(model, "probe/0", "status-set waiting 'for a moment'; status-set active")

@@ -1,4 +1,4 @@
-"""The sandbox of a model, what carries hook tools into it, and the programs it needs."""
+"""The model sandbox, the hook tool binary and the lookup of host programs."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def serve_once(path: Path, answer: dict[str, object]) -> Callable[[], dict[str, 
 
 
 @sandboxed
-def test_a_hook_tool_carries_the_call_to_the_agent() -> None:
+def test_hook_tool_forwards_call_to_agent() -> None:
     pod = make_pod(Network("m"), tools="relation-set is-leader")
     pod.start()
     agent = pod.agent_dir / "agent.socket"
@@ -78,7 +78,7 @@ def test_a_hook_tool_carries_the_call_to_the_agent() -> None:
     done = pod.run("charm", argv, env=env, cwd=where, stdin="ké: \u00fc\n")
     assert (done.returncode, done.stderr) == (2, "ERROR no\n")
     assert request()["stdin"] == "ké: \u00fc\n"
-    # With no agent it fails as a tool does, rather than in silence.
+    # Without an agent, the tool prints an error and exits with 1.
     done = pod.run("charm", ["is-leader"], env=env, cwd=where)
     assert done.returncode == 1
     assert done.stderr.startswith("ERROR cannot reach the agent")
@@ -103,11 +103,11 @@ def start_idle(model_dir: Path) -> int:
 
 
 @pytest.mark.parametrize("victim", ["init", "controller", "nobody"])
-def test_destroy_leaves_nothing_whatever_has_crashed(tmp_path: Path, victim: str) -> None:
+def test_destroy_cleans_up_after_any_crash(tmp_path: Path, victim: str) -> None:
     model_dir = tmp_path / "model"
     pid = start_idle(model_dir)
     before = sandbox.leftovers(model_dir)
-    # Init, the controller, two Pebbles and the charm container's process 1.
+    # Init, the controller, two Pebbles and the charm container's PID 1.
     assert len([line for line in before if line.startswith("process")]) == 5
     assert [line for line in before if line.startswith("namespace net")]
     if victim == "init":
@@ -123,7 +123,7 @@ def test_destroy_leaves_nothing_whatever_has_crashed(tmp_path: Path, victim: str
     sandbox.destroy(model_dir)
 
 
-def test_model_is_destroyed_even_without_its_record(tmp_path: Path) -> None:
+def test_destroy_works_with_stale_pid_file(tmp_path: Path) -> None:
     model_dir = tmp_path / "model"
     start_idle(model_dir)
     (model_dir / "controller.json").write_text('{"pid": 1, "start_ticks": 1}')
@@ -131,7 +131,7 @@ def test_model_is_destroyed_even_without_its_record(tmp_path: Path) -> None:
     assert sandbox.leftovers(model_dir) == []
 
 
-def test_a_running_model_is_not_started_twice(tmp_path: Path) -> None:
+def test_running_model_cannot_be_started_twice(tmp_path: Path) -> None:
     model_dir = tmp_path / "model"
     start_idle(model_dir)
     try:
@@ -142,7 +142,7 @@ def test_a_running_model_is_not_started_twice(tmp_path: Path) -> None:
         sandbox.destroy(model_dir)
 
 
-def test_outside_a_sandbox_the_controller_refuses() -> None:
+def test_controller_refuses_to_run_outside_sandbox() -> None:
     with pytest.raises(sandbox.SandboxError, match="not in a sandbox"):
         sandbox.prepare()
 
@@ -150,7 +150,7 @@ def test_outside_a_sandbox_the_controller_refuses() -> None:
 # Programs.
 
 
-def test_a_missing_program_is_named_with_its_package(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_program_error_names_package(monkeypatch: pytest.MonkeyPatch) -> None:
     assert programs.need("sh")["sh"].name == "sh"
     monkeypatch.setattr("shutil.which", lambda *_, **__: None)
     with pytest.raises(programs.MissingProgram, match="^ip is missing: apt-get install iproute2$"):

@@ -1,4 +1,4 @@
-"""The StatefulSet of an application: revisions, and a rollout that its partition holds."""
+"""StatefulSet revisions and partitioned rollouts."""
 
 from __future__ import annotations
 
@@ -18,20 +18,20 @@ def path_of(model: Model) -> str:
     return f"=/apis/apps/v1/namespaces/{model.name}/statefulsets/probe"
 
 
-def hold_below(model: Model, partition: object) -> int:
+def set_partition(model: Model, partition: object) -> int:
     patch = {"spec": {"updateStrategy": {"rollingUpdate": {"partition": partition}}}}
-    # Not from the unit that a lower partition releases: its action would end with its pod.
+    # Patch from unit 1: lowering the partition restarts unit 0, which would kill its action.
     return api(model, "PATCH", path_of(model), patch, unit="probe/1")[0]
 
 
 def revisions(model: Model) -> tuple[str, str]:
-    """Return the current revision and that of the update, when the pods are at rest."""
+    """Wait until the model is idle; return the current and the update revision."""
     model.wait_idle(IDLE_S, hold_s=0.3)
     status = model.objects("statefulsets")["probe"]["status"]
     return status["currentRevision"], status["updateRevision"]
 
 
-def of_pods(model: Model) -> list[str]:
+def pod_revisions(model: Model) -> list[str]:
     pods = model.objects("pods").values()
     return [pod["metadata"]["labels"]["controller-revision-hash"] for pod in pods]
 
@@ -40,43 +40,43 @@ def has_new_charm(model: Model, unit: str) -> bool:
     return sh(model, unit, "cat version || true") == "two\n"
 
 
-def test_the_partition_holds_a_refresh_and_the_way_back(model: Model, tmp_path: Path):
+def test_partition_pauses_refresh_and_rollback(model: Model, tmp_path: Path):
     changed = shutil.copytree(PROBE, tmp_path / "changed")
     (changed / "version").write_text("two\n")
     model.deploy(PROBE, units=2, resources=RESOURCES)
     old, update = revisions(model)
-    assert of_pods(model) == [old, old] and update == old
-    assert api(model, "GET", path_of(model))[0] == hold_below(model, 1) == 403
+    assert pod_revisions(model) == [old, old] and update == old
+    assert api(model, "GET", path_of(model))[0] == set_partition(model, 1) == 403
     model.trust("probe")
     assert api(model, "GET", path_of(model))[1]["spec"]["replicas"] == 2
     assert api(model, "PATCH", path_of(model), {"spec": {"replicas": 1}})[0] == 400
-    assert hold_below(model, -1) == 422
-    assert hold_below(model, 1) == 200
+    assert set_partition(model, -1) == 422
+    assert set_partition(model, 1) == 200
 
     model.refresh("probe", changed)
     current, new = revisions(model)
-    assert current == old != new and of_pods(model) == [old, new]
+    assert current == old != new and pod_revisions(model) == [old, new]
 
     assert [has_new_charm(model, unit) for unit in ("probe/0", "probe/1")] == [False, True]
 
-    # The way back is a revision of its own, and the partition holds it too.
+    # A rollback is a new revision, so the partition applies to it too.
     model.refresh("probe", PROBE)
     current, back = revisions(model)
-    assert current == old and back not in (old, new) and of_pods(model) == [old, back]
+    assert current == old and back not in (old, new) and pod_revisions(model) == [old, back]
     assert not has_new_charm(model, "probe/1")
 
     seen = Recorder(model)
-    assert hold_below(model, 0) == 200
-    assert revisions(model) == (back, back) and of_pods(model) == [back, back]
+    assert set_partition(model, 0) == 200
+    assert revisions(model) == (back, back) and pod_revisions(model) == [back, back]
     assert "stop" in seen.names("probe/0") and "stop" not in seen.names("probe/1")
 
 
 @pytest.mark.parametrize("cause", ["recreated", "reconnected"])
-def test_a_held_unit_runs_hooks_again_only_with_the_new_revision(model: Model, cause: str):
+def test_restarted_uniter_on_old_revision_runs_no_hooks(model: Model, cause: str):
     model.deploy(PROBE, units=2, resources=RESOURCES, trust=True)
     revisions(model)
     model.elect("probe/0")
-    assert hold_below(model, 1) == 200
+    assert set_partition(model, 1) == 200
     model.refresh("probe", PROBE)
     old, new = revisions(model)
 
@@ -90,27 +90,27 @@ def test_a_held_unit_runs_hooks_again_only_with_the_new_revision(model: Model, c
         return model.status()["applications"]["probe"]["units"]["probe/0"]
 
     model.wait(lambda _: "not communicating" in unit()["agent"]["message"], IDLE_S)
-    assert of_pods(model) == [old, new] and unit()["leader"]
+    assert pod_revisions(model) == [old, new] and unit()["leader"]
 
     on_delete = {"spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": None}}}
     assert api(model, "PATCH", path_of(model), on_delete, unit="probe/1")[0] == 200
-    assert hold_below(model, 0) == 422
+    assert set_partition(model, 0) == 422
     other = {"preconditions": {"uid": "of-another-pod"}}
     assert api(model, "DELETE", "/pods/probe-0", other, unit="probe/1")[0] == 409
     assert seen.names("probe/0") == []
     assert api(model, "DELETE", "/pods/probe-0", unit="probe/1")[0] == 200
     seen.wait("probe/0", "start")
-    assert of_pods(model) == [new, new] and "stop" not in seen.names("probe/0")
+    assert pod_revisions(model) == [new, new] and "stop" not in seen.names("probe/0")
 
 
 @pytest.mark.parametrize(("version", "is_seen"), [("3.6.28", False), ("4.0.15", True)])
-def test_a_held_unit_sees_changed_options_only_on_juju_4(
+def test_unit_on_old_revision_sees_config_changes_only_on_juju_4(
     model: Model, version: str, is_seen: bool
 ):
     model.deploy(PROBE, units=2, resources=RESOURCES, trust=True)
     model.settings({"juju_version": version})
     revisions(model)
-    assert hold_below(model, 1) == 200
+    assert set_partition(model, 1) == 200
     model.refresh("probe", PROBE)
     revisions(model)
 
@@ -121,12 +121,12 @@ def test_a_held_unit_sees_changed_options_only_on_juju_4(
     assert ("7" in sh(model, "probe/0", "config-get number")) == is_seen
     assert "7" in sh(model, "probe/1", "config-get number")
 
-    assert hold_below(model, 0) == 200
+    assert set_partition(model, 0) == 200
     revisions(model)
     assert "7" in sh(model, "probe/0", "config-get number")
 
 
-def test_a_recreated_statefulset_adopts_its_pods_and_nothing_else(model: Model):
+def test_recreated_statefulset_adopts_only_pods(model: Model):
     model.deploy(PROBE, resources=RESOURCES)
     before = revisions(model)
     pod = model.objects("pods")["probe-0"]["metadata"]

@@ -1,4 +1,4 @@
-"""Values on both command lines. The expected parameters are those of github.com/juju/yaml/v2."""
+"""Parsing of ``key=value`` arguments. Expected types come from github.com/juju/yaml/v2."""
 
 from pathlib import Path
 
@@ -17,7 +17,7 @@ COMMANDS = [
 
 
 @pytest.mark.parametrize(("main", "method", "command"), COMMANDS)
-def test_an_option_with_an_at_sign_is_read_from_a_file(
+def test_at_sign_reads_option_from_file(
     main, method: str, command: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys
 ):
     sent = []
@@ -31,13 +31,13 @@ def test_an_option_with_an_at_sign_is_read_from_a_file(
     assert sent == [{"schedule": "a=b\r\n"}]
 
 
-def test_only_the_config_command_refuses_a_repeated_key():
+def test_only_config_command_rejects_repeated_key():
     assert values.config_flags(["a=1", "a=b@c=d", "e="]) == {"a": "b@c=d", "e": ""}
     with pytest.raises(LabError, match="more than once"):
         values.config_arguments(["a=1", "a=2"])
 
 
-def test_action_parameters_have_the_types_that_juju_gives_them():
+def test_action_parameter_types_match_juju():
     times = ("2026-07-20 12:30:00", "2026-07-20T12:30:00Z", "2026-07-20", "12:30", "12:30:00.5")
     expected = {
         **{text: text for text in (*times, "", " ", "#a", "tRue", "08", "1e3", "=", "app/1")},

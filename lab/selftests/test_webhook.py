@@ -1,4 +1,4 @@
-"""Juju's admission webhook, as a client of the API on a loopback address sees it."""
+"""Juju's admission webhook, tested against an API server on loopback."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import pytest
 
 from lab.kubernetes import webhook
 from lab.kubernetes.api import Api
-from lab.kubernetes.authority import make_authority
+from lab.kubernetes.ca import make_authority
 from lab.kubernetes.objects import Objects
 from lab.kubernetes.patches import MERGE
 from lab.kubernetes.webhook import EXEMPT_LABEL, Webhook
@@ -21,8 +21,8 @@ from lab.selftests.helpers.pods import eventually
 POD = "/pods/app-0"
 SERVICE = "/services/app"
 SPEC = {"clusterIP": "10.152.183.10", "ports": [{"port": 1}]}
-IMPATIENT_S = 0.3
-PATIENT_S = 60.0
+SHORT_TIMEOUT_S = 0.3
+LONG_TIMEOUT_S = 60.0
 
 
 class Kubernetes:
@@ -33,9 +33,9 @@ class Kubernetes:
         self.objects = Objects(threading.RLock(), lambda: "10.152.183.11")
         self.objects.make("pods", "m", "app-0", {}, spec={}, status={})
         self.objects.make("services", "m", "app", {}, spec=SPEC)
-        authority = make_authority("127.0.0.1", ())
-        (folder / "api.pem").write_text(authority.api)
-        self._context = ssl.create_default_context(cadata=authority.certificate)
+        ca = make_authority("127.0.0.1", ())
+        (folder / "api.pem").write_text(ca.api)
+        self._context = ssl.create_default_context(cadata=ca.certificate)
         self.api = Api(
             self.objects,
             "127.0.0.1",
@@ -50,13 +50,13 @@ class Kubernetes:
 
     def send(self, method: str, path: str, body: object = None) -> http.client.HTTPSConnection:
         connection = http.client.HTTPSConnection(
-            "127.0.0.1", self.api.port, timeout=PATIENT_S, context=self._context
+            "127.0.0.1", self.api.port, timeout=LONG_TIMEOUT_S, context=self._context
         )
         target = f"/api/v1/namespaces/m{path}"
         connection.request(method, target, json.dumps(body), {"Content-Type": MERGE})
         return connection
 
-    def ask(self, method: str, path: str, body: object = None) -> int:
+    def request(self, method: str, path: str, body: object = None) -> int:
         return code_of(self.send(method, path, body))
 
     def labels(self) -> dict[str, str]:
@@ -75,25 +75,25 @@ def labelled(labels: dict[str, str | None]) -> dict[str, object]:
 
 
 def assert_is_dropped(kube: Kubernetes, method: str, path: str, body: object = None) -> None:
-    """Send a request, hang up as it gets no answer, and see that nothing has changed."""
+    """Send a request, disconnect after a timeout, and assert that no object changed."""
 
     def everything() -> list[object]:
         return [kube.objects.list(kind)["items"] for kind in ("pods", "services")]
 
-    before, asked = everything(), len(kube.api.requests)
+    before, offset = everything(), len(kube.api.requests)
     connection = kube.send(method, path, body)
-    connection.sock.settimeout(IMPATIENT_S)
+    connection.sock.settimeout(SHORT_TIMEOUT_S)
     with pytest.raises(TimeoutError):
         code_of(connection)
-    assert eventually(lambda: len(kube.api.requests) > asked)
-    assert kube.api.requests[asked].split()[2] == "499"
+    assert eventually(lambda: len(kube.api.requests) > offset)
+    assert kube.api.requests[offset].split()[2] == "499"
     assert everything() == before
 
 
 @pytest.fixture
 def kube(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Kubernetes:
-    """An API whose time-out for the webhook is longer than any client waits."""
-    monkeypatch.setitem(webhook.DELAYS_S, "gone", 2 * PATIENT_S)
+    """An API server whose webhook timeout exceeds every client timeout."""
+    monkeypatch.setitem(webhook.DELAYS_S, "gone", 2 * LONG_TIMEOUT_S)
     return Kubernetes(tmp_path)
 
 
@@ -107,45 +107,45 @@ def kube(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Kubernetes:
         ("DELETE", SERVICE, None),
     ],
 )
-def test_a_change_is_dropped_when_its_client_hangs_up_first(
+def test_write_is_dropped_if_client_disconnects(
     kube: Kubernetes, method: str, path: str, body: object
 ):
     kube.model_operator = "gone"
     assert_is_dropped(kube, method, path, body)
 
 
-def test_reads_do_not_wait(kube: Kubernetes):
+def test_reads_bypass_webhook(kube: Kubernetes):
     kube.model_operator = "gone"
-    assert [kube.ask("GET", path) for path in (POD, SERVICE, "/pods")] == [200] * 3
+    assert [kube.request("GET", path) for path in (POD, SERVICE, "/pods")] == [200] * 3
 
 
-def test_an_object_is_exempt_for_as_long_as_it_keeps_the_label(kube: Kubernetes):
-    assert kube.ask("PATCH", POD, labelled({EXEMPT_LABEL: "true"})) == 200
+def test_exemption_needs_label_before_and_after_write(kube: Kubernetes):
+    assert kube.request("PATCH", POD, labelled({EXEMPT_LABEL: "true"})) == 200
     kube.model_operator = "gone"
-    assert kube.ask("PATCH", POD, labelled({"role": "primary"})) == 200
+    assert kube.request("PATCH", POD, labelled({"role": "primary"})) == 200
     assert_is_dropped(kube, "PATCH", POD, labelled({EXEMPT_LABEL: None}))
     assert kube.labels() == {EXEMPT_LABEL: "true", "role": "primary"}
 
 
 @pytest.mark.parametrize("model_operator", ["slow", "gone"])
-def test_a_client_that_waits_gets_its_change(
+def test_write_succeeds_after_webhook_delay(
     kube: Kubernetes, monkeypatch: pytest.MonkeyPatch, model_operator: str
 ):
     monkeypatch.setitem(webhook.DELAYS_S, model_operator, 0.2)
     kube.model_operator = model_operator
-    assert kube.ask("PATCH", POD, labelled({"role": "primary"})) == 200
+    assert kube.request("PATCH", POD, labelled({"role": "primary"})) == 200
     assert kube.labels() == {"role": "primary"}
 
 
-def test_a_patch_of_a_version_that_is_outdated_meanwhile_is_refused(kube: Kubernetes):
-    def of_this_version() -> dict[str, object]:
+def test_patch_conflicts_if_object_changes_during_admission(kube: Kubernetes):
+    def versioned_patch() -> dict[str, object]:
         version = kube.objects.get("pods", "app-0")["metadata"]["resourceVersion"]
         return {"metadata": {"resourceVersion": version, "labels": {"role": "primary"}}}
 
     kube.model_operator = "gone"
-    waiting = kube.send("PATCH", POD, of_this_version())
+    waiting = kube.send("PATCH", POD, versioned_patch())
     kube.objects.set_part("pods", "app-0", "status", {"phase": "Running"})
     kube.model_operator = "ok"
     assert code_of(waiting) == 409
     assert kube.labels() == {}
-    assert kube.ask("PATCH", POD, of_this_version()) == 200
+    assert kube.request("PATCH", POD, versioned_patch()) == 200

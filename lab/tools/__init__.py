@@ -1,8 +1,8 @@
-"""Hook tools: what each one prints, and what becomes of it when the hook ends.
+"""Implementation of Juju's hook tools.
 
-Arguments, outputs and error texts are those of Juju 3.6 as ops 3.9 uses them. A tool's effect
-is either there at once (statuses, logs, tracked revisions) or kept by its ``Family`` until
-``HookContext.commit``, which happens only when dispatch ended with 0.
+Arguments, output and error messages match Juju 3.6, as used by ops 3.9. Statuses, logs and tracked
+secret revisions take effect immediately. Other changes are buffered until ``HookContext.commit``,
+which runs only if dispatch exits with 0.
 Source: https://documentation.ubuntu.com/juju/3.6/reference/hook-command/
 """
 

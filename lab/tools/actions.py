@@ -1,4 +1,4 @@
-"""Hook tools of actions."""
+"""Hook tools for actions."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ ACTION_RESERVED = ("stdout", "stdout-encoding", "stderr", "stderr-encoding")
 
 
 class ActionTools(Family):
-    """Parameters, results and messages of the action that runs; all is there at once."""
+    """The action-* tools. Their changes take effect immediately."""
 
     NAMES = (
         "action-fail",
@@ -42,7 +42,7 @@ class ActionTools(Family):
         return show(found, flags)
 
     def action_set(self, argv: list[str], _: str) -> str:
-        """Add results, nested by the dots of their keys."""
+        """Set results. Dotted keys create nested mappings."""
         action = self._action()
         for key, value in pairs(parse(argv).words).items():
             if not ACTION_KEY.fullmatch(key):
@@ -63,14 +63,14 @@ class ActionTools(Family):
         return ""
 
     def action_log(self, argv: list[str], _: str) -> str:
-        """Show a message of progress at once."""
+        """Record a progress message."""
         action = self._action()
         action.log.append(" ".join(parse(argv).words))
         self.model.show()
         return ""
 
     def action_fail(self, argv: list[str], _: str) -> str:
-        """Mark the action as failed; it goes on."""
+        """Mark the action as failed, without stopping it."""
         action = self._action()
         action.message = (
             parse(argv).word(0) or "action failed without reason given, check action for errors"

@@ -1,4 +1,4 @@
-"""The hook tools of one run of dispatch, and what becomes of it when the hook ends."""
+"""The hook context, which routes hook tool calls and commits their changes."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ from lab.tools.secrets import SecretTools
 from lab.tools.unit import UnitTools
 from lab.tools.words import ToolError
 
-FAMILIES: tuple[type[Family], ...] = (
+GROUPS: tuple[type[Family], ...] = (
     RelationTools,
     SecretTools,
     PodTools,
     UnitTools,
     ActionTools,
 )
-"""In the order in which they are committed."""
+"""Tool groups, in commit order."""
 
-TOOLS = tuple(sorted(name for family in FAMILIES for name in family.NAMES))
+TOOLS = tuple(sorted(name for group in GROUPS for name in group.NAMES))
 """The names of all hook tools."""
 
 
 @dataclass(frozen=True)
 class Reply:
-    """What a tool prints and its exit code."""
+    """Output and exit code of a hook tool."""
 
     stdout: str
     stderr: str
@@ -39,17 +39,14 @@ class Reply:
 
 
 class HookContext:
-    """One run of dispatch, as its hook tools see and change the model.
+    """The context of one hook or action run.
 
     Args:
-        id: what ``JUJU_CONTEXT_ID`` says.
-        model: the model.
-        unit: whose hook it is.
-        hook: what runs.
-        members: the agent's cache of members' unit databags; it outlives the hook.
-        path: gives the controller's path of a file that the charm named.
-        resource: gives the path in the charm's container of a resource, fetched if need be.
-        action: the action that runs, or ``None`` in a hook.
+        id: value of ``JUJU_CONTEXT_ID``.
+        members: the agent's cache of remote unit databags, shared across hooks.
+        path: translates a path in the charm container to a controller path.
+        resource: fetches a resource and returns its path in the charm container.
+        action: the running action, or ``None`` in a hook.
 
     Attributes:
         calls: how often each tool was called.
@@ -76,12 +73,12 @@ class HookContext:
         self.cut_off = False
         scope = Scope(model, unit, hook, members, path, resource, action)
         self._actions = ActionTools(scope)
-        self._families = [
-            self._actions if family is ActionTools else family(scope) for family in FAMILIES
+        self._groups = [
+            self._actions if group is ActionTools else group(scope) for group in GROUPS
         ]
         self._tools: dict[str, Tool] = {}
-        for family in self._families:
-            self._tools.update(family.tools())
+        for group in self._groups:
+            self._tools.update(group.tools())
 
     @property
     def action_failed(self) -> bool:
@@ -104,23 +101,22 @@ class HookContext:
             return Reply("", f"ERROR {e}\n", 1)
 
     def commit(self) -> None:
-        """Give the model all that the hook asked for, in one step.
+        """Apply the hook's buffered changes to the model.
 
         Raises:
-            CommitError: if something is refused now, such as a write by a unit that has lost
-                the leadership meanwhile; then nothing is kept but new contents of secrets,
-                which Juju writes first.
+            CommitError: a change was rejected, for example because the unit lost leadership. Only
+                new secret content may still be saved, because Juju writes it first.
         """
         with self.model.lock:
-            for_leader = any(family.needs_leader() for family in self._families)
+            for_leader = any(group.needs_leader() for group in self._groups)
             if for_leader and not self.model.leases.is_leader(self.unit):
                 raise CommitError("this unit is no longer the leader")
             try:
-                for family in self._families:
-                    family.check()
+                for group in self._groups:
+                    group.check()
             except CommitError:
-                for family in self._families:
-                    family.keep()
+                for group in self._groups:
+                    group.keep()
                 raise
-            for family in self._families:
-                family.commit()
+            for group in self._groups:
+                group.commit()

@@ -1,4 +1,4 @@
-"""Hook tools about ports, storages and the unit's stored state."""
+"""Hook tools for ports, storage and unit state."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ Options:
 -s  (= {storage})
     specify a storage instance by id
 """
-"""Old releases of ops learn from it which storage an event is about."""
+"""Old ops releases parse this help text to find the storage ID of an event."""
 
 
 class PodTools(Family):
-    """Ports, storages, and state that outlives the pod; what is asked for waits for the commit."""
+    """Port, storage and state tools. Changes are buffered until the hook commits."""
 
     NAMES = (
         "close-port",
@@ -60,15 +60,15 @@ class PodTools(Family):
         return ""
 
     def open_port(self, argv: list[str], _: str) -> str:
-        """Keep an opened port until the hook ends."""
+        """Open a port when the hook commits."""
         return self._port(argv, True)
 
     def close_port(self, argv: list[str], _: str) -> str:
-        """Keep a closed port until the hook ends."""
+        """Close a port when the hook commits."""
         return self._port(argv, False)
 
     def opened_ports(self, argv: list[str], _: str) -> str:
-        """Return the ports that are open, without what this hook asked for."""
+        """List the open ports, ignoring this hook's uncommitted changes."""
         flags = parse(argv, "", "endpoints")
         ports = sorted(self.unit.ports)
         if flags.on("endpoints"):
@@ -76,7 +76,7 @@ class PodTools(Family):
         return show(ports, flags)
 
     def storage_list(self, argv: list[str], _: str) -> str:
-        """Return the storages that are attached, or about to be, in this hook."""
+        """List the attached storage instances, including one that is being attached."""
         flags = parse(argv)
         attached = self.unit.told.storages | {self.hook.storage_id}
         name = flags.word(0)
@@ -88,7 +88,7 @@ class PodTools(Family):
         return show(sorted(ids), flags)
 
     def storage_get(self, argv: list[str], _: str) -> str:
-        """Return kind and location of a storage."""
+        """Return the kind and location of a storage instance."""
         if "--help" in argv:
             return STORAGE_HELP.format(storage=self.hook.storage_id)
         flags = parse(argv, "storage")
@@ -107,7 +107,7 @@ class PodTools(Family):
         return show(found, flags)
 
     def storage_add(self, argv: list[str], _: str) -> str:
-        """Keep a wish for more storages until the hook ends."""
+        """Add storage instances when the hook commits."""
         flags = parse(argv)
         if not flags.words:
             raise ToolError("storage add requires a storage directive", rc=2)
@@ -125,7 +125,7 @@ class PodTools(Family):
         return {key: value for key, value in merged.items() if value is not None}
 
     def state_get(self, argv: list[str], _: str) -> str:
-        """Return values kept in the controller for this unit."""
+        """Return the unit's controller-side state, or one key of it."""
         flags = parse(argv, "", "strict")
         state = self._current_state()
         key = flags.word(0) or "-"
@@ -136,7 +136,7 @@ class PodTools(Family):
         return show(state.get(key, ""), flags)
 
     def state_set(self, argv: list[str], stdin: str) -> str:
-        """Keep values for the controller until the hook ends."""
+        """Set unit state keys when the hook commits."""
         flags = parse(argv, "file")
         if (file := flags.get("file")) is not None:
             text = stdin if file == "-" else self.scope.path(file).read_text(encoding="utf-8")
@@ -145,12 +145,12 @@ class PodTools(Family):
         return ""
 
     def state_delete(self, argv: list[str], _: str) -> str:
-        """Keep the end of a value until the hook ends."""
+        """Delete a unit state key when the hook commits."""
         self._state[parse(argv).word(0, "missing key")] = None
         return ""
 
     def commit(self) -> None:
-        """Open and close ports, write the state, add storages."""
+        """Apply the buffered port, state and storage changes."""
         for port, opened in self._ports.items():
             (self.unit.ports.add if opened else self.unit.ports.discard)(port)
         for key, value in self._state.items():

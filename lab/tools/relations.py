@@ -1,4 +1,4 @@
-"""Hook tools about relations and networks."""
+"""Hook tools for relations and networking."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from lab.tools.words import ToolError, mapping, pairs, parse, show
 
 
 class RelationTools(Family):
-    """Relations, their databags and the addresses for them; what is set waits for the commit."""
+    """The relation-* and network-get tools. Writes are buffered until the hook commits."""
 
     NAMES = (
         "network-get",
@@ -26,7 +26,7 @@ class RelationTools(Family):
         self._bags: Cache = {}
 
     def relation_ids(self, argv: list[str], _: str) -> str:
-        """Return the relations of an endpoint, without those that are broken."""
+        """List an endpoint's relation IDs, excluding broken relations."""
         flags = parse(argv)
         name = flags.words[0] if flags.words else ""
         if not name and self.hook.relation_id is not None:
@@ -42,7 +42,7 @@ class RelationTools(Family):
         return show(ids, flags)
 
     def relation_list(self, argv: list[str], _: str) -> str:
-        """Return the units this unit was told of, or the remote application."""
+        """List the remote units that have joined, or with ``--app`` the remote application."""
         flags = parse(argv, "relation", "app")
         relation, told = self.scope.relation(flags)
         if flags.on("app"):
@@ -87,12 +87,13 @@ class RelationTools(Family):
         if own:
             merged = {**live, **self._bags.get(place, {})}
             return {k: v for k, v in sorted(merged.items()) if v != ""}
-        # Members' bags stay as first read until the unit's own hook; all others for this hook.
+        # A remote unit's databag is cached until its next relation hook; others for this hook
+        # only.
         cache = self.scope.members if not is_app and entity in told.members else self._apps
         return cache.setdefault(place, dict(sorted(live.items())))
 
     def relation_set(self, argv: list[str], stdin: str) -> str:
-        """Keep values for a databag until the hook ends."""
+        """Buffer databag changes until the hook commits."""
         flags = parse(argv, "relation file", "app")
         relation, _ = self.scope.relation(flags)
         values: dict[str, str] = {}
@@ -107,13 +108,13 @@ class RelationTools(Family):
         return ""
 
     def relation_model_get(self, argv: list[str], _: str) -> str:
-        """Return the model at the other end, which is always this one."""
+        """Return the remote model's UUID, which in the lab is always the local one."""
         flags = parse(argv, "relation")
         self.scope.relation(flags)
         return show({"uuid": self.model.uuid}, flags)
 
     def network_get(self, argv: list[str], _: str) -> str:
-        """Return the pod's address to bind to and the Service's to be reached at."""
+        """Return the pod IP as bind address and the ClusterIP as ingress address."""
         flags = parse(
             argv, "relation", "bind-address ingress-address egress-subnets primary-address"
         )
@@ -140,11 +141,11 @@ class RelationTools(Family):
         return show(found, flags)
 
     def needs_leader(self) -> bool:
-        """Return whether the application's databag is written."""
+        """Return whether the hook wrote to an application databag."""
         return any(entity == self.app.name for _, entity in self._bags)
 
     def commit(self) -> None:
-        """Write the databags, but of relations that have gone."""
+        """Write the buffered databag changes, skipping deleted relations."""
         for (relation_id, entity), values in self._bags.items():
             if relation_id in self.model.relations:
                 self.model.relations.write_bag(self.model.relations[relation_id], entity, values)

@@ -1,4 +1,4 @@
-"""What all hook tools of one run of dispatch share."""
+"""Shared state and base class of the hook tools."""
 
 from __future__ import annotations
 
@@ -11,24 +11,24 @@ from lab.model import Action, Application, Hook, Model, Relation, ToldRelation, 
 from lab.tools.words import Flags, ToolError
 
 Cache = dict[tuple[int, str], dict[str, str]]
-"""Databags as they were first read, by the relation's id and by the unit or application."""
+"""Cached databags, keyed by relation ID and unit or application name."""
 Tool = Callable[[list[str], str], str]
-"""Takes the words after the tool's name and standard input, and returns what it prints."""
+"""A hook tool: takes arguments and stdin, and returns stdout."""
 
 
 class CommitError(Exception):
-    """What the hook wrote was refused when it ended, so the hook counts as failed."""
+    """A hook's changes were rejected at commit, which fails the hook."""
 
 
 @dataclass
 class Scope:
-    """What the tools of one hook see.
+    """State shared by all tools during one hook.
 
     Attributes:
-        members: the agent's cache of members' unit databags; it outlives the hook.
-        path: gives the controller's path of a file that the charm named.
-        resource: gives the path in the charm's container of a resource, fetched if need be.
-        action: the action that runs, or ``None`` in a hook.
+        members: the agent's cache of remote unit databags, shared across hooks.
+        path: translates a path in the charm container to a controller path.
+        resource: fetches a resource and returns its path in the charm container.
+        action: the running action, or ``None`` in a hook.
     """
 
     model: Model
@@ -41,30 +41,29 @@ class Scope:
 
     @property
     def app(self) -> Application:
-        """The unit's application."""
         return self.model.apps[self.unit.app]
 
     def need_leader(self) -> None:
-        """Refuse what only the leader may do."""
+        """Raise ``ToolError`` unless this unit is the leader."""
         if not self.model.leases.is_leader(self.unit):
             raise ToolError("this unit is not the leader")
 
     def reachable(self, relation: Relation) -> ToldRelation | None:
-        """Return what the charm knows of a relation, or ``None`` if it knows nothing yet."""
+        """Return the unit's view of a relation, or ``None`` if this hook cannot see it."""
         told = self.unit.told.relations.get(relation.id)
         current = self.hook.relation_id == relation.id
         if self.app.name not in relation.ends:
             return None
         if told is None:
-            # In relation-created it is there, with nobody in it yet.
+            # During its relation-created hook, the relation is visible but has no members.
             return ToldRelation() if current else None
         return told if current or (told.created and not told.broken) else None
 
     def relation(self, flags: Flags) -> tuple[Relation, ToldRelation]:
-        """Return the relation that a call means, that of the hook when it names none.
+        """Return the relation selected by ``-r``, defaulting to the hook's relation.
 
         Raises:
-            ToolError: the charm knows of no such relation.
+            ToolError: the relation is not visible to the charm.
         """
         text = flags.get("relation")
         if text is None:
@@ -75,7 +74,7 @@ class Scope:
         relation = self.model.relations.get(int(number)) if number.isdigit() else None
         told = self.reachable(relation) if relation else None
         named = relation and relation.ends.get(self.app.name)
-        # A bare name before the colon is checked only if it is an endpoint of this charm.
+        # In NAME:ID, the name is validated only if it is one of this charm's endpoints.
         mismatch = named and name in self.app.meta.endpoints and named.name != name
         if relation is None or told is None or mismatch:
             raise ToolError(f'invalid value "{text}" for option -r: relation not found', rc=2)
@@ -83,10 +82,10 @@ class Scope:
 
 
 class Family:
-    """Hook tools of one kind, and what they keep until the hook ends."""
+    """A group of related hook tools and their uncommitted changes."""
 
     NAMES: ClassVar[tuple[str, ...]] = ()
-    """The tools; each is a method of that name."""
+    """Tool names. Each is implemented by the method of that name, with underscores."""
 
     def __init__(self, scope: Scope) -> None:
         self.scope = scope
@@ -96,7 +95,6 @@ class Family:
 
     @property
     def app(self) -> Application:
-        """The unit's application."""
         return self.scope.app
 
     def tools(self) -> Mapping[str, Tool]:
@@ -104,18 +102,14 @@ class Family:
         return {name: getattr(self, name.replace("-", "_")) for name in self.NAMES}
 
     def needs_leader(self) -> bool:
-        """Return whether it keeps something that only the leader may write."""
+        """Return whether any buffered change requires leadership."""
         return False
 
     def check(self) -> None:
-        """Find out whether what it keeps can be written.
-
-        Raises:
-            CommitError: it cannot.
-        """
+        """Validate the buffered changes, raising ``CommitError`` if they cannot be applied."""
 
     def keep(self) -> None:
-        """Give the model what Juju keeps although something else was refused."""
+        """Apply the changes that Juju persists even when the commit fails."""
 
     def commit(self) -> None:
-        """Give the model what it keeps."""
+        """Apply the buffered changes to the model."""

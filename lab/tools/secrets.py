@@ -1,4 +1,4 @@
-"""Hook tools about secrets."""
+"""Hook tools for secrets."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from lab.tools.words import Flags, ToolError, parse, show
 
 @dataclass
 class SecretChange:
-    """What a hook asked to change of a secret; ``None`` leaves a field as it is."""
+    """A pending update to a secret. ``None`` leaves a field unchanged."""
 
     content: dict[str, str] | None = None
     label: str | None = None
@@ -27,7 +27,7 @@ class SecretChange:
 
 
 class SecretTools(Family):
-    """Secrets; only labels and tracked revisions are there before the commit."""
+    """The secret-* tools. Only labels and tracked revisions change before the commit."""
 
     NAMES = (
         "secret-add",
@@ -100,7 +100,7 @@ class SecretTools(Family):
         return secret
 
     def secret_add(self, argv: list[str], _: str) -> str:
-        """Keep a new secret until the hook ends, and return its id."""
+        """Return the URI of a new secret, which is stored when the hook commits."""
         flags = parse(argv, "label description expire rotate owner file")
         change = self._secret_change(flags, flags.words)
         if not change.content:
@@ -124,7 +124,7 @@ class SecretTools(Family):
         return f"secret:{secret.id}\n"
 
     def secret_set(self, argv: list[str], _: str) -> str:
-        """Keep a change of a secret until the hook ends."""
+        """Update a secret when the hook commits."""
         flags = parse(argv, "label description expire rotate owner file")
         secret = self._owned(flags.word(0, "missing secret URI"))
         change = self._secret_change(flags, flags.words[1:])
@@ -135,7 +135,7 @@ class SecretTools(Family):
         return ""
 
     def secret_get(self, argv: list[str], _: str) -> str:
-        """Return the content of the tracked revision, or with refresh or peek of the latest."""
+        """Return the tracked revision's content, or the latest with --refresh or --peek."""
         flags = parse(argv, "label", "refresh peek")
         text, key = flags.word(0) or None, flags.word(1) or None
         label = flags.get("label")
@@ -145,7 +145,7 @@ class SecretTools(Family):
         if not self.model.secrets.may_read(secret, self.unit) and secret.id not in self._added:
             raise ToolError("permission denied")
         if text is not None and label is not None:
-            # The label of an application's own secret is the owner's, for all units.
+            # All units of the owning application share the owner's label.
             if secret.owner in (self.unit.name, self.unit.app):
                 secret.label = label
             else:
@@ -170,7 +170,7 @@ class SecretTools(Family):
         return show(dict(sorted(content.items())), flags)
 
     def secret_info_get(self, argv: list[str], _: str) -> str:
-        """Return to its owner what is known about a secret, without its content."""
+        """Return a secret's metadata. Only the owner may call this."""
         flags = parse(argv, "label")
         if not flags.words and flags.get("label") is None:
             raise ToolError("require either a secret URI or label")
@@ -204,11 +204,11 @@ class SecretTools(Family):
             info["access"] = access
         return show({secret.id: info}, flags)
 
-    def _grant(self, argv: list[str], given: bool) -> str:
+    def _grant(self, argv: list[str], is_grant: bool) -> str:
         flags = parse(argv, "relation unit app")
         secret = self._owned(flags.word(0, "missing secret URI"))
         if flags.get("relation") is None:
-            if given:
+            if is_grant:
                 raise ToolError("missing relation id", rc=2)
             name = flags.get("unit") or flags.get("app") or ""
             for relation_id in secret.grants:
@@ -218,19 +218,19 @@ class SecretTools(Family):
         name = flags.get("unit") or relation.remote(self.app.name)
         if name.partition("/")[0] != relation.remote(self.app.name):
             raise ToolError(f'"{name}" is not in relation {relation.id}')
-        self._grants.append((secret.id, relation.id, name, given))
+        self._grants.append((secret.id, relation.id, name, is_grant))
         return ""
 
     def secret_grant(self, argv: list[str], _: str) -> str:
-        """Keep a grant along a relation until the hook ends."""
+        """Grant access over a relation when the hook commits."""
         return self._grant(argv, True)
 
     def secret_revoke(self, argv: list[str], _: str) -> str:
-        """Keep the end of a grant until the hook ends."""
+        """Revoke a grant when the hook commits."""
         return self._grant(argv, False)
 
     def secret_remove(self, argv: list[str], _: str) -> str:
-        """Keep the removal of a secret or of one revision until the hook ends."""
+        """Remove a secret or one revision when the hook commits."""
         flags = parse(argv, "revision")
         secret = self._owned(flags.word(0, "missing secret URI"))
         revision = flags.get("revision")
@@ -240,37 +240,33 @@ class SecretTools(Family):
         return ""
 
     def secret_ids(self, argv: list[str], _: str) -> str:
-        """Return the secrets this unit manages; nothing is null, as in Juju."""
+        """List the secrets this unit manages. Like Juju, print null if there are none."""
         owned = [
             s.id for s in self.model.secrets.values() if self.model.secrets.owns(s, self.unit)
         ]
         return show(sorted(owned) or None, parse(argv))
 
     def needs_leader(self) -> bool:
-        """Return whether a secret of the application is written."""
+        """Return whether the hook modified an application-owned secret."""
         touched = {
             *self._changed,
             *(secret_id for secret_id, *_ in self._grants),
             *(secret_id for secret_id, _ in self._removed),
         }
-        there = (self._added.get(each) or self.model.secrets.get(each) for each in touched)
+        existing = (self._added.get(each) or self.model.secrets.get(each) for each in touched)
         return any(
             secret is not None and secret.owner == self.app.name
-            for secret in (*self._added.values(), *there)
+            for secret in (*self._added.values(), *existing)
         )
 
     def check(self) -> None:
-        """Find out whether what is to be removed is there, and who is to read secrets stays.
-
-        Raises:
-            CommitError: it is not, or does not.
-        """
-        for secret_id, relation_id, name, given in self._grants:
+        """Reject new grants on dying relations, and removals of missing revisions."""
+        for secret_id, relation_id, name, is_grant in self._grants:
             relation = self.model.relations.get(relation_id)
-            if given and (relation is None or relation.life != "alive"):
+            if is_grant and (relation is None or relation.life != "alive"):
                 secret = self.model.secrets.get(secret_id)
                 if secret is None or name not in secret.grants.get(relation_id, ()):
-                    # The tool has said nothing of it.
+                    # Juju reports this only at commit; secret-grant itself succeeds.
                     raise CommitError(
                         "cannot grant access to secret in scope of "
                         f'"relation-{relation_id}" which is not alive'
@@ -278,11 +274,11 @@ class SecretTools(Family):
         for secret_id, revision in self._removed:
             secret = self.model.secrets.get(secret_id) or self._added.get(secret_id)
             if secret is None or (revision is not None and revision not in secret.revisions):
-                # Juju finds it only now, in the hook that Juju repeats for ever.
+                # Juju detects this only at commit, so the hook fails on every retry.
                 raise CommitError(f'secret revision "{secret_id}/{revision}" not found')
 
     def keep(self) -> None:
-        """Add and change."""
+        """Store new and updated secrets."""
         self.model.secrets.update(self._added)
         for secret_id, change in self._changed.items():
             if secret_id in self.model.secrets:
@@ -291,13 +287,13 @@ class SecretTools(Family):
             self.model.touch()
 
     def commit(self) -> None:
-        """Add, change, grant and remove."""
+        """Apply all buffered secret changes, including grants and removals."""
         self.keep()
         model = self.model
-        for secret_id, relation_id, name, given in self._grants:
+        for secret_id, relation_id, name, is_grant in self._grants:
             if secret_id in model.secrets:
                 granted = model.secrets[secret_id].grants.setdefault(relation_id, set())
-                (granted.add if given else granted.discard)(name)
+                (granted.add if is_grant else granted.discard)(name)
         for secret_id, revision in self._removed:
             secret = model.secrets.get(secret_id)
             if secret is None:

@@ -1,4 +1,4 @@
-"""Times as hook tools take and print them."""
+"""Time parsing and formatting for hook tools."""
 
 from __future__ import annotations
 
@@ -11,17 +11,16 @@ DURATION = re.compile(r"(?:\d+(?:\.\d+)?(?:h|ms|m|s))+")
 
 
 def utc(moment: datetime) -> str:
-    """Return a moment in UTC as Juju prints it."""
+    """Format a UTC time as Juju does."""
     return moment.strftime("%Y-%m-%d %H:%M:%SZ")
 
 
 def rfc3339(moment: datetime) -> str:
-    """Return a moment as RFC 3339 has it."""
     return moment.astimezone(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def moment_of(text: str | None) -> datetime | None:
-    """Return the moment that a duration such as ``1h30m`` or an RFC 3339 time names."""
+    """Parse an RFC 3339 time, or a duration from now such as ``1h30m``."""
     if text is None:
         return None
     if DURATION.fullmatch(text):

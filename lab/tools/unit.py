@@ -1,4 +1,4 @@
-"""Hook tools about the unit and its application."""
+"""Hook tools for the unit and its application."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ SETTABLE = ("maintenance", "blocked", "waiting", "active")
 
 
 class UnitTools(Family):
-    """Leadership, options, statuses, the log, resources: most is there at once."""
+    """Leadership, config, status, logging and resource tools."""
 
     NAMES = (
         "application-version-set",
@@ -49,7 +49,7 @@ class UnitTools(Family):
         return show(settings, flags)
 
     def status_set(self, argv: list[str], _: str) -> str:
-        """Set the status of the unit, or of the application by its leader, at once."""
+        """Set the unit status, or the application status (leader only), immediately."""
         flags = parse(argv, "", "application")
         current = flags.word(0, "invalid args, require <status> [message]")
         if current not in SETTABLE:
@@ -64,7 +64,7 @@ class UnitTools(Family):
         return ""
 
     def status_get(self, argv: list[str], _: str) -> str:
-        """Return the status of the unit, or to the leader that of the application."""
+        """Return the unit status, or the application status (leader only)."""
         flags = parse(argv, "", "application include-data")
 
         def described(status: Status) -> dict[str, Any]:
@@ -86,7 +86,7 @@ class UnitTools(Family):
         return show(self.unit.workload.current, flags)
 
     def goal_state(self, argv: list[str], _: str) -> str:
-        """Return the units that are and will be, those of related applications too."""
+        """Return the expected units of this application and of related applications."""
         flags = parse(argv)
 
         def goal(unit: Unit) -> dict[str, str]:
@@ -109,7 +109,6 @@ class UnitTools(Family):
         return show({"units": living(self.app), "relations": relations}, flags)
 
     def juju_log(self, argv: list[str], _: str) -> str:
-        """Write to the debug log at once."""
         flags = parse(argv, "log-level l", "debug")
         level = (flags.get("log-level") or flags.get("l") or "INFO").upper()
         level = "DEBUG" if flags.on("debug") else level
@@ -122,7 +121,6 @@ class UnitTools(Family):
         return ""
 
     def application_version_set(self, argv: list[str], _: str) -> str:
-        """Set the version of the workload at once."""
         self.unit.version = parse(argv).word(0, "no version specified")
         self.model.show()
         return ""
@@ -137,19 +135,19 @@ class UnitTools(Family):
             raise ToolError(f"could not download resource: {e}") from e
 
     def credential_get(self, argv: list[str], _: str) -> str:
-        """Refuse: no application of the lab is trusted with the cloud."""
+        """Always fail: the lab has no cloud credentials."""
         parse(argv)
         raise ToolError("cannot access cloud credentials: permission denied")
 
     def juju_reboot(self, argv: list[str], _: str) -> str:
-        """Refuse: a pod is not rebooted by its charm."""
+        """Always fail: Kubernetes charms cannot reboot."""
         parse(argv, "", "now")
         if self.scope.action is not None:
             raise ToolError("juju-reboot is not supported when running an action.")
         raise ToolError("juju-reboot is not supported on Kubernetes")
 
     def leader_get(self, argv: list[str], _: str) -> str:
-        """Return the leader's settings of Juju before 4."""
+        """Return the leader settings, a feature removed in Juju 4."""
         flags = parse(argv)
         settings = {**self.app.leader_settings, **self._leader_settings}
         settings = {key: value for key, value in settings.items() if value}
@@ -157,7 +155,7 @@ class UnitTools(Family):
         return show(settings if key == "-" else settings.get(key), flags)
 
     def leader_set(self, argv: list[str], _: str) -> str:
-        """Keep the leader's settings until the hook ends."""
+        """Update the leader settings when the hook commits."""
         flags = parse(argv)
         if not self.model.leases.is_leader(self.unit):
             raise ToolError("cannot write leadership settings: not the leader")
@@ -165,9 +163,9 @@ class UnitTools(Family):
         return ""
 
     def needs_leader(self) -> bool:
-        """Return whether leader settings are written."""
+        """Return whether the hook changed the leader settings."""
         return bool(self._leader_settings)
 
     def commit(self) -> None:
-        """Write the leader's settings."""
+        """Apply the buffered leader settings."""
         self.app.leader_settings.update(self._leader_settings)

@@ -1,4 +1,4 @@
-"""The words of a hook tool's call, what it prints, and how it refuses."""
+"""Argument parsing, output formatting and errors for hook tools."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import yaml
 
 
 class ToolError(Exception):
-    """A tool's failure; the text goes to stderr after ``ERROR``, and ``rc`` is its exit code."""
+    """A hook tool failure, printed to stderr after ``ERROR``, with exit code ``rc``."""
 
     def __init__(self, text: str, rc: int = 1) -> None:
         super().__init__(text)
@@ -34,7 +34,7 @@ class Flags:
         return self.values.get(name)
 
     def word(self, index: int, missing: str | None = None) -> str:
-        """Return an argument; without it fail with ``missing``, or return the empty string."""
+        """Return a positional argument. If absent, raise the ``missing`` error or return ''."""
         if index < len(self.words):
             return self.words[index]
         if missing is not None:
@@ -49,8 +49,8 @@ def parse(argv: Sequence[str], valued: str = "", boolean: str = "") -> Flags:
     """Read options and arguments in any order, as Juju's flag parser does.
 
     Args:
-        argv: the words after the tool's name.
-        valued: names of options that take a value, separated by spaces; ``format`` always is one.
+        argv: the arguments, without the tool's name.
+        valued: space-separated options that take a value, besides ``format`` and ``output``.
         boolean: names of options that stand alone or take ``=true`` or ``=false``.
 
     Raises:
@@ -84,7 +84,7 @@ def parse(argv: Sequence[str], valued: str = "", boolean: str = "") -> Flags:
 
 
 def show(value: Any, flags: Flags) -> str:
-    """Return a value as ``--format`` asks: ``json``, ``yaml``, or smart, which is the default."""
+    """Format a value according to ``--format``: json, yaml or smart (the default)."""
     form = flags.get("format") or "smart"
     if form == "json":
         return json.dumps(value, separators=(",", ":"), ensure_ascii=False) + "\n"
@@ -103,7 +103,7 @@ def show(value: Any, flags: Flags) -> str:
 
 
 def pairs(words: Sequence[str]) -> dict[str, str]:
-    """Return what words of the form ``key=value`` say."""
+    """Parse ``key=value`` arguments."""
     found: dict[str, str] = {}
     for word in words:
         key, equals, value = word.partition("=")
@@ -114,8 +114,8 @@ def pairs(words: Sequence[str]) -> dict[str, str]:
 
 
 def mapping(text: str) -> dict[str, str]:
-    """Return the values of a file that a tool was given, in JSON or YAML."""
-    # JSON is what ops sends; the YAML parser is far slower.
+    """Parse a JSON or YAML mapping, converting keys and values to strings."""
+    # Try JSON first: ops sends JSON, and the YAML parser is much slower.
     try:
         loaded = json.loads(text)
     except ValueError:

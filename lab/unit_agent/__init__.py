@@ -1,7 +1,7 @@
-"""A unit's agent: it runs the unit's hooks one at a time, and ends and restarts its pod.
+"""The unit agent, which runs a unit's hooks and manages its pod.
 
-One thread a unit. It waits on the model until the resolver names a hook, runs the charm's
-dispatch in the pod's ``charm`` container, and answers the hook tools while dispatch runs.
+Each unit has one thread. It waits until the resolver returns a hook, runs dispatch in the charm
+container, and serves hook tool calls until dispatch exits.
 """
 
 from lab.unit_agent.agent import Agent

@@ -1,4 +1,4 @@
-"""The life of a unit's pods, one after the other, and of the agent in them."""
+"""Lifecycle of a unit's agent and its successive pods."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ LATE_DEPARTED_S = 1.0
 
 
 class Agent:
-    """The agent of one unit, from the unit's first pod to its last."""
+    """Manages one unit across pod restarts."""
 
     def __init__(self, host: Host, unit: Unit) -> None:
         self.unit = unit
@@ -44,17 +44,17 @@ class Agent:
 
     @property
     def pod(self) -> Pod | None:
-        """The pod; ``None`` while there is none."""
+        """The current pod, if any."""
         return self._state.pod
 
     @property
     def ready(self) -> bool:
-        """True from the commit of ``start`` in this pod until the pod ends."""
+        """Whether the ``start`` hook has succeeded in the current pod."""
         return self._state.ready
 
     @property
     def started(self) -> Mapping[str, str]:
-        """When each container of the pod was last started, as the API writes it."""
+        """Last start time of each container, as a Kubernetes timestamp."""
         return self._kubelet.started
 
     def is_pod_ready(self) -> bool:
@@ -62,17 +62,16 @@ class Agent:
         return self._kubelet.is_pod_ready()
 
     def start(self) -> None:
-        """Bring up the unit's first pod and go on from there."""
+        """Start the agent's thread, which creates the first pod."""
         self._thread.start()
 
     def end_pod(self, graceful: bool, hold_s: float, grace_s: float = GRACE_S) -> None:
         """Delete the pod; a new one comes up after ``hold_s`` seconds.
 
         Args:
-            graceful: SIGTERM to all containers and ``stop``, as for ``kubectl delete pod``;
-                otherwise everything is killed at once, as when a node loses power.
-            hold_s: how long no new pod comes up.
-            grace_s: after SIGTERM, the time until what still runs is killed, ``stop`` too.
+            graceful: send SIGTERM to all containers and run the ``stop`` hook, like ``kubectl
+                delete pod``. Otherwise kill everything, like a power failure.
+            grace_s: time between SIGTERM and SIGKILL, which also limits the ``stop`` hook.
         """
         with self._model.lock:
             pod = self._state.pod
@@ -95,16 +94,16 @@ class Agent:
             pod.kill()
 
     def return_pod(self) -> None:
-        """Bring up the next pod now, if one is held."""
+        """Start the replacement pod now, skipping the remaining delay."""
         with self._model.lock:
             if self._state.pod is not None and self._state.end is None:
                 raise ModelError(f"the pod of {self.unit.name} is up")
             self._returned.set()
 
     def set_connected(self, connected: bool) -> None:
-        """Note that the pod's network to the controller is cut, or healed.
+        """Record whether the pod can reach the controller.
 
-        Back again, the agent's worker starts anew: ``start``, then all that Pebble has to tell.
+        On reconnection the uniter restarts: it runs ``start`` and replays all Pebble events.
         """
         with self._model.lock:
             if connected == self._state.connected:
@@ -117,21 +116,21 @@ class Agent:
             self._update_presence()
 
     def reconnect(self) -> None:
-        """Start the agent's worker anew, as after a restart of the controller."""
+        """Restart the uniter, as after a controller restart."""
         with self._model.lock:
             if self.is_up and self._state.connected:
                 self._uniter.restart_worker()
                 self._model.touch()
 
     def set_frozen(self, frozen: bool) -> None:
-        """Note that the agent's own processes stand still, or run again."""
+        """Record whether the pod, and thus the agent, is frozen."""
         with self._model.lock:
             self._state.frozen = frozen
             self._update_presence()
 
     @property
     def is_up(self) -> bool:
-        """Whether there is a pod, and nobody has asked for its end."""
+        """Whether the pod exists and is not terminating."""
         return self._state.pod is not None and self._state.end is None
 
     def _update_presence(self) -> None:
@@ -155,10 +154,10 @@ class Agent:
                     return
                 if end.graceful:
                     self._stop()
-                self._forget_pod()
+                self._clean_up_pod()
                 hold_s = end.hold_s
         except Exception as e:
-            # Without its agent the unit would stay as it is with no hint why.
+            # Report the crash; otherwise the unit would hang without explanation.
             self._state.log(
                 "ERROR", "juju.worker.uniter", f"agent of {self.unit.name} ended: {e!r}"
             )
@@ -167,10 +166,10 @@ class Agent:
             raise
 
     def _wait_for_pod(self, hold_s: float) -> None:
-        # A pod that is held for longer than it takes to start is up at once after that.
+        # The hold time and the pod's start-up time overlap rather than add up.
         start_s = time.monotonic() + max(hold_s, self._model.settings.pod_start_s)
         if self._model.settings.unpacks:
-            # Meanwhile, since Juju's controller has the archive already.
+            # Build the archive during the delay, since a real controller already has it.
             archive_of(Path(self._model.apps[self.unit.app].charm_dir))
         self._returned.wait(max(0.0, start_s - time.monotonic()))
 
@@ -180,7 +179,7 @@ class Agent:
             spec = pod_spec(self._host, unit)
             interrupted, self._state.interrupted = self._state.interrupted, None
         if model.settings.unpacks:
-            # Not among the pod's other files, which are in memory, where a sync costs nothing.
+            # Unpack to disk: the pod's other files are on tmpfs, where fsync costs nothing.
             unpacked = self._host.model_dir / "unpacked" / unit.pod
             unpack(archive_of(spec.charm_dir), unpacked)
             spec = replace(spec, charm_dir=unpacked)
@@ -220,13 +219,13 @@ class Agent:
         self._host.cluster.changed()
 
     def _stop(self) -> None:
-        """Run ``stop`` while the workloads are ending, then let the pod end too."""
+        """Run the ``stop`` hook while the workload containers terminate."""
         self._state.ready = False
         self._stop_watchers()
         self._uniter.stop()
 
-    def _forget_pod(self) -> None:
-        """Wait until the pod has ended; its volumes must not have two pods at once."""
+    def _clean_up_pod(self) -> None:
+        """Wait for the pod to terminate and clean up, so two pods never share a volume."""
         self._state.ready = False
         self._stop_watchers()
         self._agent_done.set()
@@ -246,7 +245,7 @@ class Agent:
         self._host.pods_changed(self.unit.app)
 
     def _leave(self) -> None:
-        """End the pod of a unit that has run all its hooks, when its fellow leavers have too."""
+        """Mark the unit dead, and delete its pod once no unit of the application is dying."""
         unit, model = self.unit, self._model
         with model.lock:
             unit.life = "dead"
@@ -259,7 +258,7 @@ class Agent:
         self._stop_watchers()
         self._close_probes()
         self._state.up().terminate(GRACE_S)
-        self._forget_pod()
+        self._clean_up_pod()
         self._host.unit_gone(unit)
 
     def _close_probes(self) -> None:

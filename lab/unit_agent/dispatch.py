@@ -1,4 +1,4 @@
-"""Runs the charm's dispatch in the pod, and answers its hook tools meanwhile."""
+"""Runs the charm's dispatch script in the pod and serves its hook tool calls."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ from lab.unit_agent.state import State
 CUT_OFF = "ERROR connection is shut down\n"
 
 
-class _Lines:
-    """Passes on whole lines of what a process prints, and keeps all of it when asked to."""
+class _LineBuffer:
+    """Forwards process output line by line, and optionally captures it."""
 
     def __init__(self, write: Callable[[str], None], keep: bool) -> None:
         self._write = write
@@ -44,7 +44,7 @@ class _Lines:
 
 
 class Dispatch:
-    """Runs one hook or action after the other."""
+    """Runs a unit's hooks and actions, one at a time."""
 
     def __init__(self, state: State) -> None:
         self._state = state
@@ -54,7 +54,7 @@ class Dispatch:
         self._process: subprocess.Popen[bytes] | None = None
 
     def execute(self, hook: Hook, action: Action | None = None) -> tuple[int, HookContext | None]:
-        """Run dispatch to its end; return its exit code and the context, if it was started."""
+        """Run dispatch; return its exit code and context (None if it failed to start)."""
         model, unit = self._model, self._unit
         pod = self._state.up()
         kind = "action" if action is not None else "hook"
@@ -73,8 +73,8 @@ class Dispatch:
             env = environment(model, unit, hook, action, context.id)
             model.show()
         log = f"unit.{unit.name}.{hook.name}"
-        out = _Lines(lambda line: self._state.log("DEBUG", log, line), action is not None)
-        err = _Lines(lambda line: self._state.log("WARNING", log, line), action is not None)
+        out = _LineBuffer(lambda line: self._state.log("DEBUG", log, line), action is not None)
+        err = _LineBuffer(lambda line: self._state.log("WARNING", log, line), action is not None)
         started, begun = time.time(), time.monotonic()
         charm = env["JUJU_CHARM_DIR"]
         try:
@@ -94,7 +94,7 @@ class Dispatch:
             self._process = process
             if self._state.end is not None and hook.kind != "stop":
                 self.signal(signal.SIGTERM)
-        self._attend(process, context, out, err)
+        self._supervise(process, context, out, err)
         _, status, usage = os.wait4(process.pid, 0)
         wall = time.monotonic() - begun
         rc = process.returncode = os.waitstatus_to_exitcode(status)
@@ -115,17 +115,21 @@ class Dispatch:
         return rc, context
 
     def signal(self, number: signal.Signals) -> None:
-        """Send a signal to what runs, if anything does."""
+        """Signal the running hook's process group, if any."""
         if self._process is not None:
             try:
                 os.killpg(self._process.pid, number)
             except ProcessLookupError:
                 return
 
-    def _attend(
-        self, process: subprocess.Popen[bytes], context: HookContext, out: _Lines, err: _Lines
+    def _supervise(
+        self,
+        process: subprocess.Popen[bytes],
+        context: HookContext,
+        out: _LineBuffer,
+        err: _LineBuffer,
     ) -> None:
-        """Pass on what dispatch prints and answer its hook tools until it has ended."""
+        """Forward output and serve hook tool calls until dispatch exits."""
         assert process.stdout is not None and process.stderr is not None
         assert self._listener is not None
         handle = os.pidfd_open(process.pid)
@@ -141,12 +145,12 @@ class Dispatch:
             while not ended:
                 for fd, _ in poll.poll():
                     if fd == listener:
-                        self._answer(context)
+                        self._serve_tool_call(context)
                     elif fd == handle:
                         ended = True
                     elif not _drain(fd, streams[fd]):
                         poll.unregister(fd)
-            # A process that dispatch has left behind may hold its pipes for ever.
+            # Do not wait for EOF: a background process may keep the pipes open.
             for fd, lines in streams.items():
                 _drain(fd, lines)
         finally:
@@ -155,15 +159,15 @@ class Dispatch:
             process.stderr.close()
 
     def listen(self, pod: Pod) -> None:
-        """Take calls of hook tools from a pod that is about to start."""
+        """Open the hook tool socket for a pod that is about to start."""
         listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         path = pod.agent_dir / "agent.socket"
         listener.bind(str(path))
         listener.listen(64)
         self._listener = listener
 
-    def _answer(self, context: HookContext) -> None:
-        """Answer one call of a hook tool."""
+    def _serve_tool_call(self, context: HookContext) -> None:
+        """Serve one hook tool call."""
         assert self._listener is not None
         connection, _ = self._listener.accept()
         with connection:
@@ -172,7 +176,7 @@ class Dispatch:
                 with connection.makefile("rb") as lines:
                     line = lines.readline()
                     if not line.endswith(b"\n"):
-                        # The tool has ended before it asked: its pod was killed.
+                        # The tool was killed with its pod before it sent a full request.
                         return
                     request = loads(line)
                 if not self._state.connected:
@@ -184,13 +188,13 @@ class Dispatch:
                     reply = self._run_tool(context, request["argv"], request["stdin"])
                 connection.sendall(dumps(vars(reply)).encode() + b"\n")
             except (BrokenPipeError, ConnectionResetError):
-                # Or before it had its answer.
+                # The tool was killed before it read the response.
                 return
             except (OSError, ValueError, KeyError) as e:
                 self._state.log("ERROR", "juju.worker.uniter", f"bad call of a hook tool: {e!r}")
 
     def _run_tool(self, context: HookContext, argv: list[str], stdin: str | None) -> Reply:
-        """Run a tool in the time that one takes, or let it fail."""
+        """Run a hook tool with the configured latency and injected faults."""
         model, unit = self._model, self._unit
         with model.lock:
             faults = model.tool_faults
@@ -201,7 +205,7 @@ class Dispatch:
         if cost_s:
             time.sleep(cost_s)
         if argv[0] == "goal-state":
-            # Juju lists the units, then asks for each.
+            # Juju lists the units and then queries each, so a removal in between fails the call.
             with model.lock:
                 gone = sorted(listed - set(model.apps[unit.app].units))
             error = f'unit "{gone[0]}" not found' if gone else error
@@ -228,14 +232,14 @@ class Dispatch:
         return f"/var/lib/juju/agents/{self._unit.tag}/resources/{name}/{file}"
 
     def close(self) -> None:
-        """Take no calls any more; fine when none are taken."""
+        """Close the hook tool socket if it is open."""
         if self._listener is not None:
             self._listener.close()
             self._listener = None
 
 
-def _drain(fd: int, lines: _Lines) -> bool:
-    """Read what a pipe has now; return whether more may come."""
+def _drain(fd: int, lines: _LineBuffer) -> bool:
+    """Read all available data from a pipe; return False at EOF."""
     while True:
         try:
             data = os.read(fd, 65536)

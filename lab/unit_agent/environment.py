@@ -1,4 +1,4 @@
-"""The environment of dispatch, as a unit's agent sets it."""
+"""Environment variables that the unit agent sets for hooks."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ API_ADDRESS = "10.152.183.2:17070"
 def environment(
     model: Model, unit: Unit, hook: Hook, action: Action | None, context_id: str
 ) -> dict[str, str]:
-    """Return all variables of one run of dispatch."""
+    """Return the complete environment for a hook or action."""
     home = f"/var/lib/juju/agents/{unit.tag}"
     env = {
         "CHARM_DIR": f"{home}/charm",
@@ -53,7 +53,7 @@ def environment(
 
 
 def of_kubernetes(model: Model) -> dict[str, str]:
-    """Return the variables by which every container of a pod finds the API of Kubernetes."""
+    """Return the variables that point containers to the Kubernetes API."""
     if model.settings.kube_api == "absent":
         return {}
     return {

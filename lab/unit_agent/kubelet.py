@@ -1,4 +1,4 @@
-"""What the kubelet does with one unit's pod: it probes, and restarts what has ended."""
+"""Simulates the kubelet's probes and container restarts for one unit."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from lab.kubernetes.objects import now as api_time
 from lab.unit_agent.state import Host, State
 
 RESTART_BACKOFF_S = (0.0, 10.0, 20.0, 40.0, 80.0, 160.0, 300.0)
-RESTART_FORGOTTEN_S = 600.0
-AGENT_MISSED_S = 45.0
-"""Three of Pebble's checks, 10 s apart, then three liveness probes, 5 s apart."""
+BACKOFF_RESET_S = 600.0
+LIVENESS_FAILURE_S = 45.0
+"""Time until a dead agent is detected: 3 Pebble checks at 10 s, then 3 liveness probes at 5 s."""
 
 
 class Kubelet:
-    """Restarts the containers of a unit's pods, and knows whether these are ready."""
+    """Restarts a unit's containers and tracks pod readiness."""
 
     def __init__(self, host: Host, state: State) -> None:
         self._host = host
@@ -28,7 +28,7 @@ class Kubelet:
         self.started: dict[str, str] = {}
 
     def begin(self) -> None:
-        """Begin with a new pod."""
+        """Reset the restart and probe state for a new pod."""
         self._deaths.clear()
         self.started = dict.fromkeys(("charm", *self._state.up().workloads), api_time())
         self._up_at, self._probed = self._model.clock(), (0, False)
@@ -36,8 +36,8 @@ class Kubelet:
     def is_pod_ready(self) -> bool:
         """Return whether every container of the pod passes its readiness probe.
 
-        With ``probe_s``: whether it did when the kubelet last looked. It first does when Pebble
-        answers and the agent is up; what would say that the charm has not started comes later.
+        With ``probe_s``, return the result of the last periodic probe. The first probe always
+        passes, because it runs before the agent reports that the charm has not started.
         Source: Juju, worker/caasprober and worker/uniter/probe.go.
         """
         if self._state.pod is None:
@@ -58,7 +58,7 @@ class Kubelet:
         )
 
     def container_died(self, name: str, returncode: int) -> None:
-        """Restart a container as the kubelet does: at once, then after a growing time."""
+        """Restart a container: immediately the first time, then with exponential backoff."""
         pod = self._state.pod
         if pod is None:
             return
@@ -66,7 +66,7 @@ class Kubelet:
         self._host.cluster.look()
         count, last = self._deaths.get(name, (0, 0.0))
         now = time.monotonic()
-        count = 0 if now - last > RESTART_FORGOTTEN_S else count
+        count = 0 if now - last > BACKOFF_RESET_S else count
         self._deaths[name] = (count + 1, now)
         delay = RESTART_BACKOFF_S[min(count, len(RESTART_BACKOFF_S) - 1)]
 
@@ -83,14 +83,14 @@ class Kubelet:
         self._host.later(delay, restart)
 
     def expect_no_agent(self) -> None:
-        """Restart the container ``charm`` of a pod whose liveness probe has never passed."""
+        """Schedule the liveness kill of a charm container whose uniter never started."""
         pod = self._state.pod
 
         def kill() -> None:
             if self._state.pod is pod and self._state.end is None:
                 self.kill_container("charm")
 
-        self._host.later(AGENT_MISSED_S, kill)
+        self._host.later(LIVENESS_FAILURE_S, kill)
 
     def kill_container(self, name: str) -> None:
         """Kill a container that fails its liveness probe."""

@@ -1,4 +1,4 @@
-"""The port on which Juju's unit agent answers the kubelet's probes, for as long as it runs."""
+"""The unit agent's HTTP endpoint for kubelet probes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ PORT = 65301
 
 
 class ProbeServer:
-    """Answers every request as ``/liveness?detailed=true``: a line for the uniter while it runs.
+    """Serves ``/liveness?detailed=true`` on every path, listing the uniter while it runs.
 
     Source: Juju 3.6 and 4.0, worker/caasprober and worker/caasprobebinder.
     """
@@ -24,8 +24,8 @@ class ProbeServer:
         threading.Thread(target=self._serve, daemon=True).start()
 
     def close(self) -> None:
-        """Close the port, as the agent does by exiting."""
-        # Unlike close, this also ends an accept that waits.
+        """Stop listening, as when the agent exits."""
+        # Unlike close(), shutdown() interrupts a blocked accept().
         self._listener.shutdown(socket.SHUT_RDWR)
 
     def _serve(self) -> None:
@@ -35,7 +35,7 @@ class ProbeServer:
                     connection, _ = self._listener.accept()
                 except OSError:
                     return
-                # A client may only check that the port is open.
+                # A client that only checks the port disconnects without a request.
                 with connection, contextlib.suppress(OSError):
                     connection.settimeout(1)
                     connection.recv(4096)

@@ -1,4 +1,4 @@
-"""What a unit's pod is made of."""
+"""Builds the pod spec for a unit."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from lab.unit_agent.state import Host
 
 
 def pod_spec(host: Host, unit: Unit) -> PodSpec:
-    """Return what the next pod of a unit is made of, once the cluster has a node for it."""
+    """Schedule a unit's next pod and return its spec. Blocks until a node is available."""
     model = host.model
     revision = host.cluster.add_pod(unit)
     storages = [s for s in model.storages.values() if s.unit == unit.name]

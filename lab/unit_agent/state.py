@@ -1,4 +1,4 @@
-"""What the parts of one agent know together."""
+"""State shared by the components of a unit agent."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ GRACE_S = 30.0
 
 
 class Host(Protocol):
-    """What an agent needs of the controller it belongs to."""
+    """The controller interface that a unit agent depends on."""
 
     model: Model
     network: Network
@@ -26,25 +26,25 @@ class Host(Protocol):
     cluster: Cluster
 
     def volume(self, storage: Storage) -> Volume:
-        """Return the volume of a storage, made when it has none yet."""
+        """Return a storage instance's volume, creating it on first use."""
         ...
 
     def pods_changed(self, app: str) -> None:
-        """Bring the names of an application's Services up to date."""
+        """Update an application's DNS records and Service routes after a pod change."""
         ...
 
     def unit_gone(self, unit: Unit) -> None:
-        """Forget a unit whose pod has ended for good."""
+        """Delete a removed unit once its last pod has terminated."""
         ...
 
     def later(self, delay_s: float, work: Callable[[], None]) -> None:
-        """Do some work after a time."""
+        """Run ``work`` after ``delay_s``."""
         ...
 
 
 @dataclass(frozen=True)
 class End:
-    """A request to end the pod; ``hold_s`` passes before the next one starts."""
+    """A request to delete the pod. Its replacement starts after ``hold_s``."""
 
     graceful: bool
     hold_s: float
@@ -52,24 +52,21 @@ class End:
 
 @dataclass
 class State:
-    """What is so with one unit's agent at this moment; guarded by the model's lock.
+    """State of a unit agent, guarded by the model's lock.
 
     Attributes:
-        unit: whose agent it is.
-        model: the unit's model.
-        pod: the unit's pod; ``None`` while there is none.
-        ready: from the commit of ``start`` in this pod until the pod ends.
-        end: how the pod is to end, when somebody has asked for it.
-        lost: the pod was killed at once.
-        connected: the pod's network reaches the controller.
-        frozen: the agent's own processes stand still.
-        has_exited: the uniter found that the application was refreshed since its pod was made.
-        charm_died: the container ``charm`` has been restarted, and the worker in it.
-        pause_until: when the worker that was started again begins, by the model's clock.
-        interrupted: the hook that ended with the last pod, which the next one runs again.
-        events: what the unit's Pebbles have to tell, oldest first.
-        members: the cache of members' unit databags.
-        watchers: who follows the Pebbles, by container.
+        ready: the ``start`` hook has succeeded in the current pod.
+        end: the pending request to delete the pod, if any.
+        lost: the pod was killed without a grace period.
+        connected: the pod can reach the controller.
+        frozen: the pod, and thus the agent, is frozen.
+        has_exited: the uniter exited because its pod predates the last refresh.
+        charm_died: the charm container restarted, so the uniter must restart too.
+        pause_until: when a restarted uniter resumes, on the model's clock.
+        interrupted: the hook that was killed with the previous pod and must be retried.
+        events: pending Pebble events, oldest first.
+        members: cache of remote unit databags.
+        watchers: Pebble watchers by container name.
     """
 
     unit: Unit
@@ -89,18 +86,14 @@ class State:
     watchers: dict[str, Watcher] = field(default_factory=dict)
 
     def begin(self, pod: Pod) -> None:
-        """Begin with a pod that has just started."""
+        """Reset the state for a newly started pod."""
         self.pod, self.end, self.lost, self.charm_died = pod, None, False, False
         self.connected, self.frozen, self.pause_until = True, False, 0.0
         self.members.clear()
         self.events.clear()
 
     def up(self) -> Pod:
-        """Return the pod.
-
-        Raises:
-            PodError: there is none.
-        """
+        """Return the current pod, or raise ``PodError`` if there is none."""
         if self.pod is None:
             raise PodError(f"the pod of {self.unit.name} is not up")
         return self.pod

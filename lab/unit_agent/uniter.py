@@ -1,4 +1,4 @@
-"""The worker that runs a unit's hooks, one at a time, and knows what failed."""
+"""The uniter: runs a unit's hooks in order and handles their failures."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ WORKER_RESTART_S = 3.0
 
 
 class Uniter:
-    """Waits on the model until the resolver names a hook, runs it, and tells what became of it."""
+    """Runs each hook that the resolver selects and records the outcome."""
 
     def __init__(self, host: Host, state: State, dispatch: Dispatch) -> None:
         self._host = host
@@ -25,7 +25,7 @@ class Uniter:
         self._dispatch = dispatch
 
     def serve(self) -> End | None:
-        """Run hooks until the pod is to end; return how, or ``None`` if the unit is dead."""
+        """Run hooks until pod deletion is requested; return the request, or None if removed."""
         model, unit = self._model, self._unit
         while True:
             with model.lock:
@@ -48,7 +48,7 @@ class Uniter:
                             return None
                     if hook is None:
                         self.show_idle()
-                        model.work.wait(self._next_time(now))
+                        model.work.wait(self._wait_timeout(now))
                 unit.in_hook = True
             try:
                 self._run_hook(hook)
@@ -56,20 +56,20 @@ class Uniter:
                 unit.in_hook = False
                 model.show()
 
-    def _next_time(self, now: float) -> float | None:
+    def _wait_timeout(self, now: float) -> float | None:
         unit = self._unit
         if not self._state.connected or self._state.frozen or self._state.has_exited:
             return None
-        moments = [unit.update_status_at]
+        deadlines = [unit.update_status_at]
         if unit.failed is not None:
-            moments = [unit.retry_at]
+            deadlines = [unit.retry_at]
         if now < self._state.pause_until:
-            moments.append(self._state.pause_until)
-        # Waiting for ever and waiting for a very long time are the same to an agent.
-        return max(0.0, min(min(moments) - now, 3600.0))
+            deadlines.append(self._state.pause_until)
+        # Cap the timeout, because the next deadline may be infinite.
+        return max(0.0, min(min(deadlines) - now, 3600.0))
 
     def show_idle(self) -> None:
-        """Show what the agent is at while it runs no hook."""
+        """Update the agent status between hooks."""
         unit = self._unit
         if self._state.pod is None or self._state.lost:
             status = Status("allocating" if not unit.told.installed else "lost", "no pod")
@@ -85,7 +85,7 @@ class Uniter:
             self._model.show()
 
     def _run_hook(self, hook: Hook) -> None:
-        """Run a hook and give the model what became of it."""
+        """Run a hook, then commit its changes or record its failure."""
         model, unit = self._model, self._unit
         action = next((a for a in unit.actions if a.id == hook.action_id), None)
         with model.lock:
@@ -95,7 +95,7 @@ class Uniter:
         rc, context = self._dispatch.execute(hook, action)
         with model.lock:
             if rc != 0 and (self._state.end is not None or self._is_charm_dead(rc)):
-                self._cut_off(hook, action)
+                self._hook_interrupted(hook, action)
                 return
             if rc == 0 and context is not None:
                 try:
@@ -122,7 +122,7 @@ class Uniter:
                 self._hook_failed(hook, rc)
 
     def _is_charm_dead(self, rc: int) -> bool:
-        """Return whether a hook ended because the container it ran in did."""
+        """Return whether a hook was killed because the charm container died."""
         pod = self._state.pod
         if rc != -signal.SIGKILL:
             return False
@@ -131,15 +131,15 @@ class Uniter:
         except PodError:
             return True
 
-    def _cut_off(self, hook: Hook, action: Action | None) -> None:
-        """Note that a hook has ended because its pod or container did."""
+    def _hook_interrupted(self, hook: Hook, action: Action | None) -> None:
+        """Handle a hook that was killed with its pod or container."""
         if action is not None:
             self._finish_action(action, 1, None)
             return
         if hook.workload:
             return
         if self._state.end is None:
-            # Only the container went, so the hook waits and runs again in the same pod.
+            # Only the container died, so retry the hook in the same pod.
             resolver.failed(self._model, self._unit, hook)
         elif not self._state.end.graceful:
             self._state.interrupted = hook
@@ -149,7 +149,7 @@ class Uniter:
         source = "juju.worker.uniter.operation"
         self._state.log("ERROR", source, f'hook "{hook.name}" failed: exit status {rc}')
         if rc in (-signal.SIGKILL, -signal.SIGTERM):
-            # Juju takes this for an end from outside: the hook stays queued.
+            # Juju treats these signals as an interruption and keeps the hook queued.
             if not unit.queue or unit.queue[0] != hook:
                 unit.queue.appendleft(hook)
             self._state.pause_until = model.clock() + WORKER_RESTART_S
@@ -176,9 +176,9 @@ class Uniter:
         self._model.touch()
 
     def check_charm_version(self) -> None:
-        """Exit, as a worker does that starts in a pod from before the last refresh.
+        """Stop the uniter if its pod predates the last refresh, as Juju does.
 
-        The agent keeps running and keeps the lease, and its probes repeat their last answers.
+        The agent keeps running and keeps its lease, and its probes keep their last results.
         Source: Juju 3.6 and 4.0, ``enforcedCharmModifiedVersion`` in worker/uniter/uniter.go.
         """
         own, latest = self._unit.charm_version, self._model.apps[self._unit.app].charm_version
@@ -188,7 +188,7 @@ class Uniter:
             self._state.log("INFO", "juju.worker.uniter", text)
 
     def restart_worker(self) -> None:
-        """Begin as a unit agent's worker that was started again."""
+        """Simulate a uniter restart: clear caches, queue ``start`` and replay Pebble events."""
         self.check_charm_version()
         self._state.pause_until = self._model.clock() + WORKER_RESTART_S
         self._state.members.clear()
@@ -198,15 +198,15 @@ class Uniter:
             watcher.replay()
 
     def stop(self) -> None:
-        """Run ``stop`` in a pod that is ending, unless the unit has one in its removal."""
+        """Run the ``stop`` hook in a terminating pod."""
         unit = self._unit
-        # A unit that is dying has its own stop in its removal; SIGTERM brings none.
+        # A dying unit runs ``stop`` as part of its removal, not on SIGTERM.
         alive = unit.told.started and unit.life == "alive" and unit.failed is None
         if alive and self._state.connected and not self._state.has_exited:
             hook = Hook("stop", "stop")
             rc, context = self._dispatch.execute(hook)
             if context is not None and rc != 0:
-                # Juju has written down that it has begun, and runs it again in the next pod.
+                # Juju has recorded the hook as started, and retries it in the next pod.
                 self._state.interrupted = hook
             elif context is not None:
                 try:

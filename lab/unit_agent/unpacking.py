@@ -1,4 +1,4 @@
-"""How the charm gets into a new pod: Juju unpacks its archive, and syncs each file to the disk.
+"""Unpacks a charm into a new pod as Juju does, with an fsync for each file.
 
 Source: ``writeFile`` in https://github.com/juju/utils/blob/master/zip/zip.go
 """
@@ -15,11 +15,11 @@ _ARCHIVING = threading.Lock()
 
 
 def archive_of(charm_dir: Path) -> Path:
-    """Return the archive of a packed charm, which the first call makes beside its directory."""
+    """Return a zip of the charm directory, creating it next to the directory on first use."""
     archive = charm_dir.with_name(f"{charm_dir.name}.charm")
     with _ARCHIVING:
         if not archive.exists():
-            # The lowest level is made soonest, and takes as long to unpack as any other.
+            # Level 1 compresses fastest and does not change the time to unpack.
             with zipfile.ZipFile(
                 archive, "w", zipfile.ZIP_DEFLATED, compresslevel=1, strict_timestamps=False
             ) as out:
@@ -29,10 +29,7 @@ def archive_of(charm_dir: Path) -> Path:
 
 
 def unpack(archive: Path, target: Path) -> None:
-    """Write the files of an archive one after the other, in place of what ``target`` holds.
-
-    They keep their modes, and get the present time.
-    """
+    """Replace ``target`` with the archive's files, preserving modes but not mtimes."""
     if target.exists():
         shutil.rmtree(target)
     with zipfile.ZipFile(archive) as packed:

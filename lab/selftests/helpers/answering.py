@@ -1,4 +1,4 @@
-"""Pods of the probe charm that tell their name, and clients that ask for it."""
+"""A TCP server that replies with its pod's host name, and a client for it."""
 
 from __future__ import annotations
 
@@ -34,13 +34,13 @@ except OSError as e:
 
 
 def serve(model: Model, unit: str, ipv6: bool = False) -> None:
-    """Let a pod answer at ``PORT`` from now on."""
+    """Start the host name server in a unit's pod, on ``PORT``."""
     code = _LISTEN.format("6" if ipv6 else "")
     done = model.exec(unit, "one", ["sh", "-c", 'setsid -w python3 -c "$0" >/dev/null 2>&1', code])
     assert done.returncode == 0
 
 
 def ask(spawn: Callable[..., subprocess.Popen], host: str, port: int = PORT) -> str:
-    """Return the name of the pod that a client reaches, or why it reaches none."""
+    """Connect and return the name of the pod that replied, or a description of the error."""
     process = spawn(["python3", "-c", _ASK, host, str(port)], stdout=subprocess.PIPE, text=True)
     return process.communicate(timeout=120)[0].strip()

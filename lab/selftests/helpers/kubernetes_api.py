@@ -1,4 +1,4 @@
-"""Requests to the API of Kubernetes from a unit of the probe charm."""
+"""Kubernetes API requests sent from a unit of the probe charm."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def api(
     kind: str = MERGE,
     headers: dict[str, str] | None = None,
 ) -> tuple[int, dict]:
-    """Ask the API from an action of a unit; ``path`` is below the namespace, or after ``=``."""
+    """Call the API from an action. ``path`` is namespace-relative unless it starts with ``=``."""
     text = "" if body is None else json.dumps(body)
     code = CALL.format(
         account=ACCOUNT, method=method, path=path, body=text, kind=kind, headers=headers or {}

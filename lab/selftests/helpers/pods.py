@@ -29,7 +29,7 @@ services:
 
 @pytest.fixture(scope="module", autouse=True)
 def built_tools() -> None:
-    # Inside the sandbox there is no network to fetch Go modules from.
+    # Build beforehand: the sandbox has no network access to fetch Go modules.
     programs.tools_dir()
 
 
@@ -67,13 +67,13 @@ def shell(pod: Pod, container: str, command: str, **options: str) -> str:
 
 
 def connects(pod: Pod, address: str, port: int = 38813) -> bool:
-    """Whether the pod can open a connection; the ports are those of the other's Pebbles."""
+    """Return whether the pod can connect. The default port is the first Pebble's."""
     return _connect(pod, address, port, 60.0) == 0
 
 
 def gets_no_answer(pod: Pod, address: str, port: int = 38813) -> bool:
-    """Whether packets are lost in silence; a refusal would be an answer."""
-    # 124 is the code by which timeout says that it has ended the command.
+    """Return whether a connection attempt times out, as opposed to being refused."""
+    # timeout(1) exits with 124 when the limit expires.
     return _connect(pod, address, port, 0.4) == 124
 
 
@@ -83,7 +83,7 @@ def _connect(pod: Pod, address: str, port: int, limit_s: float) -> int:
 
 
 def strays(pod: Pod) -> int:
-    """How many datagrams have come to a port of the pod that nobody listens at."""
+    """Return the number of UDP datagrams that the pod received on closed ports."""
     lines = shell(pod, "one", "grep ^Udp: /proc/net/snmp").splitlines()
     return int(dict(zip(lines[0].split(), lines[1].split(), strict=True))["NoPorts"])
 

@@ -1,4 +1,4 @@
-"""A model with the probe charm, and what tests ask of it."""
+"""Helpers for driving the probe charm."""
 
 import json
 import os
@@ -16,7 +16,7 @@ IDLE_S = 180.0
 
 @pytest.fixture(scope="session", autouse=True)
 def lab_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
-    """Keep these models away from the user's."""
+    """Isolate test models from the user's own."""
     before = os.environ.get("LAB_HOME")
     os.environ["LAB_HOME"] = str(tmp_path_factory.mktemp("lab"))
     yield
@@ -28,7 +28,7 @@ def lab_home(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 
 @pytest.fixture
 def model(request: pytest.FixtureRequest) -> Iterator[Model]:
-    """A model of this test's own, empty."""
+    """An empty model for a single test."""
     made = Model("t-" + request.node.name.replace("_", "-")[:30].strip("-["))
     yield made
     made.destroy()
@@ -37,7 +37,7 @@ def model(request: pytest.FixtureRequest) -> Iterator[Model]:
 
 @pytest.fixture(scope="module")
 def shared() -> Iterator[Model]:
-    """A model with three units of the probe charm, for tests that leave it as it was."""
+    """A model with three probe units. Tests must leave it usable for the next test."""
     made = Model("shared")
     made.destroy()
     made.deploy(PROBE, units=3, resources={"one-image": "/", "text": str(PROBE / "config.yaml")})
@@ -48,7 +48,7 @@ def shared() -> Iterator[Model]:
 
 
 class Recorder:
-    """What ran since it was made."""
+    """Tracks the hooks that finish after its creation."""
 
     def __init__(self, model: Model) -> None:
         self.model = model
@@ -58,7 +58,7 @@ class Recorder:
         return [h.name for h in self.model.hooks(self.start) if h.unit == unit]
 
     def wait(self, unit: str, name: str, times: int = 1, timeout_s: float = 120.0) -> None:
-        """Wait until a hook has run so often."""
+        """Wait until a hook has run the given number of times."""
         self.model.wait(
             lambda _: self.names(unit).count(name) >= times, timeout_s, f"{unit} {name}"
         )
@@ -68,47 +68,47 @@ class Recorder:
         return self.names(unit)
 
     def started(self, unit: str) -> list[str]:
-        """Return the hooks of an agent that starts; it may be idle until a Pebble answers."""
+        """Wait for both pebble-ready hooks and an idle model; return the unit's hook names."""
         for container in ("one", "two"):
             self.wait(unit, f"{container}-pebble-ready")
         return self.settled(unit)
 
 
 def on_hooks(model: Model, **commands: str) -> None:
-    """Let hooks run shell commands; ``_`` in a hook's name stands for ``-``."""
+    """Configure a shell command per hook. Underscores in hook names become hyphens."""
     hooks = {name.replace("_", "-"): command for name, command in commands.items()}
     model.config("probe", {"hooks": json.dumps(hooks)})
     model.wait_idle(IDLE_S, hold_s=0.3)
 
 
-def until(moment: str) -> str:
-    """Return the command of a hook that runs until ``come`` with the same word."""
-    return f"touch /tmp/before-{moment}; {_wait_for(moment)}"
+def until(gate: str) -> str:
+    """Return a shell command that blocks until ``open_gate`` is called for this gate."""
+    return f"touch /tmp/before-{gate}; {_wait_for(gate)}"
 
 
 def _wait_for(file: str) -> str:
     return f"until test -e /tmp/{file}; do sleep 0.1; done"
 
 
-def waits(model: Model, unit: str, moment: str) -> None:
-    """Return when a hook of a unit waits for a moment; "executing" shows before it has started."""
-    assert model.exec(unit, "charm", ["sh", "-c", _wait_for(f"before-{moment}")]).returncode == 0
+def waits(model: Model, unit: str, gate: str) -> None:
+    """Wait until a hook blocks at the gate. The "executing" status appears too early for this."""
+    assert model.exec(unit, "charm", ["sh", "-c", _wait_for(f"before-{gate}")]).returncode == 0
 
 
-def come(model: Model, unit: str, moment: str) -> None:
-    """Let the hooks of a unit that wait for a moment end, now and from now on."""
-    assert model.exec(unit, "charm", ["touch", f"/tmp/{moment}"]).returncode == 0
+def come(model: Model, unit: str, gate: str) -> None:
+    """Unblock the unit's current and future hooks at the gate."""
+    assert model.exec(unit, "charm", ["touch", f"/tmp/{gate}"]).returncode == 0
 
 
 def sh(model: Model, unit: str, command: str) -> str:
-    """Run a command with the hook tools, in an action of the charm."""
+    """Run a shell command in an action, with hook tools available, and return its output."""
     results = model.run(unit, "sh", {"command": command}).results
     assert results["code"] == "0", results
     return results.get("out", "")
 
 
 def python(model: Model, unit: str, code: str) -> object:
-    """Run Python code against ops, in an action of the charm, and return its ``result``."""
+    """Run Python code in an action, with ops available, and return its ``result`` variable."""
     result = model.run(unit, "python", {"code": code})
     assert result.status == "completed", (result, model.log()[-20:])
     return json.loads(result.results["result"])

@@ -1,4 +1,4 @@
-"""Tests whose body runs as the controller of a sandbox of its own."""
+"""Runs a test function as the controller of a new sandbox."""
 
 from __future__ import annotations
 
@@ -19,10 +19,7 @@ _LIMIT_S = 300
 
 
 def sandboxed(test: Callable[[], None]) -> Callable[[], None]:
-    """Let a test's body run inside a fresh sandbox; it fails with what happened in there.
-
-    Afterwards nothing of the sandbox may be left but its directory.
-    """
+    """Run the decorated test in a new sandbox, and check that the sandbox leaks nothing."""
     if os.environ.get("LAB_MODEL_DIR"):
         return test
 
@@ -60,7 +57,7 @@ def _wait_for_end(pid: int) -> None:
 
 
 def main(module: str, name: str) -> None:
-    """Run one test inside the sandbox and leave its verdict."""
+    """Run one test inside the sandbox and write the result to a file."""
     try:
         sandbox.prepare()
         getattr(importlib.import_module(module), name)()
@@ -70,7 +67,7 @@ def main(module: str, name: str) -> None:
         verdict = "failed"
     Path(os.environ["LAB_MODEL_DIR"], "verdict").write_text(verdict)
     sys.stderr.flush()
-    # Threads that still wait for a process of the model must not hold up its end.
+    # Exit without joining threads that still wait for pod processes.
     os._exit(0)
 
 

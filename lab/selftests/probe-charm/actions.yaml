@@ -1,12 +1,12 @@
 sh:
-  description: Run a shell command with the hook tools on PATH and say what it printed.
+  description: Run a shell command with the hook tools on PATH and return its output.
   params:
     command:
       type: string
   required: [command]
   additionalProperties: false
 python:
-  description: Run Python code; it sees the charm as `charm` and gives back `result`.
+  description: Run Python code with `charm` in scope and return its `result` variable.
   params:
     code:
       type: string

@@ -2,7 +2,7 @@ options:
   hooks:
     type: string
     default: "{}"
-    description: JSON, from the name of a hook to the shell command that it runs.
+    description: A JSON object that maps hook names to shell commands.
   number:
     type: int
   flag:

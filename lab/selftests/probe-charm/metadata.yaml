@@ -1,5 +1,5 @@
 name: probe
-summary: A charm that does what a test tells it.
+summary: A scriptable charm for testing the lab.
 description: Every hook runs the shell command that the test has configured for it.
 containers:
   one:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""A charm that does what a test tells it, through its configuration and its actions.
+"""A test charm that runs the commands given in its config and action parameters.
 
-Without ``ops`` in the configured hooks it talks to the hook tools by itself, which is faster.
+For speed, it calls hook tools directly unless the ``hooks`` option contains the key ``ops``.
 """
 
 import json
@@ -11,7 +11,7 @@ import sys
 
 
 def main() -> None:
-    """Run what is configured for this hook, or what the action asks for."""
+    """Run the command configured for this hook, or the action's command."""
     hook = os.environ["JUJU_HOOK_NAME"]
     if os.environ.get("JUJU_ACTION_NAME") == "sh":
         done = shell(_tool("action-get")["command"])
@@ -26,12 +26,12 @@ def main() -> None:
 
 
 def shell(command: str) -> "subprocess.CompletedProcess[str]":
-    """Return what a shell command printed and its exit code."""
+    """Run a shell command and capture its output."""
     return subprocess.run(["/bin/sh", "-c", command], capture_output=True, text=True, check=False)
 
 
 def with_ops() -> None:
-    """Let ops handle the event."""
+    """Dispatch the event through ops."""
     import ops
 
     class ProbeCharm(ops.CharmBase):
