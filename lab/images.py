@@ -22,7 +22,7 @@ from typing import Any
 import yaml
 
 from lab import sandbox
-from lab.programs import MissingProgram, need
+from lab.programs import MissingProgram, require
 
 RECIPES = Path(__file__).with_name("recipes")
 KEYRING = Path("/usr/share/keyrings/debian-archive-keyring.gpg")
@@ -162,7 +162,7 @@ def image(reference: str, cache: Path) -> Image:
 
 
 def _cached_image(wanted: Recipe, cache: Path) -> Image:
-    limited = os.geteuid() != 0 or not sandbox.owns_machine()
+    limited = os.geteuid() != 0 or not sandbox.in_host_user_namespace()
     identity = json.dumps([asdict(wanted), limited, os.geteuid()], sort_keys=True)
     source = Path(__file__).read_bytes()
     digest = hashlib.sha256(source + identity.encode()).hexdigest()[:16]
@@ -196,7 +196,7 @@ def _make(wanted: Recipe, scratch: Path, limited: bool) -> dict[str, Any]:
         limited: take IDs modulo 65536, to fit a rootless user namespace.
     """
     try:
-        need(*_PROGRAMS)
+        require(*_PROGRAMS)
     except MissingProgram as e:
         raise ImageError(f"image {wanted.name} is made from Debian's packages: {e}") from e
     archives, versions = _download(wanted, scratch)

@@ -53,7 +53,7 @@ class MemoryLimit:
         except OSError as e:
             raise MemoryLimitError(f"memory cannot be limited here: {e}") from e
 
-    def take(self, pid: int, kill_all: Callable[[], None]) -> None:
+    def add_process(self, pid: int, kill_all: Callable[[], None]) -> None:
         """Move a process, and thus its future children, into the cgroup.
 
         Args:
@@ -88,7 +88,7 @@ class MemoryLimit:
         (self._path / name).write_text(text)
 
 
-def forget(group: str) -> None:
+def remove_cgroups(group: str) -> None:
     """Remove a model's remaining cgroups."""
     try:
         top = _hierarchy()[0] / group

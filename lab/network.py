@@ -32,7 +32,7 @@ import dnslib
 from lab import sandbox
 from lab.families import FAMILIES, Family, family_of, in_family, socket_family, subnet_in_family
 from lab.kubernetes import netfilter
-from lab.programs import need
+from lab.programs import require
 
 _GATEWAY = "10.1.0.1"
 CLIENTS = "10.1.0.2"
@@ -117,13 +117,13 @@ class Network:
         self._rules: dict[_Rule, int] = {}
         self._outside: int | None = None
         self._numbers = itertools.count(_FIRST_POD)
-        self._ip_program = str(need("ip")["ip"])
+        self._ip_program = str(require("ip")["ip"])
         self._router = _new_namespace(forward=True, ipv6=False)
         self._filter = netfilter.Filter(self._in_router)
         self._controller_ns = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
         self._ip(self._router, "link set lo up", "route add blackhole default")
         self._connect(self._controller_ns, "clients", CLIENTS)
-        self.use_names()
+        self.configure_resolver()
         self._start_name_server(CLIENTS)
 
     @property
@@ -131,7 +131,7 @@ class Network:
         """The address of the controller and the DNS server, in the primary family."""
         return in_family(CLIENTS, self.families[0])
 
-    def use_families(self, families: tuple[Family, ...]) -> None:
+    def set_families(self, families: tuple[Family, ...]) -> None:
         """Set the address families of future pods. Clients always keep IPv4.
 
         Raises:
@@ -248,7 +248,7 @@ class Network:
         except netfilter.FilterError as e:
             raise NetworkError(str(e)) from e
 
-    def answer_at(self, address: str) -> None:
+    def add_controller_address(self, address: str) -> None:
         """Add a controller address that pods can reach."""
         family = family_of(address)
         self._ip(self._router, *_route_commands(address, "clients", _POD_MAC), family=family)
@@ -366,7 +366,7 @@ class Network:
             future = [change for change in kept if change[0] > now]
             self._names[host.lower()] = [*past, *future, (now + delay_s, addresses)]
 
-    def use_names(self) -> None:
+    def configure_resolver(self) -> None:
         """Point the resolver of the controller and its clients at the model's DNS server.
 
         Their search path omits the node domain, so that its lookup delays are not attributed to

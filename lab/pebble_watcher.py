@@ -42,12 +42,12 @@ def get(path: str, query: str, timeout_s: float) -> tuple[int, Any]:
     """
     connection = _Connection(path, timeout_s)
     try:
-        return _ask(connection, query)
+        return _request(connection, query)
     finally:
         connection.close()
 
 
-def _ask(connection: _Connection, query: str) -> tuple[int, Any]:
+def _request(connection: _Connection, query: str) -> tuple[int, Any]:
     try:
         connection.request("GET", query)
         response = connection.getresponse()
@@ -63,7 +63,7 @@ class Watcher:
         post: receives each event. The next notice is posted only after ``done`` is called.
         kill: called when the container fails its liveness probe.
         frozen: returns whether the node is frozen, which suspends probing.
-        of_all_users: returns whether notices from non-root users become events.
+        includes_all_users: returns whether notices from non-root users become events.
     """
 
     def __init__(
@@ -73,14 +73,14 @@ class Watcher:
         post: Callable[[Hook], None],
         kill: Callable[[str], None],
         frozen: Callable[[], bool],
-        of_all_users: Callable[[], bool],
+        includes_all_users: Callable[[], bool],
     ) -> None:
         self.container = container
         self._path = socket_path
         self._post = post
         self._kill = kill
         self._frozen = frozen
-        self._of_all_users = of_all_users
+        self._includes_all_users = includes_all_users
         self._boot_id = ""
         self._after = ""
         self._failures = 0
@@ -109,7 +109,7 @@ class Watcher:
                 self._waiting = ""
                 self._changed.notify_all()
 
-    def ready_again(self) -> None:
+    def retry_ready(self) -> None:
         """Emit pebble-ready again at the next poll, to retry a failed hook."""
         with self._changed:
             self._boot_id = ""
@@ -205,7 +205,7 @@ class Watcher:
             # A replay() or stop() before the connect had no connection to interrupt.
             if self._replay_requested or self._stopped:
                 return []
-            status, found = _ask(connection, f"/v1/notices?{urllib.parse.urlencode(query)}")
+            status, found = _request(connection, f"/v1/notices?{urllib.parse.urlencode(query)}")
         finally:
             self._polling = None
             connection.close()
@@ -218,7 +218,7 @@ class Watcher:
         hook = None
         if notice["type"] == "custom":
             # user-id is 0 for root and None for a public notice.
-            if notice["user-id"] in (0, None) or self._of_all_users():
+            if notice["user-id"] in (0, None) or self._includes_all_users():
                 hook = Hook(
                     "pebble-custom-notice",
                     f"{self.container}-pebble-custom-notice",

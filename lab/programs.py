@@ -28,7 +28,7 @@ class MissingProgram(Exception):
     """A required program is not installed. The message names the package to install."""
 
 
-def need(*names: str) -> dict[str, Path]:
+def require(*names: str) -> dict[str, Path]:
     """Return the path of each program.
 
     Raises:
@@ -72,7 +72,7 @@ def built(
     wanted = cache.resolve() / digest.hexdigest()[:16]
     if wanted.is_dir():
         return wanted
-    go = need("go")["go"]
+    go = require("go")["go"]
     cache.mkdir(parents=True, exist_ok=True)
     building = Path(tempfile.mkdtemp(prefix="building-", dir=cache))
     try:

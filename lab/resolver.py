@@ -14,10 +14,10 @@ from datetime import datetime, timezone
 from lab.model import (
     ROTATION,
     Action,
+    DeliveredRelation,
     Hook,
     Model,
     Relation,
-    ToldRelation,
     Unit,
 )
 
@@ -32,7 +32,7 @@ def next_hook(model: Model, unit: Unit, events: Sequence[Hook], now: float) -> H
         events: pending Pebble events, oldest first.
         now: the model's clock, in seconds.
     """
-    told = unit.told
+    delivered = unit.delivered
     alive = unit.life == "alive"
     if unit.failed is not None:
         if unit.actions:
@@ -40,15 +40,15 @@ def next_hook(model: Model, unit: Unit, events: Sequence[Hook], now: float) -> H
         return unit.failed if now >= unit.retry_at else None
     if unit.queue:
         return unit.queue[0]
-    if not told.installed:
+    if not delivered.installed:
         return Hook("install", "install") if alive else None
     if alive:
         for relation in _relations_of(model, unit):
-            if relation.id not in told.relations and relation.life == "alive":
+            if relation.id not in delivered.relations and relation.life == "alive":
                 name = f"{relation.ends[unit.app].name}-relation-created"
                 remote = relation.remote(unit.app)
                 return Hook("relation-created", name, relation.id, remote_app=remote)
-        if model.leases.is_leader(unit) and not told.leader:
+        if model.leases.is_leader(unit) and not delivered.leader:
             return Hook("leader-elected", "leader-elected")
     if events:
         return events[0]
@@ -60,56 +60,60 @@ def next_hook(model: Model, unit: Unit, events: Sequence[Hook], now: float) -> H
         return hook
     if alive:
         version = model.apps[unit.app].config_of(unit).version
-        if told.config_version != version:
+        if delivered.config_version != version:
             return Hook("config-changed", "config-changed", version=version)
     for relation in _relations_of(model, unit):
         if hook := _relation_hook(model, unit, relation):
             return hook
     if not alive:
-        if told.started and not told.stopped:
+        if delivered.started and not delivered.stopped:
             return Hook("stop", "stop")
-        return None if told.removed else Hook("remove", "remove")
+        return None if delivered.removed else Hook("remove", "remove")
     return Hook("update-status", "update-status") if now >= unit.update_status_at else None
 
 
 def is_finished(unit: Unit) -> bool:
     """Return whether a dying unit with no due hook has completed its teardown."""
     blocked = unit.failed is not None or bool(unit.queue)
-    return unit.life == "dying" and not blocked and (unit.told.removed or not unit.told.installed)
+    return (
+        unit.life == "dying"
+        and not blocked
+        and (unit.delivered.removed or not unit.delivered.installed)
+    )
 
 
 def committed(model: Model, unit: Unit, hook: Hook) -> None:
     """Record that a hook succeeded, and queue its follow-up hooks."""
-    told, app = unit.told, model.apps[unit.app]
+    delivered, app = unit.delivered, model.apps[unit.app]
     if unit.queue and unit.queue[0] == hook:
         unit.queue.popleft()
     if unit.failed == hook:
         unit.failed, unit.retries = None, 0
     if hook.kind == "install":
-        told.installed = True
+        delivered.installed = True
     elif hook.kind == "config-changed":
-        told.config_version = hook.version
+        delivered.config_version = hook.version
         start = Hook("start", "start")
-        if not told.started and start not in unit.queue:
+        if not delivered.started and start not in unit.queue:
             unit.queue.appendleft(start)
     elif hook.kind == "upgrade-charm":
         version = app.config_of(unit).version
         unit.queue.appendleft(Hook("config-changed", "config-changed", version=version))
     elif hook.kind == "start":
-        told.started = True
+        delivered.started = True
     elif hook.kind == "stop":
         # For a live unit, ``stop`` only means that its pod is being replaced.
-        told.stopped = unit.life != "alive"
+        delivered.stopped = unit.life != "alive"
     elif hook.kind == "remove":
-        told.removed = True
+        delivered.removed = True
     elif hook.kind == "leader-elected":
-        told.leader = model.leases.is_leader(unit)
+        delivered.leader = model.leases.is_leader(unit)
     elif hook.kind == "update-status":
         unit.update_status_at = model.clock() + model.settings.update_status_s
     elif hook.kind == "storage-attached":
-        told.storages.add(hook.storage_id)
+        delivered.storages.add(hook.storage_id)
     elif hook.kind == "storage-detaching":
-        told.storages.discard(hook.storage_id)
+        delivered.storages.discard(hook.storage_id)
     elif hook.relation_id is not None:
         _relation_committed(model, unit, hook)
     elif hook.kind.startswith("secret-"):
@@ -139,17 +143,17 @@ def pod_started(model: Model, unit: Unit, interrupted: Hook | None) -> None:
     unit.update_status_at = model.clock() + model.settings.update_status_s
     if interrupted is not None and unit.failed is None:
         failed(model, unit, interrupted)
-    if unit.told.installed and unit.failed is None:
+    if unit.delivered.installed and unit.failed is None:
         unit.queue.append(Hook("upgrade-charm", "upgrade-charm"))
     queue_start(unit)
 
 
 def queue_start(unit: Unit) -> None:
     """Queue ``start``, which Juju runs again on a started unit after each agent restart."""
-    for relation in unit.told.relations.values():
+    for relation in unit.delivered.relations.values():
         relation.is_ordinary = True
     start = Hook("start", "start")
-    if unit.told.started and not unit.told.stopped and start not in unit.queue:
+    if unit.delivered.started and not unit.delivered.stopped and start not in unit.queue:
         unit.queue.append(start)
 
 
@@ -165,7 +169,7 @@ def _relations_of(model: Model, unit: Unit) -> list[Relation]:
 def _storage_hook(model: Model, unit: Unit) -> Hook | None:
     mine = [storage for storage in model.storages.values() if storage.unit == unit.name]
     for storage in sorted(mine, key=lambda storage: storage.id):
-        attached = storage.id in unit.told.storages
+        attached = storage.id in unit.delivered.storages
         if unit.life == "alive" and storage.mounted and not attached:
             kind = "storage-attached"
         elif unit.life != "alive" and attached:
@@ -197,14 +201,14 @@ def _secret_hooks(model: Model, unit: Unit) -> Iterator[Hook]:
         if secret.rotation_due:
             yield hook("secret-rotate", secret.id, secret.label)
     for secret in everything:
-        known = unit.told.secrets.get(secret.id)
+        known = unit.delivered.secrets.get(secret.id)
         if unit.name in secret.consumers and known not in (None, secret.latest):
             mine = secret.owner in (unit.name, unit.app)
             label = secret.label if mine else secret.labels.get(unit.name, "")
             yield hook("secret-changed", secret.id, label, version=secret.latest)
     for secret in owned:
         for revision in secret.obsolete:
-            if (secret.id, revision) not in unit.told.obsolete:
+            if (secret.id, revision) not in unit.delivered.obsolete:
                 yield hook("secret-remove", secret.id, secret.label, revision)
 
 
@@ -213,9 +217,9 @@ def _secret_committed(model: Model, unit: Unit, hook: Hook) -> None:
     if secret is None:
         return
     if hook.kind == "secret-changed":
-        unit.told.secrets[secret.id] = hook.version
+        unit.delivered.secrets[secret.id] = hook.version
     elif hook.kind == "secret-remove":
-        unit.told.obsolete.add((secret.id, hook.secret_revision))
+        unit.delivered.obsolete.add((secret.id, hook.secret_revision))
     elif hook.kind == "secret-expired":
         secret.expired_revision, secret.expires = 0, None
     elif hook.kind == "secret-rotate":
@@ -225,8 +229,8 @@ def _secret_committed(model: Model, unit: Unit, hook: Hook) -> None:
 
 
 def _relation_hook(model: Model, unit: Unit, relation: Relation) -> Hook | None:
-    told = unit.told.relations.get(relation.id)
-    if told is None or not told.created or told.broken:
+    delivered = unit.delivered.relations.get(relation.id)
+    if delivered is None or not delivered.created or delivered.broken:
         return None
     remote = relation.remote(unit.app)
     leaving = unit.life != "alive" or relation.life != "alive"
@@ -245,50 +249,52 @@ def _relation_hook(model: Model, unit: Unit, relation: Relation) -> Hook | None:
     def version(entity: str) -> int:
         return model.relations.bag(relation, entity).version
 
-    if told.changed_next:
-        return hook("relation-changed", told.changed_next, version=version(told.changed_next))
+    if delivered.changed_next:
+        return hook(
+            "relation-changed", delivered.changed_next, version=version(delivered.changed_next)
+        )
     present: set[str] = set()
     if not leaving:
         others = relation.scope - {unit.name}
         present = {name for name in others if name.partition("/")[0] == remote}
     silent = set() if leaving else relation.ghosts
-    for name in sorted(told.members.keys() - present - silent):
+    for name in sorted(delivered.members.keys() - present - silent):
         departing = name if unit.life == "alive" else unit.name
         return hook("relation-departed", name, departing)
     if leaving:
-        return None if relation.peer and not told.is_ordinary else hook("relation-broken")
-    if version(remote) != told.apps.get(remote, 0):
+        return None if relation.peer and not delivered.is_ordinary else hook("relation-broken")
+    if version(remote) != delivered.apps.get(remote, 0):
         return hook("relation-changed", version=version(remote))
     for name in sorted(present):
-        if name not in told.members:
+        if name not in delivered.members:
             return hook("relation-joined", name, version=version(name))
-        if told.members[name] != version(name):
+        if delivered.members[name] != version(name):
             return hook("relation-changed", name, version=version(name))
     return None
 
 
 def _relation_committed(model: Model, unit: Unit, hook: Hook) -> None:
     assert hook.relation_id is not None
-    told = unit.told.relations.setdefault(hook.relation_id, ToldRelation())
+    delivered = unit.delivered.relations.setdefault(hook.relation_id, DeliveredRelation())
     relation = model.relations.get(hook.relation_id)
     if hook.kind == "relation-created":
-        told.created = True
+        delivered.created = True
         if relation is not None and unit.life == "alive":
             relation.scope.add(unit.name)
             relation.ghosts.discard(unit.name)
     elif hook.kind == "relation-joined":
-        told.members[hook.remote_unit] = hook.version
-        told.changed_next = hook.remote_unit
+        delivered.members[hook.remote_unit] = hook.version
+        delivered.changed_next = hook.remote_unit
     elif hook.kind == "relation-changed":
         if hook.remote_unit:
-            told.members[hook.remote_unit] = hook.version
-            told.changed_next = ""
+            delivered.members[hook.remote_unit] = hook.version
+            delivered.changed_next = ""
         else:
-            told.apps[hook.remote_app] = hook.version
+            delivered.apps[hook.remote_app] = hook.version
     elif hook.kind == "relation-departed":
-        told.members.pop(hook.remote_unit, None)
+        delivered.members.pop(hook.remote_unit, None)
     elif hook.kind == "relation-broken":
-        told.broken = True
+        delivered.broken = True
         if relation is not None:
             relation.scope.discard(unit.name)
             model.relations.drop_finished()

@@ -77,7 +77,7 @@ def _check(result: int, what: str) -> None:
 
 
 def unshare(flags: int) -> None:
-    """Move the calling thread into new namespaces; see unshare(2)."""
+    """Move the calling thread into new namespaces of the kinds in ``flags``."""
     _check(_LIBC.unshare(flags), f"unshare {flags:#x}")
 
 
@@ -87,7 +87,7 @@ def setns(fd: int, flags: int) -> None:
 
 
 def mount(source: str, target: Path | str, kind: str = "", flags: int = 0, data: str = "") -> None:
-    """Call mount(2), raising an OSError that names the target on failure."""
+    """Mount a file system, raising an OSError that names the target on failure."""
     _check(
         _LIBC.mount(
             os.fsencode(source),
@@ -210,7 +210,7 @@ def destroy(model_dir: Path) -> None:
         # Imported here because init runs this file as a script, without the lab package.
         from lab import memory
 
-        memory.forget(_mark(model_dir))
+        memory.remove_cgroups(_mark(model_dir))
         if model_dir.exists():
             shutil.rmtree(model_dir)
     finally:
@@ -328,7 +328,7 @@ def mark() -> str:
     return _mark(Path(os.environ["LAB_MODEL_DIR"]))
 
 
-def owns_machine() -> bool:
+def in_host_user_namespace() -> bool:
     """Return whether this process is in the host's user namespace."""
     return Path("/proc/self/uid_map").read_text().split() == ["0", "0", "4294967295"]
 

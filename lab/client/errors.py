@@ -16,7 +16,7 @@ class LabTimeout(LabError):
 
 @dataclass(frozen=True)
 class ActionResult:
-    """Outcome of an action; ``status`` is ``completed`` or ``failed``."""
+    """Outcome of an action; ``status`` is ``apply_defaults`` or ``failed``."""
 
     status: str
     results: dict[str, Any]

@@ -12,10 +12,10 @@ from typing import Any
 
 from lab import sandbox
 from lab.client.errors import LabError
-from lab.client.link import Link
+from lab.client.link import Connection
 
 
-class Inside(Link):
+class Exec(Connection):
     """The ``exec`` and ``spawn`` methods of ``Model``."""
 
     def __init__(self, name: str) -> None:
@@ -35,7 +35,7 @@ class Inside(Link):
         Raises:
             LabError: the container is not running, or the command timed out.
         """
-        found = self._ask(
+        found = self._request(
             "exec",
             unit=unit,
             container=container,
@@ -57,7 +57,7 @@ class Inside(Link):
                 the process runs on the client network.
             kwargs: passed to ``subprocess.Popen``.
         """
-        network = "" if beside is None else self._ask("pod_network", unit=beside)
+        network = "" if beside is None else self._request("pod_network", unit=beside)
         return self._spawn(argv, network, kwargs)
 
     def spawn_outside(self, argv: Sequence[str], **kwargs: Any) -> subprocess.Popen:
@@ -65,7 +65,7 @@ class Inside(Link):
 
         It can reach node ports and load balancers, but not pods, ClusterIPs or cluster DNS.
         """
-        return self._spawn(argv, self._ask("outside_network"), kwargs)
+        return self._spawn(argv, self._request("outside_network"), kwargs)
 
     def _spawn(
         self, argv: Sequence[str], network: str, kwargs: dict[str, Any]
@@ -98,7 +98,7 @@ class Inside(Link):
         self._spawned = [each for each in self._spawned if each.poll() is None] + [process]
         return process
 
-    def _beside(self, argv: Sequence[str], timeout_s: float) -> tuple[int, str]:
+    def _run_in_sandbox(self, argv: Sequence[str], timeout_s: float) -> tuple[int, str]:
         """Run a host program in the model's sandbox; return its exit code and stderr."""
         process = self.spawn(argv, stdin=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
         try:
@@ -109,7 +109,7 @@ class Inside(Link):
             raise LabError(f"{argv[0]} took longer than {timeout_s:g} s") from e
         return process.returncode, stderr
 
-    def _end_spawned(self) -> None:
+    def _kill_spawned(self) -> None:
         # The sandbox's init cannot exit until these are reaped, and only we can reap them.
         for process in self._spawned:
             process.kill()

@@ -12,17 +12,17 @@ from lab.client.errors import LabError
 from lab.client.places import home
 
 
-class Link:
+class Connection:
     """Sends requests to the controller of a named model."""
 
     def __init__(self, name: str) -> None:
         self.name = name
         self.dir = home() / name
 
-    def _runs(self) -> bool:
+    def _is_running(self) -> bool:
         return any(line.startswith("process") for line in sandbox.leftovers(self.dir))
 
-    def _answers(self) -> bool:
+    def _is_reachable(self) -> bool:
         try:
             with self._connect():
                 return True
@@ -43,7 +43,7 @@ class Link:
         finally:
             os.close(folder)
 
-    def _ask(self, op: str, wait_s: float = 0.0, **arguments: Any) -> Any:
+    def _request(self, op: str, wait_s: float = 0.0, **arguments: Any) -> Any:
         """Send a request and return its result. ``wait_s`` extends the 60 s timeout."""
         try:
             connection = self._connect()

@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from lab.client.errors import LabTimeout
-from lab.client.link import Link
+from lab.client.link import Connection
 from lab.model import HookRecord
 from lab.timeouts import scaled
 
@@ -17,7 +17,7 @@ PREDICATE_EVERY_S = 0.5
 LOG_TAIL = 30
 
 
-class Looking(Link):
+class StatusQueries(Connection):
     """The read-only methods of ``Model``: status, logs, databags and secrets."""
 
     def status(self) -> dict[str, Any]:
@@ -31,7 +31,7 @@ class Looking(Link):
         ``address``, ``host``, ``life`` (``alive``, ``dying``, ``dead``) and ``version``.
         An agent is ``allocating``, ``idle``, ``executing``, ``error`` or ``lost``.
         """
-        return self._ask("status", after=-1, timeout_s=0.0)["status"]
+        return self._request("status", after=-1, timeout_s=0.0)["status"]
 
     def wait(
         self, predicate: Callable[[dict[str, Any]], bool], timeout_s: float, what: str = ""
@@ -48,7 +48,7 @@ class Looking(Link):
             left = deadline - time.monotonic()
             # Poll even without status changes: the predicate may check other state.
             wait_s = max(0.0, min(left, PREDICATE_EVERY_S))
-            answer = self._ask("status", after=version, timeout_s=wait_s)
+            answer = self._request("status", after=version, timeout_s=wait_s)
             version, status = answer["version"], answer["status"]
             if predicate(status):
                 return status
@@ -71,7 +71,7 @@ class Looking(Link):
             wait_s = deadline - time.monotonic()
             if since is not None:
                 wait_s = min(wait_s, since + hold_s - time.monotonic())
-            answer = self._ask("status", after=version, timeout_s=max(0.0, wait_s))
+            answer = self._request("status", after=version, timeout_s=max(0.0, wait_s))
             now = time.monotonic()
             if answer["version"] != version:
                 version = answer["version"]
@@ -92,24 +92,24 @@ class Looking(Link):
 
         Each entry has the keys ``current`` and ``message``.
         """
-        return self._ask("status_log", unit=unit)
+        return self._request("status_log", unit=unit)
 
     def hooks(self, since: int = 0) -> list[HookRecord]:
         """Return hook and action records from index ``since``, in order of completion."""
-        return [HookRecord(**record) for record in self._ask("hooks", since=since)]
+        return [HookRecord(**record) for record in self._request("hooks", since=since)]
 
     def log(self, since: int = 0) -> list[str]:
         """Return the lines of the debug log after the first ``since``."""
-        return self._ask("log", since=since, timeout_s=0.0)["lines"]
+        return self._request("log", since=since, timeout_s=0.0)["lines"]
 
     def follow_log(self, since: int, timeout_s: float) -> tuple[list[str], int]:
         """Wait for log lines after offset ``since``; return them and the next offset."""
-        answer = self._ask("log", since=since, timeout_s=timeout_s)
+        answer = self._request("log", since=since, timeout_s=timeout_s)
         return answer["lines"], answer["end"]
 
     def databags(self, app: str) -> dict[str, dict[str, dict[str, str]]]:
         """Return ``{"endpoint:id": {unit or app: {key: value}}}``."""
-        return self._ask("databags", app=app)
+        return self._request("databags", app=app)
 
     def objects(self, kind: str) -> dict[str, dict[str, Any]]:
         """Return the Kubernetes objects of one kind, keyed by name.
@@ -117,15 +117,15 @@ class Looking(Link):
         The kinds are ``pods``, ``services``, ``nodes``, ``statefulsets`` and
         ``poddisruptionbudgets``.
         """
-        return self._ask("objects", kind=kind)
+        return self._request("objects", kind=kind)
 
     def api_requests(self, since: int = 0) -> list[str]:
         """Return the Kubernetes API's access log: method, path, status and client address."""
-        return self._ask("api_requests", since=since)
+        return self._request("api_requests", since=since)
 
     def secrets(self, app: str) -> dict[str, dict[str, Any]]:
         """Return all secrets of an application and its units, with content, by id."""
-        return self._ask("secrets", app=app)
+        return self._request("secrets", app=app)
 
 
 def _settled(status: Mapping[str, Any]) -> bool:

@@ -17,9 +17,9 @@ from lab import images, sandbox
 from lab.bases import OWN, BaseError, base_of, python_home
 from lab.client.errors import ActionResult, LabError
 from lab.client.kubectl import Kubectl
-from lab.client.looking import Looking
+from lab.client.looking import StatusQueries
 from lab.client.places import ROOT, cache, home
-from lab.client.trouble import Trouble
+from lab.client.trouble import Faults
 from lab.packing import PackingError, add_compiled, pack, read_meta
 from lab.programs import tools_dir
 
@@ -36,7 +36,7 @@ def _python(base: str) -> str:
         raise PackingError(str(e)) from e
 
 
-class Model(Kubectl, Looking, Trouble):
+class Model(Kubectl, StatusQueries, Faults):
     """A handle on a model, which need not exist yet."""
 
     def __init__(self, name: str = "lab") -> None:
@@ -85,7 +85,7 @@ class Model(Kubectl, Looking, Trouble):
         python = _python(base)
         kept, made = self._resources(packed, resources or {})
         self.start(settings)
-        self._ask(
+        self._request(
             "deploy",
             charm_dir=str(packed),
             app=app or "",
@@ -100,7 +100,7 @@ class Model(Kubectl, Looking, Trouble):
 
     def start(self, settings: Mapping[str, Any] | None = None) -> None:
         """Start the controller unless it is running, and apply ``settings``."""
-        if not self._answers():
+        if not self._is_reachable():
             tools_dir()
             self.dir.mkdir(parents=True, exist_ok=True)
             program = (
@@ -109,9 +109,9 @@ class Model(Kubectl, Looking, Trouble):
             )
             sandbox.start_controller(self.dir, [sys.executable, "-c", program])
             deadline = time.monotonic() + START_TIMEOUT_S
-            while not self._answers():
+            while not self._is_reachable():
                 log = self.dir / "controller.log"
-                if time.monotonic() > deadline or not self._runs():
+                if time.monotonic() > deadline or not self._is_running():
                     text = log.read_text(errors="replace")[-2000:] if log.exists() else ""
                     raise LabError(f"the controller of {self.name} does not start:\n{text}")
                 time.sleep(0.01)
@@ -120,7 +120,7 @@ class Model(Kubectl, Looking, Trouble):
 
     def settings(self, values: Mapping[str, Any]) -> None:
         """Change settings of the model, see ``lab.model.Settings``."""
-        self._ask("settings", values=dict(values))
+        self._request("settings", values=dict(values))
 
     def _pack(self, source: Path, base: str) -> Path:
         charms = self.dir / "charms"
@@ -169,11 +169,11 @@ class Model(Kubectl, Looking, Trouble):
 
     def add_unit(self, app: str, n: int = 1) -> list[str]:
         """Add units and return their names."""
-        return self._ask("add_unit", app=app, count=n)
+        return self._request("add_unit", app=app, count=n)
 
     def remove_unit(self, app: str, n: int = 1) -> list[str]:
         """Scale down and return the departing units, chosen by the ``leavers`` setting."""
-        return self._ask("remove_unit", app=app, count=n)
+        return self._request("remove_unit", app=app, count=n)
 
     def scale_application(self, app: str, units: int) -> None:
         """Scale an application to the given number of units.
@@ -193,11 +193,11 @@ class Model(Kubectl, Looking, Trouble):
 
     def remove_application(self, app: str) -> None:
         """Remove an application, including its units and storage."""
-        self._ask("remove_application", app=app)
+        self._request("remove_application", app=app)
 
     def config(self, app: str, values: Mapping[str, Any] | None = None) -> dict[str, Any]:
         """Set options (``None`` resets one) and return the full configuration."""
-        return self._ask("config", app=app, values=dict(values) if values else None)
+        return self._request("config", app=app, values=dict(values) if values else None)
 
     def refresh(
         self,
@@ -216,8 +216,8 @@ class Model(Kubectl, Looking, Trouble):
         found = self.status()["applications"].get(app, {})
         kept_base = found.get("base", "") if base is None else base
         packed = self._pack(Path(charm_dir), kept_base)
-        kept, made = self._resources(packed, {}, self._ask("resources", app=app)["given"])
-        self._ask(
+        kept, made = self._resources(packed, {}, self._request("resources", app=app)["given"])
+        self._request(
             "refresh",
             app=app,
             charm_dir=str(packed),
@@ -230,23 +230,23 @@ class Model(Kubectl, Looking, Trouble):
 
     def attach_resource(self, app: str, name: str, value: str) -> None:
         """Attach a resource (see ``deploy`` for the values) and roll the pods."""
-        declared = self._ask("resources", app=app)["types"]
+        declared = self._request("resources", app=app)["types"]
         if name not in declared:
             raise LabError(f'application "{app}" has no resource "{name}"')
         if declared[name] == "oci-image":
             made = images.image(value, cache()).as_json()
-            self._ask("attach_resource", app=app, name=name, value=value, image=made)
+            self._request("attach_resource", app=app, name=name, value=value, image=made)
         else:
             kept = self._store_file(name, value)
-            self._ask("attach_resource", app=app, name=name, value=kept, image=None)
+            self._request("attach_resource", app=app, name=name, value=kept, image=None)
 
     def trust(self, app: str, trusted: bool = True) -> None:
         """Grant or revoke an application's full access to the Kubernetes API."""
-        self._ask("trust", app=app, trusted=trusted)
+        self._request("trust", app=app, trusted=trusted)
 
     def recreate_statefulset(self, app: str) -> None:
         """Recreate the StatefulSet like ``juju application-storage``, keeping the volumes."""
-        self._ask("recreate_statefulset", app=app)
+        self._request("recreate_statefulset", app=app)
 
     def run(
         self,
@@ -260,7 +260,7 @@ class Model(Kubectl, Looking, Trouble):
         Raises:
             LabError: the action is unknown, has invalid parameters, or timed out.
         """
-        found = self._ask(
+        found = self._request(
             "run",
             unit=unit,
             action=action,
@@ -272,11 +272,11 @@ class Model(Kubectl, Looking, Trouble):
 
     def integrate(self, first: str, second: str) -> str:
         """Relate two applications, each given as ``app`` or ``app:endpoint``."""
-        return self._ask("integrate", first=first, second=second)
+        return self._request("integrate", first=first, second=second)
 
     def remove_relation(self, first: str, second: str) -> None:
         """Remove the relation between two applications."""
-        self._ask("remove_relation", first=first, second=second)
+        self._request("remove_relation", first=first, second=second)
 
     # User secrets.
 
@@ -285,22 +285,22 @@ class Model(Kubectl, Looking, Trouble):
 
         The other secret methods accept either the URI or the name.
         """
-        return self._ask("add_secret", content=dict(content), name=name)
+        return self._request("add_secret", content=dict(content), name=name)
 
     def update_secret(self, secret: str, content: Mapping[str, str]) -> None:
         """Create a new revision of a user secret."""
-        self._ask("change_secret", secret=secret, content=dict(content), app="", granted=False)
+        self._request("change_secret", secret=secret, content=dict(content), app="", granted=False)
 
     def grant_secret(self, secret: str, app: str) -> None:
         """Grant an application access to a user secret."""
-        self._ask("change_secret", secret=secret, content=None, app=app, granted=True)
+        self._request("change_secret", secret=secret, content=None, app=app, granted=True)
 
     def remove_secret(self, secret: str) -> None:
-        self._ask("remove_secret", secret=secret)
+        self._request("remove_secret", secret=secret)
 
     def destroy(self) -> None:
         """Kill the model's processes and delete its files."""
-        self._end_spawned()
+        self._kill_spawned()
         sandbox.destroy(self.dir)
         try:
             home().rmdir()

@@ -5,22 +5,22 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from lab.client.errors import LabError
-from lab.client.inside import Inside
+from lab.client.inside import Exec
 
 
-class Trouble(Inside):
+class Faults(Exec):
     """The fault injection methods of ``Model``."""
 
     def kill_process(self, unit: str, container: str, match: str) -> int:
         """SIGKILL all processes whose command line contains ``match``; return the count."""
-        return self._ask("kill_process", unit=unit, container=container, match=match)
+        return self._request("kill_process", unit=unit, container=container, match=match)
 
     def oom(self, unit: str, container: str) -> None:
         """Simulate an OOM kill of a workload container.
 
         All its processes die, including Pebble. Only files on volumes survive.
         """
-        self._ask("oom", unit=unit, container=container)
+        self._request("oom", unit=unit, container=container)
 
     def kill_pod(
         self, unit: str, graceful: bool = False, hold_s: float = 0.0, grace_s: float = 30.0
@@ -34,11 +34,11 @@ class Trouble(Inside):
                 ``stop`` is interrupted, the new pod reruns it before ``start`` and skips
                 ``upgrade-charm``.
         """
-        self._ask("kill_pod", unit=unit, graceful=graceful, hold_s=hold_s, grace_s=grace_s)
+        self._request("kill_pod", unit=unit, graceful=graceful, hold_s=hold_s, grace_s=grace_s)
 
     def return_pod(self, unit: str) -> None:
         """Start a killed pod's replacement now, skipping the rest of ``hold_s``."""
-        self._ask("return_pod", unit=unit)
+        self._request("return_pod", unit=unit)
 
     def pids(self, unit: str, container: str, match: str = "") -> list[int]:
         """Return the PIDs of the processes whose command line contains ``match``.
@@ -46,7 +46,7 @@ class Trouble(Inside):
         The PIDs are valid in processes started by ``spawn``, where ``/proc/PID/root`` is the
         container's root. The container's init comes first if it matches.
         """
-        return self._ask("pids", unit=unit, container=container, match=match)
+        return self._request("pids", unit=unit, container=container, match=match)
 
     def slow_disk(
         self, unit: str, container: str, match: str, seconds: float, delay_s: float
@@ -66,7 +66,7 @@ class Trouble(Inside):
         )
         pid = self.pids(unit, container, match)[0]
         argv = ["sh", "-c", program, str(pid), str(seconds), f"{delay_s * 1e6:.0f}"]
-        code, stderr = self._beside(argv, timeout_s=seconds + 30)
+        code, stderr = self._run_in_sandbox(argv, timeout_s=seconds + 30)
         # 124: ``timeout`` expired; 0: the traced process exited first.
         if code not in (0, 124):
             raise LabError(f"the disk could not be slowed: {stderr or code}")
@@ -86,7 +86,7 @@ class Trouble(Inside):
         pid = self.pids(unit, container, match)[0]
         strace = ["strace", "-q", "-o", "/dev/null", "-p", str(pid), "-e", f"trace={calls}"]
         argv = ["timeout", str(seconds), *strace, "-e", inject]
-        code, stderr = self._beside(argv, timeout_s=seconds + 30)
+        code, stderr = self._run_in_sandbox(argv, timeout_s=seconds + 30)
         if code not in (0, 124):
             raise LabError(f"fork could not be delayed: {stderr or code}")
 
@@ -105,7 +105,7 @@ class Trouble(Inside):
             "sleep $1 && kill -0 $! && kill -9 $0 $!"
         )
         pid = self.pids(unit, container, match)[0]
-        code, stderr = self._beside(
+        code, stderr = self._run_in_sandbox(
             ["sh", "-c", program, str(pid), f"{after_s:.2f}"], timeout_s=30
         )
         if code:
@@ -113,11 +113,11 @@ class Trouble(Inside):
 
     def freeze(self, unit: str, container: str | None = None, match: str | None = None) -> None:
         """SIGSTOP a whole pod, one container, or the processes matching ``match``."""
-        self._ask("freeze", unit=unit, container=container, match=match)
+        self._request("freeze", unit=unit, container=container, match=match)
 
     def thaw(self, unit: str, container: str | None = None, match: str | None = None) -> None:
         """Undo ``freeze`` with the same arguments."""
-        self._ask("thaw", unit=unit, container=container, match=match)
+        self._request("thaw", unit=unit, container=container, match=match)
 
     def cut(self, unit: str, others: Sequence[str] = (), direction: str | None = None) -> None:
         """Partition a unit's pod from the network by silently dropping packets.
@@ -127,43 +127,43 @@ class Trouble(Inside):
             direction: ``in`` or ``out``; both by default. A full partition (no ``others``, both
                 directions) also disconnects the unit agent from the controller.
         """
-        self._ask("cut", unit=unit, others=list(others), direction=direction)
+        self._request("cut", unit=unit, others=list(others), direction=direction)
 
     def heal(self, unit: str) -> None:
         """Remove all network partitions of a unit's pod."""
-        self._ask("heal", unit=unit)
+        self._request("heal", unit=unit)
 
     def restart_controller(self) -> None:
         """Simulate a Juju controller restart: all unit agents reconnect."""
-        self._ask("restart_controller")
+        self._request("restart_controller")
 
     def resolved(self, unit: str) -> None:
         """Retry a failed hook immediately."""
-        self._ask("resolved", unit=unit)
+        self._request("resolved", unit=unit)
 
     def elect(self, unit: str) -> None:
         """Make a unit the leader of its application."""
-        self._ask("elect", unit=unit)
+        self._request("elect", unit=unit)
 
     def update_status(self, unit: str) -> None:
         """Schedule update-status to run after the unit's pending hooks."""
-        self._ask("update_status", unit=unit)
+        self._request("update_status", unit=unit)
 
     def fill_disk(self, unit: str, storage: str) -> int:
         """Fill a volume completely. Requires the ``storage_mb`` setting."""
-        return self._ask("fill_disk", unit=unit, storage=storage)
+        return self._request("fill_disk", unit=unit, storage=storage)
 
     def empty_disk(self, unit: str, storage: str) -> None:
         """Wipe a volume, as if it had been replaced."""
-        self._ask("empty_disk", unit=unit, storage=storage)
+        self._request("empty_disk", unit=unit, storage=storage)
 
     def cut_power(self, units: Sequence[str], hold_s: float = 0.0) -> None:
         """Simulate a simultaneous power failure of the units' nodes.
 
         Writes that have not reached the disk are lost. Requires the ``disks`` setting.
         """
-        self._ask("cut_power", units=list(units), hold_s=hold_s)
+        self._request("cut_power", units=list(units), hold_s=hold_s)
 
     def free_disk(self, unit: str, storage: str) -> None:
         """Undo ``fill_disk``."""
-        self._ask("free_disk", unit=unit, storage=storage)
+        self._request("free_disk", unit=unit, storage=storage)

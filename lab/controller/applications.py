@@ -33,9 +33,9 @@ class Applications(Requests):
             network.dns_cache_s = settings.dns_cache_s
             network.dns_mode = settings.dns_mode
             network.reuse_addresses = settings.reuse_addresses
-            network.use_families(settings.families)
-            network.use_names()
-            self.controller.cluster.follow_settings()
+            network.set_families(settings.families)
+            network.configure_resolver()
+            self.controller.cluster.apply_settings()
 
     def op_deploy(
         self,
@@ -68,7 +68,7 @@ class Applications(Requests):
 
     def op_remove_unit(self, app: str, count: int) -> list[str]:
         """Scale down and return the departing units, chosen by the ``leavers`` setting."""
-        return [unit.name for unit in self.model.choose_leavers(app, count)]
+        return [unit.name for unit in self.model.scale_down(app, count)]
 
     def op_remove_application(self, app: str) -> None:
         """Mark all units and relations as dying. The application is deleted after them."""
@@ -171,16 +171,16 @@ class Applications(Requests):
         self.model.relations.end(first, second)
 
     def op_add_secret(self, content: dict[str, str], name: str) -> str:
-        return f"secret:{self.model.secrets.add_of_user(content, name)}"
+        return f"secret:{self.model.secrets.add_user_secret(content, name)}"
 
     def op_change_secret(
         self, secret: str, content: dict[str, str] | None, app: str, granted: bool
     ) -> None:
         """Update the content or the grants of a user secret."""
-        self.model.secrets.change_of_user(secret, content, app, granted)
+        self.model.secrets.update_user_secret(secret, content, app, granted)
 
     def op_remove_secret(self, secret: str) -> None:
-        self.model.secrets.remove_of_user(secret)
+        self.model.secrets.remove_user_secret(secret)
 
 
 def _check_change(settings: Settings, wanted: Settings) -> None:

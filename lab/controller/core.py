@@ -51,7 +51,7 @@ class Controller:
                 if name.partition("/")[0] == app and agent.unit.address:
                     up.append(agent.unit.address)
         self.network.set_name(self.model.service(f"{app}-endpoints"), *up)
-        self.cluster.look()
+        self.cluster.schedule_routing()
 
     def unit_gone(self, unit: Unit) -> None:
         """Delete a removed unit once its last pod has terminated."""
@@ -80,7 +80,7 @@ class Controller:
             if volume := self._volumes.pop(storage.id, None):
                 volume.remove()
 
-    def later(self, delay_s: float, work: Callable[[], None]) -> None:
+    def call_later(self, delay_s: float, work: Callable[[], None]) -> None:
         """Run ``work`` in a new thread after ``delay_s``."""
         with self._timer_changed:
             at = time.monotonic() + delay_s

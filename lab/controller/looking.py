@@ -9,7 +9,7 @@ from lab.controller.requests import Requests
 WATCH_S = 10.0
 
 
-class Looking(Requests):
+class StatusQueries(Requests):
     """Handlers for status, logs, databags and secrets."""
 
     def op_status(self, after: int, timeout_s: float) -> dict[str, Any]:
@@ -17,7 +17,7 @@ class Looking(Requests):
         model = self.model
         with model.lock:
             model.seen.wait_for(lambda: model.version > after, min(timeout_s, WATCH_S))
-            return {"version": model.version, "status": model.statuses.everything()}
+            return {"version": model.version, "status": model.statuses.snapshot()}
 
     def op_log(self, since: int, timeout_s: float) -> dict[str, Any]:
         """Long-poll for log lines after offset ``since``."""
@@ -29,7 +29,7 @@ class Looking(Requests):
 
     def op_status_log(self, unit: str) -> list[dict[str, str]]:
         """Return a unit's workload status history."""
-        return self.model.statuses.log_of(unit)
+        return self.model.statuses.history(unit)
 
     def op_hooks(self, since: int) -> list[dict[str, Any]]:
         """Return hook and action records from index ``since``."""

@@ -18,8 +18,8 @@ from lab import sandbox
 from lab.controller.applications import Applications
 from lab.controller.core import Controller
 from lab.controller.kubectl import Kubectl
-from lab.controller.looking import Looking
-from lab.controller.trouble import Trouble
+from lab.controller.looking import StatusQueries
+from lab.controller.trouble import Faults
 from lab.kubernetes.errors import ApiError
 from lab.model import ModelError
 from lab.network import NetworkError
@@ -34,7 +34,7 @@ class Server:
 
     def __init__(self, controller: Controller) -> None:
         self._requests: dict[str, Callable[..., Any]] = {}
-        for family in (Applications, Kubectl, Looking, Trouble):
+        for family in (Applications, Kubectl, StatusQueries, Faults):
             self._requests.update(family(controller).table())
 
     def serve(self, listener: socket.socket) -> None:

@@ -18,7 +18,7 @@ FILL_CHUNK = 1 << 20
 LEADERSHIP_GUARANTEE_S = 30.0
 
 
-class Trouble(Requests):
+class Faults(Requests):
     """Handlers that act on processes, pods, the network, disks and leadership."""
 
     def op_exec(
@@ -77,7 +77,7 @@ class Trouble(Requests):
 
     def op_kill_pod(self, unit: str, graceful: bool, hold_s: float, grace_s: float) -> None:
         """Delete a pod. Its replacement starts after ``hold_s``."""
-        self.controller.agent(unit).end_pod(graceful, hold_s, grace_s)
+        self.controller.agent(unit).delete_pod(graceful, hold_s, grace_s)
 
     def op_return_pod(self, unit: str) -> None:
         """Start a killed pod's replacement now, skipping the remaining delay."""
@@ -141,7 +141,7 @@ class Trouble(Requests):
         with self.model.lock:
             app = self.model.unit(unit).app
             self.model.seen.wait_for(
-                lambda: not self.model.leases.leads_in_a_hook(app), LEADERSHIP_GUARANTEE_S
+                lambda: not self.model.leases.is_leader_in_hook(app), LEADERSHIP_GUARANTEE_S
             )
             # Look the unit up again: if it was removed meanwhile, its lease would never expire.
             self.model.leases.elect(self.model.unit(unit))
@@ -195,7 +195,7 @@ class Trouble(Requests):
                 raise ModelError("cut-power needs the setting disks, before the unit is added")
             disk.lose_power()
         for unit in units:
-            self.controller.agent(unit).end_pod(False, hold_s)
+            self.controller.agent(unit).delete_pod(False, hold_s)
 
     def op_free_disk(self, unit: str, storage: str) -> None:
         """Delete the file written by ``fill_disk``."""

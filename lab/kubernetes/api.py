@@ -115,7 +115,7 @@ class Api:
         token: str,
         kind: str,
         body: bytes,
-        has_hung_up: Callable[[], bool] = lambda: False,
+        is_disconnected: Callable[[], bool] = lambda: False,
     ) -> Object:
         """Handle a request and return the response body.
 
@@ -136,18 +136,18 @@ class Api:
         if verb == "list":
             return self.objects.list(resource, query.get("labelSelector", ""))
         if verb == "delete":
-            self._webhook.admit(self.objects.get(resource, name), has_hung_up=has_hung_up)
+            self._webhook.admit(self.objects.get(resource, name), is_disconnected=is_disconnected)
             uid = _object(body or b"{}").get("preconditions", {}).get("uid")
             done = self.objects.delete(resource, name, uid)
         elif verb == "create":
             new = _object(body)
-            self._webhook.admit(new, has_hung_up=has_hung_up)
+            self._webhook.admit(new, is_disconnected=is_disconnected)
             done = self.objects.create(resource, path.namespace, new)
         elif verb == "patch":
             if kind not in (MERGE, STRATEGIC):
                 raise ApiError(415, "UnsupportedMediaType", f"the lab patches by {MERGE}")
             old, patch = self.objects.get(resource, name), _object(body)
-            self._webhook.admit(old, merged(old, patch, kind), has_hung_up=has_hung_up)
+            self._webhook.admit(old, merged(old, patch, kind), is_disconnected=is_disconnected)
             done = self.objects.patch(resource, name, patch, kind)
         else:
             raise ApiError(405, "MethodNotAllowed", "the lab changes objects by patches")
@@ -230,7 +230,7 @@ class _Handler(BaseHTTPRequestHandler):
         code = 201 if self.command == "POST" else 200
         try:
             token = token if scheme == "Bearer" else ""
-            answer = api.answer(self.command, self.path, token, kind, body, self._has_hung_up)
+            answer = api.answer(self.command, self.path, token, kind, body, self._is_disconnected)
         except ApiError as e:
             code = e.code
             answer = {
@@ -250,7 +250,7 @@ class _Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(text)
 
-    def _has_hung_up(self) -> bool:
+    def _is_disconnected(self) -> bool:
         poll = select.poll()
         poll.register(self.connection, select.POLLRDHUP)
         return bool(poll.poll(0))

@@ -52,7 +52,7 @@ class Cluster:
         self._wake = threading.Event()
         certificate = sandbox.RUN / "kube-apiserver.pem"
         certificate.write_text(self._ca.api)
-        network.answer_at(address)
+        network.add_controller_address(address)
         self.api = Api(
             self.objects,
             address,
@@ -70,14 +70,14 @@ class Cluster:
     def namespace(self) -> str:
         return self._model.settings.namespace or self._model.name
 
-    def follow_settings(self) -> None:
+    def apply_settings(self) -> None:
         """Apply the model's settings to the API address, the nodes and the routes."""
         address = self._model.kubernetes_address
         if address not in self.api.addresses:
-            self._network.answer_at(address)
+            self._network.add_controller_address(address)
             self.api.listen(address)
-        self.nodes.follow_settings()
-        self.look()
+        self.nodes.apply_settings()
+        self.schedule_routing()
 
     def changed(self) -> None:
         """Reconcile after a change to an object or to an application's pod template."""
@@ -85,14 +85,14 @@ class Cluster:
             self._end_deleted_pods()
             self._sets.roll()
             self._update_counts(self._ready_pods())
-        self.look()
+        self.schedule_routing()
 
     def _end_deleted_pods(self) -> None:
         pods = self.objects.of_kind("pods")
         for agent in self._agents.values():
             metadata = pods.get(agent.unit.pod, {}).get("metadata", {})
             if "deletionTimestamp" in metadata and agent.is_up:
-                agent.end_pod(graceful=True, hold_s=0.0)
+                agent.delete_pod(graceful=True, hold_s=0.0)
 
     # Objects created by Juju and the StatefulSet controller.
 
@@ -115,7 +115,7 @@ class Cluster:
                 self.objects.make(
                     "services", self.namespace, name, labels, spec=each, status=status
                 )
-        self.look()
+        self.schedule_routing()
 
     def drop_app(self, name: str) -> None:
         """Delete an application's Services, its StatefulSet and the objects that it owns."""
@@ -124,7 +124,7 @@ class Cluster:
                 self.objects.drop("services", service)
             self._sets.drop(name)
             self._tokens.pop(name, None)
-        self.look()
+        self.schedule_routing()
 
     def recreate_statefulset(self, app: Application) -> None:
         """Recreate an application's StatefulSet, orphaning its dependents."""
@@ -176,7 +176,7 @@ class Cluster:
     def drop_pod(self, unit: Unit) -> None:
         """Delete a unit's Pod object."""
         self.objects.drop("pods", unit.pod)
-        self.look()
+        self.schedule_routing()
 
     def _account(self, token: str) -> str | None:
         with self._model.lock:
@@ -215,12 +215,12 @@ class Cluster:
             return "it has more than one PodDisruptionBudget"
         if covering and not budgets.allows(covering[0], agent.unit.pod in ready):
             return "its eviction would violate the pod's disruption budget"
-        agent.end_pod(graceful=True, hold_s=0.0)
+        agent.delete_pod(graceful=True, hold_s=0.0)
         return "it is ending"
 
     def _update_counts(self, ready: Set[str]) -> None:
         """Update the pod counts in the status of StatefulSets and PodDisruptionBudgets."""
-        self._sets.note_status(ready)
+        self._sets.update_status(ready)
         pods = self.objects.of_kind("pods").values()
         replicas = {name: len(app.units) for name, app in self._model.apps.items()}
         for name, budget in self.objects.of_kind("poddisruptionbudgets").items():
@@ -229,7 +229,7 @@ class Cluster:
 
     # Service routing.
 
-    def look(self) -> None:
+    def schedule_routing(self) -> None:
         """Schedule a route update, subject to the configured kube-proxy delays."""
         self._wake.set()
 
@@ -268,7 +268,7 @@ class Cluster:
                 return
             is_ready = agent.is_pod_ready()
             if self._probed.get(key, True) != is_ready:
-                self.look()
+                self.schedule_routing()
             self._probed[key] = is_ready
 
         with ThreadPoolExecutor(_PROBE_THREADS, "probe") as pool:

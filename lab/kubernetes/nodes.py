@@ -19,7 +19,7 @@ class Nodes:
     def __init__(self, model: Model, objects: Objects) -> None:
         self._model = model
         self._objects = objects
-        self.follow_settings()
+        self.apply_settings()
 
     @property
     def addresses(self) -> dict[str, str]:
@@ -30,7 +30,7 @@ class Nodes:
             for number in range(settings.nodes)
         }
 
-    def follow_settings(self) -> None:
+    def apply_settings(self) -> None:
         """Create or delete nodes to match the ``nodes`` setting."""
         with self._model.lock:
             nodes = self._objects.of_kind("nodes")

@@ -261,7 +261,7 @@ class Objects:
             raise InvalidError("spec.clusterIP: field is immutable")
         others = [each["spec"] for key, each in self._all["services"].items() if key != name]
         taken = {number for other in others for number in services.node_ports(other)}
-        return services.completed(spec, before, taken)
+        return services.apply_defaults(spec, before, taken)
 
 
 def partition_of(statefulset: Object) -> int | None:

@@ -20,7 +20,7 @@ def node_ports(spec: Object) -> set[int]:
     return {port["nodePort"] for port in spec.get("ports", []) if port.get("nodePort")}
 
 
-def completed(spec: Object, before: Object, taken: Set[int]) -> Object:
+def apply_defaults(spec: Object, before: Object, taken: Set[int]) -> Object:
     """Return the spec with defaults applied and node ports allocated.
 
     Args:

@@ -126,7 +126,7 @@ class StatefulSets:
             return self._current[unit.app]
         return Revision.of(self._model.apps[unit.app])
 
-    def note_status(self, ready: Set[str]) -> None:
+    def update_status(self, ready: Set[str]) -> None:
         """Update each StatefulSet's spec and status, given the names of the ready pods."""
         for name, current in self._current.items():
             app = self._model.apps[name]
@@ -159,7 +159,7 @@ class StatefulSets:
             is_at_partition = all(self._is_updated(agent.unit) for agent in self._released(app))
             if not is_at_partition or self._is_complete(app):
                 app.rolling = True
-                self._model.show()
+                self._model.notify_watchers()
                 threading.Thread(target=self._roll, args=(app,), daemon=True).start()
 
     def _roll(self, app: Application) -> None:
@@ -178,7 +178,7 @@ class StatefulSets:
                         return
                     # A missing or terminating pod restarts with the new revision anyway.
                     if waiting[0].is_up:
-                        waiting[0].end_pod(graceful=True, hold_s=0.0)
+                        waiting[0].delete_pod(graceful=True, hold_s=0.0)
                 model.seen.wait(_READY_POLL_S)
 
     def _finish(self, app: Application) -> None:

@@ -31,13 +31,13 @@ class Webhook:
     def __init__(self, model_operator: Callable[[], str]) -> None:
         self._model_operator = model_operator
 
-    def admit(self, *versions: Object, has_hung_up: Callable[[], bool]) -> None:
+    def admit(self, *versions: Object, is_disconnected: Callable[[], bool]) -> None:
         """Block until a write is admitted.
 
         Args:
             versions: the old and the new object, where they exist. The webhook is skipped only if
                 all of them have the exemption label.
-            has_hung_up: returns whether the client has disconnected.
+            is_disconnected: returns whether the client has disconnected.
 
         Raises:
             ApiError: the client disconnected while waiting.
@@ -48,7 +48,7 @@ class Webhook:
         # Reread the state each time: a recovered model operator admits pending requests.
         while time.monotonic() - started_s < DELAYS_S[self._model_operator()]:
             time.sleep(_POLL_S)
-            if has_hung_up():
+            if is_disconnected():
                 raise ApiError(499, "ClientClosedRequest", "the client has hung up")
 
 

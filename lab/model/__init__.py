@@ -10,14 +10,14 @@ from lab.model.entities import (
     Action,
     Application,
     Bag,
+    Delivered,
+    DeliveredRelation,
     Hook,
     HookRecord,
     Relation,
     Secret,
     Status,
     Storage,
-    Told,
-    ToldRelation,
     Unit,
 )
 from lab.model.errors import ModelError, UnknownError
@@ -39,8 +39,8 @@ __all__ = [
     "Settings",
     "Status",
     "Storage",
-    "Told",
-    "ToldRelation",
+    "Delivered",
+    "DeliveredRelation",
     "Unit",
     "UnknownError",
 ]

@@ -31,7 +31,7 @@ def boolean(value: Any) -> bool:
         raise ValueError(value) from None
 
 
-def minimum(spec: Mapping[str, Any]) -> int:
+def min_storage_count(spec: Mapping[str, Any]) -> int:
     """Return the minimum instance count of a storage declaration."""
     wanted = str((spec.get("multiple") or {}).get("range", "1"))
     first = wanted.partition("-")[0].rstrip("+")

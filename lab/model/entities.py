@@ -70,7 +70,7 @@ class Action:
 
 
 @dataclass
-class ToldRelation:
+class DeliveredRelation:
     """A relation's state as delivered to one unit through hooks.
 
     ``members`` and ``apps`` have the databag version of the last relation-changed for each unit
@@ -87,7 +87,7 @@ class ToldRelation:
 
 
 @dataclass
-class Told:
+class Delivered:
     """State already delivered to a unit's charm through hooks. It survives pod restarts."""
 
     installed: bool = False
@@ -96,7 +96,7 @@ class Told:
     removed: bool = False
     leader: bool = False
     config_version: int = -1
-    relations: dict[int, ToldRelation] = field(default_factory=dict)
+    relations: dict[int, DeliveredRelation] = field(default_factory=dict)
     storages: set[str] = field(default_factory=set)
     secrets: dict[str, int] = field(default_factory=dict)
     obsolete: set[tuple[str, int]] = field(default_factory=set)
@@ -119,7 +119,7 @@ class Unit:
     charm_version: int = 0
     """The application's refresh counter in the latest pod's template."""
     address: str = ""
-    told: Told = field(default_factory=Told)
+    delivered: Delivered = field(default_factory=Delivered)
     state: dict[str, str] = field(default_factory=dict)
     ports: set[str] = field(default_factory=set)
     actions: deque[Action] = field(default_factory=deque)

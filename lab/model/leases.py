@@ -16,20 +16,20 @@ class Leases:
     def __init__(self, model: Model) -> None:
         self._model = model
 
-    def give(self, app: Application, unit: Unit) -> None:
+    def grant(self, app: Application, unit: Unit) -> None:
         """Grant the leadership lease to a unit."""
         app.leader = unit.name
         app.leader_since = self._model.clock()
         app.leader_until = float("inf")
 
-    def take_away(self, app: Application) -> None:
+    def revoke(self, app: Application) -> None:
         """Revoke the lease and grant it to the connected unit with the lowest ordinal."""
         if app.leader in app.units:
-            app.units[app.leader].told.leader = False
+            app.units[app.leader].delivered.leader = False
         app.leader = ""
         candidates = [u for u in app.units.values() if u.present and u.life == "alive"]
         if candidates:
-            self.give(app, min(candidates, key=lambda unit: unit.number))
+            self.grant(app, min(candidates, key=lambda unit: unit.number))
 
     def is_leader(self, unit: Unit) -> bool:
         """Return whether this unit holds the lease of its application now."""
@@ -37,7 +37,7 @@ class Leases:
             app = self._model.apps[unit.app]
             return app.leader == unit.name and self._model.clock() < app.leader_until
 
-    def leads_in_a_hook(self, app_name: str) -> bool:
+    def is_leader_in_hook(self, app_name: str) -> bool:
         """Return whether the application's leader is running a hook."""
         with self._model.lock:
             app = self._model.apps[app_name]
@@ -49,8 +49,8 @@ class Leases:
         with self._model.lock:
             app = self._model.apps[unit.app]
             if app.leader in app.units and app.leader != unit.name:
-                app.units[app.leader].told.leader = False
-            self.give(app, unit)
+                app.units[app.leader].delivered.leader = False
+            self.grant(app, unit)
             self._model.touch()
 
     def set_present(self, unit: Unit, present: bool) -> None:
@@ -73,7 +73,7 @@ class Leases:
                 if present:
                     app.leader_since = now
             elif present and not app.leader and unit.life == "alive":
-                self.give(app, unit)
+                self.grant(app, unit)
             self._model.touch()
 
     def expire(self) -> float:
@@ -81,7 +81,7 @@ class Leases:
         with self._model.lock:
             for app in self._model.apps.values():
                 if app.leader and app.leader_until <= self._model.clock():
-                    self.take_away(app)
+                    self.revoke(app)
                     self._model.touch()
             return min(
                 (app.leader_until for app in self._model.apps.values()), default=float("inf")

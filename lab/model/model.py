@@ -11,7 +11,7 @@ from typing import Any
 
 from lab import toolfaults
 from lab.families import in_family
-from lab.model.checks import checked_config, checked_params, minimum
+from lab.model.checks import checked_config, checked_params, min_storage_count
 from lab.model.entities import Action, Application, CharmConfig, HookRecord, Storage, Unit
 from lab.model.errors import ModelError, UnknownError
 from lab.model.leases import Leases
@@ -71,7 +71,7 @@ class Model:
             self.work.notify_all()
             self.seen.notify_all()
 
-    def show(self) -> None:
+    def notify_watchers(self) -> None:
         """Notify only watchers, for a change that triggers no hook."""
         with self.lock:
             self.version += 1
@@ -153,15 +153,15 @@ class Model:
         unit = Unit(name, app.name, number, host)
         app.units[name] = unit
         if not app.leader:
-            self.leases.give(app, unit)
+            self.leases.grant(app, unit)
         owned = {s.name: s for s in self.storages.values() if s.unit == name}
         for storage, spec in app.meta.storage.items():
             if storage not in owned:
-                for _ in range(minimum(spec)):
+                for _ in range(min_storage_count(spec)):
                     self.add_storage(unit, storage)
         for relation in self.relations.values():
             if app.name in relation.ends:
-                self.relations.fresh_bag(relation, unit, app)
+                self.relations.init_bag(relation, unit, app)
         return unit
 
     def service(self, name: str) -> str:
@@ -209,7 +209,7 @@ class Model:
         self.storages[storage.id] = storage
         return storage
 
-    def choose_leavers(self, app_name: str, count: int) -> list[Unit]:
+    def scale_down(self, app_name: str, count: int) -> list[Unit]:
         """Scale down: mark the departing units as dying and return them."""
         with self.lock:
             app = self.app(app_name)
@@ -245,7 +245,7 @@ class Model:
         with self.lock:
             app = self.apps[unit.app]
             app.units.pop(unit.name, None)
-            self.secrets.drop_of(unit.name)
+            self.secrets.drop_owned_by(unit.name)
             for secret in self.secrets.values():
                 secret.consumers.pop(unit.name, None)
                 secret.labels.pop(unit.name, None)
@@ -255,7 +255,7 @@ class Model:
                 if self.settings.departed != "late" or not relation.peer:
                     relation.scope.discard(unit.name)
             if app.leader == unit.name:
-                self.leases.take_away(app)
+                self.leases.revoke(app)
             owned = [s for s in self.storages.values() if s.unit == unit.name]
             released = owned if self.settings.new_volumes else []
             for storage in owned:
@@ -270,7 +270,7 @@ class Model:
         """Delete an application without units, with its secrets, relations and storage."""
         with self.lock:
             self.apps.pop(name, None)
-            self.secrets.drop_of(name)
+            self.secrets.drop_owned_by(name)
             for relation in [r for r in self.relations.values() if name in r.ends]:
                 self.relations.delete(relation)
             for storage in [s for s in self.storages.values() if s.unit.startswith(f"{name}/")]:
@@ -363,7 +363,7 @@ class Model:
         """Record a hook run. ``costs`` are the remaining fields of ``HookRecord``."""
         with self.lock:
             self.records.append(HookRecord(len(self.records), unit, name, rc, started, **costs))
-            self.show()
+            self.notify_watchers()
 
     def records_since(self, since: int) -> list[dict[str, Any]]:
         """Return the records from index ``since`` on, as mappings."""

@@ -31,7 +31,7 @@ class Relations(dict[int, Relation]):
             app = self._model.apps[name]
             relation.bags[name] = Bag()
             for unit in app.units.values():
-                self.fresh_bag(relation, unit, app)
+                self.init_bag(relation, unit, app)
         return relation
 
     def integrate(self, first: str, second: str) -> Relation:
@@ -97,13 +97,13 @@ class Relations(dict[int, Relation]):
     def drop_finished(self) -> None:
         """Delete dying relations once all their units have run relation-broken."""
         for relation in list(self.values()):
-            told = (
-                unit.told.relations.get(relation.id)
+            delivered = (
+                unit.delivered.relations.get(relation.id)
                 for name in relation.ends
                 if name in self._model.apps
                 for unit in self._model.apps[name].units.values()
             )
-            if relation.life == "dying" and all(t is None or t.broken for t in told):
+            if relation.life == "dying" and all(t is None or t.broken for t in delivered):
                 self.delete(relation)
 
     def delete(self, relation: Relation) -> None:
@@ -127,7 +127,7 @@ class Relations(dict[int, Relation]):
                 bag.version += 1
                 self._model.touch()
 
-    def fresh_bag(self, relation: Relation, unit: Unit, app: Application) -> None:
+    def init_bag(self, relation: Relation, unit: Unit, app: Application) -> None:
         """Initialize a unit's databag with Juju's default keys."""
         # A unit that reuses an ordinal does not inherit the old unit's data.
         former = relation.bags.get(unit.name, Bag())

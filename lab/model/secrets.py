@@ -43,7 +43,7 @@ class Secrets(dict[str, Secret]):
         alphabet = "0123456789abcdefghijklmnopqrstuv"
         return "".join(secrets.choice(alphabet) for _ in range(20))
 
-    def _of_user(self, text: str) -> Secret:
+    def _find_user_secret(self, text: str) -> Secret:
         """Look up a user secret by name or ID."""
         named = [s for s in self.values() if s.owner == USER and text and s.label == text]
         return named[0] if named else self.find(text)
@@ -54,7 +54,7 @@ class Secrets(dict[str, Secret]):
             if not KEY.fullmatch(key):
                 raise ModelError(f'key "{key}" not valid')
 
-    def add_of_user(self, content: Mapping[str, str], name: str = "") -> str:
+    def add_user_secret(self, content: Mapping[str, str], name: str = "") -> str:
         """Create a user secret without grants and return its ID."""
         self._check(content)
         with self._model.lock:
@@ -65,13 +65,13 @@ class Secrets(dict[str, Secret]):
             self._model.touch()
             return secret.id
 
-    def change_of_user(
+    def update_user_secret(
         self, text: str, content: Mapping[str, str] | None, app: str, granted: bool
     ) -> None:
         """Update a user secret's content, or grant or revoke an application's access."""
         self._check(content or {})
         with self._model.lock:
-            secret = self._of_user(text)
+            secret = self._find_user_secret(text)
             if app:
                 self._model.app(app)
             if content is not None and content != secret.revisions[secret.latest]:
@@ -81,9 +81,9 @@ class Secrets(dict[str, Secret]):
                 (names.add if granted else names.discard)(app)
             self._model.touch()
 
-    def remove_of_user(self, text: str) -> None:
+    def remove_user_secret(self, text: str) -> None:
         with self._model.lock:
-            del self[self._of_user(text).id]
+            del self[self._find_user_secret(text).id]
             self._model.touch()
 
     def may_read(self, secret: Secret, unit: Unit) -> bool:
@@ -104,7 +104,7 @@ class Secrets(dict[str, Secret]):
             if refresh or unit.name not in secret.consumers:
                 before = secret.obsolete
                 secret.consumers[unit.name] = secret.latest
-                unit.told.secrets.setdefault(secret.id, secret.latest)
+                unit.delivered.secrets.setdefault(secret.id, secret.latest)
                 if secret.obsolete != before:
                     self._model.touch()
             return secret.consumers[unit.name]
@@ -128,7 +128,7 @@ class Secrets(dict[str, Secret]):
                         pending.append(secret.expires)
             return min(pending, default=None)
 
-    def drop_of(self, owner: str) -> None:
+    def drop_owned_by(self, owner: str) -> None:
         """Delete all secrets owned by an application or unit."""
         for secret in [s for s in self.values() if s.owner == owner]:
             del self[secret.id]

@@ -34,7 +34,7 @@ class Statuses:
                 history.append(status)
                 del history[:-HISTORY_LENGTH]
 
-    def log_of(self, unit_name: str) -> list[dict[str, str]]:
+    def history(self, unit_name: str) -> list[dict[str, str]]:
         """Return a unit's workload status history, even after its removal."""
         with self._model.lock:
             return [
@@ -67,7 +67,7 @@ class Statuses:
         order = {name: rank for rank, name in enumerate(SEVERITY)}
         return min(shown, key=lambda status: order.get(status.current, len(SEVERITY)))
 
-    def everything(self) -> dict[str, Any]:
+    def snapshot(self) -> dict[str, Any]:
         """Return the full model status, in the format documented at ``lab.Model.status``."""
         with self._model.lock:
             apps: dict[str, Any] = {}

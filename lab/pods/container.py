@@ -116,7 +116,7 @@ def pebble(spec: ContainerSpec) -> tuple[list[str], dict[str, str]]:
     return command, environment
 
 
-def pebble_answers(path: str) -> bool:
+def is_pebble_up(path: str) -> bool:
     """Return whether Pebble responds on the given socket."""
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as client:
         client.settimeout(5.0)

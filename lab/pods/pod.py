@@ -17,9 +17,9 @@ from typing import IO, Literal
 from lab import sandbox
 from lab.memory import MemoryLimit, MemoryLimitError
 from lab.network import Network
-from lab.pods.container import Container, launch, pebble, pebble_answers
+from lab.pods.container import Container, is_pebble_up, launch, pebble
 from lab.pods.processes import ends_within, identity, parent, signal_all, state
-from lab.pods.root import Names, make_root, overlay
+from lab.pods.root import NameFiles, make_root, overlay
 from lab.pods.spec import CHARM, PATH, Finished, PodError, PodSpec
 from lab.programs import tools_dir
 
@@ -389,11 +389,11 @@ class Pod:
         )
         watch.start()
 
-    def _names(self) -> Names:
+    def _names(self) -> NameFiles:
         local = "127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n"
         names = " ".join((*self.spec.hosts, self.spec.name))
         own = "".join(f"{address}\t{names}\n" for address in self._network.addresses_of(self.ip))
-        return Names(
+        return NameFiles(
             local + own,
             f"{self.spec.name}\n",
             self._network.resolv_conf,
@@ -405,7 +405,7 @@ class Pod:
         try:
             name = f"{self.spec.name}-{container.root.name}-{self._base.name}"
             container.limit = MemoryLimit(sandbox.mark(), name, self.spec.memory_mb)
-            container.limit.take(container.process.pid, container.process.kill)
+            container.limit.add_process(container.process.pid, container.process.kill)
         except (MemoryLimitError, OSError) as e:
             raise PodError(f"{container.name} of {self.spec.name}: {e}") from e
 
@@ -418,7 +418,7 @@ class Pod:
     def _wait_for_pebble(self, name: str) -> None:
         deadline = time.monotonic() + _PEBBLE_START_S
         process = self._container(name).process
-        while not pebble_answers(self.pebble_socket(name)):
+        while not is_pebble_up(self.pebble_socket(name)):
             if process.poll() is not None or time.monotonic() > deadline:
                 log_tail = self.log(name)[-2000:]
                 raise PodError(f"Pebble in {name} of {self.spec.name} does not answer: {log_tail}")

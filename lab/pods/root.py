@@ -19,7 +19,7 @@ _NAME_FILES = ("hosts", "hostname", "resolv.conf", "nsswitch.conf")
 
 
 @dataclass(frozen=True)
-class Names:
+class NameFiles:
     """Contents of a container's name resolution files in /etc."""
 
     hosts: str
@@ -28,7 +28,9 @@ class Names:
     nsswitch_conf: str
 
 
-def make_root(pod: PodSpec, name: str, base: Path, data: Path, tools: Path, names: Names) -> Path:
+def make_root(
+    pod: PodSpec, name: str, base: Path, data: Path, tools: Path, names: NameFiles
+) -> Path:
     """Mount a container's root file system and return its path.
 
     Args:
@@ -98,7 +100,7 @@ def overlay(lower: Path, base: Path, target: Path) -> None:
     for name in ("upper", "work"):
         (base / name).mkdir(parents=True, exist_ok=True)
     # In a user namespace, overlayfs can only store its metadata in user xattrs.
-    extra = "" if sandbox.owns_machine() else ",userxattr"
+    extra = "" if sandbox.in_host_user_namespace() else ",userxattr"
     data = f"lowerdir={_escape(lower)},upperdir={base / 'upper'},workdir={base / 'work'}{extra}"
     sandbox.mount("overlay", target, "overlay", data=data)
 
@@ -113,7 +115,7 @@ def _apply_ownership(image: Image, top: Path) -> None:
 
 def _mount_host_root(top: Path, base: Path) -> None:
     """Mount the host's root at ``top``, hiding the state directories of host services."""
-    if sandbox.owns_machine():
+    if sandbox.in_host_user_namespace():
         overlay(Path("/"), base, top)
         _bind_host_mounts(top)
     else:

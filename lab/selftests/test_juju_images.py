@@ -60,7 +60,7 @@ def test_container_has_only_programs_from_image(model: Model):
 
 def test_container_has_users_from_image(model: Model):
     number = images.image("charmed-redis", cache()).owned[0].uid
-    if sandbox.owns_machine() and os.geteuid() == 0:
+    if sandbox.in_host_user_namespace() and os.geteuid() == 0:
         assert number == 584788
     assert sh(model, "one", "id -u redis; id -g redis").split() == [str(number)] * 2
     output = sh(model, "one", "stat -c '%u %g %a' /var/lib/redis /etc")

@@ -11,14 +11,14 @@ from lab.selftests.helpers.probe import (
     PEBBLE,
     Recorder,
     agent_of,
-    come,
+    block_at,
     file_of,
     lab_home,
     on_hooks,
+    open_gate,
     python,
     sh,
     shared,
-    until,
 )
 
 __all__ = ["lab_home", "shared"]
@@ -57,9 +57,9 @@ def test_hooks_and_actions_get_juju_environment(shared: Model):
     assert env["JUJU_UNIT_NAME"] == "probe/1" and env["JUJU_MODEL_NAME"] == "shared"
     assert env["PATH"].startswith("/var/lib/juju/tools/unit-probe-1:")
     on_hooks(shared, update_status="env > /tmp/env; pwd >> /tmp/env")
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.update_status("probe/1")
-    seen.wait("probe/1", "update-status")
+    recorder.wait("probe/1", "update-status")
     text = file_of(shared, "probe/1", "/tmp/env")
     assert "JUJU_HOOK_NAME=update-status\n" in text
     assert "JUJU_DISPATCH_PATH=hooks/update-status\n" in text
@@ -112,10 +112,10 @@ def test_ops_reads_and_updates_model(shared: Model):
 
 def test_ops_handles_all_hooks_of_pod_restart(shared: Model):
     on_hooks(shared, ops="")
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.kill_pod("probe/2", graceful=True)
-    assert len(seen.started("probe/2")) == 6
-    assert {h.rc for h in shared.hooks(seen.start)} == {0}
+    assert len(recorder.started("probe/2")) == 6
+    assert {h.rc for h in shared.hooks(recorder.start)} == {0}
     text = "\n".join(shared.log())
     for event in ("stop", "upgrade_charm", "config_changed", "start", "one_pebble_ready"):
         assert f"unit.probe/2.juju-log Emitting Juju event {event}." in text
@@ -123,7 +123,7 @@ def test_ops_handles_all_hooks_of_pod_restart(shared: Model):
 
 
 def test_peer_tracks_secret_revisions_through_ops(shared: Model):
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     secret = python(
         shared,
         "probe/0",
@@ -133,14 +133,14 @@ def test_peer_tracks_secret_revisions_through_ops(shared: Model):
     assert python(shared, "probe/1", read) == {"token": "one"}
     change = "charm.model.get_secret(label='pair').set_content({'token': 'two'}); result = 0"
     python(shared, "probe/0", change)
-    seen.wait("probe/1", "secret-changed")
+    recorder.wait("probe/1", "secret-changed")
     assert python(shared, "probe/1", read) == {"token": "one"}
     refresh = "result = charm.model.get_secret(label='pair').get_content(refresh=True)"
     assert python(shared, "probe/1", refresh) == {"token": "two"}
     # ops reads a secret when it looks it up by label, so the leader also tracks revision 1 until
     # it refreshes.
     assert python(shared, "probe/0", refresh) == {"token": "two"}
-    seen.wait("probe/0", "secret-remove")
+    recorder.wait("probe/0", "secret-remove")
     (found,) = shared.secrets("probe").values()
     assert found["latest"] == 2 and found["owner"] == "probe"
     python(
@@ -156,7 +156,7 @@ def test_failed_hook_discards_writes_and_reruns_on_resolved(shared: Model):
         "relation-set -r $(relation-ids peers) k=v; status-set blocked 'as it was'; "
         "test -e /srv/data/go"
     )
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.config("probe", {"hooks": json.dumps({"update-status": write})})
     shared.wait_idle(IDLE_S)
     shared.update_status("probe/2")
@@ -172,30 +172,30 @@ def test_failed_hook_discards_writes_and_reruns_on_resolved(shared: Model):
     shared.resolved("probe/2")
     shared.wait_idle(IDLE_S)
     assert shared.databags("probe")["peers:0"]["probe/2"]["k"] == "v"
-    assert seen.names("probe/2").count("update-status") == 2
-    assert seen.names("probe/0").count("peers-relation-changed") == 1
+    assert recorder.names("probe/2").count("update-status") == 2
+    assert recorder.names("probe/0").count("peers-relation-changed") == 1
     on_hooks(shared)
 
 
 def test_failed_hook_is_retried_automatically(shared: Model):
     once = "test -e /tmp/failed || { touch /tmp/failed; exit 1; }"
     on_hooks(shared, update_status=once)
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     begin = time.monotonic()
     shared.update_status("probe/1")
-    seen.wait("probe/1", "update-status", 2)
+    recorder.wait("probe/1", "update-status", 2)
     assert 5 <= time.monotonic() - begin < 60
-    assert [h.rc for h in shared.hooks(seen.start) if h.name == "update-status"] == [1, 0]
+    assert [h.rc for h in shared.hooks(recorder.start) if h.name == "update-status"] == [1, 0]
     on_hooks(shared)
 
 
 def test_killed_hook_is_requeued(shared: Model):
     once = "test -e /tmp/killed || { touch /tmp/killed; kill -9 $PPID; sleep 60; }"
     on_hooks(shared, update_status=once)
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.update_status("probe/1")
-    seen.wait("probe/1", "update-status", 2)
-    assert [h.rc for h in shared.hooks(seen.start)] == [-9, 0]
+    recorder.wait("probe/1", "update-status", 2)
+    assert [h.rc for h in shared.hooks(recorder.start)] == [-9, 0]
     on_hooks(shared)
 
 
@@ -215,12 +215,12 @@ def test_failed_action_does_not_put_unit_in_error(shared: Model):
 
 def test_units_run_hooks_concurrently(shared: Model):
     units = [f"probe/{number}" for number in range(3)]
-    on_hooks(shared, update_status=until("all-run"))
+    on_hooks(shared, update_status=block_at("all-run"))
     for unit in units:
         shared.update_status(unit)
     shared.wait(lambda s: {agent_of(s, unit) for unit in units} == {"executing"}, IDLE_S)
     for unit in units:
-        come(shared, unit, "all-run")
+        open_gate(shared, unit, "all-run")
     on_hooks(shared)
 
 
@@ -230,39 +230,39 @@ def test_units_run_hooks_concurrently(shared: Model):
 def test_notice_triggers_hook_promptly(shared: Model):
     command = "echo $JUJU_WORKLOAD_NAME $JUJU_NOTICE_TYPE $JUJU_NOTICE_KEY >> /tmp/notice"
     on_hooks(shared, one_pebble_custom_notice=command)
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     begin = time.time()
     shared.exec("probe/0", "one", [PEBBLE, "notify", "example.com/a"])
-    seen.wait("probe/0", "one-pebble-custom-notice")
-    assert shared.hooks(seen.start)[0].started - begin < MAX_EVENT_DELAY_S
+    recorder.wait("probe/0", "one-pebble-custom-notice")
+    assert shared.hooks(recorder.start)[0].started - begin < MAX_EVENT_DELAY_S
     assert file_of(shared, "probe/0", "/tmp/notice") == "one custom example.com/a\n"
     shared.exec("probe/0", "one", [PEBBLE, "notify", "example.com/a"])
-    seen.wait("probe/0", "one-pebble-custom-notice", 2)
+    recorder.wait("probe/0", "one-pebble-custom-notice", 2)
     on_hooks(shared)
 
 
 def test_notices_setting_filters_non_root_notices(shared: Model):
     notify = f"HOME=/tmp setpriv --reuid=1000 --clear-groups {PEBBLE} notify"
     shared.settings({"notices": "root"})
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     assert shared.exec("probe/0", "one", ["sh", "-c", f"{notify} a.com/1"]).returncode == 0
     assert shared.exec("probe/0", "one", [PEBBLE, "notify", "a.com/2"]).returncode == 0
-    assert seen.settled("probe/0") == ["one-pebble-custom-notice"]
+    assert recorder.settled("probe/0") == ["one-pebble-custom-notice"]
     shared.settings({"notices": "all"})
     assert shared.exec("probe/0", "one", ["sh", "-c", f"{notify} a.com/3"]).returncode == 0
-    seen.wait("probe/0", "one-pebble-custom-notice", 2)
+    recorder.wait("probe/0", "one-pebble-custom-notice", 2)
 
 
 def test_repeated_notices_during_hook_are_coalesced(shared: Model):
-    on_hooks(shared, one_pebble_custom_notice=until("all-told"))
-    seen = Recorder(shared)
+    on_hooks(shared, one_pebble_custom_notice=block_at("all-told"))
+    recorder = Recorder(shared)
     shared.exec("probe/0", "one", [PEBBLE, "notify", "example.com/b"])
     shared.wait(lambda s: agent_of(s, "probe/0") == "executing", IDLE_S)
     for _ in range(4):
         shared.exec("probe/0", "one", [PEBBLE, "notify", "example.com/b"])
         time.sleep(0.05)
-    come(shared, "probe/0", "all-told")
-    assert seen.settled("probe/0").count("one-pebble-custom-notice") == 2
+    open_gate(shared, "probe/0", "all-told")
+    assert recorder.settled("probe/0").count("one-pebble-custom-notice") == 2
     on_hooks(shared)
 
 
@@ -278,32 +278,32 @@ def test_check_failure_and_recovery_trigger_hooks(shared: Model):
             }
         }
     }
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.exec("probe/1", "one", ["touch", "/tmp/up"])
     code = f"charm.unit.get_container('one').add_layer('c', {layer!r}, combine=True); result = 0"
     python(shared, "probe/1", code)
     shared.exec("probe/1", "one", ["rm", "/tmp/up"])
-    seen.wait("probe/1", "one-pebble-check-failed")
+    recorder.wait("probe/1", "one-pebble-check-failed")
     shared.exec("probe/1", "one", ["touch", "/tmp/up"])
-    seen.wait("probe/1", "one-pebble-check-recovered")
+    recorder.wait("probe/1", "one-pebble-check-recovered")
 
 
 def test_container_restart_triggers_only_pebble_ready(shared: Model):
     shared.exec("probe/1", "two", ["touch", "/tmp/gone"])
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.kill_process("probe/1", "two", "pebble run")
-    seen.wait("probe/1", "two-pebble-ready")
-    assert seen.settled("probe/1") == ["two-pebble-ready"]
+    recorder.wait("probe/1", "two-pebble-ready")
+    assert recorder.settled("probe/1") == ["two-pebble-ready"]
     assert shared.exec("probe/1", "two", ["ls", "/tmp"]).stdout == ""
 
 
 def test_agent_restart_runs_start_and_replays_pebble_events(shared: Model):
     shared.exec("probe/2", "one", [PEBBLE, "notify", "example.com/c"])
     shared.wait_idle(IDLE_S)
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.kill_process("probe/2", "charm", "lab-init")
-    seen.wait("probe/2", "one-pebble-custom-notice")
-    names = seen.started("probe/2")
+    recorder.wait("probe/2", "one-pebble-custom-notice")
+    names = recorder.started("probe/2")
     assert names[0] == "start" and "upgrade-charm" not in names
     assert sorted(names[1:]) == [
         "one-pebble-custom-notice",

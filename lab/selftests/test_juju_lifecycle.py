@@ -18,16 +18,16 @@ from lab.selftests.helpers.probe import (
     PROBE,
     Recorder,
     agent_of,
-    come,
+    block_at,
     lab_home,
     leader_of,
     model,
     on_hooks,
+    open_gate,
     python,
     sh,
     shared,
-    until,
-    waits,
+    wait_at_gate,
 )
 
 __all__ = ["lab_home", "model", "shared"]
@@ -39,12 +39,12 @@ def test_killed_pod_is_replaced_and_keeps_storage(shared: Model):
     unit = "probe/1"
     before = shared.status()["applications"]["probe"]["units"][unit]["address"]
     sh(shared, unit, "touch /srv/data/kept charm-file /tmp/pod-file")
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.kill_pod(unit)
-    names = seen.started(unit)
+    names = recorder.started(unit)
     assert names[:3] == ["upgrade-charm", "config-changed", "start"]
     assert sorted(names[3:]) == ["one-pebble-ready", "two-pebble-ready"]
-    assert seen.names("probe/0") == []
+    assert recorder.names("probe/0") == []
     assert shared.status()["applications"]["probe"]["units"][unit]["address"] != before
     assert "kept" in shared.exec(unit, "one", ["ls", "/srv/data"]).stdout
     found = sh(shared, unit, "ls /srv/data /tmp .")
@@ -52,9 +52,9 @@ def test_killed_pod_is_replaced_and_keeps_storage(shared: Model):
 
 
 def test_graceful_pod_deletion_runs_stop_first(shared: Model):
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.kill_pod("probe/1", graceful=True)
-    names = seen.started("probe/1")
+    names = recorder.started("probe/1")
     assert names[:4] == ["stop", "upgrade-charm", "config-changed", "start"]
 
 
@@ -62,13 +62,13 @@ def test_hook_interrupted_by_pod_kill_is_retried_first(shared: Model):
     on_hooks(
         shared, update_status="test -e /srv/data/second || { touch /srv/data/second; sleep 60; }"
     )
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.update_status("probe/2")
     shared.wait(
         lambda _: "second" in shared.exec("probe/2", "one", ["ls", "/srv/data"]).stdout, IDLE_S
     )
     shared.kill_pod("probe/2")
-    names = seen.started("probe/2")
+    names = recorder.started("probe/2")
     assert names[:3] == ["update-status", "update-status", "start"]
     assert "upgrade-charm" not in names
     on_hooks(shared)
@@ -76,15 +76,15 @@ def test_hook_interrupted_by_pod_kill_is_retried_first(shared: Model):
 
 def test_interrupted_stop_hook_is_retried_before_start(shared: Model):
     on_hooks(shared, stop="test -e /srv/data/cut || { touch /srv/data/cut; sleep 60; }")
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.kill_pod("probe/2", graceful=True, grace_s=1.0)
-    names = seen.started("probe/2")
+    names = recorder.started("probe/2")
     assert names[:3] == ["stop", "stop", "start"]
     assert sorted(names[3:]) == ["one-pebble-ready", "two-pebble-ready"]
-    assert [h.rc for h in shared.hooks(seen.start)][:3] == [-signal.SIGKILL, 0, 0]
+    assert [h.rc for h in shared.hooks(recorder.start)][:3] == [-signal.SIGKILL, 0, 0]
     # The retried stop is not final: the next restart runs the usual hooks.
     shared.kill_pod("probe/2", graceful=True)
-    assert seen.settled("probe/2")[5:9] == ["stop", "upgrade-charm", "config-changed", "start"]
+    assert recorder.settled("probe/2")[5:9] == ["stop", "upgrade-charm", "config-changed", "start"]
     on_hooks(shared)
 
 
@@ -119,15 +119,15 @@ def test_elect_waits_for_running_leader_hook(shared: Model, is_cut: bool):
     leader = leader_of(shared.status())
     other = "probe/1" if leader == "probe/0" else "probe/0"
     gate = f"elect-{is_cut}"
-    on_hooks(shared, update_status=f"{until(gate)}; sleep 1.5; test $(is-leader) = True")
+    on_hooks(shared, update_status=f"{block_at(gate)}; sleep 1.5; test $(is-leader) = True")
     shared.wait_idle(IDLE_S)
     shared.update_status(leader)
-    waits(shared, leader, gate)
+    wait_at_gate(shared, leader, gate)
     since = len(shared.hooks())
     if is_cut:
         shared.cut(leader)
         shared.heal(leader)
-    come(shared, leader, gate)
+    open_gate(shared, leader, gate)
     shared.elect(other)
     assert leader_of(shared.status()) == other
     ended = [(each.name, each.rc) for each in shared.hooks(since) if each.unit == leader]
@@ -137,50 +137,50 @@ def test_elect_waits_for_running_leader_hook(shared: Model, is_cut: bool):
 
 
 def test_partitioned_agent_disconnects_and_restarts_on_heal(shared: Model):
-    on_hooks(shared, update_status=f"{until('cut')}; is-leader")
-    seen = Recorder(shared)
+    on_hooks(shared, update_status=f"{block_at('cut')}; is-leader")
+    recorder = Recorder(shared)
     shared.update_status("probe/2")
-    waits(shared, "probe/2", "cut")
+    wait_at_gate(shared, "probe/2", "cut")
     shared.cut("probe/2")
-    come(shared, "probe/2", "cut")
-    seen.wait("probe/2", "update-status")
+    open_gate(shared, "probe/2", "cut")
+    recorder.wait("probe/2", "update-status")
     assert agent_of(shared.status(), "probe/2") == "lost"
     assert [record.cut_off for record in shared.hooks() if record.unit == "probe/2"][-1]
     shared.config("probe", {"number": 5})
-    seen.wait("probe/0", "config-changed")
-    assert seen.names("probe/2") == ["update-status"]
+    recorder.wait("probe/0", "config-changed")
+    assert recorder.names("probe/2") == ["update-status"]
     shared.heal("probe/2")
-    names = seen.started("probe/2")
+    names = recorder.started("probe/2")
     assert names[:3] == ["update-status", "update-status", "start"]
     assert "config-changed" in names and "one-pebble-ready" in names
     on_hooks(shared)
 
 
 def test_hook_record_shows_disconnect_even_after_heal(shared: Model):
-    on_hooks(shared, update_status=f"{until('lost')}; is-leader || {{ {until('healed')}; }}")
-    seen = Recorder(shared)
+    on_hooks(shared, update_status=f"{block_at('lost')}; is-leader || {{ {block_at('healed')}; }}")
+    recorder = Recorder(shared)
     shared.update_status("probe/2")
-    waits(shared, "probe/2", "lost")
+    wait_at_gate(shared, "probe/2", "lost")
     since = len(shared.hooks())
     shared.cut("probe/2")
-    come(shared, "probe/2", "lost")
-    waits(shared, "probe/2", "healed")
+    open_gate(shared, "probe/2", "lost")
+    wait_at_gate(shared, "probe/2", "healed")
     shared.heal("probe/2")
-    come(shared, "probe/2", "healed")
-    seen.wait("probe/2", "start")
+    open_gate(shared, "probe/2", "healed")
+    recorder.wait("probe/2", "start")
     assert next(record for record in shared.hooks(since) if record.unit == "probe/2").cut_off
     on_hooks(shared)
 
 
 def test_frozen_pod_runs_no_hooks_until_thawed(shared: Model):
-    seen = Recorder(shared)
+    recorder = Recorder(shared)
     shared.freeze("probe/2")
     shared.config("probe", {"number": 6})
-    seen.wait("probe/0", "config-changed")
+    recorder.wait("probe/0", "config-changed")
     time.sleep(0.5)
-    assert seen.names("probe/2") == []
+    assert recorder.names("probe/2") == []
     shared.thaw("probe/2")
-    assert seen.settled("probe/2") == ["config-changed"]
+    assert recorder.settled("probe/2") == ["config-changed"]
 
 
 # Scaling, relations, disks and teardown.
@@ -194,24 +194,26 @@ def test_scale_down_honours_departed_setting(model: Model, departed: str):
     model.deploy(PROBE, units=3, settings={"departed": departed, "leavers": "lowest"})
     model.wait_idle(IDLE_S)
     sh(model, "probe/0", "echo old > /srv/data/file")
-    seen = Recorder(model)
+    recorder = Recorder(model)
     assert model.remove_unit("probe", 2) == ["probe/0", "probe/1"]
     model.wait_idle(IDLE_S, hold_s=1.5)
     left = "probe/2"
     assert list(model.status()["applications"]["probe"]["units"]) == [left]
     for leaver in ("probe/0", "probe/1"):
-        names = seen.names(leaver)
+        names = recorder.names(leaver)
         assert names[0] == "data-storage-detaching" and names[-2:] == ["stop", "remove"]
         assert "peers-relation-broken" not in names
-    ended = {(h.unit, h.name): h.started + h.wall_s for h in model.hooks(seen.start)}
-    departures = [h for h in model.hooks(seen.start) if h.unit == left and "departed" in h.name]
+    ended = {(h.unit, h.name): h.started + h.wall_s for h in model.hooks(recorder.start)}
+    departures = [
+        h for h in model.hooks(recorder.start) if h.unit == left and "departed" in h.name
+    ]
     assert len(departures) == (0 if departed == "never" else 2)
     removed = max(ended[(name, "remove")] for name in ("probe/0", "probe/1"))
     for hook in departures:
         assert (hook.started < removed) == (departed == "early")
     listed = sh(model, left, "relation-list -r $(relation-ids peers)").split()
     assert listed == (["probe/0", "probe/1"] if departed == "never" else [])
-    assert seen.names(left).count("leader-elected") == 1
+    assert recorder.names(left).count("leader-elected") == 1
     # A new unit with the same ordinal inherits the old volume.
     model.add_unit("probe")
     model.wait_idle(IDLE_S)
@@ -222,10 +224,10 @@ def test_failed_remove_hook_blocks_whole_scale_down(model: Model):
     hooks = {"remove": "test $JUJU_UNIT_NAME != probe/1 || test -e /srv/data/go"}
     model.deploy(PROBE, units=2, config={"hooks": json.dumps(hooks)})
     model.wait_idle(IDLE_S)
-    seen = Recorder(model)
+    recorder = Recorder(model)
     model.remove_unit("probe", 2)
-    seen.wait("probe/1", "remove")
-    seen.wait("probe/0", "remove")
+    recorder.wait("probe/1", "remove")
+    recorder.wait("probe/0", "remove")
     assert model.exec("probe/0", "one", ["true"]).returncode == 0
     model.exec("probe/1", "one", ["touch", "/srv/data/go"])
     model.resolved("probe/1")
@@ -237,16 +239,16 @@ def test_failed_remove_hook_blocks_whole_scale_down(model: Model):
 def test_lost_leader_is_replaced_after_lease_expires(model: Model):
     model.deploy(PROBE, units=2, settings={"lease_s": 4})
     model.wait_idle(IDLE_S)
-    seen = Recorder(model)
+    recorder = Recorder(model)
     begin = time.monotonic()
     model.kill_pod("probe/0", hold_s=20)
-    seen.wait("probe/1", "leader-elected")
+    recorder.wait("probe/1", "leader-elected")
     assert 1.5 <= time.monotonic() - begin < 19
     model.wait_idle(IDLE_S)
-    assert "leader-elected" not in seen.names("probe/0")
+    assert "leader-elected" not in recorder.names("probe/0")
     assert sh(model, "probe/0", "is-leader") == "False\n"
     model.elect("probe/0")
-    seen.wait("probe/0", "leader-elected")
+    recorder.wait("probe/0", "leader-elected")
     assert sh(model, "probe/1", "is-leader") == "False\n"
 
 
@@ -257,14 +259,14 @@ def test_refresh_rolls_pods_from_highest_ordinal(model: Model, tmp_path: Path):
     changed = tmp_path / "changed"
     subprocess.run(["cp", "-r", str(PROBE), str(changed)], check=True)
     (changed / "version").write_text("two\n", encoding="utf-8")
-    seen = Recorder(model)
+    recorder = Recorder(model)
     model.refresh("probe", changed)
     model.wait_idle(IDLE_S)
     for unit in ("probe/0", "probe/1"):
-        names = seen.names(unit)
+        names = recorder.names(unit)
         assert names[:4] == ["stop", "upgrade-charm", "config-changed", "start"]
         assert sh(model, unit, "cat version") == "two\n"
-    times = {(h.unit, h.name): h.started for h in model.hooks(seen.start)}
+    times = {(h.unit, h.name): h.started for h in model.hooks(recorder.start)}
     assert times[("probe/1", "start")] < times[("probe/0", "stop")]
     model.attach_resource("probe", "text", str(changed / "version"))
     model.wait_idle(IDLE_S)
@@ -297,26 +299,32 @@ def test_relation_between_two_applications_is_added_and_removed(model: Model):
         ]
     )
     assert python(model, "other/0", read) == {"token": "abc"}
-    seen = Recorder(model)
+    recorder = Recorder(model)
     model.remove_relation("probe", "other")
-    assert seen.settled("other/0") == ["upstream-relation-departed", "upstream-relation-broken"]
+    assert recorder.settled("other/0") == [
+        "upstream-relation-departed",
+        "upstream-relation-broken",
+    ]
     model.remove_application("other")
     model.wait(lambda s: "other" not in s["applications"], 180)
     assert model.exec("probe/0", "one", ["true"]).returncode == 0
 
 
 def test_application_removal_waits_for_remote_relation_hooks(model: Model):
-    hooks = {"downstream-relation-departed": f"{until('go')}; relation-set last=word"}
+    hooks = {"downstream-relation-departed": f"{block_at('go')}; relation-set last=word"}
     model.deploy(PROBE, app="probe", config={"hooks": json.dumps(hooks)})
     model.deploy(PROBE, app="other")
     model.integrate("probe:downstream", "other:upstream")
     model.wait_idle(IDLE_S)
-    seen = Recorder(model)
+    recorder = Recorder(model)
     model.remove_application("other")
     model.wait(lambda s: not s["applications"]["other"]["units"], IDLE_S)
-    come(model, "probe/0", "go")
+    open_gate(model, "probe/0", "go")
     model.wait(lambda s: "other" not in s["applications"], IDLE_S)
-    assert seen.names("probe/0") == ["downstream-relation-departed", "downstream-relation-broken"]
+    assert recorder.names("probe/0") == [
+        "downstream-relation-departed",
+        "downstream-relation-broken",
+    ]
     assert {hook.rc for hook in model.hooks()} == {0}
 
 
@@ -345,9 +353,9 @@ def test_power_failure_keeps_only_synced_data(model: Model):
     model.wait_idle(IDLE_S)
     write = "echo kept > /srv/data/kept && sync /srv/data/kept && echo gone > /srv/data/kept.new"
     assert model.exec("probe/0", "one", ["sh", "-c", write]).returncode == 0
-    seen = Recorder(model)
+    recorder = Recorder(model)
     model.cut_power(["probe/0"])
-    assert "start" in seen.settled("probe/0")
+    assert "start" in recorder.settled("probe/0")
     read = ["sh", "-c", "cat /srv/data/kept*"]
     assert model.exec("probe/0", "one", read).stdout == "kept\n"
 

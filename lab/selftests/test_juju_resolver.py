@@ -189,7 +189,7 @@ def test_departing_unit_runs_teardown_hooks_in_order():
     harness = Harness()
     harness.deploy(3)
     harness.take_hooks()
-    assert [u.name for u in harness.model.choose_leavers("probe", 1)] == ["probe/2"]
+    assert [u.name for u in harness.model.scale_down("probe", 1)] == ["probe/2"]
     harness.settle()
     assert [name for unit_name, name in harness.ran if unit_name == "probe/2"] == [
         "data-storage-detaching",
@@ -217,7 +217,7 @@ def test_remaining_units_get_relation_departed(departed: str, while_dying: int, 
     harness = Harness(Settings(departed=departed))
     harness.deploy(2)
     harness.take_hooks()
-    (leaver,) = harness.model.choose_leavers("probe", 1)
+    (leaver,) = harness.model.scale_down("probe", 1)
     harness.settle()
     assert harness.take_hooks("probe/0").count("peers-relation-departed") == while_dying
     if departed == "late":
@@ -225,37 +225,37 @@ def test_remaining_units_get_relation_departed(departed: str, while_dying: int, 
     harness.model.drop_unit(leaver)
     harness.settle()
     assert harness.take_hooks("probe/0").count("peers-relation-departed") == after_death
-    told = harness.unit(0).told.relations[0]
-    assert (set(told.members) == {"probe/1"}) == (departed == "never")
+    delivered = harness.unit(0).delivered.relations[0]
+    assert (set(delivered.members) == {"probe/1"}) == (departed == "never")
 
 
 def test_new_unit_does_not_see_silently_removed_unit():
     harness = Harness(Settings(departed="never"))
     harness.deploy(3)
-    (leaver,) = harness.model.choose_leavers("probe", 1)
+    (leaver,) = harness.model.scale_down("probe", 1)
     harness.settle()
     harness.model.drop_unit(leaver)
     harness.settings.leavers = "lowest"
     harness.take_hooks()
-    (lowest,) = harness.model.choose_leavers("probe", 1)
+    (lowest,) = harness.model.scale_down("probe", 1)
     harness.settle()
     harness.model.drop_unit(lowest)
     harness.add(1)
-    assert set(harness.unit(0).told.relations[0].members) == {"probe/1"}
+    assert set(harness.unit(0).delivered.relations[0].members) == {"probe/1"}
 
 
 def test_scale_down_can_remove_lowest_ordinals():
     harness = Harness(Settings(leavers="lowest"))
     harness.deploy(3)
-    assert [u.name for u in harness.model.choose_leavers("probe", 2)] == ["probe/0", "probe/1"]
+    assert [u.name for u in harness.model.scale_down("probe", 2)] == ["probe/0", "probe/1"]
     with pytest.raises(ModelError):
-        harness.model.choose_leavers("probe", 2)
+        harness.model.scale_down("probe", 2)
 
 
 def test_set_dying_ignores_dead_unit():
     harness = Harness()
     harness.deploy(2)
-    (leaver,) = harness.model.choose_leavers("probe", 1)
+    (leaver,) = harness.model.scale_down("probe", 1)
     harness.settle()
     harness.model.set_dying(leaver)
     assert leaver.life == "dead"
@@ -272,7 +272,7 @@ def test_dying_application_rejects_new_units():
 def test_failed_hook_blocks_unit_removal():
     harness = Harness()
     harness.deploy(2)
-    (leaver,) = harness.model.choose_leavers("probe", 1)
+    (leaver,) = harness.model.scale_down("probe", 1)
     hook = resolver.next_hook(harness.model, leaver, (), harness.now)
     assert hook is not None
     resolver.failed(harness.model, leaver, hook)
@@ -288,7 +288,7 @@ def test_uninstalled_unit_is_removed_without_hooks():
     harness.deploy(1)
     harness.take_hooks()
     harness.model.add_units("probe", 1)
-    harness.model.choose_leavers("probe", 1)
+    harness.model.scale_down("probe", 1)
     harness.settle()
     assert harness.take_hooks("probe/1") == []
     assert harness.unit(1).life == "dead"
@@ -299,7 +299,7 @@ def test_reused_ordinal_gets_new_storage_with_new_volumes():
     harness.deploy(2)
     before = {s.id for s in harness.model.storages.values() if s.unit == "probe/1"}
     leaver = harness.unit(1)
-    harness.model.choose_leavers("probe", 1)
+    harness.model.scale_down("probe", 1)
     harness.settle()
     assert {s.id for s in harness.model.drop_unit(leaver)} == before
     harness.add(1)
@@ -312,7 +312,7 @@ def test_reused_ordinal_keeps_storage_but_not_databag():
     harness.deploy(2)
     before = [s.id for s in harness.model.storages.values()]
     harness.model.relations.write_bag(harness.model.relations[0], "probe/1", {"old": "value"})
-    (leaver,) = harness.model.choose_leavers("probe", 1)
+    (leaver,) = harness.model.scale_down("probe", 1)
     harness.settle()
     harness.model.drop_unit(leaver)
     harness.take_hooks()
@@ -419,7 +419,7 @@ def test_leader_reconnecting_within_lease_stays_leader():
 def test_departing_leader_keeps_lease_until_deleted():
     harness = Harness(Settings(leavers="lowest"))
     harness.deploy(2)
-    (leaver,) = harness.model.choose_leavers("probe", 1)
+    (leaver,) = harness.model.scale_down("probe", 1)
     harness.settle()
     assert harness.model.leases.is_leader(leaver)
     harness.take_hooks()

@@ -130,7 +130,7 @@ def test_tool_prints_expected_output(harness: Harness, argv: tuple[str, ...], pr
 
 
 def test_storage_get_help_shows_current_storage_id(harness: Harness):
-    """ops releases that predate JUJU_STORAGE_ID, such as 2.3, parse the ID from the help."""
+    """Releases of ops that predate JUJU_STORAGE_ID, such as 2.3, parse the ID from the help."""
     attached = Hook("data-storage-attached", "storage", storage_id="data/0")
     lines = call(harness.context(hook=attached), "storage-get", "--help").splitlines()
     assert "-s  (= data/0)" in lines
@@ -265,7 +265,7 @@ def test_relation_list_reflects_delivered_hooks(harness: Harness):
         return call(harness.context("probe/0", hook), "relation-list", J)
 
     assert listed("relation-departed") == []
-    harness.unit("probe/0").told.relations[0].members.clear()
+    harness.unit("probe/0").delivered.relations[0].members.clear()
     assert call(harness.context(), "relation-list", J, "-r", "0") == []
     assert listed("relation-joined") == ["probe/1"]
 
@@ -330,13 +330,13 @@ def test_status_set_updates_unit_and_application(harness: Harness):
     status = found["application-status"]
     assert (status["status"], status["message"]) == ("blocked", "no -- really")
     assert status["units"]["probe/0"]["status"] == "maintenance"
-    shown = harness.model.statuses.everything()["applications"]
+    shown = harness.model.statuses.snapshot()["applications"]
     assert shown["probe"]["status"]["current"] == "blocked"
     assert shown["other"]["status"]["current"] == "waiting"
 
 
 def test_goal_state_shows_dying_units_and_related_applications(harness: Harness):
-    harness.model.choose_leavers("probe", 1)
+    harness.model.scale_down("probe", 1)
     found = call(harness.context(), "goal-state", J)
     assert {name: goal["status"] for name, goal in found["units"].items()} == {
         "probe/0": "waiting",

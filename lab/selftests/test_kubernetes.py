@@ -151,10 +151,10 @@ def test_service_routes_to_ready_pods_matching_selector(kube: Model):
     assert kube.objects("services")["probe"]["spec"]["selector"]["role"] == "primary"
     sh(kube, "probe/0", "close-port 7001")
     # A recreated pod has only the labels from the StatefulSet's template.
-    seen = Recorder(kube)
+    recorder = Recorder(kube)
     kube.kill_pod("probe/2")
-    seen.wait("probe/2", "start")
-    seen.settled("probe/2")
+    recorder.wait("probe/2", "start")
+    recorder.settled("probe/2")
     serve(kube, "probe/2")
     assert "role" not in kube.objects("pods")["probe-2"]["metadata"]["labels"]
     wait_for_backends(kube, SERVICE, {""})
@@ -194,9 +194,9 @@ def test_publish_not_ready_addresses_routes_to_unready_pods(kube: Model):
         "probe", {"hooks": json.dumps({"start": "until [ -e /tmp/go ]; do sleep 0.1; done"})}
     )
     kube.wait_idle(IDLE_S)
-    seen = Recorder(kube)
+    recorder = Recorder(kube)
     kube.kill_pod("probe/2")
-    seen.wait("probe/2", "config-changed")
+    recorder.wait("probe/2", "config-changed")
     serve(kube, "probe/2")
     label(kube, 2, role="starting")
     select(kube, role="starting")
@@ -218,9 +218,9 @@ def test_trust_allows_creating_and_deleting_services(kube: Model):
         "spec": {"selector": {"role": "extra"}, "ports": [{"name": "p", "port": PORT}]},
     }
     assert api(kube, "POST", "/services", wanted)[0] == 403
-    seen = Recorder(kube)
+    recorder = Recorder(kube)
     kube.trust("probe")
-    seen.wait("probe/0", "config-changed")
+    recorder.wait("probe/0", "config-changed")
     assert api(kube, "POST", "/services", wanted)[0] == 201
     assert api(kube, "POST", "/services", wanted)[0] == 409
     label(kube, 1, role="extra")
@@ -269,8 +269,8 @@ def test_kube_api_setting_simulates_outages(kube: Model):
         kube.settings({"kube_api": "broken"})
     kube.settings({"kube_api": "absent"})
     kube.kill_pod("probe/0")
-    seen = Recorder(kube)
-    seen.wait("probe/0", "start")
+    recorder = Recorder(kube)
+    recorder.wait("probe/0", "start")
     kube.wait_idle(IDLE_S)
     assert "KUBERNETES" not in sh(kube, "probe/0", "env")
     assert kube.exec("probe/0", "charm", ["ls", ACCOUNT]).returncode != 0

@@ -64,7 +64,7 @@ def test_nodes_and_budgets_are_readable_only_with_trust(kube: Model):
 def test_drain_respects_disruption_budget(kube: Model):
     kube.trust("probe")
     assert api(kube, "POST", BUDGETS, budget(kube, maxUnavailable=0))[0] == 201
-    seen = Recorder(kube)
+    recorder = Recorder(kube)
     with pytest.raises(LabError, match="probe-0: its eviction would violate"):
         kube.drain("node-0", timeout_s=0)
     assert api(kube, "PATCH", f"{BUDGETS}/probe", {"spec": {"maxUnavailable": 1}})[0] == 200
@@ -72,7 +72,7 @@ def test_drain_respects_disruption_budget(kube: Model):
     kube.drain("node-0", "node-1")
     kube.wait_idle(IDLE_S, hold_s=0.3)
     assert pod_nodes(kube) == ["node-2"] * 3
-    ran = [(h.unit, h.name) for h in kube.hooks(seen.start) if h.name in ("stop", "start")]
+    ran = [(h.unit, h.name) for h in kube.hooks(recorder.start) if h.name in ("stop", "start")]
     assert ran == [(unit, name) for unit in ("probe/0", "probe/1") for name in ("stop", "start")]
     assert api(kube, "DELETE", f"{BUDGETS}/probe")[0] == 200
     kube.uncordon(*NODES)

@@ -11,7 +11,7 @@ from lab import LabError, Model
 from lab.kubernetes.errors import ApiError
 from lab.kubernetes.objects import Objects
 from lab.kubernetes.patches import MERGE
-from lab.selftests.helpers.answering import PORT, ask, serve
+from lab.selftests.helpers.answering import PORT, query_hostname, serve
 from lab.selftests.helpers.kubernetes_api import RESOURCES, api, label
 from lab.selftests.helpers.probe import IDLE_S, PROBE, lab_home, model
 
@@ -46,7 +46,7 @@ def ingress(model: Model, name: str) -> list[str]:
 
 
 def wait_for_reply(model: Model, host: str, port: int, answer: str) -> None:
-    model.wait(lambda _: ask(model.spawn_outside, host, port) == answer, 60, answer)
+    model.wait(lambda _: query_hostname(model.spawn_outside, host, port) == answer, 60, answer)
 
 
 def test_node_port_routes_by_label_on_every_node(kube: Model):
@@ -85,11 +85,14 @@ def test_external_client_cannot_reach_pods_cluster_ips_or_dns(kube: Model):
     label(kube, 0, inner="yes")
     made = kube.create_object("services", service("inner", "ClusterIP"))
     name = "inner.outside.svc.cluster.local"
-    kube.wait(lambda _: ask(kube.spawn, name, 80) == "probe-0", 60)
+    kube.wait(lambda _: query_hostname(kube.spawn, name, 80) == "probe-0", 60)
     pod = kube.objects("pods")["probe-0"]["status"]["podIP"]
-    assert ask(kube.spawn_outside, pod) == "Network is unreachable"
-    assert ask(kube.spawn_outside, made["spec"]["clusterIP"], 80) == "Network is unreachable"
-    assert ask(kube.spawn_outside, name, 80) == "no such name"
+    assert query_hostname(kube.spawn_outside, pod) == "Network is unreachable"
+    assert (
+        query_hostname(kube.spawn_outside, made["spec"]["clusterIP"], 80)
+        == "Network is unreachable"
+    )
+    assert query_hostname(kube.spawn_outside, name, 80) == "no such name"
 
 
 @pytest.mark.long

@@ -14,13 +14,13 @@ from lab.selftests.helpers.pods import (
     ENV,
     built_tools,
     connects,
+    count_datagrams,
     eventually,
-    gets_no_answer,
     make_pod,
-    send_stray,
+    send_datagram,
     shell,
     started_pods,
-    strays,
+    times_out,
 )
 from lab.selftests.helpers.sandboxed import sandboxed
 
@@ -81,8 +81,8 @@ def test_partition_drops_packets_until_healed() -> None:
     link.settimeout(0.3)
     cut.cut()
     assert cut.is_cut
-    assert gets_no_answer(other, cut.ip)
-    assert gets_no_answer(cut, other.ip)
+    assert times_out(other, cut.ip)
+    assert times_out(cut, other.ip)
     # An established connection hangs instead of being closed.
     link.sendall(b"GET /v1/system-info HTTP/1.0\r\n\r\n")
     with pytest.raises(TimeoutError):
@@ -100,8 +100,8 @@ def test_partition_can_target_specific_pods() -> None:
     first, second, third = started_pods(Network("m"), 3)
     first.cut(from_pods=[second])
     assert not first.is_cut
-    assert gets_no_answer(first, second.ip)
-    assert gets_no_answer(second, first.ip)
+    assert times_out(first, second.ip)
+    assert times_out(second, first.ip)
     assert connects(first, third.ip)
     assert connects(second, third.ip)
     second.heal()
@@ -113,13 +113,16 @@ def test_partition_can_be_one_way() -> None:
     first, second = started_pods(Network("m"), 2)
 
     def arrive(*expected: bool) -> bool:
-        before = strays(first), strays(second)
+        before = count_datagrams(first), count_datagrams(second)
 
         def found() -> bool:
-            return (strays(first) > before[0], strays(second) > before[1]) == expected
+            return (
+                count_datagrams(first) > before[0],
+                count_datagrams(second) > before[1],
+            ) == expected
 
-        send_stray(second, first.ip)
-        send_stray(first, second.ip)
+        send_datagram(second, first.ip)
+        send_datagram(first, second.ip)
         assert eventually(found)
         time.sleep(0.2)
         return found()
@@ -138,5 +141,5 @@ def test_partition_can_be_one_way() -> None:
 def test_pods_cannot_reach_the_outside_network() -> None:
     pod = make_pod(Network("m"))
     pod.start()
-    assert gets_no_answer(pod, "1.1.1.1", 80)
+    assert times_out(pod, "1.1.1.1", 80)
     assert shell(pod, "one", "ls /sys/class/net") == "eth0\nlo"

@@ -25,12 +25,12 @@ from lab.selftests.helpers.pods import (
     built_tools,
     connects,
     eventually,
-    gets_no_answer,
     make_pod,
     network_namespaces,
     pebble,
     shell,
     started_pods,
+    times_out,
 )
 from lab.selftests.helpers.sandboxed import sandboxed
 
@@ -292,12 +292,12 @@ def test_killed_pod_address_is_unreachable_and_not_reused() -> None:
     assert connects(other, first.ip)
     address = first.ip
     first.kill()
-    assert gets_no_answer(other, address)
+    assert times_out(other, address)
     successor = make_pod(network, 0)
     successor.start()
     assert successor.ip not in (address, other.ip)
     assert connects(other, successor.ip)
-    assert gets_no_answer(other, address)
+    assert times_out(other, address)
 
 
 @sandboxed

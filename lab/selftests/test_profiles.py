@@ -65,11 +65,11 @@ def test_pod_start_is_delayed_by_setting(model: Model):
     model.deploy(PROBE, settings={"pod_start_s": 2})
     model.wait_idle(IDLE_S)
     killed = time.monotonic()
-    seen = Recorder(model)
+    recorder = Recorder(model)
     model.kill_pod("probe/0")
     with pytest.raises(LabError, match="is not up"):
         model.exec("probe/0", "one", ["true"])
-    seen.wait("probe/0", "start")
+    recorder.wait("probe/0", "start")
     assert time.monotonic() - killed > 2
 
 
@@ -79,10 +79,10 @@ def test_pod_counts_as_ready_before_first_hook(model: Model, tmp_path: Path):
     model.deploy(PROBE, units=3, settings={"probe_s": 5})
     model.wait_idle(IDLE_S)
     on_hooks(model, upgrade_charm="sleep 4")
-    seen = Recorder(model)
+    recorder = Recorder(model)
     model.refresh("probe", copy_of_probe(tmp_path))
     model.wait_idle(3 * IDLE_S)
-    times = {(h.unit, h.name): h.started for h in model.hooks(seen.start)}
+    times = {(h.unit, h.name): h.started for h in model.hooks(recorder.start)}
     assert times[("probe/1", "stop")] < times[("probe/2", "start")]
 
 
@@ -91,10 +91,10 @@ def test_rollout_waits_for_all_higher_ordinals(model: Model, tmp_path: Path):
     model.deploy(PROBE, units=3, settings={"probe_s": 1, "pod_start_s": 2})
     model.wait_idle(IDLE_S)
     on_hooks(model, upgrade_charm="sleep 6")
-    seen = Recorder(model)
+    recorder = Recorder(model)
     model.refresh("probe", copy_of_probe(tmp_path))
     model.wait_idle(3 * IDLE_S)
-    times = {(h.unit, h.name): h.started for h in model.hooks(seen.start)}
+    times = {(h.unit, h.name): h.started for h in model.hooks(recorder.start)}
     # Units 2 and 1 pass their first probe before ``start``; later probes hold the rollout.
     assert times[("probe/2", "start")] < times[("probe/0", "stop")]
 
@@ -104,9 +104,9 @@ def test_oom_kill_discards_container_processes_and_files(model: Model):
     model.deploy(PROBE)
     model.wait_idle(IDLE_S)
     model.exec("probe/0", "one", ["sh", "-c", "echo x >/file; sleep 600 >/dev/null 2>&1 &"])
-    seen = Recorder(model)
+    recorder = Recorder(model)
     model.oom("probe/0", "one")
-    seen.wait("probe/0", "one-pebble-ready")
+    recorder.wait("probe/0", "one-pebble-ready")
     assert model.exec("probe/0", "one", ["ls", "/file"]).returncode != 0
     assert model.exec("probe/0", "one", ["pgrep", "sleep"]).returncode == 1
     with pytest.raises(LabError, match="no workload container charm"):

@@ -11,7 +11,7 @@ import pytest
 
 from lab.network import Network
 from lab.pods import Pod
-from lab.selftests.helpers.pods import ENV, connects, gets_no_answer, make_pod, shell, started_pods
+from lab.selftests.helpers.pods import ENV, connects, make_pod, shell, started_pods, times_out
 from lab.selftests.helpers.sandboxed import sandboxed
 
 SERVICE = "10.152.183.20"
@@ -64,9 +64,9 @@ def test_established_connection_survives_route_change() -> None:
     network.route({(SERVICE, 80): [(first.ip, PORT), (second.ip, PORT)]})
     assert {call(port=80)[0] for _ in range(40)} == {"app-0", "app-1"}
     # Packets to an unknown port or a deleted Service are dropped.
-    assert gets_no_answer(first, SERVICE, 81)
+    assert times_out(first, SERVICE, 81)
     network.route({})
-    assert gets_no_answer(first, SERVICE, 80)
+    assert times_out(first, SERVICE, 80)
 
 
 @sandboxed
@@ -80,7 +80,7 @@ def test_service_supports_hairpin_and_respects_partitions() -> None:
     # Hairpin traffic is masqueraded, so it appears to come from the router.
     assert shell(first, "one", f"bash -c '{command}'") == "app-0 10.1.0.1"
     second.cut(from_pods=[first])
-    assert gets_no_answer(second, SERVICE, PORT)
+    assert times_out(second, SERVICE, PORT)
     assert call()[0] == "app-0"
     second.heal()
     assert connects(second, SERVICE, PORT)

@@ -65,10 +65,10 @@ def test_partition_pauses_refresh_and_rollback(model: Model, tmp_path: Path):
     assert current == old and back not in (old, new) and pod_revisions(model) == [old, back]
     assert not has_new_charm(model, "probe/1")
 
-    seen = Recorder(model)
+    recorder = Recorder(model)
     assert set_partition(model, 0) == 200
     assert revisions(model) == (back, back) and pod_revisions(model) == [back, back]
-    assert "stop" in seen.names("probe/0") and "stop" not in seen.names("probe/1")
+    assert "stop" in recorder.names("probe/0") and "stop" not in recorder.names("probe/1")
 
 
 @pytest.mark.parametrize("cause", ["recreated", "reconnected"])
@@ -80,7 +80,7 @@ def test_restarted_uniter_on_old_revision_runs_no_hooks(model: Model, cause: str
     model.refresh("probe", PROBE)
     old, new = revisions(model)
 
-    seen = Recorder(model)
+    recorder = Recorder(model)
     if cause == "recreated":
         model.kill_pod("probe/0")
     else:
@@ -97,10 +97,10 @@ def test_restarted_uniter_on_old_revision_runs_no_hooks(model: Model, cause: str
     assert set_partition(model, 0) == 422
     other = {"preconditions": {"uid": "of-another-pod"}}
     assert api(model, "DELETE", "/pods/probe-0", other, unit="probe/1")[0] == 409
-    assert seen.names("probe/0") == []
+    assert recorder.names("probe/0") == []
     assert api(model, "DELETE", "/pods/probe-0", unit="probe/1")[0] == 200
-    seen.wait("probe/0", "start")
-    assert pod_revisions(model) == [new, new] and "stop" not in seen.names("probe/0")
+    recorder.wait("probe/0", "start")
+    assert pod_revisions(model) == [new, new] and "stop" not in recorder.names("probe/0")
 
 
 @pytest.mark.parametrize(("version", "is_seen"), [("3.6.28", False), ("4.0.15", True)])
@@ -114,10 +114,10 @@ def test_unit_on_old_revision_sees_config_changes_only_on_juju_4(
     model.refresh("probe", PROBE)
     revisions(model)
 
-    seen = Recorder(model)
+    recorder = Recorder(model)
     model.config("probe", {"number": 7})
     revisions(model)
-    assert ("config-changed" in seen.names("probe/0")) == is_seen
+    assert ("config-changed" in recorder.names("probe/0")) == is_seen
     assert ("7" in sh(model, "probe/0", "config-get number")) == is_seen
     assert "7" in sh(model, "probe/1", "config-get number")
 

@@ -7,14 +7,14 @@ from collections.abc import Mapping
 from typing import Any
 
 from lab.model import Action
-from lab.tools.scope import Family, Scope
+from lab.tools.scope import Scope, ToolGroup
 from lab.tools.words import ToolError, pairs, parse, show
 
 ACTION_KEY = re.compile(r"[a-z0-9]([a-z0-9.-]*[a-z0-9])?")
 ACTION_RESERVED = ("stdout", "stdout-encoding", "stderr", "stderr-encoding")
 
 
-class ActionTools(Family):
+class ActionTools(ToolGroup):
     """The action-* tools. Their changes take effect immediately."""
 
     NAMES = (
@@ -37,14 +37,14 @@ class ActionTools(Family):
         """Return the parameters, or one by its dotted name."""
         flags = parse(argv)
         found: Any = self._action().params
-        for part in flags.word(0).split(".") if flags.words else ():
+        for part in flags.arg(0).split(".") if flags.args else ():
             found = found.get(part) if isinstance(found, Mapping) else None
         return show(found, flags)
 
     def action_set(self, argv: list[str], _: str) -> str:
         """Set results. Dotted keys create nested mappings."""
         action = self._action()
-        for key, value in pairs(parse(argv).words).items():
+        for key, value in pairs(parse(argv).args).items():
             if not ACTION_KEY.fullmatch(key):
                 raise ToolError(
                     f'key "{key}" must start and end with lowercase alphanumeric, '
@@ -65,15 +65,15 @@ class ActionTools(Family):
     def action_log(self, argv: list[str], _: str) -> str:
         """Record a progress message."""
         action = self._action()
-        action.log.append(" ".join(parse(argv).words))
-        self.model.show()
+        action.log.append(" ".join(parse(argv).args))
+        self.model.notify_watchers()
         return ""
 
     def action_fail(self, argv: list[str], _: str) -> str:
         """Mark the action as failed, without stopping it."""
         action = self._action()
         action.message = (
-            parse(argv).word(0) or "action failed without reason given, check action for errors"
+            parse(argv).arg(0) or "action failed without reason given, check action for errors"
         )
         self.failed = True
         return ""

@@ -11,12 +11,12 @@ from lab.model import Action, Hook, Model, ModelError, Unit
 from lab.tools.actions import ActionTools
 from lab.tools.pod import PodTools
 from lab.tools.relations import RelationTools
-from lab.tools.scope import Cache, CommitError, Family, Scope, Tool
+from lab.tools.scope import Cache, CommitError, Scope, Tool, ToolGroup
 from lab.tools.secrets import SecretTools
 from lab.tools.unit import UnitTools
 from lab.tools.words import ToolError
 
-GROUPS: tuple[type[Family], ...] = (
+GROUPS: tuple[type[ToolGroup], ...] = (
     RelationTools,
     SecretTools,
     PodTools,
@@ -116,7 +116,7 @@ class HookContext:
                     group.check()
             except CommitError:
                 for group in self._groups:
-                    group.keep()
+                    group.commit_partial()
                 raise
             for group in self._groups:
                 group.commit()

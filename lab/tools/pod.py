@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 
-from lab.tools.scope import Family, Scope
+from lab.tools.scope import Scope, ToolGroup
 from lab.tools.words import ToolError, mapping, pairs, parse, show
 
 PORT = re.compile(r"(\d+)(?:/(tcp|udp))?|icmp")
@@ -26,7 +26,7 @@ Options:
 """Old ops releases parse this help text to find the storage ID of an event."""
 
 
-class PodTools(Family):
+class PodTools(ToolGroup):
     """Port, storage and state tools. Changes are buffered until the hook commits."""
 
     NAMES = (
@@ -49,7 +49,7 @@ class PodTools(Family):
 
     def _port(self, argv: list[str], opened: bool) -> str:
         flags = parse(argv, "endpoints")
-        text = flags.word(0, "no port or range specified")
+        text = flags.arg(0, "no port or range specified")
         match = PORT.fullmatch(text)
         if match is None:
             raise ToolError(f'expected <port>[/<protocol>] or icmp; got "{text}"', rc=2)
@@ -78,8 +78,8 @@ class PodTools(Family):
     def storage_list(self, argv: list[str], _: str) -> str:
         """List the attached storage instances, including one that is being attached."""
         flags = parse(argv)
-        attached = self.unit.told.storages | {self.hook.storage_id}
-        name = flags.word(0)
+        attached = self.unit.delivered.storages | {self.hook.storage_id}
+        name = flags.arg(0)
         ids = [
             storage.id
             for storage in self.model.storages.values()
@@ -96,23 +96,23 @@ class PodTools(Family):
         if not wanted:
             raise ToolError("no storage instance specified", rc=2)
         storage = self.model.storages.get(wanted)
-        attached = self.unit.told.storages | {self.hook.storage_id}
+        attached = self.unit.delivered.storages | {self.hook.storage_id}
         if storage is None or storage.unit != self.unit.name or storage.id not in attached:
             raise ToolError(f'invalid value "{wanted}" for option -s: storage not found', rc=2)
         found = {"kind": "filesystem", "location": storage.location}
-        if flags.words:
-            if flags.words[0] not in found:
-                raise ToolError(f'unknown attribute "{flags.words[0]}"')
-            return show(found[flags.words[0]], flags)
+        if flags.args:
+            if flags.args[0] not in found:
+                raise ToolError(f'unknown attribute "{flags.args[0]}"')
+            return show(found[flags.args[0]], flags)
         return show(found, flags)
 
     def storage_add(self, argv: list[str], _: str) -> str:
         """Add storage instances when the hook commits."""
         flags = parse(argv)
-        if not flags.words:
+        if not flags.args:
             raise ToolError("storage add requires a storage directive", rc=2)
-        for word in flags.words:
-            name, _equals, count = word.partition("=")
+        for arg in flags.args:
+            name, _equals, count = arg.partition("=")
             if name not in self.app.meta.storage:
                 raise ToolError(f'storage "{name}" not found')
             if not (count or "1").isdigit():
@@ -128,7 +128,7 @@ class PodTools(Family):
         """Return the unit's controller-side state, or one key of it."""
         flags = parse(argv, "", "strict")
         state = self._current_state()
-        key = flags.word(0) or "-"
+        key = flags.arg(0) or "-"
         if key == "-":
             return show(state, flags)
         if key not in state and flags.on("strict"):
@@ -141,12 +141,12 @@ class PodTools(Family):
         if (file := flags.get("file")) is not None:
             text = stdin if file == "-" else self.scope.path(file).read_text(encoding="utf-8")
             self._state.update(mapping(text))
-        self._state.update(pairs(flags.words))
+        self._state.update(pairs(flags.args))
         return ""
 
     def state_delete(self, argv: list[str], _: str) -> str:
         """Delete a unit state key when the hook commits."""
-        self._state[parse(argv).word(0, "missing key")] = None
+        self._state[parse(argv).arg(0, "missing key")] = None
         return ""
 
     def commit(self) -> None:

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from lab.families import subnet_of
-from lab.model import Relation, ToldRelation
-from lab.tools.scope import Cache, Family, Scope
+from lab.model import DeliveredRelation, Relation
+from lab.tools.scope import Cache, Scope, ToolGroup
 from lab.tools.words import ToolError, mapping, pairs, parse, show
 
 
-class RelationTools(Family):
+class RelationTools(ToolGroup):
     """The relation-* and network-get tools. Writes are buffered until the hook commits."""
 
     NAMES = (
@@ -28,14 +28,14 @@ class RelationTools(Family):
     def relation_ids(self, argv: list[str], _: str) -> str:
         """List an endpoint's relation IDs, excluding broken relations."""
         flags = parse(argv)
-        name = flags.words[0] if flags.words else ""
+        name = flags.args[0] if flags.args else ""
         if not name and self.hook.relation_id is not None:
             name = self.model.relations[self.hook.relation_id].ends[self.app.name].name
         broken = self.hook.relation_id if self.hook.kind == "relation-broken" else None
         ids = [
             f"{name}:{relation.id}"
             for relation in self.model.relations.values()
-            if self.scope.reachable(relation)
+            if self.scope.view_of(relation)
             and relation.ends[self.app.name].name == name
             and relation.id != broken
         ]
@@ -44,10 +44,10 @@ class RelationTools(Family):
     def relation_list(self, argv: list[str], _: str) -> str:
         """List the remote units that have joined, or with ``--app`` the remote application."""
         flags = parse(argv, "relation", "app")
-        relation, told = self.scope.relation(flags)
+        relation, delivered = self.scope.relation(flags)
         if flags.on("app"):
             return show(relation.remote(self.app.name), flags)
-        members = set(told.members)
+        members = set(delivered.members)
         if self.hook.relation_id == relation.id and self.hook.remote_unit:
             if self.hook.kind == "relation-departed":
                 members.discard(self.hook.remote_unit)
@@ -58,9 +58,9 @@ class RelationTools(Family):
     def relation_get(self, argv: list[str], _: str) -> str:
         """Return a databag or one of its keys."""
         flags = parse(argv, "relation", "app")
-        relation, told = self.scope.relation(flags)
-        key = flags.word(0, "") if flags.words else "-"
-        entity = flags.word(1)
+        relation, delivered = self.scope.relation(flags)
+        key = flags.arg(0, "") if flags.args else "-"
+        entity = flags.arg(1)
         if not entity:
             same = self.hook.relation_id == relation.id
             entity = self.hook.remote_app if flags.on("app") else self.hook.remote_unit
@@ -68,12 +68,14 @@ class RelationTools(Family):
                 raise ToolError("no unit id specified", rc=2)
         if flags.on("app"):
             entity = entity.partition("/")[0]
-        data = self._read_bag(relation, told, entity)
+        data = self._read_bag(relation, delivered, entity)
         if key in ("-", ""):
             return show(data, flags)
         return show(data.get(key), flags)
 
-    def _read_bag(self, relation: Relation, told: ToldRelation, entity: str) -> dict[str, str]:
+    def _read_bag(
+        self, relation: Relation, delivered: DeliveredRelation, entity: str
+    ) -> dict[str, str]:
         is_app = "/" not in entity
         own = entity in (self.unit.name, self.app.name)
         app = entity.partition("/")[0]
@@ -89,7 +91,7 @@ class RelationTools(Family):
             return {k: v for k, v in sorted(merged.items()) if v != ""}
         # A remote unit's databag is cached until its next relation hook; others for this hook
         # only.
-        cache = self.scope.members if not is_app and entity in told.members else self._apps
+        cache = self.scope.members if not is_app and entity in delivered.members else self._apps
         return cache.setdefault(place, dict(sorted(live.items())))
 
     def relation_set(self, argv: list[str], stdin: str) -> str:
@@ -100,7 +102,7 @@ class RelationTools(Family):
         if (file := flags.get("file")) is not None:
             text = stdin if file == "-" else self.scope.path(file).read_text(encoding="utf-8")
             values.update(mapping(text))
-        values.update(pairs(flags.words))
+        values.update(pairs(flags.args))
         entity = self.app.name if flags.on("app") else self.unit.name
         if flags.on("app") and not self.model.leases.is_leader(self.unit):
             raise ToolError("cannot write relation settings")
@@ -118,7 +120,7 @@ class RelationTools(Family):
         flags = parse(
             argv, "relation", "bind-address ingress-address egress-subnets primary-address"
         )
-        binding = flags.word(0, "no arguments specified")
+        binding = flags.arg(0, "no arguments specified")
         meta = self.app.meta
         if binding not in meta.endpoints and binding not in meta.bindings | {"juju-info"}:
             raise ToolError(f'no network config found for binding "{binding}"')

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import ClassVar
 
-from lab.model import Action, Application, Hook, Model, Relation, ToldRelation, Unit
+from lab.model import Action, Application, DeliveredRelation, Hook, Model, Relation, Unit
 from lab.tools.words import Flags, ToolError
 
 Cache = dict[tuple[int, str], dict[str, str]]
@@ -43,23 +43,23 @@ class Scope:
     def app(self) -> Application:
         return self.model.apps[self.unit.app]
 
-    def need_leader(self) -> None:
+    def require_leader(self) -> None:
         """Raise ``ToolError`` unless this unit is the leader."""
         if not self.model.leases.is_leader(self.unit):
             raise ToolError("this unit is not the leader")
 
-    def reachable(self, relation: Relation) -> ToldRelation | None:
+    def view_of(self, relation: Relation) -> DeliveredRelation | None:
         """Return the unit's view of a relation, or ``None`` if this hook cannot see it."""
-        told = self.unit.told.relations.get(relation.id)
+        delivered = self.unit.delivered.relations.get(relation.id)
         current = self.hook.relation_id == relation.id
         if self.app.name not in relation.ends:
             return None
-        if told is None:
+        if delivered is None:
             # During its relation-created hook, the relation is visible but has no members.
-            return ToldRelation() if current else None
-        return told if current or (told.created and not told.broken) else None
+            return DeliveredRelation() if current else None
+        return delivered if current or (delivered.created and not delivered.broken) else None
 
-    def relation(self, flags: Flags) -> tuple[Relation, ToldRelation]:
+    def relation(self, flags: Flags) -> tuple[Relation, DeliveredRelation]:
         """Return the relation selected by ``-r``, defaulting to the hook's relation.
 
         Raises:
@@ -72,16 +72,16 @@ class Scope:
             text = str(self.hook.relation_id)
         name, _, number = text.rpartition(":")
         relation = self.model.relations.get(int(number)) if number.isdigit() else None
-        told = self.reachable(relation) if relation else None
+        delivered = self.view_of(relation) if relation else None
         named = relation and relation.ends.get(self.app.name)
         # In NAME:ID, the name is validated only if it is one of this charm's endpoints.
         mismatch = named and name in self.app.meta.endpoints and named.name != name
-        if relation is None or told is None or mismatch:
+        if relation is None or delivered is None or mismatch:
             raise ToolError(f'invalid value "{text}" for option -r: relation not found', rc=2)
-        return relation, told
+        return relation, delivered
 
 
-class Family:
+class ToolGroup:
     """A group of related hook tools and their uncommitted changes."""
 
     NAMES: ClassVar[tuple[str, ...]] = ()
@@ -108,7 +108,7 @@ class Family:
     def check(self) -> None:
         """Validate the buffered changes, raising ``CommitError`` if they cannot be applied."""
 
-    def keep(self) -> None:
+    def commit_partial(self) -> None:
         """Apply the changes that Juju persists even when the commit fails."""
 
     def commit(self) -> None:

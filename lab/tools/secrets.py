@@ -10,8 +10,8 @@ from typing import Any
 
 from lab.model import ROTATION, Secret
 from lab.model.secrets import KEY
-from lab.tools.scope import CommitError, Family, Scope
-from lab.tools.times import moment_of, rfc3339
+from lab.tools.scope import CommitError, Scope, ToolGroup
+from lab.tools.times import parse_time, rfc3339
 from lab.tools.words import Flags, ToolError, parse, show
 
 
@@ -26,7 +26,7 @@ class SecretChange:
     expires: datetime | None = None
 
 
-class SecretTools(Family):
+class SecretTools(ToolGroup):
     """The secret-* tools. Only labels and tracked revisions change before the commit."""
 
     NAMES = (
@@ -47,12 +47,12 @@ class SecretTools(Family):
         self._grants: list[tuple[str, int, str, bool]] = []
         self._removed: list[tuple[str, int | None]] = []
 
-    def _content(self, words: Sequence[str]) -> dict[str, str]:
+    def _content(self, args: Sequence[str]) -> dict[str, str]:
         content: dict[str, str] = {}
-        for word in words:
-            key, equals, value = word.partition("=")
+        for arg in args:
+            key, equals, value = arg.partition("=")
             if not equals:
-                raise ToolError(f'key value pair "{word}" not valid')
+                raise ToolError(f'key value pair "{arg}" not valid')
             if key.endswith("#file"):
                 key = key.removesuffix("#file")
                 value = self.scope.path(value).read_text(encoding="utf-8")
@@ -64,16 +64,16 @@ class SecretTools(Family):
             content[key] = value
         return content
 
-    def _secret_change(self, flags: Flags, words: Sequence[str]) -> SecretChange:
+    def _secret_change(self, flags: Flags, args: Sequence[str]) -> SecretChange:
         rotate = flags.get("rotate")
         if rotate is not None and rotate != "never" and rotate not in ROTATION:
             raise ToolError(f'rotate policy "{rotate}" not valid')
         return SecretChange(
-            content=self._content(words) or None,
+            content=self._content(args) or None,
             label=flags.get("label"),
             description=flags.get("description"),
             rotate=rotate,
-            expires=moment_of(flags.get("expire")),
+            expires=parse_time(flags.get("expire")),
         )
 
     def _find(self, text: str | None, label: str | None) -> Secret:
@@ -102,12 +102,12 @@ class SecretTools(Family):
     def secret_add(self, argv: list[str], _: str) -> str:
         """Return the URI of a new secret, which is stored when the hook commits."""
         flags = parse(argv, "label description expire rotate owner file")
-        change = self._secret_change(flags, flags.words)
+        change = self._secret_change(flags, flags.args)
         if not change.content:
             raise ToolError("missing secret value")
         owner = self.unit.name if flags.get("owner") == "unit" else self.unit.app
         if owner == self.unit.app:
-            self.scope.need_leader()
+            self.scope.require_leader()
         taken = {
             self._label(secret)
             for secret in (*self.model.secrets.values(), *self._added.values())
@@ -126,8 +126,8 @@ class SecretTools(Family):
     def secret_set(self, argv: list[str], _: str) -> str:
         """Update a secret when the hook commits."""
         flags = parse(argv, "label description expire rotate owner file")
-        secret = self._owned(flags.word(0, "missing secret URI"))
-        change = self._secret_change(flags, flags.words[1:])
+        secret = self._owned(flags.arg(0, "missing secret URI"))
+        change = self._secret_change(flags, flags.args[1:])
         pending = self._changed.setdefault(secret.id, SecretChange())
         for name, value in vars(change).items():
             if value is not None:
@@ -137,7 +137,7 @@ class SecretTools(Family):
     def secret_get(self, argv: list[str], _: str) -> str:
         """Return the tracked revision's content, or the latest with --refresh or --peek."""
         flags = parse(argv, "label", "refresh peek")
-        text, key = flags.word(0) or None, flags.word(1) or None
+        text, key = flags.arg(0) or None, flags.arg(1) or None
         label = flags.get("label")
         if text is None and label is None:
             raise ToolError("require either a secret URI or label")
@@ -172,9 +172,9 @@ class SecretTools(Family):
     def secret_info_get(self, argv: list[str], _: str) -> str:
         """Return a secret's metadata. Only the owner may call this."""
         flags = parse(argv, "label")
-        if not flags.words and flags.get("label") is None:
+        if not flags.args and flags.get("label") is None:
             raise ToolError("require either a secret URI or label")
-        secret = self._owned(flags.word(0) or None, flags.get("label"))
+        secret = self._owned(flags.arg(0) or None, flags.get("label"))
         pending = self._changed.get(secret.id, SecretChange())
         fresh = pending.content is not None and pending.content != secret.revisions[secret.latest]
         rotation = pending.rotate or secret.rotate
@@ -206,7 +206,7 @@ class SecretTools(Family):
 
     def _grant(self, argv: list[str], is_grant: bool) -> str:
         flags = parse(argv, "relation unit app")
-        secret = self._owned(flags.word(0, "missing secret URI"))
+        secret = self._owned(flags.arg(0, "missing secret URI"))
         if flags.get("relation") is None:
             if is_grant:
                 raise ToolError("missing relation id", rc=2)
@@ -232,7 +232,7 @@ class SecretTools(Family):
     def secret_remove(self, argv: list[str], _: str) -> str:
         """Remove a secret or one revision when the hook commits."""
         flags = parse(argv, "revision")
-        secret = self._owned(flags.word(0, "missing secret URI"))
+        secret = self._owned(flags.arg(0, "missing secret URI"))
         revision = flags.get("revision")
         if revision is not None and not revision.isdigit():
             raise ToolError(f'invalid value "{revision}" for option --revision', rc=2)
@@ -277,7 +277,7 @@ class SecretTools(Family):
                 # Juju detects this only at commit, so the hook fails on every retry.
                 raise CommitError(f'secret revision "{secret_id}/{revision}" not found')
 
-    def keep(self) -> None:
+    def commit_partial(self) -> None:
         """Store new and updated secrets."""
         self.model.secrets.update(self._added)
         for secret_id, change in self._changed.items():
@@ -288,7 +288,7 @@ class SecretTools(Family):
 
     def commit(self) -> None:
         """Apply all buffered secret changes, including grants and removals."""
-        self.keep()
+        self.commit_partial()
         model = self.model
         for secret_id, relation_id, name, is_grant in self._grants:
             if secret_id in model.secrets:

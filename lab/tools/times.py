@@ -19,7 +19,7 @@ def rfc3339(moment: datetime) -> str:
     return moment.astimezone(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def moment_of(text: str | None) -> datetime | None:
+def parse_time(text: str | None) -> datetime | None:
     """Parse an RFC 3339 time, or a duration from now such as ``1h30m``."""
     if text is None:
         return None

@@ -5,14 +5,14 @@ from __future__ import annotations
 from typing import Any
 
 from lab.model import Application, ModelError, Status, Unit
-from lab.tools.scope import Family, Scope
+from lab.tools.scope import Scope, ToolGroup
 from lab.tools.times import utc
 from lab.tools.words import ToolError, pairs, parse, show
 
 SETTABLE = ("maintenance", "blocked", "waiting", "active")
 
 
-class UnitTools(Family):
+class UnitTools(ToolGroup):
     """Leadership, config, status, logging and resource tools."""
 
     NAMES = (
@@ -42,8 +42,8 @@ class UnitTools(Family):
         """Return the options that are set or have a default, or one of them."""
         flags = parse(argv, "", "all a")
         settings = self.app.config_of(self.unit).settings
-        if flags.words:
-            return show(settings.get(flags.words[0]), flags)
+        if flags.args:
+            return show(settings.get(flags.args[0]), flags)
         if flags.on("all") or flags.on("a"):
             settings = {**dict.fromkeys(self.app.meta.config), **settings}
         return show(settings, flags)
@@ -51,16 +51,16 @@ class UnitTools(Family):
     def status_set(self, argv: list[str], _: str) -> str:
         """Set the unit status, or the application status (leader only), immediately."""
         flags = parse(argv, "", "application")
-        current = flags.word(0, "invalid args, require <status> [message]")
+        current = flags.arg(0, "invalid args, require <status> [message]")
         if current not in SETTABLE:
             raise ToolError(f'invalid status "{current}", expected one of {list(SETTABLE)}')
-        status = Status(current, flags.word(1))
+        status = Status(current, flags.arg(1))
         if flags.on("application"):
-            self.scope.need_leader()
+            self.scope.require_leader()
             self.app.status = status
         else:
             self.model.statuses.set_workload(self.unit, status)
-        self.model.show()
+        self.model.notify_watchers()
         return ""
 
     def status_get(self, argv: list[str], _: str) -> str:
@@ -72,7 +72,7 @@ class UnitTools(Family):
             return {**found, "status-data": {}} if flags.on("include-data") else found
 
         if flags.on("application"):
-            self.scope.need_leader()
+            self.scope.require_leader()
             units = self.app.units.values()
             found: dict[str, Any] = {
                 "application-status": {
@@ -116,19 +116,19 @@ class UnitTools(Family):
         if self.hook.relation_id is not None and self.hook.relation_id in self.model.relations:
             relation = self.model.relations[self.hook.relation_id]
             prefix = f"{relation.ends[self.app.name].name}:{relation.id}: "
-        text = prefix + " ".join(flags.words)
+        text = prefix + " ".join(flags.args)
         self.model.log.write(self.unit.tag, level, f"unit.{self.unit.name}.juju-log", text)
         return ""
 
     def application_version_set(self, argv: list[str], _: str) -> str:
-        self.unit.version = parse(argv).word(0, "no version specified")
-        self.model.show()
+        self.unit.version = parse(argv).arg(0, "no version specified")
+        self.model.notify_watchers()
         return ""
 
     def resource_get(self, argv: list[str], _: str) -> str:
         """Return the path of a resource's file."""
         flags = parse(argv)
-        name = flags.word(0, "missing required resource name")
+        name = flags.arg(0, "missing required resource name")
         try:
             return self.scope.resource(name)
         except ModelError as e:
@@ -151,7 +151,7 @@ class UnitTools(Family):
         flags = parse(argv)
         settings = {**self.app.leader_settings, **self._leader_settings}
         settings = {key: value for key, value in settings.items() if value}
-        key = flags.word(0) or "-"
+        key = flags.arg(0) or "-"
         return show(settings if key == "-" else settings.get(key), flags)
 
     def leader_set(self, argv: list[str], _: str) -> str:
@@ -159,7 +159,7 @@ class UnitTools(Family):
         flags = parse(argv)
         if not self.model.leases.is_leader(self.unit):
             raise ToolError("cannot write leadership settings: not the leader")
-        self._leader_settings.update(pairs(flags.words))
+        self._leader_settings.update(pairs(flags.args))
         return ""
 
     def needs_leader(self) -> bool:

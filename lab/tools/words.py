@@ -23,7 +23,7 @@ class Flags:
     """Options and arguments of one call."""
 
     values: dict[str, str]
-    words: list[str]
+    args: list[str]
 
     def on(self, name: str) -> bool:
         """Return whether a boolean option is given and true."""
@@ -33,10 +33,10 @@ class Flags:
         """Return the value of an option, or ``None``."""
         return self.values.get(name)
 
-    def word(self, index: int, missing: str | None = None) -> str:
+    def arg(self, index: int, missing: str | None = None) -> str:
         """Return a positional argument. If absent, raise the ``missing`` error or return ''."""
-        if index < len(self.words):
-            return self.words[index]
+        if index < len(self.args):
+            return self.args[index]
         if missing is not None:
             raise ToolError(missing, rc=2)
         return ""
@@ -61,14 +61,14 @@ def parse(argv: Sequence[str], valued: str = "", boolean: str = "") -> Flags:
     flags = Flags({}, [])
     rest = list(argv)
     while rest:
-        word = rest.pop(0)
-        if word == "--":
-            flags.words.extend(rest)
+        arg = rest.pop(0)
+        if arg == "--":
+            flags.args.extend(rest)
             break
-        if not word.startswith("-") or word == "-":
-            flags.words.append(word)
+        if not arg.startswith("-") or arg == "-":
+            flags.args.append(arg)
             continue
-        option, equals, value = word.partition("=")
+        option, equals, value = arg.partition("=")
         name = ALIASES.get(option, option.lstrip("-"))
         if name in alone:
             flags.values[name] = value if equals else "true"
@@ -102,13 +102,13 @@ def show(value: Any, flags: Flags) -> str:
     return yaml.safe_dump(value, default_flow_style=False)
 
 
-def pairs(words: Sequence[str]) -> dict[str, str]:
+def pairs(args: Sequence[str]) -> dict[str, str]:
     """Parse ``key=value`` arguments."""
     found: dict[str, str] = {}
-    for word in words:
-        key, equals, value = word.partition("=")
+    for arg in args:
+        key, equals, value = arg.partition("=")
         if not equals or not key:
-            raise ToolError(f'expected "key=value", got "{word}"', rc=2)
+            raise ToolError(f'expected "key=value", got "{arg}"', rc=2)
         found[key] = value
     return found
 

@@ -17,7 +17,7 @@ from lab.unit_agent.dispatch import Dispatch
 from lab.unit_agent.kubelet import Kubelet
 from lab.unit_agent.probes import ProbeServer
 from lab.unit_agent.spec import pod_spec
-from lab.unit_agent.state import GRACE_S, End, Host, State
+from lab.unit_agent.state import GRACE_S, Deletion, Host, State
 from lab.unit_agent.uniter import Uniter
 from lab.unit_agent.unpacking import archive_of, unpack
 
@@ -65,7 +65,7 @@ class Agent:
         """Start the agent's thread, which creates the first pod."""
         self._thread.start()
 
-    def end_pod(self, graceful: bool, hold_s: float, grace_s: float = GRACE_S) -> None:
+    def delete_pod(self, graceful: bool, hold_s: float, grace_s: float = GRACE_S) -> None:
         """Delete the pod; a new one comes up after ``hold_s`` seconds.
 
         Args:
@@ -77,7 +77,7 @@ class Agent:
             pod = self._state.pod
             if pod is None or self._state.end is not None:
                 raise ModelError(f"the pod of {self.unit.name} is not up")
-            self._state.end = End(graceful, hold_s)
+            self._state.end = Deletion(graceful, hold_s)
             if graceful:
                 self._host.cluster.objects.mark_terminating(self.unit.pod)
                 self._ending = threading.Thread(
@@ -89,7 +89,7 @@ class Agent:
                 self._state.lost = True
                 self._state.log("INFO", "kubelet", "the pod is lost, and its network silent")
             self._model.touch()
-            self._host.cluster.look()
+            self._host.cluster.schedule_routing()
         if not graceful:
             pod.kill()
 
@@ -138,7 +138,7 @@ class Agent:
         self._model.leases.set_present(
             self.unit, up and self._state.connected and not self._state.frozen
         )
-        self._uniter.show_idle()
+        self._uniter.update_agent_status()
         self._model.touch()
 
     def _run(self) -> None:
@@ -162,7 +162,7 @@ class Agent:
                 "ERROR", "juju.worker.uniter", f"agent of {self.unit.name} ended: {e!r}"
             )
             self.unit.agent = Status("lost", repr(e))
-            self._model.show()
+            self._model.notify_watchers()
             raise
 
     def _wait_for_pod(self, hold_s: float) -> None:
@@ -199,7 +199,7 @@ class Agent:
             resolver.pod_started(model, unit, interrupted)
             self._uniter.check_charm_version()
             if self._state.has_exited:
-                self._kubelet.expect_no_agent()
+                self._kubelet.schedule_liveness_kill()
             self._probes = ProbeServer(pod, lambda: not self._state.has_exited)
             for name in (container.name for container in spec.containers):
                 path = pod.pebble_socket(name)
@@ -254,7 +254,7 @@ class Agent:
             while any(other.life == "dying" for other in app.units.values()):
                 model.work.wait()
         if model.settings.departed == "late":
-            self._host.later(LATE_DEPARTED_S, lambda: model.relations.leave_scopes(unit))
+            self._host.call_later(LATE_DEPARTED_S, lambda: model.relations.leave_scopes(unit))
         self._stop_watchers()
         self._close_probes()
         self._state.up().terminate(GRACE_S)

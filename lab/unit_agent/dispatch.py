@@ -71,7 +71,7 @@ class Dispatch:
         with model.lock:
             unit.agent = Status("executing", f"running {hook.name} {kind}")
             env = environment(model, unit, hook, action, context.id)
-            model.show()
+            model.notify_watchers()
         log = f"unit.{unit.name}.{hook.name}"
         out = _LineBuffer(lambda line: self._state.log("DEBUG", log, line), action is not None)
         err = _LineBuffer(lambda line: self._state.log("WARNING", log, line), action is not None)

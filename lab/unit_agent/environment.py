@@ -47,12 +47,12 @@ def environment(
     if ahead := model.settings.days_ahead:
         env["LD_PRELOAD"] = "/usr/$LIB/faketime/libfaketime.so.1"
         env |= {"FAKETIME": f"+{ahead}d", "NO_FAKE_STAT": "1"}
-    env.update(of_kubernetes(model))
+    env.update(kubernetes_env(model))
     env.update(_event_variables(model, unit, hook, action))
     return env
 
 
-def of_kubernetes(model: Model) -> dict[str, str]:
+def kubernetes_env(model: Model) -> dict[str, str]:
     """Return the variables that point containers to the Kubernetes API."""
     if model.settings.kube_api == "absent":
         return {}

@@ -63,7 +63,7 @@ class Kubelet:
         if pod is None:
             return
         self._state.log("WARNING", "kubelet", f"container {name} ended with {returncode}")
-        self._host.cluster.look()
+        self._host.cluster.schedule_routing()
         count, last = self._deaths.get(name, (0, 0.0))
         now = time.monotonic()
         count = 0 if now - last > BACKOFF_RESET_S else count
@@ -74,15 +74,15 @@ class Kubelet:
             if self._state.pod is pod and self._state.end is None:
                 pod.restart_container(name)
                 self.started[name] = api_time()
-                self._host.cluster.look()
+                self._host.cluster.schedule_routing()
                 if name == "charm":
                     with self._model.lock:
                         self._state.charm_died = True
                         self._model.touch()
 
-        self._host.later(delay, restart)
+        self._host.call_later(delay, restart)
 
-    def expect_no_agent(self) -> None:
+    def schedule_liveness_kill(self) -> None:
         """Schedule the liveness kill of a charm container whose uniter never started."""
         pod = self._state.pod
 
@@ -90,7 +90,7 @@ class Kubelet:
             if self._state.pod is pod and self._state.end is None:
                 self.kill_container("charm")
 
-        self._host.later(LIVENESS_FAILURE_S, kill)
+        self._host.call_later(LIVENESS_FAILURE_S, kill)
 
     def kill_container(self, name: str) -> None:
         """Kill a container that fails its liveness probe."""

@@ -7,7 +7,7 @@ from pathlib import Path
 from lab.model import Unit
 from lab.pods import ContainerSpec, Mount, PodSpec
 from lab.tools import TOOLS
-from lab.unit_agent.environment import of_kubernetes
+from lab.unit_agent.environment import kubernetes_env
 from lab.unit_agent.state import Host
 
 
@@ -29,7 +29,7 @@ def pod_spec(host: Host, unit: Unit) -> PodSpec:
                 if storage.name == mount.storage
             ),
             {
-                **of_kubernetes(model),
+                **kubernetes_env(model),
                 **(revision.images[resource].env if resource in revision.images else {}),
             },
             index,

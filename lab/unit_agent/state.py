@@ -37,13 +37,13 @@ class Host(Protocol):
         """Delete a removed unit once its last pod has terminated."""
         ...
 
-    def later(self, delay_s: float, work: Callable[[], None]) -> None:
+    def call_later(self, delay_s: float, work: Callable[[], None]) -> None:
         """Run ``work`` after ``delay_s``."""
         ...
 
 
 @dataclass(frozen=True)
-class End:
+class Deletion:
     """A request to delete the pod. Its replacement starts after ``hold_s``."""
 
     graceful: bool
@@ -73,7 +73,7 @@ class State:
     model: Model
     pod: Pod | None = None
     ready: bool = False
-    end: End | None = None
+    end: Deletion | None = None
     lost: bool = False
     connected: bool = True
     frozen: bool = False

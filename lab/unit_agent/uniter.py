@@ -9,7 +9,7 @@ from lab.model import Action, Hook, ModelError, Status
 from lab.pods import PodError
 from lab.tools import CommitError, HookContext
 from lab.unit_agent.dispatch import Dispatch
-from lab.unit_agent.state import End, Host, State
+from lab.unit_agent.state import Deletion, Host, State
 
 WORKER_RESTART_S = 3.0
 
@@ -24,7 +24,7 @@ class Uniter:
         self._model = state.model
         self._dispatch = dispatch
 
-    def serve(self) -> End | None:
+    def serve(self) -> Deletion | None:
         """Run hooks until pod deletion is requested; return the request, or None if removed."""
         model, unit = self._model, self._unit
         while True:
@@ -47,14 +47,14 @@ class Uniter:
                         if hook is None and resolver.is_finished(unit):
                             return None
                     if hook is None:
-                        self.show_idle()
+                        self.update_agent_status()
                         model.work.wait(self._wait_timeout(now))
                 unit.in_hook = True
             try:
                 self._run_hook(hook)
             finally:
                 unit.in_hook = False
-                model.show()
+                model.notify_watchers()
 
     def _wait_timeout(self, now: float) -> float | None:
         unit = self._unit
@@ -68,11 +68,11 @@ class Uniter:
         # Cap the timeout, because the next deadline may be infinite.
         return max(0.0, min(min(deadlines) - now, 3600.0))
 
-    def show_idle(self) -> None:
+    def update_agent_status(self) -> None:
         """Update the agent status between hooks."""
         unit = self._unit
         if self._state.pod is None or self._state.lost:
-            status = Status("allocating" if not unit.told.installed else "lost", "no pod")
+            status = Status("allocating" if not unit.delivered.installed else "lost", "no pod")
         elif not self._state.connected or self._state.frozen or self._state.has_exited:
             status = Status("lost", "agent is not communicating with the server")
         elif unit.failed is not None:
@@ -82,7 +82,7 @@ class Uniter:
             status = Status("idle")
         if (status.current, status.message) != (unit.agent.current, unit.agent.message):
             unit.agent = status
-            self._model.show()
+            self._model.notify_watchers()
 
     def _run_hook(self, hook: Hook) -> None:
         """Run a hook, then commit its changes or record its failure."""
@@ -102,7 +102,7 @@ class Uniter:
                     if not self._state.connected:
                         raise CommitError("connection is shut down")
                     context.commit()
-                    self._host.cluster.look()
+                    self._host.cluster.schedule_routing()
                 except (CommitError, ModelError) as e:
                     source = "juju.worker.uniter.context"
                     self._state.log(
@@ -156,7 +156,7 @@ class Uniter:
             return
         if hook.kind == "pebble-ready":
             if watcher := self._state.watchers.get(hook.workload):
-                watcher.ready_again()
+                watcher.retry_ready()
             return
         if hook.workload:
             self.restart_worker()
@@ -201,7 +201,7 @@ class Uniter:
         """Run the ``stop`` hook in a terminating pod."""
         unit = self._unit
         # A dying unit runs ``stop`` as part of its removal, not on SIGTERM.
-        alive = unit.told.started and unit.life == "alive" and unit.failed is None
+        alive = unit.delivered.started and unit.life == "alive" and unit.failed is None
         if alive and self._state.connected and not self._state.has_exited:
             hook = Hook("stop", "stop")
             rc, context = self._dispatch.execute(hook)

@@ -40,7 +40,7 @@ def serve(model: Model, unit: str, ipv6: bool = False) -> None:
     assert done.returncode == 0
 
 
-def ask(spawn: Callable[..., subprocess.Popen], host: str, port: int = PORT) -> str:
+def query_hostname(spawn: Callable[..., subprocess.Popen], host: str, port: int = PORT) -> str:
     """Connect and return the name of the pod that replied, or a description of the error."""
     process = spawn(["python3", "-c", _ASK, host, str(port)], stdout=subprocess.PIPE, text=True)
     return process.communicate(timeout=120)[0].strip()

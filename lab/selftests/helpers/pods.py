@@ -71,7 +71,7 @@ def connects(pod: Pod, address: str, port: int = 38813) -> bool:
     return _connect(pod, address, port, 60.0) == 0
 
 
-def gets_no_answer(pod: Pod, address: str, port: int = 38813) -> bool:
+def times_out(pod: Pod, address: str, port: int = 38813) -> bool:
     """Return whether a connection attempt times out, as opposed to being refused."""
     # timeout(1) exits with 124 when the limit expires.
     return _connect(pod, address, port, 0.4) == 124
@@ -82,13 +82,13 @@ def _connect(pod: Pod, address: str, port: int, limit_s: float) -> int:
     return pod.run("charm", command, env=ENV, timeout_s=120).returncode
 
 
-def strays(pod: Pod) -> int:
+def count_datagrams(pod: Pod) -> int:
     """Return the number of UDP datagrams that the pod received on closed ports."""
     lines = shell(pod, "one", "grep ^Udp: /proc/net/snmp").splitlines()
     return int(dict(zip(lines[0].split(), lines[1].split(), strict=True))["NoPorts"])
 
 
-def send_stray(pod: Pod, address: str) -> None:
+def send_datagram(pod: Pod, address: str) -> None:
     pod.run("one", ["bash", "-c", f"echo x > /dev/udp/{address}/9"], env=ENV, timeout_s=5)
 
 

@@ -81,7 +81,7 @@ def on_hooks(model: Model, **commands: str) -> None:
     model.wait_idle(IDLE_S, hold_s=0.3)
 
 
-def until(gate: str) -> str:
+def block_at(gate: str) -> str:
     """Return a shell command that blocks until ``open_gate`` is called for this gate."""
     return f"touch /tmp/before-{gate}; {_wait_for(gate)}"
 
@@ -90,12 +90,12 @@ def _wait_for(file: str) -> str:
     return f"until test -e /tmp/{file}; do sleep 0.1; done"
 
 
-def waits(model: Model, unit: str, gate: str) -> None:
+def wait_at_gate(model: Model, unit: str, gate: str) -> None:
     """Wait until a hook blocks at the gate. The "executing" status appears too early for this."""
     assert model.exec(unit, "charm", ["sh", "-c", _wait_for(f"before-{gate}")]).returncode == 0
 
 
-def come(model: Model, unit: str, gate: str) -> None:
+def open_gate(model: Model, unit: str, gate: str) -> None:
     """Unblock the unit's current and future hooks at the gate."""
     assert model.exec(unit, "charm", ["touch", f"/tmp/{gate}"]).returncode == 0
 
